@@ -22,7 +22,11 @@ import { timeBetween, when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { formatText } from '../../../core/reports/text.ts';
-import { type ListedServer, listStoredServers } from '../../openstack/actions/server-subjects.ts';
+import {
+  describeRecipient,
+  type ListedServer,
+  listStoredServers,
+} from '../../openstack/actions/server-subjects.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import { answerButtons } from '../../openstack/owners/pages/answer-for-owner.ts';
 import { describePlanFor, findServers, type KnownServer } from '../actions/servers.ts';
@@ -35,8 +39,8 @@ const TONES = { live: 'done', cold: 'done', stop: 'held', failed: 'failed' } as 
 export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect: string }> {
   const { id = '' } = visit.params;
   const [server] = (await findServers(visit.control, (candidate) => candidate.id === id, 1)).servers;
-  if (server === undefined && (await listStoredServers(visit.control)).some((other) => other.id === id))
-    return { redirect: subjectPath(`server ${id}`) };
+  const listed = (await listStoredServers(visit.control)).find((other) => other.id === id);
+  if (server === undefined && listed !== undefined) return { redirect: subjectPath(`server ${id}`) };
   if (server === undefined)
     throw new Problem(
       'not-found',
@@ -52,6 +56,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect
   }));
   const facts = definitions('pairs', {
     Project: link(subjectPath(`project ${server.projectId}`), project),
+    Owner: formatText(describeRecipient(listed ?? server), visit.zone),
     Addresses: server.addresses?.join(', '),
     Hypervisor: hypervisorLink(hypervisor),
     Memory: formatMemoryInGib(server.ramMb),

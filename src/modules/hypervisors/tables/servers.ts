@@ -41,6 +41,8 @@ export type StoredServer = {
   /** Why the server cannot be live-migrated, if it cannot. */
   readonly pinned?: string;
   readonly addresses?: readonly string[];
+  /** Who would get its mail, and when that was looked up, in ISO 8601. Without `email`, nobody is responsible for it. */
+  readonly recipient?: { readonly email?: string | undefined; readonly at: string } | undefined;
 };
 
 export type ServerMove = {

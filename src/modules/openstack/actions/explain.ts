@@ -18,6 +18,7 @@ import { reportText } from '../../../core/reports/text.ts';
 import { describeMailDelivery, type RecentMail, readRecentMails } from '../owners/recent-mails.ts';
 import {
   type AmbiguousServers,
+  describeRecipient,
   type ListedServer,
   listStoredServers,
   resolveSubject,
@@ -41,7 +42,7 @@ export default async function explainServers(
   if (known === undefined && subject.kind === 'owner' && mails.length === 0) return undefined;
   const answer = known ?? (await describeQuietSubject(engine, subject, context));
   const sections =
-    subject.kind === 'server' ? linkToOwner(subject.server) : mailSections(subject.name, mails);
+    subject.kind === 'server' ? ownerSections(subject.server) : mailSections(subject.name, mails);
   return withReport(answer, addSections(presentReport(answer), ...sections), context.config.timezone);
 }
 
@@ -84,14 +85,16 @@ function describePlace({ projectId, project = projectId, hypervisor }: ListedSer
   return `project ${plainName(project)}${hypervisor === undefined ? '' : `, on ${hypervisor}`}`;
 }
 
-function linkToOwner({ owner }: ListedServer): ReportSection[] {
-  if (owner === undefined) return [];
+function ownerSections(server: ListedServer): ReportSection[] {
+  const { owner } = server;
+  const recipient = { key: 'recipient', text: describeRecipient(server) };
+  if (owner === undefined) return [recipient];
   const action = {
     label: 'See the mails to its owner',
     command: asTyped(['nightshift', 'why', 'owner', owner]),
     path: withQuery('/why', { subject: `owner ${owner}` }),
   };
-  return [{ key: 'mails', items: [{ text: '', actions: [action] }] }];
+  return [recipient, { key: 'mails', items: [{ text: '', actions: [action] }] }];
 }
 
 /** Only the latest text is quoted, because a month of them would bury the answer. */

@@ -1,9 +1,11 @@
 /** Resolves the words of a question to servers, from what the modules have stored. It does not ask the cloud. */
+
 import { isIP } from 'node:net';
 import type { ExplainContext, ExplainEngine } from '../../../core/actions/explain.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { contributions } from '../../../core/module-api/contributions.ts';
+import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { isAddress, mailKey } from '../fleet/owners.ts';
 
 export interface ListedServer {
@@ -16,6 +18,8 @@ export interface ListedServer {
   readonly hypervisor?: string | undefined;
   /** The mail address of its owner, if a job has had to find that. */
   readonly owner?: string | undefined;
+  /** The latest lookup of who would get its mail. */
+  readonly recipient?: { readonly email?: string | undefined; readonly at: string } | undefined;
 }
 
 /** `name` is that of the project, or the address of the owner. An owner may have no known server. */
@@ -55,8 +59,17 @@ export async function listStoredServers(control: RunControl): Promise<ListedServ
       addresses: later.addresses ?? earlier.addresses,
       hypervisor: later.hypervisor ?? earlier.hypervisor,
       owner: later.owner ?? earlier.owner,
+      recipient: later.recipient ?? earlier.recipient,
     })),
   );
+}
+
+/** Says who would get the mail about a server. The owner whom a job is already writing to comes before a lookup. */
+export function describeRecipient({ owner, recipient }: ListedServer): ReportText {
+  if (owner !== undefined) return `Its mail goes to ${owner}.`;
+  if (recipient === undefined) return 'Nightshift has not yet looked up who would get its mail.';
+  const { email = 'nobody, because no owner or contact was found', at } = recipient;
+  return reportText`As of ${{ day: at }}, its mail would go to ${email}.`;
 }
 
 /** Without a noun, a mail address is an owner, and a server counts before a project of the same name. */

@@ -46,12 +46,16 @@ export function ownerByProject(project: KnownProject): Owner | undefined {
 }
 
 /** These fields are free text: `Ann <ann@example.org>`, `mailto:ann@example.org`, or several addresses. */
-function firstAddressIn(field: unknown): string | undefined {
-  if (typeof field !== 'string') return undefined;
+export function listAddressesIn(field: unknown): string[] {
+  if (typeof field !== 'string') return [];
   return field
     .split(/[\s\p{Cf},;<>()[\]"]+/u)
     .map((word) => word.replace(/^'?(?:(?:mailto|smtp):)?/i, '').replace(/['.:]+$/, ''))
-    .find(isAddress);
+    .filter(isAddress);
+}
+
+function firstAddressIn(field: unknown): string | undefined {
+  return listAddressesIn(field)[0];
 }
 
 /** Key of an owner: the address, ignoring case. */

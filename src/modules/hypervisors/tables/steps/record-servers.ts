@@ -1,8 +1,10 @@
 /** Stores which servers are where, and each move of a server. */
 
+import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Fleet, Server } from '../../../openstack/fleet/cloud.ts';
+import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import {
   HYPERVISOR_LOADS,
   type HypervisorLoad,
@@ -13,12 +15,22 @@ import {
 } from '../servers.ts';
 
 const MAX_NEW_PROJECTS = 500;
+/** Keystone is asked for each user and project, so a large cloud learns its owners over several checks. */
+const MAX_OWNER_LOOKUPS = 100;
+const OWNER_KNOWN_FOR_MS = 7 * DAY_MS;
+
+/** By server id. */
+type Recipients = ReadonlyMap<string, StoredServer['recipient']>;
 
 /** For use inside a step. Lists that have not changed are not written again. */
 export async function recordServers(
   { cloud }: Context<unknown>,
   { table }: Pick<StepScope, 'table'>,
-  { fleet: { hypervisors, servers }, at }: { readonly fleet: Fleet; readonly at: EpochMs },
+  {
+    fleet: { hypervisors, servers },
+    at,
+    recipients,
+  }: { readonly fleet: Fleet; readonly at: EpochMs; readonly recipients?: Recipients },
 ): Promise<void> {
   const [loads, lists] = [table(HYPERVISOR_LOADS), table(SERVER_LISTS)];
   const before = new Map(await lists.all());
@@ -27,9 +39,13 @@ export async function recordServers(
     for (const { id } of list) if (!existing.has(id)) table(SERVER_MOVES).delete(id);
 
   const projects = await readProjectNames(cloud, servers, [...before.values()].flat());
+  const earlier = listRecipients(before);
   const serversOn = Map.groupBy(servers, ({ hypervisor }) => hypervisor);
   for (const { name, capacity, used } of hypervisors) {
-    const list = (serversOn.get(name) ?? []).map((server) => toStored(server, projects));
+    const list = (serversOn.get(name) ?? []).map((server) => ({
+      ...toStored(server, projects),
+      recipient: recipients?.get(server.id) ?? earlier.get(server.id),
+    }));
     const load: HypervisorLoad = { at, servers: list.length, capacity, used };
     loads.set(name, load);
     if (JSON.stringify(list) !== JSON.stringify(before.get(name))) lists.set(name, list);
@@ -38,6 +54,28 @@ export async function recordServers(
   // The hypervisors that are left over are no longer in the cloud.
   for (const removed of before.keys())
     for (const rows of [loads, lists, table(LAST_MOVES)]) rows.delete(removed);
+}
+
+function listRecipients(lists: ReadonlyMap<string, readonly StoredServer[]>): Recipients {
+  return new Map([...lists.values()].flat().map(({ id, recipient }) => [id, recipient]));
+}
+
+/** Who would get the mail of the servers for which that is unknown or a week old. No job fails for lack of the answer. */
+export async function lookUpRecipients(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { servers }: Fleet,
+): Promise<Recipients> {
+  const earlier = listRecipients(await scope.table(SERVER_LISTS).all());
+  const now = scope.now();
+  const lookedUpAt = ({ id }: Server): EpochMs => Date.parse(earlier.get(id)?.at ?? '') || 0;
+  const outdated = servers
+    .filter((server) => now.getTime() - lookedUpAt(server) >= OWNER_KNOWN_FOR_MS)
+    .toSorted((a, b) => lookedUpAt(a) - lookedUpAt(b));
+  const byCreator = Map.groupBy(outdated, ({ userId, projectId }) => `${userId} ${projectId}`);
+  const asked = [...byCreator.values()].slice(0, MAX_OWNER_LOOKUPS).flat();
+  const owners = await responsibleOwners(ctx, scope, asked).catch(() => undefined);
+  return new Map(owners && asked.map(({ id }) => [id, { email: owners[id]?.email, at: now.toISOString() }]));
 }
 
 /** Each name costs a request, so a large cloud learns them over several runs. No job fails for lack of them. */

@@ -18,7 +18,7 @@ import { examineMachines } from '../../../reboot/steps/readiness/readiness.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { recordFleetCheck } from '../../../tables/steps/record-seen.ts';
-import { recordServers } from '../../../tables/steps/record-servers.ts';
+import { lookUpRecipients, recordServers } from '../../../tables/steps/record-servers.ts';
 import { pruneEvidence } from '../../../updates/patched/steps/prune-evidence.ts';
 import { foreseeLifts, type LiftSettings } from '../../../updates/pins/steps/foresee-lifts.ts';
 import { followWithdrawals, mailWithdrawals } from '../../go-back/steps/follow-withdrawals.ts';
@@ -60,7 +60,7 @@ export async function checkFleet(
     await recordFleetCheck(scope, { fleet, needs: needsBySiteRules, at });
     if (ctx.acting && coversAll) await closeSupersededBreakers(scope, controllers);
     await pruneEvidence(ctx, scope, machines);
-    await recordServers(ctx, scope, { fleet, at });
+    await recordServers(ctx, scope, { fleet, at, recipients: await lookUpRecipients(ctx, scope, fleet) });
     await mailWithdrawals(ctx, scope, found);
     const failedChecks = noneChecked(needs);
     const wasAnyChecked = failedChecks === undefined;

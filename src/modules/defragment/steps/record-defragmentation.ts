@@ -8,7 +8,11 @@ import {
   toMoveSpans,
 } from '../../hypervisors/tables/journaled-moves.ts';
 import { type MemoryChange, nightOf } from '../../hypervisors/tables/nights.ts';
-import { addNightEntry, NIGHT_RECORD_STEP } from '../../hypervisors/tables/steps/add-night-entry.ts';
+import {
+  addNightEntry,
+  beganByDay,
+  NIGHT_RECORD_STEP,
+} from '../../hypervisors/tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../hypervisors/tables/steps/record-servers.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 
@@ -27,6 +31,7 @@ export async function recordDefragmentation(
         await addNightEntry(scope, nightOf(moves[0].from, ctx.zone), {
           kind: 'defragment',
           run: ctx.runId,
+          isByDay: beganByDay(ctx, Date.parse(moves[0].from)),
           emptied,
           moves: toMoveSpans(moves),
           memory: fleet === undefined ? [] : memoryChanges(fleet, moves),

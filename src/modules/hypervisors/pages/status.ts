@@ -7,7 +7,7 @@ import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
-import { nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
+import { describeDayWork, nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { firstStartFrom, hasOnlyDryRuns, NEVER } from '../options/timetable.ts';
 import { isOnlyWaiting, judgeDeadline } from '../outlook/deadlines/deadline-outlook.ts';
@@ -26,14 +26,16 @@ import { isClaimed, listClaimItems } from '../outlook/fleet/read-incidents.ts';
 import { summarizeRollout } from '../outlook/fleet/rollouts.ts';
 import { describeWayBack } from '../outlook/fleet/way-back.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
-import { type NightEntry, nightOf, nightTable } from '../tables/nights.ts';
+import { type NightEntry, nightOf, nightTable, splitByDay } from '../tables/nights.ts';
 
 export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
   const { hypervisors, fixes, tonight } = view;
   const seenAt = hypervisors[0]?.seenAt;
+  const { atNight, byDay } = await readLatestWork(context, view);
   const lines: (readonly [subject: string, text: ReportText | undefined])[] = [
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
-    ['Last night', await describeLastNight(context, view)],
+    ['Last night', describeLastNight(atNight, view)],
+    ['By day', describeDayWork(byDay)],
     ['Tonight', describeTonight(tonight, hasOnlyDryRuns(view.campaignTimetable))],
     ['Going back', describeWayBack(view)],
     ['Rollout', summarizeRollout(view.rollouts ?? [])],
@@ -72,9 +74,9 @@ export function isWaitingForPeople(view: FleetView): boolean {
   return !namesIn(listWaiting(view)).every(hasTime);
 }
 
-async function describeLastNight(context: ActionContext, view: FleetView): Promise<string | undefined> {
+function describeLastNight(entries: readonly NightEntry[], view: FleetView): string | undefined {
   if (view.campaignTimetable.isRunning) return undefined;
-  const summary = summariseNight(await readLastNight(context, view));
+  const summary = summariseNight(entries);
   if (summary.rebooted.length + summary.notRebooted.length === 0) return undefined;
   const { stopped = 0, cold = 0 } = summary.moves;
   const servers =
@@ -85,12 +87,15 @@ async function describeLastNight(context: ActionContext, view: FleetView): Promi
 }
 
 /** A night lasts from noon to noon. In the afternoon and evening, the previous one is the last night until work begins. */
-async function readLastNight({ control }: ActionContext, { now, zone }: FleetView): Promise<NightEntry[]> {
-  const readEntries = async (at: EpochMs) => [
-    ...(await control.rows(nightTable(nightOf(new Date(at), zone)))).values(),
-  ];
-  const present = await readEntries(now);
-  return present.length > 0 ? present : readEntries(now - DAY_MS / 2);
+async function readLatestWork({ control }: ActionContext, { now, zone }: FleetView) {
+  const dates = new Set([now - DAY_MS / 2, now].map((at) => nightOf(at, zone)));
+  const records = await Promise.all(
+    dates.values().map(async (date) => splitByDay((await control.rows(nightTable(date))).values())),
+  );
+  return {
+    atNight: records.findLast(({ atNight }) => atNight.length > 0)?.atNight ?? [],
+    byDay: records.flatMap(({ byDay }) => byDay),
+  };
 }
 
 /** A campaign that has failed leaves its plan as it was, so a restart whose time has passed awaits the next one. */

@@ -1,7 +1,9 @@
 /** The record of a night. It is kept after the runs that wrote it have been deleted. */
+import { SCHEDULED_RUN, topRunOf } from '../../../common/run-names.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
+import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 import { type ConvertedTable, defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { StartedVerdict } from '../names/verdict.ts';
 import type { ForecastRecord } from './forecasts.ts';
@@ -86,7 +88,24 @@ export type DefragmentEntry = {
   readonly memory: readonly MemoryChange[];
 };
 
-export type NightEntry = RebootEntry | CampaignEntry | DefragmentEntry;
+export type NightEntry = (RebootEntry | CampaignEntry | DefragmentEntry) & {
+  /** A person has started this work outside the maintenance window. Absent in rows of earlier releases. */
+  readonly isByDay?: true | undefined;
+};
+
+/** Work by day is stored under the date of a night, but is no part of that night. */
+export function splitByDay(entries: Iterable<NightEntry>): Record<'atNight' | 'byDay', NightEntry[]> {
+  const { atNight = [], byDay = [] } = Object.groupBy(entries, ({ isByDay }) =>
+    isByDay ? 'byDay' : 'atNight',
+  );
+  return { atNight, byDay };
+}
+
+/** A schedule counts as the site's night, and so does any time at a site without a window. */
+export function isByDay(run: string, at: EpochMs, window: SiteWindow | undefined): true | undefined {
+  if (window === undefined || SCHEDULED_RUN.test(topRunOf(run))) return undefined;
+  return windowAt(window.times, window.zone, at).current === undefined || undefined;
+}
 
 export type PhaseName = 'disable' | 'drain' | 'reboot' | 'checks' | 'enable';
 

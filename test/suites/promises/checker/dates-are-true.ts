@@ -66,9 +66,12 @@ export const DATES_ARE_TRUE: Checks = {
   *'status counts the reboots and the shutdowns of last night'({ site, views, now }) {
     const [text, ...counts] = CLAIMS.lastNight.exec(statusText(views)) ?? [];
     const night = pastNights(site).at(-1) ?? 0;
-    const isCalm = site.history.all.every(({ until }) => until < night - 12 * HOUR_MS);
-    if (text === undefined || now !== night + NIGHT_MS || !isCalm) return;
-    const isOfTheNight = ({ at }: { at: number }): boolean => at > night - HOUR_MS;
+    const isCalm = site.history.all.every(
+      ({ what, until }) => what === 'campaign by day' || until < night - 12 * HOUR_MS,
+    );
+    const isBeforeNextNight = now < night + DAY_MS - HOUR_MS;
+    if (text === undefined || !isBeforeNextNight || !isCalm) return;
+    const isOfTheNight = ({ at }: { at: number }): boolean => at > night - HOUR_MS && at < night + NIGHT_MS;
     const rebooted = logged(site, 'reboot asked')
       .filter(isOfTheNight)
       .filter(({ hypervisor }) => !site.controllers.some(({ name }) => name === hypervisor));

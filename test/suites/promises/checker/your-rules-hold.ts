@@ -21,7 +21,7 @@ export const YOUR_RULES_HOLD: Checks = {
     judge(look, 'outside the window', ({ at, action, hypervisor }) => {
       if (action === 'reboot' && wasJustResumed(look.site, hypervisor, at)) return undefined;
       const isOperators = look.site.history
-        .during(['drain'], at)
+        .during(['drain', 'campaign by day'], at)
         .some(({ subject }) => subject === hypervisor);
       return isOperators ? undefined : isInWindow(look.site, at);
     }),
@@ -44,7 +44,10 @@ export const YOUR_RULES_HOLD: Checks = {
       // A run that has begun continues, and an operator's drain or another job is no part of the campaign.
       const act = disruptions(look).find(({ at, hypervisor }) => {
         const begunAt = disablings.findLast((one) => one.hypervisor === hypervisor && one.at <= at)?.at ?? 0;
-        const isOfOthers = isDrained(site, hypervisor, at) || hasOwnReboot(site, hypervisor, at);
+        const isByDay = site.history
+          .during(['campaign by day'], at)
+          .some(({ subject }) => subject === hypervisor);
+        const isOfOthers = isByDay || isDrained(site, hypervisor, at) || hasOwnReboot(site, hypervisor, at);
         return from < begunAt && at < plannedUntil - MINUTE_MS && !isOfOthers;
       });
       yield { isKept: act === undefined, fault: `${describe(act)} despite the ${what}` };

@@ -98,6 +98,17 @@ export const OPERATOR_EVENTS = {
       return {};
     },
   },
+  'campaign by day': {
+    hours: [3, 3],
+    needsDaemon: true,
+    async begin(site, { dice }) {
+      const { name: subject } = chooseFrom(dice, site.hosts())!;
+      // Without the switch, the closed window lets the run do nothing.
+      const options = { hosts: [subject], outsideWindow: drawInt(dice, 2) === 1 };
+      const isStarted = await site.ask('POST', `/jobs/${CAMPAIGN}/runs`, { options, go: true });
+      return isStarted ? { subject: options.outsideWindow ? subject : undefined } : undefined;
+    },
+  },
   'holiday in the window': {
     async begin({ settings, world, reload }, { dice }) {
       const { nightly } = settings.windows;

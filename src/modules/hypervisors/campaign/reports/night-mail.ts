@@ -44,6 +44,7 @@ const MAX_WORDS = 480;
 interface MailFacts extends MailSite {
   /** The night, as in `2026-11-24`. */
   readonly date: string;
+  readonly isByDay?: true | undefined;
   /** Absent if the night has no record, and therefore no page. */
   readonly moves?: NightSummary['moves'] | undefined;
   /** The part of `moves` that other runs have made. */
@@ -63,6 +64,7 @@ export function nightMail(
   result: CampaignResult,
   {
     date,
+    isByDay,
     moves,
     otherMoves,
     mailReason,
@@ -73,7 +75,7 @@ export function nightMail(
     ...site
   }: MailFacts,
 ): Mail | undefined {
-  const summary = summarizeForSubject(result, { date, mailReason, deadlines });
+  const summary = summarizeForSubject(result, { date, isByDay, mailReason, deadlines });
   if (summary === undefined) return undefined;
   const { attachments = [] } = deadlines ?? {};
   const decisions = failingDrainsSections(result.outcomes.filter(({ name }) => undecided.includes(name)));
@@ -204,13 +206,13 @@ function withoutCauseOfBreaker({ items, summary = items, ...section }: ReportSec
 /** Names the most urgent deadline and the result of the night, a failure first. Returns undefined if there is neither. */
 function summarizeForSubject(
   result: CampaignResult,
-  { date, mailReason, deadlines }: Pick<MailFacts, 'date' | 'mailReason' | 'deadlines'>,
+  { date, isByDay, mailReason, deadlines }: Pick<MailFacts, 'date' | 'isByDay' | 'mailReason' | 'deadlines'>,
 ): string | undefined {
   const [deadlineSubject] = deadlines?.subjects ?? [];
   const isQuietNight = mailReason === undefined && !hasNews(result);
   if (isQuietNight) return deadlineSubject;
   const isReminder = mailReason === 'reminder' && !hasNews(result);
-  const nightSummary = isReminder ? reminderSubject(result) : nightSubject(result, date);
+  const nightSummary = isReminder ? reminderSubject(result) : nightSubject(result, date, { isByDay });
   if (deadlineSubject === undefined) return nightSummary;
   return hasFailure(result) ? `${nightSummary}; ${deadlineSubject}` : `${deadlineSubject}; ${nightSummary}`;
 }

@@ -11,7 +11,11 @@ import { separateEarlierFailures } from './report-headline.ts';
 import type { StateCount } from './report-parts.ts';
 
 /** The subject of the mail about the night of `date` (`2026-11-24`). */
-export function nightSubject(night: CampaignResult, date: string): string {
+export function nightSubject(
+  night: CampaignResult,
+  date: string,
+  { isByDay }: { readonly isByDay?: true | undefined } = {},
+): string {
   const { rebooted, failed, drainFailed, obstructed, byOthers } = tallyNight(night);
   const { failedEarlier, others } = separateEarlierFailures(obstructed);
   const counts: StateCount[] = [
@@ -42,5 +46,5 @@ export function nightSubject(night: CampaignResult, date: string): string {
   const day = new Date(date).toLocaleDateString('en-GB', { day: 'numeric', month: 'long', timeZone: 'UTC' });
   const left = Object.values(night.plan.needs ?? {}).find(leavesRejectedKernel)?.running;
   const topic = left === undefined ? '' : `Going back from kernel ${left}: `;
-  return `${topic}${parts.join(', ')} (night of ${day})`;
+  return `${topic}${parts.join(', ')} (${isByDay ? 'by day' : `night of ${day}`})`;
 }

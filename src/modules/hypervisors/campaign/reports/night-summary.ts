@@ -115,6 +115,29 @@ export function nightHeadline({ rebooted, inProgress, notRebooted }: NightSummar
   ].join(' ');
 }
 
+/** What people have had done outside the window. Undefined if that has touched nothing. */
+export function describeDayWork(entries: readonly NightEntry[]): string | undefined {
+  const { rebooted, inProgress, notRebooted, moves } = summariseNight(
+    entries.filter(({ kind }) => kind !== 'campaign'),
+  );
+  const listWith = (state: NotRebooted['state']) =>
+    notRebooted.flatMap((group) => (group.state === state ? group.names : []));
+  const tell = (names: readonly string[], singular: string, plural: string): string[] =>
+    names.length === 0 ? [] : [`${formatList(names, 3)} ${names.length === 1 ? singular : plural}.`];
+  const count = (servers: number, what: string): string[] =>
+    servers === 0 ? [] : [`${formatCount(servers, 'server was', 'servers were')} ${what}.`];
+  const { migrated = 0, retried = 0, stopped = 0, cold = 0 } = moves;
+  const sentences = [
+    ...tell(rebooted, 'was rebooted', 'were rebooted'),
+    ...tell(inProgress, 'is in progress', 'are in progress'),
+    ...tell(listWith('failed'), 'failed', 'failed'),
+    ...tell(listWith('returned'), 'was not rebooted', 'were not rebooted'),
+    ...count(migrated + retried, 'live-migrated'),
+    ...count(stopped + cold, 'shut down'),
+  ];
+  return sentences.join(' ') || undefined;
+}
+
 interface NightFigure {
   readonly label: string;
   readonly value: string;

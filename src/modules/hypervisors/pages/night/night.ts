@@ -19,10 +19,15 @@ import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { paged } from '../../../../core/console/parts/lists.ts';
 import { needsSection } from '../../../../core/console/parts/need-cards.ts';
-import { hourAndMinute } from '../../../../core/console/parts/times.ts';
+import { hourAndMinute, when } from '../../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
 import { Problem } from '../../../../core/http/problem.ts';
-import { nightFigures, nightHeadline, nightTitle } from '../../campaign/reports/night-summary.ts';
+import {
+  describeDayWork,
+  nightFigures,
+  nightHeadline,
+  nightTitle,
+} from '../../campaign/reports/night-summary.ts';
 import { nightOf } from '../../tables/nights.ts';
 import { burnDownCard, nightsOfRound } from '../deadlines/burn-down.ts';
 import { defragmentationCard } from '../defragmentation.ts';
@@ -51,7 +56,10 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
     ),
   });
   if (entries.length === 0)
-    return { title, body: [head, empty('No maintenance was recorded for this night.')] };
+    return {
+      title,
+      body: [head, empty('No maintenance was recorded for this night.'), dayCard(visit, night)],
+    };
 
   const time = (at: EpochMs): string => hourAndMinute(at, visit.zone);
   const runs = new Set(entries.map(({ run }) => run));
@@ -75,8 +83,22 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
     await notRebootedCard(visit, summary.notRebooted, { isLatestNight }),
     campaigns.length > 0 && burnDownCard(nightsOfRound(nights, date), forecast, visit.zone),
     entries.map((entry) => entry.kind === 'defragment' && defragmentationCard(visit, entry)),
+    dayCard(visit, night),
   ];
   return { title, body };
+}
+
+function dayCard(visit: Visit, { byDay }: Night): HtmlContent {
+  const items = byDay.flatMap((entry) => {
+    if (entry.kind === 'campaign') return [];
+    const from = entry.kind === 'reboot' ? entry.phases.drain.from : entry.moves[0]?.[0];
+    const name = link(pathTo('runs', entry.run), entry.kind === 'reboot' ? entry.name : 'Defragmentation');
+    return { name, detail: describeDayWork([entry]), aside: from === undefined ? '' : when(from, visit) };
+  });
+  return (
+    items.length > 0 &&
+    card(captioned('By day', 'People started this work outside the maintenance window.'), itemList(items))
+  );
 }
 
 function timeUsed({ zone }: Visit, night: Night): Figure[] {
@@ -128,8 +150,9 @@ export async function nightsPage(visit: Visit): Promise<ConsolePage> {
 export async function latestNightCard(visit: Visit): Promise<HtmlContent> {
   let date = nightOf(visit.engine.clock.now(), visit.zone);
   let night = await readNight(visit, date);
-  if (night.entries.length === 0) {
-    const latest = [...(await readNights(visit)).keys()].at(-1);
+  const earlier = night.entries.length > 0 ? [] : [...(await readNights(visit)).keys()];
+  while (night.entries.length === 0) {
+    const latest = earlier.pop();
     if (latest === undefined) return undefined;
     [date, night] = [latest, await readNight(visit, latest)];
   }

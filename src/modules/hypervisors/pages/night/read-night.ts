@@ -1,23 +1,27 @@
 /** Reads a night for the console: its stored record, and the reboots that are still under way. */
+
 import type { Visit } from '../../../../core/console/visit.ts';
+import { jobSchedule } from '../../../../core/installation/scheduled-starts.ts';
 import { type NightSummary, summariseNight } from '../../campaign/reports/night-summary.ts';
-import { REBOOT_JOB } from '../../names/jobs.ts';
+import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { rebootEntry, rebootStory } from '../../reboot/reboot-story.ts';
 import {
   type CampaignEntry,
+  isByDay,
   NIGHTS,
   type NightEntry,
   type NightTotals,
   type NightWindow,
   nightOf,
   nightTable,
-  type RebootEntry,
+  splitByDay,
 } from '../../tables/nights.ts';
 import { type TimelineRow, timelineRows } from './timeline-rows.ts';
 
 export interface Night {
   readonly entries: readonly NightEntry[];
+  readonly byDay: readonly NightEntry[];
   readonly summary: NightSummary;
   readonly timeline: readonly TimelineRow[];
   /** The campaigns that have ended, the latest first. */
@@ -37,7 +41,7 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
   const runningReboots = date === nightOf(now, zone) ? await readRunningReboots(visit, date) : [];
   const byRun = new Map(await control.rows(nightTable(date)));
   for (const entry of runningReboots) byRun.set(entry.run, entry);
-  const entries = [...byRun.values()];
+  const { atNight: entries, byDay } = splitByDay(byRun.values());
   const rebootsAndDefragmentations = entries.filter((entry) => entry.kind !== 'campaign');
   const storedRuns = await engine.runs.briefs(rebootsAndDefragmentations.map(({ run }) => run));
   const runs = new Map(storedRuns.map((run) => [run.id, run]));
@@ -47,6 +51,7 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
   const window = campaigns.find((campaign) => campaign.window !== undefined)?.window;
   return {
     entries,
+    byDay,
     summary: summariseNight(entries),
     timeline: timelineRows(rebootsAndDefragmentations, { now: now.getTime(), runs }),
     campaigns,
@@ -54,7 +59,11 @@ export async function readNight(visit: Visit, date: string): Promise<Night> {
   };
 }
 
-async function readRunningReboots({ engine, overview, zone }: Visit, date: string): Promise<RebootEntry[]> {
+async function readRunningReboots(
+  { engine, overview, config, zone }: Visit,
+  date: string,
+): Promise<NightEntry[]> {
+  const window = jobSchedule(config, REBOOT_JOB).window ?? jobSchedule(config, CAMPAIGN_JOB).window;
   const { open: openRuns, observed, hypervisors } = overview;
   const mayBeDraining = ({ name, run = '' }: HypervisorStatus): boolean => {
     const { job, state } = openRuns.get(run) ?? {};
@@ -67,8 +76,11 @@ async function readRunningReboots({ engine, overview, zone }: Visit, date: strin
   const entries = hypervisors.filter(mayBeDraining).map(async ({ name, run = '' }) => {
     const story = rebootStory(await engine.runs.journal(run), { hasRunEnded: false });
     const { from } = story.phases.drain;
-    const isTonight = from !== undefined && nightOf(from, zone) === date;
-    return isTonight ? [rebootEntry({ run, name, verdict: 'running', why: '' }, story)] : [];
+    if (from === undefined || nightOf(from, zone) !== date) return [];
+    return {
+      ...rebootEntry({ run, name, verdict: 'running', why: '' }, story),
+      isByDay: isByDay(run, from, window),
+    };
   });
   return (await Promise.all(entries)).flat();
 }

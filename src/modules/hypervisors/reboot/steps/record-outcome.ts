@@ -17,7 +17,7 @@ import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../outlook/fleet/steps/count-night.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
 import { nextRebootRecord, REBOOTS, type RebootDurations, type RebootRecord } from '../../tables/reboots.ts';
-import { addNightEntry, findEntryKey } from '../../tables/steps/add-night-entry.ts';
+import { addNightEntry, beganByDay, findEntryKey } from '../../tables/steps/add-night-entry.ts';
 import { readBootChange } from '../../tables/steps/read-boot-change.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
 import { beginCheck } from '../../updates/patched/steps/record-evidence.ts';
@@ -191,14 +191,18 @@ function measureDurations(
 
 /** For use inside a step. A run that is resumed after its night leaves the record of that night as it was. */
 async function addToNight(
-  { runId: run, zone, trigger }: Context<unknown>,
+  ctx: Context<unknown>,
   scope: StepScope,
   outcome: Pick<RebootEntry, 'name' | 'verdict' | 'why'>,
 ): Promise<void> {
+  const { runId: run, zone, trigger } = ctx;
   const story = rebootStory(selectStepsFor(outcome.name, scope.journal()), { hasRunEnded: true });
   if (story.phases.drain.from === undefined) return;
   const date = nightOf(story.phases.drain.from, zone);
-  const entry = rebootEntry({ ...outcome, run }, story);
+  const entry = {
+    ...rebootEntry({ ...outcome, run }, story),
+    isByDay: beganByDay(ctx, story.phases.drain.from),
+  };
   const key = await findEntryKey(scope, date, entry);
   const isRecorded = (await scope.table(nightTable(date)).get(key)) !== undefined;
   if (isRecorded && nightOf(scope.now(), zone) !== date) return;

@@ -1,6 +1,8 @@
 /** Adds an entry to the record of a night. */
-import type { StepScope } from '../../../../core/context.ts';
-import { NIGHTS, type NightEntry, nightTable } from '../nights.ts';
+import { type EpochMs } from '../../../../common/time/instant.ts';
+import type { Context, StepScope } from '../../../../core/context.ts';
+import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import { isByDay, NIGHTS, type NightEntry, nightTable } from '../nights.ts';
 
 /** The table `NIGHTS` also lists the nights, so each needs a row before its totals are known. */
 const NOT_COUNTED_YET = {};
@@ -9,6 +11,11 @@ export async function addNightEntry(scope: StepScope, date: string, entry: Night
   const { table } = scope;
   table(nightTable(date)).set(await findEntryKey(scope, date, entry), entry);
   if ((await table(NIGHTS).get(date)) === undefined) table(NIGHTS).set(date, NOT_COUNTED_YET);
+}
+
+/** Whether work that this run has begun at that time is work by day. A job without a window goes by that of the campaigns. */
+export function beganByDay({ runId, window, scheduleOf }: Context<unknown>, at: EpochMs): true | undefined {
+  return isByDay(runId, at, window ?? scheduleOf?.(CAMPAIGN_JOB).window);
 }
 
 /** The id of its run. A YAML job can reboot several hypervisors in one run, so the further ones add their name. */

@@ -29,7 +29,7 @@ import type { RebootOutcome } from '../../../reboot/reboot-outcome.ts';
 import { findUnansweredStep } from '../../../reboot/second-look.ts';
 import { findRoundStart, readOpenRound } from '../../../tables/announced-rounds.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import { nightOf, nightTable } from '../../../tables/nights.ts';
+import { nightOf, nightTable, splitByDay } from '../../../tables/nights.ts';
 import { isLeftToDaemon, type RebootRecord } from '../../../tables/reboots.ts';
 import { addNightEntry } from '../../../tables/steps/add-night-entry.ts';
 import { findNightOutcomes } from '../../announcements/steps/mail-owners.ts';
@@ -89,7 +89,7 @@ async function reportFirstPart(ctx: CampaignContext, error: unknown): Promise<vo
     ctx.step('report the first part', options, async (scope) => {
       const date = nightOf(readRunStart(scope), ctx.zone);
       await countNight(scope, date);
-      const night = summariseNight([...(await scope.table(nightTable(date)).all()).values()]);
+      const night = summariseNight(splitByDay((await scope.table(nightTable(date)).all()).values()).atNight);
       if (ctx.operators.length > 0) scope.mail('first part', firstPartMail(ctx, night, messageOf(error)));
     }),
   );

@@ -13,8 +13,16 @@ import { countNight } from '../../../outlook/fleet/steps/count-night.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
 import { FORECASTS } from '../../../tables/forecasts.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import { type CampaignEntry, NIGHTS, type NotRebooted, nightOf, nightTable } from '../../../tables/nights.ts';
-import { addNightEntry, NIGHT_RECORD_STEP } from '../../../tables/steps/add-night-entry.ts';
+import {
+  type CampaignEntry,
+  NIGHTS,
+  type NightEntry,
+  type NotRebooted,
+  nightOf,
+  nightTable,
+  splitByDay,
+} from '../../../tables/nights.ts';
+import { addNightEntry, beganByDay, NIGHT_RECORD_STEP } from '../../../tables/steps/add-night-entry.ts';
 import { refreshServers } from '../../../tables/steps/record-servers.ts';
 import type { CampaignResult } from '../../campaign-result.ts';
 import { type NightSummary, summariseNight } from '../night-summary.ts';
@@ -24,6 +32,7 @@ const MAX_NIGHTS_DELETED_AT_ONCE = 50;
 
 type SavedNight = NightSummary & {
   readonly date: string;
+  readonly isByDay?: true | undefined;
   /** The part of `moves` that other runs have made. Journals of earlier releases lack it. */
   readonly otherMoves?: NightSummary['moves'];
 };
@@ -48,20 +57,28 @@ async function saveNight(
   scope: StepScope,
   result: CampaignResult,
   notRebooted: readonly NotRebooted[],
-) {
+): Promise<SavedNight | undefined> {
   const plannedAt = scope.journal().find(({ key }) => key === 'plan')?.startedAt;
   const start = plannedAt === undefined ? scope.now() : new Date(plannedAt);
   const date = nightOf(start, ctx.zone);
+  const isByDay = beganByDay(ctx, start.getTime());
+  const isOwn = ({ run }: NightEntry): boolean => isInTree(run, rootOfReport(ctx));
+  const readEntries = async (): Promise<NightEntry[]> =>
+    splitByDay((await scope.table(nightTable(date)).all()).values())[isByDay ? 'byDay' : 'atNight'];
+  const earlier = await readEntries();
+  // A run that has done nothing replaces no record, and begins none by day.
+  if (!earlier.some(isOwn) && (isByDay || earlier.some(({ kind }) => kind === 'campaign'))) return undefined;
   const forecast = await scope.table(FORECASTS).get(CAMPAIGN_JOB);
   await addNightEntry(scope, date, {
     kind: 'campaign',
     run: ctx.runId,
+    isByDay,
     endedAt: scope.now().getTime(),
     window: findOpenWindow(ctx, start),
     notRebooted,
     forecast: forecast?.run === ctx.runId ? forecast : undefined,
   });
-  const entries = [...(await scope.table(nightTable(date)).all()).values()];
+  const entries = await readEntries();
   await countNight(scope, date);
   await deleteOldNights(ctx, scope);
   if (result.outcomes.length > 0) {
@@ -71,8 +88,8 @@ async function saveNight(
     if (ctx.options.hosts.length === 0)
       await closeSupersededBreakers(scope, controllersOf(ctx.optionsOf?.(ROLL_SERVICES_JOB), hypervisors));
   }
-  const ofOthers = entries.filter(({ run }) => !isInTree(run, rootOfReport(ctx)));
-  return { date, ...summariseNight(entries), otherMoves: summariseNight(ofOthers).moves };
+  const ofOthers = entries.filter((entry) => !isOwn(entry));
+  return { date, isByDay, ...summariseNight(entries), otherMoves: summariseNight(ofOthers).moves };
 }
 
 async function deleteOldNights(

@@ -12,6 +12,7 @@ import {
 import { recordDecisionRequest, wasDecisionRequested } from '../../../tables/decision-requests.ts';
 import { nightOf } from '../../../tables/nights.ts';
 import { OBSTACLE_AGES } from '../../../tables/plan-obstacles.ts';
+import { beganByDay } from '../../../tables/steps/add-night-entry.ts';
 import type { CampaignResult } from '../../campaign-result.ts';
 import { publishResult } from '../../steps/run-campaign.ts';
 import { withoutClaimed } from '../incident-news.ts';
@@ -44,6 +45,7 @@ export async function reportNight(
     incidents,
     deadlines,
     date,
+    isByDay: savedNight ? savedNight.isByDay : beganByDay(ctx, result.at),
     moves: savedNight?.moves,
     otherMoves: savedNight?.otherMoves,
     operators: ctx.operators,

@@ -4,7 +4,13 @@ import type { WorkingTime } from '../../../common/time/working-time.ts';
 import { longestSilence } from '../policy/policy.ts';
 import { type CompiledRule, dueDateOf, type RuleSubject } from '../policy/policy-rules.ts';
 import type { Finding } from '../polls/patch-feed.ts';
-import type { EvaluationInput, FindingOutcome, TrackedFinding } from './finding-history.ts';
+import {
+  type EvaluationInput,
+  type FindingOutcome,
+  isUrgent,
+  type TrackedFinding,
+} from './finding-history.ts';
+import { packageToUpdate } from './kernel-packages.ts';
 import { isFlagOrCount } from './renewed-findings.ts';
 
 /**
@@ -34,6 +40,8 @@ export interface PollContext {
   /** The policy has a rule about servers that do not report. */
   readonly mindsSilence: boolean;
   readonly resolveAfter: number;
+  /** The keys of the rules whose findings are not urgent. */
+  readonly usualRules: ReadonlySet<string>;
   /** A resolved finding that returns within this time keeps its due date. */
   readonly reopenMs: number;
   /** The due date for a start and a rule; cached. */
@@ -50,6 +58,7 @@ interface OpenedFinding {
 export function createPollContext(
   { poll, policy, now }: Pick<EvaluationInput, 'poll' | 'policy' | 'now'>,
   time: WorkingTime,
+  rules: readonly CompiledRule[],
 ): PollContext {
   const dueDates = new Map<string, string>();
   return {
@@ -61,6 +70,7 @@ export function createPollContext(
     now,
     minAgeMs: durationMs(policy.minServerAge),
     mindsSilence: longestSilence(policy) !== undefined,
+    usualRules: new Set(rules.filter((rule) => !isUrgent(rule)).map(({ key }) => key)),
     resolveAfter: policy.resolve.afterCompletePolls,
     reopenMs: durationMs(policy.reopenKeepsClock),
     dueOf: (start, compiledRule) => {
@@ -84,7 +94,7 @@ export function onSeen(
 ): TrackedFinding {
   if (before === undefined || isClosedForGood(before, pollContext))
     return openFinding(shown, pollContext, earliestStartMs);
-  const updated = withRule(withoutAdoption(before), shown, pollContext);
+  const updated = withRule(withPackage(withoutAdoption(before), shown.finding), shown, pollContext);
   if (updated.resolvedAt !== undefined) {
     const { resolvedAt: _, outcome: _outcome, ...open } = updated;
     return { ...open, reopenedAt: pollContext.takenAt, seenBy: pollContext.seenBy };
@@ -124,6 +134,15 @@ export function onUnconfirmed(before: TrackedFinding, { feed, takenAt }: PollCon
   return { ...before, missed: { ...before.missed, [feed]: { polls: 0, at: takenAt } } };
 }
 
+/** A rule that the site has edited has a new key, which does not show that a finding has changed. */
+export function becomesUrgent(
+  known: TrackedFinding,
+  rule: CompiledRule,
+  { usualRules }: PollContext,
+): boolean {
+  return isUrgent(rule) && usualRules.has(known.rule);
+}
+
 /** ISO 8601 without milliseconds, as stored in rows. */
 export function toIsoSeconds(instant: Date): string {
   return `${instant.toISOString().slice(0, 19)}Z`;
@@ -133,6 +152,12 @@ function withoutAdoption(known: TrackedFinding): TrackedFinding {
   if (known.adopted === undefined) return known;
   const { adopted: _, ...rest } = known;
   return rest;
+}
+
+/** A poll that names no package leaves the known one, because Pakiti's lookup of packages may fail. */
+function withPackage(known: TrackedFinding, finding: Finding): TrackedFinding {
+  const name = packageToUpdate(finding) ?? known.package;
+  return name === known.package ? known : { ...known, package: name };
 }
 
 /** Whether the finding cannot reopen with its old due date: it was closed too long ago, or its owner was released from it. */
@@ -151,11 +176,13 @@ function openFinding(
 ): TrackedFinding {
   const since = pollContext.takenAt;
   const start = findGraceStart(finding, compiledRule, since, earliestStartMs);
+  const name = packageToUpdate(finding);
   const variants = pollContext.opened.get(finding.id) ?? [];
   const equalVariant = variants.find(
     ({ tracked, lastDay }) =>
       tracked.rule === compiledRule.key &&
       tracked.kind === kind &&
+      tracked.package === name &&
       (tracked.start ?? since) === start &&
       (tracked.counted ?? false) === counted &&
       lastDay === compiledRule.lastDay,
@@ -164,6 +191,7 @@ function openFinding(
   const tracked: TrackedFinding = {
     id: finding.id,
     kind,
+    package: name,
     since,
     start: start === since ? undefined : start,
     rule: compiledRule.key,
@@ -200,14 +228,20 @@ function withRule(
   pollContext: PollContext,
 ): TrackedFinding {
   if (before.rule === compiledRule.key) return before.kind === kind ? before : { ...before, kind };
+  const now = toIsoSeconds(pollContext.now);
+  const ruled = {
+    ...before,
+    kind,
+    rule: compiledRule.key,
+    ...(becomesUrgent(before, compiledRule, pollContext) && { urgentAt: now }),
+  };
   const start = compiledRule.clockStart === 'advisory' ? (before.start ?? before.since) : before.since;
   const dueFromStart = pollContext.dueOf(start, compiledRule);
-  if (dueFromStart >= before.due) return { ...before, kind, rule: compiledRule.key, due: dueFromStart };
-  const now = toIsoSeconds(pollContext.now);
+  if (dueFromStart >= before.due) return { ...ruled, due: dueFromStart };
   const dueFromNow = pollContext.dueOf(now, compiledRule);
   const hasInstalledFix = before.kind !== 'reboot' && compiledRule.rule.match.rebootRequired === true;
-  if (dueFromNow >= before.due || hasInstalledFix) return { ...before, kind, rule: compiledRule.key };
-  return { ...before, kind, rule: compiledRule.key, due: dueFromNow, worseAt: now };
+  if (dueFromNow >= before.due || hasInstalledFix) return ruled;
+  return { ...ruled, due: dueFromNow, worseAt: now };
 }
 
 /** Returns the finding itself if the feed has not missed it. */

@@ -118,7 +118,7 @@ export function whyNoRetry({
 }
 
 /** A killed run has released its hosts, so nothing else would keep its commands from running twice at once. */
-export function whyTooEarly(run: RunDetails): string | undefined {
+export function whyCommandsRemain(run: RunDetails): string | undefined {
   const commands = ownCommands(run);
   if (!isOver(run.state) || commands.length === 0 || targetsOfRun(run, 'interrupted').length === 0)
     return undefined;
@@ -131,5 +131,5 @@ export function whyNoRealRetry(
   run: RunDetails,
 ): string | undefined {
   if (!engine.jobs.has(run.job)) return `there is no longer a job named ${run.job}`;
-  return whyNoRetry(run) ?? whyNoChanges(config, run.job) ?? whyTooEarly(run);
+  return whyNoRetry(run) ?? whyNoChanges(config, run.job) ?? whyCommandsRemain(run);
 }

@@ -9,7 +9,7 @@ import { ONLY_HOSTS, OUTSIDE_WINDOW } from '../yaml-jobs/options.ts';
 import { formatSharedSteps, sharedStepsOf } from '../yaml-jobs/shared-steps.ts';
 import { targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
 import { defineAction, OptionalWhy } from './action.ts';
-import { whyNoRetry, whyTooEarly } from './pending-actions.ts';
+import { whyCommandsRemain, whyNoRetry } from './pending-actions.ts';
 import { getRun } from './resolve-name.ts';
 import { startRun } from './start-run.ts';
 
@@ -56,7 +56,7 @@ export const RETRY_RUN = defineAction({
     const hosts = held ? targetsOfRun(run, 'failed', 'interrupted', 'held') : targetsToRetry(run);
     const refusal =
       whyNoRetry(run) ??
-      (go ? whyTooEarly(run) : undefined) ??
+      (go ? whyCommandsRemain(run) : undefined) ??
       (hosts.length === 0
         ? `${id} has no host that failed or was ${held ? 'interrupted or skipped' : 'interrupted'}`
         : undefined);

@@ -63,7 +63,11 @@ const jobs: Record<string, Job> = {
   plans: {
     title: 'Plan the night',
     summary: 'Plans',
-    options: z.strictObject({ limit: z.int().default(5), hosts: z.array(z.string()).default([]) }),
+    options: z.strictObject({
+      limit: z.int().default(5),
+      hosts: z.array(z.string()).default([]),
+      zones: z.array(z.enum(['east', 'west'])).optional(),
+    }),
     run: (ctx) => planning.then(() => ctx.report({ headline: `${servers} servers move` })),
   },
 };
@@ -215,6 +219,10 @@ describe('starting a job', () => {
     await reaches(previewOf(page), 'succeeded', 'failed');
     return kim.open(page.path);
   }
+
+  it('names the values that a list allows', async () => {
+    expect((await kim.open('/jobs/plans')).text).toContain('Choose from east, west.');
+  });
 
   it('shows the error for an invalid job option next to its form field, and keeps what was typed', async () => {
     const { status, html } = await (await kim.open('/jobs/plans')).press('Preview', {

@@ -106,6 +106,12 @@ it.for([
   },
 );
 
+it('offers to go back from each running kernel', async () => {
+  const { html } = await kim.open('/hypervisors');
+
+  expect(html.match(/(?<=\/do\/go-back\?kernel=)[\d.-]+/g)).toEqual(['6.1.0-28', '6.1.0-18']);
+});
+
 it('jumps to a day in the list of runs', async () => {
   const day = (ahead: number) =>
     new Date(Date.now() + ahead * 86_400_000).toLocaleDateString('sv', { timeZone: site.config.timezone });

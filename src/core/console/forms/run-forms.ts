@@ -233,12 +233,12 @@ async function retry(visit: Visit, run: RunDetails): Promise<FormConfirmation | 
   const verdict = judgeStartNow(visit, { job: run.job, options });
   if (verdict.kind === 'refused') return nothingChanged(verdict.why);
   // Only the page of the job can start it outside its window.
-  const isPreview = verdict.kind === 'closed-window';
+  const previewsFirst = verdict.kind === 'closed-window';
   const what = targetsOfRun(run, 'interrupted').length > 0 ? 'unfinished hosts' : 'failed hosts';
   return {
     title: `Retry "${runTitle(visit.engine, run)}" on ${formatHostsToRetry(run)}?`,
     facts: [
-      isPreview
+      previewsFirst
         ? `${verdict.why} You first see a preview for ${formatList(failed, 20)}.`
         : `The job will run again on ${formatList(failed, 20)}. This is not a dry run.`,
       ...(await optionFacts(visit, run.job, options)),
@@ -257,13 +257,13 @@ async function retry(visit: Visit, run: RunDetails): Promise<FormConfirmation | 
         ],
       },
     }),
-    button: isPreview ? 'Preview' : `Retry ${what}`,
+    button: previewsFirst ? 'Preview' : `Retry ${what}`,
     async submit({ held: withHeld, why }) {
       const { id } = await perform(visit, RETRY_RUN, {
         params: { id: run.id },
-        body: { go: !isPreview, held: withHeld === 'true', why },
+        body: { go: !previewsFirst, held: withHeld === 'true', why },
       });
-      if (isPreview) return { text: '', next: withQuery(pathTo('jobs', run.job), { preview: id }) };
+      if (previewsFirst) return { text: '', next: withQuery(pathTo('jobs', run.job), { preview: id }) };
       return { text: 'The retry has started.', next: pathTo('runs', id) };
     },
   };

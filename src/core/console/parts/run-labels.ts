@@ -80,7 +80,7 @@ function fullLine(run: RunBrief): string {
 }
 
 /** The line with the options that set the run apart. */
-export function optionsOf({ ownOptions }: Pick<RunBrief, 'ownOptions'>): HtmlContent {
+export function optionsCode({ ownOptions }: Pick<RunBrief, 'ownOptions'>): HtmlContent {
   return ownOptions && html`<code class="options" data-verbatim>${formatOptions(ownOptions)}</code>`;
 }
 

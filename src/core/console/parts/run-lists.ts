@@ -11,7 +11,7 @@ import { byTone } from './icons.ts';
 import { pathTo, withQuery } from './links.ts';
 import { paged } from './lists.ts';
 import { richText } from './report-lines.ts';
-import { optionsOf, runBadge, runLine, runTitle, withShortUuids } from './run-labels.ts';
+import { optionsCode, runBadge, runLine, runTitle, withShortUuids } from './run-labels.ts';
 import { when } from './times.ts';
 
 /** Failures first; otherwise the order stays. */
@@ -19,6 +19,11 @@ export function urgentFirst(runs: Iterable<RunBrief>): RunBrief[] {
   return Array.from(runs, (run) => ({ run, tone: runBadge(run).tone }))
     .toSorted(byTone)
     .map(({ run }) => run);
+}
+
+/** Whether somebody has started the run only to see what it would do. The dry runs of a schedule are its results. */
+export function isPreview({ engine }: Visit, { job, acting, trigger }: RunBrief): boolean {
+  return !acting && trigger.kind !== 'cron' && engine.jobs.get(job)?.job.hasNoDryRun !== true;
 }
 
 /** `namedBy`: runs of a single job are told apart by their time, not by their title. */
@@ -32,8 +37,9 @@ export function runList(visit: Visit, runs: readonly RunBrief[], namedBy: 'title
         ? { name: capitalised(time), aside: state }
         : { name: runTitle(visit.engine, run), aside: `${state}, ${time}` }),
       href: pathTo('runs', run.id),
-      tone,
-      detail: run.ownOptions ? [optionsOf(run), runLine(run)] : runLine(run),
+      // A preview that went well is no success of the job.
+      tone: tone === 'done' && isPreview(visit, run) ? 'fine' : tone,
+      detail: run.ownOptions ? [optionsCode(run), runLine(run)] : runLine(run),
     };
   });
   return itemList(items);

@@ -2,17 +2,18 @@
 
 import { findJob } from '../../actions/find-job.ts';
 import { jsonSchemaOf } from '../../actions/job-options.ts';
+import type { StartVerdict } from '../../actions/start-verdict.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { assertMayStart } from '../../http/option-permissions.ts';
 import { OUTSIDE_WINDOW } from '../../yaml-jobs/options.ts';
 import { findPreview, judgePreview, startedFrom } from '../forms/start-form.ts';
 import { mayChange, whoMay } from '../parts/actions.ts';
-import { badge, buttons, card, link, linkButton, shortened } from '../parts/blocks.ts';
+import { badge, buttons, card, link, linkButton, notice, shortened } from '../parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { hereWith } from '../parts/lists.ts';
 import { reportDetails } from '../parts/report.ts';
-import { optionsOf, runBadge, runLine } from '../parts/run-labels.ts';
+import { optionsCode, runBadge, runLine } from '../parts/run-labels.ts';
 import { notesTable } from '../parts/run-lists.ts';
 import { whenWithDistance } from '../parts/times.ts';
 import { changesBetween } from '../preview.ts';
@@ -25,16 +26,17 @@ export const OPTIONS_FORM = 'job-options';
 
 export async function previewCard(visit: Visit, preview: RunDetails): Promise<Html> {
   const { id, state, report, notes, createdAt } = preview;
+  const verdict = judgePreview(visit, preview);
   const summary =
     state === 'succeeded'
       ? html`<p class="total">${report?.headline ?? 'The dry run reported nothing.'}</p>${await changes(visit, preview)}`
       : html`<p>${badge(runBadge(preview))} ${runLine(preview)}</p>`;
   const content = [
-    html`<div class="body section" aria-live="polite">${summary}${optionsOf(preview)}</div>`,
+    html`<div class="body section" aria-live="polite">${summary}${optionsCode(preview)}${verdict.kind === 'closed-window' && notice('waits', verdict.why)}</div>`,
     report?.sheet || report?.lines?.length
       ? reportDetails(visit, report)
       : notes.length > 0 && notesTable(visit, notes),
-    html`<div class="body">${buttons(await nextStep(visit, preview), link(pathTo('runs', id), 'View the dry run'))}</div>`,
+    html`<div class="body">${buttons(await nextStep(visit, preview, verdict), link(pathTo('runs', id), 'View the dry run'))}</div>`,
   ];
   return card('What it would do', content, html`<small>as of ${whenWithDistance(createdAt, visit)}</small>`);
 }
@@ -54,11 +56,10 @@ async function changes(visit: Visit, preview: RunDetails): Promise<HtmlContent> 
   </ul>`;
 }
 
-async function nextStep(visit: Visit, preview: RunDetails): Promise<HtmlContent> {
+async function nextStep(visit: Visit, preview: RunDetails, verdict: StartVerdict): Promise<HtmlContent> {
   if (!isOver(preview.state)) return linkButton(hereWith(visit, {}), 'Refresh');
   const started = await startedFrom(visit, preview);
   if (started !== undefined) return linkButton(pathTo('runs', started), 'View the run that was started');
-  const verdict = judgePreview(visit, preview);
   if (verdict.kind === 'refused') return html`<p>${verdict.why}</p>`;
   const isClosed = verdict.kind === 'closed-window';
   const options = preview.options as Readonly<Record<string, unknown>>;
@@ -71,7 +72,6 @@ async function nextStep(visit: Visit, preview: RunDetails): Promise<HtmlContent>
       startButton('outside', 'Start now, outside the window'),
   ].filter((button) => button !== false);
   return [
-    isClosed && html`<p>${verdict.why}</p>`,
     // Enter in a field presses the first button of the form, which must not be a start.
     starts.length > 0 &&
       html`<button form="${OPTIONS_FORM}" hidden></button>${starts}<p class="once-edited" role="status">You have changed the options, so this preview no longer applies. Preview the job again.</p>`,

@@ -45,7 +45,7 @@ import {
   valuesOfRun,
 } from '../parts/option-fields.ts';
 import { jobTitle, runBadge } from '../parts/run-labels.ts';
-import { runList } from '../parts/run-lists.ts';
+import { isPreview, runList } from '../parts/run-lists.ts';
 import { scriptsCard } from '../parts/scripts.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
@@ -137,12 +137,11 @@ export async function jobPage(visit: Visit, rejected?: RejectedInput): Promise<C
   };
 }
 
-/** The latest runs of a job without its previews, newest first. The dry runs of a schedule are its results. */
-async function readResults({ engine }: Visit, job: string): Promise<RunBrief[]> {
-  const hasNoDryRun = engine.jobs.get(job)?.job.hasNoDryRun === true;
+/** The latest runs of a job without its previews, newest first. */
+async function readResults(visit: Visit, job: string): Promise<RunBrief[]> {
   for (let count = LATEST_RUNS; ; count *= 4) {
-    const runs = await engine.runs.latest(job, Math.min(count, MAX_RUNS_READ));
-    const results = runs.filter(({ acting, trigger }) => acting || hasNoDryRun || trigger.kind === 'cron');
+    const runs = await visit.engine.runs.latest(job, Math.min(count, MAX_RUNS_READ));
+    const results = runs.filter((run) => !isPreview(visit, run));
     if (results.length >= LATEST_RUNS || runs.length < count) return results.slice(0, LATEST_RUNS);
   }
 }
@@ -264,8 +263,7 @@ async function optionsCard(
     ${more.length > 0 && html`<details id="more-options"><summary>More options <small>${more.length}</small></summary>${groups}</details>`}
   </div>`;
   const hint =
-    fields.length > 0 &&
-    html`<small>Empty fields keep their configured values. Separate the items of a list with commas.</small>`;
+    fields.length > 0 && html`<small>Empty fields keep their configured values. Write lists as a, b.</small>`;
   const subject = { job, preview: preview?.id, before: visit.query.before };
   const action = formPath(visit, { form: 'preview', subject });
   return card('Options', postForm(visit, action, controls, OPTIONS_FORM), hint);

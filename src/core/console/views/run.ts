@@ -46,7 +46,7 @@ import { richText } from '../parts/report-lines.ts';
 import {
   childName,
   jobTitle,
-  optionsOf,
+  optionsCode,
   runBadge,
   runLine,
   runTitle,
@@ -128,7 +128,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
       .map((one) => one.id),
     body: [
       heading(title, { trail, lead, aside: controls(visit, run) }),
-      run.ownOptions && html`<p class="quiet">${optionsOf(run)}</p>`,
+      run.ownOptions && html`<p class="quiet">${optionsCode(run)}</p>`,
       needsSection(visit, needs),
       failure,
       leftRunning.length > 0 &&

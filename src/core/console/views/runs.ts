@@ -27,7 +27,7 @@ import { needsSection } from '../parts/need-cards.ts';
 import {
   childName,
   jobTitle,
-  optionsOf,
+  optionsCode,
   RUN_BADGES,
   runBadge,
   runLine,
@@ -188,7 +188,7 @@ async function runTable(
   const steps = await currentSteps(visit, runs);
   const rows = runs.map(async (run) => [
     withDetail(
-      [link(pathTo('runs', run.id), runTitle(visit.engine, run)), optionsOf(run)],
+      [link(pathTo('runs', run.id), runTitle(visit.engine, run)), optionsCode(run)],
       `${run.acting ? 'Started' : 'Dry run started'} ${when(run.createdAt, visit)} by ${startedBy(run)}`,
     ),
     badge(runBadge(run)),

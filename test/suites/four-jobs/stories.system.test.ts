@@ -42,8 +42,8 @@ it('keeps overdue servers and a security release in view, with the same numbers 
   const seen = await play('nobody acts');
   const { status, firstPage, latestMail } = seen.views[0]!;
 
-  // Once in the weekly report, and once when they are escalated. Owners get reminders on the other days.
-  expect(daysOf(seen, '3 servers are overdue')).toEqual([8, 10]);
+  // Operators hear of them when they are escalated. Until then, reminders may still help.
+  expect(daysOf(seen, '3 servers are overdue')).toEqual([10]);
   const numbers: Record<string, [status: RegExp | null, page: RegExp | null, mail: RegExp | null]> = {
     patched: [
       /(\d+ of \d+) hypervisors are patched/,

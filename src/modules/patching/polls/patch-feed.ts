@@ -98,6 +98,8 @@ export interface Poll {
   readonly hosts: readonly ReportedHost[];
 }
 
+export const NO_HOSTS = 'the list is empty: either no host has a finding, or no host reports to this feed';
+
 /** What a feed needs to remember of one list to verify the next. */
 export type FeedCheckpoint = {
   /** The last host of each finding in the list, the very last first. */

@@ -16,6 +16,7 @@ import { replyActions } from '../../openstack/owners/reply-mails.ts';
 import type { EvaluatedServer } from '../findings/finding-history.ts';
 import { quote } from '../findings/tasks.ts';
 import { contradictsItself } from '../notices/notice-triggers.ts';
+import { NO_HOSTS } from '../polls/patch-feed.ts';
 import { clearCommand } from './address-report.ts';
 import { type ComplianceDay, formatAge, serverPath } from './compliance-day.ts';
 import { describeShortfall } from './describe-shortfall.ts';
@@ -293,6 +294,7 @@ export function warningItems(
 ): ReportItem[] {
   const warningAbout = (subject: string) => (text: string) => ({
     subject,
+    code: text === NO_HOSTS ? 'empty-list' : undefined,
     text: plainName(text, MAX_WARNING_LENGTH),
   });
   const names = formatList(

@@ -206,8 +206,9 @@ function otherNeeds(day: ComplianceDay): ItemNeed[] {
       title: 'Warnings',
       lasts: 'as a note',
       items: warningItems(day, day.reportingStrangers),
-      // The numbers in a warning change from day to day.
-      keysOf: ({ code, text }) => (code === 'unmatched' ? [] : [JSON.stringify(text).replaceAll(/\d+/g, '')]),
+      // An empty list and unknown hosts are often normal, and the numbers in a warning change from day to day.
+      keysOf: ({ code = '', text }) =>
+        ['empty-list', 'unmatched'].includes(code) ? [] : [JSON.stringify(text).replaceAll(/\d+/g, '')],
       clause: (count) => `the patch checks have ${formatCount(count, 'warning')}`,
       advice: 'Some findings may be missed or misjudged.',
     },

@@ -22,7 +22,7 @@ import { workingTimeOf } from '../policy/policy.ts';
 import { referencesOfOptions } from '../policy/policy-references.ts';
 import { hostName } from '../polls/feed-match.ts';
 import { findHypervisors } from '../polls/hypervisor-hosts.ts';
-import type { Poll, ReportedHost } from '../polls/patch-feed.ts';
+import { NO_HOSTS, type Poll, type ReportedHost } from '../polls/patch-feed.ts';
 import { adoptFindings } from '../polls/removed-feeds.ts';
 import { breakerFor, feedBreaker, newestReportIn } from '../polls/shrunken-feed.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
@@ -75,7 +75,6 @@ export type PollSummary = {
 
 /** Rows written per step, so that the Redis script stays short. */
 const ROWS_AT_ONCE = 5000;
-const NO_HOSTS = 'the list is empty: either no host has a finding, or no host reports to this feed';
 const MAX_WARNINGS = 20;
 const MAX_WARNING_LENGTH = 300;
 

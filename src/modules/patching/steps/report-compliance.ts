@@ -85,7 +85,9 @@ async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<
   const mail = decisionSummary.report.mail ?? mailOfEarlierRelease(run);
   const reported = scope.table(PATCH_REPORTS);
   const before = await reported.get(ctx.options.feed);
-  const replies = handlesReplies(ctx) ? await newReplies(scope) : [];
+  const unmailed = handlesReplies(ctx) ? await newReplies(scope) : [];
+  // The night that an owner has chosen for a restart is no matter for this report.
+  const replies = unmailed.filter(({ topic, answer }) => topic === 'patch' || answer === 'not-mine');
   const hasNews = mail.hasNews || before?.postponedSince !== undefined || kept !== undefined;
   const isUpdateDue = (mail.hasUpdate || replies.length > 0) && isWeekOver(before?.at, scope.now());
   if (!hasNews && !isUpdateDue) return;
@@ -100,7 +102,7 @@ async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<
     at,
     completeAt: mail.isComplete ? at : before?.completeAt,
   });
-  markAsMailed(scope, replies);
+  markAsMailed(scope, unmailed);
   if (ctx.operators.length === 0) return;
   const sections = [
     ...mail.sections,

@@ -100,7 +100,7 @@ it('notifies the owners of the servers in a patch list once, and previews their 
   for (const { owner, name } of [first!, second!]) {
     const [mail, ...more] = await mailsTo(owner);
     expect(more).toEqual([]);
-    expect(mail?.subject).toMatch(/^1 of your servers needs security updates by /);
+    expect(mail?.subject).toMatch(/^Urgent: 1 of your servers needs security updates by /);
     expect(mail?.text).toContain(name);
     expect(mail?.text).toContain('openssl 3.0.11 has a critical vulnerability (CVE-2026-1234)');
     expect(mail?.messageId).toMatch(new RegExp(`^<patch-compliance\\.${owner.split('@')[0]}.*\\.first\\.`));
@@ -113,7 +113,7 @@ it('notifies the owners of the servers in a patch list once, and previews their 
     exit: 0,
     err: expect.stringContaining('If nothing changes, this notice will be sent no earlier than'),
   });
-  expect(next.out).toMatch(/^Subject: Reminder: 1 of your servers needs security updates by /);
+  expect(next.out).toMatch(/^Subject: Urgent: 1 of your servers needs security updates by /);
   expect(next.out).toContain(first!.name);
   expect(nobody).toMatchObject({ exit: 2, out: '', err: expect.stringContaining('x@nobody.example') });
 });

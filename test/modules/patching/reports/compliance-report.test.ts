@@ -1,7 +1,7 @@
 /** The compliance report for operators. */
 import { describe, expect, it } from 'vitest';
 import { endingSoon } from '../../../../src/modules/patching/policy/exemptions.ts';
-import type { ReportedHost } from '../../../../src/modules/patching/polls/patch-feed.ts';
+import { NO_HOSTS, type ReportedHost } from '../../../../src/modules/patching/polls/patch-feed.ts';
 import type { ComplianceDay } from '../../../../src/modules/patching/reports/compliance-day.ts';
 import { describeCompliance } from '../../../../src/modules/patching/reports/compliance-report.ts';
 import { ALICE, NoticeSite } from '../support/notices.ts';
@@ -163,6 +163,12 @@ describe('the mail to operators', () => {
 
     expect(mail).toMatchObject({ hasNews: true, subject: '1 server has findings, but no owner' });
     expect(keysOf(mail)).toEqual(['summary', 'no-owner']);
+  });
+
+  it('does not take an empty list for news, because every server may be patched', () => {
+    const empty = { ...dayOf(11).poll, warnings: [NO_HOSTS] };
+
+    expect(mailOn(11, { lastReport, poll: empty }).hasNews).toBe(false);
   });
 
   it('does not take a changed number in a warning for news', () => {

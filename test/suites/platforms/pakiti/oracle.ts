@@ -56,10 +56,13 @@ const RULES: readonly Rule[] = [
     ({ mentioned }, count) => mentioned.length === Number(count),
   ],
   [
-    /^(\w+: |)(\d+) (?:of your servers|servers? in your project) needs? (?:security updates|attention)(?:, the first)?(?: (?:by|since) (.+))?$/,
+    /^([\w ]+: |)(\d+) (?:of your servers|servers? in your project) needs? (?:security updates|attention)(?:, the first)?(?: (?:by|since) (.+))?$/,
     (reading, prefix, count, day = '') =>
       reading.asked.length === Number(count) &&
-      reading.text.includes(prefix === 'Overdue: ' ? `deadline was ${day}` : `steps below by ${day}`) &&
+      (prefix.startsWith('Overdue')
+        ? ['deadline was']
+        : ['steps below by', ...(prefix === 'Urgent: ' ? ['earlier problems was'] : [])]
+      ).some((words) => reading.text.includes(`${words} ${day}`)) &&
       (prefix !== 'Reminder: ' || reading.asked.some(({ id }) => reading.deadlines.has(id))),
   ],
   [
@@ -75,6 +78,16 @@ const RULES: readonly Rule[] = [
     ({ asked, deadlines }) => asked.every(({ id }) => deadlines.has(id)),
   ],
   [
+    /^This is urgent because of (\S+) on (.+?)(?:, with a deadline of .+)?\.$/,
+    ({ asked, checked }, cve, names) =>
+      checked.get(cve) === 'EGI-Critical' &&
+      names
+        .split(/, | and /)
+        .every((name) =>
+          asked.some((one) => one.name === name && one.reports.some(({ holes }) => holes.has(cve))),
+        ),
+  ],
+  [
     /^Please .* the steps below by (.+)\.$/,
     (reading, time) => {
       reading.deadline = Date.parse(time);
@@ -82,7 +95,7 @@ const RULES: readonly Rule[] = [
     },
   ],
   [
-    /^The (?:first )?deadline was (.+)\.$/,
+    /^The (?:first )?deadline (?:for earlier problems )?was (.+)\.$/,
     // The owner was asked to act by then, or sooner.
     ({ asked, deadlines, now }, time) =>
       Date.parse(time) <= now &&

@@ -40,13 +40,13 @@ export function newRepliesMail(site: MailSite, replies: readonly OwnerReply[], n
       actions: replyActions(group.id),
     };
   };
-  const toDecide = open.length === 0 ? '' : `, ${open.length} waiting for a decision`;
+  const toDecide = `${formatCount(open.length, 'reply from an owner is', 'replies from owners are')} waiting for your decision`;
   const count = formatCount(groups.length, 'new reply', 'new replies');
   const all = { label: 'List all replies', command: 'nightshift replies', path: REPLIES_PATH };
   const waiting = ` ${formatCount(open.length, 'is', 'are')} waiting for your decision.`;
   return operatorMail(
     site,
-    `${count} from owners${toDecide}`,
+    open.length === 0 ? `${count} from owners` : toDecide,
     {
       headline: `Owners have sent ${count}.${open.length === 0 ? '' : waiting}`,
       sections: [

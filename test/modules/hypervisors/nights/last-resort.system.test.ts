@@ -172,7 +172,7 @@ it('mails a request for an exception to the operators at once, and its acceptanc
   const mailsAbout = async (words: string) =>
     (await site.mails()).filter(({ subject }) => subject.includes(words));
   await reply(site, { answer: 'more-time', until: '2027-02-01' });
-  expect(await mailsAbout('waiting for a decision')).toMatchObject([{ to: [OPERATOR] }]);
+  expect(await mailsAbout('waiting for your decision')).toMatchObject([{ to: [OPERATOR] }]);
 
   const context = {
     ...actionContext({ engine: site.engine, config }, 'kim', 'cli'),

@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import { type EpochMs, toIso } from '../../../common/time/instant.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';

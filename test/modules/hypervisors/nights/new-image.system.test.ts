@@ -72,7 +72,7 @@ it('stops both if a kernel and an image are untried, and neither if both are goo
     deployImage(site, qemu);
     await site.passNights(2);
 
-    const stopped = (await site.stops()).map((name) => name.split(' ')[0]).toSorted();
+    const stopped = (await site.stops()).map((name) => name.replace(/ .*/, '')).toSorted();
     expect([stopped, site.reboots()]).toEqual([stops, reboots]);
   }
 });

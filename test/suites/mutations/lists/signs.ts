@@ -24,8 +24,8 @@ export const SIGN_GUARDS = [
   ...mutantsOf(`${SOURCE}/harm/doubts/weigh-doubts.ts`, RULES, [
     [
       'a failed boot beside a good one stops the kernel',
-      '[...previous.guests, ...guests]',
-      '[...previous.guests, ...guests].filter(hasNotBooted)',
+      '[...previous[1], ...guests]',
+      '[...previous[1], ...guests].filter(hasNotBooted)',
     ],
     ['two silent guests of a trial stop nothing', 'weighSilenceOfTrial,', ''],
     ['no number of silent guests stops a tried update', 'weighLaterSilence,', ''],

@@ -70,7 +70,7 @@ export const STOPS: readonly Mutant[] = [
     ],
   ),
   ...mutantsOf(`${SOURCE}/names/update.ts`, TRIALS, [
-    ['a new QEMU counts as its proven kernel', 'brings.added.length === 0', 'true'],
+    ['a new QEMU counts as its proven kernel', '|| brings.added.length === 0', '|| true'],
   ]),
   ...mutantsOf(`${SOURCE}/names/update.ts`, UPDATES, [
     ['a QEMU that came with a rejected kernel counts as proven', 'abandoned?.brings?.added ?? []', '[]'],

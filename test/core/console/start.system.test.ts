@@ -1,5 +1,7 @@
 /** Starting jobs by day, without JavaScript: what the form shows is what runs, and its options stay with the run. */
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { eventually } from '../../support/engine.ts';
 import { OPERATE } from '../http/support/server.ts';
 import { ConsoleClient, type FetchedPage } from './support/client.ts';
 import { type DaySite, openDaySite } from './support/day-site.ts';
@@ -67,6 +69,16 @@ it('keeps the options with a run, and offers to run it again, but not outside th
 
   expect(again.html).toMatch(/name="options.note"[^>]*value="fail once"/);
   expect(again.html).not.toContain('<option value="true" selected');
+});
+
+it('names the options in the failure mail, and in the confirmation of a retry', async () => {
+  const mail = await eventually('the failure mail', async () =>
+    site.testBed.sent.find(({ subject }) => subject.includes('restart-web')),
+  );
+  const retry = await (await kim.open('/')).follow('Retry 1 failed host…');
+
+  expect(mail.text).toContain("Options: note='fail once' outsideWindow=true");
+  expect(retry.text).toContain("Options: note='fail once' onlyHosts=web2");
 });
 
 it('does not count previews among the results of a job', async () => {

@@ -9,6 +9,7 @@ import type { Json } from '../../../../src/core/engine/job.ts';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import { jobSchedule } from '../../../../src/core/installation/scheduled-starts.ts';
+import { alertMail } from '../../../../src/core/mail/alert-mail.ts';
 import { readYamlJob } from '../../../../src/core/yaml-jobs/yaml-job.ts';
 import { zoneWithHour } from '../../../../src/simulation/demo/scenario.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
@@ -78,6 +79,7 @@ export async function openDaySite({ isWindowOpen }: { readonly isWindowOpen: boo
       },
     }),
     engine: {
+      alertMail: (alert) => alertMail(alert, { operators: ['ops@example.org'] }),
       clientsFor: async ({ job }) => {
         const { armed, window } = jobSchedule(site.config, job);
         return clientsOver({

@@ -2,6 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { MemoryLoad } from '../../openstack/fleet/memory-load.ts';
+import type { GroupStrains, StrainedGroup } from '../../openstack/fleet/soft-groups.ts';
 import type { ServerReview } from '../harm/describe-harm.ts';
 import type { NextTurns, Obstructed } from '../outlook/fleet/obstructed.ts';
 import type { RebootPlan, RebootPlanInput } from '../planner/reboot-plan.ts';
@@ -19,6 +20,10 @@ export type ReportedPlan = RebootPlan & {
   readonly loadBefore?: MemoryLoad | undefined;
   /** Only in a dry run that would move servers. */
   readonly plannedLoad?: MemoryLoad | undefined;
+  /** Journals of earlier releases lack it. */
+  readonly strainsBefore?: GroupStrains;
+  /** The soft groups that the drains would strain. Only in a dry run that would move servers. */
+  readonly plannedStrains?: readonly StrainedGroup[];
 };
 
 /** The hypervisors of a plan that other runs have worked on during the campaign, such as runs of earlier nights. */
@@ -56,6 +61,8 @@ export interface CampaignResult extends CampaignStop {
   readonly servers?: ServerReview;
   /** Absent until the night has been reviewed, and if no server had to move. */
   readonly loadAfter?: MemoryLoad | undefined;
+  /** The soft groups that the night's moves have strained. Absent until the night has been reviewed. */
+  readonly strainedGroups?: readonly StrainedGroup[] | undefined;
   /** A sentence about a fault that has interrupted the night, and is over. */
   readonly passedFault?: string | undefined;
   /** The site's time zone. */

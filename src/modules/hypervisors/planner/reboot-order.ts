@@ -13,6 +13,12 @@ import { beginSentence } from '../../../common/text/sentence.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { type MemoryLoad, measureLoad } from '../../openstack/fleet/memory-load.ts';
+import {
+  asStrainedGroup,
+  listMoreStrained,
+  measureStrains,
+  type StrainedGroup,
+} from '../../openstack/fleet/soft-groups.ts';
 import { endOfNotices } from '../names/reason-times.ts';
 import { SAME_NIGHT_MS } from '../notices/restart-dates/revised-dates.ts';
 import { withWhy } from '../obstacles/describe-reason.ts';
@@ -134,18 +140,19 @@ function arrangeWithFirstBoots(
   return onlyAddsRestarts(queue, rearranged.drainable) ? arranged : rearranged;
 }
 
-/** The load of the cloud after the drains of a plan. */
-export function projectLoad(
+/** The load of the cloud after the drains of a plan, and the soft groups that they would strain. */
+export function projectDrains(
   rawInput: RebootPlanInput,
   order: readonly PlannedReboot[],
-): MemoryLoad | undefined {
+): { plannedLoad: MemoryLoad | undefined; plannedStrains: StrainedGroup[] } {
   const planned = new PlannedFleet(prepareInput(rawInput).input);
   for (const { name, restarts = [] } of order) {
     const staying = planned.serversOn(name).filter((server) => restarts.some(({ id }) => id === server.id));
     const drain = planned.findDrain(name) ?? planned.findDrainWithRestarts(name, staying);
     if (drain !== undefined) planned.reboot(name, drain);
   }
-  return measureLoad(planned.hypervisors);
+  const strained = listMoreStrained(planned.fleet, measureStrains(rawInput.fleet));
+  return { plannedLoad: measureLoad(planned.hypervisors), plannedStrains: strained.map(asStrainedGroup) };
 }
 
 function unlessEmpty<Item>(list: readonly Item[]): readonly Item[] | undefined {

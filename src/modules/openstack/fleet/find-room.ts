@@ -4,6 +4,7 @@ import { formatCount, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from './cloud.ts';
+import { isHardGroup } from './group-ties.ts';
 import { bindingTypeOf, type HostType, hostTypeOf } from './host-types.ts';
 import {
   ANYWHERE,
@@ -15,6 +16,7 @@ import {
   whyIncompatible,
 } from './migration-compatibility.ts';
 import { amounts, fits, freeOn, minus, NOTHING, physicalMbOf, plus } from './resources.ts';
+import { countMembers, type StrainRanking, strainOfArrival } from './soft-groups.ts';
 
 export type Room =
   | {
@@ -29,7 +31,7 @@ const RETRIES = { spread: 100, packed: 2000 };
 
 const NONE: ReadonlySet<string> = new Set();
 
-/** A guest with the zone that it must stay in, if any, and its hard server groups. */
+/** A guest with the zone that it must stay in, if any, and its server groups. */
 interface ServerToPlace {
   readonly server: Server;
   readonly zone: string | undefined;
@@ -42,7 +44,10 @@ interface ServerToPlace {
   readonly bindingType: HostType | undefined;
   /** What a target of another type adds to its rank. */
   readonly otherTypeRank: number;
-  readonly groups: readonly HardGroup[];
+  /** Its hard groups. */
+  readonly groups: readonly CountedGroup[];
+  /** Absent unless soft groups are weighed. */
+  readonly softGroup: WeighedGroup | undefined;
 }
 
 export interface RoomQuestion extends MigrationRules {
@@ -50,6 +55,8 @@ export interface RoomQuestion extends MigrationRules {
   readonly cold?: readonly Server[];
   /** What a target adds to its rank if it is not of the guest's host type. Default: 1. */
   readonly otherTypeRank?: number;
+  /** Without this, soft groups are ignored. */
+  readonly rankStrain?: StrainRanking | undefined;
 }
 
 /** A hypervisor that may get guests. Each guest goes to a target of the lowest rank that has room for it. */
@@ -67,13 +74,20 @@ export interface Target {
 export interface Placement {
   /** The target of each guest, by server id. */
   readonly places: ReadonlyMap<string, string>;
+  /** The ranks of these targets, from the worst down. */
+  readonly ranks: readonly number[];
   readonly worstRank: number;
 }
 
-interface HardGroup {
+interface CountedGroup {
   readonly group: ServerGroup;
   /** Number of members per hypervisor, including guests placed by the search so far. */
   readonly counts: Map<string, number>;
+}
+
+interface WeighedGroup extends CountedGroup {
+  /** What a target adds to its rank for the next member. */
+  readonly rankOn: (target: string) => number;
 }
 
 /**
@@ -113,7 +127,7 @@ export function findRoom(
 
 /**
  * Returns a function that places the guests by the rules of `findRoom`, at ranks below a given one. Of the
- * fleet's servers and groups, it needs only the hard groups of the guests with their members.
+ * fleet's servers and groups, it needs only the groups of the guests with their members.
  */
 export function createPlacer(
   fleet: Fleet,
@@ -132,12 +146,13 @@ export function createPlacer(
 }
 
 function prepareSearch(fleet: Fleet, from: Hypervisor, guests: readonly Server[], reach: RoomQuestion) {
-  const { cold = [], otherTypeRank = 1 } = reach;
+  const { cold = [], otherTypeRank = 1, rankStrain } = reach;
   const widestReach = cold.length > 0 ? whenCold(reach) : reach;
   const isNear = (to: Hypervisor): boolean => canMigrateTo(from, to, widestReach);
   const isColdOnly = (to: Hypervisor): boolean => isNear(to) && !canMigrateTo(from, to, reach);
   const coldOnly =
     cold.length > 0 ? new Set(fleet.hypervisors.filter(isColdOnly).map(({ name }) => name)) : NONE;
+  const softGroups = rankStrain && weighSoftGroups(fleet, from, rankStrain);
   const candidates = (zone: (server: Server) => string | undefined, barred = coldOnly) =>
     withGroups(
       fleet,
@@ -149,6 +164,7 @@ function prepareSearch(fleet: Fleet, from: Hypervisor, guests: readonly Server[]
         hostType: hostTypeOf(server, from),
         bindingType: bindingTypeOf(server, from, reach),
         otherTypeRank,
+        softGroup: softGroups?.get(server.id),
       })),
     ).toSorted(hardestFirst);
   return { isNear, candidates, zoneOf: (server: Server) => requiredZone(server, from, reach) };
@@ -252,10 +268,11 @@ function search(
     (placeAll(guests, spread) ||
       placeAll(guests, { ...spread, order: fullestFirst, retriesLeft: RETRIES.packed }));
   if (!isPlaced) return undefined;
-  return {
-    places: new Map(chosen.map(({ slot }, index) => [guests[index]!.server.id, slot.target.host.name])),
-    worstRank: Math.max(0, ...chosen.map(({ rank }) => rank)),
-  };
+  const places = new Map(chosen.map(({ slot }, index) => [guests[index]!.server.id, slot.target.host.name]));
+  const ranks = chosen.map(({ rank }) => rank).toSorted((a, b) => b - a);
+  // The guests share the counts of their groups with later searches.
+  for (const [index, { slot }] of chosen.entries()) book(guests[index]!, slot, -1);
+  return { places, ranks, worstRank: ranks[0] ?? 0 };
 }
 
 /** Spares the search where a guest fits nowhere, or the room is too little in total. */
@@ -290,12 +307,13 @@ function placeAll(guests: readonly ServerToPlace[], search: Search): boolean {
   return false;
 }
 
-function book({ server: { size }, groups }: ServerToPlace, slot: Slot, count: 1 | -1): void {
+function book({ server: { size }, groups, softGroup }: ServerToPlace, slot: Slot, count: 1 | -1): void {
   const { name } = slot.target.host;
   slot.left = count === 1 ? minus(slot.left, size) : plus(slot.left, size);
   slot.usedMb += count * size.ramMb;
   slot.arrivals += count;
   for (const { counts } of groups) counts.set(name, (counts.get(name) ?? 0) + count);
+  softGroup?.counts.set(name, (softGroup.counts.get(name) ?? 0) + count);
 }
 
 /** The first usually works, so the others are sorted only when they are needed. */
@@ -324,16 +342,17 @@ function findBestChoice(guest: ServerToPlace, search: Search, hasOpenedHost: boo
 }
 
 function rate(
-  { server, hostType, otherTypeRank }: ServerToPlace,
+  { server, hostType, otherTypeRank, softGroup }: ServerToPlace,
   slot: Slot,
   hasOpenedHost: boolean,
 ): Choice {
   const { target, arrivals } = slot;
   const usedMb = slot.usedMb + server.size.ramMb;
   const typeRank = hostType === undefined || hostType.includes(target.host) ? 0 : otherTypeRank;
+  const groupRank = softGroup?.rankOn(target.host.name) ?? 0;
   return {
     slot,
-    rank: (usedMb > target.limitMb ? target.rankBeyondLimit : target.rank) + typeRank,
+    rank: (usedMb > target.limitMb ? target.rankBeyondLimit : target.rank) + typeRank + groupRank,
     load: usedMb / physicalMbOf(target.host),
     opensFurtherHost: hasOpenedHost && target.isEmpty && arrivals === 0,
   };
@@ -385,7 +404,7 @@ function isWithin(guest: ServerToPlace, zone: string | undefined): boolean {
  * Nova's rule. All members count, even stopped ones. Hard affinity admits only hypervisors that already have a member,
  * and a server's own hypervisor is not a valid target. Such a group can only be drained if it is already split.
  */
-function admits({ group, counts }: HardGroup, target: string): boolean {
+function admits({ group, counts }: CountedGroup, target: string): boolean {
   const there = counts.get(target) ?? 0;
   return group.policy === 'affinity' ? there > 0 : there < group.maxPerHost;
 }
@@ -401,36 +420,45 @@ export function tiedByAffinity({ groups }: Pick<Fleet, 'groups'>): Record<string
 }
 
 function withGroups(fleet: Fleet, guests: readonly Omit<ServerToPlace, 'groups'>[]): ServerToPlace[] {
-  const hard = fleet.groups.filter(
-    (group) => group.policy === 'affinity' || group.policy === 'anti-affinity',
-  );
   const mine = new Set(guests.map(({ server }) => server.id));
-  const ours = hard.filter((group) => group.members.some((id) => mine.has(id)));
-  const homes = homesOf(fleet, new Set(ours.flatMap(({ members }) => members)));
-  const groups = ours.map((group) => ({ group, counts: countBy(group.members.map((id) => homes.get(id))) }));
+  const ours = fleet.groups.filter((group) => isHardGroup(group) && group.members.some((id) => mine.has(id)));
+  const groups = withCounts(fleet, ours);
   return guests.map((guest) => ({
     ...guest,
     groups: groups.filter(({ group }) => group.members.includes(guest.server.id)),
   }));
 }
 
-function homesOf({ servers }: Fleet, ids: ReadonlySet<string>): ReadonlyMap<string, string> {
+/** By the id of a member. */
+function weighSoftGroups(
+  fleet: Fleet,
+  from: Hypervisor,
+  rankStrain: StrainRanking,
+): Map<string, WeighedGroup> {
+  const soft = fleet.groups.filter((group) => !isHardGroup(group));
+  const weighed = withCounts(fleet, soft).map(({ group, counts }) => ({
+    group,
+    counts,
+    rankOn: (to: string) => rankStrain(strainOfArrival(group, counts, { to, drained: from.name })),
+  }));
+  return new Map(weighed.flatMap((one) => one.group.members.map((id) => [id, one])));
+}
+
+function withCounts({ servers }: Fleet, groups: readonly ServerGroup[]): CountedGroup[] {
+  const ids = new Set(groups.flatMap(({ members }) => members));
   const found = ids.size === 0 ? [] : servers.filter(({ id }) => ids.has(id));
-  return new Map(found.map(({ id, hypervisor }) => [id, hypervisor]));
+  const homes = new Map(found.map(({ id, hypervisor }) => [id, hypervisor]));
+  return groups.map((group) => ({ group, counts: countMembers(group.members, (id) => homes.get(id)) }));
 }
 
-function countBy(names: readonly (string | undefined)[]): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const name of names) if (name) counts.set(name, (counts.get(name) ?? 0) + 1);
-  return counts;
-}
-
+/** The members of a soft group choose one after the other, and before the guests to which any like target will do. */
 function hardestFirst(a: ServerToPlace, b: ServerToPlace): number {
   return (
     b.groups.length - a.groups.length ||
     b.unsuitable.size - a.unsuitable.size ||
     b.barred.size - a.barred.size ||
     Number(b.hostType !== undefined) - Number(a.hostType !== undefined) ||
+    compareText(b.softGroup?.group.id ?? '', a.softGroup?.group.id ?? '') ||
     (b.server.size.pcpus ?? 0) - (a.server.size.pcpus ?? 0) ||
     b.server.size.ramMb - a.server.size.ramMb ||
     b.server.size.vcpus - a.server.size.vcpus ||

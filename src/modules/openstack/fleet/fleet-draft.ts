@@ -1,9 +1,12 @@
 /** A fleet on which migrations can be tried out and undone. */
 
+import { sum } from '../../../common/totals.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from './cloud.ts';
+import { isHardGroup } from './group-ties.ts';
 import { bindingTypeOf } from './host-types.ts';
 import { canMigrateTo, type MigrationRules, missingTraits, requiredZone } from './migration-compatibility.ts';
 import { fits, freeOn, minus, plus } from './resources.ts';
+import { countMembers, strainOf, strainOfArrival } from './soft-groups.ts';
 
 /** `server` is as it was before the move, so its `hypervisor` is the source. */
 export interface DraftMove {
@@ -18,6 +21,8 @@ export class FleetDraft {
   readonly #serversOn: Map<string, readonly Server[]>;
   /** Hard server groups by the id of a member. */
   readonly #groups = new Map<string, ServerGroup[]>();
+  /** By the id of a member. Nova puts a server into at most one group. */
+  readonly #softGroups = new Map<string, ServerGroup>();
   readonly #moves: DraftMove[] = [];
   #fleet: Fleet;
   #hasChanged = false;
@@ -27,8 +32,10 @@ export class FleetDraft {
     for (const host of fleet.hypervisors) this.#setHost(host);
     this.#servers = new Map(fleet.servers.map((server) => [server.id, server]));
     this.#serversOn = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
-    for (const group of fleet.groups.filter(({ policy }) => !policy.startsWith('soft-')))
-      for (const id of group.members) this.#groups.set(id, [...this.groupsOf(id), group]);
+    for (const group of fleet.groups)
+      for (const id of group.members)
+        if (isHardGroup(group)) this.#groups.set(id, [...this.groupsOf(id), group]);
+        else if (group.members.length > 1) this.#softGroups.set(id, group);
   }
 
   /** The fleet after the moves so far. */
@@ -39,9 +46,11 @@ export class FleetDraft {
     return this.#fleet;
   }
 
-  /** As `fleet`, but with only the hard groups of these servers and their members, which is much cheaper to make. */
+  /** As `fleet`, but with only the groups of these servers and their members, which is much cheaper to make. */
   fleetAround(guests: readonly Server[]): Fleet {
-    const groups = [...new Set(guests.flatMap(({ id }) => this.groupsOf(id)))];
+    const groups = [
+      ...new Set(guests.flatMap(({ id }) => this.groupsOf(id).concat(this.softGroupOf(id) ?? []))),
+    ];
     const servers = groups.flatMap(({ members }) => members.flatMap((id) => this.#servers.get(id) ?? []));
     return { takenAt: this.#fleet.takenAt, hypervisors: [...this.hosts], servers, groups };
   }
@@ -70,6 +79,26 @@ export class FleetDraft {
   /** The hard server groups of a server. */
   groupsOf(id: string): readonly ServerGroup[] {
     return this.#groups.get(id) ?? [];
+  }
+
+  /** Undefined also if the server is the only member. */
+  softGroupOf(id: string): ServerGroup | undefined {
+    return this.#softGroups.get(id);
+  }
+
+  /** The strain that the server would add to its soft group on `to`, while `drained` is being emptied. */
+  strainOfMove({ id }: Server, move: { readonly to: string; readonly drained: string }): number {
+    const group = this.softGroupOf(id);
+    if (group === undefined) return 0;
+    const homeOf = (member: string) => (member === id ? undefined : this.#servers.get(member)?.hypervisor);
+    return strainOfArrival(group, countMembers(group.members, homeOf), move);
+  }
+
+  /** The strain that the soft groups of these servers would have, once each has gone to its place. */
+  strainAfter(places: ReadonlyMap<string, string>): number {
+    const groups = new Set([...places.keys()].flatMap((id) => this.softGroupOf(id) ?? []));
+    const homeOf = (id: string) => places.get(id) ?? this.#servers.get(id)?.hypervisor;
+    return sum([...groups].map((group) => strainOf(group, countMembers(group.members, homeOf))));
   }
 
   /** Whether the server may move there if there is room. These are the rules of `findRoom`, for a single server. */

@@ -1,6 +1,7 @@
 /** Finds the few migrations after which the guests of a hypervisor fit elsewhere, when the free capacity is in pieces. */
 
 import { compareText } from '../../../common/text/compare-text.ts';
+import { sum } from '../../../common/totals.ts';
 import type { Hypervisor, Resources, Server } from './cloud.ts';
 import { type Arrangement, ejectFor, type Way } from './ejection-chain.ts';
 import type { RoomQuestion, Target } from './find-room.ts';
@@ -85,8 +86,8 @@ class DrainArrangement implements Arrangement<Server, string> {
       const free = this.#freeOn(name);
       if (!fits(server.size, free)) continue;
       const host = this.#draft.host(name);
-      const rank =
-        host.used.ramMb + server.size.ramMb > target.limitMb ? target.rankBeyondLimit : target.rank;
+      const isBeyondLimit = host.used.ramMb + server.size.ramMb > target.limitMb;
+      const rank = (isBeyondLimit ? target.rankBeyondLimit : target.rank) + this.#rankStrain(server, name);
       // The rules cost most, so they are checked last.
       if ((rank - bestRank || free.ramMb - bestMb) >= 0) continue;
       if (this.#allows(server, host) && (!isOther || mayUse(host)))
@@ -108,29 +109,42 @@ class DrainArrangement implements Arrangement<Server, string> {
   }
 
   /**
-   * The emptiest hypervisors first. On each, the smallest server whose departure is enough is tried first, and then the
-   * others from the largest down.
+   * The hypervisors that suit the guest's soft group first, and then the emptiest. On each, the smallest server whose
+   * departure is enough is tried first, and then the others from the largest down. If soft groups are weighed, a way
+   * that leaves their members alone comes before that.
    */
   *waysFor(guest: Server): Generator<Way<Server, string>> {
     const draft = this.#draft;
-    const { mayMove, mayUse } = this.#question;
+    const { mayMove, mayUse, rankStrain } = this.#question;
     const moved = new Set(draft.movesSince(this.#start).map(({ server }) => server.id));
     const hosts = [...draft.hosts]
       .filter((host) => this.#allows(guest, host) && mayUse(host))
-      .toSorted((a, b) => this.#freeOn(b.name).ramMb - this.#freeOn(a.name).ramMb);
+      .toSorted(
+        (a, b) =>
+          this.#rankStrain(guest, a.name) - this.#rankStrain(guest, b.name) ||
+          this.#freeOn(b.name).ramMb - this.#freeOn(a.name).ramMb,
+      );
     for (const { name } of hosts) {
       const movable = draft.serversOn(name).filter((one) => !moved.has(one.id) && mayMove(one));
       const { enough = [], tooSmall = [] } = Object.groupBy(movable.toSorted(largestFirst), ({ size }) =>
         fits(guest.size, plus(this.#freeOn(name), size)) ? 'enough' : 'tooSmall',
       );
-      if (movable.length > 0) yield { to: name, others: [...enough.toReversed(), ...tooSmall] };
+      const others = [...enough.toReversed(), ...tooSmall];
+      const ungrouped = rankStrain ? others.filter(({ id }) => draft.softGroupOf(id) === undefined) : [];
+      if (ungrouped.length > 0 && ungrouped.length < others.length) yield { to: name, others: ungrouped };
+      if (others.length > 0) yield { to: name, others };
     }
   }
 
-  /** The number of migrations counts most, then the memory that they copy. */
+  /** A strained soft group counts most, then the number of migrations, and then the memory that they copy. */
   costSince(mark: number): number {
-    const moves = this.#draft.movesSince(mark);
-    return moves.reduce((sum, { server }) => sum + MB_PER_MOVE + server.size.ramMb, 0);
+    const costOf = ({ server, to }: DraftMove): number =>
+      (this.#rankStrain(server, to) > 0 ? MB_PER_STRAIN : 0) + MB_PER_MOVE + server.size.ramMb;
+    return sum(this.#draft.movesSince(mark).map(costOf));
+  }
+
+  #rankStrain(server: Server, to: string): number {
+    return this.#question.rankStrain?.(this.#draft.strainOfMove(server, { to, drained: this.#drained })) ?? 0;
   }
 
   #freeOn(name: string): Resources {
@@ -160,6 +174,8 @@ class DrainArrangement implements Arrangement<Server, string> {
 
 /** More memory than any server has. */
 const MB_PER_MOVE = 2 ** 30;
+/** More than the moves of any way cost. */
+const MB_PER_STRAIN = 2 ** 40;
 
 function largestFirst(a: Server, b: Server): number {
   return b.size.ramMb - a.size.ramMb || b.size.vcpus - a.size.vcpus || compareText(a.id, b.id);

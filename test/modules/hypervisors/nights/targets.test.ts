@@ -59,3 +59,38 @@ it('says so if a drain had to exceed physical memory', async () => {
 
   expect(report?.lines?.join(' ')).toContain('Servers now exceed the physical memory of hv2.');
 });
+
+/** The first server of each hypervisor is a member. */
+async function openSiteWithSoftGroup(hosts: number, members: number) {
+  const site = await openHarmSite({ hosts, serversPerHost: 2 });
+  const { world } = site;
+  for (let i = 1; i <= members; i += 1) {
+    const server = world.server(`web-hv${i}-0`)!;
+    const { projectId, userId } = server;
+    world.join(server, { id: 'g', name: 'etcd', policy: 'soft-anti-affinity', projectId, userId });
+  }
+  return site;
+}
+
+it('keeps the members of a soft anti-affinity group apart for a whole round, without a remark', async () => {
+  const site = await openSiteWithSoftGroup(4, 3);
+
+  const { report } = await site.campaign();
+
+  expect(site.events('reboot asked')).toHaveLength(4);
+  expect(new Set(site.world.membersOf('g').map(({ host }) => host)).size).toBe(3);
+  expect(report?.lines?.join(' ')).not.toContain('etcd');
+});
+
+it('names a soft group whose members have to share, in a dry run and in the report of the night', async () => {
+  const site = await openSiteWithSoftGroup(2, 2);
+
+  const planned = await site.play('reboot-hypervisors', { limit: 1 }, false);
+  const done = await site.campaign({ limit: 1 });
+
+  expect(planned.report?.lines?.join(' ')).toContain(
+    'soft anti-affinity group etcd would share a hypervisor.',
+  );
+  expect(done.report?.lines?.join(' ')).toContain('soft anti-affinity group etcd now share a hypervisor.');
+  expect(site.events('reboot asked')).toHaveLength(1);
+});

@@ -5,6 +5,7 @@ const STOPPED = 'test/modules/hypervisors/jobs/stopped-servers.test.ts';
 const DRAIN_LOOKS = 'test/modules/hypervisors/jobs/drain-second-looks.test.ts';
 const SECOND_LOOKS = 'test/modules/hypervisors/jobs/reboot-second-looks.test.ts';
 const WAYS_OUT = 'test/modules/hypervisors/nights/ways-out.test.ts';
+const SOFT_GROUPS = ['test/modules/hypervisors/drain/targets/soft-groups.test.ts'];
 const TARGET_RULE = ['test/modules/hypervisors/drain/targets/target-ranks.test.ts'];
 const LAST_RESORT_PLANS = ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'];
 const PARALLEL_DRAINS = 'test/modules/hypervisors/planner/parallel/parallel-scheduler.test.ts';
@@ -465,6 +466,14 @@ export const DRAINS = [
       ['a plan sends guests to a barred kernel', '[name, BARRED]', '[name, Drawback.lastChoice]'],
     ],
   ),
+  ...mutantsOf('src/modules/hypervisors/drain/targets/target-ranks.ts', SOFT_GROUPS, [
+    ['a drain ignores soft groups', 'if (question.ignoresSoftGroups)', 'if (true)'],
+    ['a soft group sends another guest to another CPU', 'weightier(rank) <= weightier(ranks[i]!)', 'true'],
+    ["Nova's scheduler may outweigh a soft group", 'draft.softGroupOf(id) !== undefined', 'false'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/planner/room/planned-fleet.ts', SOFT_GROUPS, [
+    ['making room ignores soft groups', 'limits.weighsSoftGroups ? rankStrain : undefined', 'undefined'],
+  ]),
   ...mutantsOf(
     'src/modules/defragment/steps/read-snapshot.ts',
     ['test/modules/defragment/jobs/targets.test.ts'],

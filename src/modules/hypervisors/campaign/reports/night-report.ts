@@ -28,6 +28,7 @@ import {
   SHOWN,
   waitingItems,
 } from './report-sections.ts';
+import { softGroupsSection } from './soft-groups-section.ts';
 
 /** The result of the night. Every hypervisor of the plan is counted once. */
 export function describeNight(night: CampaignResult): StructuredReport {
@@ -57,6 +58,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
     ]),
     campaignSection('room', madeRoomItems(night.outcomes)),
     loadSection(plan.loadBefore, night.loadAfter, 'past'),
+    softGroupsSection(night.strainedGroups, 'past'),
     missingRoomSection(plan.announcements ?? []),
     campaignSection('returned', tally.drainFailed.map(outcomeItem)),
     campaignSection('upToDate', tally.upToDate.map(outcomeItem)),

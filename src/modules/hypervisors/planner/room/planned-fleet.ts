@@ -6,7 +6,7 @@
 
 import { whyNotArmed } from '../../../../common/dry-run.ts';
 import { sum } from '../../../../common/totals.ts';
-import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
+import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom } from '../../../openstack/fleet/find-room.ts';
 import { type DraftMove, FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import { whyNoHeadroom } from '../../../openstack/fleet/headroom.ts';
@@ -22,6 +22,7 @@ import {
 } from '../../../openstack/fleet/migration-compatibility.ts';
 import { fits, physicalMbOf } from '../../../openstack/fleet/resources.ts';
 import { findShortage, listPool, memoryToKeepFree } from '../../../openstack/fleet/shortage.ts';
+import { respectSoftGroups } from '../../../openstack/fleet/soft-groups.ts';
 import {
   type AvoidedTargets,
   afterReboot,
@@ -30,7 +31,7 @@ import {
   NO_BARS,
   noSafeTarget,
 } from '../../drain/targets/avoided-targets.ts';
-import { BARRED, Drawback, placeGuests, rankTargets } from '../../drain/targets/target-ranks.ts';
+import { BARRED, Drawback, placeGuests, rankStrain, rankTargets } from '../../drain/targets/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { whyMustWait } from '../../obstacles/servers/cluster-members.ts';
 import { decideDrain, mayLoseCpuFeatures } from '../../obstacles/servers/drain-policy.ts';
@@ -76,6 +77,7 @@ type TargetLimits = {
   readonly keepsAllHostTypes?: boolean;
   readonly hasAnotherWay?: boolean;
   readonly avoidsCpuRisk?: boolean;
+  readonly weighsSoftGroups?: boolean;
 };
 type DrainLimits = TargetLimits & { readonly maxMoves: number };
 
@@ -151,6 +153,23 @@ export class PlannedFleet {
   }
 
   #planDrain(name: string, limits: DrainLimits): PlannedDrain | undefined {
+    return this.#respectSoftGroups((weighsSoftGroups) =>
+      this.#searchDrain(name, { ...limits, weighsSoftGroups }),
+    );
+  }
+
+  /** Soft groups must not cost a drain its headroom, or the room that is made for it. */
+  #respectSoftGroups(
+    plan: (weighsSoftGroups: boolean) => PlannedDrain | undefined,
+  ): PlannedDrain | undefined {
+    const strainAfter = ({ firstMoves, places }: PlannedDrain): number =>
+      this.#draft.strainAfter(
+        new Map([...firstMoves.map(({ server, to }) => [server.id, to] as const), ...places]),
+      );
+    return respectSoftGroups(plan(false), strainAfter, () => plan(true));
+  }
+
+  #searchDrain(name: string, limits: DrainLimits): PlannedDrain | undefined {
     const places = this.#findPlaces(name, limits);
     if (places !== undefined)
       return this.#whyNoHeadroom(name, places) ? undefined : { firstMoves: [], places };
@@ -178,9 +197,17 @@ export class PlannedFleet {
       candidates,
       (staying) => this.#findPlaces(name, { staying }) !== undefined,
     );
-    const places = restarts && this.#findPlaces(name, { staying: restarts });
+    return restarts && this.#respectSoftGroups((weighs) => this.#planRestarts(name, restarts, weighs));
+  }
+
+  #planRestarts(
+    name: string,
+    restarts: readonly Server[],
+    weighsSoftGroups: boolean,
+  ): PlannedDrain | undefined {
+    const places = this.#findPlaces(name, { staying: restarts, weighsSoftGroups });
     if (places === undefined || this.#whyNoHeadroom(name, places)) return undefined;
-    const toOlderCpu = this.#placeOnOlderCpus(name, places, restarts ?? []);
+    const toOlderCpu = this.#placeOnOlderCpus(name, places, restarts);
     const allPlaces = new Map([...places, ...toOlderCpu]);
     if (toOlderCpu.size === 0 || this.#whyNoHeadroom(name, allPlaces))
       return { firstMoves: [], places, restarts };
@@ -219,7 +246,13 @@ export class PlannedFleet {
     const mark = this.#draft.mark();
     for (const [id, to] of places) this.#draft.move({ id }, to);
     for (const server of allowed) {
-      const question = { ...rules, cold: [server], rankFurther, hasAnotherWay: true };
+      const question = {
+        ...rules,
+        cold: [server],
+        rankFurther,
+        hasAnotherWay: true,
+        ignoresSoftGroups: false,
+      };
       const to = placeGuests(this.#draft, from, [server], question)?.get(server.id);
       if (to === undefined) continue;
       this.#draft.move(server, to);
@@ -272,6 +305,11 @@ export class PlannedFleet {
     const drain = this.findDrainWithinTypes(name, maxMoves);
     if (drain !== undefined) this.reboot(name, drain);
     return drain;
+  }
+
+  /** The fleet after the reboots so far. */
+  get fleet(): Fleet {
+    return this.#draft.fleet;
   }
 
   get hypervisors(): Hypervisor[] {
@@ -331,7 +369,12 @@ export class PlannedFleet {
 
   #describeDrain(
     name: string,
-    { keepsAllHostTypes = false, hasAnotherWay = false, avoidsCpuRisk = false }: TargetLimits = {},
+    {
+      keepsAllHostTypes = false,
+      hasAnotherWay = false,
+      avoidsCpuRisk = false,
+      weighsSoftGroups = false,
+    }: TargetLimits = {},
   ) {
     const { policy } = this.#input;
     const { reach } = roomRules(this.#input.rules);
@@ -343,6 +386,7 @@ export class PlannedFleet {
       keepsAllHostTypes,
       hasAnotherWay,
       avoidsCpuRisk,
+      ignoresSoftGroups: !weighsSoftGroups,
       cold,
       pending: this.#awaitingReboot,
     };
@@ -380,6 +424,7 @@ export class PlannedFleet {
     const moves = makeRoom(this.#draft, from, guests, {
       ...rules,
       most: limits.maxMoves,
+      rankStrain: limits.weighsSoftGroups ? rankStrain : undefined,
       targets: rankTargets(this.#draft, from, rules),
       mayTravel: (source, to) => !isBarred(rules, source, to),
       mayMove: (server) => this.#mayMove(server),

@@ -4,6 +4,7 @@ import { type EpochMs, formatInstants, parseInstants } from '../../../../../comm
 import type { StepScope } from '../../../../../core/context.ts';
 import { addSections, type ReportSection } from '../../../../../core/reports/report.ts';
 import { measureLoad } from '../../../../openstack/fleet/memory-load.ts';
+import { measureStrains } from '../../../../openstack/fleet/soft-groups.ts';
 import { previewHealthChecks } from '../../../harm/cloud-health/steps/await-health.ts';
 import { ALL_REBOOTS, LIVE_MIGRATION } from '../../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../../names/needs-attention.ts';
@@ -17,7 +18,7 @@ import { fixSection } from '../../../outlook/required-fixes/fix-report.ts';
 import { whyAllStopped } from '../../../planner/exclusions.ts';
 import { batchesOf } from '../../../planner/parallel/parallel-batches.ts';
 import { averagePace } from '../../../planner/prediction.ts';
-import { projectLoad } from '../../../planner/reboot-order.ts';
+import { projectDrains } from '../../../planner/reboot-order.ts';
 import { isUnderWay, movesServers, type RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { listClaimsOnUnknownHosts } from '../../../tables/claims.ts';
 import { ignoredGrubbySection } from '../../../updates/pins/pin-needs.ts';
@@ -26,6 +27,7 @@ import type { ReportedPlan } from '../../campaign-result.ts';
 import { loadSection } from '../../reports/load-section.ts';
 import { describePlan, type PlanOutlook } from '../../reports/plan-report.ts';
 import { settingsHints } from '../../reports/settings-hints.ts';
+import { softGroupsSection } from '../../reports/soft-groups-section.ts';
 import { splitHeldHypervisors } from '../plan-obstacles.ts';
 import { checkFleet } from './check-fleet.ts';
 import { planWithDates } from './plan-with-dates.ts';
@@ -102,10 +104,10 @@ async function planNight(
     obstructed: formatInstants(obstructed, OBSTRUCTED_INSTANTS),
     drainFactor: averagePace(exclusions.records, 0).drainFactor,
     loadBefore: measureLoad(fleet.hypervisors),
-    plannedLoad:
-      !ctx.acting && movesServers(order)
-        ? await scope.compute(PLANNER, projectLoad, plannerInput, order)
-        : undefined,
+    strainsBefore: measureStrains(fleet),
+    ...(!ctx.acting && movesServers(order)
+      ? await scope.compute(PLANNER, projectDrains, plannerInput, order)
+      : {}),
     fixes,
     warnings,
   };
@@ -146,6 +148,7 @@ export function reportOnPlan(ctx: CampaignContext, plan: CampaignPlan, outlook?:
   return addSections(
     report,
     loadSection(plan.loadBefore, plan.plannedLoad, 'planned'),
+    softGroupsSection(plan.plannedStrains, 'planned'),
     ...(plan.fixes ?? []),
     ignoredGrubbySection(acting ? {} : plan.needs),
     {

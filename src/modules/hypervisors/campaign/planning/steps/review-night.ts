@@ -4,7 +4,13 @@ import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import { formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
+import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
 import { measureLoad } from '../../../../openstack/fleet/memory-load.ts';
+import {
+  asStrainedGroup,
+  listMoreStrained,
+  type StrainedGroup,
+} from '../../../../openstack/fleet/soft-groups.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
@@ -17,6 +23,7 @@ import { stepSource } from '../../../outlook/fleet/steps/read-view.ts';
 import { readStoredFacts } from '../../../outlook/fleet/stored-facts.ts';
 import { movesServers } from '../../../planner/reboot-plan.ts';
 import { NOTICE_RECEIPTS, type NoticeReceipt } from '../../../tables/owner-notices.ts';
+import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { namesWithVerdict } from '../../campaign-progress.ts';
 import { type CampaignResult, listRemainingNeeds, type TakenByOthers } from '../../campaign-result.ts';
 import { learnFromReboots } from './learn-from-reboots.ts';
@@ -54,8 +61,10 @@ export async function reviewNight<Night extends CampaignResult>(
       });
       const byOthers = await readTakenByOthers(ctx, scope, night, obstructed);
       const hasDrained = outcomes.length > 0 && movesServers(plan.order);
-      const loadAfter = hasDrained ? measureLoad((await ctx.cloud.trackedFleet()).hypervisors) : undefined;
-      return formatInstants({ obstructed, byOthers, loadAfter }, REVIEW_INSTANTS);
+      const fleet = hasDrained ? await ctx.cloud.trackedFleet() : undefined;
+      const loadAfter = fleet && measureLoad(fleet.hypervisors);
+      const strainedGroups = fleet && (await readStrainedGroups(scope, fleet, plan));
+      return formatInstants({ obstructed, byOthers, loadAfter, strainedGroups }, REVIEW_INSTANTS);
     }),
   );
   return {
@@ -98,6 +107,23 @@ function dependsOnOwnerMails(
     options.owners !== undefined &&
     obstacles.some(({ code, server }) => code === 'restart-planned' || server !== undefined)
   );
+}
+
+/** Owners add members too, so a group counts only if Nightshift has moved one of them during this run. */
+async function readStrainedGroups(
+  scope: StepScope,
+  fleet: Fleet,
+  { strainsBefore }: CampaignResult['plan'],
+): Promise<StrainedGroup[]> {
+  if (strainsBefore === undefined) return [];
+  const runStartedAt = readRunStart(scope);
+  const strained: StrainedGroup[] = [];
+  for (const group of listMoreStrained(fleet, strainsBefore)) {
+    const moves = await Promise.all(group.members.map((id) => scope.table(SERVER_MOVES).get(id)));
+    if (moves.flat().some((move) => move?.to !== undefined && move.endedAt >= runStartedAt))
+      strained.push(asStrainedGroup(group));
+  }
+  return strained;
 }
 
 async function readTakenByOthers(

@@ -1,7 +1,8 @@
 /** Simplified Nova scheduler: chooses the host for a server. */
+import { sum } from '../../common/totals.ts';
 import { dedicated } from '../../modules/openstack/fleet/resources.ts';
 import { isUp } from './power.ts';
-import type { Allocation, SimulatedFlavor, SimulatedHypervisor, SimulatedServer } from './state.ts';
+import type { Allocation, Group, SimulatedFlavor, SimulatedHypervisor, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
 export type Sizes = Omit<Allocation, 'host'>;
@@ -55,8 +56,8 @@ export function isClaimRefused(world: World, { id }: SimulatedServer): boolean {
 }
 
 /**
- * The service host with the most free memory that accepts the server, or only `wanted` if given. Undefined corresponds to
- * Nova's "No valid host was found".
+ * The service host with the most free memory that accepts the server, or only `wanted` if given. A member of a soft group
+ * gets the host with the highest weight. Undefined corresponds to Nova's "No valid host was found".
  */
 export function chooseHost(
   world: World,
@@ -64,6 +65,11 @@ export function chooseHost(
   { wanted, except }: { readonly wanted: string | null; readonly except?: ReadonlySet<string> },
 ): string | undefined {
   const asked = wanted === null ? Object.values(world.state.hypervisors) : [world.hypervisor(wanted)];
+  const group = world.findGroup(server.group);
+  if (group?.policy.startsWith('soft-')) {
+    const admitting = asked.filter((one) => !except?.has(one.host) && admits(world, one, server));
+    return chooseByWeight(world, admitting, group);
+  }
   let best: { readonly host: string; readonly freeMb: number } | undefined;
   for (const hypervisor of asked) {
     const { host } = hypervisor;
@@ -72,6 +78,35 @@ export function chooseHost(
     if (admits(world, hypervisor, server)) best = { host, freeMb };
   }
   return best?.host;
+}
+
+/**
+ * Nova scales the values of each weigher to between 0 and 1, and adds them up. A soft group thus counts as much as each of
+ * free memory, CPUs and disk, and those three together can outweigh it.
+ */
+function chooseByWeight(
+  world: World,
+  hypervisors: readonly SimulatedHypervisor[],
+  group: Group,
+): string | undefined {
+  const free = (what: 'ramMb' | 'vcpus' | 'diskGb'): number[] =>
+    hypervisors.map((one) => capacityOf(one)[what] - world.used(one.host)[what]);
+  const members = world.membersOf(group.id);
+  const sign = group.policy === 'soft-affinity' ? 1 : -1;
+  const byGroup = hypervisors.map(({ host }) => sign * members.filter((one) => one.host === host).length);
+  const weighers = [
+    scale(free('ramMb'), 0),
+    scale(free('vcpus'), 0),
+    scale(free('diskGb'), 0),
+    scale(byGroup, Math.min(...byGroup)),
+  ];
+  const weights = hypervisors.map((_, i) => sum(weighers.map((values) => values[i]!)));
+  return hypervisors[weights.indexOf(Math.max(...weights))]?.host;
+}
+
+function scale(values: readonly number[], least: number): number[] {
+  const range = Math.max(...values) - least;
+  return values.map((value) => (range > 0 ? Math.max(0, value - least) / range : 0));
 }
 
 function admits(world: World, hypervisor: SimulatedHypervisor, server: SimulatedServer): boolean {

@@ -101,8 +101,8 @@ export async function openBench(side: Side): Promise<Bench> {
       return id;
     },
 
-    async group(name) {
-      const body = { server_group: { name, policy: 'anti-affinity' } };
+    async group(name, policy = 'anti-affinity') {
+      const body = { server_group: { name, policy } };
       const { id } = (await bench.nova('POST', '/os-server-groups', { body })).body.server_group;
       groups.push(id);
       return id;

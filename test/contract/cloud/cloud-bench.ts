@@ -1,6 +1,6 @@
 /** The part of the contract's fixture that needs only the `Cloud` interface, so that `FakeCloud` can provide it too. */
 import { expect } from 'vitest';
-import type { Cloud, Migration, Server } from '../../../src/modules/openstack/fleet/cloud.ts';
+import type { Cloud, Migration, Server, ServerGroup } from '../../../src/modules/openstack/fleet/cloud.ts';
 import type { Side } from './side.ts';
 
 interface Wish {
@@ -32,8 +32,8 @@ export interface CloudBench extends Observers {
   dropAllocations(consumer: string): Promise<number>;
   /** Creates a running server on the given hypervisor and returns its id. */
   create(name: string, wish: Wish): Promise<string>;
-  /** Creates an anti-affinity group that is deleted on close, and returns its id. */
-  group(name: string): Promise<string>;
+  /** Creates a group, by default with anti-affinity, that is deleted on close, and returns its id. */
+  group(name: string, policy?: ServerGroup['policy']): Promise<string>;
   /** Stops the server and waits until it has stopped. */
   stop(server: string): Promise<void>;
 }

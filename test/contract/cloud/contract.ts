@@ -24,6 +24,7 @@ import { rebootContract } from './reboot.ts';
 import { serviceContract } from './service.ts';
 import type { Side } from './side.ts';
 import { signInContract } from './sign-in.ts';
+import { softGroupsContract } from './soft-groups.ts';
 import { specialServerContract } from './special-servers.ts';
 import { untidyContract } from './untidy.ts';
 
@@ -50,6 +51,7 @@ const ALL_PARTS: Readonly<Record<string, Part<Bench>>> = {
   ...CLOUD_PARTS,
   'allocation candidates': candidatesContract,
   devices: devicesContract,
+  'soft server groups': softGroupsContract,
   'an untidy cloud': untidyContract,
   'narrow questions': narrowQuestionsContract,
   'a hypervisor that is rebooted': rebootContract,

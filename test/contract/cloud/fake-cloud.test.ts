@@ -76,8 +76,8 @@ function openFakeBench(): CloudBench {
       return id;
     },
 
-    async group(name) {
-      cloud.groups.push(group(name, []));
+    async group(name, policy = 'anti-affinity') {
+      cloud.groups.push(group(name, [], { policy }));
       return name;
     },
 

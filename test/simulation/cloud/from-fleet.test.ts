@@ -170,6 +170,25 @@ describe('a simulated cloud built from a fleet file', () => {
 
     expect(chooseHost(world, world.server('a')!, { wanted: null })).toBe(to);
   });
+
+  it.each([
+    ['keeps apart from its soft group', 'soft-anti-affinity', 'hv2', 1, 'hv3'],
+    ['joins its soft group', 'soft-affinity', 'hv3', 1, 'hv3'],
+    ['gives up its soft group for a far emptier host, as in Nova', 'soft-anti-affinity', 'hv2', 7, 'hv2'],
+  ] as const)('in the simulated cloud, a server %s', (_, policy, fellowOn, eighths, to) => {
+    const host = { vcpus: 64, cpuRatio: 1, ramMb: 65_536, reservedRamMb: 0, diskGb: 800 };
+    const small = { vcpus: 1, ramMb: 1024, diskGb: 10 };
+    const large = { hypervisor: 'hv3', vcpus: 8 * eighths, ramMb: 8192 * eighths, diskGb: 100 * eighths };
+    const world = open(
+      fleetFile({
+        hypervisors: { hv1: host, hv2: host, hv3: host },
+        servers: { a: small, fellow: { ...small, hypervisor: fellowOn }, large },
+        groups: [{ id: 'g', policy, members: ['a', 'fellow'] }],
+      }),
+    );
+
+    expect(chooseHost(world, world.server('a')!, { wanted: null })).toBe(to);
+  });
 });
 
 describe('servers with devices', () => {

@@ -6,7 +6,7 @@ import { openStackCloud } from '../../../../src/modules/openstack/api/cloud.ts';
 import { listServersOn } from '../../../../src/modules/openstack/api/servers.ts';
 import { openSession } from '../../../../src/modules/openstack/api/session.ts';
 import { readOpenStackSettings } from '../../../../src/modules/openstack/api/settings/settings.ts';
-import type { Migration } from '../../../../src/modules/openstack/fleet/cloud.ts';
+import type { Migration, ServerGroup } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { IMAGES, labDir, openrc, PATH, serviceHost, until } from './lab.ts';
 
 export const settings = readOpenStackSettings({ env: openrc(), cwd: labDir, home: labDir });
@@ -69,10 +69,10 @@ export async function createServers<Name extends string>(
   return Object.fromEntries(made) as Record<Name, string>;
 }
 
-/** Creates a server group with a hard policy. Returns its id. */
+/** Creates a server group. Returns its id. */
 export async function createGroup(
   name: string,
-  policy: 'affinity' | 'anti-affinity' = 'anti-affinity',
+  policy: ServerGroup['policy'] = 'anti-affinity',
 ): Promise<string> {
   const { server_group: group } = await post(
     '/os-server-groups',

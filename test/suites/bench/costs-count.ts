@@ -34,6 +34,7 @@ export interface Bill extends Life {
   readonly silences: readonly Period[];
   readonly falseAlarms: readonly DeliveredMail[];
   readonly overloads: readonly (Cost & { readonly hypervisor: string })[];
+  readonly needlessPairs: readonly Cost[];
   /** What `status` has printed each morning. */
   readonly statuses: readonly { readonly at: number; readonly text: string }[];
 }
@@ -72,6 +73,10 @@ export function countCosts(bill: Bill): Row[] {
       figure: `${overloaded.size}`,
       how: `by ${bill.overloads.length} moves`,
     },
+    none(
+      'Members of a soft anti-affinity group that our moves put together without need',
+      bill.needlessPairs,
+    ),
     ...countNotices(bill),
     none(
       'Restarts of servers that can be live-migrated',

@@ -29,6 +29,7 @@ import { drawWeeks, type Week } from './costs-calendar.ts';
 import type { Bill, Cost } from './costs-count.ts';
 import { configureNova, PERCENT_FULL, referenceFleet } from './costs-fleet.ts';
 import { followDryRun, Repairers } from './costs-operators.ts';
+import { findNeedlessPair } from './costs-pairs.ts';
 import { beginRound, deleteServers, describeFleet, observe } from './life-days.ts';
 import type { Round } from './life-figures.ts';
 import { answerMails, noteFailedReboots } from './life-people.ts';
@@ -82,6 +83,7 @@ export async function* playReferenceSite(
   const checker = new Checker(site);
   const operators = new Repairers(site, agenda);
   const overloads = watchMemory(site);
+  const needlessPairs = watchSoftGroups(site);
   const statuses: { at: number; text: string }[] = [];
   const heldNights: number[] = [];
   let unplaced: SimulatedServer[] = [];
@@ -123,6 +125,7 @@ export async function* playReferenceSite(
       silences: history.during(SILENCES, 0, Infinity),
       falseAlarms: [...new Set([...falseAlarms(site), ...falseSuspicions(site)])],
       overloads,
+      needlessPairs,
       heldNights,
       otherFailures: history.during(['installation fails', 'host reboots by itself'], 0, Infinity),
       statuses,
@@ -241,6 +244,19 @@ async function isHeldByBreaker({ readJson }: Site): Promise<boolean> {
     '/hypervisors',
   );
   return hypervisors.some(({ obstacles = [] }) => obstacles.some(({ code }) => code === 'breaker-open'));
+}
+
+/** Returns a growing list. */
+function watchSoftGroups(site: Site): Bill['needlessPairs'] {
+  const pairs: Cost[] = [];
+  let seen = 0;
+  site.world.watch(() => {
+    const moves = logged(site, 'moved');
+    pairs.push(
+      ...moves.slice(seen, (seen = moves.length)).flatMap((move) => findNeedlessPair(site.world, move) ?? []),
+    );
+  });
+  return pairs;
 }
 
 /** Returns a growing list of the moves after which the running guests of a host needed more memory than it has. */

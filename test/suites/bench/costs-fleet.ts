@@ -1,6 +1,6 @@
 /** The fleet of the reference site: four host types, each with flavours of its own, and guests for 75 % of the memory. */
 
-import type { RandomState } from '../../../src/common/random.ts';
+import { draw, type RandomState } from '../../../src/common/random.ts';
 import type {
   FleetFile,
   FleetHypervisor,
@@ -93,7 +93,39 @@ export function referenceFleet({ seed, size }: { readonly seed: number; readonly
       };
     }
   }
-  return fleetFile({ name: 'reference', hypervisors, servers, groups: drawGroups(dice, servers) });
+  const hard = drawGroups(dice, servers);
+  const soft = drawSoftGroups(dice, servers, new Set(hard.flatMap(({ members }) => members)));
+  return fleetFile({ name: 'reference', hypervisors, servers, groups: [...hard, ...soft] });
+}
+
+/**
+ * Puts a tenth of the servers into soft anti-affinity groups of three. The members of a group have the same host type, so
+ * that they can meet, and begin on different hosts.
+ */
+function drawSoftGroups(
+  dice: RandomState,
+  servers: Readonly<Record<string, Partial<FleetServer>>>,
+  taken: ReadonlySet<string>,
+): FleetFile['groups'] {
+  const all = Object.entries(servers).map(([id, server]) => ({ ...server, id, turn: draw(dice) }));
+  const free = all.filter(({ id, pinned }) => pinned === undefined && !taken.has(id));
+  const unfinished: (typeof all)[] = [];
+  const finished: (typeof all)[] = [];
+  for (const server of free.toSorted((a, b) => a.turn - b.turn)) {
+    const suits = (members: typeof all): boolean =>
+      members.every(
+        ({ aggregate, hypervisor }) => aggregate === server.aggregate && hypervisor !== server.hypervisor,
+      );
+    const index = unfinished.findIndex(suits);
+    const members = [...(index < 0 ? [] : unfinished.splice(index, 1).flat()), server];
+    (members.length === 3 ? finished : unfinished).push(members);
+  }
+  return finished.slice(0, Math.round(all.length / 30)).map((members, i) => ({
+    id: `soft${i}`,
+    policy: 'soft-anti-affinity',
+    maxPerHost: 1,
+    members: members.map(({ id }) => id),
+  }));
 }
 
 /** Adds what a fleet file does not hold: Nova compares no CPUs, as with Kolla's settings, and enforces the reservation. */

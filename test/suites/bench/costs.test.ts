@@ -2,13 +2,17 @@
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { sum } from '../../../src/common/totals.ts';
+import { HANDLERS } from '../../../src/simulation/cloud/event-handlers.ts';
+import { worldOf } from '../../../src/simulation/cloud/from-fleet.ts';
+import { fleetFile } from '../../support/fleet-file.ts';
 import { START } from '../promises/site/start.ts';
 import { drawWeeks } from './costs-calendar.ts';
 import { type Bill, countCosts } from './costs-count.ts';
 import { referenceFleet } from './costs-fleet.ts';
+import { findNeedlessPair } from './costs-pairs.ts';
 
 describe.each([1, 2, 3])('the reference site of seed %i', (seed) => {
-  const { hypervisors, servers } = referenceFleet({ seed, size: 100 });
+  const { hypervisors, servers, groups } = referenceFleet({ seed, size: 100 });
   const memoryOf = (all: readonly { ramMb: number }[]): number => sum(all.map(({ ramMb }) => ramMb));
 
   it.each([
@@ -39,6 +43,19 @@ describe.each([1, 2, 3])('the reference site of seed %i', (seed) => {
     expect(hostsIn('reserved').map(({ name }) => homes.has(name))).toEqual([true, true, true]);
   });
 
+  it('has a tenth of its servers in soft anti-affinity groups, each on three hosts of one type', () => {
+    const soft = groups.filter(({ policy }) => policy === 'soft-anti-affinity');
+    const countIn = (members: readonly string[], field: 'hypervisor' | 'aggregate'): number =>
+      new Set(servers.filter(({ id }) => members.includes(id)).map((server) => server[field])).size;
+    const grouped = groups.flatMap(({ members }) => members);
+
+    expect((3 * soft.length) / servers.length).toBeCloseTo(0.1, 2);
+    expect(
+      soft.map(({ members }) => [countIn(members, 'hypervisor'), countIn(members, 'aggregate')]),
+    ).toEqual(soft.map(() => [3, 1]));
+    expect(new Set(grouped).size).toBe(grouped.length);
+  });
+
   it('gets two updates of QEMU, requires one of six kernels, on a Friday, and gets nothing until its deadline has passed', () => {
     const updates = drawWeeks({ seed, size: 100, weeks: 8 }).map(({ update }) => update);
     const kernels = updates.filter(({ isQemuAlone }) => !isQemuAlone);
@@ -49,6 +66,25 @@ describe.each([1, 2, 3])('the reference site of seed %i', (seed) => {
     expect(new Date(at).toUTCString()).toMatch(/^Fri/);
     expect(updates.filter((one) => at <= one.at && one.at < at + 7.5 * DAY_MS)).toEqual(urgent);
   });
+});
+
+it.each<[string, other: object, third: string, isNeedless: boolean]>([
+  ['has room', {}, 'to', true],
+  ['has a member too', {}, 'other', false],
+  ['lacks the physical memory', { ramMb: 6144, reservedRamMb: 4096, ramRatio: 4 }, 'to', false],
+  ['has another CPU', { cpuInfo: { vendor: 'AMD', model: 'EPYC-Rome', features: [] } }, 'to', false],
+  ['is disabled', { enabled: false }, 'to', false],
+])('judges a pair of a soft group while the other host %s', (_, other, third, isNeedless) => {
+  const fleet = fleetFile({
+    hypervisors: { from: {}, to: {}, other },
+    servers: { a: { hypervisor: 'to', ramMb: 4096 }, b: { hypervisor: 'to' }, c: { hypervisor: third } },
+    groups: [{ id: 'g', policy: 'soft-anti-affinity', members: ['a', 'b', 'c'] }],
+  });
+  const world = worldOf(fleet, { seed: 1, at: START }, HANDLERS);
+
+  const pair = findNeedlessPair(world, { what: 'moved', at: START, server: 'a', from: 'from', to: 'to' });
+
+  expect(pair !== undefined).toBe(isNeedless);
 });
 
 describe('the table of costs', () => {
@@ -91,6 +127,7 @@ describe('the table of costs', () => {
     silences: [],
     falseAlarms: [],
     overloads: [],
+    needlessPairs: [],
     statuses: [{ at: night(1), text: 'word '.repeat(300) }],
   };
   const LATE = { rounds: [{ ...FREE.rounds[0]!, dueAt: night(1, 1) }] };
@@ -148,6 +185,7 @@ describe('the table of costs', () => {
     ],
     ['a slow round', { events: [MOVE, REBOOT, { ...BOOT, at: night(5) }] }, 'Days'],
     ['an overloaded host', { overloads: [{ at: night(1), hypervisor: 'hv2', cause: '' }] }, 'Hosts'],
+    ['a needless pair', { needlessPairs: [{ at: night(1), cause: '' }] }, 'Members'],
     ['the restart of an ordinary server', { restarts: [RESTART] }, 'Restarts'],
     ['a restart in a later night', { ...GPU_RESTART, news: [notice(0), notice(1)] }, 'Announced'],
     ['a withdrawn notice', { news: [notice(1), { ...notice(1), kind: 'withdrawn' }] }, 'Firm'],

@@ -183,7 +183,7 @@ describe('a simulated cloud built from a fleet file', () => {
       fleetFile({
         hypervisors: { hv1: host, hv2: host, hv3: host },
         servers: { a: small, fellow: { ...small, hypervisor: fellowOn }, large },
-        groups: [{ id: 'g', policy, members: ['a', 'fellow'] }],
+        groups: [{ id: 'g', policy, maxPerHost: 1, members: ['a', 'fellow'] }],
       }),
     );
 

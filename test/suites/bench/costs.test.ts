@@ -78,7 +78,7 @@ it.each<[string, other: object, third: string, isNeedless: boolean]>([
   const fleet = fleetFile({
     hypervisors: { from: {}, to: {}, other },
     servers: { a: { hypervisor: 'to', ramMb: 4096 }, b: { hypervisor: 'to' }, c: { hypervisor: third } },
-    groups: [{ id: 'g', policy: 'soft-anti-affinity', members: ['a', 'b', 'c'] }],
+    groups: [{ id: 'g', policy: 'soft-anti-affinity', maxPerHost: 1, members: ['a', 'b', 'c'] }],
   });
   const world = worldOf(fleet, { seed: 1, at: START }, HANDLERS);
 

@@ -93,4 +93,23 @@ it('names a soft group whose members have to share, in a dry run and in the repo
   );
   expect(done.report?.lines?.join(' ')).toContain('soft anti-affinity group etcd now share a hypervisor.');
   expect(site.events('reboot asked')).toHaveLength(1);
+  const mails = (await site.mails()).map(({ text }) => text.replaceAll(/\s+/g, ' '));
+  expect(mails).toContainEqual(expect.stringContaining('group etcd now share a hypervisor.'));
+});
+
+it('does not name a soft group to which its owner has added a member during the night', async () => {
+  const site = await openHarmSite({ hosts: 3, serversPerHost: 2 });
+  const { world } = site;
+  const [first, second] = [world.server('web-hv3-0')!, world.server('web-hv3-1')!];
+  const { projectId, userId } = first;
+  const group = { id: 'g', name: 'etcd', policy: 'soft-anti-affinity', projectId, userId } as const;
+  world.join(first, group);
+  world.watch(() => {
+    if (site.events('moved').length > 0) world.join(second, group);
+  });
+
+  const { report } = await site.campaign({ limit: 1 });
+
+  expect(world.membersOf('g').map(({ host }) => host)).toEqual(['hv3', 'hv3']);
+  expect(report?.lines?.join(' ')).not.toContain('etcd');
 });

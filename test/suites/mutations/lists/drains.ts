@@ -475,6 +475,17 @@ export const DRAINS = [
     ['making room ignores soft groups', 'limits.weighsSoftGroups ? rankStrain : undefined', 'undefined'],
   ]),
   ...mutantsOf(
+    'src/modules/hypervisors/campaign/planning/steps/review-night.ts',
+    ['test/modules/hypervisors/nights/targets.test.ts'],
+    [
+      [
+        "an owner's new member of a soft group counts against the night",
+        'moves.flat().some((move) => move?.to !== undefined && move.endedAt >= runStartedAt)',
+        'true',
+      ],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/defragment/steps/read-snapshot.ts',
     ['test/modules/defragment/jobs/targets.test.ts'],
     [

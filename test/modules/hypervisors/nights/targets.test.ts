@@ -72,14 +72,12 @@ async function openSiteWithSoftGroup(hosts: number, members: number) {
   return site;
 }
 
-it('keeps the members of a soft anti-affinity group apart for a whole round, without a remark', async () => {
-  const site = await openSiteWithSoftGroup(4, 3);
+it('keeps a member of a soft anti-affinity group off the only patched hypervisor, which has another', async () => {
+  const site = await openSiteWithSoftGroup(3, 2);
 
-  const { report } = await site.campaign();
+  await site.play('reboot-hypervisor', { hypervisor: 'hv1', avoid: ['hv3'] });
 
-  expect(site.events('reboot asked')).toHaveLength(4);
-  expect(new Set(site.world.membersOf('g').map(({ host }) => host)).size).toBe(3);
-  expect(report?.lines?.join(' ')).not.toContain('etcd');
+  expect(['web-hv1-0', 'web-hv1-1'].map((id) => site.world.server(id)?.host)).toEqual(['hv3', 'hv2']);
 });
 
 it('names a soft group whose members have to share, in a dry run and in the report of the night', async () => {

@@ -92,9 +92,9 @@ describe('a member of a soft group', () => {
     ],
     [
       'leaves that gap to a guest that would have to change its CPU',
-      { from: { m1: 8, large: 60, other: 40 }, a: { x: 64 }, b: { m2: 80 }, c: {} },
+      { from: { m1: 8, large: 60, other: 60 }, a: { x: 64 }, b: { m2: 112 }, c: {} },
       { ...apart('m1', 'm2'), hosts: { from: OLD, a: OLD, b: OLD, c: NEW } },
-      { m1: 'b', large: 'a', other: 'b' },
+      { m1: 'b', large: 'a', other: 'c' },
     ],
     [
       'joins the others under soft affinity',

@@ -19,6 +19,8 @@ export interface CampaignProgress {
     readonly avoid?: readonly string[];
     /** All remaining hypervisors are planned again before the night ends. Plans of earlier releases lack this. */
     readonly isPlannedAgain?: true;
+    /** A serial night goes on after a hypervisor that does not fit into the window. Plans of earlier releases lack this. */
+    readonly passesOver?: true;
     /** The stop for broken live migration was open when the night was planned. */
     readonly isMigrationBroken?: true | undefined;
   };
@@ -28,6 +30,8 @@ export interface CampaignProgress {
   readonly retried: ReadonlySet<string>;
   /** The hypervisors that have lost their turn, because the one that was to boot their update first has not done so. */
   readonly awaitingFirstBoot?: ReadonlySet<string>;
+  /** The hypervisors of the order that have given up their turn, because too little of the window was left. */
+  readonly passedOver?: readonly PlannedReboot[];
   /** How often each hypervisor has got a new turn because it had room at last. */
   readonly newTurns: ReadonlyMap<string, number>;
 }
@@ -90,7 +94,7 @@ export function listOwedTurns({ outcomes, awaitingFirstBoot }: CampaignProgress)
 
 /** The hypervisors of the order whose turn or second try is still to come. */
 export function listQueued(progress: CampaignProgress): string[] {
-  const ended = new Set(progress.outcomes.map(({ name }) => name));
+  const ended = new Set([...progress.outcomes, ...(progress.passedOver ?? [])].map(({ name }) => name));
   const toRetry = listFirstFailures(progress).flatMap(({ planned, isMigrationFault }) =>
     isMigrationFault ? [planned] : [],
   );

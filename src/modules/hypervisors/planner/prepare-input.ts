@@ -3,9 +3,11 @@
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { findColdTargets } from '../drain/targets/free-devices.ts';
 import { type ColdTargets, needsDeviceElsewhere, withGroupTies } from '../obstacles/servers/drain-policy.ts';
+import { findOwnHypervisors } from '../options/own-servers.ts';
 import { failedDrainSinceBoot } from '../tables/reboots.ts';
 import { isReserved, type Reservations, withoutReservations } from '../tables/reservations.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
+import type { SortFacts } from './reboot-sort-order.ts';
 import { withBlockingServersRestarted, withPausedServersMovable } from './restarts/last-resort.ts';
 
 /** Counts reserved hypervisors as enabled, and completes the drain policy with what follows from the whole fleet. */
@@ -13,16 +15,23 @@ export function prepareInput<Input extends DrainCheckInput>(rawInput: Input) {
   const reserved = findUsableReservations(rawInput);
   // Reserved hypervisors are rebooted first, so the servers of later ones find room on them.
   const fleet = withoutReservations(rawInput.fleet, reserved);
-  const reservedNames = new Set(
-    rawInput.fleet.hypervisors.filter((host) => isReserved(reserved, host)).map(({ name }) => name),
-  );
   const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
   const policy = withGroupTies(rawInput.policy, fleet, rawInput.rules);
   const completed = withBlockingServersRestarted(
     withColdTargets(withPausedServersMovable({ ...rawInput, fleet, policy }), serversByHost),
     serversByHost,
   );
-  return { input: { ...rawInput, fleet, policy: completed.policy }, serversByHost, reservedNames };
+  return { input: { ...rawInput, fleet, policy: completed.policy }, serversByHost };
+}
+
+/** `rawInput` must not come from `prepareInput`, whose fleet shows reserved hypervisors as enabled. */
+export function findSortFacts(rawInput: DrainCheckInput): SortFacts {
+  const { fleet, policy } = rawInput;
+  const usable = findUsableReservations(rawInput);
+  return {
+    reserved: new Set(fleet.hypervisors.filter((host) => isReserved(usable, host)).map(({ name }) => name)),
+    hostsOfNightshift: findOwnHypervisors(fleet, policy),
+  };
 }
 
 /**

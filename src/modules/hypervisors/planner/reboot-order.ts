@@ -16,11 +16,10 @@ import { type MemoryLoad, measureLoad } from '../../openstack/fleet/memory-load.
 import { endOfNotices } from '../names/reason-times.ts';
 import { SAME_NIGHT_MS } from '../notices/restart-dates/revised-dates.ts';
 import { withWhy } from '../obstacles/describe-reason.ts';
-import { findOwnHypervisors } from '../options/own-servers.ts';
 import { LONG_AGO } from '../options/timetable.ts';
 import { rebootRunIdInReason } from '../tables/disable-reason.ts';
 import { classifyHypervisors } from './classify-hypervisors.ts';
-import { prepareInput } from './prepare-input.ts';
+import { findSortFacts, prepareInput } from './prepare-input.ts';
 import {
   hasFailedDrain,
   isUnderWay,
@@ -31,7 +30,7 @@ import {
   type RebootPlan,
   type RebootPlanInput,
 } from './reboot-plan.ts';
-import { sortForReboot } from './reboot-sort-order.ts';
+import { type SortFacts, sortForReboot } from './reboot-sort-order.ts';
 import { chooseFirstBoots, onlyAddsRestarts } from './restarts/first-boots.ts';
 import { allowsLastResort } from './restarts/last-resort.ts';
 import { type Postponement, postponeForRestarts } from './restarts/restart-dates.ts';
@@ -49,13 +48,13 @@ import { chooseWaits, withEarlyStarts } from './waits/choose-waits.ts';
 
 /** The hypervisors pass through several stages. Each stage leaves some out, with a reason, and passes on the rest. */
 export function planReboots(rawInput: RebootPlanInput): RebootPlan {
-  const { input, serversByHost, reservedNames } = prepareInput(rawInput);
+  const { input, serversByHost } = prepareInput(rawInput);
 
   // 1. Look at each hypervisor by itself.
   const classified = classifyHypervisors(input, serversByHost);
 
   // 2. Simulate the drains, and leave out the hypervisors whose servers find no room.
-  const arranged = arrangeWithFirstBoots(input, classified, reservedNames);
+  const arranged = arrangeWithFirstBoots(input, classified, findSortFacts(rawInput));
   const { ready, roomOrder, drainable, waits, leftOut: withObstacles, postponed } = arranged;
 
   // 3. Leave out those that have to wait for the date of a restart.
@@ -92,10 +91,9 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
 type Classified = ReturnType<typeof classifyHypervisors>;
 
 /** Orders the hypervisors by room, and dates the restarts that this order needs. */
-function arrange(input: RebootPlanInput, classified: Classified, reserved: ReadonlySet<string>) {
+function arrange(input: RebootPlanInput, classified: Classified, sortFacts: SortFacts) {
   const { ready } = classified;
-  const hostsOfNightshift = findOwnHypervisors(input.fleet, input.policy);
-  const roomOrder = new RoomOrder(input, sortForReboot(ready, { reserved, hostsOfNightshift }));
+  const roomOrder = new RoomOrder(input, sortForReboot(ready, sortFacts));
   const byRoom = applyRoom(input, roomOrder, classified);
   const drainable = byRoom.drainable.map((reboot) => withRestarts(roomOrder, reboot));
   return {
@@ -108,12 +106,8 @@ function arrange(input: RebootPlanInput, classified: Classified, reserved: Reado
 }
 
 /** Only an order shows which servers are shut down. A hypervisor that then has to go first changes the room of the others. */
-function arrangeWithFirstBoots(
-  input: RebootPlanInput,
-  classified: Classified,
-  reserved: ReadonlySet<string>,
-) {
-  const arranged = arrange(input, classified, reserved);
+function arrangeWithFirstBoots(input: RebootPlanInput, classified: Classified, sortFacts: SortFacts) {
+  const arranged = arrange(input, classified, sortFacts);
   const { drainable: queue, waits, postponed, roomOrder } = arranged;
   const { lastResort, exclusions } = input;
   // The first night of a forecast can be days after its notices.
@@ -130,7 +124,7 @@ function arrangeWithFirstBoots(
   });
   if (firstBoots.size === 0) return arranged;
   const ready = classified.ready.map((reboot) => ({ ...reboot, ...firstBoots.get(reboot.name) }));
-  const rearranged = arrange(input, { ...classified, ready }, reserved);
+  const rearranged = arrange(input, { ...classified, ready }, sortFacts);
   return onlyAddsRestarts(queue, rearranged.drainable) ? arranged : rearranged;
 }
 

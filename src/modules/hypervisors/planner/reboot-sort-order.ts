@@ -17,6 +17,9 @@ interface ReadyHypervisor
   readonly keepsFailing?: boolean;
 }
 
+/** The names of the hypervisors that rules 1 and 7 are about. */
+export type SortFacts = Readonly<Record<'reserved' | 'hostsOfNightshift', ReadonlySet<string>>>;
+
 /**
  * Sorts by these rules, of which the first that makes a difference decides:
  *
@@ -34,7 +37,7 @@ interface ReadyHypervisor
  */
 export function sortForReboot<T extends ReadyHypervisor>(
   ready: readonly T[],
-  { reserved, hostsOfNightshift }: Readonly<Record<'reserved' | 'hostsOfNightshift', ReadonlySet<string>>>,
+  { reserved, hostsOfNightshift }: SortFacts,
 ): T[] {
   return ready.toSorted(
     (a, b) =>

@@ -78,14 +78,23 @@ export const WINDOWS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/campaign/steps/choose-next.ts',
+    'src/modules/hypervisors/campaign/turns-in-window.ts',
     [CAMPAIGN_LOOKS],
     [
       [
         'a parallel campaign starts a hypervisor after the last start time',
-        'whyLate(planned) === undefined',
-        'true',
+        'if (window === undefined) return',
+        'if (true) return',
       ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/planner/next-turns.ts',
+    ['test/modules/hypervisors/planner/next-turns.test.ts'],
+    [
+      ['a hypervisor is chosen that does not fit into the window', ' && fitsWindow(host)', ''],
+      ['a hypervisor overtakes the one whose reboot it needs', '!needsPassedOver && ', ''],
+      ['older CPUs fill the short pool of a hypervisor that was passed over', '!couldFillShortPool && ', ''],
     ],
   ),
   ...mutantsOf(

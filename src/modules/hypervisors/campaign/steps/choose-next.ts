@@ -18,9 +18,8 @@ import {
   whyTooManyOutOfService,
 } from '../../planner/parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../../planner/parallel/parallel-state.ts';
-import { predictorFor } from '../../planner/prediction.ts';
 import { type PlannedReboot, whyDrainedAlone } from '../../planner/reboot-plan.ts';
-import { budgetStart, whyNotInWindow } from '../../planner/start-limits.ts';
+import { budgetStart } from '../../planner/start-limits.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
 import { rebootRunIdInReason, runIdInReason } from '../../tables/disable-reason.ts';
 import { MAINTENANCES } from '../../tables/maintenances.ts';
@@ -29,6 +28,7 @@ import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { listPendingReboots, listStillLackingFixes, namesWithVerdict } from '../campaign-progress.ts';
 import { parallelRulesOf } from '../planning/campaign-rules.ts';
 import { readStartLimits } from '../planning/steps/read-start-limits.ts';
+import { type EndOfQueue, findTurnsInWindow } from '../turns-in-window.ts';
 import { type CampaignNight, readStopRequest } from './campaign-night.ts';
 
 export interface RunningHypervisor {
@@ -41,7 +41,7 @@ export interface RunningHypervisor {
 
 type Interruption =
   | { readonly is: typeof Next.collectEndedRun; readonly name: string }
-  | { readonly is: typeof Next.stop; readonly why: string };
+  | ({ readonly is: typeof Next.stop } & EndOfQueue);
 
 /** The next thing that the campaign does. */
 export type CampaignDecision = NextDrain | Interruption;
@@ -75,12 +75,11 @@ export async function chooseNext(
 ): Promise<CampaignDecision> {
   const { window, backSeconds } = await readStartLimits(ctx, scope, ctx);
   const exclusions = await readExclusions(ctx, scope);
-  const predict = predictorFor(exclusions.records);
-  const whyLate = (planned: PlannedReboot | undefined) =>
-    window && planned && whyNotInWindow(window, scope.now().getTime(), predict({ ...planned, backSeconds }));
-  const candidates = queue.filter((planned) => whyLate(planned) === undefined);
+  const inWindow = findTurnsInWindow(queue, night, { window, backSeconds, ...exclusions });
+  if ('why' in inWindow) return { is: Next.stop, ...inWindow };
+  const { turns: candidates } = inWindow;
   const first = candidates[0]?.name;
-  if (first === undefined) return { is: Next.stop, why: whyLate(queue[0]) ?? 'not started' };
+  if (first === undefined) return { is: Next.stop, why: 'not started' };
   const whyBreakerOpen = whyAllStopped(exclusions);
   if (whyBreakerOpen !== undefined) return { is: Next.stop, why: whyBreakerOpen };
 

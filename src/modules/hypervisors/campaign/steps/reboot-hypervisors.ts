@@ -1,16 +1,21 @@
 /** Starts the runs of a campaign's hypervisors in their order, and collects their outcomes. */
 import type { CampaignContext } from '../../options/campaign-options.ts';
+import { findNextBatch } from '../../planner/next-turns.ts';
 import { batchesOf } from '../../planner/parallel/parallel-batches.ts';
+import { REBOOTS } from '../../tables/reboots.ts';
 import { awaitEndOfNotice, findNextNoticeEnd } from '../announcements/steps/await-end-of-notice.ts';
 import { listSecondTries } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignPlan } from '../planning/steps/plan-campaign.ts';
+import { readStartLimits } from '../planning/steps/read-start-limits.ts';
+import { type EndOfQueue, findTurnsInWindow } from '../turns-in-window.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
 import {
   addOutcomeToNight,
   type CampaignNight,
   continueUnlessCancelled,
+  giveUpQueue,
   mayHideCancellation,
   readOutcome,
   recordSkipped,
@@ -19,6 +24,9 @@ import { describeChildRun } from './child-run.ts';
 import { findNewlyDrainable } from './find-newly-drainable.ts';
 import { retryDrains, retryRemaining } from './retry-drains.ts';
 import { ParallelCampaign } from './run-parallel.ts';
+
+/** `label` makes the keys of the checks before a hypervisor differ from those of its earlier checks. */
+type Batch = readonly (CampaignPlan['order'][number] & { readonly label?: string })[];
 
 /** Reboots the planned hypervisors, and then those that have become ready during the night. */
 export async function rebootHypervisors(
@@ -34,24 +42,71 @@ export async function rebootHypervisors(
   return (
     (await runInTurn(ctx, night, inTurn)) ??
     (await parallel?.run(inParallel.flat())) ??
-    (await (night.plan.isPlannedAgain ? runRemaining : runRemainingAsBefore)(ctx, night, parallel))
+    (await (night.plan.isPlannedAgain ? runRemaining : runRemainingAsBefore)(ctx, night, parallel)) ??
+    (night.whyPassedOver === undefined ? undefined : { stopped: night.whyPassedOver })
   );
 }
 
-/** Runs the batches one after another. After each reboot, failed drains and hypervisors that had no room go first. */
+/**
+ * Runs the batches one after another. After each reboot, failed drains and hypervisors that had no room go first. As
+ * long as every hypervisor fits into the window, the next batch is the first one, and no step has to choose it.
+ */
 async function runInTurn(
   ctx: CampaignContext,
   night: CampaignNight,
-  batches: readonly CampaignPlan['order'][],
+  batches: readonly Batch[],
 ): Promise<CampaignStop | undefined> {
-  const queue = [...batches];
-  for (let batch = queue.shift(); batch !== undefined; batch = queue.shift()) {
-    const stop =
-      (await checkAndRunBatch(ctx, night, batch)) ?? (await retryDrains(ctx, night, listSecondTries(night)));
+  let isTimeShort = night.passedOver.length > 0;
+  for (let queue = batches; queue[0] !== undefined; ) {
+    const next: Batch | EndOfQueue = isTimeShort ? await chooseBatch(ctx, night, queue) : queue[0];
+    if ('why' in next) return giveUpQueue(night, queue.flat(), next);
+    const end = await checkAndRunBatch(ctx, night, next);
+    if (end === 'too-late-in-window') {
+      isTimeShort = true;
+      // The checks may have left out some members of the batch before that.
+      queue = withoutHypervisors(queue, night.outcomes);
+      continue;
+    }
+    const stop = end ?? (await retryDrains(ctx, night, listSecondTries(night)));
     if (stop !== undefined) return stop;
-    queue.unshift(...(await findNewlyDrainable(ctx, night, 'after-reboot')).map((turn) => [turn]));
+    const newTurns = await findNewlyDrainable(ctx, night, 'after-reboot');
+    queue = [...newTurns.map((turn) => [turn]), ...withoutHypervisors(queue, next)];
   }
   return undefined;
+}
+
+function withoutHypervisors(
+  queue: readonly Batch[],
+  hypervisors: readonly { readonly name: string }[],
+): Batch[] {
+  const names = new Set(hypervisors.map(({ name }) => name));
+  return queue
+    .map((batch) => batch.filter(({ name }) => !names.has(name)))
+    .filter((batch) => batch.length > 0);
+}
+
+/** The step keeps the choice in the journal, because it depends on the time. */
+async function chooseBatch(
+  ctx: CampaignContext,
+  night: CampaignNight,
+  queue: readonly Batch[],
+): Promise<Batch | EndOfQueue> {
+  night.serialChoices += 1;
+  const turn = `turn ${night.serialChoices}`;
+  const options = { effect: 'read', label: 'Choose a hypervisor that fits into the window' } as const;
+  const chosen = await ctx.step<readonly string[] | EndOfQueue>(`choose, ${turn}`, options, async (scope) => {
+    const startLimits = await readStartLimits(ctx, scope, ctx);
+    const records = Object.fromEntries(await scope.table(REBOOTS).all());
+    const inWindow = findTurnsInWindow(queue.flat(), night, {
+      ...startLimits,
+      records,
+      now: scope.now().getTime(),
+    });
+    return 'why' in inWindow ? inWindow : findNextBatch(queue, inWindow.turns).map(({ name }) => name);
+  });
+  if ('why' in chosen) return chosen;
+  const batch = queue.flat().filter(({ name }) => chosen.includes(name));
+  return batch.map((planned) => ({ ...planned, label: `${planned.name}, ${turn}` }));
 }
 
 /** Goes on until no hypervisor can go, and no notice period or trial ends within tonight's window. */
@@ -104,18 +159,19 @@ function runTurns(
   return parallel === undefined ? runInTurn(ctx, night, batches) : parallel.run(turns);
 }
 
-/** Runs the hypervisors of a batch that pass the checks. Returns what stops the campaign, if anything. */
+/** Runs the hypervisors of a batch that pass the checks. Returns what stops the campaign or the batch, if anything. */
 async function checkAndRunBatch(
   ctx: CampaignContext,
   night: CampaignNight,
-  batch: CampaignPlan['order'],
-): Promise<CampaignStop | undefined> {
+  batch: Batch,
+): Promise<CampaignStop | 'too-late-in-window' | undefined> {
   const { plan, outcomes } = night;
   const stopped = whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack);
   if (stopped !== null) return { stopped };
   const { passed, refusal } = await checkBeforeStart(ctx, night, batch, (name, why) =>
     recordSkipped(ctx, night, name, why),
   );
+  if (refusal?.kind === 'too-late-in-window' && plan.passesOver) return refusal.kind;
   if (refusal !== undefined) return toCampaignStop(refusal);
   return runBatch(
     ctx,

@@ -41,6 +41,8 @@ export async function runCampaign(
     retried: new Set(),
     newTurns: new Map(),
     laterPlans: new Set(),
+    passedOver: [],
+    serialChoices: 0,
     unblocked: [],
     waitingRunIds: new Map(),
     waitStarts: new Map(),

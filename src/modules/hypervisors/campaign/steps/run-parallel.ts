@@ -20,6 +20,7 @@ import {
   addOutcomeToNight,
   type CampaignNight,
   continueUnlessCancelled,
+  giveUpQueue,
   mayHideCancellation,
   readOutcome,
   recordSkipped,
@@ -143,7 +144,8 @@ export class ParallelCampaign {
       case Next.drainAlone:
         return this.#start(decision);
       case Next.stop:
-        this.#stop = { stopped: decision.why };
+        this.#stop = giveUpQueue(this.#night, this.#queue, decision);
+        if (this.#stop === undefined) this.#queue = [];
         return;
       case Next.wait:
         return;
@@ -162,7 +164,7 @@ export class ParallelCampaign {
     this.#running = [...this.#running, { ...run, name, drain }];
   }
 
-  /** If it is too late for this hypervisor, the next decision chooses another one or stops the campaign. */
+  /** If it is too late for this hypervisor, the next decision chooses another one or gives up the queue. */
   async #passesChecks(name: string): Promise<boolean> {
     const planned = this.#queue.find((entry) => entry.name === name)!;
     const candidate = { ...planned, label: `${name}, round ${this.#decisionNumber}` };

@@ -10,9 +10,10 @@ import { withoutGuests } from '../../harm/trial/guest-time.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { LONG_AGO, SAME_RUN_MS } from '../../options/timetable.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../../planner/prediction.ts';
+import { findSortFacts } from '../../planner/prepare-input.ts';
 import { listGuestSources } from '../../planner/reboot-order.ts';
 import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.ts';
-import { sortForReboot } from '../../planner/reboot-sort-order.ts';
+import { type SortFacts, sortForReboot } from '../../planner/reboot-sort-order.ts';
 import { withRingsFirst } from '../../planner/rings/kind-rings.ts';
 import { hasRunForEachRing } from '../../planner/rings/rings.ts';
 import { createStartRules, endOfEarlyNight } from '../../planner/start-limits.ts';
@@ -57,6 +58,7 @@ class ProjectedCampaign {
   readonly #blocked: Backlog['blocked'];
   readonly #remaining: Map<string, QueuedReboot>;
   readonly #load: ProjectedLoad;
+  readonly #sortFacts: SortFacts;
   /** The rules for rings often search the fleet for servers in ERROR, so this copy has no other servers. */
   readonly #fleet: RebootPlanInput['fleet'];
   /** A hypervisor is deleted here once it has been rebooted. */
@@ -77,6 +79,7 @@ class ProjectedCampaign {
     this.#blocked = blocked;
     this.#remaining = new Map(queue.map((planned) => [planned.name, planned]));
     this.#load = new ProjectedLoad(conditions.plannerInput);
+    this.#sortFacts = findSortFacts(conditions.plannerInput);
     this.#fleet = { ...fleet, servers: fleet.servers.filter(({ status }) => status === 'ERROR') };
     this.#needs = { ...needs };
     this.#latestReboots = { ...exclusions.records };
@@ -106,15 +109,18 @@ class ProjectedCampaign {
     };
   }
 
-  /** Like a real run, it plans again whenever its queue is empty, because its reboots may have completed a ring. */
+  /**
+   * Like a real run, it plans again whenever its queue is empty. Its reboots may have completed a ring, and a hypervisor
+   * that did not fit into the window leaves its turn to a quicker one.
+   */
   #playRun(times: RunTimes): void {
     const { limit, ringDays } = this.#conditions;
     for (let start = times.start, turns = limit; ; ) {
-      const { allowed, rebooted, end } = this.#playPlan({ ...times, start }, times.start, turns);
+      const { allowed, rebooted, end, fitsAtEnd } = this.#playPlan({ ...times, start }, times.start, turns);
+      const awaitsTurn = allowed === turns || (this.#whyLeftOut.size > 0 && !hasRunForEachRing(ringDays));
       turns -= rebooted;
       start = end;
-      const isOver = rebooted === 0 || rebooted < allowed || turns === 0 || start >= times.startBy;
-      if (isOver || this.#whyLeftOut.size === 0 || hasRunForEachRing(ringDays)) return;
+      if (rebooted === 0 || turns === 0 || !awaitsTurn || !this.#remaining.values().some(fitsAtEnd)) return;
     }
   }
 
@@ -141,7 +147,10 @@ class ProjectedCampaign {
         if (this.#backInServiceAt.size <= ENOUGH_OF_FLEET) predict = predictorFor(this.#latestReboots);
       }
     }
-    return { allowed: allowed.length, rebooted, end: start };
+    const fitsAtEnd = (planned: PlannedReboot): boolean =>
+      start < times.startBy &&
+      fitsWindow(predictSeconds(this.#load.withCurrentEstimate(planned)), start, times);
+    return { allowed: allowed.length, rebooted, end: start, fitsAtEnd };
   }
 
   /** A run waits for a notice period or a trial that ends within its window. Without a window, it waits only briefly. */
@@ -157,7 +166,7 @@ class ProjectedCampaign {
       .map((planned) => asSeenAt(times.start, planned))
       .map((planned) => this.#load.withCurrentEstimate(planned))
       .map((planned) => ({ ...planned, needSeconds: predictSeconds(planned) }));
-    const sorted = sortForReboot(ready, { reserved: new Set(), hostsOfNightshift: new Set() });
+    const sorted = sortForReboot(ready, this.#sortFacts);
     // A run gives away the places of its rings before it waits for a notice period.
     const isDueLater = ({ notBefore = LONG_AGO }: PlannedReboot) =>
       Number(notBefore >= times.start + SAME_RUN_MS);

@@ -1,5 +1,6 @@
 /** One projected run of a campaign: which hypervisors of its plan it reaches, and when each is back in service. */
 
+import { findNextBatch, findNextTurns } from '../../planner/next-turns.ts';
 import { batchesOf } from '../../planner/parallel/parallel-batches.ts';
 import type { PlannedReboot } from '../../planner/reboot-plan.ts';
 import {
@@ -24,12 +25,17 @@ export function* projectRun(
   const notRebooted = new Set(run.notRebooted);
 
   let { start } = run;
-  for (const batch of batches.filter((candidate) => !isLeftToParallelDrains(candidate))) {
-    if (!batch.every((planned) => fitsWindow(run.predictSeconds(planned), start, run))) return;
+  const fits = (planned: PlannedReboot): boolean => fitsWindow(run.predictSeconds(planned), start, run);
+  const inTurn = batches.filter((batch) => !isLeftToParallelDrains(batch));
+  const queue = new Set(inTurn.flat());
+  for (;;) {
+    const batch = findNextBatch(inTurn, findNextTurns(queue, fits));
+    if (batch.length === 0) break;
     const downtimes = batch.map((planned) => projectDowntime(planned, start, run));
-    for (const { name } of batch) {
-      notRebooted.delete(name);
-      run.load.drain(name, { pending: notRebooted });
+    for (const planned of batch) {
+      queue.delete(planned);
+      notRebooted.delete(planned.name);
+      run.load.drain(planned.name, { pending: notRebooted });
     }
     start = Math.max(...downtimes.map(({ end }) => end));
     yield* downtimes;

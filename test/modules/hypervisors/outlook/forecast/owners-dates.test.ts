@@ -13,9 +13,10 @@ import {
 } from '../../../../../src/modules/hypervisors/outlook/forecast/owners-dates.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/planner/reboot-order.ts';
 import type { RebootRecords } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
+import { reservedReason } from '../../../../../src/modules/hypervisors/tables/reservations.ts';
 import { needsNone } from '../../../../support/builders.ts';
 import { NO_EXCLUSIONS } from '../../../../support/plan-input.ts';
-import { question } from '../../support/plan-question.ts';
+import { POLICY, question, type Site } from '../../support/plan-question.ts';
 
 const RECORD = {
   verdict: 'done',
@@ -55,6 +56,49 @@ it.each<[string, Record<string, number>, object, number[]]>([
   ['each ring has its own run if the trial is short', { a: 8 }, { ringDays: 0.1 }, [0, 1, 1]],
 ])('%s', (_, onFirst, changes, days) => {
   expect(expectDays(onFirst, changes)).toEqual(days);
+});
+
+const RESERVATION = { run: 'r', until: DAY_MS };
+
+it.each<[string, Site, string[]]>([
+  ['the shortest drain first', {}, ['hv1', 'hv2', 'hv3', 'hv4']],
+  ["Nightshift's own hypervisor last", { policy: { ...POLICY, self: 'a' } }, ['hv1', 'hv2', 'hv4', 'hv3']],
+  [
+    'a reserved hypervisor first',
+    { hosts: { hv2: { disabled: reservedReason(RESERVATION) } }, reserved: { hv2: RESERVATION } },
+    ['hv2', 'hv1', 'hv3', 'hv4'],
+  ],
+])('expects %s, as a campaign does', (_, site, order) => {
+  const options = z.object(campaignSettings).parse({ limit: 1 });
+  const plannerInput = question({ hv1: {}, hv2: {}, hv3: { a: 8 }, hv4: { b: 32 } }, site);
+  const runs = { starts: [0, 1, 2, 3].map((day) => day * DAY_MS) };
+
+  const { nights } = expectNights(toForecastInput(options, { plannerInput, dueDates: {}, runs }));
+
+  expect([Object.keys(nights), planReboots(plannerInput).order.map(({ name }) => name)]).toEqual([
+    order,
+    order,
+  ]);
+});
+
+it('expects quicker hypervisors behind one that no longer fits into the window', () => {
+  const times = { open: '00:00', startBy: '01:00', backBy: '01:10', days: WEEKDAYS, except: [] };
+  const window = { name: 'short', zone: 'UTC', times };
+  const options = z.object(campaignSettings).parse({ limit: 2, backWithinMinutes: 10 });
+  const urgencies = { first: { dueAt: 5 * DAY_MS }, slow: { dueAt: 6 * DAY_MS } };
+  const input = question(
+    { done: {}, first: { a: 120 }, slow: { b: 120 }, quick: { c: 1 }, spare: {} },
+    { urgencies, startLimits: startLimitsOf({ options, window }) },
+  );
+  const plannerInput = { ...input, needs: { ...input.needs, done: needsNone(), spare: needsNone() } };
+  const runs = { starts: [0, DAY_MS] };
+  const forecast = toForecastInput(options, { plannerInput, dueDates: {}, runs });
+
+  expect(expectNights({ ...forecast, pace: { bootSeconds: 1200 } }).nights).toEqual({
+    first: 0,
+    quick: 0,
+    slow: DAY_MS,
+  });
 });
 
 const SLOW = { ...RECORD, took: [{ plannedSeconds: 600, drainSeconds: 600, bootSeconds: 600 }] };

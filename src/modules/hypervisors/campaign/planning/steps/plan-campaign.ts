@@ -95,6 +95,7 @@ async function planNight(
     ...planned,
     order,
     isPlannedAgain: true as const,
+    passesOver: true as const,
     stopped: whyAllStopped(exclusions) ?? null,
     isMigrationBroken: exclusions.breakers[LIVE_MIGRATION]?.state === 'open' || undefined,
     idle: claimsOnUnknownHosts,

@@ -97,7 +97,7 @@ export function listRemaining({ options }: CampaignContext, night: CampaignNight
 
 /** How many more hypervisors the option `limit` allows tonight. */
 export function turnsLeft({ options }: CampaignContext, night: CampaignNight): number {
-  return options.limit - night.plan.order.length + listLostTurns(night).length;
+  return options.limit - night.plan.order.length + listLostTurns(night).length + night.passedOver.length;
 }
 
 /** Moves these hypervisors to the end of the order, and forgets why they were postponed. */

@@ -171,6 +171,16 @@ export const NOTICES = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/planner/restarts/late-restarts.ts',
+    ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'],
+    [['the night after the ring endangers the deadline', 'Math.min(next, ', 'Math.max(next, ']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/notices/request-date.ts',
+    ['test/modules/hypervisors/notices/request-date.test.ts'],
+    [["an owner's date leaves operators no time before the deadline", 'Math.min(at, latest)', 'at']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/notices/owner-notices.ts',
     ['test/modules/hypervisors/notices/owner-notices.test.ts'],
     [

@@ -5,10 +5,11 @@
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import type { RestartNight } from '../../notices/restart-dates/restart-nights.ts';
-import { withoutWaves } from '../../options/start-limit-options.ts';
+import { isRingOfKinds, withoutWaves } from '../../options/start-limit-options.ts';
 import type { ServerNotice } from '../../tables/owner-notices.ts';
-import type { LastResort, RebootPlanInput } from '../reboot-plan.ts';
+import type { LastResort, LastResortInput } from '../reboot-plan.ts';
 import type { RingSettings } from '../rings/rollout-progress.ts';
 import type { Urgency } from '../urgency.ts';
 
@@ -26,6 +27,7 @@ export function lastSafeNight(
   nights: readonly RestartNight[],
   dueAt: EpochMs,
   { rings, ringDays, noticeHours }: SafetyMargins,
+  { keepsSpareNight = true } = {},
 ): EpochMs | undefined {
   const starts = nights.filter(({ end }) => end <= dueAt).map(({ start }) => start);
   const nightAfter = (at: EpochMs): EpochMs => starts.find((start) => start > at) ?? TOO_LATE;
@@ -36,28 +38,46 @@ export function lastSafeNight(
       .slice(1)
       .reduce((at) => nightAfter(at + ringDays * DAY_MS), start);
     const nightAfterNotice = nightFrom(start + noticeHours * HOUR_MS);
-    const spareNight = nightAfter(Math.max(lastRingNight, nightAfterNotice));
-    return spareNight !== TOO_LATE;
+    const afterDelay = Math.max(lastRingNight, nightAfterNotice);
+    return (keepsSpareNight ? nightAfter(afterDelay) : afterDelay) !== TOO_LATE;
   });
 }
 
-/** Returns the night until which the restart of these servers should wait, if it should. */
+/**
+ * Returns the night until which the restart of these servers should wait, if it should. `dates` has the restarts of other
+ * hypervisors, by their names.
+ *
+ * A newer update usually arrives before that night, and only the ring of each kind may then go. The rest of a kind
+ * therefore gets the next night, if the deadline would still survive an update or a new server on that day.
+ */
 export function findLateNight(
-  { lastResort, urgencies, startLimits, fleet }: RebootPlanInput & { readonly lastResort: LastResort },
-  hypervisor: string,
-  servers: readonly Server[],
+  { lastResort, urgencies, startLimits, fleet }: LastResortInput,
+  { name: hypervisor, servers }: { readonly name: string; readonly servers: readonly Server[] },
+  dates: ReadonlyMap<string, EpochMs>,
 ): EpochMs | undefined {
   const { dueAt, mayWait } = urgencies[hypervisor] ?? {};
   if (!mayWait || dueAt === undefined) return undefined;
   if (!servers.some(({ id }) => lastResort.recentlyRestarted?.includes(id))) return undefined;
   // Later rings wait for the members of an aggregate's ring.
-  const { aggregates } = fleet.hypervisors.find(({ name }) => name === hypervisor)!;
+  const host = fleet.hypervisors.find(({ name }) => name === hypervisor)!;
   const holdsUpOthers = startLimits.rings
     .slice(0, -1)
-    .some((ring) => ring !== 'all' && 'aggregate' in ring && aggregates.includes(ring.aggregate));
-  return holdsUpOthers
-    ? undefined
-    : lastSafeNight(lastResort.nights, dueAt, { ...startLimits, ...lastResort });
+    .some((ring) => ring !== 'all' && 'aggregate' in ring && host.aggregates.includes(ring.aggregate));
+  if (holdsUpOthers) return undefined;
+
+  const { nights } = lastResort;
+  const margins = { ...startLimits, ...lastResort };
+  const safe = lastSafeNight(nights, dueAt, margins);
+  const ring = startLimits.rings.find(isRingOfKinds);
+  if (safe === undefined || ring === undefined) return safe;
+
+  const next = nights.find(({ start }) => start > safe)?.start ?? TOO_LATE;
+  const isInSafeNight = (at = TOO_LATE): boolean => safe <= at && at < next;
+  const members = fleet.hypervisors.filter(
+    (other) => other !== host && isInSafeNight(dates.get(other.name)) && kindOf(other) === kindOf(host),
+  );
+  if (members.length < ring.perKind) return safe;
+  return Math.min(next, lastSafeNight(nights, dueAt, margins, { keepsSpareNight: false }) ?? safe);
 }
 
 /**

@@ -52,6 +52,7 @@ export function postponeForRestarts(
     hasWindow: startLimits.window !== undefined,
   });
   const estimateWorkMs = createWorkEstimator(input);
+  const dates = listAnnouncedDates(input);
 
   for (const [index, reboot] of queue.entries()) {
     const { name } = reboot;
@@ -90,10 +91,12 @@ export function postponeForRestarts(
       forRoom,
       toOlderCpu,
       calendar,
+      dates,
       mayBeLate,
       notBefore,
     });
     postponed.set(name, postponement);
+    dates.set(name, postponement.until);
     if (toOlderCpu.length > 0) makers.set(name, postponement.until);
 
     // Later hypervisors of the queue must not take the room that this one counts on, nor the time of its restarts.
@@ -103,6 +106,17 @@ export function postponeForRestarts(
     calendar.book(postponement.until, estimateWorkMs(reboot, { isDrainedAlone: forRoom.length > 0 }));
   }
   return postponed;
+}
+
+/** The time from which owners expect restarts, by hypervisor. */
+function listAnnouncedDates({ fleet, lastResort }: LastResortInput): Map<string, EpochMs> {
+  const dates = new Map<string, EpochMs>();
+  for (const { id, hypervisor } of fleet.servers) {
+    const status = lastResort.statuses[id];
+    if (status?.kind === 'announced')
+      dates.set(hypervisor, Math.max(status.from, dates.get(hypervisor) ?? 0));
+  }
+  return dates;
 }
 
 /** Returns a function that estimates how much of a night the drain and the reboot of a hypervisor take. */
@@ -126,6 +140,8 @@ interface Restarts extends HypervisorRestarts {
   /** Whether the restarts may be put off until shortly before the due date. */
   readonly mayBeLate: () => boolean;
   readonly calendar: RestartCalendar;
+  /** The restarts that have a date so far, by hypervisor. */
+  readonly dates: ReadonlyMap<string, EpochMs>;
 }
 
 function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponement {
@@ -164,11 +180,11 @@ function scheduleRestarts(input: LastResortInput, restarts: Restarts): Postponem
 /** A date that an owner already has is kept. */
 function findLateTime(
   input: LastResortInput,
-  { name, servers, mayBeLate, calendar }: Restarts,
+  { name, servers, mayBeLate, calendar, dates }: Restarts,
   earliest: EpochMs,
 ): EpochMs | undefined {
   const isAnnounced = servers.some(({ id }) => input.lastResort.statuses[id]?.kind === 'announced');
-  const latest = isAnnounced ? undefined : findLateNight(input, name, servers);
+  const latest = isAnnounced ? undefined : findLateNight(input, { name, servers }, dates);
   return latest !== undefined && mayBeLate() ? calendar.findLateTime(earliest, latest) : undefined;
 }
 

@@ -7,6 +7,7 @@ import { WEEKDAYS } from '../../../../../src/common/time/window.ts';
 import { missingRoomSection } from '../../../../../src/modules/hypervisors/campaign/reports/missing-room.ts';
 import { comingNights } from '../../../../../src/modules/hypervisors/notices/restart-dates/restart-nights.ts';
 import type { RestartStatus } from '../../../../../src/modules/hypervisors/notices/restart-dates/restart-notices.ts';
+import type { Ring } from '../../../../../src/modules/hypervisors/options/start-limit-options.ts';
 import { checkOwnDrain } from '../../../../../src/modules/hypervisors/planner/check-drain.ts';
 import { planReboots } from '../../../../../src/modules/hypervisors/planner/reboot-order.ts';
 import type { RebootPlan } from '../../../../../src/modules/hypervisors/planner/reboot-plan.ts';
@@ -56,6 +57,72 @@ function announcedDays({ announcements = [] }: RebootPlan): Record<string, numbe
 function allAnnounced({ announcements = [] }: RebootPlan): Record<string, RestartStatus> {
   return Object.fromEntries(announcements.map(({ id }) => [id, TONIGHT]));
 }
+
+describe('GPU servers that were restarted recently', () => {
+  const RINGS: Ring[] = [{ hypervisors: 2 }, { perKind: 2 }, 'all'];
+  const lateOn = (day: number): RestartStatus => ({
+    ...TONIGHT,
+    from: day * DAY_MS,
+    until: 14 * DAY_MS,
+    isLate: true,
+  });
+  interface Given {
+    readonly rings?: Ring[];
+    readonly hosts?: Site['hosts'];
+    readonly statuses?: Record<string, RestartStatus>;
+    readonly days?: number[];
+    readonly isRequired?: boolean;
+  }
+
+  it.each<[string, Given, Record<string, number>]>([
+    ['two of a kind first, and the others in the next night', {}, { a: 10, b: 10, c: 11, d: 11 }],
+    [
+      'the same nights with a wave',
+      { rings: RINGS.toSpliced(2, 0, { hypervisors: 10 }) },
+      { a: 10, b: 10, c: 11, d: 11 },
+    ],
+    ['a first night for each kind', { hosts: { hv3: NEW, hv4: NEW } }, { a: 10, b: 10, c: 10, d: 10 }],
+    [
+      'one night without a ring of the kinds',
+      { rings: [{ hypervisors: 2 }, 'all'] },
+      { a: 10, b: 10, c: 10, d: 10 },
+    ],
+    [
+      'the next night if others were given the first',
+      { statuses: { c: lateOn(10), d: lateOn(10) } },
+      { a: 11, b: 11 },
+    ],
+    [
+      'the first night if others were given the next',
+      { statuses: { a: lateOn(11), b: lateOn(11) } },
+      { c: 10, d: 10 },
+    ],
+    [
+      'one night if the next leaves no time for the notice of a new server',
+      { rings: [{ perKind: 2 }, 'all'], days: [0, 2, 9, 12, 13, 14, 15] },
+      { a: 9, b: 9, c: 9, d: 9 },
+    ],
+    ['the earliest night for a required fix', { isRequired: true }, { a: 2, b: 2, c: 2, d: 2 }],
+  ])('get %s', (_, { rings = RINGS, hosts, statuses, days = [], isRequired }, dates) => {
+    const load = { hv1: { a: 8 }, hv2: { b: 8 }, hv3: { c: 8 }, hv4: { d: 8 } };
+    const due = { dueAt: 14 * DAY_MS, ...(!isRequired && { mayWait: true as const }) };
+    const site = {
+      hosts,
+      servers: { a: GPU, b: GPU, c: GPU, d: GPU },
+      urgencies: { hv1: due, hv2: due, hv3: due, hv4: due },
+      startLimits: { ...NO_START_LIMITS, rings, ringDays: 0.9 },
+    };
+    const input = withDueDates(load, site, statuses);
+    const nights = comingNights(
+      days.map((day) => day * DAY_MS),
+      undefined,
+      0,
+    );
+    const lastResort = { ...input.lastResort!, nights, recentlyRestarted: ['a', 'b', 'c', 'd'] };
+
+    expect(announcedDays(planReboots({ ...input, lastResort }))).toEqual(dates);
+  });
+});
 
 describe('a server that cannot be migrated', () => {
   const load = { hv1: { a: 8, b: 8 }, hv2: { c: 8 }, hv3: {} };
@@ -285,7 +352,9 @@ describe('a lack of room', () => {
   it('asks the owner to unlock a server that fits nowhere, even if other drains will use its hypervisor', () => {
     const site = { hosts: { hv1: NEW, hv2: OLD }, servers: { a: { locked: true } }, policy: MOVES_LOCKED };
     const planned = plan({ hv1: { a: 64, b: 32 }, hv2: { c: 32, d: 16, e: 16, f: 16, g: 8 } }, site);
-    expect(listRemovableObstacles(planned)).toEqual([{ id: 'a', hypervisor: 'hv1', cause: 'locked' }]);
+    expect(listRemovableObstacles(planned)).toEqual([
+      { id: 'a', hypervisor: 'hv1', cause: 'locked', needsRestart: true },
+    ]);
   });
 
   it('reports no missing capacity if a server that an earlier drain brings can be restarted too', () => {

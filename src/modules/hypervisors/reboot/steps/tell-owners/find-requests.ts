@@ -1,17 +1,18 @@
 /** Finds the owners who can remove an obstacle of a plan, and are due to be asked. For use inside a step. */
 import { DAY_MS, HOUR_MS } from '../../../../../common/time/duration.ts';
-import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
-import type { EntryOf } from '../../../names/list-entry.ts';
 import type { ServerCause } from '../../../names/server-cause.ts';
 import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry-to-mail.ts';
+import { chooseRequestDate } from '../../../notices/request-date.ts';
+import { readRestartNotice } from '../../../notices/restart-dates/steps/read-restarts.ts';
 import { findRemovableCause, needsShutdown } from '../../../obstacles/servers/owner-requests.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import type { RebootPlan } from '../../../planner/reboot-plan.ts';
 import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS } from '../../../tables/owner-notices.ts';
+import { readComingNights } from '../readiness/read-last-resort.ts';
 
 interface RemovableObstacle {
   readonly id: string;
@@ -19,13 +20,13 @@ interface RemovableObstacle {
   readonly cause: ServerCause['code'];
   /** Its drain policy says that the owner does not want to be asked. */
   readonly hasVeto?: boolean;
+  /** The server cannot leave once the cause is gone, either. */
+  readonly needsRestart?: boolean;
 }
 
 /** A week, less the hours by which the starts of two campaigns may differ. */
 const REMIND_AFTER_MS = 7 * DAY_MS - 6 * HOUR_MS;
 const REST_OF_DAY_MS = 12 * HOUR_MS;
-/** The owner's date leaves room for a weekend, a notice period and a bad night before the hypervisor is due. */
-const RESERVE_MS = 7 * DAY_MS;
 
 /** The servers of waiting hypervisors are left out, because their runs put the same request to their owners. */
 export function listRemovableObstacles({
@@ -46,7 +47,9 @@ export function listRemovableObstacles({
       if (code !== 'servers-block') return [];
       return facts.servers.flatMap((server) => {
         const cause = findRemovableCause(server);
-        return cause === undefined ? [] : [{ id: server.id, hypervisor, cause }];
+        if (cause === undefined) return [];
+        const needsRestart = needsShutdown(server.cause.code) && !needsShutdown(cause);
+        return [{ id: server.id, hypervisor, cause, needsRestart }];
       });
     }),
   );
@@ -76,33 +79,32 @@ export async function findRequests(
   );
   const urgencies = await readUrgencies(ctx, scope, plan.deadline);
   const news = await scope.table(OWNER_NEWS).all();
-  return toAsk.map(({ server, hypervisor, cause, isLookupOnly }) => {
-    const last = news.get(newsKey('request', server.id));
-    const earlier =
-      last?.entry.kind === 'request' && last.entry.cause === cause && !last.isUnsent ? last.entry : undefined;
-    const date = chooseRequestDate(urgencies[hypervisor]?.dueAt, earlier, now);
-    return {
-      entry: { kind: 'request', server: listServer(server), cause, ...date },
-      owner: owners[server.id],
-      work: { kind: 'reboot', hypervisor },
-      isUnsent: isLookupOnly,
-    };
-  });
-}
-
-type RequestDate = Pick<EntryOf<'request'>, 'by' | 'isOverdue'>;
-
-/** An owner who has let her date pass gets no new one, because nothing would happen on that day either. */
-function chooseRequestDate(
-  dueAt: EpochMs | undefined,
-  earlier: RequestDate | undefined,
-  now: EpochMs,
-): RequestDate {
-  if (dueAt === undefined) return {};
-  const hasHadDate = earlier?.isOverdue === true || earlier?.by !== undefined;
-  const by = dueAt - RESERVE_MS;
-  if (by >= now + DAY_MS) return { by };
-  return hasHadDate || dueAt <= now ? { isOverdue: true } : { by: now + DAY_MS };
+  const { nights } = await readComingNights(ctx, scope);
+  const requests = toAsk.map(
+    async ({ server, hypervisor, cause, isLookupOnly, needsRestart }): Promise<EntryToMail> => {
+      const last = news.get(newsKey('request', server.id));
+      const earlier =
+        last?.entry.kind === 'request' && last.entry.cause === cause && !last.isUnsent
+          ? last.entry
+          : undefined;
+      const date = chooseRequestDate({
+        now,
+        zone: ctx.zone ?? 'UTC',
+        dueAt: urgencies[hypervisor]?.dueAt,
+        nights,
+        restart: (await readRestartNotice(scope, server))?.restart,
+        noticeHours: needsRestart ? (ctx.options.owners?.noticeHours ?? 0) : 0,
+        earlier,
+      });
+      return {
+        entry: { kind: 'request', server: listServer(server), cause, ...date },
+        owner: owners[server.id],
+        work: { kind: 'reboot', hypervisor },
+        isUnsent: isLookupOnly,
+      };
+    },
+  );
+  return Promise.all(requests);
 }
 
 /** Whether the same request has reached the owner so recently that no reminder is due. */

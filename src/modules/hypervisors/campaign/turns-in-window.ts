@@ -1,7 +1,7 @@
 /** Which hypervisors of a campaign's queue the maintenance window still allows, or why it allows none. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { findNextTurns } from '../planner/next-turns.ts';
+import { findStartable } from '../planner/next-turns.ts';
 import { predictorFor } from '../planner/prediction.ts';
 import type { PlannedReboot } from '../planner/reboot-plan.ts';
 import { type StartLimits, whyNotInWindow } from '../planner/start-limits.ts';
@@ -32,7 +32,7 @@ export function findTurnsInWindow(
   const predict = predictorFor(records);
   const whyLate = (planned: PlannedReboot) =>
     whyNotInWindow(window, now, predict({ ...planned, backSeconds }));
-  const turns = [...findNextTurns(queue, (planned) => whyLate(planned) === undefined, passedOver)];
+  const turns = [...findStartable(queue, (planned) => whyLate(planned) === undefined, passedOver)];
   if (turns.length > 0) return { turns };
 
   // Reports give this reason for every hypervisor that is left, so it has an estimate only if there is just one.

@@ -12,7 +12,7 @@ type Turn = Pick<
  * over. It holds back only those that need its reboot, and older CPUs that could fill its short pool, unless owners have
  * a date for them. `passedOverBefore` are those that earlier queues of the night have left.
  */
-export function* findNextTurns<Host extends Turn>(
+export function* findStartable<Host extends Turn>(
   queue: Iterable<Host>,
   fitsWindow: (host: Host) => boolean,
   passedOverBefore: readonly Turn[] = [],

@@ -112,3 +112,28 @@ it('asks the owner of a paused GPU server to unpause it, and then restarts it af
   expect([site.patched().size, site.gpu.vmState]).toEqual([3, 'active']);
   expect((await toOwner())[1]?.subject).toContain('will be restarted');
 });
+
+it('gives the owner of a GPU server that was paused after its notice until the day before its restart', async () => {
+  const site = await openPatchSite(
+    smallFleet({ hypervisors: 1, each: 0, gpus: [1] }),
+    { limit: 9, owners: { ask: true, otherwise: 'restart' }, pollMs: 60_000 },
+    { clients: { patchWithin: '14d' } },
+  );
+  onTestFinished(site.close);
+  const gpu = site.world.server('gpu1-s1')!;
+  gpu.metadata['nightshift:owner'] = OWNER;
+  await site.passDays(3);
+  site.world.named('gpu1').kernels = [...site.world.named('gpu1').kernels, '6.1.0-98-amd64'];
+  site.world.changed();
+  await site.passDays(2);
+
+  Object.assign(gpu, { vmState: 'paused', power: 3 });
+  site.world.changed();
+  await site.passDays(1);
+
+  const subjects = (await site.mails()).filter(({ to }) => to.includes(OWNER)).map(({ subject }) => subject);
+  expect(subjects.slice(-2)).toEqual([
+    'Your server gpu1-s1 will be restarted on Sun 24 Jan 2027',
+    'Your server gpu1-s1 needs your attention by Sat 23 Jan 2027',
+  ]);
+});

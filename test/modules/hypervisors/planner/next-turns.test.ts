@@ -1,6 +1,6 @@
 /** Which hypervisors may go next when some do not fit into the rest of the window. */
 import { expect, it } from 'vitest';
-import { findNextBatch, findNextTurns } from '../../../../src/modules/hypervisors/planner/next-turns.ts';
+import { findNextBatch, findStartable } from '../../../../src/modules/hypervisors/planner/next-turns.ts';
 import type { PlannedReboot } from '../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 
 const host = (name: string, more: Partial<PlannedReboot> = {}) => ({
@@ -37,12 +37,12 @@ it.each<[string, Host[], string[]]>([
   ],
   ['keeps the date of an owner all the same', [SHORT_POOL, host('a', { keepsDate: true })], ['a']],
 ])('%s', (_, queue, names) => {
-  expect(namesOf(findNextTurns(queue, fits))).toEqual(names);
+  expect(namesOf(findStartable(queue, fits))).toEqual(names);
 });
 
 it('remembers what an earlier queue has passed over', () => {
   expect(
-    namesOf(findNextTurns([host('older'), host('alike', { cpuFeatures: 2 })], fits, [SHORT_POOL])),
+    namesOf(findStartable([host('older'), host('alike', { cpuFeatures: 2 })], fits, [SHORT_POOL])),
   ).toEqual(['alike']);
 });
 
@@ -60,5 +60,5 @@ it.each<[string[][], string[]]>([
 ])('of the batches %j, starts %j together', (names, next) => {
   const batches = names.map((batch) => batch.map((name) => host(name)));
 
-  expect(namesOf(findNextBatch(batches, findNextTurns(batches.flat(), fits)))).toEqual(next);
+  expect(namesOf(findNextBatch(batches, findStartable(batches.flat(), fits)))).toEqual(next);
 });

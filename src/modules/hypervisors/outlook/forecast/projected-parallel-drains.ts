@@ -3,7 +3,7 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { BARRED } from '../../drain/targets/target-ranks.ts';
-import { findNextTurns } from '../../planner/next-turns.ts';
+import { findStartable } from '../../planner/next-turns.ts';
 import { MAX_PROPOSALS, whyTooManyOutOfService } from '../../planner/parallel/parallel-scheduler.ts';
 import { type PlannedReboot, whyDrainedAlone } from '../../planner/reboot-plan.ts';
 import {
@@ -60,7 +60,7 @@ function chooseNext(
     hasRoom(planned, state) &&
     !isReceivingServers(planned.name) &&
     whyTooManyOutOfService(planned.domains, busyDomains, { limits }) === undefined;
-  const turns = findNextTurns(queue, (planned) => fitsWindow(run.predictSeconds(planned), now, run));
+  const turns = findStartable(queue, (planned) => fitsWindow(run.predictSeconds(planned), now, run));
   const candidates = turns.filter(mayStart).take(MAX_PROPOSALS);
   return candidates.find(
     ({ name }) => !mustMoveOnce(state, run) || run.load.canDrain(name, describeOthers(state, run)),

@@ -1,6 +1,6 @@
 /** One projected run of a campaign: which hypervisors of its plan it reaches, and when each is back in service. */
 
-import { findNextBatch, findNextTurns } from '../../planner/next-turns.ts';
+import { findNextBatch, findStartable } from '../../planner/next-turns.ts';
 import { batchesOf } from '../../planner/parallel/parallel-batches.ts';
 import type { PlannedReboot } from '../../planner/reboot-plan.ts';
 import {
@@ -29,7 +29,7 @@ export function* projectRun(
   const inTurn = batches.filter((batch) => !isLeftToParallelDrains(batch));
   const queue = new Set(inTurn.flat());
   for (;;) {
-    const batch = findNextBatch(inTurn, findNextTurns(queue, fits));
+    const batch = findNextBatch(inTurn, findStartable(queue, fits));
     if (batch.length === 0) break;
     const downtimes = batch.map((planned) => projectDowntime(planned, start, run));
     for (const planned of batch) {

@@ -111,7 +111,7 @@ function* prepareEvaluation(previous: Histories, input: EvaluationInput): Cooper
     doubted,
     baseline: poll.complete ? baselineOf(poll, matched, renamed) : undefined,
     exemptNames: resolveExemptNames(input),
-    pollContext: createPollContext(evaluationInput, workingTime),
+    pollContext: createPollContext(evaluationInput, workingTime, compiledRules),
     compiledRules,
     evaluated: cachedEvaluation(compiledRules),
     traits: feedTraitsOf(poll),
@@ -225,8 +225,8 @@ function warnOfUnaskedFindings(servers: readonly EvaluatedServer[]): string[] {
   ];
 }
 
-function summarizeReport({ hostname, os, unexamined, scanFailed, lastReport }: ReportedHost) {
-  return { hostname, os, unexamined, scanFailed, lastReport };
+function summarizeReport({ hostname, os, kernel, unexamined, scanFailed, lastReport }: ReportedHost) {
+  return { hostname, os, kernel, unexamined, scanFailed, lastReport };
 }
 
 function whyNotEvaluated(

@@ -47,6 +47,7 @@ function drawSite(seed: number) {
       parallel: { hypervisors: atOnce, perZone: atOnce },
       rings: [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 10 }, 'all'],
       ringDays: 0.9,
+      makeRoom: 10,
       owners: { ask: true, otherwise: 'restart' },
       // This is the speed of the simulated network.
       mbPerSecond: 1000,
@@ -65,13 +66,16 @@ it.each(SEEDS)('foresees the nights of site %i, and keeps the dates of its owner
   const { dates = {} } = (await site.forecast())!;
   const names = fleet.hypervisors.map(({ name }) => name);
 
-  for (let night = 1; night <= MOST_NIGHTS && site.patched().size < names.length; night += 1)
+  await site.passDays(1);
+  const { dates: afterNotices = {} } = (await site.forecast())!;
+  for (let night = 2; night <= MOST_NIGHTS && site.patched().size < names.length; night += 1)
     await site.passDays(1);
 
   const real = site.rebootNights();
   expect([Object.keys(real).toSorted(), Object.keys(dates).toSorted()]).toEqual([names, names]);
   const restarts = site.world.log.flatMap((event) => (event.what === 'guest stopped' ? [event] : []));
-  // The forecast does not know that a short pool keeps its room during a trial, which delays older CPUs by a night.
+  expect(nightOf(Math.max(...Object.values(afterNotices)))).toBe(Math.max(...Object.values(real)));
+  // The first forecast comes before the notices, whose dates can keep the room of a short pool for a night longer.
   const tolerance = restarts.length === 0 ? 0 : 1;
   expect(names.filter((name) => Math.abs(nightOf(dates[name]!) - real[name]!) > tolerance)).toEqual([]);
 

@@ -15,7 +15,7 @@ import { askNeed } from '../../src/modules/hypervisors/updates/reboot-need/steps
 
 const BASIC_PROGRAMS = 'cat df grep id ls sed sh sort stat tail tr'.split(' ');
 const FIXED_PATH =
-  /(?<=[ "])\/(?=(?:boot|efi|etc|lib|ostree|proc\/modules|proc\/self|run|sys\/kernel\/kexec_loaded|usr\/lib|var)\b)/g;
+  /(?<=[ "])\/(?=(?:boot|efi|etc|lib|ostree|proc\/modules|proc\/self|run|sys\/firmware\/efi|sys\/kernel\/kexec_loaded|usr\/lib|var)\b)/g;
 /** Root could read every file. */
 const USER = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : {};
 

@@ -203,6 +203,8 @@ export interface HostSetup {
    * machine ID of the image puts the oldest kernel there.
    */
   readonly grubby?: 'followed' | 'ignored' | 'without UPDATEDEFAULT';
+  /** As diskimage-builder leaves it with UEFI: a copy of the image's menu on the EFI partition starts the newest kernel. */
+  readonly hasEfiMenu?: boolean;
   readonly libvirt?: 'host' | 'docker' | 'podman' | 'snap' | 'pod';
   /** The commands that the SSH user may run with sudo, as they are written in sudoers. */
   readonly sudoRules?: readonly string[];

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { compareRpmVersions } from '../../../src/modules/hypervisors/updates/package-managers/versions.ts';
+import { compareRpmVersions } from '../../../src/modules/hypervisors/names/versions.ts';
 import { ALMALINUX, DEBIAN, lookAt, testPackageContract } from '../../support/package-contract.ts';
 import { AptRoot, DnfRoot, withOldPackages } from '../../support/package-roots.ts';
 import { versionPairs } from '../../support/version-oracle.ts';

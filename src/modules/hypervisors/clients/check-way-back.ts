@@ -6,19 +6,22 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import { type Connection, skipped } from '../../../core/connections/check.ts';
 import type { Clients } from '../../../core/context.ts';
 import { withOneLogin } from '../../../core/hosts/one-login.ts';
-import { followGrubbyCommand } from '../machine/next-boot/pin-commands.ts';
+import { cureFlawCommand } from '../machine/next-boot/boot-loader.ts';
 import { describeSharedCause } from '../machine/probes/steps/ask-host.ts';
 import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import type { NeedSettings } from '../options/need-options.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { controllerSettings } from '../reboot/steps/controllers/check-controllers.ts';
+import { listKernelRemovals, UNATTENDED_UPGRADES_PROBE } from '../updates/install/unattended-upgrades.ts';
 import { askBootLoader, whyCannotPin } from '../updates/pins/steps/plan-pin.ts';
 
 const AT_ONCE = 16;
 const EACH_MS = 30_000;
 const NAME = 'going back';
+const CANNOT_GO_BACK = 'could not go back from a bad kernel';
 
-type Hindrance = { readonly why: string; readonly fix?: string | undefined };
+/** `finding` follows the names of the machines. */
+type Hindrance = { readonly finding: string; readonly fix?: string | undefined };
 
 /** Never rejects, and never fails, because a site that does not use `go-back` needs none of this. */
 export async function checkWayBack(
@@ -31,24 +34,19 @@ export async function checkWayBack(
     const settings = machines.controllers.includes(name)
       ? { ...controllerSettings(clients.optionsOf?.(ROLL_SERVICES_JOB)), setKernel: rules.setKernel }
       : rules;
-    const hindrance = await withOneLogin(() => findHindrance(clients, name, settings));
-    return hindrance === undefined ? [] : [{ ...hindrance, name }];
+    const hindrances = await withOneLogin(() => listHindrances(clients, name, settings));
+    return hindrances.map((hindrance) => ({ ...hindrance, name }));
   });
   const groups = Array.from(
-    Map.groupBy(found.flat(), ({ why }) => why),
-    ([why, alike]) => ({
-      ...skipped(
-        NAME,
-        joinClauses(
-          `${formatList(
-            alike.map(({ name }) => name),
-            10,
-          )} could not go back from a bad kernel`,
-          why,
-        ),
-      ),
-      fix: alike[0]?.fix,
-    }),
+    Map.groupBy(found.flat(), ({ finding, fix }) => `${finding} ${fix}`).values(),
+    (alike) => {
+      const { finding, fix } = alike[0]!;
+      const subject = formatList(
+        alike.map(({ name }) => name),
+        10,
+      );
+      return { ...skipped(NAME, `${subject} ${finding}`), fix };
+    },
   );
   const how = rules.setKernel ? 'with the option setKernel, which was not run' : 'with the command go-back';
   return groups.length > 0
@@ -56,21 +54,33 @@ export async function checkWayBack(
     : [{ name: NAME, result: 'ok', detail: `${formatList(names, 3)} can be pinned ${how}` }];
 }
 
-async function findHindrance(
-  clients: Clients,
-  name: string,
-  settings: NeedSettings,
-): Promise<Hindrance | undefined> {
+async function listHindrances(clients: Clients, name: string, settings: NeedSettings): Promise<Hindrance[]> {
   const signal = AbortSignal.timeout(EACH_MS);
+  const host = clients.host(name);
   try {
     const loader = await askBootLoader(clients, name, settings, signal);
-    const why = await whyCannotPin(clients.host(name), { loader, settings }, signal);
+    const why = await whyCannotPin(host, { loader, settings }, signal);
     const fix =
       loader.flaw === undefined
         ? 'Only the command go-back needs this.'
-        : `On each of these hosts, run: ${followGrubbyCommand()}`;
-    return why === undefined ? undefined : { why, fix };
+        : `On each of these hosts, run: ${cureFlawCommand(loader)}`;
+    const { stdout } = await host.run(UNATTENDED_UPGRADES_PROBE, { timeoutMs: EACH_MS, signal });
+    return [
+      ...(why === undefined ? [] : [{ finding: joinClauses(CANNOT_GO_BACK, why), fix }]),
+      ...warnOfRemovals(listKernelRemovals(stdout)),
+    ];
   } catch (error) {
-    return { why: describeSharedCause(error) };
+    return [{ finding: joinClauses(CANNOT_GO_BACK, describeSharedCause(error)) }];
   }
+}
+
+function warnOfRemovals(settings: readonly string[]): Hindrance[] {
+  if (settings.length === 0) return [];
+  return [
+    {
+      finding:
+        'may lose the kernel to go back to, because unattended-upgrades removes it when it installs a newer one',
+      fix: `Set ${formatList(settings)} to "false" in /etc/apt/apt.conf.d/. The option removeOldKernels can make room in /boot instead.`,
+    },
+  ];
 }

@@ -31,6 +31,7 @@ import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { readLatestDefragmentation } from '../campaign/reports/night-summary.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { compareReleases } from '../names/kernel-releases.ts';
 import { describeRepositoryDates } from './deadlines/repository-dates.ts';
 import { defragmentationCard } from './defragmentation.ts';
 import { countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
@@ -52,7 +53,7 @@ const ORDERS = new Map<string, (a: FleetTile, b: FleetTile) => number>([
   ['state', () => 0],
   ['name', (a, b) => byName(a.name, b.name)],
   ['servers', (a, b) => (b.servers ?? 0) - (a.servers ?? 0)],
-  ['kernel', (a, b) => byName(a.kernel ?? '', b.kernel ?? '')],
+  ['kernel', (a, b) => compareReleases(a.kernel ?? '', b.kernel ?? '')],
 ]);
 
 export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
@@ -155,7 +156,9 @@ function forecastCard(visit: Visit): Html {
 }
 
 function kernelsCard(tiles: readonly FleetTile[]): Html {
-  const kernels = [...Map.groupBy(tiles, ({ kernel }) => kernel ?? '')].toSorted(([a], [b]) => byName(b, a));
+  const kernels = [...Map.groupBy(tiles, ({ kernel }) => kernel ?? '')].toSorted(([a], [b]) =>
+    compareReleases(b, a),
+  );
   const items = kernels.map(([kernel, members]) => ({
     name: kernel || 'Unknown',
     aside: formatCount(members.length, 'hypervisor'),

@@ -43,9 +43,14 @@ export function goBackAction(kernel: string, label = 'If the kernel was at fault
 }
 
 export function withRejection(evidence: HostEvidence, breakers: StoredBreakers): HostEvidence {
-  return isRejected(breakers, evidence.answer?.kernels?.running)
-    ? { ...evidence, runsRejectedKernel: true }
-    : evidence;
+  const { running, newest } = evidence.answer?.kernels ?? {};
+  const rejected = listRejectedKernels(breakers);
+  if (rejected.length === 0) return evidence;
+  return {
+    ...evidence,
+    ...(rejected.includes(running ?? '') && { runsRejectedKernel: true }),
+    ...(rejected.includes(newest ?? '') && { isNewestKernelRejected: true }),
+  };
 }
 
 /** What is known about the kernels of one machine, besides what the machine says itself. */
@@ -53,6 +58,8 @@ export interface KernelHistory extends Pick<SeenMachine, 'pin' | 'pinFailure'> {
   /** See `listBadKernels`. They include the rejected ones. */
   readonly bad: readonly string[];
   readonly rejected: readonly string[];
+  /** Only read for a check of the packages, and while the machine runs a rejected kernel. */
+  readonly pastFirstRing?: readonly string[];
   /** The versions of a container's QEMU that are stopped. */
   readonly stoppedImages?: readonly string[];
   /** Those that the repositories of the fleet have withdrawn, even if a person has lifted their stop. */

@@ -25,8 +25,9 @@ export type HostEvidence = {
   readonly answer?: CheckedHost;
   /** Set if a later check has failed. */
   readonly failure?: FixFinding;
-  /** Never stored, because a reset ends it at once. Views add it with `withRejection`. */
+  /** These are never stored, because a reset ends them at once. Views add them with `withRejection`. */
   readonly runsRejectedKernel?: true;
+  readonly isNewestKernelRejected?: true;
 };
 
 export type CheckedHost = {
@@ -61,6 +62,8 @@ export function reopenedByWayBack({ answer, runsRejectedKernel }: HostEvidence):
 export type CheckedKernels = {
   readonly running: string;
   readonly next: string;
+  /** The newest that is installed, or that an upgrade would install. Absent in rows of earlier releases. */
+  readonly newest?: string | undefined;
   /** The installed ones that the machine has run. At its first check, all older ones are taken to be among them. */
   readonly booted: readonly string[];
   /** The newest installed one that its repositories have offered, with the date of their content when they last did. */

@@ -35,7 +35,7 @@ export type SeenMachine = {
 export type KernelPin = {
   readonly kernel: string;
   readonly insteadOf: string;
-  /** The newest kernel that was installed then. A newer one ends the pin. */
+  /** The newest kernel of its flavour that was installed then. A newer one ends the pin. */
   readonly newest: string;
 };
 

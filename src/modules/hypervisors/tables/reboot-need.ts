@@ -32,6 +32,8 @@ export type KnownNeed = RoleAssessment & {
    * whether a person has rejected the running kernel, or has only pinned the older one.
    */
   readonly goesBack?: 'rejected' | 'pinned' | undefined;
+  /** The reboot replaces a rejected kernel with its correction. It is as urgent as going back, but the rings hold. */
+  readonly goesForward?: true | undefined;
   /** GRUB does not follow grubby on this host, so `next` is an assumption. */
   readonly ignoresGrubby?: true | undefined;
   /** The reboot installs firmware. */
@@ -90,8 +92,12 @@ export function updateOf(need: KnownNeed): Update {
   return withImage({ kernel: kernelToBoot(need), brings: need.brings }, need.image);
 }
 
+export function isGoingBack(need: RebootNeed | undefined): boolean {
+  return need?.need === 'yes' && need.goesBack !== undefined;
+}
+
 export function leavesRejectedKernel(need: RebootNeed | undefined): boolean {
-  return need?.need === 'yes' && need.goesBack === 'rejected';
+  return need?.need === 'yes' && (need.goesBack === 'rejected' || need.goesForward === true);
 }
 
 /** Whether the update before the reboot will replace the kernel that boots next. */

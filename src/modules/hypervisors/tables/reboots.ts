@@ -30,6 +30,8 @@ export type RebootRecord = {
   readonly brings?: Update['brings'];
   /** The run has failed before it installed or booted `kernel`, which is therefore not to blame. */
   readonly hasFailedBeforeUpdate?: true;
+  /** Its boot loader has started another kernel than `kernel`, which is therefore not to blame. */
+  readonly hasBootedOtherKernel?: true | undefined;
   /** Servers were shut down for the reboot that has failed. */
   readonly hasStoppedServers?: true | undefined;
   /** False if a person has asked for this one reboot. Absent in rows of releases that did not store a failure's stops with it. */

@@ -8,6 +8,11 @@ import type { SimulatedHypervisor } from '../state.ts';
 const ROOT = '5f0c2b9e-7a41-4c1d-9d53-0e6b8a1f3c27';
 export const TRAILER = 'TRAILER!!!';
 
+const EFI_FILES = [
+  ['/sys/firmware/efi/fw_platform_size', '64\n'],
+  ['/boot/efi/EFI/almalinux/grub.cfg', 'set default="0"\ninsmod blscfg\nblscfg\n'],
+] as const;
+
 /** The kernel that the hypervisor starts at its next boot. */
 export function nextKernelOf({
   pinnedKernel,
@@ -17,6 +22,7 @@ export function nextKernelOf({
   setup,
 }: SimulatedHypervisor): string {
   if (setup?.grubby === 'ignored') return kernels[0] ?? boot.kernel;
+  if (setup?.hasEfiMenu) return kernels.at(-1) ?? boot.kernel;
   const isSelected = (kernel: string) =>
     grubDefault === `gnulinux-advanced-${ROOT}>gnulinux-${kernel}-advanced-${ROOT}`;
   return (
@@ -62,6 +68,7 @@ export function bootFilesOf(
       `${setup?.grubby === 'ignored' ? '' : 'GRUB_DEFAULT=saved\n'}GRUB_DISABLE_RECOVERY=true\n`,
     ],
     ...(setup?.grubby === 'followed' ? [['/etc/sysconfig/kernel', 'UPDATEDEFAULT=yes\n'] as const] : []),
+    ...(setup?.hasEfiMenu ? EFI_FILES : []),
     ...(grubDropIn ? [[grubDropIn.path, grubDropIn.text] as const] : []),
     ['/boot/grub/grubenv', `# GRUB Environment Block\n${saved}########`],
     ['/boot/grub/grub.cfg', grubConfig(newestFirst, grubDefault)],

@@ -93,10 +93,25 @@ export function grepQemuLogs({ args, machine, user, streams }: ShellSession): nu
   return Number(found.length === 0);
 }
 
+/** `grep -rsE --include=NAME… PATTERN FOLDER…`, in folders that only root may read. */
+function grepBootFolders({ args, machine, user, streams }: ShellSession): number {
+  const [pattern = '', ...folders] = args.filter((arg) => !arg.startsWith('-'));
+  if (user.id !== 0) return 2;
+  const found = [...machine.files()]
+    .filter(([path]) => folders.some((folder) => path.startsWith(`${folder}/`)))
+    .filter(([path]) => args.includes(`--include=${path.split('/').at(-1)}`))
+    .flatMap(([path, text]) =>
+      lines(text).flatMap((line) => (new RegExp(pattern).test(line) ? `${path}:${line}` : [])),
+    );
+  writeOut(streams, unlines(found));
+  return Number(found.length === 0);
+}
+
 /** Filters standard input, unless `-r` or both `-s` and `-H` are given. */
 function grep(session: ShellSession): number {
   const { args, streams } = session;
   if (args[0] === '-r') return grepQemuLogs(session);
+  if (args[0] === '-rsE') return grepBootFolders(session);
   const isFlag = (arg: string): boolean => /^-(?:[vcEqFisHaz]+|m1)$/.test(arg);
   const flags = args.filter(isFlag).join('');
   const [pattern = '', ...paths] = args.filter((arg) => !isFlag(arg));

@@ -42,3 +42,14 @@ it('groups the other hosts by their reasons, and does not fail', async () => {
     },
   ]);
 });
+
+it('names a whole menu on the EFI partition with its cure, unless the partition cannot be read', async () => {
+  const setup = { grubby: 'followed', hasEfiMenu: true } as const;
+
+  expect(await check([setup, { ...setup, sudoRules: ['/usr/sbin/grubby'] }])).toMatchObject([
+    {
+      detail: expect.stringMatching(/^hv1 could not.*\/boot\/efi\/EFI\/almalinux\/grub.cfg/),
+      fix: expect.stringContaining('reinstall grub2-common'),
+    },
+  ]);
+});

@@ -29,6 +29,8 @@ interface Shape {
   /** Default: all. */
   readonly onBad?: number;
   readonly setup?: HostSetup;
+  /** What is installed on the hosts that run the last one, which is bad. */
+  readonly kernels?: readonly string[];
   readonly around?: (call: CallScript) => CallScript;
 }
 
@@ -41,6 +43,7 @@ export async function openBadKernelSite({
   gpus,
   onBad,
   setup,
+  kernels = [GOOD, BAD],
   around,
   top,
   job,
@@ -68,10 +71,11 @@ export async function openBadKernelSite({
     for (const host of hosts) host.packages = { ...host.packages, mirror: { kernel } };
     world.changed();
   }
+  const bad = kernels.at(-1)!;
   for (const host of hosts) host.setup = setup;
   for (const host of hosts.slice(0, onBad))
-    Object.assign(host, { kernels: [GOOD, BAD], boot: { ...host.boot, kernel: BAD } });
-  offer(BAD);
+    Object.assign(host, { kernels: [...kernels], boot: { ...host.boot, kernel: bad } });
+  offer(bad);
   await site.dryRun();
 
   return {
@@ -82,7 +86,7 @@ export async function openBadKernelSite({
     files: () => [...site.handback.keys()],
     statusOf: async (name = 'hv1') => (await site.view()).hypervisors.find((host) => host.name === name)!,
     /** Returns the run as it is two hours later. */
-    async goBack(request: GoBackRequest = { go: true }, kernel = BAD) {
+    async goBack(request: GoBackRequest = { go: true }, kernel = bad) {
       const { run } = await GO_BACK_FROM_KERNEL.run({ kernel, ...request }, site.context());
       await site.pass(2 * HOUR_MS);
       return (await engine.runs.get(run))!;

@@ -4,7 +4,6 @@ import { formatCount } from '../../../../common/format.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { countLosses } from '../../harm/lost-servers/describe-losses.ts';
 import { countObstructed } from '../../outlook/fleet/obstructed.ts';
-import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { tallyNight } from './night-tally.ts';
 import { separateEarlierFailures } from './report-headline.ts';
@@ -40,7 +39,9 @@ export function nightSubject(night: CampaignResult, date: string): string {
   const announced = night.announcedServers?.length ?? 0;
   if (announced > 0) parts.push(`restart notices for ${formatCount(announced, 'server')}`);
   const day = new Date(date).toLocaleDateString('en-GB', { day: 'numeric', month: 'long', timeZone: 'UTC' });
-  const left = Object.values(night.plan.needs ?? {}).find(leavesRejectedKernel)?.running;
+  const left = Object.values(night.plan.needs ?? {}).find(
+    (need) => need.need === 'yes' && need.goesBack === 'rejected',
+  )?.running;
   const topic = left === undefined ? '' : `Going back from kernel ${left}: `;
   return `${topic}${parts.join(', ')} (night of ${day})`;
 }

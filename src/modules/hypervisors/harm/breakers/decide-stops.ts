@@ -196,7 +196,7 @@ export function findDoubtedKind(
 }
 
 function accusesUpdate(reboot: Reboot): boolean {
-  if (bringsNothing(reboot)) return false;
+  if (bringsNothing(reboot) || reboot.hasBootedOtherKernel) return false;
   const { hasFailedBeforeUpdate, reason } = reboot;
   return !(hasFailedBeforeUpdate || reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS);
 }

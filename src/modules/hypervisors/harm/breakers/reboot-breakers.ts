@@ -4,6 +4,7 @@ import { byName } from '../../../../common/names.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker, Breakers } from '../../../../core/breakers/breakers.ts';
 import { isOpenFor, onlyPartOf } from '../../../../core/breakers/breakers.ts';
+import { compareReleases } from '../../names/kernel-releases.ts';
 import {
   describeUpdate,
   hasNewKernel,
@@ -130,7 +131,7 @@ export function isSuperseded(
   const inSeries = known
     .map((need) => (breaker?.rejected ? need.next : kernelToBoot(need)))
     .filter((next) => next.startsWith(`${major}.${minor}.`));
-  return inSeries.length > 0 && inSeries.every((next) => byName(next, kernel) > 0);
+  return inSeries.length > 0 && inSeries.every((next) => compareReleases(next, kernel) > 0);
 }
 
 /** The breakers that would still be open if these failed hypervisors were back in service. */

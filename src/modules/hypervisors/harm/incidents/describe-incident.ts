@@ -183,7 +183,8 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
     : 'It is still disabled';
   // Rows of earlier releases lack the time even if there was a reboot.
   if (record.requestedAt === undefined) return `${subject} has failed. ${finding} ${place}.`;
-  const reboot = reportText`${subject} was rebooted ${hasNewKernel(record) ? 'into' : 'for'} ${describeUpdate(record)} on ${{ at: record.requestedAt }}`;
+  const isInto = hasNewKernel(record) && !record.hasBootedOtherKernel;
+  const reboot = reportText`${subject} was rebooted ${isInto ? 'into' : 'for'} ${describeUpdate(record)} on ${{ at: record.requestedAt }}`;
   const state = `${place}${record.hasStoppedServers || repair?.isEnabled ? '' : ', and no server was running on it'}.`;
   if (!isAway(failure)) return reportText`${reboot}. ${finding} ${state}`;
   const servers =
@@ -205,6 +206,8 @@ function adviseOnFailure(failure: HostFailure): string {
   if (lacksOnlyServices(failure))
     return 'The host itself answers over SSH, so read the log of that service there, and check its connection to the message bus.';
   if (failure.isLeftToDaemon) return 'Nightshift checks it again by itself once everything answers.';
+  if (failure.record.hasBootedOtherKernel && failure.repair?.kind !== 'healed' && !isAway(failure))
+    return 'Its boot loader has started the wrong kernel, so check which menu it reads.';
   return isAway(failure) ? 'Look at its console.' : '';
 }
 

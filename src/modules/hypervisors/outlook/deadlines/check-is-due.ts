@@ -66,10 +66,10 @@ export function mayNotifyAhead({ site, campaignTimetable, dueMachines, observed,
   const hasNotices = site.rules.owners !== undefined || site.rules.customers !== undefined;
   const isIdle = !isRunning && stoppedBy.length === 0;
   const isHypervisorDue = dueMachines.some(({ isController }) => !isController);
-  const isGoingBack = observed.values().some(({ seen }) => leavesRejectedKernel(seen.answer));
+  const isLeavingKernel = observed.values().some(({ seen }) => leavesRejectedKernel(seen.answer));
   // Without a schedule, a run can start at any time.
   const isNear = firstStartFrom(schedule, now) - now < NEAR_RUN_MS;
-  return hasNotices && Boolean(schedule?.armed) && isIdle && !isNear && (isHypervisorDue || isGoingBack);
+  return hasNotices && Boolean(schedule?.armed) && isIdle && !isNear && (isHypervisorDue || isLeavingKernel);
 }
 
 /** The hypervisors whose plan needs notices that could leave now. A dry run, for example, plans them but sends none. */

@@ -16,7 +16,7 @@ import {
 } from '../../tables/controllers.ts';
 import { FIX_EVIDENCE, type HostEvidence } from '../../tables/fix-evidence.ts';
 import type { SeenMachine } from '../../tables/last-seen.ts';
-import type { RebootNeed } from '../../tables/reboot-need.ts';
+import { isGoingBack, type RebootNeed } from '../../tables/reboot-need.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
 import { judgePatched } from '../../updates/patched/patch-verdict.ts';
 import { whyNoUpdates } from '../../updates/patched/update-rules.ts';
@@ -34,6 +34,7 @@ export interface ControllerStatus extends MachineStatus {
   readonly seenAt?: EpochMs;
   /** It is undefined if the controller needs neither an update nor a reboot. */
   readonly estimate?: PatchEstimate;
+  readonly goesBack?: true | undefined;
 }
 
 interface ControllerFacts {
@@ -67,6 +68,7 @@ export async function readControllers(
     return {
       ...withPatchVerdict(status, judgePatched(evidence, site.patchWithinMs, now)),
       evidence,
+      goesBack: isGoingBack(seen.get(name)?.answer) || undefined,
       stoppedKernel: findStoppedKernel(evidence, breakers, {}),
     };
   });

@@ -1,10 +1,13 @@
 /** Hypervisors and controllers alike, with what is needed to judge them against a deadline. */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
 import { rebootRunIdInReason } from '../../tables/disable-reason.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
+import { isGoingBack } from '../../tables/reboot-need.ts';
 import { reservedRunOf } from '../../tables/reservations.ts';
-import type { PatchEstimate } from '../forecast/patch-estimate.ts';
+import { findOpenNeed } from '../../updates/reboot-need/current-need.ts';
+import { NO_FORECAST, type PatchEstimate } from '../forecast/patch-estimate.ts';
 import type { ControllerStatus } from './controller-status.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import type { StoredFacts } from './stored-facts.ts';
@@ -17,7 +20,14 @@ export interface Machine {
   readonly obstacles: readonly HypervisorObstacle[];
   /** It is undefined if no job is going to reboot the machine. */
   readonly estimate: PatchEstimate | undefined;
+  /** Its next reboot returns to an older kernel, and installs nothing. */
+  readonly goesBack?: boolean | undefined;
   readonly evidence: HostEvidence;
+}
+
+/** The date of a way back shows that a deadline will be missed, but never that it will be met. */
+export function estimateFor({ estimate, goesBack }: Machine, dueAt: EpochMs): PatchEstimate | undefined {
+  return goesBack && estimate?.kind === 'dated' && estimate.at <= dueAt ? NO_FORECAST : estimate;
 }
 
 interface MachineFacts {
@@ -36,16 +46,18 @@ export function listMachines(statuses: readonly HypervisorStatus[], facts: Machi
       isOutOfService: isOutOfService(observed.get(name)!, { state, servers }),
       obstacles,
       estimate: estimates.get(name),
+      goesBack: isGoingBack(findOpenNeed(observed.get(name)!)),
       evidence: observed.get(name)!.evidence,
     }),
   );
   const controllers = facts.controllers.map(
-    ({ name, obstacles, estimate, evidence }): Machine => ({
+    ({ name, obstacles, estimate, goesBack, evidence }): Machine => ({
       name,
       isController: true,
       isOutOfService: false,
       obstacles,
       estimate,
+      goesBack,
       evidence,
     }),
   );

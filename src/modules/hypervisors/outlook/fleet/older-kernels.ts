@@ -3,6 +3,7 @@
 import { formatList } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
+import { compareReleases } from '../../names/kernel-releases.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 
 const NAMES_SHOWN = 12;
@@ -26,11 +27,11 @@ export function olderKernelSection(hypervisors: readonly HypervisorKernel[]): Re
 /** Returns an item for each older kernel of one series that hypervisors run without needing a reboot. */
 function listLeftBehind(series: readonly (HypervisorKernel & { readonly kernel: string })[]): ReportItem[] {
   const kernels = series.filter(({ stoppedKernel }) => !stoppedKernel?.isRunning).map(({ kernel }) => kernel);
-  const newest = kernels.toSorted(byName).at(-1);
+  const newest = kernels.toSorted(compareReleases).at(-1);
   const leftBehind = series.filter(
     ({ state, kernel, obstacles = [] }) =>
       state === 'up-to-date' &&
-      byName(kernel, newest ?? '') < 0 &&
+      compareReleases(kernel, newest ?? '') < 0 &&
       !obstacles.some(({ code }) => ['awaits-kernel', 'kernel-cleared', 'kernel-pinned'].includes(code)),
   );
   return [...Map.groupBy(leftBehind, ({ kernel }) => kernel)].map(([kernel, hosts]) => {
@@ -47,6 +48,6 @@ function listLeftBehind(series: readonly (HypervisorKernel & { readonly kernel: 
 function seriesOf(release: string): string {
   const version = /^\d+\.\d+/.exec(release)?.[0];
   const flavour = /[a-z].*$/.exec(release)?.[0];
-  // Red Hat's minor releases, such as el9_4 and el9_5, belong to one series.
-  return `${version} ${flavour?.replace(/^(el\d+)_\d+/, '$1')}`;
+  // Red Hat's minor releases, such as el9_4 and el9_5, and Rocky's rebuilds, such as el9_4.0.1, belong to one series.
+  return `${version} ${flavour?.replace(/^(el\d+)(?:_\d+)?(?:\.\d+)*/, '$1')}`;
 }

@@ -45,6 +45,13 @@ export function awaitsCorrectedKernel({ obstacles }: Pick<MachineStatus, 'obstac
   return obstacles.some(({ code }) => code === 'awaits-kernel');
 }
 
+/** The newest kernel that the machine could get is bad, even if it is due for something else meanwhile. */
+export function lacksGoodKernel(
+  machine: Pick<MachineStatus, 'obstacles'> & { readonly evidence: HostEvidence },
+): boolean {
+  return awaitsCorrectedKernel(machine) || machine.evidence.isNewestKernelRejected === true;
+}
+
 /** The machine has yet to go back from a rejected kernel, and knows of no newer one. */
 export function willAwaitCorrectedKernel({ evidence }: { readonly evidence: HostEvidence }): boolean {
   const open = evidence.answer?.updates?.open ?? [];

@@ -14,7 +14,7 @@ import { requirementKey } from '../../updates/patched/kept-evidence.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../../updates/patched/patch-verdict.ts';
 import { chooseRemedy } from '../../updates/patched/update-rules.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
-import type { Machine } from '../fleet/machines.ts';
+import { estimateFor, type Machine } from '../fleet/machines.ts';
 import { willAwaitCorrectedKernel } from '../fleet/stopped-kernel.ts';
 import {
   AWAITS_KERNEL,
@@ -97,13 +97,13 @@ function isLosing({ state, isOutOfService, evidence }: HostFix, id: string): boo
 }
 
 function toDueAgain(host: HostFix, dueAt: EpochMs): DueMachine {
-  const { name, isController, estimate = NO_FORECAST } = host;
+  const { name, isController } = host;
   const awaitsKernel = willAwaitCorrectedKernel(host);
   return {
     name,
     isController,
     dueAt,
-    estimate: awaitsKernel ? AWAITS_KERNEL : estimate,
+    estimate: awaitsKernel ? AWAITS_KERNEL : (estimateFor(host, dueAt) ?? NO_FORECAST),
     needsMoreThanReboot: awaitsKernel,
   };
 }
@@ -115,15 +115,15 @@ function toDueMachine(host: HostFix, dueAt: EpochMs): DueMachine {
     isController,
     hasExpiredProof,
     dueAt,
-    estimate: estimatePatchDate(host),
+    estimate: estimatePatchDate(host, dueAt),
     needsMoreThanReboot: needsOperator(host),
   };
 }
 
-function estimatePatchDate(host: HostFix): PatchEstimate {
+function estimatePatchDate(host: HostFix, dueAt: EpochMs): PatchEstimate {
   if (needsOperator(host)) return host.findings[0].kind === 'bad-kernel' ? AWAITS_KERNEL : NEEDS_SOMEBODY;
   if (host.findings[0].kind === 'not-checked') return NO_FORECAST;
-  return host.estimate ?? NO_FORECAST;
+  return estimateFor(host, dueAt) ?? NO_FORECAST;
 }
 
 /** Whether no job will protect the machine, even if nothing keeps it from being rebooted. */

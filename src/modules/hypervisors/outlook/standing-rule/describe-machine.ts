@@ -7,7 +7,7 @@ import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts
 import { DOUBTS, describeOpenUpdate } from '../../updates/patched/describe-patch-verdict.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import { describeObstacles } from '../fleet/obstructed.ts';
-import { awaitsCorrectedKernel } from '../fleet/stopped-kernel.ts';
+import { lacksGoodKernel } from '../fleet/stopped-kernel.ts';
 import { type MachineUnderRule, oldestOfEachKind, type UpdateUnderRule } from './rule-status.ts';
 
 /** What an operator has to do if no job is going to apply an update. */
@@ -22,7 +22,9 @@ export function describeMachine(machine: MachineUnderRule, dueDates: readonly Du
   const { openUpdates, doubt, obstacles, isController } = machine;
   if (openUpdates.length === 0) return doubt === undefined ? '' : DOUBTS[doubt];
   const sentences = oldestOfEachKind(openUpdates).flatMap((update) => [
-    isAvoided(update, machine) ? 'Its newest kernel is stopped as faulty.' : describeOpenUpdate(update),
+    isAvoided(update, machine)
+      ? 'Its newest kernel is stopped as faulty.'
+      : describeOpenUpdate(withNewestKernel(update, openUpdates)),
     ...describeDeadlineOf(update, machine, dueDates),
   ]);
   // These obstacles only repeat what has been said about the update.
@@ -56,8 +58,14 @@ function describeDeadlineOf(
   return due.estimate.kind === 'needs-somebody' && !isExplained ? [deadline, adviseOn(update)] : [deadline];
 }
 
+/** The oldest kernel has the deadline, but only the newest would be installed, and an older one may be rejected. */
+function withNewestKernel(update: OpenUpdate, openUpdates: readonly OpenUpdate[]): OpenUpdate {
+  if (update.package !== KERNEL) return update;
+  return openUpdates.findLast((other) => other.package === KERNEL && other.stage === update.stage) ?? update;
+}
+
 function isAvoided(update: OpenUpdate, machine: MachineUnderRule): boolean {
-  return update.package === KERNEL && awaitsCorrectedKernel(machine);
+  return update.package === KERNEL && lacksGoodKernel(machine);
 }
 
 function adviseOn({ package: name, stage, isPassedOver: isSkippedByBootLoader }: OpenUpdate): string {

@@ -12,12 +12,8 @@ import { isDriver } from '../../updates/package-managers/package-roles.ts';
 import { type Doubt, isPatched, judgePatched } from '../../updates/patched/patch-verdict.ts';
 import { isKernelAllowed, mayUpgradeRelease } from '../../updates/patched/update-rules.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
-import type { Machine } from '../fleet/machines.ts';
-import {
-  awaitsCheckAfterReset,
-  awaitsCorrectedKernel,
-  willAwaitCorrectedKernel,
-} from '../fleet/stopped-kernel.ts';
+import { estimateFor, type Machine } from '../fleet/machines.ts';
+import { awaitsCheckAfterReset, lacksGoodKernel, willAwaitCorrectedKernel } from '../fleet/stopped-kernel.ts';
 import {
   AWAITS_KERNEL,
   NEEDS_SOMEBODY,
@@ -65,7 +61,7 @@ export function ruleStatus(
           name: machine.name,
           isController: machine.isController,
           dueAt: dueDate(update, periodMs),
-          estimate: estimateUpdate(update, machine),
+          estimate: estimateUpdate(update, machine, dueDate(update, periodMs)),
           needsMoreThanReboot: !update.comesWithReboot,
         }),
       ),
@@ -92,11 +88,11 @@ function listDueUpdates({
   return [reopened, ...openUpdates].toSorted((a, b) => a.firstSeen - b.firstSeen);
 }
 
-function estimateUpdate(update: UpdateUnderRule, machine: Machine): PatchEstimate {
-  if (update.comesWithReboot) return machine.estimate ?? NEEDS_SOMEBODY;
+function estimateUpdate(update: UpdateUnderRule, machine: Machine, dueAt: EpochMs): PatchEstimate {
+  if (update.comesWithReboot) return estimateFor(machine, dueAt) ?? NEEDS_SOMEBODY;
   if (update.package !== KERNEL) return NEEDS_SOMEBODY;
   if (awaitsCheckAfterReset(machine)) return NO_FORECAST;
-  return awaitsCorrectedKernel(machine) || willAwaitCorrectedKernel(machine) ? AWAITS_KERNEL : NEEDS_SOMEBODY;
+  return lacksGoodKernel(machine) || willAwaitCorrectedKernel(machine) ? AWAITS_KERNEL : NEEDS_SOMEBODY;
 }
 
 /** The oldest update that a reboot brings and the oldest of the rest, so that neither hides the deadline of the other. */
@@ -127,7 +123,7 @@ function judgeMachine(
 
 function isBroughtByReboot(update: OpenUpdate, machine: Machine, rules: SiteRules): boolean {
   const { stage, isPassedOver: isSkippedByBootLoader } = update;
-  if (isSkippedByBootLoader || (update.package === KERNEL && awaitsCorrectedKernel(machine))) return false;
+  if (isSkippedByBootLoader || (update.package === KERNEL && lacksGoodKernel(machine))) return false;
   if (update.package === KERNEL && awaitsCheckAfterReset(machine)) return false;
   if (stage === 'missing') return awaitsSnapshot(machine);
   return stage === 'installed' || (stage === 'pending' && willBeInstalled(update, machine, rules));

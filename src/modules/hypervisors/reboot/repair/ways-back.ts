@@ -4,9 +4,9 @@
  */
 
 import { formatList } from '../../../../common/format.ts';
-import { byName } from '../../../../common/names.ts';
 import { runsAccused, updateBreaker } from '../../harm/breakers/reboot-breakers.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
+import { isNewerKernel } from '../../names/kernel-releases.ts';
 import { hasNewKernel, type Update } from '../../names/update.ts';
 import type { ExpectedBoot } from '../boot-checks/post-reboot-checks.ts';
 import type { FailedWork } from './failed-work.ts';
@@ -35,8 +35,7 @@ export function chooseWayBack(
 
 /** A kernel of another flavour, such as `-rt-amd64`, does not take the place of the intended one. */
 export function isSameOrNewer(kernel: string, intended: string): boolean {
-  const flavourOf = (release: string) => release.replaceAll(/[^a-z]/gi, '');
-  return flavourOf(kernel) === flavourOf(intended) && byName(kernel, intended) >= 0;
+  return kernel === intended || isNewerKernel(kernel, intended);
 }
 
 /** Whether a later reboot has brought the intended update after all, or a newer kernel. */

@@ -9,7 +9,6 @@ import { findFailedStart, isFutileStartTry } from '../../drain/stop-and-start/st
 import { kernelFailureCause, updateFailureCause } from '../../harm/breakers/causes.ts';
 import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
 import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
-import { askBoot } from '../../machine/probes/steps/ask-host.ts';
 import type { AskedBy } from '../../names/hypervisor-work.ts';
 import { outcomeKey, rebootKey } from '../../names/step-keys.ts';
 import type { Update } from '../../names/update.ts';
@@ -30,7 +29,7 @@ import { hasCaughtUp, type WayBack } from '../repair/ways-back.ts';
 import { deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'> & { readonly hasStoppedServers?: boolean };
-type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'brings' | 'errors' | 'ignoresGrubby'> &
+type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'brings' | 'errors'> &
   Partial<Pick<RebootBaseline, 'drainSeconds'>>;
 
 export interface RecordedOutcome extends Pick<HypervisorResult, 'awaitsSecondLook' | 'failedAgainAfter'> {
@@ -74,22 +73,20 @@ export async function recordOutcome(
       const isSecondLook = scope.retriedFor !== undefined;
       const isSameFailure = isSecondLook && failure !== undefined && verdict === Verdict.failed;
       const failedStart = findFailedStart(selectStepsFor(name, scope.journal()));
+      const failed = verdict === Verdict.failed ? failedChecks(selectStepsFor(name, scope.journal())) : [];
+      // A person may have brought up another kernel after the intended one had failed.
+      const hadFailedWithKernel = failure?.requestedAt !== undefined && !failure.hasBootedOtherKernel;
       const latest = {
         verdict,
         why,
         reason,
         kernel,
         brings: await readBootChange(ctx, scope, name, before.brings),
-        hasFailedBeforeUpdate:
-          (verdict === Verdict.failed &&
-            (!hasGotUpdate || (await hasGrubKeptKernel(ctx, scope, { name, kernel, before })))) ||
-          undefined,
+        hasFailedBeforeUpdate: (verdict === Verdict.failed && !hasGotUpdate) || undefined,
+        hasBootedOtherKernel: (showsOtherKernel(failed) && !hadFailedWithKernel) || undefined,
         hasStoppedServers: (verdict === Verdict.failed && result.hasStoppedServers) || undefined,
         isUnattended: ctx.options.askedBy !== 'person' && !scope.resumed,
-        wasAway:
-          (verdict === Verdict.failed &&
-            failedChecks(selectStepsFor(name, scope.journal())).includes('answers')) ||
-          undefined,
+        wasAway: failed.includes('answers') || undefined,
         isCancelled: (verdict === Verdict.failed && isCancelled(result.error)) || undefined,
         unansweredStep,
         failedStart,
@@ -170,15 +167,9 @@ function failedAgainMail(ctx: Context<unknown>, outcome: HypervisorResult): Mail
   return { ...operatorMail(ctx, `${name} needs attention`, { headline, sections }), reportsFailure: true };
 }
 
-/** A GRUB that ignores grubby has started another kernel, so the host has shown nothing against the new one. */
-async function hasGrubKeptKernel(
-  ctx: Context<unknown>,
-  { signal }: StepScope,
-  { name, kernel, before }: { readonly name: string; readonly kernel: string; readonly before: StateBefore },
-): Promise<boolean> {
-  if (!before.ignoresGrubby) return false;
-  const boot = await askBoot(ctx, name, signal);
-  return !('away' in boot) && boot.bootId !== before.bootId && boot.running !== kernel;
+/** The host has answered from a new boot, with another kernel than the one that its boot loader had named. */
+function showsOtherKernel(failed: readonly string[]): boolean {
+  return failed.includes('kernel') && !failed.includes('new boot');
 }
 
 function measureDurations(

@@ -54,6 +54,7 @@ export async function takeOutOfService(
     disableInNova(ctx, name, (scope) => whyNotNow(work, { check, checkedAt }, scope), {
       record,
       goesBack: check.before?.goesBack,
+      goesForward: check.before?.goesForward,
     }),
   );
   if (!disabled.ok) return undoDisabling(work, check, disabled.error);

@@ -1,7 +1,7 @@
 /** Reads the clocks of 0.5.0, which kept one for each version of a binary package, and one without a version for a hold. */
 
+import { withoutRebuild } from '../../names/versions.ts';
 import type { AppliedUpdate, OpenUpdate } from '../../tables/security-updates.ts';
-import { withoutRebuild } from '../package-managers/versions.ts';
 import { type Component, listUpdates } from '../patched/components.ts';
 
 /** Leaves out the clock of a rebuild whose source was running already, or has a record of its own. */

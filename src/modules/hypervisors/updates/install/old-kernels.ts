@@ -1,9 +1,13 @@
 /** Room for kernels in /boot: how much a new one needs, and which old ones may be removed. */
+import { splitRelease } from '../../names/kernel-releases.ts';
 import type { JudgedHost } from '../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
 import { bootsOlderKernel } from '../patched/boot-kernel.ts';
 
-type Kernels = Pick<JudgedHost, 'manager' | 'kernels' | 'runningRelease' | 'nextKernel' | 'history'>;
+type Kernels = Pick<
+  JudgedHost,
+  'manager' | 'kernels' | 'runningRelease' | 'nextKernel' | 'history' | 'bootSpace'
+>;
 
 interface RoomRules {
   readonly bootFreeMb?: number;
@@ -27,11 +31,12 @@ export function whyNoRoomForKernel(
 
 /**
  * The releases of the kernels that are older than the running one, except the last good one. A host with a pinned boot
- * loader keeps all, because a pin may be a position in the menu. Our own pin needs the kernel that it avoids.
+ * loader keeps all, because a pin may be a position in the menu, but our own pin names its kernel.
  */
-export function listOldKernels(host: Kernels): string[] {
-  const { manager, kernels, runningRelease } = host;
-  if (bootsOlderKernel(host)) return [];
+export function listOldKernels(host: Kernels, rules: RoomRules = {}): string[] {
+  const { manager, kernels, runningRelease, nextKernel } = host;
+  const hasOurPin = host.history?.pin?.kernel === nextKernel;
+  if (bootsOlderKernel(host) && !hasOurPin) return [];
   const oldestFirst = kernels.toSorted((a, b) => PACKAGE_MANAGERS[manager].compare(a.version, b.version));
   // The previous kernel must have the flavour of the running one.
   const [runningAbi, flavour] = splitRelease(runningRelease ?? '');
@@ -48,7 +53,10 @@ export function listOldKernels(host: Kernels): string[] {
   const good = older.filter((kernel) => !host.history?.bad.includes(kernel));
   const kept =
     good.findLast((kernel) => host.history?.booted?.includes(kernel)) ?? good.at(-1) ?? older.at(-1);
-  return older.filter((kernel) => kernel !== kept);
+  const old = older.filter((kernel) => kernel !== kept && kernel !== nextKernel);
+  // Our pin needs the kernel that it avoids, so the correction may have to take the place of the one before the pinned one.
+  const needsItsPlace = hasOurPin && whyNoRoomForKernel(host, rules, old.length) !== undefined;
+  return needsItsPlace ? older.filter((kernel) => kernel !== nextKernel) : old;
 }
 
 /** The packages of this kernel among those that the package manager calls unneeded. Empty unless its image is one. */
@@ -59,10 +67,4 @@ export function listPackagesOfKernel(release: string, unneeded: readonly string[
   // Headers and tools have a part that all flavours share.
   const endings = [release, `${release}-unsigned`, abi, `${abi}-common`].map((ending) => `-${ending}`);
   return unneeded.filter((name) => endings.some((ending) => name.endsWith(ending)));
-}
-
-/** `6.8.0-31` and `generic`, or `6.12.38+deb13` and `cloud-amd64`. */
-function splitRelease(release: string): [abi: string, flavour: string] {
-  const [, abi = release, flavour = ''] = /^(.+?)-([a-z].*)$/.exec(release) ?? [];
-  return [abi, flavour];
 }

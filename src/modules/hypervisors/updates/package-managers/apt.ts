@@ -1,6 +1,7 @@
 /** apt and dpkg, on Debian and Ubuntu. */
 
 import { linesAfter, parseLines } from '../../machine/probes/host-boot.ts';
+import { compareDebVersions } from '../../names/versions.ts';
 import { hasRefreshedSuppliers } from './apt-archives.ts';
 import { KERNEL_METAPACKAGE, parseKernelRelease, readOffers } from './apt-offers.ts';
 import type { InstalledPackage, PendingUpdate, Repositories } from './host-packages.ts';
@@ -12,7 +13,6 @@ import {
   readCaptured,
   readListAges,
 } from './probe-output.ts';
-import { compareDebVersions } from './versions.ts';
 
 const FIELDS = 'db:Status-Abbrev Package Version source:Package source:Version db-fsys:Last-Modified';
 /** dpkg-query prints a line such as `ii  libvirt0 9.0.0-4 libvirt 9.0.0-4 1700000000` for each package. */

@@ -2,6 +2,7 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { linesAfter, parseLines } from '../../machine/probes/host-boot.ts';
+import { compareRpmVersions } from '../../names/versions.ts';
 import type { PendingUpdate, Repositories } from './host-packages.ts';
 import {
   type CapturedOutput,
@@ -11,7 +12,6 @@ import {
   readListAges,
   readSystem,
 } from './probe-output.ts';
-import { compareRpmVersions } from './versions.ts';
 
 /** The exit code of `check-update` if there are updates. */
 export const HAS_UPDATES = 100;

@@ -2,11 +2,11 @@
 
 import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { parseLines } from '../../machine/probes/host-boot.ts';
+import { compareRpmVersions } from '../../names/versions.ts';
 import { HAS_UPDATES, parseRepositories, toKernelRelease } from './dnf-repositories.ts';
 import type { InstalledPackage, PendingUpdate } from './host-packages.ts';
 import type { ManagerAnswer, PackageManager, Transaction } from './package-manager.ts';
 import { addSourcesToWanted, captureInShell, readCaptured } from './probe-output.ts';
-import { compareRpmVersions } from './versions.ts';
 
 /** Oracle's kernel, those of ELRepo, and the variants that Red Hat builds. */
 const FLAVOUR = '(?:-(?:uek|ml|lt|rt|64k|debug))*';

@@ -5,11 +5,11 @@
 import { linesAfter } from '../../machine/probes/host-boot.ts';
 import { QEMU_PIDS } from '../../machine/probes/host-guests.ts';
 import { AS_ROOT, LIBVIRT_PLACES, NO_SUDO_RULE } from '../../machine/probes/libvirt-places.ts';
+import { withoutRebuild } from '../../names/versions.ts';
 import type { InstalledPackage, LibvirtContainer, PackageManagerName } from './host-packages.ts';
 import { PACKAGE_MANAGERS } from './package-managers.ts';
 import { EMULATORS } from './package-roles.ts';
 import { readSystem } from './probe-output.ts';
-import { withoutRebuild } from './versions.ts';
 
 /** Sites have these commands in sudoers, so never change them. Each prints `NAME VERSION TIME;` for a package. */
 const QUERIES = {

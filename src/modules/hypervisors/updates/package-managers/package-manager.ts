@@ -1,8 +1,8 @@
 /** What Nightshift needs from a package manager. Each one implements this in a file of its own. */
 
+import type { CompareVersions } from '../../names/versions.ts';
 import type { PackageRole } from '../../tables/updates.ts';
 import type { HostPackages, PendingUpdate } from './host-packages.ts';
-import type { CompareVersions } from './versions.ts';
 
 /** The part of a host's answer that depends on its package manager. */
 export type ManagerAnswer = Pick<

@@ -39,7 +39,11 @@ export function updatedKernel(host: JudgedHost): InstalledKernel | undefined {
 }
 
 /** The newest kernel that is installed, or that an upgrade would install. */
-function findNewestKernel({ repositories, manager, kernels }: HostPackages): InstalledKernel | undefined {
+export function findNewestKernel({
+  repositories,
+  manager,
+  kernels,
+}: HostPackages): InstalledKernel | undefined {
   const pending = (repositories.kind === 'known' ? repositories.pending : []).flatMap(
     ({ kernel, version, isHeld }) =>
       kernel === undefined || version === undefined || isHeld ? [] : [{ release: kernel, version }],

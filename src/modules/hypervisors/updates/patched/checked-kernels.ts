@@ -3,6 +3,7 @@
 import { isNewerKernel } from '../../names/kernel-releases.ts';
 import type { CheckedKernels } from '../../tables/fix-evidence.ts';
 import type { JudgedHost } from '../package-managers/host-packages.ts';
+import { findNewestKernel } from './boot-kernel.ts';
 import { compareKernels, isAheadOfOffer, isKernelOnOffer } from './package-versions.ts';
 
 export function checkKernels(
@@ -16,7 +17,7 @@ export function checkKernels(
     .filter(
       (kernel) => kernel === running || (earlier?.booted.includes(kernel) ?? isNewerKernel(running, kernel)),
     );
-  return { running, next, booted, ...followOffer(host, earlier) };
+  return { running, next, newest: findNewestKernel(host)?.release, booted, ...followOffer(host, earlier) };
 }
 
 type Offer = Pick<CheckedKernels, 'offered' | 'isWithdrawn'>;

@@ -3,13 +3,13 @@
  * microcode. They are compared as source versions. Security marks, pins and holds change nothing about what is due.
  */
 
+import { type CompareVersions, withoutRebuild } from '../../names/versions.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { UpdateStage } from '../../tables/security-updates.ts';
 import type { PackageRole } from '../../tables/updates.ts';
 import type { HostPackages, InstalledPackage } from '../package-managers/host-packages.ts';
 import { asImageVersion, nameInContainer } from '../package-managers/libvirt-container.ts';
 import { isDriver, roleOn } from '../package-managers/package-roles.ts';
-import { type CompareVersions, withoutRebuild } from '../package-managers/versions.ts';
 import { compareWithOffer, type UpdateProgress } from './compare-with-offer.ts';
 import {
   type ComparedHost,

@@ -1,5 +1,6 @@
 /** Reads which versions of a package a host runs, has installed and could get. Nothing else reads what is on offer. */
 
+import { type CompareVersions, withoutRebuild } from '../../names/versions.ts';
 import { KERNEL, plainVersions } from '../../options/required-fixes.ts';
 import type {
   HostPackages,
@@ -8,7 +9,6 @@ import type {
   PendingUpdate,
 } from '../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
-import { type CompareVersions, withoutRebuild } from '../package-managers/versions.ts';
 import { nameSeries } from '../required-fixes/fixed-versions.ts';
 import { isKernelPinned, nextKernelVersion, updatedKernel } from './boot-kernel.ts';
 

@@ -1,7 +1,7 @@
 /** Decides which kernel a machine goes back to, and when its pin ends. */
 
 import type { BootLoader } from '../../machine/next-boot/boot-loader.ts';
-import { isNewerKernel } from '../../names/kernel-releases.ts';
+import { compareReleases, findNewestLike, isNewerKernel } from '../../names/kernel-releases.ts';
 import type { KernelHistory } from '../../tables/bad-kernels.ts';
 import type { KernelPin } from '../../tables/last-seen.ts';
 import type { KnownNeed } from '../../tables/reboot-need.ts';
@@ -22,7 +22,7 @@ export function decidePinChange(
 ): PinChange | undefined {
   const { next, installed, followsNewKernel } = loader;
   const { pin, pinFailure, rejected, bad } = history;
-  const newest = installed.at(-1) ?? next;
+  const newest = findNewestLike(next, installed);
   if (rejected.includes(next)) return { kind: 'pin' };
   if (pin?.kernel === next) {
     const isOver = !bad.includes(pin.insteadOf) || hasCorrection(pin, installed, bad);
@@ -34,8 +34,14 @@ export function decidePinChange(
   return { kind: 'record', pin: wasPasted ? { kernel: next, insteadOf: newest, newest } : undefined };
 }
 
+/** In pins of earlier releases, `newest` may have another flavour, or be older than the rejected kernel. */
 export function hasCorrection(pin: KernelPin, installed: readonly string[], bad: readonly string[]): boolean {
-  return installed.some((kernel) => isNewerKernel(kernel, pin.newest) && !bad.includes(kernel));
+  return installed.some(
+    (kernel) =>
+      isNewerKernel(kernel, pin.insteadOf) &&
+      compareReleases(kernel, pin.newest) > 0 &&
+      !bad.includes(kernel),
+  );
 }
 
 /** The kernels that could boot instead of `next`, the best first: the newest of those that the machine has run. */
@@ -48,6 +54,16 @@ export function listFallbacks(
     .filter((kernel) => (kernel === running || isNewerKernel(next, kernel)) && !bad.includes(kernel))
     .toReversed()
     .toSorted((a, b) => hasRun(b) - hasRun(a));
+}
+
+/** Whether the machine runs a rejected kernel, and may boot this one instead of going back first. */
+export function isWayForward(
+  running: string,
+  kernel: string | undefined,
+  { bad, rejected, pastFirstRing = [] }: KernelHistory,
+): boolean {
+  if (kernel === undefined || !rejected.includes(running)) return false;
+  return isNewerKernel(kernel, running) && pastFirstRing.includes(kernel) && !bad.includes(kernel);
 }
 
 /** Undefined unless the next boot is a way back. From a rejected kernel, any older one is. */

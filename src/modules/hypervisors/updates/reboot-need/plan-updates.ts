@@ -13,7 +13,7 @@ import { judgeWithEvidence } from '../patched/kept-evidence.ts';
 import { findOutdated } from '../patched/outdated-components.ts';
 import { summarizeUpdates } from '../patched/summarize-updates.ts';
 import { chooseRemedy, selectRequired, selectUpdates } from '../patched/update-rules.ts';
-import { judgeWayBack } from '../pins/pin-rules.ts';
+import { isWayForward, judgeWayBack } from '../pins/pin-rules.ts';
 import { listPackageNames } from '../required-fixes/judge-fix.ts';
 import { findDriverSigns, findUpdateSigns } from './update-signs.ts';
 
@@ -48,12 +48,14 @@ const REMEDY_PHRASES: Readonly<Record<Remedy, string>> = {
 
 /** `earlier` is the stored result of the host's previous check. */
 export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: CheckedHost): UpdatePlan {
+  const { history, runningRelease: running = '', nextKernel: next } = host;
+  const wanted = selectUpdates(host, rules);
+  const newestKernel = updatedKernel(host)?.release;
+  const newKernel = wanted.some((update) => update.kernel === newestKernel) ? newestKernel : undefined;
   // A newer kernel would end the pin, and reach the host without its rings.
   const goesBack =
-    host.history && judgeWayBack({ running: host.runningRelease ?? '', next: host.nextKernel }, host.history);
-  const selected = goesBack ? [] : selectUpdates(host, rules);
-  const newestKernel = updatedKernel(host)?.release;
-  const kernel = selected.some((update) => update.kernel === newestKernel) ? newestKernel : undefined;
+    history && !isWayForward(running, newKernel, history) && judgeWayBack({ running, next }, history);
+  const [selected, kernel] = goesBack ? [[], undefined] : [wanted, newKernel];
   const outdated = findOutdated(host);
   const hasStandingRule = rules.patchWithinMs !== undefined;
   const signs: RebootSign[] = [];

@@ -2,9 +2,10 @@
  * Compares a version with those that an advisory lists, by one rule for kernels and other packages: each series gets its
  * fixes separately, so only the listed version of the same series proves anything.
  */
+
+import { splitVersion } from '../../names/versions.ts';
 import type { PackageManagerName } from '../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
-import { splitVersion } from '../package-managers/versions.ts';
 
 export interface FixedVersions {
   readonly manager: PackageManagerName;

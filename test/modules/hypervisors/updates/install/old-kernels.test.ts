@@ -31,6 +31,23 @@ describe('listOldKernels', () => {
     expect(listOldKernels(host)).toEqual(old.map((abi) => release(abi)));
   });
 
+  it.each([
+    { running: 35, freeMb: 200, old: [9] },
+    { running: 35, freeMb: 0, old: [9, 31] },
+    { running: 100, freeMb: 0, old: [9, 31] },
+    { running: 31, freeMb: 0, old: [9] },
+  ])('finds $old under our pin to 35, on $running with $freeMb MiB free', ({ running, freeMb, old }) => {
+    const [kernel, rejected] = [release(35), release(100)];
+    const pin = { kernel, insteadOf: rejected, newest: rejected };
+    const host = {
+      ...hostWith([release(9), release(31), kernel, rejected], release(running), kernel),
+      history: { bad: [rejected], rejected: [rejected], pin },
+      bootSpace: { freeMb, kernelMb: 100 },
+    };
+
+    expect(listOldKernels(host, { bootFreeMb: 10 })).toEqual(old.map((abi) => release(abi)));
+  });
+
   it('does not take a kernel of another flavour for the previous one', () => {
     const releases = [release(31), release(35, 'lowlatency'), release(40)];
 

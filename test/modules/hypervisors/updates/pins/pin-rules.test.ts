@@ -10,6 +10,8 @@ import { toMachineKernels } from '../../../../../src/modules/hypervisors/updates
 import { withoutAvoidedKernel } from '../../../../../src/modules/hypervisors/updates/pins/pin-needs.ts';
 import {
   decidePinChange,
+  hasCorrection,
+  isWayForward,
   judgeWayBack,
   listFallbacks,
 } from '../../../../../src/modules/hypervisors/updates/pins/pin-rules.ts';
@@ -52,6 +54,29 @@ it.each([
   const machine = { running: BAD, next: GOOD, installed: [GOOD, BAD], followsNewKernel: true, ...loader };
 
   expect(decidePinChange(machine, { ...REJECTED, ...history })).toEqual(change);
+});
+
+it('keeps a pin of release 0.9.0 that took a kernel before two rebuilds for the newest', () => {
+  const [first = '', rebuilt = '', bad = ''] = ['', '.0.1', '.0.2'].map(
+    (n) => `5.14.0-362.18.1.el9_3${n}.x86_64`,
+  );
+  const loader = { running: bad, next: rebuilt, installed: [first, rebuilt, bad], followsNewKernel: true };
+  const pin = { kernel: rebuilt, insteadOf: bad, newest: first };
+
+  expect(decidePinChange(loader, { bad: [bad, first], rejected: [bad], pin })).toBeUndefined();
+  expect(decidePinChange(loader, { bad: [], rejected: [], pin })).toEqual({ kind: 'lift', kernel: bad });
+  expect(hasCorrection(pin, loader.installed, [bad])).toBe(false);
+});
+
+it.each([
+  ['has passed its first ring', BAD, {}, true],
+  ['is still in its first ring', BAD, { pastFirstRing: [] }, false],
+  ['has been stopped since', BAD, { bad: [BAD, CORRECTED] }, false],
+  ['follows a kernel that nobody has rejected', GOOD, {}, false],
+])('decides on the way forward to a correction that %s', (_, running, history, isOpen) => {
+  expect(isWayForward(running, CORRECTED, { ...REJECTED, pastFirstRing: [CORRECTED], ...history })).toBe(
+    isOpen,
+  );
 });
 
 it('prefers a kernel that the machine has run, and keeps its flavour', () => {

@@ -35,7 +35,12 @@ import { listUndoneFixes } from '../../../updates/reboot-need/next-boot.ts';
 import { makeForecast } from '../../planning/steps/make-forecast.ts';
 import { reviewHypervisors } from '../../planning/steps/review-hypervisors.ts';
 import type { ReturningMachine, WayBackPlan } from '../way-back-report.ts';
-import { type ListedMachine, listBootingMachines, settingsOfMachine } from './list-machines.ts';
+import {
+  type ListedMachine,
+  listBootingMachines,
+  recordNewHypervisors,
+  settingsOfMachine,
+} from './list-machines.ts';
 
 const AT_ONCE = 16;
 
@@ -45,6 +50,7 @@ export async function foreseeWayBack(
   { kernel, start }: { readonly kernel: string; readonly start: EpochMs | undefined },
 ): Promise<WayBackPlan> {
   const now = draft.now().getTime();
+  await recordNewHypervisors(ctx, draft);
   const listed = await listBootingMachines(ctx, draft);
   const machines = (
     await mapWithLimit(listed, AT_ONCE, (machine) =>

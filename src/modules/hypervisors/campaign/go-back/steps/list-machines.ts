@@ -4,6 +4,7 @@ import { whyNotArmed } from '../../../../../common/dry-run.ts';
 import { byName } from '../../../../../common/names.ts';
 import { quoteReason } from '../../../../../common/text/no-reason.ts';
 import type { StepScope } from '../../../../../core/engine/job.ts';
+import { within } from '../../../../../core/engine/within.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
@@ -13,12 +14,27 @@ import type { ReadinessSettings } from '../../../reboot/steps/readiness/readines
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { recordFleetCheck } from '../../../tables/steps/record-seen.ts';
 import type { PinnedMachine } from '../../../updates/pins/steps/change-pin.ts';
 
 export interface ListedMachine extends PinnedMachine {
   readonly isController: boolean;
   /** Why this run must not change it. */
   readonly whyLeftAlone: string | undefined;
+}
+
+const NOVA_MS = 20_000;
+
+/** Adds the hypervisors that have joined since the latest check, if Nova answers at once. */
+export async function recordNewHypervisors(ctx: CampaignContext, scope: StepScope): Promise<void> {
+  const at = scope.now().getTime();
+  const fleet = await within(
+    NOVA_MS,
+    ctx.cloud.fleet().catch(() => undefined),
+  );
+  const known = await scope.table(LAST_SEEN).all(() => null);
+  if (fleet?.hypervisors.some(({ name }) => !known.has(name)))
+    await recordFleetCheck(scope, { fleet, needs: {}, at });
 }
 
 /** They come from the latest check, because a pin must not have to wait for Nova, which the same kernel may have hit. */

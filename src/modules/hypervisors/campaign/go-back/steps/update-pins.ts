@@ -24,7 +24,7 @@ import {
   timeToPin,
 } from '../../../updates/pins/steps/change-pin.ts';
 import { askBootLoader, pinByHand, planPin } from '../../../updates/pins/steps/plan-pin.ts';
-import { listBootingMachines } from './list-machines.ts';
+import { listBootingMachines, recordNewHypervisors } from './list-machines.ts';
 
 const AT_ONCE = 16;
 
@@ -65,6 +65,7 @@ async function findCandidates(ctx: CampaignContext, scope: StepScope): Promise<C
   const isAnyRejected = listRejectedKernels(await table(BREAKERS).all()).length > 0;
   if (!isAnyRejected && !recorded.values().some(Boolean)) return [];
 
+  if (isAnyRejected) await recordNewHypervisors(ctx, scope);
   const machines = (await listBootingMachines(ctx, scope)).filter(
     ({ name, whyLeftAlone }) => whyLeftAlone === undefined && (isAnyRejected || recorded.get(name)),
   );

@@ -50,7 +50,11 @@ export async function disableInNova(
     reason = ownReason(ctx),
     record,
     goesBack,
-  }: { reason?: string; record?: (scope: StepScope) => void } & Pick<KnownNeed, 'goesBack'> = {},
+    goesForward,
+  }: { reason?: string; record?: (scope: StepScope) => void } & Pick<
+    KnownNeed,
+    'goesBack' | 'goesForward'
+  > = {},
 ): Promise<Reason<ObstacleCode> | undefined> {
   const result = await ctx.step<DisableResult>(
     `cordon ${name}`,
@@ -64,7 +68,7 @@ export async function disableInNova(
         disabled === undefined ||
         disabled === ctx.takenOver ||
         isReserved ||
-        (goesBack === 'rejected' && isLossReason(disabled));
+        ((goesBack === 'rejected' || goesForward) && isLossReason(disabled));
       // An earlier attempt of this step may already have disabled the hypervisor.
       const isDisabledByThisRun = disabled === reason;
       if (!isDisabledByThisRun) {

@@ -15,7 +15,7 @@ import type { ExpectedHost } from '../post-reboot-checks.ts';
 /** What the check has found out about a hypervisor. The drain and the verification need it, so journals store it. */
 export type RebootBaseline = Pick<
   KnownNeed,
-  'bootId' | 'next' | 'brings' | 'why' | 'firmware' | 'roles' | 'goesBack' | 'ignoresGrubby'
+  'bootId' | 'next' | 'brings' | 'why' | 'firmware' | 'roles' | 'goesBack' | 'goesForward' | 'ignoresGrubby'
 > &
   Pick<PlannedReboot, 'drainSeconds' | 'guests'> &
   Pick<ExpectedHost, 'serviceId' | 'agents'> & {
@@ -64,6 +64,7 @@ export async function readBaseline(
     roles,
     makesRoom: planned.makesRoom === undefined ? undefined : true,
     goesBack: need.goesBack,
+    goesForward: need.goesForward,
     ignoresGrubby: need.ignoresGrubby,
     mayInstallFirst: !need.goesBack && mayInstallFirst(ctx.options),
     expectsNewKernel: expectsNewKernel(need) || undefined,

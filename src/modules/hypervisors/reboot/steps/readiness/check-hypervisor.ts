@@ -135,7 +135,13 @@ async function examineHypervisor(
   if (drain.kind === 'must-wait') {
     const before =
       need.need === 'yes'
-        ? { bootId: need.bootId, next: need.next, errors, goesBack: need.goesBack }
+        ? {
+            bootId: need.bootId,
+            next: need.next,
+            errors,
+            goesBack: need.goesBack,
+            goesForward: need.goesForward,
+          }
         : undefined;
     const { snapshot } = settings;
     const usesSelectedSnapshot =

@@ -81,7 +81,9 @@ async function whyNoRoom(
 ): Promise<string | undefined> {
   const hasKernel = plan.selected.some(({ kernel }) => kernel !== undefined);
   if (!hasKernel || whyNoRoomForKernel(packages, settings) === undefined) return undefined;
-  const removable = removesOldKernels(settings) ? await findRemovableKernels(host, packages, signal) : [];
+  const removable = removesOldKernels(settings)
+    ? await findRemovableKernels(host, packages, settings, signal)
+    : [];
   return whyNoRoomForKernel(packages, settings, removable.length);
 }
 

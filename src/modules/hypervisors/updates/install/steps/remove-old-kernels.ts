@@ -26,10 +26,11 @@ export function removesOldKernels({ removeOldKernels, install, update }: NeedSet
 export async function findRemovableKernels(
   host: Host,
   packages: JudgedHost,
+  settings: NeedSettings,
   signal: AbortSignal,
 ): Promise<string[][]> {
   const { removal } = PACKAGE_MANAGERS[packages.manager];
-  const old = listOldKernels(packages);
+  const old = listOldKernels(packages, settings);
   if (removal === undefined || old.length === 0 || packages.unfinished.length > 0) return [];
   const unneeded = await simulateTransaction(host, packages, removal.ofUnneeded, signal);
   if (unneeded.kind !== 'resolved') return [];
@@ -88,5 +89,6 @@ async function planRemoval(ctx: Context<NeedSettings>, name: string, scope: Step
     nextKernel: 'next' in boot ? boot.next : '',
     history: await readKernelHistory(scope, name),
   };
-  return { manager: packages.manager, names: (await findRemovableKernels(host, packages, signal)).flat() };
+  const removable = await findRemovableKernels(host, packages, ctx.options, signal);
+  return { manager: packages.manager, names: removable.flat() };
 }

@@ -12,6 +12,7 @@ import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import type { PackageAnswer } from '../../package-managers/parse-packages.ts';
 import { askPackages } from '../../package-managers/steps/ask-packages.ts';
+import { readPastFirstRing } from '../../pins/steps/read-first-ring.ts';
 import { buildPackageQuestion, planUpdates, type UpdatePlan } from '../../reboot-need/plan-updates.ts';
 import { askSnapshotStatus } from '../../snapshots/steps/ask-snapshot.ts';
 import { withVersionsAtBoot } from '../kept-evidence.ts';
@@ -60,12 +61,16 @@ export async function checkPackages(
     return answer;
   }
 
+  const history = await readKernelHistory(scope, name);
+  const runsRejected = history.rejected.includes(answer.packages.runningRelease ?? '');
   const host = {
     ...withVersionsAtBoot(answer.packages, recorder.earlier),
     nextKernel,
     isController,
     snapshot,
-    history: await readKernelHistory(scope, name),
+    history: runsRejected
+      ? { ...history, pastFirstRing: await readPastFirstRing(ctx, scope, name) }
+      : history,
   };
   const plan = planUpdates(
     host,

@@ -63,7 +63,7 @@ export async function setPin(
   ]);
   await selectKernel(ctx, scope, subject, {
     kernel: pin.kernel,
-    commandFor: (kind) => pinCommand(kind, pin),
+    commandFor: (kind) => pinCommand(kind, pin.kernel, loader.lastImage),
   });
 }
 
@@ -109,7 +109,8 @@ export async function selectNewKernel(
       const change = decidePinChange(loader, history);
       const [previous, newest] = loader.installed.slice(-2);
       const wasLeftBehind = newest === expected && previous === loader.next;
-      const kernel = change?.kind === 'lift' || wasLeftBehind ? newest : undefined;
+      const unpinned = wasLeftBehind ? newest : undefined;
+      const kernel = change?.kind === 'lift' ? change.kernel : unpinned;
       if (kernel === undefined || history.bad.includes(kernel))
         return scope.skipped(`kernel ${loader.next} boots next`);
       await liftPin(ctx, scope, { ...machine, loader }, kernel);

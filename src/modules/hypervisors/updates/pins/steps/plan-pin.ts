@@ -3,9 +3,15 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { Host } from '../../../../../core/hosts/host.ts';
-import { type BootLoader, bootLoaderProbe, parseBootLoader } from '../../../machine/next-boot/boot-loader.ts';
-import { followGrubbyCommand, PIN_RIGHTS, pinCommand } from '../../../machine/next-boot/pin-commands.ts';
+import {
+  type BootLoader,
+  bootLoaderProbe,
+  cureFlawCommand,
+  parseBootLoader,
+} from '../../../machine/next-boot/boot-loader.ts';
+import { PIN_RIGHTS, pinCommand } from '../../../machine/next-boot/pin-commands.ts';
 import { whyKernelMustNotBoot } from '../../../machine/next-boot/steps/check-kernel.ts';
+import { findNewestLike } from '../../../names/kernel-releases.ts';
 import type { NeedSettings } from '../../../options/need-options.ts';
 import type { KernelHistory } from '../../../tables/bad-kernels.ts';
 import type { KernelPin, PinFailure } from '../../../tables/last-seen.ts';
@@ -50,7 +56,7 @@ export async function planPin(
     const unfit = await whyKernelMustNotBoot(host, kernel, settings, signal);
     whyUnfit ??= unfit;
     if (unfit !== undefined) continue;
-    const pin = { kernel, insteadOf: loader.next, newest: loader.installed.at(-1) ?? kernel };
+    const pin = { kernel, insteadOf: loader.next, newest: findNewestLike(loader.next, loader.installed) };
     const why = await whyCannotPin(host, subject, signal);
     return why === undefined
       ? { kind: 'possible', pin }
@@ -82,7 +88,8 @@ export async function whyCannotPin(
     : `the SSH user lacks the sudo rule \`NOPASSWD: ${missing.join(', ')}\``;
 }
 
-export function pinByHand({ loader: { kind, flaw }, settings }: Subject, pin: KernelPin): string | undefined {
+export function pinByHand({ loader, settings }: Subject, { kernel }: KernelPin): string | undefined {
+  const { kind, flaw, lastImage } = loader;
   if (kind === undefined || settings.setKernel !== undefined) return undefined;
-  return flaw === undefined ? pinCommand(kind, pin) : followGrubbyCommand(pin.kernel);
+  return flaw === undefined ? pinCommand(kind, kernel, lastImage) : cureFlawCommand(loader, kernel);
 }

@@ -29,7 +29,7 @@ import {
   withoutAvoidedKernel,
   withoutWithdrawnKernel,
 } from '../../pins/pin-needs.ts';
-import { judgeWayBack } from '../../pins/pin-rules.ts';
+import { isWayForward, judgeWayBack } from '../../pins/pin-rules.ts';
 import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
 import { applyUpdateProbe } from './apply-update-probe.ts';
 
@@ -74,12 +74,9 @@ export async function addUpdates(
   const update = await scope.table(UPDATED_HOSTS).get(name);
   const updateOfBoot =
     update?.bootId === need.bootId && !history.rejected.includes(update.kernel) ? update : undefined;
-  const ofBootLoader = findBootLoaderNeed(ctx, {
-    need: { ...need, updates, oldLists },
-    checked,
-    history,
-    updateOfBoot,
-  });
+  const facts = { need: { ...need, updates, oldLists }, checked, history, updateOfBoot };
+  const ofBootLoader =
+    (plan?.kernel === undefined ? findWayBackNeed(ctx, facts) : undefined) ?? findBootLoaderNeed(facts);
   if (ofBootLoader !== undefined) return ofBootLoader;
 
   const signs = [...(plan?.signs ?? [])];
@@ -90,17 +87,22 @@ export async function addUpdates(
     const change = predictBootChange(reported, checked);
     return { ...need, updates, oldLists, why, brings: change && { ...change, added: [] } };
   }
+  // A host that cannot get the correction must not stay on the rejected kernel.
+  const wayBack = findWayBackNeed(ctx, facts);
   const whyNotReady = whyNotWorthADrain(ctx, checked, settings);
-  if (whyNotReady !== undefined) return notReadyForReboot(whyNotReady);
+  if (whyNotReady !== undefined) return wayBack ?? notReadyForReboot(whyNotReady);
   const whyInVain = await whyUpdateWouldFail(ctx, scope, {
     name,
     settings,
     checked,
     resolves: refresh !== false,
   });
-  if (whyInVain !== undefined) return notReadyForReboot(whyInVain, true);
+  if (whyInVain !== undefined) return wayBack ?? notReadyForReboot(whyInVain, true);
 
-  const reportedWhy = need.need === 'yes' ? need.why : undefined;
+  const kernelAfterUpdate = await predictKernel(scope, reported, checked, history);
+  const goesForward = isWayForward(need.running, kernelAfterUpdate ?? need.next, history) || undefined;
+  const ownWhy = goesForward ? `kernel ${need.running} is rejected` : need.why;
+  const reportedWhy = need.need === 'yes' ? ownWhy : undefined;
   return {
     ...need,
     need: 'yes',
@@ -109,7 +111,8 @@ export async function addUpdates(
     updates,
     oldLists,
     leftOut: checked.kind === 'known' ? findLeftOut(checked.host, settings) : undefined,
-    kernelAfterUpdate: await predictKernel(scope, reported, checked, history),
+    kernelAfterUpdate,
+    goesForward,
     brings: predictBootChange(reported, checked),
   };
 }
@@ -133,20 +136,24 @@ interface BootFacts {
   readonly updateOfBoot: UpdatedHost | undefined;
 }
 
-/** The need of a host whose boot loader goes back, or starts a kernel that it should not. No update matters until then. */
-function findBootLoaderNeed(
-  ctx: Clients,
-  { need, checked, history, updateOfBoot }: BootFacts,
-): RebootNeed | undefined {
-  const { host, plan } = checked.kind === 'known' ? checked : {};
+/** The need of a host whose boot loader goes back. That reboot installs nothing. */
+function findWayBackNeed(ctx: Clients, { need, checked, history }: BootFacts): RebootNeed | undefined {
   const goesBack = judgeWayBack(need, history);
-  if (goesBack !== undefined) {
-    const whyNotReady = whyNotWorthADrain(ctx, checked, { nextKernel: need.next });
-    const why = `the reboot replaces kernel ${need.running} with the older ${need.next}`;
-    const versions = host ? findBootVersions(host, []) : { added: [], kept: [] };
-    const brings = { ...versions, previousKernel: need.running, isReturn: true } as const;
-    return whyNotReady === undefined ? { ...need, why, goesBack, brings } : notReadyForReboot(whyNotReady);
-  }
+  if (goesBack === undefined) return undefined;
+  const withoutUpdates =
+    checked.kind === 'known'
+      ? { ...checked, plan: { ...checked.plan, selected: [], kernel: undefined } }
+      : checked;
+  const whyNotReady = whyNotWorthADrain(ctx, withoutUpdates, { nextKernel: need.next });
+  const why = `the reboot replaces kernel ${need.running} with the older ${need.next}`;
+  const versions = checked.kind === 'known' ? findBootVersions(checked.host, []) : { added: [], kept: [] };
+  const brings = { ...versions, previousKernel: need.running, isReturn: true } as const;
+  return whyNotReady === undefined ? { ...need, why, goesBack, brings } : notReadyForReboot(whyNotReady);
+}
+
+/** The need of a host whose boot loader starts a kernel that it should not. No update matters until then. */
+function findBootLoaderNeed({ need, checked, history, updateOfBoot }: BootFacts): RebootNeed | undefined {
+  const { host, plan } = checked.kind === 'known' ? checked : {};
   if (history.rejected.includes(need.next) && plan?.kernel === undefined)
     return unpinnedNeed(need.next, history.pinFailure);
   const ignored = host?.kernels.find(({ release }) => release === updateOfBoot?.ignoredKernel)?.release;

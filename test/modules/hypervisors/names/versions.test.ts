@@ -5,8 +5,8 @@ import { expect, it } from 'vitest';
 import {
   compareDebVersions,
   compareRpmVersions,
-} from '../../../../../src/modules/hypervisors/updates/package-managers/versions.ts';
-import { versionPairs } from '../../../../support/version-oracle.ts';
+} from '../../../../src/modules/hypervisors/names/versions.ts';
+import { versionPairs } from '../../../support/version-oracle.ts';
 
 it.each([
   ['dpkg', '6.12.96-1~deb12u1', '6.12.100-1~deb12u1'],

@@ -218,8 +218,8 @@ describe('rollout rings', () => {
   });
 
   it('keeps a bad kernel from reaching the second stage of a rollout until an operator resets the circuit breaker', async () => {
-    cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
-    const lax = { ...options, ringDays: 0, maxFailed: 9 };
+    cloud.hosts.get('hv1')!.fault = 'registers a second service';
+    const lax = { ...options, ringDays: 0, maxFailed: 9, backWithinMinutes: 1 / 60 };
 
     await night(lax);
     const second = await night(lax);

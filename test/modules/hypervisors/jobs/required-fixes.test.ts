@@ -193,7 +193,7 @@ describe('pending updates', () => {
       { ...SITE_UPDATE, rings: [{ hypervisors: 1 }, 'all'], maxFailed: 1 },
     );
     site.change(OFFERED);
-    for (const { name } of site.hosts) site.world.state.faults.reboots[name] = 'old kernel';
+    for (const { name } of site.hosts) site.world.state.faults.reboots[name] = 'less memory';
 
     await site.day();
     await site.day();

@@ -66,13 +66,25 @@ it('refuses a host on a newer kernel that is stopped, and does not advise the sa
 });
 
 it('keeps a kernel stopped at a site without rings, once the host that fell back has returned', async () => {
-  const site = await openFailedSite('boots its old kernel', { rings: [] });
+  const site = await openFailedSite('loses memory', { rings: [] });
   expect(await site.openBreakers()).toEqual(['reboot-hypervisors']);
+  await REPAIRS['is taken back'](site);
+  await site.pass(15 * MINUTE_MS);
 
   await site.resume();
   await site.skip(HOUR_MS);
 
   expect([site.disabled(), await site.openBreakers()]).toEqual([[], [`kernel ${KERNEL}`]]);
+});
+
+it('stops no kernel for a host whose boot loader has never started it, even once that host has returned', async () => {
+  const site = await openFailedSite('boots its old kernel');
+  expect(await site.openBreakers()).toEqual(['reboot-hypervisors']);
+
+  await site.resume();
+  await site.skip(HOUR_MS);
+
+  expect([site.disabled(), await site.openBreakers()]).toEqual([[], []]);
 });
 
 it('starts the servers of a slow host that has fallen back, and leaves the host to a person', async () => {

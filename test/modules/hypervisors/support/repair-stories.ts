@@ -164,7 +164,9 @@ export async function playRepair(
 ): Promise<void> {
   const site = await openFailedSite(failure, {}, earlierRelease);
   const { hv1, hv2, world } = site;
-  const stops = [`kernel ${KERNEL}`, 'reboot-hypervisors'];
+  // Earlier releases accused a kernel that had not run, and their stop stays.
+  const isKernelAccused = failure !== 'boots its old kernel' || earlierRelease !== undefined;
+  const stops = [...(isKernelAccused ? [`kernel ${KERNEL}`] : []), 'reboot-hypervisors'];
   const [oldKernel, runningBefore] = [hv2.boot.kernel, site.countRunning()];
   await REPAIRS[repair](site);
   await site.pass(15 * MINUTE_MS);
@@ -184,7 +186,9 @@ export async function playRepair(
 
   const hasFallenBack =
     repair === 'is taken back' || (failure === 'boots its old kernel' && repair === 'is not repaired');
-  if (hasFallenBack) {
+  if (hasFallenBack && !isKernelAccused) {
+    expect(after).toEqual([[], [], 2]);
+  } else if (hasFallenBack) {
     expect([after, hv2.boot.kernel]).toEqual([[[], [`kernel ${KERNEL}`], 2], oldKernel]);
   } else if (repair === 'is not repaired') {
     expect(after).toEqual([act === 'resume' ? ['hv1'] : [], expect.arrayContaining(stops), runningBefore]);

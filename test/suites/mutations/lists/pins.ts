@@ -14,7 +14,26 @@ export const PINS = [
     ],
     ['a lifted pin leads to a stopped kernel', ' && !bad.includes(newest)', ''],
     ['a kernel that the host has never run skips the rings', 'booted?.includes(next) === false', 'false'],
+    ['a host waits on a rejected kernel for an untried correction', ' && pastFirstRing.includes(kernel)', ''],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/updates/pins/first-ring.ts`,
+    ['test/modules/hypervisors/updates/pins/first-ring.test.ts'],
+    [['a host that was planned to go back gets the correction', 'Math.max(1, ', 'Math.max(0, ']],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/machine/next-boot/efi-menu.ts`,
+    ['test/modules/hypervisors/machine/next-boot/efi-menu.test.ts'],
+    [
+      ['a copy of grubenv counts as the one of grubby', 'sharesEnvironment && startsSavedEntry', 'startsSavedEntry'],
+      ["another system's menu keeps a host from its pin", 'candidates.every(ignoresPin)', 'menus.some(ignoresPin)'],
+    ],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/harm/breakers/decide-stops.ts`,
+    ['test/modules/hypervisors/campaign/go-back/way-back-hosts.test.ts'],
+    [['a kernel that did not run is stopped', ' || reboot.hasBootedOtherKernel', '']],
+  ),
   ...mutantsOf(`${SOURCE}/updates/patched/checked-kernels.ts`, RULES, [
     ['a failed refresh counts as a withdrawal', ' || repositories.refreshFailure !== undefined', ''],
     ['an older mirror counts as a withdrawal', 'contentAt <= earlierAt', 'false'],

@@ -23,13 +23,14 @@ import { WAYS_BACK, type WayBack } from '../ways-back.ts';
 export async function endFailure(
   scope: StepScope,
   name: string,
-  { at, ...update }: Pick<RebootRecord, keyof Update | 'at'>,
+  { at, hasBootedOtherKernel, ...update }: Pick<RebootRecord, keyof Update | 'at' | 'hasBootedOtherKernel'>,
   way: WayBack | undefined,
 ): Promise<string[]> {
   const cause = updateFailureCause(name, update);
   const closed = await endCause(scope, failureCause(name));
   if (way === undefined) return closed;
   if (WAYS_BACK[way].clearsKernel) return [...closed, ...(await endCause(scope, cause))];
+  if (hasBootedOtherKernel) return closed;
 
   // At a site without rings, only the breaker for all reboots has kept other hosts from this update.
   const breakers = await scope.table(BREAKERS).all();

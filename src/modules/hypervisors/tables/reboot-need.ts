@@ -96,8 +96,12 @@ export function isGoingBack(need: RebootNeed | undefined): boolean {
   return need?.need === 'yes' && need.goesBack !== undefined;
 }
 
+export function isGoingForward(need: RebootNeed | undefined): boolean {
+  return need?.need === 'yes' && need.goesForward === true;
+}
+
 export function leavesRejectedKernel(need: RebootNeed | undefined): boolean {
-  return need?.need === 'yes' && (need.goesBack === 'rejected' || need.goesForward === true);
+  return (need?.need === 'yes' && need.goesBack === 'rejected') || isGoingForward(need);
 }
 
 /** Whether the update before the reboot will replace the kernel that boots next. */

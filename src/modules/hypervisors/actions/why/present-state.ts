@@ -55,7 +55,7 @@ const STATE_PHRASES: Readonly<Record<HypervisorStatus['label'], string>> = {
 
 export function describeState(status: MachineStatus): string {
   if (findRejectedKernel(status) !== undefined && hasDate(status))
-    return `${status.name} is planned to go back to an older kernel.`;
+    return `${status.name} is planned for a reboot that replaces its rejected kernel.`;
   const phrase = isPlanned(status)
     ? 'needs a reboot, and is waiting for its turn'
     : STATE_PHRASES[displayedLabel(status)];

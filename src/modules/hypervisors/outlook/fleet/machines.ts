@@ -4,7 +4,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
 import { rebootRunIdInReason } from '../../tables/disable-reason.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
-import { isGoingBack } from '../../tables/reboot-need.ts';
+import { isGoingBack, isGoingForward } from '../../tables/reboot-need.ts';
 import { reservedRunOf } from '../../tables/reservations.ts';
 import { findOpenNeed } from '../../updates/reboot-need/current-need.ts';
 import { NO_FORECAST, type PatchEstimate } from '../forecast/patch-estimate.ts';
@@ -21,7 +21,9 @@ export interface Machine {
   /** It is undefined if no job is going to reboot the machine. */
   readonly estimate: PatchEstimate | undefined;
   /** Its next reboot returns to an older kernel, and installs nothing. */
-  readonly goesBack?: boolean | undefined;
+  readonly goesBack?: true | undefined;
+  /** Its next reboot replaces a rejected kernel with the correction. */
+  readonly goesForward?: true | undefined;
   readonly evidence: HostEvidence;
 }
 
@@ -46,7 +48,8 @@ export function listMachines(statuses: readonly HypervisorStatus[], facts: Machi
       isOutOfService: isOutOfService(observed.get(name)!, { state, servers }),
       obstacles,
       estimate: estimates.get(name),
-      goesBack: isGoingBack(findOpenNeed(observed.get(name)!)),
+      goesBack: isGoingBack(findOpenNeed(observed.get(name)!)) || undefined,
+      goesForward: isGoingForward(findOpenNeed(observed.get(name)!)) || undefined,
       evidence: observed.get(name)!.evidence,
     }),
   );

@@ -9,6 +9,7 @@ import type { Breakers } from '../../../../core/breakers/breakers.ts';
 import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
 import { isRejected, listClearedKernels, listRejectedKernels } from '../../tables/bad-kernels.ts';
 import { nightOf } from '../../tables/nights.ts';
+import { isGoingForward } from '../../tables/reboot-need.ts';
 import { countMachines } from '../deadlines/deadline-outlook.ts';
 import type { FleetView } from './fleet-view.ts';
 import type { MachineStatus } from './hypervisor-status.ts';
@@ -34,7 +35,9 @@ export function describeWayBack(view: View): string | undefined {
     ([kernel, group]) => {
       const dates = group.flatMap(({ plannedFor }) => plannedFor ?? []);
       const which = dates.length === group.length ? ', and' : `. ${dates.length} of them`;
-      const when = dates.length === 0 ? '' : `${which} should be back ${nameNight(Math.max(...dates), view)}`;
+      const goForward = group.every(({ name }) => isGoingForward(view.observed.get(name)?.seen.answer));
+      const aim = goForward ? 'get its correction' : 'be back';
+      const when = dates.length === 0 ? '' : `${which} should ${aim} ${nameNight(Math.max(...dates), view)}`;
       return `${countMachines(group)} still ${group.length === 1 ? 'runs' : 'run'} the rejected kernel ${kernel}${when}.`;
     },
   );

@@ -61,11 +61,18 @@ export function summarizeFix(fix: FixStatus, view: Present): string {
 }
 
 function describeLoss({ losing }: FixStatus): string[] {
-  const names = formatList(
-    losing.map(({ name }) => name),
-    NAMES_SHOWN,
+  return Array.from(
+    Map.groupBy(losing, ({ goesForward }) => goesForward),
+    ([goesForward, hosts]) => {
+      const names = formatList(
+        hosts.map(({ name }) => name),
+        NAMES_SHOWN,
+      );
+      return goesForward
+        ? `The corrected kernel has yet to replace the rejected one on ${names}.`
+        : `Going back from the rejected kernel will undo the fix on ${names}.`;
+    },
   );
-  return losing.length === 0 ? [] : [`Going back from the rejected kernel will undo the fix on ${names}.`];
 }
 
 /** Mentions the unprotected hypervisors that do not keep the fix open. */

@@ -2,6 +2,9 @@
 // @module-tag slow
 
 import { expect, it } from 'vitest';
+import { HOUR_MS } from '../../../../../src/common/time/duration.ts';
+import { describeWayBack } from '../../../../../src/modules/hypervisors/outlook/fleet/way-back.ts';
+import { describeFix } from '../../../../../src/modules/hypervisors/outlook/required-fixes/fix-report.ts';
 import { describeRule } from '../../../../../src/modules/hypervisors/outlook/standing-rule/rule-report.ts';
 import { CVE, KERNEL_FIX } from '../../../../support/campaigns/fix-site.ts';
 import { BAD, CORRECTED, GOOD, openBadKernelSite } from '../../support/bad-kernel-site.ts';
@@ -40,6 +43,18 @@ it('restarts each GPU server once, promises nothing for the way back, and meets 
   ]);
   expect((await site.view()).fixes[0]?.dueMachines).toEqual([]);
   expect((await site.mails()).map(({ text }) => text.replaceAll(/\s+/g, ' ')).join()).not.toMatch(BAD_ADVICE);
+});
+
+it('says that the hosts get the correction, and no longer that they go back', async () => {
+  await using site = await openRejectedSite();
+  await site.pass(14 * HOUR_MS);
+  await site.dryRun();
+
+  const view = await site.view();
+  expect(describeWayBack(view)).toContain('should get its correction');
+  expect(describeFix(view.fixes[0]!, view).headline).toMatch(
+    /has yet to replace .* on gpu1 and gpu2.*should be met/,
+  );
 });
 
 it('takes a host back after all if the correction cannot be installed there', async () => {

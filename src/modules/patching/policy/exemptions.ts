@@ -52,7 +52,12 @@ export const ExemptionSchema = z
     ctx.addIssue({ code: 'custom', path: ['server'], message });
   });
 
-export type Exemption = z.output<typeof ExemptionSchema>;
+export type Exemption = z.output<typeof ExemptionSchema> & {
+  /** Marks time that an owner has asked for, with when it was granted. It ends for a finding that becomes urgent later. */
+  readonly grantedAt?: string;
+  /** That time also holds for later findings of this package. */
+  readonly coversPackage?: string;
+};
 
 /** An exemption, and its last instant. */
 export interface ExemptionEnd {
@@ -61,10 +66,20 @@ export interface ExemptionEnd {
 }
 
 /** What an exemption grants to a finding of a server. */
-export interface Grant extends ExemptionEnd {
+interface Grant extends ExemptionEnd {
   /** It has not ended. */
   readonly stands: boolean;
 }
+
+export type GrantLookup = (
+  finding: {
+    readonly id: string;
+    readonly package?: string;
+    readonly since: string;
+    readonly urgentAt?: string;
+  },
+  risk: { readonly isUrgent: boolean },
+) => Grant | undefined;
 
 /** The names of a server and of its project that exemptions use instead of ids. */
 export type ExemptNames = { readonly server?: string; readonly project?: string };
@@ -82,7 +97,7 @@ const WARNED_MS = 7 * DAY_MS;
 export function grantsBy(exemptions: readonly Exemption[], { now, zone }: { now: Date; zone: string }) {
   const all = endingsOf(exemptions, zone).toSorted((a, b) => b.endsAt.getTime() - a.endsAt.getTime());
   const byServer = Map.groupBy(all, ({ exemption }) => exemption.server);
-  return (server: ExemptableServer, names: ExemptNames = {}): ((findingId: string) => Grant | undefined) => {
+  return (server: ExemptableServer, names: ExemptNames = {}): GrantLookup => {
     const named = names.server === undefined ? [] : [names.server];
     const own = [server.id, ...named, undefined]
       .flatMap((key) => byServer.get(key) ?? [])
@@ -93,14 +108,31 @@ export function grantsBy(exemptions: readonly Exemption[], { now, zone }: { now:
       );
     if (own.length === 0) return () => undefined;
     const latestFirst = own.toSorted((a, b) => b.endsAt.getTime() - a.endsAt.getTime());
-    return (id) => {
-      const found = latestFirst.find(
+    return ({ id, package: name, since, urgentAt }, { isUrgent }) => {
+      const naming = latestFirst.filter(
         ({ exemption: { cve } }) =>
           cve === undefined || canonicalFindingId(cve).toLowerCase() === id.toLowerCase(),
+      );
+      // A finding that was part of the request has its own exemption, which an operator can end by itself.
+      const isLater = !naming.some(({ exemption }) => exemption.coversPackage !== undefined);
+      const sharesTime = isLater && !isUrgent && name !== undefined;
+      const direct = naming.find(({ exemption }) => !isUrgent || !isOvertaken(exemption, urgentAt));
+      const found = latestFirst.find(
+        (one) =>
+          one === direct ||
+          (sharesTime && one.exemption.coversPackage === name && Date.parse(since) < one.endsAt.getTime()),
       );
       return found && { ...found, stands: found.endsAt > now };
     };
   };
+}
+
+/** Whether a finding has become urgent since its owner was granted more time for it. */
+export function isOvertaken(
+  { grantedAt }: Pick<Exemption, 'grantedAt'>,
+  urgentAt: string | undefined,
+): boolean {
+  return grantedAt !== undefined && urgentAt !== undefined && Date.parse(urgentAt) > Date.parse(grantedAt);
 }
 
 /** Exemptions that end within a week, the next one first. */

@@ -10,7 +10,11 @@ import { separateEarlierFailures } from './report-headline.ts';
 import type { StateCount } from './report-parts.ts';
 
 /** The subject of the mail about the night of `date` (`2026-11-24`). */
-export function nightSubject(night: CampaignResult, date: string): string {
+export function nightSubject(
+  night: CampaignResult,
+  date: string,
+  { isByDay }: { readonly isByDay?: true | undefined } = {},
+): string {
   const { rebooted, failed, drainFailed, obstructed, byOthers } = tallyNight(night);
   const { failedEarlier, others } = separateEarlierFailures(obstructed);
   const counts: StateCount[] = [
@@ -43,5 +47,5 @@ export function nightSubject(night: CampaignResult, date: string): string {
     (need) => need.need === 'yes' && need.goesBack === 'rejected',
   )?.running;
   const topic = left === undefined ? '' : `Going back from kernel ${left}: `;
-  return `${topic}${parts.join(', ')} (night of ${day})`;
+  return `${topic}${parts.join(', ')} (${isByDay ? 'by day' : `night of ${day}`})`;
 }

@@ -25,8 +25,16 @@ export const PINS = [
     `${SOURCE}/machine/next-boot/efi-menu.ts`,
     ['test/modules/hypervisors/machine/next-boot/efi-menu.test.ts'],
     [
-      ['a copy of grubenv counts as the one of grubby', 'sharesEnvironment && startsSavedEntry', 'startsSavedEntry'],
-      ["another system's menu keeps a host from its pin", 'candidates.every(ignoresPin)', 'menus.some(ignoresPin)'],
+      [
+        'a copy of grubenv counts as the one of grubby',
+        'sharesEnvironment && startsSavedEntry',
+        'startsSavedEntry',
+      ],
+      [
+        "another system's menu keeps a host from its pin",
+        'candidates.every(ignoresPin)',
+        'menus.some(ignoresPin)',
+      ],
     ],
   ),
   ...mutantsOf(
@@ -67,6 +75,11 @@ export const PINS = [
     ['a freeze does not hold the pins', 'disruptive: true,', ''],
     ['a host that was claimed during the freeze is pinned', ' || machine.whyLeftAlone !== undefined', ''],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/campaign/go-back/steps/update-pins.ts`,
+    ['test/modules/hypervisors/campaign/go-back/way-back-hosts.test.ts'],
+    [['a new host waits a night for its pin', 'if (isAnyRejected) await', 'if (false) await']],
+  ),
   ...mutantsOf(`${SOURCE}/campaign/go-back/steps/list-machines.ts`, STORIES, [
     ['a host is pinned without arming', 'whyNotArmed(armed, aggregates)', 'undefined'],
   ]),

@@ -136,7 +136,7 @@ function aboutCard(visit: Visit, tile: FleetTile, claim: ShownClaim | undefined)
     Zone: tile.zone,
     Aggregates: tile.aggregates.join(', '),
     'Running kernel': tile.kernel ?? 'Unknown',
-    'Rebooted into': failure?.requestedAt !== undefined && failure.kernel,
+    'Rebooted into': failure?.requestedAt !== undefined && !failure.hasBootedOtherKernel && failure.kernel,
     'Next kernel': answer?.need === 'yes' && answer.next !== tile.kernel && answer.next,
     'In Nova': seen?.disabled === undefined ? 'Enabled' : 'Disabled',
     'Last boot': tile.bootedAt && when(tile.bootedAt, visit),

@@ -29,8 +29,17 @@ export const PACKAGES = [
     `${INSTALL}/old-kernels.ts`,
     ['test/modules/hypervisors/updates/install/old-kernels.test.ts'],
     [
+      [
+        'the kernel before our pin goes although there is room',
+        'return needsItsPlace ?',
+        'return hasOurPin ?',
+      ],
       ['the previous kernel is removed', 'kernel !== kept', 'true'],
-      ['a host with a pinned boot loader loses kernels', 'if (bootsOlderKernel(host)) return [];', ''],
+      [
+        'a host with a pinned boot loader loses kernels',
+        'if (bootsOlderKernel(host) && !hasOurPin) return [];',
+        '',
+      ],
     ],
   ),
   ...mutantsOf(

@@ -37,7 +37,7 @@ export const REPAIR_GUARDS = [
     `${SOURCE}/reboot/repair/ways-back.ts`,
     [`${TESTS}/reboot/repair/ways-back.test.ts`],
     [
-      ['an old kernel counts as the update', 'byName(kernel, intended) >= 0', 'true'],
+      ['an old kernel counts as the update', 'isNewerKernel(kernel, intended)', 'true'],
       ['a host that falls back after its resume is enabled unseen', 'if (isRebootNew) return false;', ''],
       ['the daemon returns a host that somebody has rebooted', "if (by === 'daemon') return false;", ''],
     ],

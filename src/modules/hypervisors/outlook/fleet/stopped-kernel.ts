@@ -5,6 +5,7 @@ import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
+import type { OpenUpdate } from '../../tables/security-updates.ts';
 import type { HypervisorStatus, MachineStatus } from './hypervisor-status.ts';
 
 type Mark = MachineStatus['stoppedKernel'];
@@ -45,11 +46,15 @@ export function awaitsCorrectedKernel({ obstacles }: Pick<MachineStatus, 'obstac
   return obstacles.some(({ code }) => code === 'awaits-kernel');
 }
 
-/** The newest kernel that the machine could get is bad, even if it is due for something else meanwhile. */
-export function lacksGoodKernel(
+/** Whether an open update leads only to a bad kernel, even if the machine is due for something else meanwhile. */
+export function leadsToBadKernel(
+  update: OpenUpdate,
   machine: Pick<MachineStatus, 'obstacles'> & { readonly evidence: HostEvidence },
 ): boolean {
-  return awaitsCorrectedKernel(machine) || machine.evidence.isNewestKernelRejected === true;
+  if (update.package !== KERNEL) return false;
+  // A pin may select a good kernel that the machine has yet to boot.
+  const bootsNext = update.stage === 'installed' && !update.isPassedOver;
+  return awaitsCorrectedKernel(machine) || (machine.evidence.isNewestKernelRejected === true && !bootsNext);
 }
 
 /** The machine has yet to go back from a rejected kernel, and knows of no newer one. */

@@ -7,7 +7,7 @@ import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts
 import { DOUBTS, describeOpenUpdate } from '../../updates/patched/describe-patch-verdict.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import { describeObstacles } from '../fleet/obstructed.ts';
-import { lacksGoodKernel } from '../fleet/stopped-kernel.ts';
+import { leadsToBadKernel } from '../fleet/stopped-kernel.ts';
 import { type MachineUnderRule, oldestOfEachKind, type UpdateUnderRule } from './rule-status.ts';
 
 /** What an operator has to do if no job is going to apply an update. */
@@ -22,7 +22,7 @@ export function describeMachine(machine: MachineUnderRule, dueDates: readonly Du
   const { openUpdates, doubt, obstacles, isController } = machine;
   if (openUpdates.length === 0) return doubt === undefined ? '' : DOUBTS[doubt];
   const sentences = oldestOfEachKind(openUpdates).flatMap((update) => [
-    isAvoided(update, machine)
+    leadsToBadKernel(update, machine)
       ? 'Its newest kernel is stopped as faulty.'
       : describeOpenUpdate(withNewestKernel(update, openUpdates)),
     ...describeDeadlineOf(update, machine, dueDates),
@@ -49,7 +49,7 @@ function describeDeadlineOf(
   const due = dueDates.find(isForThisUpdate);
   if (due === undefined) return [];
   const deadline = reportText`Its deadline is ${{ at: due.dueAt }}.`;
-  if (isAvoided(update, machine)) return [deadline];
+  if (leadsToBadKernel(update, machine)) return [deadline];
   const pin = obstacles.find(({ code }) => code === 'kernel-pinned');
   if (update.isPassedOver && pin !== undefined) return [deadline, ...describeObstacles([pin])];
   // An obstacle explains why there is no reboot, but not why a reboot would not help.
@@ -62,10 +62,6 @@ function describeDeadlineOf(
 function withNewestKernel(update: OpenUpdate, openUpdates: readonly OpenUpdate[]): OpenUpdate {
   if (update.package !== KERNEL) return update;
   return openUpdates.findLast((other) => other.package === KERNEL && other.stage === update.stage) ?? update;
-}
-
-function isAvoided(update: OpenUpdate, machine: MachineUnderRule): boolean {
-  return update.package === KERNEL && lacksGoodKernel(machine);
 }
 
 function adviseOn({ package: name, stage, isPassedOver: isSkippedByBootLoader }: OpenUpdate): string {

@@ -92,7 +92,9 @@ function estimateUpdate(update: UpdateUnderRule, machine: Machine, dueAt: EpochM
   if (update.comesWithReboot) return estimateFor(machine, dueAt) ?? NEEDS_SOMEBODY;
   if (update.package !== KERNEL) return NEEDS_SOMEBODY;
   if (awaitsCheckAfterReset(machine)) return NO_FORECAST;
-  return lacksGoodKernel(machine) || willAwaitCorrectedKernel(machine) ? AWAITS_KERNEL : NEEDS_SOMEBODY;
+  return leadsToBadKernel(update, machine) || willAwaitCorrectedKernel(machine)
+    ? AWAITS_KERNEL
+    : NEEDS_SOMEBODY;
 }
 
 /** The oldest update that a reboot brings and the oldest of the rest, so that neither hides the deadline of the other. */
@@ -123,7 +125,7 @@ function judgeMachine(
 
 function isBroughtByReboot(update: OpenUpdate, machine: Machine, rules: SiteRules): boolean {
   const { stage, isPassedOver: isSkippedByBootLoader } = update;
-  if (isSkippedByBootLoader || (update.package === KERNEL && lacksGoodKernel(machine))) return false;
+  if (isSkippedByBootLoader || leadsToBadKernel(update, machine)) return false;
   if (update.package === KERNEL && awaitsCheckAfterReset(machine)) return false;
   if (stage === 'missing') return awaitsSnapshot(machine);
   return stage === 'installed' || (stage === 'pending' && willBeInstalled(update, machine, rules));

@@ -13,7 +13,11 @@ import { type Doubt, isPatched, judgePatched } from '../../updates/patched/patch
 import { isKernelAllowed, mayUpgradeRelease } from '../../updates/patched/update-rules.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import { estimateFor, type Machine } from '../fleet/machines.ts';
-import { awaitsCheckAfterReset, lacksGoodKernel, willAwaitCorrectedKernel } from '../fleet/stopped-kernel.ts';
+import {
+  awaitsCheckAfterReset,
+  leadsToBadKernel,
+  willAwaitCorrectedKernel,
+} from '../fleet/stopped-kernel.ts';
 import {
   AWAITS_KERNEL,
   NEEDS_SOMEBODY,

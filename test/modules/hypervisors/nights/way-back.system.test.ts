@@ -68,7 +68,7 @@ it('refuses a host on a newer kernel that is stopped, and does not advise the sa
 it('keeps a kernel stopped at a site without rings, once the host that fell back has returned', async () => {
   const site = await openFailedSite('loses memory', { rings: [] });
   expect(await site.openBreakers()).toEqual(['reboot-hypervisors']);
-  await REPAIRS['is taken back'](site);
+  REPAIRS['is taken back'](site);
   await site.pass(15 * MINUTE_MS);
 
   await site.resume();

@@ -8,7 +8,7 @@ import type { SeenHypervisor } from '../../tables/last-seen.ts';
 import { nightOf } from '../../tables/nights.ts';
 
 /** A hypervisor that has passed its checks after its latest reboot. */
-export interface PassedHost extends Pick<SeenHypervisor, 'kind' | 'aggregates'> {
+interface PassedHost extends Pick<SeenHypervisor, 'kind' | 'aggregates'> {
   readonly kernel: string;
   readonly at: EpochMs;
 }

@@ -65,7 +65,9 @@ it('makes room for the correction in a /boot that holds three kernels', async ()
   let { packages } = host;
   Object.defineProperty(host, 'packages', {
     get: () => ({ ...packages, fault: host.kernels.length < 3 ? undefined : 'boot full' }),
-    set: (value: typeof packages) => void (packages = value),
+    set(value: typeof packages) {
+      packages = value;
+    },
   });
 
   await site.night();

@@ -76,10 +76,15 @@ export function withConsequences(incident: Incident, view: FleetView, machines: 
 /** The machines of which the incidents tell all that matters: their own, and those that only wait for a stop. */
 export function listExplained(incidents: readonly Incident[], view: FleetView): Set<string> {
   const waiting = new Set(incidents.flatMap((incident) => incident.waiting ?? []));
-  const onlyWaiting = [...view.hypervisors, ...view.controllers].filter(
-    ({ name, obstacles }) =>
-      waiting.has(name) && obstacles.every(({ code, who }) => who === 'nobody' || FROM_STOPS.has(code)),
+  // The hosts of an image's harmed guests may not have had their own turn yet.
+  const named = listTroubledHosts(
+    incidents.flatMap(({ stops, troubles }) => (stops.length > 0 ? troubles : [])),
   );
+  const isHeld = ({ name, obstacles }: MachineStatus): boolean =>
+    waiting.has(name) || (named.includes(name) && obstacles.some(({ code }) => code === 'breaker-open'));
+  const onlyWaiting = [...view.hypervisors, ...view.controllers]
+    .filter(isHeld)
+    .filter(({ obstacles }) => obstacles.every(({ code, who }) => who === 'nobody' || FROM_STOPS.has(code)));
   const outOfOrder = incidents
     .flatMap(({ troubles }) => troubles)
     .filter((trouble) => hasDisabledHost(trouble) || !(trouble.isOver || 'servers' in trouble));

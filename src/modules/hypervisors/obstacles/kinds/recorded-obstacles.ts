@@ -60,7 +60,7 @@ export const RECORDED_OBSTACLES = {
       const reset = (label: string) => ({ label, command, path });
       if (closesByItself) {
         const isOfUpdate = name !== ALL_REBOOTS && name !== LIVE_MIGRATION && !targetOfBreaker(name);
-        const cure = isOfUpdate ? 'a repair or with a newer kernel' : 'a repair';
+        const cure = isOfUpdate ? 'a repair or with a newer version' : 'a repair';
         return byOperator(`After ${cure}, the stop needs no reset.`, reset('To go on anyway'));
       }
       if (name === ALL_REBOOTS)

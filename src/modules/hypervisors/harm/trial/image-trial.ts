@@ -15,7 +15,7 @@ import { judgeTrial, type Pass, type TrialProgress } from './stage.ts';
 export type ImageRisk = { readonly kind: 'untried' | 'stopped'; readonly version: string };
 
 /** By the name of the drained hypervisor. */
-export function listImagePasses(version: string, machines: WatchedMachines): Map<string, Pass> {
+function listImagePasses(version: string, machines: WatchedMachines): Map<string, Pass> {
   return new Map(
     Object.entries(machines).flatMap(([name, { imageDrain: drain }]) =>
       drain?.version === version

@@ -59,3 +59,55 @@ it('says so if a drain had to exceed physical memory', async () => {
 
   expect(report?.lines?.join(' ')).toContain('Servers now exceed the physical memory of hv2.');
 });
+
+/** The first server of each hypervisor is a member. */
+async function openSiteWithSoftGroup(hosts: number, members: number) {
+  const site = await openHarmSite({ hosts, serversPerHost: 2 });
+  const { world } = site;
+  for (let i = 1; i <= members; i += 1) {
+    const server = world.server(`web-hv${i}-0`)!;
+    const { projectId, userId } = server;
+    world.join(server, { id: 'g', name: 'etcd', policy: 'soft-anti-affinity', projectId, userId });
+  }
+  return site;
+}
+
+it('keeps a member of a soft anti-affinity group off the only patched hypervisor, which has another', async () => {
+  const site = await openSiteWithSoftGroup(3, 2);
+
+  await site.play('reboot-hypervisor', { hypervisor: 'hv1', avoid: ['hv3'] });
+
+  expect(['web-hv1-0', 'web-hv1-1'].map((id) => site.world.server(id)?.host)).toEqual(['hv3', 'hv2']);
+});
+
+it('names a soft group whose members have to share, in a dry run and in the report of the night', async () => {
+  const site = await openSiteWithSoftGroup(2, 2);
+
+  const planned = await site.play('reboot-hypervisors', { limit: 1 }, false);
+  const done = await site.campaign({ limit: 1 });
+
+  expect(planned.report?.lines?.join(' ')).toContain(
+    'soft anti-affinity group etcd would share a hypervisor.',
+  );
+  expect(done.report?.lines?.join(' ')).toContain('soft anti-affinity group etcd now share a hypervisor.');
+  expect(site.events('reboot asked')).toHaveLength(1);
+  const mails = (await site.mails()).map(({ text }) => text.replaceAll(/\s+/g, ' '));
+  expect(mails).toContainEqual(expect.stringContaining('group etcd now share a hypervisor.'));
+});
+
+it('does not name a soft group to which its owner has added a member during the night', async () => {
+  const site = await openHarmSite({ hosts: 3, serversPerHost: 2 });
+  const { world } = site;
+  const [first, second] = [world.server('web-hv3-0')!, world.server('web-hv3-1')!];
+  const { projectId, userId } = first;
+  const group = { id: 'g', name: 'etcd', policy: 'soft-anti-affinity', projectId, userId } as const;
+  world.join(first, group);
+  world.watch(() => {
+    if (site.events('moved').length > 0) world.join(second, group);
+  });
+
+  const { report } = await site.campaign({ limit: 1 });
+
+  expect(world.membersOf('g').map(({ host }) => host)).toEqual(['hv3', 'hv3']);
+  expect(report?.lines?.join(' ')).not.toContain('etcd');
+});

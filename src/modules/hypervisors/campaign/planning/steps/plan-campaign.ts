@@ -5,6 +5,7 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { addSections, type ReportSection } from '../../../../../core/reports/report.ts';
 import { NOTHING_TO_DO, REFUSED } from '../../../../../core/steps/refused.ts';
 import { measureLoad } from '../../../../openstack/fleet/memory-load.ts';
+import { measureStrains } from '../../../../openstack/fleet/soft-groups.ts';
 import { previewHealthChecks } from '../../../harm/cloud-health/steps/await-health.ts';
 import { ALL_REBOOTS, LIVE_MIGRATION } from '../../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../../names/needs-attention.ts';
@@ -18,7 +19,7 @@ import { fixSection } from '../../../outlook/required-fixes/fix-report.ts';
 import { whyAllStopped } from '../../../planner/exclusions.ts';
 import { batchesOf } from '../../../planner/parallel/parallel-batches.ts';
 import { averagePace } from '../../../planner/prediction.ts';
-import { projectLoad } from '../../../planner/reboot-order.ts';
+import { projectDrains } from '../../../planner/reboot-order.ts';
 import { isUnderWay, movesServers, type RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { listClaimsOnUnknownHosts } from '../../../tables/claims.ts';
 import { ignoredGrubbySection } from '../../../updates/pins/pin-needs.ts';
@@ -27,6 +28,7 @@ import type { ReportedPlan } from '../../campaign-result.ts';
 import { loadSection } from '../../reports/load-section.ts';
 import { describePlan, type PlanOutlook } from '../../reports/plan-report.ts';
 import { settingsHints } from '../../reports/settings-hints.ts';
+import { softGroupsSection } from '../../reports/soft-groups-section.ts';
 import { splitHeldHypervisors } from '../plan-obstacles.ts';
 import { checkFleet } from './check-fleet.ts';
 import { planWithDates } from './plan-with-dates.ts';
@@ -99,6 +101,7 @@ async function planNight(
     ...planned,
     order,
     isPlannedAgain: true as const,
+    passesOver: true as const,
     stopped: whyAllStopped(exclusions) ?? null,
     isMigrationBroken: exclusions.breakers[LIVE_MIGRATION]?.state === 'open' || undefined,
     isUnhealthy: failedChecks.length > 0 || undefined,
@@ -107,10 +110,10 @@ async function planNight(
     obstructed: formatInstants(obstructed, OBSTRUCTED_INSTANTS),
     drainFactor: averagePace(exclusions.records, 0).drainFactor,
     loadBefore: measureLoad(fleet.hypervisors),
-    plannedLoad:
-      !ctx.acting && movesServers(order)
-        ? await scope.compute(PLANNER, projectLoad, plannerInput, order)
-        : undefined,
+    strainsBefore: measureStrains(fleet),
+    ...(!ctx.acting && movesServers(order)
+      ? await scope.compute(PLANNER, projectDrains, plannerInput, order)
+      : {}),
     fixes,
     warnings,
   };
@@ -167,6 +170,7 @@ export function reportOnPlan(ctx: CampaignContext, plan: CampaignPlan, outlook?:
   return addSections(
     { ...report, ...(code && { code }) },
     loadSection(plan.loadBefore, plan.plannedLoad, 'planned'),
+    softGroupsSection(plan.plannedStrains, 'planned'),
     ...(plan.fixes ?? []),
     ignoredGrubbySection(acting ? {} : plan.needs),
     {

@@ -76,7 +76,8 @@ it.skipIf(!HAS_PROMETHEUS || !HAS_NODE_EXPORTER)(
     await look(await site.process(testBed));
 
     const report = mailsAt(testBed, site.place).reports[0]?.text.replaceAll(/\s+/g, ' ');
-    expect(report).toContain('Of 3 servers, 1 was examined and meets the terms');
+    expect(report).toContain('2 servers were not examined');
+    expect(report).toContain('There is no recent scan of old-lists and dead-collector.');
   },
 );
 

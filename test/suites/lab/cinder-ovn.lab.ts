@@ -6,6 +6,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { messageOf } from '../../../src/common/errors.ts';
 import { findServiceOutage } from '../../../src/modules/hypervisors/drain/failed-migrations/failed-departures.ts';
+import { LOST_SERVERS } from '../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { cloud, createServers, disabled, session, setMetadata, standing } from './support/cloud.ts';
 import {
   atMachine,
@@ -19,6 +20,7 @@ import {
   serviceHost,
   until,
 } from './support/lab.ts';
+import { ofKind } from './support/mail-kinds.ts';
 import { Site, type SiteOptions, unwrapped } from './support/site.ts';
 
 const CINDER_OVN = new URL('openstack/cinder-ovn', import.meta.url).pathname;
@@ -31,7 +33,8 @@ function control(...args: string[]): void {
 }
 
 async function awaitPing(id: string): Promise<void> {
-  await until(async () => control('ping', (await cloud.server(id))!.addresses![0]!));
+  const [address = ''] = (await cloud.server(id))?.addresses ?? [];
+  await until(() => expect(() => control('ping', address)).not.toThrow());
 }
 
 async function createServer(name: string): Promise<string> {
@@ -54,6 +57,7 @@ function openSite(options: SiteOptions['options']) {
   onTestFinished(() => site.close());
   return {
     mails: () => site.mails(),
+    lossOf: (id: string) => site.row(LOST_SERVERS, id),
     async campaign() {
       const { exit, out } = await site.nightshift('run', 'reboot-hypervisors', '--go');
       return { exit, report: unwrapped(out) };
@@ -65,8 +69,8 @@ describe.runIf(existsSync(join(labDir, 'ovn')))('a cloud with volumes and guest 
   beforeEach(resetLab);
 
   it.each([
-    ['dies', 'stopped running'],
-    ['paused', 'is stuck in a paused state'],
+    ['dies', 'stopped'],
+    ['paused', 'paused'],
   ])('stops the campaign at the first guest with the fault "%s"', async (fault, symptom) => {
     const ids = await Promise.all(['a', 'b'].map(createServer));
     for (const id of ids) await setMetadata(id, { 'lab:after': fault });
@@ -77,10 +81,10 @@ describe.runIf(existsSync(join(labDir, 'ovn')))('a cloud with volumes and guest 
     expect(exit, report).toBe(1);
     expect(Object.values(await standing())).toContain(`ACTIVE on ${SOURCE}`);
     expect(Object.keys(await disabled())).toEqual([serviceHost(TARGET)]);
-    const alarm = site.mails().find(({ subject }) => subject.includes('went down on'));
-    expect(unwrapped(alarm?.text)).toContain(
-      `${symptom} after its migration to ${TARGET}. Its owner, owner@example.org`,
-    );
+    const losses = await Promise.all(ids.map(site.lossOf));
+    expect(losses.filter(Boolean)).toMatchObject([{ hypervisor: TARGET, symptom: { kind: symptom } }]);
+    const [alarm] = ofKind('loss', site.mails());
+    for (const fact of [TARGET, 'owner@example.org']) expect(alarm?.text).toContain(fact);
   });
 
   it(

@@ -11,6 +11,7 @@ import {
   ADDRESSES,
   HYPERVISORS,
   IMAGES,
+  isSshDown,
   labDir,
   NETWORK_AGENTS,
   NEW_KERNEL,
@@ -28,9 +29,7 @@ async function openLabSide(): Promise<Side> {
   const env = openrc();
   resetLab();
   // Safety check: without the stand-in commands, `reboot` would hit the test machine itself.
-  await until(() => {
-    for (const name of HYPERVISORS) needStandIn(name);
-  });
+  for (const name of HYPERVISORS) await until(() => needStandIn(name), { isExpected: isSshDown });
   return {
     settings: readOpenStackSettings({ env, cwd: labDir, home: labDir }),
     ssh: {

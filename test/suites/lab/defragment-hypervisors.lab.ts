@@ -2,8 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { type RehearsedNight, rehearseNight } from './defragment-rehearsed.ts';
+import { hostsBySection, runCampaign } from './support/campaign.ts';
 import { cloud, createGroup, createServers, disabled, standing } from './support/cloud.ts';
 import {
   bootIdOf,
@@ -90,7 +92,7 @@ describe('five hypervisors with one server each', () => {
   });
 
   it('a defragmentation empties all hypervisors except those with a server that cannot be migrated or whose migration fails', async () => {
-    night = await site.nightshift(...GO);
+    night = await site.nightshift('--json', ...GO);
 
     expect(night).toMatchObject({ exit: 0, err: '' });
     const empty = await emptyOnes();
@@ -98,7 +100,7 @@ describe('five hypervisors with one server each', () => {
     expect(empty).toContain(HV01);
     expect(empty).not.toContain(HV03);
     expect(empty).not.toContain(HV05);
-    expect(night.out).toContain(`${empty.length} hypervisors were emptied`);
+    expect(hostsBySection(JSON.parse(night.out)).emptied).toEqual(empty);
     for (const name of empty) expect(domainsOn(name).running).toEqual([]);
   });
 
@@ -114,7 +116,8 @@ describe('five hypervisors with one server each', () => {
 
     expect(rehearsed.emptied.toSorted()).toEqual(await emptyOnes());
     expect(rehearsed.moved).toHaveLength(moved.length);
-    expect(night.out).toContain(`${moved.length} servers with ${rehearsed.gib} GiB of memory`);
+    const sizes = await Promise.all(moved.map(async (id) => (await cloud.server(id))?.size.ramMb ?? 0));
+    expect(Math.round(sizes.reduce((sum, mb) => sum + mb, 0) / 1024)).toBe(rehearsed.gib);
   });
 
   it('a defragmentation loses no server, and never puts two members of an anti-affinity group on one hypervisor', async () => {
@@ -126,7 +129,10 @@ describe('five hypervisors with one server each', () => {
     expect(others['batch']).toBe(`ACTIVE on ${HV03}`);
     expect((await cloud.migrations(servers.batch)).map(({ status }) => status)).toEqual(['failed']);
     expect(await cloud.migrations(servers.gpu)).toEqual([]);
-    expect(night.out).toMatch(/^Could not be moved\n +batch .*ended as failed/m);
+    const { report }: RunRecord = JSON.parse(night.out);
+    expect(report?.sections?.find(({ key }) => key === 'failed')?.items).toMatchObject([
+      { subject: 'batch' },
+    ]);
   });
 
   it('a defragmentation keeps the empty hypervisors disabled, with a reason that says why and until when', async () => {
@@ -153,11 +159,11 @@ describe('five hypervisors with one server each', () => {
     const watching = await watch();
 
     const hosts = `hosts=${empty.join(',')}`;
-    const said = await site.nightshift('run', 'reboot-hypervisors', '--go', '--option', hosts);
+    const said = await runCampaign(site, '--go', '--option', hosts);
 
     const { rebooted, cutOff } = await watching.stop();
     expect(said).toMatchObject({ exit: 0, err: '' });
-    expect(said.out).toMatch(new RegExp(`${empty.length} (was|were) rebooted`));
+    expect(hostsBySection(said.run).rebooted).toEqual(empty);
     expect(rebooted.toSorted()).toEqual(empty);
     expect(empty.map(bootIdOf).filter((boot) => boots.includes(boot))).toEqual([]);
     expect(empty.map(kernelOf)).toEqual(empty.map(() => NEW_KERNEL));

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { unlessGone } from '../../../src/modules/openstack/api/error.ts';
 import { listFailoverHosts } from '../../../src/modules/openstack/api/masakari.ts';
 import type { ServiceCall, Session } from '../../../src/modules/openstack/api/session.ts';
+import { hostsBySection } from './support/campaign.ts';
 import { cloud, disabled, session } from './support/cloud.ts';
 import {
   HYPERVISORS,
@@ -75,9 +76,9 @@ it("puts hosts into Masakari's maintenance mode while they reboot, and blocks re
   const run = await site.start();
   await until(() => expect(site.log(runOf(run, HV01)).map(({ step }) => step)).toContain(`reboot ${HV01}`));
   await expect(reportFailure(HV01)).rejects.toThrow('under maintenance');
-  const { report } = await site.reached(run, 'succeeded');
+  const ended = await site.reached(run, 'succeeded');
 
-  expect(report?.headline).toBe('2 hypervisors needed a reboot. 2 were rebooted.');
+  expect(hostsBySection(ended).rebooted).toEqual([HV01, HV02]);
   const inMaintenance = (await listFailoverHosts(masakari)).filter((host) => host.onMaintenance);
   expect(inMaintenance.map(({ hypervisor }) => hypervisor)).toEqual([HV02]);
   expect([await disabled(), site.handback()]).toEqual([{}, []]);

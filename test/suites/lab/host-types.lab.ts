@@ -1,5 +1,6 @@
 /** Flavors that are tied to a host type by aggregate metadata, with and without the filter that makes Nova enforce that. */
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { OWNER_NOTICES } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { cloud, createServers, openstack, standing } from './support/cloud.ts';
 import { HYPERVISORS, kernelOf, NEW_KERNEL, resetLab, serviceHost, setExtraFilters } from './support/lab.ts';
 import { Site } from './support/site.ts';
@@ -42,7 +43,8 @@ async function openSite(...filters: string[]) {
   return {
     ids,
     campaign: async () => site.reached(await site.start(), 'succeeded'),
-    ownerMails: () => site.mails().filter(({ to }) => to === OWNER),
+    ownerMails: () => site.mailsTo(OWNER),
+    noticeOf: (id: string) => site.row(OWNER_NOTICES, id),
     async migrations() {
       const ofServers = Object.entries(ids).map(async ([name, id]) =>
         (await cloud.migrations(id)).map(({ status, to }) => ({ name, status, to })),
@@ -65,8 +67,15 @@ it('asks a Nova with the filter about one server, and then restarts those that f
   );
   expect([...new Set(refused.map(({ name }) => name))]).toEqual([expect.stringMatching(/^large/)]);
   expect([...new Set(moved.map(({ name }) => name))]).toEqual(['small']);
-  const announced = site.ownerMails().find(({ subject }) => subject.includes('will be restarted'));
-  for (const id of [site.ids.large1, site.ids.large2]) expect(announced?.text).toContain(id);
+  for (const id of [site.ids.large1, site.ids.large2]) {
+    expect(await site.noticeOf(id)).toMatchObject({ email: OWNER, entry: { kind: 'restart' } });
+    expect(
+      site
+        .ownerMails()
+        .map(({ text }) => text)
+        .join(),
+    ).toContain(id);
+  }
 });
 
 it('restarts nothing if Nova has the keys without the filter, and lets only one server leave its type', async () => {

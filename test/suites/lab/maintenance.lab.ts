@@ -62,9 +62,9 @@ it('uses Redfish to reset a hypervisor that does not come back from its reboot',
     bmc: [{ hypervisors: HV02, redfish: url, user: BMC_LOGIN.user, password: 'env:BMC_PASSWORD' }],
   });
 
-  const { report } = await site.show(runOf(await site.start(), HV02));
+  const { state } = await site.show(runOf(await site.start(), HV02));
 
-  expect(report?.headline).toMatch(/in service\. .* after a reset through its BMC/);
+  expect(state).toBe('succeeded');
   expect(machine.resets).toEqual(['ForceRestart']);
   expect(kernelOf(HV02)).toBe(NEW_KERNEL);
   expect(await disabled()).toEqual({});

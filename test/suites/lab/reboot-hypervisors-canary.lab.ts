@@ -1,5 +1,6 @@
 /** Canary servers on a real Nova decide whether a rebooted hypervisor stays in service. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hostsBySection, runCampaign } from './support/campaign.ts';
 import { cloud, disabled, standing } from './support/cloud.ts';
 import { HYPERVISORS, IMAGES, kernelOf, NEW_KERNEL, resetLab, serviceHost } from './support/lab.ts';
 import { Site } from './support/site.ts';
@@ -23,10 +24,10 @@ describe('a rebooted hypervisor of a real OpenStack', () => {
     afterAll(() => site.close());
 
     it('keeps a rebooted hypervisor in service if the test server starts on it, and deletes the test server', async () => {
-      const { exit, out, err } = await site.nightshift('run', 'reboot-hypervisors', '--go');
+      const { exit, out, err, run } = await runCampaign(site, '--go');
 
       expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
-      expect(out).toContain('1 hypervisor needed a reboot. 1 was rebooted.');
+      expect(hostsBySection(run)).toEqual({ rebooted: [HV01] });
       expect(kernelOf(HV01)).toBe(NEW_KERNEL);
       expect(await disabled()).toEqual({});
       expect(await standing()).toEqual({});

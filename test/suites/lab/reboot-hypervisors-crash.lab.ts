@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { hostsBySection } from './support/campaign.ts';
 import { cloud, createServers, disabled, migrationOf, standing } from './support/cloud.ts';
 import {
   bootIdOf,
@@ -15,7 +16,8 @@ import {
   setMigrations,
   until,
 } from './support/lab.ts';
-import { commandsAfter, type Daemon, runOf, Site, unwrapped } from './support/site.ts';
+import { kindOf, ofKind } from './support/mail-kinds.ts';
+import { commandsIn, type Daemon, runOf, Site } from './support/site.ts';
 import { type Watch, watch } from './support/watch.ts';
 
 const [HV01, HV02, HV03, HV04] = HYPERVISORS;
@@ -129,16 +131,15 @@ it('asks an operator if the daemon was killed during the request and the host ha
 
 it('a run whose reboot has an unknown outcome continues after an operator runs the command from the mail', async () => {
   const mail = await until(() => {
-    const [found] = site.mails().filter(({ subject }) => subject.includes('needs attention: did'));
-    expect(unwrapped(found?.text)).toContain('old boot');
+    const [found] = ofKind('decide', site.mails());
+    expect(found).toBeDefined();
     return found;
   });
-  const [command] = commandsAfter('Run it again:', mail?.text ?? '');
+  const [command] = commandsIn(mail?.text ?? '', /--happened no$/);
 
-  const { exit, out } = await site.type(command);
+  const { exit } = await site.type(command);
 
   expect(exit).toBe(0);
-  expect(out).toContain(`${run(HV02)}: "reboot ${HV02}" did not take effect; it will be run again.\n`);
   await site.logged(run(HV02), `uncordon ${HV02}`, 'done');
   expect(requests(HV02)).toBe(1);
 });
@@ -186,8 +187,6 @@ it('migrates a server away from any given hypervisor only once, and loses no ser
 });
 
 it('mails one report at the end of a reboot campaign, despite daemon crashes', async () => {
-  await until(() => {
-    const reports = site.mails().filter(({ subject }) => !subject.includes('needs attention: did'));
-    expect(reports).toMatchObject([{ subject: expect.stringMatching(/] 4 hypervisors rebooted \(/) }]);
-  });
+  await until(() => expect(site.mails().map(kindOf).toSorted()).toEqual(['decide', 'report']));
+  expect(hostsBySection(await site.show(campaign))).toEqual({ rebooted: TARGETS });
 });

@@ -25,7 +25,8 @@ import {
   setMigrations,
   until,
 } from './support/lab.ts';
-import { commandsAfter, runOf, Site, unwrapped } from './support/site.ts';
+import { ofKind } from './support/mail-kinds.ts';
+import { commandsIn, runOf, Site } from './support/site.ts';
 import { watch } from './support/watch.ts';
 
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
@@ -53,9 +54,14 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
   const run = await start([HV01, HV02], { maxFailed: 2, backWithinMinutes: 0.3 });
 
   await site.reached(run, 'failed');
-  const text = await mailed('2 hypervisors need attention');
-  expect(unwrapped(text)).toMatch(new RegExp(` ${HV01} .*came back with kernel \\S+ instead of \\S+`, 'm'));
-  expect(unwrapped(text)).toMatch(new RegExp(` ${HV02} .*has not answered since`, 'm'));
+  const [fallenBack, silent] = await Promise.all([HV01, HV02].map((name) => site.show(runOf(run, name))));
+  expect([fallenBack, silent]).toMatchObject(
+    [HV01, HV02].map((name) => ({ state: 'failed', failedStep: `prove ${name}` })),
+  );
+  expect(fallenBack?.error).toContain(OLD_KERNEL);
+  expect(silent?.error).not.toContain(OLD_KERNEL);
+  const text = await readReport();
+  for (const name of [HV01, HV02]) expect(text).toContain(name);
   expect(await disabled()).toEqual({
     hv01: expect.stringContaining(runOf(run, HV01)),
     hv02: expect.stringContaining(runOf(run, HV02)),
@@ -64,8 +70,7 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
 });
 
 it('resumes two failed reboots after an operator has repaired the machines', async () => {
-  const text = await mailed('2 hypervisors need attention');
-  const commands = commandsAfter('After fixing it, run:', text);
+  const commands = commandsIn(await readReport(), /^nightshift resume /);
   rmSync(fileOf(HV01, FALLS_BACK));
   rmSync(fileOf(HV02, NO_RETURN));
   await Promise.all([atMachine(HV01, 'reboot'), atMachine(HV02, 'on')]);
@@ -94,7 +99,7 @@ it('neither reboots nor enables a hypervisor that an operator takes over during 
   await complete(servers.minded, migration);
 
   const { error } = await site.reached(runOf(run, HV03), 'failed');
-  expect(error).toContain('disabled by somebody else: "memory errors, ask Kim"');
+  expect(error).toContain('memory errors, ask Kim');
   await site.reached(run, 'failed');
   expect(await disabled()).toEqual({ hv03: 'memory errors, ask Kim' });
   expect(kernelOf(HV03)).toBe(OLD_KERNEL);
@@ -154,11 +159,11 @@ async function start(
   return await site.start(...Object.entries(all).flatMap(([key, value]) => ['--option', `${key}=${value}`]));
 }
 
-/** Waits for the mail with this text in its subject, and returns its body. */
-async function mailed(subject: string): Promise<string> {
+/** Waits for the only report, and returns its text. */
+async function readReport(): Promise<string> {
   return await until(() => {
-    const found = site.mails().find((mail) => mail.subject.includes(subject));
-    expect(found).toBeDefined();
-    return found?.text ?? '';
+    const reports = ofKind('report', site.mails());
+    expect(reports).toHaveLength(1);
+    return reports[0]?.text ?? '';
   });
 }

@@ -1,5 +1,6 @@
 /** Interference: runs respect changes that others make to the cloud, and commands by operators while they run. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { itemsAbout, runCampaign } from './support/campaign.ts';
 import { silenceCell } from './support/cell.ts';
 import { act, cloud, createServers, disabled, listedOn, migrationOf, standing } from './support/cloud.ts';
 import {
@@ -14,7 +15,8 @@ import {
   setMigrations,
   until,
 } from './support/lab.ts';
-import { commandsAfter, runOf, Site } from './support/site.ts';
+import { ofKind } from './support/mail-kinds.ts';
+import { commandsIn, runOf, Site } from './support/site.ts';
 
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
 
@@ -42,12 +44,12 @@ it('refuses to reboot a hypervisor that is the source of an unconfirmed server r
   expect(await listedOn(HV01)).toEqual([]);
 
   const hosts = `hosts=${HV01},${HV02}`;
-  const { exit, out } = await site.nightshift('run', 'reboot-hypervisors', '--go', '--option', hosts);
+  const { exit, run } = await runCampaign(site, '--go', '--option', hosts);
 
   expect(exit).toBe(0);
-  const text = out.replaceAll(/\s+/g, ' ');
-  expect(text).toMatch(/resized was moved to \S+ by a resize that nobody has confirmed/);
-  expect(text).toMatch(/resized has a resize that nobody has confirmed/);
+  expect([HV01, HV02].map((name) => itemsAbout(name, run))).toMatchObject(
+    ['resized-away', 'unconfirmed-resize'].map((code) => [{ facts: { obstacles: [{ code }] } }]),
+  );
   expect([HV01, HV02].map(kernelOf)).toEqual([OLD_KERNEL, OLD_KERNEL]);
   expect(await disabled()).toEqual({});
   await act(servers.resized, 'revertResize', 'ACTIVE');
@@ -151,11 +153,11 @@ it.skipIf(RELEASE === '2026.1')(
     expect(await disabled()).toEqual({ hv05: expect.stringContaining(run) });
 
     const mail = await until(() => {
-      const found = site.mails().find(({ text }) => text.includes(run) && text.includes('Needs attention'));
+      const found = ofKind('report', site.mails()).find(({ text }) => text.includes(run));
       expect(found).toBeDefined();
       return found;
     });
-    const [command] = commandsAfter('After fixing it, run:', mail?.text ?? '');
+    const [command] = commandsIn(mail?.text ?? '', /^nightshift resume /);
     expect(await site.type(command)).toMatchObject({
       exit: 0,
       out: expect.stringContaining(`${runOf(run, HV05)} resumed.`),

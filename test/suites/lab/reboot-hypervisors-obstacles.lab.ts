@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { countsIn, watched } from './support/campaign.ts';
+import { hostsBySection, itemsAbout, type Night, watched } from './support/campaign.ts';
 import { cloud, createServers, disabled, standing } from './support/cloud.ts';
 import {
   ADDRESSES,
@@ -16,7 +16,8 @@ import {
   serviceHost,
   setMigrations,
 } from './support/lab.ts';
-import { type Said, Site, unwrapped } from './support/site.ts';
+import { kindOf } from './support/mail-kinds.ts';
+import { Site } from './support/site.ts';
 import type { Seen } from './support/watch.ts';
 
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
@@ -25,7 +26,7 @@ describe('a night with many failures', () => {
   const THEIRS = 'disk swap, ask Kim';
   let site: Site;
   let servers: Record<'stubborn' | 'willing' | 'theirs' | 'refusing', string>;
-  let night: Said & Seen;
+  let night: Night & Seen;
   beforeAll(async () => {
     resetLab();
     servers = await createServers({
@@ -84,31 +85,23 @@ describe('a night with many failures', () => {
   });
 
   it('sends a report that lists every hypervisor once, with the reason for its state', () => {
-    const [mail] = site.mails();
+    const mails = site.mails();
 
-    // A long header is folded.
-    expect(mail?.subject.replaceAll(/\s+/g, ' ')).toMatch(
-      /] 1 hypervisor rebooted, 2 could not be drained, 1 disabled, 1 not checked \(/,
-    );
-    expect(countsIn(unwrapped(mail?.text))).toEqual({
-      all: 4,
-      parts: {
-        'was rebooted': 1,
-        'were returned to service without a reboot': 2,
-        'is disabled': 1,
-        'could not be checked': 1,
-      },
+    expect(mails.map(kindOf)).toEqual(['report']);
+    for (const fact of [...HYPERVISORS, THEIRS])
+      expect(mails[0]?.text.replaceAll(/\s+/g, ' ')).toContain(fact);
+    expect(hostsBySection(night.run)).toEqual({
+      rebooted: [HV05],
+      returned: [HV01, HV04],
+      disabled: [HV02],
+      unchecked: [HV03],
     });
-    expect(unwrapped(mail?.text)).toMatch(
-      new RegExp(`^Returned to service.* ${HV01} .*stubborn .*ended as failed`, 'm'),
-    );
-    expect(unwrapped(mail?.text)).toMatch(
-      new RegExp(`^Returned to service.* ${HV04} .*refusing .*ended as error`, 'm'),
-    );
-    expect(unwrapped(mail?.text)).toMatch(
-      new RegExp(`^Disabled ${HV02} Disabled by somebody else: "${THEIRS}"`, 'm'),
-    );
-    expect(unwrapped(mail?.text)).toMatch(new RegExp(`^Not checked ${HV03} .*host key`, 'm'));
+    expect([HV01, HV02, HV03, HV04].map((name) => itemsAbout(name, night.run))).toMatchObject([
+      [{ code: 'migration-failed', text: expect.stringContaining('stubborn') }],
+      [{ code: 'disabled' }],
+      [{ code: 'need-unclear', text: expect.stringContaining('other_host_key') }],
+      [{ code: 'migration-refused', text: expect.stringContaining('refusing') }],
+    ]);
   });
 
   it.each([

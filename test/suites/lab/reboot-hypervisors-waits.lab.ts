@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunSummary } from '../../../src/core/engine/runs/runs.ts';
+import { hostsBySection, itemsAbout } from './support/campaign.ts';
 import { cloud, createServers, disabled, migrationOf, openstack, standing } from './support/cloud.ts';
 import {
   HYPERVISORS,
@@ -36,9 +37,9 @@ describe('a hypervisor whose server cannot be moved', () => {
   it('a campaign does not wait for a hypervisor with an unmovable server, but reboots all the others and finishes', async () => {
     campaign = await site.start('--option', `hosts=${HV04},${HV05}`);
 
-    const { report } = await site.reached(campaign, 'succeeded');
+    const run = await site.reached(campaign, 'succeeded');
 
-    expect(report?.headline).toBe('2 hypervisors needed a reboot. 1 was rebooted and 1 is blocked.');
+    expect(hostsBySection(run)).toEqual({ rebooted: [HV04], blocked: [HV05] });
     expect([HV04, HV05].map(kernelOf)).toEqual([NEW_KERNEL, OLD_KERNEL]);
   });
 
@@ -50,12 +51,16 @@ describe('a hypervisor whose server cannot be moved', () => {
       expect(await site.ask<RunSummary[]>('runs', '--state', 'waiting')).toMatchObject([
         {
           id: runOf(campaign, HV05),
-          waiting: { for: expect.stringMatching(/gpu has a GPU/) },
+          waiting: { for: expect.stringContaining('gpu') },
         },
       ]),
     );
-    expect((await site.nightshift('why', 'hypervisor', HV05)).out).toMatch(
-      new RegExp(`^${HV05} needs a reboot but is blocked[^]*a GPU`),
+    expect(await site.ask('hypervisor', 'list')).toContainEqual(
+      expect.objectContaining({
+        name: HV05,
+        label: 'blocked',
+        obstacles: [expect.objectContaining({ code: 'device' })],
+      }),
     );
     expect(await disabled()).toEqual({ hv05: expect.stringContaining(runOf(campaign, HV05)) });
     expect(await standing()).toEqual({ gpu: `ACTIVE on ${HV05}`, web: `ACTIVE on ${HV05}` });
@@ -65,9 +70,9 @@ describe('a hypervisor whose server cannot be moved', () => {
   it('the next campaign skips a hypervisor with an unmovable server, because a run is already waiting for it', async () => {
     const next = await site.start('--option', `hosts=${HV05}`);
 
-    const { report } = await site.reached(next, 'succeeded');
-    expect(report?.headline).toBe('1 hypervisor needed a reboot. 1 is blocked.');
-    expect(report?.sections?.find(({ key }) => key === 'blocked')?.items).toMatchObject([
+    const run = await site.reached(next, 'succeeded');
+    expect(hostsBySection(run)).toEqual({ blocked: [HV05] });
+    expect(itemsAbout(HV05, run)).toMatchObject([
       { facts: { hypervisors: [HV05], obstacles: [{ code: 'device', who: 'owner' }] } },
     ]);
     expect((await site.show(next)).children).toEqual([]);

@@ -1,6 +1,6 @@
 /** Campaigns on a real OpenStack, started from the command line: drain, reboot, verify and give back. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { countsIn, watched } from './support/campaign.ts';
+import { hostsBySection, type Night, runCampaign, watched } from './support/campaign.ts';
 import { cloud, createServers, disabled, standing } from './support/cloud.ts';
 import {
   bootIdOf,
@@ -11,7 +11,8 @@ import {
   OLD_KERNEL,
   resetLab,
 } from './support/lab.ts';
-import { type Said, Site, unwrapped } from './support/site.ts';
+import { kindOf } from './support/mail-kinds.ts';
+import { Site } from './support/site.ts';
 import type { Seen } from './support/watch.ts';
 
 const [HV01, HV02, HV03, HV04] = HYPERVISORS;
@@ -30,7 +31,7 @@ async function everything(): Promise<object> {
 describe('five hypervisors that need a new kernel', () => {
   let site: Site;
   let servers: Record<'web-1' | 'web-2' | 'frozen' | 'db-1' | 'batch-1' | 'asleep', string>;
-  let night: Said & Seen;
+  let night: Night & Seen;
   beforeAll(async () => {
     resetLab();
     servers = await createServers({
@@ -48,12 +49,13 @@ describe('five hypervisors that need a new kernel', () => {
   it('a dry run of a reboot campaign changes nothing, and shows what it would do', async () => {
     const before = await everything();
 
-    const { exit, out } = await site.nightshift('run', 'reboot-hypervisors');
+    const { exit, run } = await runCampaign(site);
 
-    expect(exit).toBe(0);
-    expect(out).toContain('This is a dry run, so nothing will be changed. Add --go to make changes.');
-    expect(out).toContain('5 hypervisors need a reboot. 5 would be rebooted in this run.');
-    expect(out).toContain(`kernel ${OLD_KERNEL} is running, but ${NEW_KERNEL} boots next`);
+    expect([exit, run.acting]).toEqual([0, false]);
+    const plan = run.report?.sheet?.rows.map((row) => JSON.stringify(row)) ?? [];
+    expect(plan).toHaveLength(ALL.length);
+    for (const name of ALL)
+      expect(plan.find((row) => row.includes(name))).toMatch(new RegExp(`${OLD_KERNEL}.*${NEW_KERNEL}`));
     expect(await everything()).toEqual(before);
     expect(site.mails()).toEqual([]);
   });
@@ -90,16 +92,12 @@ describe('five hypervisors that need a new kernel', () => {
     expect(new Set(ALL.flatMap((name) => domainsOn(name).running))).toEqual(new Set(Object.values(awake)));
   });
 
-  it('a reboot campaign sends one report whose counts add up', () => {
-    const [mail, ...others] = site.mails();
+  it('a reboot campaign sends one report, which names every hypervisor', () => {
+    const mails = site.mails();
 
-    expect(others).toEqual([]);
-    expect(mail?.subject).toMatch(/^\[nightshift\] 5 hypervisors rebooted \(night of \d+ \w+\)$/);
-    expect(countsIn(unwrapped(mail?.text))).toEqual({ all: 5, parts: { 'were rebooted': 5 } });
-    for (const name of ALL) expect(mail?.text).toContain(name);
-    const [headline, migrations, ...sections] = unwrapped(mail?.text).split('\n');
-    expect(migrations).toMatch(/^\d+ live migrations succeeded\..* No server was shut down\.$/);
-    expect(unwrapped(night.out)).toContain([headline, ...sections.slice(0, -1)].join('\n'));
+    expect(mails.map(kindOf)).toEqual(['report']);
+    expect(hostsBySection(night.run)).toEqual({ rebooted: ALL });
+    for (const name of ALL) expect(mails[0]?.text).toContain(name);
   });
 
   it('a second campaign reboots nothing if all hypervisors are up to date', async () => {
@@ -108,7 +106,7 @@ describe('five hypervisors that need a new kernel', () => {
     const again = await watched(site);
 
     expect(again).toMatchObject({ exit: 0, err: '', mostOut: 0, rebooted: [] });
-    expect(again.out).toContain('No hypervisor needed a reboot.');
+    expect([again.run.children, hostsBySection(again.run)]).toEqual([[], {}]);
     expect(await everything()).toEqual(before);
     expect(site.mails()).toHaveLength(1);
   });

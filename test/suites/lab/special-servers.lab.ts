@@ -1,11 +1,14 @@
 /** A campaign on a cloud with dedicated CPUs, a vTPM and a soft-deleted server. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { OWNER_NOTICES } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
+import { hostsBySection } from './support/campaign.ts';
 import { cloud, createServers, disabled, setMetadata, softDelete, standing } from './support/cloud.ts';
 import { HYPERVISORS, kernelOf, NEW_KERNEL, resetLab, until } from './support/lab.ts';
 import { runOf, Site } from './support/site.ts';
 import { type Watch, watch } from './support/watch.ts';
 
-const [HV01, HV02, HV03, HV04] = HYPERVISORS;
+const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
+const OWNER = 'alice@alpha.example';
 
 let site: Site;
 let servers: Record<'nfv' | 'windows' | 'deleted', string>;
@@ -18,7 +21,7 @@ beforeAll(async () => {
     windows: { on: HV03, image: 'vtpm' },
     deleted: { on: HV04 },
   });
-  await setMetadata(servers.windows, { 'nightshift:owner': 'alice@alpha.example' });
+  await setMetadata(servers.windows, { 'nightshift:owner': OWNER });
   await softDelete(servers.deleted);
   site = new Site({
     options: {
@@ -38,12 +41,15 @@ afterAll(async () => {
 it('reboots four hypervisors, and asks the owner of a server with a vTPM for permission to restart that server', async () => {
   campaign = await site.start();
 
-  const { report } = await site.reached(campaign, 'succeeded');
+  const run = await site.reached(campaign, 'succeeded');
 
-  expect(report?.headline).toBe('5 hypervisors needed a reboot. 4 were rebooted and 1 is blocked.');
+  expect(hostsBySection(run)).toEqual({ rebooted: [HV01, HV02, HV04, HV05], blocked: [HV03] });
   await until(() =>
-    expect(site.mails().find(({ subject }) => subject.includes('of your servers'))?.text).toContain('vTPM'),
+    expect(site.mailsTo(OWNER)).toMatchObject([{ text: expect.stringContaining(servers.windows) }]),
   );
+  expect(await site.row(OWNER_NOTICES, servers.windows)).toMatchObject({
+    entry: { kind: 'question', why: expect.stringContaining('vTPM') },
+  });
   expect((await cloud.actions(servers.windows)).map(({ action }) => action)).toEqual(['create']);
 });
 

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { RunSummary } from '../../../src/core/engine/runs/runs.ts';
 import type { HypervisorStatus } from '../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
+import { newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { freePort } from '../../support/ports.ts';
 import {
   act,
@@ -30,6 +31,7 @@ import {
   setMigrations,
   until,
 } from './support/lab.ts';
+import { ofKind } from './support/mail-kinds.ts';
 import { Site } from './support/site.ts';
 import { type Watch, watch } from './support/watch.ts';
 
@@ -116,7 +118,7 @@ it('names an obstacle for every hypervisor before it changes anything', async ()
   expect(obstacles.filter(({ who }) => who === 'operator')).toMatchObject(overfull);
 });
 
-it('reboots every hypervisor once', { timeout: 1_800_000 }, async () => {
+it('reboots every hypervisor once', async () => {
   for (let campaign = 1; campaign <= MOST_CAMPAIGNS && !isAllRebooted(); campaign += 1) {
     await site.start();
     await until(async () => {
@@ -124,7 +126,7 @@ it('reboots every hypervisor once', { timeout: 1_800_000 }, async () => {
       await actAsOwners();
       const runs = await site.ask<RunSummary[]>('runs');
       expect(runs.filter(({ state }) => ['queued', 'running', 'waiting'].includes(state))).toEqual([]);
-    }, 900_000);
+    });
     await actAsOperator();
   }
 
@@ -164,19 +166,20 @@ it('has shut down only the servers that could not leave, each once and for a reb
 });
 
 it('tells each owner that the servers are running again, and the operators of each reboot', async () => {
-  await until(() => {
-    const mails = site.mails();
-    const owners = mails.filter(({ subject }) => subject.endsWith('running again')).map(({ to }) => to);
-    expect(new Set(owners).size).toBe(HYPERVISORS.length);
-    expect(mails.filter(({ subject }) => subject.includes('was rebooted after its wait'))).toHaveLength(
-      HYPERVISORS.length,
+  const ids: Readonly<Record<string, string>> = servers;
+  await until(async () => {
+    const news = await Promise.all(
+      Object.keys(BLOCKING).map((name) => site.row(OWNER_NEWS, newsKey('outcome', ids[name]!))),
     );
-  }, 30_000);
+    const told = news.flatMap((row) => (row?.entry.kind === 'running-again' && row.email) || []);
+    expect(new Set(told).size).toBe(HYPERVISORS.length);
+    // Each owner has had a question and an outcome.
+    for (const owner of told) expect(site.mailsTo(owner).length).toBeGreaterThan(1);
+    expect(ofKind('end-of-the-wait', site.mails())).toHaveLength(HYPERVISORS.length);
+  });
 });
 
-it('asks the owner whose unconfirmed resize blocks the hypervisor that the server has left', {
-  timeout: 600_000,
-}, async () => {
+it('asks the owner whose unconfirmed resize blocks the hypervisor that the server has left', async () => {
   await site.close();
   resetLab();
   const owner = 'frank@zeta.example';
@@ -191,7 +194,7 @@ it('asks the owner whose unconfirmed resize blocks the hypervisor that the serve
   expect(blocked?.obstacles).toMatchObject([{ code: 'resized-away', who: 'owner', server: { id: resized } }]);
   expect([kernelOf(HV01), await disabled()]).toEqual([OLD_KERNEL, {}]);
   const command = `openstack server resize confirm ${resized}`;
-  await until(() => expect(site.mails().find(({ to }) => to.includes(owner))?.text).toContain(command));
+  await until(() => expect(site.mailsTo(owner)[0]?.text ?? '').toContain(command));
 
   openstack(command);
   await until(async () => expect(await standing()).toEqual({ resized: `ACTIVE on ${HV02}` }));
@@ -203,7 +206,10 @@ it('asks the owner whose unconfirmed resize blocks the hypervisor that the serve
 
 /** They agree to every restart, but repair nothing. One of them deletes a server while it is being migrated. */
 async function actAsOwners(): Promise<void> {
-  const questions = site.mails().filter(({ subject }) => subject.startsWith('May we restart'));
+  const asked = await Promise.all(Object.values(servers).map((id) => site.row(OWNER_NOTICES, id)));
+  const questions = asked.flatMap((row) =>
+    row?.entry?.kind === 'question' && row.email ? site.mailsTo(row.email) : [],
+  );
   const links = questions.flatMap(({ text }) => text.match(/http:\S+\/mail\/reply\/\S+/g) ?? []);
   for (const link of new Set(links).difference(usedLinks)) {
     const body = new URLSearchParams({ server: 'all', answer: 'may-stop', from: '' });
@@ -240,9 +246,13 @@ async function setMemory(hypervisor: string, totalMb: number): Promise<void> {
   });
   const provider = await providerOf(hypervisor);
   const path = `/resource_providers/${provider}/inventories/MEMORY_MB`;
-  await until(() =>
-    session({ service: 'placement', method: 'GET', path }, z.object({ total: z.literal(totalMb) })),
-  );
+  await until(async () => {
+    const { total } = await session(
+      { service: 'placement', method: 'GET', path },
+      z.object({ total: z.number() }),
+    );
+    expect(total).toBe(totalMb);
+  });
   openstack(
     `openstack resource provider inventory set ${provider} --amend --resource MEMORY_MB:allocation_ratio=1`,
   );

@@ -12,6 +12,9 @@ const labs = process.env.LAB_DIR.split(':').length;
 
 /** Runs the longest files first, so that the labs finish at about the same time. */
 const LONGEST = [
+  'restarts',
+  'silent-host',
+  'hung-host',
   'cloud-contract',
   'reboot-hypervisors',
   'reboot-hypervisors-crash',
@@ -40,9 +43,9 @@ export default defineConfig({
     maxWorkers: labs,
     fileParallelism: labs > 1,
     sequence: { sequencer: LongestFirst },
-    // Operations in a cloud take seconds, and much longer on a busy machine.
-    testTimeout: 600_000,
-    hookTimeout: 360_000,
+    // A busy machine is no fault of the code, and a wait gives up by itself when nothing happens.
+    testTimeout: 40 * 60_000,
+    hookTimeout: 40 * 60_000,
     pool: 'forks',
     isolate: false,
     env: COMPILE_CACHE,

@@ -1,6 +1,7 @@
 /** A campaign with default options: a running and a paused guest leave a libvirt host, and the machine boots a pinned kernel. */
 import { expect, it } from 'vitest';
 import { act, disabled } from '../lab/support/cloud.ts';
+import { kindOf } from '../lab/support/mail-kinds.ts';
 import { installedKernels, pinKernel, runningKernel } from './support/grub.ts';
 import { createGuest, domainsOf, migrationsOf } from './support/guests.ts';
 import { bootIdOf, MACHINE, requireReboot } from './support/hosts.ts';
@@ -28,5 +29,6 @@ it('drains a libvirt host and reboots it into the default GRUB kernel', async ()
   expect([await migrationsOf(running), await migrationsOf(paused)]).toEqual([[COMPLETED], [COMPLETED]]);
   expect(await disabled()).toEqual({});
   expect(site.handback()).toEqual([]);
-  expect(site.mails()).toMatchObject([{ subject: expect.stringContaining('2 hypervisors rebooted') }]);
+  expect(site.mails()).toMatchObject([{ text: expect.stringContaining(MACHINE) }]);
+  expect(site.mails().map(kindOf)).toEqual(['report']);
 });

@@ -109,7 +109,11 @@ describe.each(Object.keys(BOOT_LAYOUTS) as BootLayout[])('with /boot on %s', (la
     await eventually(async () => expect(await installedKernels()).toContain(corrected));
     await eventually(async () => expect([await runningKernel(), await disabled()]).toEqual([corrected, {}]));
     await eventually(() => expect(site.handback()).toEqual([]));
-    await eventually(async () => expect(await nightshift('why', MACHINE)).toContain('is patched'));
+    await eventually(async () =>
+      expect(await site.ask('hypervisor', 'list')).toContainEqual(
+        expect.objectContaining({ name: MACHINE, patched: true }),
+      ),
+    );
     expect.soft(await nightshift('status')).not.toMatch(/corrected kernel|rejected/);
   }, 3_600_000);
 

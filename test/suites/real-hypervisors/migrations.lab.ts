@@ -28,7 +28,9 @@ it('aborts the migration of a guest with a local disk if the migration never con
 
   const draining = drain(site, 'kv2');
   await eventually(async () =>
-    expect(await asRoot('kv2', `virsh domjobinfo ${busy}`)).toMatch(/Auto converge throttle: +[1-9]/),
+    expect(await asRoot('kv2', `virsh domjobinfo ${busy} 2>&1 || true`)).toMatch(
+      /Auto converge throttle: +[1-9]/,
+    ),
   );
   const { exit, out, err } = await draining;
 
@@ -83,7 +85,7 @@ it('tries another migration target if libvirt cannot reach the first target, and
     ['failed to kv2', 'completed to kv3'],
     ['completed to kv3'],
   ]);
-  expect(site.mails()).toMatchObject([{ subject: expect.stringContaining('to kv2 keep failing') }]);
+  expect(site.mails()).toMatchObject([{ messageId: expect.stringMatching(/^<failing\.kv2\./) }]);
 });
 
 it('copies only the memory when migrating a guest on shared storage', async () => {

@@ -1,5 +1,6 @@
 /** A guest that stays paused is moved in two rounds. Without the brief unpause, QEMU would crash in the second. */
 import { expect, it } from 'vitest';
+import { OWNER_NOTICES } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { act, cloud, setMetadata } from '../lab/support/cloud.ts';
 import { until } from '../lab/support/lab.ts';
 import { createGuest, domainsOf, migrationsOf } from './support/guests.ts';
@@ -22,9 +23,8 @@ it('moves a paused guest in two rounds, and leaves it paused', async () => {
   const second = COMPUTES.find((host) => host === moved?.hypervisor)!;
   await requireReboot(second);
   await campaign(site, [second], '--option', 'by=7d', '--go');
-  await until(() =>
-    expect(site.mails().find(({ to }) => to === OWNER)?.subject).toContain('will be unpaused'),
-  );
+  await until(() => expect(site.mailsTo(OWNER)).toMatchObject([{ text: expect.stringContaining(guest) }]));
+  expect(await site.row(OWNER_NOTICES, guest)).toMatchObject({ entry: { kind: 'unpause' } });
   const { exit, out } = await campaign(site, [second], '--option', 'by=7d', '--go');
 
   expect({ exit }, out).toEqual({ exit: 0 });

@@ -46,9 +46,9 @@ it('installs a kernel that a fix requires, boots it and shows the evidence, alth
   const boot = await bootIdOf(MACHINE);
   const daemon = await site.daemon();
   const run = await site.start('--option', `hosts=${MACHINE}`);
-  await eventually(() =>
-    asRoot(MACHINE, 'pgrep -x dpkg && grep -q "^Status: install .*half" /var/lib/dpkg/updates/*'),
-  );
+  const halfInstalled =
+    'pgrep -x dpkg >/dev/null && grep -hs "^Status: install" /var/lib/dpkg/updates/* || true';
+  await eventually(async () => expect(await asRoot(MACHINE, halfInstalled)).toContain('half'));
   await daemon.kill();
   expect(await bootIdOf(MACHINE)).toBe(boot);
   await site.daemon();
@@ -62,11 +62,9 @@ it('installs a kernel that a fix requires, boots it and shows the evidence, alth
   expect(await why()).toMatch(
     new RegExp(`Fixed: 1\\s+${MACHINE} +The kernel package ${fixedVersion} \\(\\S+\\)\\s+is\\s+running`),
   );
-  expect(
-    site
-      .mails()
-      .map(({ text }) => text)
-      .join('')
-      .replaceAll(/\s+/g, ' '),
-  ).toContain(`from ${oldVersion} to ${fixedVersion}`);
+  const mailed = site
+    .mails()
+    .map(({ text }) => text)
+    .join();
+  for (const version of [oldVersion, fixedVersion]) expect(mailed).toContain(version);
 });

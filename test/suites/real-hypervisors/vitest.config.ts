@@ -19,7 +19,8 @@ export default defineConfig({
     hookTimeout: 20 * 60_000,
     pool: 'forks',
     isolate: false,
-    env: COMPILE_CACHE,
+    // An installation on it logs nothing for minutes, and a restarted guest has ten to show its signs of life.
+    env: { ...COMPILE_CACHE, LAB_QUIET_MINUTES: '12' },
     experimental: { viteModuleRunner: false, nodeLoader: false },
   },
 });

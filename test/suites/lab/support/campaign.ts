@@ -1,17 +1,40 @@
-/** A campaign from the command line, and the counts in its report. */
+/** A campaign from the command line, and the facts in its report. */
+import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
+import type { ReportItem } from '../../../../src/core/reports/report.ts';
 import type { Said, Site } from './site.ts';
 import { type Seen, watch } from './watch.ts';
 
-/** Runs a real campaign, and watches the cloud meanwhile. */
-export async function watched(site: Site): Promise<Said & Seen> {
-  const watching = await watch();
-  const said = await site.nightshift('run', 'reboot-hypervisors', '--go');
-  return { ...said, ...(await watching.stop()) };
+export type Night = Said & { readonly run: RunRecord };
+
+/** Runs a campaign without a daemon. Without `--go` among the flags, it is a dry run. */
+export async function runCampaign(site: Site, ...flags: string[]): Promise<Night> {
+  const said = await site.nightshift('--json', 'run', 'reboot-hypervisors', ...flags);
+  if (said.out === '') throw new Error(`The campaign ended with ${said.exit}: ${said.err}`);
+  return { ...said, run: JSON.parse(said.out) };
 }
 
-/** `5 hypervisors needed a reboot. 4 were rebooted and 1 is skipped. 1 could not be checked.` as numbers. */
-export function countsIn(text: string): { all: number; parts: Record<string, number> } {
-  const [, all = '', list = ''] = /^(\d+) hypervisors? needed a reboot\. (.*)\.$/m.exec(text) ?? [];
-  const parts = list.split(/, | and |\. /).map((part) => part.split(/ (.*)/));
-  return { all: Number(all), parts: Object.fromEntries(parts.map(([n, what]) => [what, Number(n)])) };
+/** Runs a real campaign, and watches the cloud meanwhile. */
+export async function watched(site: Site): Promise<Night & Seen> {
+  const watching = await watch();
+  const night = await runCampaign(site, '--go');
+  return { ...night, ...(await watching.stop()) };
+}
+
+/** The hypervisors that each section of the report is about, such as `{ rebooted: [hv01], blocked: [hv02] }`. */
+export function hostsBySection({ report }: RunRecord): Record<string, string[]> {
+  const sections = (report?.sections ?? []).map(({ key, items = [] }) => {
+    return [key, [...new Set(items.flatMap(hostsOf))].toSorted()] as const;
+  });
+  return Object.fromEntries(sections.filter(([, hosts]) => hosts.length > 0));
+}
+
+/** What the report says about a hypervisor. */
+export function itemsAbout(hypervisor: string, { report }: RunRecord): ReportItem[] {
+  const items = report?.sections?.flatMap((section) => section.items ?? []) ?? [];
+  return items.filter((item) => hostsOf(item).includes(hypervisor));
+}
+
+function hostsOf({ facts, path, subject }: ReportItem): string[] {
+  const own = path?.startsWith('/hypervisors/') && subject;
+  return [facts?.hypervisors ?? own].flat().filter((name) => typeof name === 'string');
 }

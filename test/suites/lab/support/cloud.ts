@@ -8,6 +8,7 @@ import { openSession } from '../../../../src/modules/openstack/api/session.ts';
 import { readOpenStackSettings } from '../../../../src/modules/openstack/api/settings/settings.ts';
 import type { Migration } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { IMAGES, labDir, openrc, PATH, serviceHost, until } from './lab.ts';
+import { type Owner, postAs } from './owners.ts';
 
 export const settings = readOpenStackSettings({ env: openrc(), cwd: labDir, home: labDir });
 export const session = openSession(settings);
@@ -24,6 +25,8 @@ export interface Wish {
   readonly group?: string;
   /** The availability zone that it may not leave. */
   readonly zone?: 'az1' | 'az2';
+  /** The user who creates it. Default: the administrator. */
+  readonly by?: Owner;
   /** The address of its owner. */
   readonly owner?: string;
   /** Id of a network on which it gets a port. */
@@ -44,7 +47,7 @@ export async function createServers<Name extends string>(
     (Object.entries(wishes) as [Name, Wish][]).map(
       async ([
         name,
-        { on, flavor = 'm1.small', image = 'plain', is, group, zone, owner, network, hasVolume },
+        { on, flavor = 'm1.small', image = 'plain', is, group, zone, by, owner, network, hasVolume },
       ]) => {
         const server = {
           name,
@@ -58,7 +61,7 @@ export async function createServers<Name extends string>(
           ...(owner && { metadata: { 'nightshift:owner': owner } }),
         };
         const hints = group === undefined ? {} : { 'os:scheduler_hints': { group } };
-        const { server: made } = await post('/servers', { server, ...hints }, Made);
+        const { server: made } = await post('/servers', { server, ...hints }, Made, by);
         const { id } = made;
         await become(id, 'ACTIVE');
         if (is !== undefined) await act(id, ACTION[is], is);
@@ -88,8 +91,9 @@ export async function act(
   action: string,
   status: string,
   details: object | null = null,
+  by?: Owner,
 ): Promise<void> {
-  await post(`/servers/${server}/action`, { [action]: details }, z.unknown());
+  await post(`/servers/${server}/action`, { [action]: details }, z.unknown(), by);
   await become(server, status);
 }
 
@@ -120,6 +124,28 @@ export async function complete(server: string, { id }: Migration): Promise<void>
 export function openstack(script: string): string {
   const env = { PATH, ...openrc() };
   return execFileSync('sh', ['-eu'], { input: script, env, stdio: 'pipe', encoding: 'utf8' });
+}
+
+const Action = z.object({ action: z.string(), request_id: z.string() });
+/** Nova omits the time zone, which is UTC. */
+const Instant = z.string().transform((text) => Date.parse(`${text}Z`));
+const Timing = z.object({ start_time: Instant, events: z.array(z.object({ finish_time: Instant })) });
+
+/** Nova's record of a server's stop or start. Fails unless there is exactly one. */
+export async function readOnlyAction(server: string, action: 'stop' | 'start') {
+  const get = <T>(path: string, schema: z.ZodType<T>) =>
+    session(
+      { service: 'compute', method: 'GET', path: `/servers/${server}/os-instance-actions${path}` },
+      schema,
+    );
+  const { instanceActions } = await get('', z.object({ instanceActions: z.array(Action) }));
+  const requests = instanceActions.filter((one) => one.action === action);
+  expect(requests).toHaveLength(1);
+  const { instanceAction: seen } = await get(
+    `/${requests[0]?.request_id}`,
+    z.object({ instanceAction: Timing }),
+  );
+  return { requestedAt: seen.start_time, doneAt: Math.max(...seen.events.map((event) => event.finish_time)) };
 }
 
 async function become(server: string, status: string): Promise<void> {
@@ -168,6 +194,7 @@ export async function migrationOf(server: string): Promise<Migration> {
   });
 }
 
-async function post<T>(path: string, body: object, schema: z.ZodType<T>): Promise<T> {
+async function post<T>(path: string, body: object, schema: z.ZodType<T>, by?: Owner): Promise<T> {
+  if (by !== undefined) return await postAs(by, path, body, schema);
   return await session({ service: 'compute', method: 'POST', path, body }, schema);
 }

@@ -5,8 +5,13 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { expect, vi } from 'vitest';
-import { sparingly } from './sparingly.ts';
+import { expect } from 'vitest';
+import {
+  followFiles,
+  type Patience,
+  type Witness,
+  waitForProgress,
+} from '../../../support/wait-for-progress.ts';
 
 /** The lab of this test worker. Each worker has its own. */
 export const labDir = process.env.LAB_DIR?.split(':')[Number(process.env.VITEST_POOL_ID) - 1] ?? '';
@@ -18,11 +23,18 @@ interface LabFile {
   readonly images: Record<'plain' | 'dedicated' | 'vtpm', string>;
   /** Binaries of the agents on each hypervisor; none where Neutron is a stub. */
   readonly network_agents: readonly string[];
+  /** Whether the hosts have disks of their own. */
+  readonly namespaces: boolean;
 }
 
 const lab: LabFile = JSON.parse(readFileSync(join(labDir, 'lab.json'), 'utf8'));
 const { hosts } = lab;
-export const { release: RELEASE, images: IMAGES, network_agents: NETWORK_AGENTS } = lab;
+export const {
+  release: RELEASE,
+  images: IMAGES,
+  network_agents: NETWORK_AGENTS,
+  namespaces: HAS_NAMESPACES,
+} = lab;
 
 /** Finds `openstack`, `mariadb` and `python3` of the lab's release. */
 export const PATH = `${join(labDir, 'bin')}:/usr/bin:/bin:/usr/sbin`;
@@ -87,6 +99,11 @@ export async function atMachine(hypervisor: string, act: 'on' | 'reboot'): Promi
     expect(bootIdOf(hypervisor)).toMatch(/./);
     expect(bootIdOf(hypervisor)).not.toBe(before);
   });
+}
+
+/** After `cut`, the host answers neither Nova nor SSH, but its guests run on. After `hang`, they stand still too. */
+export function setHostFault(hypervisor: string, fault: 'cut' | 'hang' | 'wake'): void {
+  execFileSync(up, ['host', '--dir', labDir, serviceHost(hypervisor), fault]);
 }
 
 interface HostFiles {
@@ -159,9 +176,25 @@ interface GuestsFile {
   readonly guests: Record<string, { readonly state: number }>;
 }
 
+/** Nova's power states. */
 const RUNNING = 1;
+export const SHUT_DOWN = 4;
 
-/** Retries `look` until it neither throws nor fails an expectation, and returns its result. */
-export async function until<T>(look: () => T | Promise<T>, timeout = 180_000): Promise<T> {
-  return await vi.waitFor(sparingly(look), { timeout, interval: 50 });
+/** Whether the error is from an `ssh` that could not log in, or has lost its connection. */
+export function isSshDown(error: unknown): boolean {
+  const { code, status } = error as { code?: unknown; status?: unknown };
+  return (code ?? status) === 255;
+}
+
+/** What every wait listens to: the consoles of emulated machines, and the runs of each open site. */
+export const witnesses = new Set<Witness>([
+  followFiles(join(labDir, 'log'), '-console.log', (text) => ({ text })),
+]);
+
+/** The daemon looks at machines and servers every five minutes. Emulated machines need longer. */
+const QUIET_MINUTES = Number(process.env.LAB_QUIET_MINUTES ?? 6);
+
+/** Repeats `look` while it fails an expectation, unless a run fails or nothing happens any more. */
+export async function until<T>(look: () => T | Promise<T>, patience?: Patience): Promise<T> {
+  return await waitForProgress(look, { witnesses, quietMs: QUIET_MINUTES * 60_000 }, patience);
 }

@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { openSession, type Session } from '../../../../src/modules/openstack/api/session.ts';
 import { installPrograms } from '../../../../src/setup/install-prerequisites.js';
@@ -63,7 +63,8 @@ export async function startMasakari(): Promise<Session> {
     await session({ ...keystone, path: '/endpoints', body: { endpoint } }, z.unknown());
   }
   const fresh = openSession(settings);
-  await until(() => fresh({ service: 'instance_ha', method: 'GET', path: '/segments' }, z.unknown()));
+  const ask = () => fresh({ service: 'instance_ha', method: 'GET', path: '/segments' }, z.unknown());
+  await until(() => expect(ask()).resolves.toBeDefined(), { what: 'Masakari answers' });
   return fresh;
 }
 

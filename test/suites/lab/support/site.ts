@@ -5,15 +5,15 @@ import { once } from 'node:events';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Redis } from 'ioredis';
 import { expect } from 'vitest';
 import type { Json } from '../../../../src/core/engine/runs/records.ts';
-import type { RunRecord, RunState } from '../../../../src/core/engine/runs/runs.ts';
+import { isOver, type RunRecord, type RunState } from '../../../../src/core/engine/runs/runs.ts';
 import type { DeclaredTable } from '../../../../src/core/engine/table-name.ts';
-import { tableIn } from '../../../../src/core/engine/tables.ts';
 import { OWNER_MAILS } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { runCommand } from '../../../support/command-hosts.ts';
-import { ADDRESSES, labDir, openrc, until } from './lab.ts';
+import { followRuns } from '../../../support/wait-for-progress.ts';
+import { ADDRESSES, labDir, openrc, until, witnesses } from './lab.ts';
+import { askRedis, type LogLine, readLog, readRow } from './state-folder.ts';
 
 const launcher = new URL('../../../../src/nightshift.js', import.meta.url).pathname;
 
@@ -25,15 +25,8 @@ export interface Said {
 
 export interface Mail {
   readonly to: string;
-  readonly subject: string;
+  readonly messageId: string;
   readonly text: string;
-}
-
-/** One line of a run's log. */
-export interface LogLine {
-  readonly step?: string;
-  readonly message: string;
-  readonly time: string;
 }
 
 export interface Daemon {
@@ -57,20 +50,16 @@ export interface SiteOptions {
 const OPTIONS = { pollMs: 600, watchSeconds: 0 };
 
 const SHOW_EVERY_MS = 4000;
-/** A campaign of four reboots takes over four minutes on a busy machine. This wait still ends before its test does. */
-const RUN_MS = 540_000;
 
 /** Id of the child run in which a campaign reboots a hypervisor. */
 export function runOf(campaign: string, hypervisor: string): string {
   return `${campaign}~${hypervisor}`;
 }
 
-/** The commands that a mail prints after this label. Fails if there is none. */
-export function commandsAfter(label: string, text: string): [string, ...string[]] {
-  const [first, ...others] = [...text.matchAll(new RegExp(`${label}\\s+(\\S.*)`, 'g'))].map(
-    ([, command = '']) => command,
-  );
-  if (first === undefined) throw new Error(`no command follows "${label}" in:\n${text}`);
+/** The commands in a mail that match this pattern, each up to the end of its line. Fails if there is none. */
+export function commandsIn(text: string, pattern: RegExp): [string, ...string[]] {
+  const [first, ...others] = new Set(text.match(/nightshift \w.*/g)?.filter((line) => pattern.test(line)));
+  if (first === undefined) throw new Error(`No command matches ${pattern} in:\n${text}`);
   return [first, ...others];
 }
 
@@ -85,6 +74,8 @@ export function unwrapped(text = ''): string {
 
 export class Site {
   readonly dir = mkdtempSync(join(tmpdir(), 'nightshift-site-'));
+  readonly #state = join(this.dir, 'state');
+  readonly #witness = followRuns(this.#state);
   readonly #daemons = new Set<ChildProcess>();
   readonly #credentials: Readonly<Record<string, string>>;
 
@@ -99,7 +90,7 @@ export class Site {
     const config = {
       dryRun: false,
       operators: { mail: ['ops@example.org'] },
-      stateDir: join(this.dir, 'state'),
+      stateDir: this.#state,
       http: { listen: '127.0.0.1:0' },
       ssh: { user: 'root', key: `file:${join(labDir, 'ssh/id_ed25519')}`, knownHosts, addresses: ADDRESSES },
       mail: { folder: join(this.dir, 'mail') },
@@ -113,6 +104,7 @@ export class Site {
     };
     // JSON is valid YAML.
     writeFileSync(join(this.dir, 'nightshift.yaml'), JSON.stringify(config, null, 2));
+    witnesses.add(this.#witness);
   }
 
   /** Runs the command line interface. */
@@ -124,8 +116,10 @@ export class Site {
   async ask<T>(...args: string[]): Promise<T> {
     const { exit, out, err } = await this.nightshift('--json', ...args);
     // Every command says on one line if work is frozen or halted.
-    expect(err).toMatch(/^(?:(?:Frozen|Halted) since .*\n)?$/);
-    expect([0, 3]).toContain(exit);
+    const isQuiet = /^(?:(?:Frozen|Halted) since .*\n)?$/.test(err);
+    // A failed expectation would not end a wait.
+    if (!isQuiet || (exit !== 0 && exit !== 3))
+      throw new Error(`nightshift ${args.join(' ')} ended with ${exit}:\n${out}${err}`);
     return JSON.parse(out) as T;
   }
 
@@ -140,15 +134,23 @@ export class Site {
   async reached(run: string, state: RunState): Promise<RunRecord> {
     let last = { events: -1, at: 0 };
     let seen: RunRecord;
-    return await until(async () => {
-      const events = this.log(run).filter(({ step }) => step === undefined).length;
-      if (events !== last.events || performance.now() - last.at > SHOW_EVERY_MS) {
-        seen = await this.show(run);
-        last = { events, at: performance.now() };
-      }
-      expect(seen.state).toBe(state);
-      return seen;
-    }, RUN_MS);
+    await until(() => expect(this.log(run)).not.toEqual([]), { what: `${run} has begun` });
+    return await until(
+      async () => {
+        const events = this.log(run).filter(({ step }) => step === undefined).length;
+        if (events !== last.events || performance.now() - last.at > SHOW_EVERY_MS) {
+          seen = await this.show(run);
+          last = { events, at: performance.now() };
+        }
+        if (seen.state !== state && isOver(seen.state))
+          throw new Error(
+            `${run} has ended as ${seen.state} instead of ${state}: ${seen.error ?? seen.headline}`,
+          );
+        expect(seen.state).toBe(state);
+        return seen;
+      },
+      { what: `${run} is ${state}`, mayFail: true },
+    );
   }
 
   /** Runs a command in a shell, exactly as shown in a mail or on a page. */
@@ -190,10 +192,7 @@ export class Site {
 
   /** The run's log so far. */
   log(run: string): LogLine[] {
-    const file = join(this.dir, 'state/logs', `${run}.ndjson`);
-    if (!existsSync(file)) return [];
-    const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
-    return lines.map((line) => JSON.parse(line) as LogLine);
+    return readLog(this.#state, run);
   }
 
   /** Received mails, by file name. */
@@ -202,6 +201,10 @@ export class Site {
     if (!existsSync(folder)) return [];
     const files = readdirSync(folder).filter((file) => file.endsWith('.eml'));
     return files.toSorted().map((file) => readMail(readFileSync(join(folder, file), 'utf8')));
+  }
+
+  mailsTo(address: string): Mail[] {
+    return this.mails().filter(({ to }) => to.includes(address));
   }
 
   /** Contents of the hand-back files, one for each thing that is held. */
@@ -213,21 +216,11 @@ export class Site {
 
   /** An owner gets one question a day, and a test cannot wait that long. */
   async forgetWhenOwnersWereMailed(): Promise<void> {
-    await this.#askRedis((redis) => redis.del(`{nightshift}:table:${OWNER_MAILS.name}`));
+    await askRedis(this.#state, (redis) => redis.del(`{nightshift}:table:${OWNER_MAILS.name}`));
   }
 
-  /** A stored row, for facts that no command shows exactly. */
   async row<Row extends Json>(table: DeclaredTable<Row>, key: string): Promise<Row | undefined> {
-    return await this.#askRedis((redis) => tableIn<Row>(redis, '{nightshift}', table, []).get(key));
-  }
-
-  async #askRedis<T>(ask: (redis: Redis) => Promise<T>): Promise<T> {
-    const redis = new Redis(join(this.dir, 'state/redis/redis.sock'));
-    try {
-      return await ask(redis);
-    } finally {
-      redis.disconnect();
-    }
+    return await readRow(this.#state, table, key);
   }
 
   /** Kills the private Redis and deletes its data. No daemon may be running, or it would restart it. */
@@ -240,6 +233,7 @@ export class Site {
 
   /** Stops everything that is still running. Throws if the private Redis has outlived its last user. */
   async close(): Promise<void> {
+    witnesses.delete(this.#witness);
     await Promise.all([...this.#daemons].map((daemon) => end(daemon, 'SIGTERM')));
     const left = this.#redis();
     if (left !== undefined) process.kill(left, 'SIGKILL');
@@ -290,15 +284,11 @@ async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
 
 function readMail(raw: string): Mail {
   const [, head = '', body = ''] = /^([\s\S]*?)\r?\n\r?\n([\s\S]*)$/.exec(raw) ?? [];
-  const subject = /^Subject: (.*(?:\r?\n[ \t].*)*)/m.exec(head)?.[1] ?? '';
   // Of a mail with an HTML part, the text part is the first.
   const plain = /^--.*\r?\n(?:.+\r?\n)+\r?\n([\s\S]*?)\r?\n----_/.exec(body)?.[1] ?? body;
   return {
     to: /^To: (.*)/m.exec(head)?.[1] ?? '',
-    // Folded or non-ASCII subjects are sent as encoded words, with underscores for spaces.
-    subject: subject
-      .replaceAll(/\?=\s+=\?UTF-8\?Q\?/g, '')
-      .replaceAll(/=\?UTF-8\?Q\?(.*?)\?=/g, (_, word: string) => decode(word.replaceAll('_', ' '))),
+    messageId: /^Message-ID:\s+(\S+)/im.exec(head)?.[1] ?? '',
     text: decode(plain.replaceAll(/=\r?\n/g, '')).replaceAll('\r\n', '\n'),
   };
 }

@@ -5,9 +5,9 @@ import { shellQuote } from '../../../../src/common/text/shell-quote.ts';
 import { guestSignsContract } from '../../../contract/cloud/guest-signs.ts';
 import { sql } from '../../lab/support/cell.ts';
 import { act, cloud } from '../../lab/support/cloud.ts';
+import { ALICE } from '../../lab/support/owners.ts';
 import { deleteGuests } from '../support/guests.ts';
 import { runAsRoot } from '../support/hosts.ts';
-import { ALICE } from '../support/tenants.ts';
 import { createGuests, hostOf, tell, waitForConsole } from './guests.ts';
 import { setFault } from './network.ts';
 

@@ -1,8 +1,9 @@
 /** Linux guests with their disks on Ceph, and what their owners type on their consoles. */
 import { cloud } from '../../lab/support/cloud.ts';
-import { waitUntil } from '../support/diary.ts';
+import { waitUntil } from '../../lab/support/diary.ts';
+import { create, type Owner } from '../../lab/support/owners.ts';
 import { runAsRoot } from '../support/hosts.ts';
-import { create, createFlavor, createImage, type Owner } from '../support/tenants.ts';
+import { createFlavor, createImage } from '../support/tenants.ts';
 import { allowPings, answersPing, type Host, OBSERVER_ADDRESS, provideNetwork } from './network.ts';
 
 export interface Guest {
@@ -71,8 +72,11 @@ export async function tell(guest: Guest, command: keyof typeof COMMANDS): Promis
 
 export async function waitForConsole(guest: Guest, text: string): Promise<void> {
   const host = await hostOf(guest);
-  await waitUntil(`${guest.name} has printed "${text}"`, () =>
-    runAsRoot(host, `grep -q '${text}' /var/lib/nova/instances/${guest.id}/console.log`),
+  const count = `grep -c '${text}' /var/lib/nova/instances/${guest.id}/console.log || true`;
+  await waitUntil(
+    `${guest.name} has printed "${text}"`,
+    async () => Number(await runAsRoot(host, count)) > 0,
+    { mayFail: true },
   );
 }
 

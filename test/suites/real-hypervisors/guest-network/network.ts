@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { HiddenFault } from '../../../contract/cloud/guest-signs.ts';
 import { cloud, session } from '../../lab/support/cloud.ts';
-import { note, waitUntil } from '../support/diary.ts';
+import { note, waitUntil } from '../../lab/support/diary.ts';
 import { runAsRoot } from '../support/hosts.ts';
 
 export const HOSTS = ['kv1', 'kv2'] as const;

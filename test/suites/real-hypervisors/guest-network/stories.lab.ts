@@ -3,17 +3,32 @@
  * the pings of an observer. Each story begins where the previous one has ended, with all guests on one host.
  */
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import type { RunSummary } from '../../../../src/core/engine/runs/runs.ts';
+import { newsKey, OWNER_NEWS } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
+import type { Sign } from '../../../../src/modules/hypervisors/tables/signs-of-life.ts';
+import { WATCHED_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import type { HiddenFault } from '../../../contract/cloud/guest-signs.ts';
 import { sql } from '../../lab/support/cell.ts';
 import { act, cloud, disabled } from '../../lab/support/cloud.ts';
-import { CLAIMS, flatText } from '../../promises/wording.ts';
-import { hasEnded, nextCampaign, OPERATORS, type Run, type Site, setUpSite } from '../support/daemon-site.ts';
-import { note, waitUntil } from '../support/diary.ts';
+import {
+  campaignOn,
+  hasEnded,
+  nextCampaign,
+  OPERATORS,
+  type Site,
+  setUpSite,
+} from '../../lab/support/daemon-site.ts';
+import { note, waitUntil } from '../../lab/support/diary.ts';
+import { isSshDown } from '../../lab/support/lab.ts';
+import { type MailKind, ofKind } from '../../lab/support/mail-kinds.ts';
+import { ALICE, BOB, createAffinityGroup } from '../../lab/support/owners.ts';
 import { deleteGuests, migrationsOf } from '../support/guests.ts';
 import { runAsRoot } from '../support/hosts.ts';
-import { ALICE, BOB, createAffinityGroup } from '../support/tenants.ts';
 import { createGuests, type Guest, hostOf, listSilent, tell, waitForConsole } from './guests.ts';
 import { HOSTS, type Host, otherHost, setFault } from './network.ts';
+
+/** A campaign that meets a fault may fail. */
+const AMID_FAULTS = { mayFail: true };
 
 let site: Site;
 let running: Guest[];
@@ -72,13 +87,14 @@ it('reads all signs with the sudo rules of the manual, and names the rule that i
   expect(await check()).toMatch(/ok +signs of life +all signs/);
 });
 
-it('reboots both hosts with no alarm, and counts the guests whose signs it has seen', async () => {
+it('reboots both hosts with no alarm, and sees the signs of every guest that runs', async () => {
   await Promise.all(HOSTS.map(requireReboot));
   await site.startDaemon();
   for (const host of HOSTS) await waitForReboot(host);
 
-  const report = await waitForMail(OPERATORS, /showed signs of life/);
-  expect(report).toMatch(/5 of 6 servers .* showed signs of life; 1 has none/);
+  await waitForMail('report');
+  for (const guest of running) expect(await waitForVerdict(guest), guest.name).toBe('alive');
+  expect(await waitForVerdict(paused)).not.toBe('alive');
   expect(await listGuestsOn(full)).toEqual([]);
   expect(listAlarms()).toEqual([]);
 });
@@ -92,21 +108,18 @@ it('does not move the paused guest again until it has run', async () => {
 });
 
 it.for([
-  ['tunnels break', 'seems to be cut off'],
-  ['guests lose port', 'has a port that is down'],
+  ['tunnels break', 'tunnels'],
+  ['guests lose port', 'ports'],
 ] as const)(
   'stops after one guest if %s, and goes on without a command once that is mended',
-  async ([fault, finding]) => {
-    const victim = await expectStopAfterOneGuest(fault, finding);
+  async ([fault, sign]) => {
+    const victim = await expectStopAfterOneGuest(fault, sign);
 
     await setFault(empty, 'none');
     await waitForReboot(full);
 
-    // Each campaign that the stop holds back may also send its report.
-    expect(listAlarms().filter((subject) => !subject.includes('(night of'))).toEqual([
-      expect.stringContaining(`${victim} ${finding}`),
-      expect.stringContaining(`${victim} is showing signs of life again`),
-    ]);
+    expect(listAlarms()).toEqual(['suspicion', 'end-of-suspicion']);
+    expect((await waitForMail('end-of-suspicion')).text).toContain(victim);
     await expectAllWell();
   },
 );
@@ -130,46 +143,62 @@ it('does not call a guest running that stays in its initramfs, and does not keep
   await requireReboot(empty);
   // No security update sets a deadline here, so the restart needs consent.
   for (const { name } of [sound, stuck])
-    await waitUntil(`${name} may be restarted`, () =>
-      site.nightshift('approve', empty, name, '--answer', 'yes'),
+    await waitUntil(
+      `${name} may be restarted`,
+      () => site.nightshift('approve', empty, name, '--answer', 'yes'),
+      // The command is refused until the run has asked.
+      { isExpected: () => true },
     );
   await waitForConsole(stuck, 'Cannot use the disk');
   await waitUntil(`${empty} is enabled`, async () => !(empty in (await disabled())));
-  expect(site.mailsTo(BOB.email).map(flatText).join()).not.toContain('not to have booted');
-  const outcome = await waitForMail(BOB.email, /seems not to have booted/);
+  expect(await listNewsOf(stuck)).not.toContain('not-booted');
+  await waitUntil(
+    'the owner is told',
+    async () => (await listNewsOf(stuck)).includes('not-booted'),
+    AMID_FAULTS,
+  );
 
-  expect(outcome).toContain(`openstack console log show ${stuck.id}`);
+  const command = `openstack console log show ${stuck.id}`;
+  await waitUntil('her mail has arrived', () =>
+    site.mailsTo(BOB.email).some(({ text }) => text.includes(command)),
+  );
   expect(await cloud.server(stuck.id)).toMatchObject({ status: 'ACTIVE' });
   expect(await listSilent([sound, stuck])).toEqual(['stuck']);
-  const subjects = site.mailsTo(BOB.email).map(({ subject }) => subject);
-  expect(subjects.join('\n').match(/\w+ \w+ running again/g)).toEqual(['sound is running again']);
+  expect(await listNewsOf(stuck)).not.toContain('running-again');
+  expect(await listNewsOf(sound)).toEqual(['running-again']);
   await waitForReboot(empty);
 });
 
 it('stops after one guest if guests hang, and leaves that guest alone', async () => {
-  const victim = await expectStopAfterOneGuest('guests hang', 'seems to hang');
+  const victim = await expectStopAfterOneGuest('guests hang', 'heartbeat');
 
   await site.nightshift('stop', 'reboot-hypervisors');
-  await waitForMail(OPERATORS, /1 server missing signs of life/);
-  await nextCampaign(site);
+  expect((await waitForMail('report')).text).toContain(victim);
+  await nextCampaign(site, AMID_FAULTS);
 
   expect([await listGuestsOn(empty), await listSilent(running)]).toEqual([[victim], [victim]]);
   expect(await needsReboot(full)).toBe(true);
 });
 
 /** The empty host has the fault when the other one is drained. Returns the name of the guest that it has harmed. */
-async function expectStopAfterOneGuest(fault: HiddenFault, finding: string): Promise<string | undefined> {
+async function expectStopAfterOneGuest(fault: HiddenFault, sign: Sign): Promise<string> {
   await setFault(empty, fault);
   await requireReboot(full);
-  const alarm = await waitForMail(OPERATORS, new RegExp(finding));
+  const alarm = await waitForMail('suspicion');
   // The campaign then waits for the signs to return, and reports only afterwards.
-  await waitUntil(`${full} is enabled again`, async () => !(full in (await disabled())));
+  await waitUntil(`${full} is enabled again`, async () => !(full in (await disabled())), AMID_FAULTS);
 
-  const [victim, ...others] = await listGuestsOn(empty);
+  const [victim = '', ...others] = await listGuestsOn(empty);
   expect([others, await listSilent(running)]).toEqual([[], [victim]]);
-  expect(alarm).toContain(`${victim} ${finding} after its migration to ${empty}`);
+  for (const name of [victim, empty]) expect(alarm.text).toContain(name);
+  expect(
+    await site.row(WATCHED_SERVERS, running.find(({ name }) => name === victim)?.id ?? ''),
+  ).toMatchObject({
+    hypervisor: empty,
+    suspicion: { kind: 'not-back', missing: expect.arrayContaining([sign]) },
+  });
   expect([await needsReboot(full), await disabled()]).toEqual([true, {}]);
-  expect(await site.nightshift('status')).toContain(`${victim} ${finding}`);
+  expect(JSON.stringify(await site.needs())).toContain(victim);
   return victim;
 }
 
@@ -184,14 +213,14 @@ async function expectPausedGuestWell(): Promise<void> {
 async function expectAllWell(): Promise<void> {
   await expectPausedGuestWell();
   expect([await listSilent(running), await disabled(), site.mailsTo(ALICE.email)]).toEqual([[], {}, []]);
-  expect(await site.nightshift('status')).toMatch(CLAIMS.allIsWell);
+  expect(await site.needs()).toEqual([]);
 }
 
 /** The command ends once the host is empty, but its run goes on until the host is back in service. */
 async function drain(host: Host): Promise<void> {
   await site.nightshift('drain', host, '--reason', 'test', '--exec', 'true', '--go');
   const { state } = await waitUntil(`the maintenance of ${host} is over`, async () => {
-    const [latest] = (await site.get<{ runs: Run[] }>('/runs?job=drain-hypervisor')).runs;
+    const [latest] = (await site.get<{ runs: RunSummary[] }>('/runs?job=drain-hypervisor')).runs;
     return latest !== undefined && hasEnded(latest) && latest;
   });
   expect(state).toBe('succeeded');
@@ -207,31 +236,35 @@ async function needsReboot(host: Host): Promise<boolean> {
 }
 
 async function waitForReboot(host: Host): Promise<void> {
-  await waitForMail(
-    OPERATORS,
-    new RegExp(`${host} (is|was rebooted and is|are|and \\w+ are) back in service`),
+  const patience = { ...AMID_FAULTS, isExpected: isSshDown };
+  await waitUntil(`${host} has rebooted`, async () => !(await needsReboot(host)), patience);
+  await waitUntil(`${host} is in service`, async () => !(host in (await disabled())));
+  await campaignOn(site, host);
+}
+
+/** Waits for the story's first mail of this kind to operators. */
+async function waitForMail(kind: MailKind) {
+  const find = () => ofKind(kind, site.mailsTo(OPERATORS)).find(({ at }) => at > beganAt);
+  return await waitUntil(`operators have a mail of the kind ${kind}`, find, AMID_FAULTS);
+}
+
+async function waitForVerdict({ id, name }: Guest): Promise<string> {
+  return await waitUntil(`the signs of ${name} are judged`, async () => {
+    const state = (await site.row(WATCHED_SERVERS, id))?.signs?.state ?? 'none';
+    return state !== 'awaited' && state;
+  });
+}
+
+/** The kinds of what the owner was last told about the restart of this guest, and about harm to it. */
+async function listNewsOf({ id }: Guest): Promise<string[]> {
+  const rows = await Promise.all(
+    (['outcome', 'harm'] as const).map((topic) => site.row(OWNER_NEWS, newsKey(topic, id))),
   );
-  expect(await needsReboot(host)).toBe(false);
+  return rows.flatMap((row) => row?.entry.kind ?? []);
 }
 
-function mailsOfStory(address: string) {
-  return site.mailsTo(address).filter(({ at }) => at > beganAt);
-}
-
-async function waitForMail(address: string, pattern: RegExp): Promise<string> {
-  const find = () =>
-    mailsOfStory(address)
-      .map(flatText)
-      .find((text) => pattern.test(text));
-  return await waitUntil(`${address} has a mail with ${pattern}`, find);
-}
-
-/** The subjects of all mails to operators but plain reports. A campaign also outlasts several starts of this schedule. */
 function listAlarms(): string[] {
-  const harmless = /\] \d hypervisors? rebooted \(|is skipping scheduled runs/;
-  return mailsOfStory(OPERATORS)
-    .map(({ subject }) => subject)
-    .filter((subject) => !harmless.test(subject));
+  return site.operatorMails(beganAt).filter((kind) => kind !== 'report');
 }
 
 /** Alice's guests that libvirt has on the host. */

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { stripBanner } from '../../../support/banner.ts';
-import { labDir, until } from '../../lab/support/lab.ts';
+import { isSshDown, labDir, until } from '../../lab/support/lab.ts';
 
 /** The machine with GRUB and systemd that really reboots. */
 export const MACHINE = 'hv01.lab.example';
@@ -31,9 +31,9 @@ export async function runAsRoot(address: string, script: string): Promise<string
   return stripBanner((await promisify(execFile)('ssh', args)).stdout);
 }
 
-/** Like `until`, with time for an emulated machine to boot. */
+/** Like `until`, while a host may be down. */
 export async function eventually<T>(look: () => T | Promise<T>): Promise<T> {
-  return await until(look, 20 * 60_000);
+  return await until(look, { isExpected: isSshDown });
 }
 
 export async function bootIdOf(host: Host): Promise<string> {

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { note } from '../../lab/support/diary.ts';
 import { labDir } from '../../lab/support/lab.ts';
-import { note } from '../support/diary.ts';
 
 /** Each has a kernel, and the second also has a new QEMU. They are the folders that `bin/make-files` creates. */
-const SETS = { 'what is installed': '0', 'a new kernel and QEMU': '1', 'another kernel': '2' };
+const SETS = { 'what is installed': '0', 'a new kernel and QEMU': '1', 'a new kernel': '2' };
 const FOLDER = join(labDir, 'archive');
 const SUITE = '/dists/bookworm-security';
 const INDEX = 'main/binary-amd64/Packages';

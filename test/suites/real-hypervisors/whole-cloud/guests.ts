@@ -5,14 +5,16 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { z } from 'zod';
-import { cloud, session } from '../../lab/support/cloud.ts';
+import { cloud } from '../../lab/support/cloud.ts';
+import { note, waitUntil } from '../../lab/support/diary.ts';
 import { labDir, serviceHost } from '../../lab/support/lab.ts';
-import { note, waitUntil } from '../support/diary.ts';
-import { create, createFlavor, createImage, type Owner } from '../support/tenants.ts';
+import { create, type Owner } from '../../lab/support/owners.ts';
+import { createFlavor, createImage } from '../support/tenants.ts';
 import type { Machine } from './machines.ts';
 
 const NETWORK = '33333333-3333-4333-8333-333333333330';
+/** The default of `monitor.abortAfterSeconds`. */
+export const TOLERATED_SILENCE_MS = 10_000;
 const REPORT_PORT = 7000;
 /**
  * An emulator inside an emulator is too slow for the kernel's measurements of its timers. It can also be too slow for
@@ -57,6 +59,7 @@ export async function openGuests() {
     const id = await create(owner, '/servers', { server, ...hints });
     const address = await waitUntil(`${name} is active`, async () => {
       const seen = await cloud.server(id);
+      if (seen?.status === 'ERROR') throw new Error(`Nova could not build ${name} on ${on}.`);
       return seen?.status === 'ACTIVE' && seen.addresses?.[0];
     });
     const guest = {
@@ -88,27 +91,6 @@ export async function openGuests() {
 export function longestSilence({ replies }: Guest, until: number): number {
   const times = [...replies.filter((at) => at < until), until];
   return Math.max(...times.slice(1).map((at, index) => at - (times[index] ?? at)));
-}
-
-const Action = z.object({ action: z.string(), request_id: z.string() });
-/** Nova omits the time zone, which is UTC. */
-const Instant = z.string().transform((text) => Date.parse(`${text}Z`));
-const Timing = z.object({ start_time: Instant, events: z.array(z.object({ finish_time: Instant })) });
-
-/** Every time that the action was requested for the server, with the instant at which Nova had carried it out. */
-export async function readActions({ id, name }: Guest, action: 'stop' | 'start') {
-  const path = `/servers/${id}/os-instance-actions`;
-  const get = <T>(at: string, schema: z.ZodType<T>) =>
-    session({ service: 'compute', method: 'GET', path: at }, schema);
-  const { instanceActions } = await get(path, z.object({ instanceActions: z.array(Action) }));
-  const timings = [];
-  for (const { request_id: request } of instanceActions.filter((one) => one.action === action)) {
-    const { instanceAction: seen } = await get(`${path}/${request}`, z.object({ instanceAction: Timing }));
-    const doneAt = Math.max(...seen.events.map((event) => event.finish_time));
-    timings.push({ requestedAt: seen.start_time, doneAt });
-  }
-  note(`${action} ${name}: ${JSON.stringify(timings)}`);
-  return timings;
 }
 
 function keepPinging(address: string, signal: AbortSignal): number[] {

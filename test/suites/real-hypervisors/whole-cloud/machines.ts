@@ -1,9 +1,8 @@
 /** The two machines as their administrator sees them: over SSH as root, without Nightshift. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { cloud } from '../../lab/support/cloud.ts';
-import { labDir, serviceHost } from '../../lab/support/lab.ts';
-import { note, waitUntil } from '../support/diary.ts';
+import { RING_OF_ONE, type Site, setUpSite } from '../../lab/support/daemon-site.ts';
+import { note, waitUntil } from '../../lab/support/diary.ts';
+import { isSshDown } from '../../lab/support/lab.ts';
 import { runAsRoot } from '../support/hosts.ts';
 
 export const HV1 = 'hv1.lab.example';
@@ -13,7 +12,6 @@ export type Machine = (typeof MACHINES)[number];
 
 export interface MachineFacts {
   readonly kernel: string;
-  readonly installedKernels: readonly string[];
   /** The version of QEMU's source package. */
   readonly qemu: string;
   readonly bootedAt: number;
@@ -27,7 +25,6 @@ export interface MachineFacts {
 
 const FACTS = `
 uname -r
-echo $(ls /boot | sed -n 's/^vmlinuz-//p')
 dpkg-query -W -f '\${source:Version}\\n' qemu-system-x86
 sed -n 's/^btime //p' /proc/stat
 last reboot | grep -c ^reboot
@@ -36,12 +33,11 @@ echo $(virsh list --uuid)
 ls -l /proc/[0-9]*/exe 2>/dev/null | grep -c 'qemu-system.*(deleted)' || true`;
 
 export async function readFacts(machine: Machine): Promise<MachineFacts> {
-  const [kernel = '', kernels = '', qemu = '', bootTime, boots, installations, guests = '', onOldQemu] = (
+  const [kernel = '', qemu = '', bootTime, boots, installations, guests = '', onOldQemu] = (
     await runAsRoot(machine, FACTS)
   ).split('\n');
   const facts = {
     kernel,
-    installedKernels: kernels.split(' '),
     qemu,
     bootedAt: Number(bootTime) * 1000,
     boots: Number(boots),
@@ -59,23 +55,16 @@ export async function commission(machine: Machine): Promise<void> {
     (await cloud.fleet()).hypervisors.some(({ name, up }) => name === machine && up),
   );
   // Nova hears of the machine through another network card than the one that SSH uses.
-  await waitUntil(`${machine} answers over SSH`, () => runAsRoot(machine, 'true'));
+  await waitUntil(`${machine} answers over SSH`, () => runAsRoot(machine, 'true'), { isExpected: isSshDown });
   await runAsRoot(machine, 'grep -q submenu /boot/grub/grub.cfg || update-grub; apt-get update');
 }
 
-/** Stops the machine's processor, so that it answers nothing and closes no connection. */
-export function hang(machine: Machine): void {
-  process.kill(Number(readFileSync(join(labDir, `${serviceHost(machine)}.pid`), 'utf8')), 'SIGSTOP');
-  note(`${machine} hangs`);
-}
-
-/** The machine can reach neither the control plane nor Nightshift for some time. Its guests are bridged, and notice nothing. */
-export async function cutManagementNetwork(machine: Machine, seconds: number): Promise<void> {
-  const routes = (verb: string) =>
-    ['10.0.2.2', '192.0.2.1'].map((to) => `ip route ${verb} blackhole ${to}/32`).join('; ');
-  await runAsRoot(
-    machine,
-    `systemd-run sh -c 'sleep 5; ${routes('add')}; sleep ${seconds}; ${routes('del')}'`,
-  );
-  note(`${machine} loses its management network for ${seconds} s`);
+/** The daemon is not running yet. */
+export async function setUpCloudSite(): Promise<Site> {
+  return await setUpSite({
+    machines: MACHINES,
+    monitor: { on: 'net1' },
+    hasNeutron: false,
+    edits: RING_OF_ONE,
+  });
 }

@@ -1,4 +1,4 @@
-/** Vitest configuration for the stories on the whole cloud. */
+/** Vitest configuration for the story on the whole cloud. */
 import { defineConfig } from 'vitest/config';
 import hypervisors from '../vitest.config.ts';
 

@@ -61,6 +61,10 @@ const SUDO_RULES =
 /** The clouds with real hypervisors: the folder of their tests, and the script in it that runs a command next to them. */
 const REAL_CLOUDS = {
   'whole-cloud': { folder: 'suites/real-hypervisors/whole-cloud', script: 'bin/with-cloud' },
+  'guest-restarts': {
+    folder: 'suites/real-hypervisors/guest-restarts',
+    script: '../whole-cloud/bin/with-cloud',
+  },
   'guest-network': { folder: 'suites/real-hypervisors/guest-network', script: 'bin/with-cloud' },
   hypervisors: { folder: 'suites/real-hypervisors', script: 'machines/with-cloud' },
 };
@@ -255,7 +259,7 @@ async function benchmarks() {
 }
 
 /**
- * Runs the lab's tests on each OpenStack release in turn.
+ * Runs the lab's tests on each OpenStack release in turn, even if one fails.
  *
  * @param {readonly string[]} args
  */
@@ -264,16 +268,18 @@ async function labs(args) {
   const results = [];
   for (const release of LAB_RELEASES) {
     console.log(`\nOpenStack ${release}`);
-    const result = await lab(args, release);
-    results.push(result);
-    // The next lab would replace the logs of this one.
-    if (result.failed > 0 || interruption()) break;
+    results.push(await lab(args, { release }));
+    if (interruption()) break;
   }
   return addUp(results);
 }
 
-/** @param {readonly string[]} args */
-async function lab(args, release = process.env.LAB_RELEASE || 'zed') {
+/**
+ * `isPatient` starts a single lab with Nova's own timeouts, in which a slow machine makes no hypervisor look dead.
+ *
+ * @param {readonly string[]} args
+ */
+async function lab(args, { release = process.env.LAB_RELEASE || 'zed', isPatient = false } = {}) {
   const running = process.env.LAB_DIR;
   const obstacle = running ? undefined : whyNoLab();
   if (obstacle) throw new Missing(obstacle);
@@ -281,32 +287,34 @@ async function lab(args, release = process.env.LAB_RELEASE || 'zed') {
   await installPrograms(LAB_PROGRAMS, TEST_RUN);
   if (running) return await vitest('lab', args, environment());
 
-  if (args.some((arg) => arg.includes(CINDER_OVN))) return await onNewLabs(args, 'zed', true);
-  const result = await onNewLabs([...args, '--exclude', `**/${CINDER_OVN}.lab.ts`], release, false);
-  if (args.length > 0 || release !== 'zed' || result.failed > 0 || interruption()) return result;
-  return addUp([result, await onNewLabs([CINDER_OVN], release, true)]);
+  const withCinder = { isPatient: true, hasCinderAndOvn: true };
+  if (args.some((arg) => arg.includes(CINDER_OVN))) return await onNewLabs(args, 'zed', withCinder);
+  const result = await onNewLabs([...args, '--exclude', `**/${CINDER_OVN}.lab.ts`], release, { isPatient });
+  if (args.length > 0 || release !== 'zed' || interruption()) return result;
+  return addUp([result, await onNewLabs([CINDER_OVN], release, withCinder)]);
 }
 
 /**
  * @param {readonly string[]} args
  * @param {string} release
- * @param {boolean} hasCinderAndOvn
+ * @param {{ isPatient: boolean, hasCinderAndOvn?: boolean }} kind
  */
-async function onNewLabs(args, release, hasCinderAndOvn) {
+async function onNewLabs(args, release, { isPatient, hasCinderAndOvn = false }) {
+  const name = hasCinderAndOvn ? CINDER_OVN : release;
   const addition = join(LAB, '..', CINDER_OVN);
-  const dirs = Array.from({ length: hasCinderAndOvn ? 1 : labsFor(args) }, () =>
+  const dirs = Array.from({ length: isPatient ? 1 : labsFor(args) }, () =>
     mkdtempSync(join(tmpdir(), 'nightshift-lab-')),
   );
   try {
     // One after the other, because each looks for free ports and occupies them only later.
     for (const dir of dirs) {
       const up = ['up', '--release', release, '--dir', dir, '--port-shift', 'auto'];
-      const isUp = (await run(LAB, hasCinderAndOvn ? [...up, '--patient'] : up, environment())) === 0;
+      const isUp = (await run(LAB, isPatient ? [...up, '--patient'] : up, environment())) === 0;
       if (isUp && (!hasCinderAndOvn || (await run(addition, [dir, 'up'], environment())) === 0)) continue;
       if (!interruption()) console.error('The lab did not come up.');
-      return keepLogs(dirs, oneFailure('the lab', 'It did not come up.'));
+      return keepLogs(name, dirs, oneFailure('the lab', 'It did not come up.'));
     }
-    return keepLogs(dirs, await vitest('lab', args, { ...environment(), LAB_DIR: dirs.join(':') }));
+    return keepLogs(name, dirs, await vitest('lab', args, { ...environment(), LAB_DIR: dirs.join(':') }));
   } finally {
     if (hasCinderAndOvn) await runAnyway(addition, [...dirs, 'down'], environment());
     await Promise.all(dirs.map((dir) => runAnyway(LAB, ['down', '--dir', dir, '--purge'], environment())));
@@ -314,7 +322,7 @@ async function onNewLabs(args, release, hasCinderAndOvn) {
 }
 
 /**
- * Runs the tests of each cloud with real hypervisors in turn. Arguments choose one cloud.
+ * Runs the tests of each cloud with real hypervisors in turn, even if one fails. Arguments choose one cloud.
  *
  * @param {readonly string[]} args
  */
@@ -331,8 +339,7 @@ async function hypervisors(args) {
   const results = [];
   for (const name of clouds) {
     results.push(await onNewHypervisors(name, []));
-    // The next cloud would replace the logs of this one.
-    if (addUp(results).failed > 0 || interruption()) break;
+    if (interruption()) break;
   }
   return addUp(results);
 }
@@ -346,6 +353,7 @@ async function onNewHypervisors(suite, args) {
   const dir = mkdtempSync(join(tmpdir(), 'nightshift-hypervisors-'));
   try {
     return keepLogs(
+      suite,
       [dir],
       await vitest(suite, args, environment(), [join(ROOT, 'test', folder, script), dir]),
     );
@@ -365,11 +373,12 @@ function labsFor(args) {
 }
 
 /**
+ * @param {string} cloud
  * @param {readonly string[]} dirs
  * @param {Tally} result
  */
-function keepLogs(dirs, result) {
-  const logs = join(RESULTS, 'lab-log');
+function keepLogs(cloud, dirs, result) {
+  const logs = join(RESULTS, 'lab-log', cloud);
   rmSync(logs, { recursive: true, force: true });
   if (result.failed > 0 && !interruption()) {
     for (const [n, dir] of dirs.entries())
@@ -431,7 +440,7 @@ async function ci(names) {
     promises: async () => addUp([await suite(PROMISES, PROMISES_IN_CI), await suite(HARMS, ['--choice'])]),
     crash: () => crash(IN_CI.crash),
     containers: () => containers(IN_CI.containers),
-    lab: () => lab(IN_CI.lab),
+    lab: () => lab(IN_CI.lab, { isPatient: true }),
   };
   const results = [];
   const lines = [];
@@ -482,7 +491,7 @@ function listSuites() {
       name: `lab ${release}`,
       needs: `${needs}, and skips the tests that do not apply to its release`,
       ownFiles: /\/lab\/.*\.lab\.ts$/,
-      run: () => lab([], release),
+      run: () => lab([], { release }),
     })),
     {
       name: 'hypervisors',

@@ -23,3 +23,26 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: npm run test:system -- --shard=${{ matrix.shard }}/${{ strategy.job-total }}
+
+  cloud:
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: lab, command: npm run test:lab }
+          - { name: whole-cloud, command: npm run test:hypervisors -- whole-cloud }
+    # These clouds need root and namespaces, and are made of Debian 12's OpenStack packages.
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+      - run: ${{ matrix.command }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.name }}-logs
+          path: var/test/lab-log

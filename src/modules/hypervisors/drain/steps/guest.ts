@@ -13,7 +13,7 @@ export type Guest = {
   readonly name: string;
   readonly ramMb: number;
   readonly diskGb: number;
-  /** The id of its newest migration before the drain. Any newer migration is Nightshift's. */
+  /** The id of its newest migration before the drain. */
   readonly newest: string | null;
   /** How it leaves: by live migration, by cold migration, or by being shut down. */
   readonly by: 'live' | 'cold' | 'stop';
@@ -55,7 +55,7 @@ export interface GuestMove {
    */
   readonly whyLate: (now: Date, takesMs?: number) => string | undefined;
   /** Why the work for which the guest moves can no longer be done. It is asked before each request. */
-  readonly whyFutile?: ((scope: MoveScope) => Promise<string | undefined>) | undefined;
+  readonly whyFutile?: ((scope: MoveScope, guest: Guest) => Promise<string | undefined>) | undefined;
   /** Whether another server is being shut down too, which must not stay off until a freeze has ended. */
   readonly isAnotherStopping?: () => boolean;
   readonly settings: MigrateSettings;
@@ -74,7 +74,7 @@ export type MigrationOutcome =
   | { readonly how: 'moved'; readonly to: string; readonly inError?: true; readonly needsWatch?: true }
   /** This server or another one was lost, so that no further server may move. */
   | { readonly how: 'halted'; readonly why: string }
-  | { readonly how: 'deleted' | 'stopped' }
+  | { readonly how: 'deleted' | 'stopped' | 'moved by somebody else' }
   | TooLate
   /** Nova has refused the only target that `mustUsePlannedTarget` allows. */
   | { readonly how: 'refused'; readonly why: string };
@@ -116,7 +116,7 @@ export async function refuseAfterHarm(
 ): Promise<MigrationOutcome | undefined> {
   const why = await whyHarmStopsRun(ctx, scope, settings);
   if (why !== undefined) return { how: 'halted', why };
-  const futility = (await whySuspectsMustStay(scope, [guest])) ?? (await whyFutile?.(scope));
+  const futility = (await whySuspectsMustStay(scope, [guest])) ?? (await whyFutile?.(scope, guest));
   return futility === undefined ? undefined : { how: 'late', why: futility };
 }
 

@@ -75,8 +75,12 @@ export const IN_CI = {
   ],
   // Every supported version of Redis and Valkey.
   containers: ['test/suites/containers/redis.containers.ts'],
-  // A night on a real Nova, with one reboot and four faults.
-  lab: ['test/suites/lab/reboot-hypervisors-obstacles.lab.ts'],
+  lab: [
+    // A night on a real Nova, with one reboot and four faults.
+    'test/suites/lab/reboot-hypervisors-obstacles.lab.ts',
+    // A kernel from the real apt through its first ring, a stop and the way back.
+    'test/suites/lab/round.lab.ts',
+  ],
 };
 
 /** The seeds of the test of the promises. */

@@ -44,9 +44,11 @@ export async function waitForProgress<T>(
   let notYet: unknown = 'The first look has not returned.';
   const giveUp = (why: string): Error =>
     new Error(
-      [`Gave up waiting until ${what}, because ${why}`, `Last look: ${notYet}`, ...progress.latest].join(
-        '\n',
-      ),
+      [
+        `Gave up waiting until ${what}, because ${why}`,
+        `Last look: ${String(notYet)}`,
+        ...progress.latest,
+      ].join('\n'),
       { cause: notYet },
     );
   const attempt = async (): Promise<Attempt<T>> => {

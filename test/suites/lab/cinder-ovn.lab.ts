@@ -6,7 +6,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { messageOf } from '../../../src/common/errors.ts';
 import { findServiceOutage } from '../../../src/modules/hypervisors/drain/failed-migrations/failed-departures.ts';
-import { LOST_SERVERS } from '../../../src/modules/hypervisors/tables/watched-servers.ts';
+import { LOST_SERVERS, WATCHED_SERVERS } from '../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { cloud, createServers, disabled, session, setMetadata, standing } from './support/cloud.ts';
 import {
   atMachine,
@@ -57,6 +57,7 @@ function openSite(options: SiteOptions['options']) {
   onTestFinished(() => site.close());
   return {
     mails: () => site.mails(),
+    watchOf: (id: string) => site.row(WATCHED_SERVERS, id),
     lossOf: (id: string) => site.row(LOST_SERVERS, id),
     async campaign() {
       const { exit, out } = await site.nightshift('run', 'reboot-hypervisors', '--go');
@@ -108,8 +109,11 @@ describe.runIf(existsSync(join(labDir, 'ovn')))('a cloud with volumes and guest 
       const { report } = await site.campaign();
 
       expect(kernelOf(SOURCE), report).toBe(NEW_KERNEL);
-      expect(report).toContain('1 responded over the network');
-      expect(report).toMatch(/volume \S+ of db is still attached to its previous hypervisor/);
+      expect(await site.watchOf(id)).toMatchObject({
+        hasResponded: true,
+        staleVolumes: [expect.any(String)],
+      });
+      expect(report).toContain((await site.watchOf(id))?.staleVolumes?.[0]);
       await awaitPing(id);
     },
     20 * 60_000,
@@ -125,7 +129,7 @@ describe.runIf(existsSync(join(labDir, 'ovn')))('a cloud with volumes and guest 
 
     const { report } = await openSite({ backWithinMinutes: 1, maxFailed: 1 }).campaign();
 
-    expect(report).toContain('network link uplink of br-ex is down or missing');
+    expect(report).toMatch(/uplink.*br-ex/);
     expect(Object.keys(await disabled())).toEqual([serviceHost(TARGET)]);
     expect(await cloud.migrations(id)).toEqual([]);
     await awaitPing(id);

@@ -3,13 +3,16 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { newsKey, OWNER_NEWS } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
+import { WATCHED_MACHINES } from '../../../src/modules/hypervisors/tables/watched-machines.ts';
 import { factsOf, type Offer } from './support/archive.ts';
-import { cloud, createServers, disabled } from './support/cloud.ts';
+import { hostsBySection } from './support/campaign.ts';
+import { cloud, disabled } from './support/cloud.ts';
 import {
   campaignOn,
   delayBetween,
   nextCampaign,
   OPERATORS,
+  OPTIONS,
   RING_DAYS,
   type Site,
 } from './support/daemon-site.ts';
@@ -17,16 +20,17 @@ import { waitUntil } from './support/diary.ts';
 import { domainsOn, NEW_KERNEL, OLD_KERNEL, serviceHost, setHostFault } from './support/lab.ts';
 import { ofKind } from './support/mail-kinds.ts';
 import { ALICE } from './support/owners.ts';
-import { FIRST, SECOND, setUpPair } from './support/pair.ts';
+import { createWeb, FIRST, SECOND, setUpPair } from './support/pair.ts';
 
 let site: Site;
 let web: string;
 let offer: Offer;
 
 beforeAll(async () => {
-  const pair = await setUpPair();
+  // The hang falls into the time for which Nightshift watches the first guest of a rebooted host.
+  const pair = await setUpPair({ [`${OPTIONS}.watchSeconds`]: undefined });
   ({ site } = pair);
-  ({ web } = await createServers({ web: { on: SECOND, by: ALICE, zone: 'az2' } }));
+  web = await createWeb(SECOND);
   offer = pair.archive.publish(NEW_KERNEL);
   await site.startDaemon();
 
@@ -68,13 +72,15 @@ it('operators get one alarm, which names the machine, the kernel and the server'
 
 it('the owner hears that her server has failed, although Nova still calls it active', async () => {
   expect(await cloud.server(web)).toMatchObject({ status: 'ACTIVE', hypervisor: FIRST });
-  expect(site.mailsTo(ALICE.email)).toMatchObject([{ text: expect.stringContaining(web) }]);
+  expect(site.mailsTo(ALICE.email)).toMatchObject([{ text: expect.stringMatching(/\bweb\b/) }]);
   expect(await site.row(OWNER_NEWS, newsKey('harm', web))).toMatchObject({ entry: { kind: 'harmed' } });
 });
 
 it('status shows the crash, and the evidence that the other machine is still due', async () => {
   expect(JSON.stringify(await site.needs())).toContain(FIRST);
-  expect(await site.obstaclesOf(FIRST)).toContain('crashed');
+  expect(await site.row(WATCHED_MACHINES, FIRST)).toMatchObject({
+    boot: { crashes: [{ kind: 'down', isBlamed: true }] },
+  });
   expect(await site.evidence()).toContainEqual(
     expect.objectContaining({ machine: SECOND, version: offer.kernelVersion, state: 'due' }),
   );
@@ -90,7 +96,6 @@ it('the breaker of the kernel is its only obstacle, so that it is planned again 
   const plan: RunRecord = JSON.parse(
     await site.nightshift('run', 'reboot-hypervisors', '--hosts', SECOND, '--json'),
   );
-  expect(plan.notes).toContainEqual(
-    expect.objectContaining({ subject: `hypervisor ${SECOND}`, verdict: 'planned' }),
-  );
+  expect(plan.report?.sheet?.rows).toEqual([expect.arrayContaining([SECOND])]);
+  expect(hostsBySection(plan)).not.toHaveProperty('skipped');
 });

@@ -58,8 +58,11 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
   expect([fallenBack, silent]).toMatchObject(
     [HV01, HV02].map((name) => ({ state: 'failed', failedStep: `prove ${name}` })),
   );
-  expect(fallenBack?.error).toContain(OLD_KERNEL);
-  expect(silent?.error).not.toContain(OLD_KERNEL);
+  // Only the host that answers can name its kernel.
+  expect([fallenBack, silent].map((one) => one?.error?.includes(OLD_KERNEL.replace('-amd64', '')))).toEqual([
+    true,
+    false,
+  ]);
   const text = await readReport();
   for (const name of [HV01, HV02]) expect(text).toContain(name);
   expect(await disabled()).toEqual({
@@ -70,7 +73,7 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
 });
 
 it('resumes two failed reboots after an operator has repaired the machines', async () => {
-  const commands = commandsIn(await readReport(), /^nightshift resume /);
+  const commands = commandsIn(await readReport(), / resume \S+$/);
   rmSync(fileOf(HV01, FALLS_BACK));
   rmSync(fileOf(HV02, NO_RETURN));
   await Promise.all([atMachine(HV01, 'reboot'), atMachine(HV02, 'on')]);

@@ -157,7 +157,7 @@ it.skipIf(RELEASE === '2026.1')(
       expect(found).toBeDefined();
       return found;
     });
-    const [command] = commandsIn(mail?.text ?? '', /^nightshift resume /);
+    const [command] = commandsIn(mail?.text ?? '', / resume \S+$/);
     expect(await site.type(command)).toMatchObject({
       exit: 0,
       out: expect.stringContaining(`${runOf(run, HV05)} resumed.`),

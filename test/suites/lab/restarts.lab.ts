@@ -19,6 +19,7 @@ import {
 } from './support/cloud.ts';
 import {
   campaignOn,
+  campaignsOn,
   delayBetween,
   killDaemon,
   lastRunOn,
@@ -26,11 +27,12 @@ import {
   RING_DAYS,
   type Site,
   timeOf,
+  waitForReports,
 } from './support/daemon-site.ts';
 import { waitUntil } from './support/diary.ts';
 import { fileOf, NEW_KERNEL, setMigrations } from './support/lab.ts';
 import { ALICE, BOB, createAffinityGroup } from './support/owners.ts';
-import { FIRST, PAIR, SECOND, setUpPair } from './support/pair.ts';
+import { createWeb, FIRST, PAIR, SECOND, setUpPair } from './support/pair.ts';
 
 let site: Site;
 let web: string;
@@ -42,12 +44,9 @@ beforeAll(async () => {
   const pair = await setUpPair();
   ({ site } = pair);
   const database = { on: SECOND, by: BOB, group: await createAffinityGroup(BOB) };
-  const servers = await createServers({
-    web: { on: FIRST, by: ALICE, zone: 'az2' },
-    db1: database,
-    db2: database,
-  });
-  [web, ...databases] = [servers.web, servers.db1, servers.db2];
+  const servers = await createServers({ db1: database, db2: database });
+  databases = Object.values(servers);
+  web = await createWeb(FIRST);
   setMigrations({ [web]: 'stuck' });
   writeFileSync(fileOf(SECOND, 'reboot_seconds'), '20\n');
   pair.archive.publish(NEW_KERNEL);
@@ -65,10 +64,8 @@ beforeAll(async () => {
   await waitUntil(`${SECOND} is rebooting`, () => timeOf(site, SECOND, 'reboot', 'done') > 0);
   await killDaemon(site);
   await campaignOn(site, SECOND);
-  await waitUntil(
-    'the mails have arrived',
-    () => site.mailsTo(BOB.email).length > 1 && site.operatorMails().length > 0,
-  );
+  await waitUntil('the owner has the outcome', () => site.mailsTo(BOB.email).length > 1);
+  await waitForReports(site, PAIR);
 });
 afterAll(() => site?.close());
 
@@ -82,9 +79,9 @@ it('each machine runs the kernel after one installation and one reboot, although
   expect([await disabled(), site.handback(), await site.needs()]).toEqual([{}, [], []]);
 });
 
-it('the second machine waits for the first ring, and operators get one report of both and no alarm', async () => {
+it('the second machine waits for the first ring, and operators get one report of each campaign and no alarm', async () => {
   expect(await delayBetween(site, FIRST, SECOND)).toBeGreaterThan(RING_DAYS * DAY_MS);
-  expect(site.operatorMails()).toEqual(['report']);
+  expect(site.operatorMails()).toEqual(campaignsOn(site, PAIR).map(() => 'report'));
 });
 
 it('the server that can move does so twice, is probed by Nightshift, and its owner gets no mail', async () => {

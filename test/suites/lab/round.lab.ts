@@ -49,7 +49,6 @@ describe.runIf(HAS_NAMESPACES)('a round on three hypervisors', () => {
     const edits = {
       'jobs.reboot-hypervisors.schedule': undefined,
       [`${OPTIONS}.ringDays`]: undefined,
-      [`${OPTIONS}.owners`]: undefined,
     };
     site = await setUpLabSite({ machines: MACHINES, edits });
     await site.startDaemon();
@@ -82,6 +81,14 @@ describe.runIf(HAS_NAMESPACES)('a round on three hypervisors', () => {
     expect(await site.row(SERVER_MOVES, moved)).toMatchObject([{ how: 'live', from: HV02, to: HV01 }]);
     expect(await site.row(WATCHED_SERVERS, moved)).toMatchObject({ hypervisor: HV01 });
     expect([await disabled(), site.handback(), await site.needs()]).toEqual([{}, [], []]);
+  });
+
+  it("does not take the owner's resize for a move of its own", async () => {
+    expect(await cloud.server(resized)).toMatchObject({ status: 'ACTIVE' });
+    expect([await site.row(SERVER_MOVES, resized), await site.row(WATCHED_SERVERS, resized)]).toEqual([
+      undefined,
+      undefined,
+    ]);
   });
 
   it('shows the third hypervisor as due and waiting for its ring, and sends one report', async () => {

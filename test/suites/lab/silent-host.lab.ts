@@ -1,12 +1,12 @@
 /** A freshly patched hypervisor loses its management network, while its guest runs on and the other one is due. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { factsOf } from './support/archive.ts';
-import { cloud, createServers, disabled } from './support/cloud.ts';
+import { cloud, disabled } from './support/cloud.ts';
 import { campaignOn, nextCampaign, type Site, timeOf } from './support/daemon-site.ts';
 import { waitUntil } from './support/diary.ts';
 import { domainsOn, NEW_KERNEL, OLD_KERNEL, setHostFault } from './support/lab.ts';
 import { ALICE } from './support/owners.ts';
-import { FIRST, SECOND, setUpPair } from './support/pair.ts';
+import { createWeb, FIRST, SECOND, setUpPair } from './support/pair.ts';
 
 let site: Site;
 let web: string;
@@ -17,7 +17,7 @@ let duringSilence: object;
 beforeAll(async () => {
   const pair = await setUpPair();
   ({ site } = pair);
-  ({ web } = await createServers({ web: { on: SECOND, by: ALICE, zone: 'az2' } }));
+  web = await createWeb(SECOND);
   pair.archive.publish(NEW_KERNEL);
   await site.nightshift('run', 'reboot-hypervisors', '--hosts', FIRST, '--go');
   await site.nightshift('drain', SECOND, '--reason', 'test', '--exec', 'true', '--go');

@@ -26,7 +26,7 @@ import { type Event, followRuns, type Patience, type Witness } from '../../../su
 import { openRelay } from '../../promises/site/relay.ts';
 import { note, waitUntil } from './diary.ts';
 import { ADDRESSES, labDir, NETWORK_AGENTS, openrc, witnesses } from './lab.ts';
-import { kindOf } from './mail-kinds.ts';
+import { kindOf, ofKind } from './mail-kinds.ts';
 import { readLog, readRow } from './state-folder.ts';
 
 export const OPERATORS = 'cloud-ops@example.org';
@@ -217,7 +217,22 @@ export async function nextCampaign(site: Site, patience?: Patience): Promise<voi
 
 /** Waits for the end of the campaign that has last worked on the machine. */
 export async function campaignOn(site: Site, machine: string): Promise<RunRecord> {
-  return await endOf(site, lastRunOn(site, machine).replace(`~${machine}`, ''));
+  return await endOf(site, campaignsOn(site, [machine]).at(-1) ?? '');
+}
+
+/** The ids of the campaigns that have worked on these machines. */
+export function campaignsOn(site: Site, machines: readonly string[]): string[] {
+  const ids = machines.flatMap((machine) =>
+    site.runsOn(machine).map((run) => run.replace(`~${machine}`, '')),
+  );
+  return [...new Set(ids)].filter((id) => id.startsWith(CAMPAIGN)).toSorted();
+}
+
+/** Waits until operators have the report of each campaign that has worked on these machines. */
+export async function waitForReports(site: Site, machines: readonly string[]): Promise<void> {
+  const isReported = (campaign: string) =>
+    ofKind('report', site.mailsTo(OPERATORS)).some(({ messageId }) => messageId?.includes(campaign));
+  await waitUntil('the reports have arrived', () => campaignsOn(site, machines).every(isReported));
 }
 
 export function lastRunOn(site: Site, machine: string): string {

@@ -58,7 +58,9 @@ export function runOf(campaign: string, hypervisor: string): string {
 
 /** The commands in a mail that match this pattern, each up to the end of its line. Fails if there is none. */
 export function commandsIn(text: string, pattern: RegExp): [string, ...string[]] {
-  const [first, ...others] = new Set(text.match(/nightshift \w.*/g)?.filter((line) => pattern.test(line)));
+  const [first, ...others] = new Set(
+    text.match(/\S*nightshift(?:\.js)? .*/g)?.filter((line) => pattern.test(line)),
+  );
   if (first === undefined) throw new Error(`No command matches ${pattern} in:\n${text}`);
   return [first, ...others];
 }

@@ -8,11 +8,13 @@ import { WATCHED_SERVERS } from '../../../../src/modules/hypervisors/tables/watc
 import { disabled, standing } from '../../lab/support/cloud.ts';
 import {
   campaignOn,
+  campaignsOn,
   delayBetween,
   killDaemon,
   lastRunOn,
   RING_DAYS,
   type Site,
+  waitForReports,
 } from '../../lab/support/daemon-site.ts';
 import { note, waitUntil } from '../../lab/support/diary.ts';
 import { ALICE } from '../../lab/support/owners.ts';
@@ -60,7 +62,7 @@ beforeAll(async () => {
   await waitUntil('web is migrating', async () => (await migrationsOf(web.id)).length > 0);
   await killDaemon(site);
   await campaignOn(site, HV1);
-  await waitUntil('operators have a mail', () => site.operatorMails().length > 0);
+  await waitForReports(site, MACHINES);
 
   endedAt = Date.now();
   machines = { [HV1]: await readFacts(HV1), [HV2]: await readFacts(HV2) };
@@ -115,12 +117,12 @@ it('Nightshift has pinged the guest, and has read the heartbeat of its balloon b
   });
 });
 
-it('both machines count as patched, nothing needs attention, and operators get one report', async () => {
+it('both machines count as patched, nothing needs attention, and operators get one report of each campaign', async () => {
   expect(await site.hypervisors()).toMatchObject(
     MACHINES.map(() => ({ patched: true, kernel: offer.kernel })),
   );
   expect([await site.needs(), await site.openBreakers()]).toEqual([[], []]);
-  expect(site.operatorMails()).toEqual(['report']);
+  expect(site.operatorMails()).toEqual(campaignsOn(site, MACHINES).map(() => 'report'));
 });
 
 it('the evidence has the kernel of each machine, and does not date it before it was running', async () => {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { factsOf } from './support/archive.ts';
 import { cloud, disabled } from './support/cloud.ts';
-import { campaignOn, nextCampaign, type Site, timeOf } from './support/daemon-site.ts';
+import { campaignOn, type Site, timeOf, waitForReports } from './support/daemon-site.ts';
 import { waitUntil } from './support/diary.ts';
 import { domainsOn, NEW_KERNEL, OLD_KERNEL, setHostFault } from './support/lab.ts';
 import { ALICE } from './support/owners.ts';
@@ -29,7 +29,9 @@ beforeAll(async () => {
 
   await site.startDaemon();
   await waitUntil('operators hear of the silence', () => site.operatorMails(cutAt).includes('silence'));
-  await nextCampaign(site);
+  await waitUntil('the campaign waits', async () =>
+    (await site.campaigns()).some(({ state }) => state === 'waiting'),
+  );
   duringSilence = { ...factsOf(SECOND), breakers: await site.openBreakers() };
   mendedAt = Date.now();
   setHostFault(FIRST, 'wake');
@@ -37,7 +39,7 @@ beforeAll(async () => {
   await waitUntil('operators get the all-clear', () => site.operatorMails(cutAt).includes('all-clear'));
   await waitUntil(`${SECOND} is rebooting`, () => timeOf(site, SECOND, 'reboot', 'done') > 0);
   await campaignOn(site, SECOND);
-  await nextCampaign(site);
+  await waitForReports(site, [SECOND]);
 });
 afterAll(async () => {
   setHostFault(FIRST, 'wake');

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { formatCount } from '../../common/format.ts';
 import type { Log } from '../engine/job.ts';
+import { AMONG_OUTPUT } from '../engine/shared-log.ts';
 
 export const DEFAULT_OUTPUT_BYTES = 16 * 2 ** 20;
 /** What the log stores with each line besides its text. It counts, or many short lines would exceed the limit. */
@@ -45,11 +46,11 @@ export class OutputLog {
     if (this.#first > this.#held.length / 2) [this.#held, this.#first] = [this.#held.slice(this.#first), 0];
   };
 
-  readonly onRepeat = (remark: string): void => this.#log.info(remark);
+  readonly onRepeat = (remark: string): void => this.#log.warn(remark, AMONG_OUTPUT);
 
   /** Logs why lines are missing, at their place. */
   readonly onGap = (why: string): void => {
-    if (this.#written < this.#half) return this.#log.warn(why);
+    if (this.#written < this.#half) return this.#log.warn(why, AMONG_OUTPUT);
     this.#held.push([undefined, why]);
     this.#heldBytes += sizeOf(why);
   };
@@ -59,10 +60,11 @@ export class OutputLog {
     if (this.#omitted > 0)
       this.#log.warn(
         `At least ${formatCount(this.#omitted, 'line')} of output are omitted here. To keep more, raise keep.outputMiB in the configuration.`,
+        AMONG_OUTPUT,
       );
     for (const [n, [stream, text]] of this.#held.slice(this.#first).entries()) {
       if (n > 0 && n % LINES_PER_SLICE === 0) await nextTurn();
-      if (stream === undefined) this.#log.warn(text);
+      if (stream === undefined) this.#log.warn(text, AMONG_OUTPUT);
       else this.#log.info(text, { stream });
     }
   }

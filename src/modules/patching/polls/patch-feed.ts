@@ -57,7 +57,7 @@ export interface ReportedHost {
   readonly unexamined?: true;
   /** A patched kernel is installed but an older one is running; absent if unknown. */
   readonly rebootRequired?: boolean;
-  /** The kernel that was running when that was checked, as `uname -r` prints it. */
+  /** The kernel that was running at the time of the report, as `uname -r` prints it. */
   readonly kernel?: string;
   /** Number of pending security updates; absent if unknown. */
   readonly securityUpdates?: number;
@@ -97,6 +97,8 @@ export interface Poll {
   readonly taggedAt?: string | undefined;
   readonly hosts: readonly ReportedHost[];
 }
+
+export const NO_HOSTS = 'the list is empty: either no host has a finding, or no host reports to this feed';
 
 /** What a feed needs to remember of one list to verify the next. */
 export type FeedCheckpoint = {

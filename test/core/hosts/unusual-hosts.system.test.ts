@@ -80,7 +80,7 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
 
     expect(ended.state).toBe('succeeded');
     const log = await logOf(ended, '--host', 'small', '--step', 'long');
-    expect(log).toMatch(/ 1 {2}stream.* 1000 {2}stream.*omitted.* 400000 {2}stream.* summary/s);
+    expect(log).toMatch(/ 1\n.* 1000\n.*omitted.* 400000\n.* summary/s);
     expect(log).not.toContain('hello');
   });
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { countOnNewKernel, playRoundWithHardwareFailure } from '../../support/campaigns/bad-kernels.ts';
 
 it('stops nothing on 200 hypervisors for one hardware failure late in the round', async () => {
-  const { site, states, before, dead } = await playRoundWithHardwareFailure(200, [2, 90, 90]);
+  const { site, states, before, dead } = await playRoundWithHardwareFailure(200, [2, 10, 85, 85]);
 
   expect([before, countOnNewKernel(site), await site.openBreakers()]).toEqual([182, 200, []]);
   expect(new Set(states)).toEqual(new Set(['succeeded']));

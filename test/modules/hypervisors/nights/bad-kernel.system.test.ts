@@ -113,7 +113,7 @@ it('tells operators of a moved server that dies with a hypervisor that was not r
 });
 
 it('reports one hardware failure late in a round, and finishes that very night', async () => {
-  const { site, states, before, dead } = await playRoundWithHardwareFailure(27, [2, 22, 0]);
+  const { site, states, before, dead } = await playRoundWithHardwareFailure(27, [2, 10, 12, 0]);
 
   expect([before, countOnNewKernel(site), await site.openBreakers()]).toEqual([24, 27, []]);
   expect(new Set(states)).toEqual(new Set(['succeeded']));

@@ -127,6 +127,21 @@ export function withinCpuGenerations(fleet: FleetFile): FleetFile {
   return { ...fleet, hypervisors };
 }
 
+/**
+ * The same fleet, in which no hypervisor gets more members of a soft anti-affinity group than the fullest has today.
+ * Such a group gives way to a drain, which has to happen. An empty hypervisor is not worth that.
+ */
+export function withSoftGroupsApart(fleet: FleetFile): FleetFile {
+  const hostOf = new Map(fleet.servers.map(({ id, hypervisor }) => [id, hypervisor]));
+  const groups = fleet.groups.map((group) => {
+    if (group.policy !== 'soft-anti-affinity') return group;
+    const onHosts = [...Map.groupBy(group.members, (id) => hostOf.get(id)).values()];
+    const maxPerHost = Math.max(1, ...onHosts.map(({ length }) => length));
+    return { ...group, policy: 'anti-affinity' as const, maxPerHost };
+  });
+  return { ...fleet, groups };
+}
+
 /** Like `withinCpuGenerations`, for the models and features of `hosts` that no trait shows. */
 export function withinCpuModels(fleet: FleetFile, hosts: readonly Hypervisor[]): FleetFile {
   const cpus = [...new Set(hosts.flatMap(({ cpuInfo }) => cpuInfo ?? []))];

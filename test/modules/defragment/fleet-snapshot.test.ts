@@ -4,6 +4,7 @@ import {
   type SnapshotRules,
   snapshotOf,
   withoutResting,
+  withSoftGroupsApart,
 } from '../../../src/modules/defragment/fleet-snapshot.ts';
 import type { Fleet, Server } from '../../../src/modules/openstack/fleet/cloud.ts';
 import { ANYWHERE } from '../../../src/modules/openstack/fleet/migration-compatibility.ts';
@@ -245,4 +246,22 @@ describe('a fleet without its stopped servers', () => {
     expect(seen.servers.map(({ id }) => id)).toEqual(['a', 'off']);
     expect(seen.groups.map(({ members }) => members)).toEqual([['a', 'off'], ['a']]);
   });
+});
+
+it.for([
+  [['hv1', 'hv2', 'hv3'], 1],
+  [['hv1', 'hv1', 'hv3'], 2],
+] as const)('limits a soft anti-affinity group on %j to %d on each hypervisor', ([hosts, maxPerHost]) => {
+  const servers = hosts.map((host, i) => server(`db${i}`, host));
+  const members = servers.map(({ id }) => id);
+  const groups = [
+    group('apart', members, { policy: 'soft-anti-affinity' }),
+    group('together', members, { policy: 'soft-affinity' }),
+  ];
+  const hypervisors = ['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name));
+
+  expect(withSoftGroupsApart(taken({ hypervisors, servers, groups }).fleet).groups).toMatchObject([
+    { policy: 'anti-affinity', maxPerHost },
+    { policy: 'soft-affinity' },
+  ]);
 });

@@ -20,7 +20,13 @@ import { hasDevices } from '../../openstack/fleet/host-kinds.ts';
 import { describeArrivals, listMoves, listOvercommitting, type MemoryByHost } from '../arrivals.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../defragment-plan.ts';
 import { describeMoves, emptyingOf, type PlannedNight } from '../defragment-report.ts';
-import { withinCpuGenerations, withinCpuModels, withoutResting, withoutRoomOn } from '../fleet-snapshot.ts';
+import {
+  withinCpuGenerations,
+  withinCpuModels,
+  withoutResting,
+  withoutRoomOn,
+  withSoftGroupsApart,
+} from '../fleet-snapshot.ts';
 import { checkPlan } from '../plan-check.ts';
 import { planUntilStopped } from '../planner-worker.ts';
 import { mostUrgent, rebootCandidates } from '../reboot-candidates.ts';
@@ -184,12 +190,12 @@ function clustersOf(
 }
 
 /**
- * The preferences of drains, in the planner's terms. Servers keep their CPU. A campaign can drain a hypervisor itself,
+ * The preferences of drains, in the planner's terms. Servers keep their CPU, and soft groups stay apart. A campaign can drain a hypervisor itself,
  * so emptying one for it is never worth the room of a GPU node.
  */
 function withPreferences({ options }: DefragmentContext, { snapshot, aim }: PlanInput) {
   const { hypervisors } = snapshot.fleet;
-  const byTraits = withinCpuGenerations(withoutResting(snapshot.file));
+  const byTraits = withinCpuGenerations(withSoftGroupsApart(withoutResting(snapshot.file)));
   const file = options.cpuDirection ? withinCpuModels(byTraits, hypervisors) : byTraits;
   const deviceHosts = hypervisors.every(hasDevices)
     ? []

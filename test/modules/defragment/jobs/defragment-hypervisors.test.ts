@@ -113,6 +113,20 @@ describe('defragment-hypervisors', () => {
     expect(servers.filter(({ hypervisor }) => hypervisor === emptied)).toEqual([]);
   });
 
+  it('empties no hypervisor by putting members of a soft anti-affinity group together', async () => {
+    cloud = new FakeCloud(
+      ['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name)),
+      [server('a', 'hv1'), server('b', 'hv2'), server('c', 'hv3')],
+    );
+    cloud.groups.push(group('databases', ['a', 'b'], { policy: 'soft-anti-affinity' }));
+    world = { ...world, cloud };
+
+    await night({ keepEmpty: 0 });
+
+    expect(emptyOnes()).toHaveLength(1);
+    expect(cloud.servers.get('a')?.hypervisor).not.toBe(cloud.servers.get('b')?.hypervisor);
+  });
+
   it('moves no server to a newer CPU, from which it could not return', async () => {
     const older = { traits: ['HW_CPU_X86_AVX2'] };
     const newer = { traits: [...older.traits, 'HW_CPU_X86_AVX512F'] };

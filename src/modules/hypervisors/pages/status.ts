@@ -3,6 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { toIso } from '../../../common/time/instant.ts';
+import { windowAt } from '../../../common/time/window.ts';
 import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
@@ -75,7 +76,7 @@ export function isWaitingForPeople(view: FleetView): boolean {
 }
 
 function describeLastNight(entries: readonly NightEntry[], view: FleetView): string | undefined {
-  if (view.campaignTimetable.isRunning) return undefined;
+  if (isNightUnderWay(view)) return undefined;
   const summary = summariseNight(entries);
   if (summary.rebooted.length + summary.notRebooted.length === 0) return undefined;
   const { stopped = 0, cold = 0 } = summary.moves;
@@ -84,6 +85,13 @@ function describeLastNight(entries: readonly NightEntry[], view: FleetView): str
   // The other lines say what is still to do.
   const failed = summary.notRebooted.filter(({ state }) => state === 'failed');
   return `${nightHeadline({ ...summary, notRebooted: failed })} ${servers} shut down.`;
+}
+
+function isNightUnderWay({ campaignTimetable: { isRunning, schedule }, now }: FleetView): boolean {
+  const window = schedule?.window;
+  return (
+    isRunning && (window === undefined || windowAt(window.times, window.zone, now).current !== undefined)
+  );
 }
 
 /** A night lasts from noon to noon. In the afternoon and evening, the previous one is the last night until work begins. */

@@ -34,6 +34,8 @@ it.for([
       go: true,
       options: { hosts: ['intel3'], outsideWindow },
     });
+    await site.passUntil(site.world.now + HOUR_MS / 30);
+    expect((await look()).lastNight).toBe(night.lastNight);
     await site.passUntil(site.world.now + HOUR_MS / 2);
   };
   const night = await look();

@@ -6,7 +6,7 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import type { CommandResult } from '../../src/core/hosts/host.ts';
+import type { CommandOptions, CommandResult } from '../../src/core/hosts/host.ts';
 import { eventually } from './engine.ts';
 import { isHere } from './monitoring.ts';
 import { freePort } from './ports.ts';
@@ -25,7 +25,7 @@ case $1 in
 esac`;
 
 interface Machine {
-  run(argv: readonly string[]): Promise<CommandResult>;
+  run(argv: readonly string[], options?: Pick<CommandOptions, 'input'>): Promise<CommandResult>;
 }
 
 export interface EtcdCluster {
@@ -79,10 +79,10 @@ export async function startEtcd(names: readonly string[]): Promise<EtcdCluster> 
     const env = { ...process.env, HOME: home, PATH: `${join(home, 'bin')}${delimiter}${process.env.PATH}` };
     return {
       // A guard is made of files of the real systemd, which these machines do not have.
-      run: async ([program = '', ...args]) =>
+      run: async ([program = '', ...args], { input } = {}) =>
         args.includes('guard') || args.includes('end-guard')
           ? { exit: 0, stdout: '', stderr: '' }
-          : execute(program, args, env),
+          : execute(program, args, env, input),
     };
   };
 
@@ -134,10 +134,17 @@ function formatAsSystemd(instant: Date): string {
   return `${instant.toUTCString().slice(0, 3)} ${day} ${time.slice(0, 8)} UTC`;
 }
 
-function execute(program: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<CommandResult> {
+function execute(
+  program: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+  input = '',
+): Promise<CommandResult> {
   return new Promise((resolve) => {
     const child = execFile(program, args, { env }, (_, stdout, stderr) =>
       resolve({ exit: child.exitCode ?? 255, stdout, stderr }),
     );
+    // A command may end without reading its input.
+    child.stdin?.on('error', () => {}).end(input);
   });
 }

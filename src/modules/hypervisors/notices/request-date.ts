@@ -51,7 +51,9 @@ export function chooseRequestDate(facts: RequestFacts): RequestDate {
     return { by: Math.max(noSoonerThan(Math.max(beforeRestart, workingDay.getTime())), now + DAY_MS) };
   }
   const by = noSoonerThan(Math.max(beforeRestart, earlier.by ?? LONG_AGO));
-  const hasTimeLeft = by >= now + DAY_MS || (by === earlier.by && by > now);
+  // A date that was chosen to give her time holds to its end. An ordinary one passes with the night of its day.
+  const wasGivenTime = by === earlier.by && by > dueAt - RESERVE_MS;
+  const hasTimeLeft = wasGivenTime ? by > now : by >= now + DAY_MS;
   return hasTimeLeft ? { by } : { isOverdue: true };
 }
 

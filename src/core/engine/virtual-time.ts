@@ -10,15 +10,15 @@ const REDIS_TIME = "local time = redis.call('TIME')";
 const SIMULATED_TIME = `args.sinceMs = nil
 local time = { math.floor(args.simulatedNow / 1000), args.simulatedNow % 1000 * 1000 }`;
 
-let hasStarted = false;
+let realMethods: Pick<Redis, 'time' | 'defineCommand'> | undefined;
 
 /** A later call only sets the time. */
 export function startVirtualTime(now: number): void {
-  if (hasStarted) return setVirtualTime(now);
-  hasStarted = true;
+  if (realMethods !== undefined) return setVirtualTime(now);
   mock.timers.enable({ apis: ['Date'], now });
-  // oxlint-disable-next-line typescript/unbound-method -- it is called with its connection
-  const { defineCommand } = Redis.prototype;
+  // oxlint-disable-next-line typescript/unbound-method -- each is called with its connection
+  const { time, defineCommand } = Redis.prototype;
+  realMethods = { time, defineCommand };
   Object.assign(Redis.prototype, {
     time: async () => [Math.floor(Date.now() / 1000), (Date.now() % 1000) * 1000],
     defineCommand(this: Redis, name: string, definition: Parameters<Redis['defineCommand']>[1]) {
@@ -33,6 +33,13 @@ export function startVirtualTime(now: number): void {
         script(prefix, `{"simulatedNow":${Date.now()},${json.slice(1)}`, ...blob);
     },
   });
+}
+
+/** Close the connections to Redis first, because they keep their scripts. */
+export function stopVirtualTime(): void {
+  mock.timers.reset();
+  Object.assign(Redis.prototype, realMethods);
+  realMethods = undefined;
 }
 
 export function setVirtualTime(now: number): void {

@@ -2,7 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setVirtualTime, startVirtualTime } from '../../../../src/core/engine/virtual-time.ts';
+import {
+  setVirtualTime,
+  startVirtualTime,
+  stopVirtualTime,
+} from '../../../../src/core/engine/virtual-time.ts';
 import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
 import { openFleetSimulator } from '../../../../src/simulation/cloud/simulator.ts';
 import type { SimulatedHypervisor, SimulatedServer, User } from '../../../../src/simulation/cloud/state.ts';
@@ -170,6 +174,7 @@ export async function openSite(
     async [Symbol.asyncDispose](): Promise<void> {
       await stop();
       await relay.close();
+      stopVirtualTime();
       rmSync(folder, { recursive: true, force: true });
     },
   };

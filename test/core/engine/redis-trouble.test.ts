@@ -414,7 +414,7 @@ describe('a private Redis', () => {
 
   it('explains what to do if neither Redis nor Valkey is installed', async () => {
     await expect(findServer([stateDir])).rejects.toThrow(
-      'neither redis-server nor valkey-server is installed on this machine: install one (on Debian: apt-get install redis-server), or set redis.url',
+      /^neither redis-server nor valkey-server is installed.*apt-get install redis-server.*dnf install valkey.*conda-forge.*set redis\.url/,
     );
   });
 });

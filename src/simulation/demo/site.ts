@@ -76,8 +76,10 @@ function firstConfig(folder: Folder, site: SiteOptions): FirstConfig & Record<st
   });
   const first = parse(text.replaceAll(COMMENTED_SETTING, '$1')) as FirstConfig;
   const campaign = first.jobs[CAMPAIGN_JOB]!;
+  // The demo has two nights, so it leaves out the wave.
+  const rings = [{ hypervisors: 2 }, { perKind: 2 }, 'all'];
   // The cloud has no host that could ping servers, and does not hold the daemon.
-  const options = { ...campaign.options, monitor: undefined, self: [] };
+  const options = { ...campaign.options, rings, monitor: undefined, self: [] };
   return {
     ...first,
     inventories: { demo: { file: folder.at(INVENTORY_FILE) } },

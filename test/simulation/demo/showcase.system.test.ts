@@ -156,7 +156,8 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
         [120, texts[1], texts[0]],
       ] as const) {
         const problems = {
-          tooLong: text.split('\n').filter(({ length }) => length > columns),
+          // What apt has printed keeps its layout.
+          tooLong: text.split('\n').filter((row) => row.length > columns && !row.includes('  Setting up ')),
           brokenWords: findBrokenWords(text, other),
           otherZones: (text.match(/\d\d:\d\d(:[\d.]+Z| (UTC|GMT)[+-]?\d*)/g) ?? []).filter(
             (time) => !time.endsWith(` ${zone}`),

@@ -15,7 +15,7 @@ import {
   withoutEmptySections,
 } from './report.ts';
 import { inZone, type Sheet } from './sheet.ts';
-import { formatPart, type ReportText, textParts } from './text.ts';
+import { formatPart, type ReportText, splitLines, textParts } from './text.ts';
 import { type Tone, verdictTitle, verdictTone } from './verdicts.ts';
 
 /** The context of a job fits this type. Without the address of the console, a mail has no links. */
@@ -101,7 +101,7 @@ function renderItem(item: ReportItem, shownState: string | undefined, view: View
   ];
   const lines = [
     head.filter(Boolean).join(' &nbsp;'),
-    renderText(text, view),
+    ...splitLines(text).map((line) => renderText(line, view)),
     ...renderActions(actions, view),
   ];
   return `<tr><td style="${RULE};${style}">${lines.filter(Boolean).join('<br>')}</td></tr>`;

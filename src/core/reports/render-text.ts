@@ -12,7 +12,7 @@ import {
   withoutEmptySections,
 } from './report.ts';
 import { inZone } from './sheet.ts';
-import { formatText } from './text.ts';
+import { formatText, splitLines } from './text.ts';
 import { renderRows, renderTable } from './text-table.ts';
 import { pad, widthOf } from './text-width.ts';
 import { verdictTitle } from './verdicts.ts';
@@ -90,21 +90,22 @@ function renderItem(
 ): string[] {
   const { indent, subjectWidth, zone, width = Number.POSITIVE_INFINITY } = view;
   const name = toSingleLine(subject);
-  const words = (state === undefined ? '' : `${verdictTitle(state)}. `) + formatText(text, zone);
+  const [first = '', ...further] = splitLines(text).map((line) => formatText(line, zone));
+  const words = (state === undefined ? '' : `${verdictTitle(state)}. `) + first;
+  const renderWords = (lead: string): string[] => [
+    ...renderParagraph(lead, words, view),
+    ...further.flatMap((line) => renderParagraph(' '.repeat(widthOf(lead)), line, view)),
+  ];
   const below = indent + GAP;
   if (name + words === '') return renderActions(indent, actions, view);
-  if (name === '') return [...renderParagraph(indent, words, view), ...renderActions(below, actions, view)];
+  if (name === '') return [...renderWords(indent), ...renderActions(below, actions, view)];
 
   const lead = indent + pad(name, subjectWidth) + GAP;
   const leavesRoom = widthOf(name) <= MAX_ALIGNED_WIDTH && widthOf(lead) < width / 2;
-  if (leavesRoom)
-    return [
-      ...renderParagraph(lead, words, view),
-      ...renderActions(' '.repeat(widthOf(lead)), actions, view),
-    ];
+  if (leavesRoom) return [...renderWords(lead), ...renderActions(' '.repeat(widthOf(lead)), actions, view)];
   const lines = Number.isFinite(width)
-    ? [...renderParagraph(indent, name, view), ...renderParagraph(below, words, view)]
-    : renderParagraph(lead, words, view);
+    ? [...renderParagraph(indent, name, view), ...renderWords(below)]
+    : renderWords(lead);
   return [...lines, ...renderActions(below, actions, view)];
 }
 

@@ -66,6 +66,24 @@ export function joinSentences(sentences: readonly ReportText[]): ReportText {
   return rest.reduce((joined, next) => reportText`${joined} ${next}`, first);
 }
 
+/** Only a part of its own begins a new line. A line break within a sentence, such as a quoted error, is shown as a space. */
+export const NEW_LINE = '\n';
+
+/** Each text gets a line of its own. Empty ones are left out. */
+export function joinLines(texts: readonly ReportText[]): ReportText {
+  const lines = texts.filter(({ length }) => length > 0);
+  if (lines.length <= 1) return lines[0] ?? '';
+  return lines.flatMap((line) => [NEW_LINE, ...textParts(line)]).slice(1);
+}
+
+export function splitLines(text: ReportText): ReportText[] {
+  const lines: TextPart[][] = [[]];
+  for (const part of textParts(text))
+    if (part === NEW_LINE) lines.push([]);
+    else lines.at(-1)!.push(part);
+  return lines;
+}
+
 export function textParts(text: ReportText): readonly TextPart[] {
   return typeof text === 'string' ? [text] : text;
 }

@@ -9,7 +9,7 @@ import {
   withoutEmptySections,
 } from '../../reports/report.ts';
 import type { Cell, Sheet } from '../../reports/sheet.ts';
-import { formatPart, type ReportText, textParts } from '../../reports/text.ts';
+import { formatPart, NEW_LINE, type ReportText, textParts } from '../../reports/text.ts';
 import type { Visit } from '../visit.ts';
 import { mayChange } from './actions.ts';
 import { badge, capitalised, link, shortened, table, verdictBadge } from './blocks.ts';
@@ -98,6 +98,7 @@ function mayOpen(visit: Visit, path: string): boolean {
 
 function sentences(visit: Visit, text: ReportText): HtmlContent {
   return textParts(text).map((part) => {
+    if (part === NEW_LINE) return html`<br>`;
     if (typeof part === 'string') return richText(shortened(part, MAX_TEXT));
     return 'path' in part ? linkTo(part.path, part.label) : formatPart(part, visit.zone);
   });

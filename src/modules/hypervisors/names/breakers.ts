@@ -1,5 +1,8 @@
 /** The names of this module's breakers. They are stored, so never rename them. */
 
+import { capitalised } from '../../../common/text/sentence.ts';
+import { describeVersion } from './update.ts';
+
 /** The breaker that stops every reboot campaign. */
 export const ALL_REBOOTS = 'reboot-hypervisors';
 
@@ -36,5 +39,18 @@ export function describeStop(
   if (name === ALL_REBOOTS) return `all reboots and migrations are ${state}`;
   if (name === LIVE_MIGRATION) return `drains are ${state}`;
   if (name.startsWith(TARGET_PREFIX)) return `${name} are ${state}`;
-  return `the rollout of ${name.replace(/^update /, '')} is ${state}`;
+  return `the rollout of ${describeVersion(name.replace(/^update /, ''))} is ${state}`;
+}
+
+/** The subject of an alarm, with room for a cause of 37 characters: `Kernel 6.1.0-51 is stopped: hv06 crashed`. */
+export function announceStop(name: string, cause: string): string {
+  return `${capitalised(nameStopped(name))} stopped: ${cause}`;
+}
+
+function nameStopped(name: string): string {
+  if (name === ALL_REBOOTS) return 'all reboots are';
+  if (name === LIVE_MIGRATION) return 'drains are';
+  if (name.startsWith(TARGET_PREFIX)) return `${name} are`;
+  const weightiest = /^update (?:container\/)?(\S+)/.exec(name)?.[1];
+  return weightiest === undefined ? `${describeVersion(name)} is` : `the ${weightiest} update is`;
 }

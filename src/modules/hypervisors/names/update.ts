@@ -116,9 +116,22 @@ export function isSameUpdate(one: Update, other: Update): boolean {
   return listSuspectedVersions(one).some((version) => suspected.includes(version));
 }
 
-/** `kernel 6.1.0-51-amd64`, or `qemu 1:7.2+dfsg-7 and libvirt 9.0.0-4`. */
+/**
+ * A kernel's release as people say it: `6.1.0-51`. Only the usual flavour of a distribution is left out, so that two
+ * kernels never look alike. Commands and JSON have the whole release.
+ */
+export function shortRelease(kernel: string): string {
+  return kernel.replace(/(?<=\d)(?:-amd64|-generic|\.x86_64)$/, '');
+}
+
+/** `kernel 6.1.0-51`, or `qemu 1:7.2+dfsg-7`. */
+export function describeVersion(version: string): string {
+  return packageNameIn(version) === 'kernel' ? shortRelease(version) : version;
+}
+
+/** `kernel 6.1.0-51`, or `qemu 1:7.2+dfsg-7 and libvirt 9.0.0-4`. */
 export function describeUpdate(update: Update): string {
-  return formatList(listSuspectedVersions(update));
+  return formatList(listSuspectedVersions(update).map(describeVersion));
 }
 
 /** The record of a loss or a silence has an update only if Nightshift has rebooted the machine. */

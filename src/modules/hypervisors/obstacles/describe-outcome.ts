@@ -56,3 +56,15 @@ export function explainPresentFailure(failure: RebootRecord, check: RepairCheck 
   const isStillAway = check.kind === 'away' && failure.unansweredStep !== undefined;
   return isStillAway ? first : joinClauses(before, check.why);
 }
+
+/** The same for a text that has named the host already: of failed checks, it tells only what they have seen. */
+export function explainPresentFaults(failure: RebootRecord, check: RepairCheck | undefined): string {
+  const { reason, findings } = failure;
+  const first =
+    findings && reason?.code === CHECKS_FAILED
+      ? { ...failure, reason: { ...reason, facts: { ...reason.facts, finding: findings.faults } } }
+      : failure;
+  const latest =
+    check?.kind === 'broken' && check.findings ? { ...check, why: check.findings.faults } : check;
+  return explainPresentFailure(first, latest);
+}

@@ -1,16 +1,19 @@
 /** Reads from the journal of a run, open or ended, what its reboot did: its phases, its moves and its checks. */
+
 import { parseInstants } from '../../../common/time/instant.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import type { HostCheck } from '../machine/probes/check.ts';
 import { upgradeEarlierStep } from '../names/earlier-steps.ts';
 import { findListings, type JournaledMove, listMovesIn, toMoveSpans } from '../tables/journaled-moves.ts';
 import type { Phase, PhaseName, RebootEntry } from '../tables/nights.ts';
+import type { CheckFindings } from '../tables/reboots.ts';
 
 /** The details of the step that waits for a hypervisor and checks it. */
 export type VerificationDetails = {
   /** When it first answered from its new boot; absent if it never did. */
   readonly answeredAt?: string | undefined;
   readonly checks: readonly HostCheck[];
+  readonly findings?: CheckFindings | undefined;
 };
 
 export interface RebootStory {
@@ -65,6 +68,11 @@ export function selectStepsFor(hypervisor: string, journal: readonly JournalEntr
 /** The names of the checks that the hypervisor failed after its reboot. */
 export function failedChecks(journal: readonly JournalEntry[]): string[] {
   return rebootStory(journal, { hasRunEnded: true }).checks.flatMap(({ ok, name }) => (ok ? [] : [name]));
+}
+
+export function readFindings(journal: readonly JournalEntry[]): CheckFindings | undefined {
+  const verification = journal.findLast(({ phase }) => phase === 'checks');
+  return (verification?.details as VerificationDetails | undefined)?.findings;
 }
 
 /** `isOver` means that the phase can no longer start or continue, so an unfinished phase has failed. */

@@ -25,6 +25,8 @@ export type RebootRecord = {
   readonly why: string;
   /** The facts behind `why`. Absent if it returned to service without a reboot, and in rows of earlier releases. */
   readonly reason?: Reason<OutcomeCode>;
+  /** Absent unless it has failed its checks, and in rows of earlier releases. */
+  readonly findings?: CheckFindings | undefined;
   /** The kernel that was expected to boot. */
   readonly kernel: string;
   readonly brings?: Update['brings'];
@@ -53,6 +55,14 @@ export type RebootRecord = {
   readonly took: readonly RebootDurations[];
   /** Its latest failed drain since its last successful reboot. Cancelled runs do not count. */
   readonly failedDrain?: FailedDrain;
+};
+
+/** What the failed checks of a host have found. */
+export type CheckFindings = {
+  /** What they have seen, in words. */
+  readonly faults: string;
+  /** The names of the differences, if accepting them would make all checks pass. */
+  readonly acceptable?: readonly string[] | undefined;
 };
 
 /** A return to service without a reboot. */

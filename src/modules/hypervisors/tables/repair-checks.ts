@@ -4,14 +4,14 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { Verdict } from '../names/verdict.ts';
-import type { RebootRecord } from './reboots.ts';
+import type { CheckFindings, RebootRecord } from './reboots.ts';
 
 /** By hypervisor. It is apart from the record of the reboot, which only runs write. */
 export const REPAIR_CHECKS = defineTable<RepairCheck>('repair-checks');
 
 export type RepairFinding =
   /** `away`: it cannot be reached over SSH. */
-  | { readonly kind: 'away' | 'broken'; readonly why: string }
+  | { readonly kind: 'away' | 'broken'; readonly why: string; readonly findings?: CheckFindings | undefined }
   /** It passes its checks, but has not booted the intended kernel. */
   | { readonly kind: 'fell-back'; readonly kernel: string }
   /** It passes the checks that it had failed. */
@@ -35,6 +35,15 @@ export function currentRepairCheck(
   check: RepairCheck | undefined,
 ): RepairCheck | undefined {
   return record?.verdict === Verdict.failed && check?.failedAt === record.at ? check : undefined;
+}
+
+/** What the latest checks have found, unless the host has passed them or has not answered since. */
+export function presentFindings(
+  record: RebootRecord,
+  check: RepairCheck | undefined,
+): CheckFindings | undefined {
+  if (check === undefined || check.kind === 'answers') return record.findings;
+  return check.kind === 'broken' ? check.findings : undefined;
 }
 
 export function isUnrepaired(check: RepairCheck | undefined): boolean {

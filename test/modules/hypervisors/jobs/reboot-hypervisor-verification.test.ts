@@ -4,6 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { beginSentence } from '../../../../src/common/text/sentence.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
+import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -45,6 +46,12 @@ async function create({ engine }: Process, options: Record<string, Json>): Promi
   const trigger = { kind: 'cli', by: 'kim' } as const;
   const all = { ...QUICK, hypervisor: 'hv1', ...options };
   return engine.create({ job: 'reboot-hypervisor', id: ID, options: all, trigger, acting: true });
+}
+
+/** The differences that `why` offers to accept. */
+async function findAcceptable(): Promise<readonly string[]> {
+  const { engine } = await open();
+  return (await engine.control.row(REBOOTS, 'hv1'))?.findings?.acceptable ?? [];
 }
 
 async function reboot(options: Record<string, Json> = {}): Promise<Worked> {
@@ -151,7 +158,8 @@ describe('the checks after a reboot', () => {
     const worked = await reboot({ backWithin: { 'PowerEdge*': 1 / 60, default: 30 } });
 
     expect(worked.outcome).toBe('failed');
-    expect(outcomeOf(worked)).toContain(`${why.slice(1)}. If that is intended`);
+    expect(outcomeOf(worked)).toContain(why.slice(1));
+    expect(await findAcceptable()).not.toEqual([]);
     expect(hv1()).toMatchObject({ reboots: 1, disabled: `nightshift ${ID}: reboot for a new kernel` });
   });
 
@@ -224,8 +232,9 @@ describe('the checks after a reboot', () => {
     const worked = await reboot({ checks: { ceph: 'exit 1' }, backWithinMinutes: 1 / 60 });
 
     expect(outcomeOf(worked)).toBe(
-      "needs you: hv1 failed its checks. The check ceph failed (exit 1): exit 1. If the check itself is wrong, run `nightshift reboot accept hv1 --difference 'check:ceph'` and resume the run",
+      'needs you: hv1 failed its checks. The check ceph failed (exit 1): exit 1',
     );
+    expect(await findAcceptable()).toEqual(['check:ceph']);
     expect(hv1().disabled).toContain('nightshift');
   });
 

@@ -40,7 +40,7 @@ it.for([
     expect(countOnNewKernel(site)).toBeLessThanOrEqual(2);
     expect(await site.openBreakers()).toContain(`kernel ${NEW_KERNEL}`);
     expect((await site.mails()).map(({ subject }) => subject)).toContainEqual(
-      expect.stringMatching(/crashed, and|not answer, and|went down on/),
+      expect.stringMatching(/is stopped: .*(crashed|not answer)|went down on/),
     );
   },
 );

@@ -9,6 +9,8 @@ import type { Report, ReportItem } from '../../../../src/core/reports/report.ts'
 import { withShortTimes } from '../../../../src/core/reports/short-times.ts';
 import { summarized } from '../../../../src/core/reports/summarize.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
+import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
+import { whyHypervisor } from '../../../../src/modules/hypervisors/actions/why/explain-hypervisor.ts';
 import readMetrics from '../../../../src/modules/hypervisors/metrics.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
@@ -16,7 +18,7 @@ import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { STARTER_OPTIONS } from '../../../support/starter-options.ts';
 
 const KERNEL = '6.1.0-30-amd64';
-const WHAT_WAITS = /[23] hosts are waiting to be patched\. The deadline for patching is Tue 26 Jan/;
+const WHAT_WAITS = /[23] hosts are waiting, and the deadline is Tue 26 Jan/;
 
 async function openSite(
   options: Record<string, Json> = {},
@@ -51,6 +53,10 @@ async function openSite(
       await site.engine.control.setRow({ table: CLAIMS, key, value }, { by: 'kim', why: '' });
     },
     print,
+    async why(name: string): Promise<string> {
+      const view = await readView(site.engine, site.asOperator());
+      return print((await whyHypervisor(site.engine, name, view))!.report!);
+    },
     printStatus: async () => print({ headline: '', sections: (await site.status()).sections }),
     async criticalMetric(): Promise<unknown> {
       const values = new Map<string, unknown>();
@@ -100,9 +106,9 @@ it.for<[string, (site: Site) => unknown, string[]]>([
   for (const { command = '' } of items[0]!.actions!)
     if (command.startsWith('nightshift')) expect(mails.join()).toContain(command);
   const [alarm] = site.mailsToOperators().filter(({ subject }) => !subject.includes('(night of'));
-  expect(alarm?.text).toMatch(
-    verbs.includes('go-back') ? WHAT_WAITS : /The deadline for patching is Tue 26 Jan/,
-  );
+  if (verbs.includes('go-back')) expect(alarm?.text).toMatch(WHAT_WAITS);
+  else expect(await site.why('hv1')).toContain('The deadline is Tue 26 Jan');
+  expect(alarm?.subject.length).toBeLessThanOrEqual(78);
   expect([status, ...mails].join()).not.toMatch(/(?<!reset-)breaker/);
   expect(status.split(/\s+/).length).toBeLessThanOrEqual(300);
   for (const mail of mails) expect(mail.split(/\s+/).length).toBeLessThanOrEqual(500);
@@ -114,7 +120,7 @@ it('the alarm does not say that a host is away if only its compute service is', 
   await site.skip(2 * HOUR_MS);
 
   const [alarm] = site.mailsToOperators();
-  expect(alarm?.subject).toContain('hv1 is back from its reboot, but an OpenStack service is not');
+  expect(alarm?.subject).toContain('a service is down on hv1');
   expect(alarm?.text).toMatch(/nova-compute, is down.*answers over SSH.*nightshift resume hv1/s);
   expect(alarm?.text).not.toContain('management network');
 });
@@ -141,7 +147,7 @@ it('a claimed host of the first ring still shows its stopped kernel', async () =
   const items = await site.items();
   expect(items.map(verbsOf)).toEqual([['reset-breaker', 'go-back']]);
   expect(formatText(items[0]!.text, 'UTC')).toMatch(
-    /is stopped.* 3 hosts are waiting to be patched\. The deadline for patching is Tue 26 Jan/,
+    /is stopped.* 3 hosts are waiting, and the deadline is Tue 26 Jan/,
   );
   expect([await site.openBreakers(), await site.criticalMetric()]).toEqual([[`kernel ${KERNEL}`], 0]);
 });
@@ -173,10 +179,8 @@ it('an old failure is mailed once a week, and not at all for the three weeks of 
   ]);
 
   expect(await mailsWithin(1)).toHaveLength(1);
-  expect([(await site.items()).map(verbsOf), await site.criticalMetric()]).toEqual([
-    [['resume', 'claim']],
-    1,
-  ]);
+  expect([(await site.items()).map(verbsOf), await site.criticalMetric()]).toEqual([[['resume', 'why']], 1]);
+  expect(await site.why(host)).toContain(`nightshift claim ${host}`);
 });
 
 /** The block of output on a page of the manual must be a part of what the product prints, however it is wrapped. */

@@ -106,7 +106,7 @@ it('says what has crashed, what it has stopped, and how to continue', async () =
   await site.watchFor(15 * MINUTE_MS);
 
   const [, alarm] = await site.alarms();
-  expect(alarm?.subject).toBe(`[nightshift] hv1 crashed, and the rollout of kernel ${NEW_KERNEL} is stopped`);
+  expect(alarm?.subject).toBe('[nightshift] Kernel 6.1.0-28 is stopped: hv1 crashed');
   expect(alarm?.text.replaceAll(/\s+/g, ' ')).toMatch(
     /It went down on .*, 2 h \d+ min after its reboot into kernel .*also running on hv2\..*reset-breaker 'kernel .*went down with its hypervisor hv1/,
   );

@@ -34,7 +34,7 @@ it.for([
     );
     expect(report?.subject).toContain('1 server went down');
     expect(run.report?.lines?.join('\n')).toMatch(
-      /all reboots and migrations are stopped and the rollout of (kernel \S+) is stopped.*reset-breaker reboot-hypervisors .*reset-breaker '\1'/s,
+      /all reboots and migrations are stopped and the rollout of (kernel \S+) is stopped.*reset-breaker reboot-hypervisors .*reset-breaker '\1-amd64'/s,
     );
     expect(report?.text).not.toMatch(/No server was shut down|back in service/);
   },

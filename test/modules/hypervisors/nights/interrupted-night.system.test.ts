@@ -86,7 +86,7 @@ it('reports its first part if the rest cannot be planned', async () => {
   expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
     '[nightshift] hv1 does not answer',
     '[nightshift] hv1 is back in service',
-    '[nightshift] The night could not go on; 1 hypervisor rebooted',
+    '[nightshift] A fault has cut the night short',
   ]);
   expect(lastMail(site)).toMatch(/1 live migration succeeded\..*Nova returned 503.*Rebooted hv1/);
   site.world.state.faults.api.splice(0);

@@ -9,6 +9,7 @@ import { ACCEPT_DIFFERENCES } from '../../../../src/modules/hypervisors/actions/
 import { ACCEPTED_DIFFERENCES } from '../../../../src/modules/hypervisors/tables/accepted-differences.ts';
 import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
 import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
+import { explain } from '../support/explain.ts';
 
 const MPX = 'HW_CPU_X86_MPX';
 const RESTARTS = { by: '2027-01-25', owners: { ask: true, otherwise: 'restart' } };
@@ -68,7 +69,10 @@ it.each(['rtm', MPX])(
     expect([site.count('booted'), site.patched().size, site.countFailures()]).toEqual([1, 0, 0]);
     expect(await site.stops()).toEqual([`kernel ${site.kernel}`]);
     expect(await site.mailed()).toMatch(/12 running servers \(hv1-s1, .*\) on hv2, hv3 and hv4/);
-    expect(await site.mailed()).toContain(`reboot accept hv1 --difference 'cpu:${feature}' --whole-kind`);
+    expect(await site.mailed()).toContain('nightshift why hv1');
+    expect(await explain(site, 'hv1')).toContain(
+      `reboot accept hv1 --difference 'cpu:${feature}' --whole-kind`,
+    );
   },
 );
 

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
+import { shortRelease } from '../../../../src/modules/hypervisors/names/update.ts';
 import { readHypervisorNeeds } from '../../../../src/modules/hypervisors/pages/needs/needs.ts';
 import { fleetStatusSections } from '../../../../src/modules/hypervisors/pages/status.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
@@ -139,7 +140,7 @@ it('lists a frozen hypervisor under "Needs attention" until it is claimed', asyn
   await site.pass(HOUR_MS);
 
   await site.play('check-moved-servers', {});
-  expect(await listNeeds()).toEqual([`hv1 does not answer; the rollout of kernel ${KERNEL} is stopped`]);
+  expect(await listNeeds()).toEqual([`Kernel ${shortRelease(KERNEL)} is stopped: hv1 does not answer`]);
   expect((await site.view()).hypervisors[0]).toMatchObject({ name: 'hv1', label: 'down' });
 
   const { now } = site.context();

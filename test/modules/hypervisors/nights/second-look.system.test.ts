@@ -61,11 +61,11 @@ describe('a host that is slow to boot', () => {
     expect([await site.state(), site.isServerRunning()]).toEqual([[[], [], 1], true]);
     const [alarm, report, ...others] = site.mailsToOperators();
     expect([alarm?.subject, others]).toEqual([
-      '[nightshift] hv1 has not come back from its reboot; all reboots and migrations are stopped',
+      '[nightshift] All reboots are stopped: hv1 has not come back',
       [],
     ]);
     expect(report?.subject).toContain('1 hypervisor rebooted');
-    expect(alarm?.text).toMatch(/If the host was at fault.*may only be slow/s);
+    expect(alarm?.text).toMatch(/After repairing the host.*may only be slow/s);
     expect(alarm?.text).not.toMatch(/reset-breaker|at risk/);
     expect(report?.text).not.toMatch(/resume|reset-breaker|at risk/);
     expect((await site.status()).needs).toEqual([]);
@@ -345,7 +345,7 @@ it("tells the cause of a failure once in status, and does not call it last night
     JSON.stringify((await site.status()).sections).split(words).length - 1;
 
   await site.pass(2 * HOUR_MS);
-  expect([await count('failed its checks'), await count('hv1 failed. ')]).toEqual([1, 1]);
+  expect([await count('was rebooted into'), await count('hv1 failed. ')]).toEqual([1, 1]);
 
   await site.skip(22 * HOUR_MS);
   await site.pass(HOUR_MS);

@@ -51,7 +51,7 @@ describe('a rebooted hypervisor that stops answering', () => {
     await site.pass(10 * MINUTE_MS);
 
     expect(site.toOperators()).toEqual([
-      `${name} does not answer, and the rollout of kernel ${NEW_KERNEL} is stopped`,
+      `Kernel 6.1.0-28 is stopped: ${name} does not answer`,
       `${name} is answering again`,
     ]);
     expect([site.toOwners(), await site.openBreakers(), await site.needs()]).toEqual([[], [], []]);
@@ -130,9 +130,7 @@ describe('a rebooted hypervisor that stops answering', () => {
     powerOn(site.world, site.busy);
     await site.pass(20 * MINUTE_MS);
 
-    expect(site.toOperators().at(1)).toBe(
-      `${name} crashed, and the rollout of kernel ${NEW_KERNEL} is stopped`,
-    );
+    expect(site.toOperators().at(1)).toBe(`Kernel 6.1.0-28 is stopped: ${name} crashed`);
     expect(site.toOwners()).toEqual(['We cannot reach the machine of X', 'X failed after our maintenance']);
     await site.skip(6 * HOUR_MS);
     expect([site.patched().length, await site.openBreakers()]).toEqual([2, [KERNEL_BREAKER]]);
@@ -190,7 +188,7 @@ it.for([
 });
 
 describe('a reboot during which the network goes away for 100 minutes', () => {
-  const FAILED_BOOT = expect.stringContaining('has not come back from its reboot');
+  const FAILED_BOOT = expect.stringContaining('has not come back');
 
   /** Plays the second night until the outage is about to end. */
   async function enterOutage(site: Awaited<ReturnType<typeof openAfterFirstNight>>) {
@@ -364,7 +362,7 @@ describe('an orderly reboot by an operator', () => {
     await rebootByHand(site, site.busy, 45);
 
     expect(site.toOperators()).toEqual([
-      `${name} does not answer, and the rollout of kernel ${NEW_KERNEL} is stopped`,
+      `Kernel 6.1.0-28 is stopped: ${name} does not answer`,
       `${name} is answering again`,
     ]);
     expect(site.mailsToOperators().at(-1)?.text).toMatch(/Somebody\s+has\s+rebooted.*no\s+longer\s+stopped/s);

@@ -1,8 +1,10 @@
 /** Hypervisors that fail verification after the reboot stay disabled, with the real clients over the network. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
+import { REBOOTS, type RebootRecord } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { clientsOver } from '../../../support/clients.ts';
 import { eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
@@ -28,6 +30,7 @@ const OPTIONS = {
 let testBed: TestBed;
 let world: TestSimulator;
 let run: RunRecord;
+let reboots: ReadonlyMap<string, RebootRecord>;
 
 beforeAll(async () => {
   testBed = await openTestBed();
@@ -57,6 +60,7 @@ beforeAll(async () => {
     const record = await engine.runs.get(ID);
     return record !== undefined && isOver(record.state) && record;
   });
+  reboots = await engine.control.rows(REBOOTS);
 });
 
 afterAll(async () => {
@@ -81,8 +85,9 @@ describe('a night of failed reboots on the simulated cloud', () => {
 
   it('keeps a hypervisor disabled if it has lost its virtual functions', async () => {
     expect(outcome(SHORN)).toBe(
-      `needs you: ${SHORN} failed its checks. 0000:3b:00.0 has no virtual functions instead of 8. If that is intended, run \`nightshift reboot accept ${SHORN} --difference 'vfs:0000:3b:00.0'\` and resume the run`,
+      `needs you: ${SHORN} failed its checks. 0000:3b:00.0 has no virtual functions instead of 8`,
     );
+    expect(reboots.get(SHORN)?.findings?.acceptable).toEqual(['vfs:0000:3b:00.0']);
     expect(await disabled(SHORN)).toMatch(/^nightshift /);
   });
 

@@ -6,6 +6,7 @@ import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { ACCEPT_DIFFERENCES } from '../../../../src/modules/hypervisors/actions/reboot-requests.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
+import { explain } from '../support/explain.ts';
 import {
   KERNEL,
   KIM,
@@ -163,7 +164,8 @@ it('gets past a wrong check of the site only once an operator has accepted it by
     return [warning, site.disabled()];
   }
   await site.skip(2 * HOUR_MS);
-  expect(await site.statusText()).toContain("reboot accept hv1 --difference 'check:multipath'");
+  expect(await site.statusText()).toContain('nightshift why hv1');
+  expect(await explain(site, 'hv1')).toContain("reboot accept hv1 --difference 'check:multipath'");
 
   expect(await acceptAndResume('multipath', '*')).toEqual([
     expect.stringContaining('check:multipath'),

@@ -55,7 +55,7 @@ it('stops the kernel with one alarm, leaves no host due, and goes on when it is 
   ]);
   const status = JSON.stringify(await site.status());
   expect(status).toMatch(item);
-  expect(status).not.toContain('waiting to be patched');
+  expect(status).not.toMatch(/hosts? (is|are) waiting/);
 
   site.offer(NEW_KERNEL);
   await site.skip(DAY_MS);

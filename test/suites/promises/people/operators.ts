@@ -69,7 +69,13 @@ export async function followStatus(
 /** Adds the next steps that an item refers to, which `why` and `breaker` show. */
 async function withDetails(site: Site, item: string): Promise<string> {
   const details = [item];
-  if (item.includes('nightshift why')) {
+  const failedHost = ADVICE.otherChoices.exec(item)?.[1];
+  if (failedHost !== undefined) {
+    const { report } = await site.readJson<{ report: Pick<Status, 'sections'> }>(
+      `/why/hypervisor/${failedHost}`,
+    );
+    details.push(textOf(report.sections.filter(({ key }) => key === 'obstacles')));
+  } else if (item.includes('nightshift why')) {
     const { hypervisors } = await site.readJson<{ hypervisors: { name: string; obstacles: object[] }[] }>(
       '/hypervisors',
     );

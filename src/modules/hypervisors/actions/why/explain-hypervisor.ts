@@ -51,6 +51,7 @@ export async function whyHypervisor(
     expectedBy: expectedBy(status, view.forecast && parseForecastTimes(view.forecast), view.now),
     wayBack: explainWayBack(status, view.observed.get(name)!),
     dateCondition: describeDateCondition(view),
+    dueAt: view.dueMachines.find((machine) => machine.name === name)?.dueAt,
     now: view.now,
     zone: view.zone,
   });

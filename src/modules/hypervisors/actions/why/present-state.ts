@@ -5,12 +5,14 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { evidenceSection } from '../../../../core/actions/why-report.ts';
 import type { Note } from '../../../../core/engine/job.ts';
-import type { ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
+import type { ReportAction, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
 import { withoutColumn } from '../../../../core/reports/sheet.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { describeVerdict } from '../../../../core/reports/verdicts.ts';
 import { incidentItem } from '../../harm/incidents/describe-incident.ts';
 import { type Incident, isAway, isInHand } from '../../harm/incidents/incidents.ts';
+import { claimHost, listRemedies } from '../../harm/incidents/ways-on.ts';
+import { acceptAction } from '../../machine/probes/steps/accepted-differences.ts';
 import { SERVERS_DOWN } from '../../names/reason.ts';
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
 import {
@@ -22,6 +24,7 @@ import {
 import { describeAge, mergeAlike } from '../../outlook/fleet/obstructed.ts';
 import { findRejectedKernel } from '../../outlook/fleet/stopped-kernel.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
+import { presentFindings } from '../../tables/repair-checks.ts';
 
 export interface StateFacts {
   readonly status: HypervisorStatus;
@@ -32,6 +35,8 @@ export interface StateFacts {
   readonly expectedBy?: EpochMs | undefined;
   /** A sentence on what that day depends on. */
   readonly dateCondition?: string;
+  /** Its deadline, if it has one. */
+  readonly dueAt?: EpochMs | undefined;
   /** What the rejection of a kernel means for it. */
   readonly wayBack?: string | undefined;
   readonly now: EpochMs;
@@ -143,9 +148,11 @@ function describeIncidentsAndObstacles({ status, incidents = [], now }: StateFac
     now,
   );
   const items = incidents.map((incident) => {
-    const item = incidentItem(seenFrom(status.name, incident));
+    const own = seenFrom(status.name, incident);
+    const item = incidentItem(own);
     return {
       ...item,
+      actions: [...listRemedies(own), ...listRareRemedies(status.name, own)],
       subject: item.subject === status.name ? undefined : item.subject,
       code: status.obstacles.find(isTold)?.code ?? item.code,
     };
@@ -173,6 +180,18 @@ function seenFrom(name: string, incident: Incident): Incident {
   return { ...incident, troubles: [...own.map((trouble) => ({ ...trouble, claim: undefined })), ...others] };
 }
 
+/** `status` and the mails only point to these. */
+function listRareRemedies(name: string, { troubles }: Incident): ReportAction[] {
+  const trouble = troubles.find(({ kind, host }) => kind === 'failed' && host === name);
+  if (trouble?.kind !== 'failed') return [];
+  const { acceptable } = presentFindings(trouble.failure.record, trouble.failure.repair) ?? {};
+  const accept = acceptable && acceptAction(name, acceptable);
+  return [
+    ...(accept ? [{ ...accept, label: `${accept.label}, accept it and resume` }] : []),
+    ...claimHost([trouble]),
+  ];
+}
+
 function remarkIfDisabled({ status: { label, obstacles }, seen }: StateFacts): string[] {
   const isAlreadyMentioned =
     label === 'disabled' ||
@@ -187,10 +206,12 @@ function listRemarks({
   expectedBy,
   dateCondition = '',
   wayBack,
+  dueAt,
 }: StateFacts): ReportText[] {
   const remarks: ReportText[] = wayBack === undefined ? [] : [wayBack];
   if (expectedBy !== undefined)
     remarks.push(reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`, dateCondition);
+  if (dueAt !== undefined) remarks.push(reportText`The deadline is ${{ day: dueAt }}.`);
   if (roles !== undefined) remarks.push(`Host roles: ${roles}.`);
   return remarks;
 }

@@ -101,7 +101,7 @@ export function faultMail(site: MailSite, fault: NightFault, incidents: readonly
 function summarizeOutage(fault: NightFault): string {
   return fault.silent.length > 0
     ? describeSilences(fault.silent.map((name) => ({ name })))
-    : `The work on ${formatList(listAffected(fault), NAMES_SHOWN)} was interrupted`;
+    : `The work on ${nameHypervisors(listAffected(fault))} was interrupted`;
 }
 
 /** A mail may be read hours later, so it has the ways on for a host that has stayed away. */
@@ -116,16 +116,15 @@ function asIfLasting(incident: Incident): Incident {
 
 export function endOfFaultMail(site: MailSite, fault: NightFault): Mail {
   const names = listAffected(fault);
-  const hosts = names.length > NAMES_SHOWN ? formatCount(names.length, 'hypervisor') : formatList(names);
   const state = `${names.length === 1 ? 'is' : 'are'} ${fault.failed.length === names.length ? 'back in service' : 'answering again'}`;
   const headline = `${formatList(names, NAMES_SHOWN)} ${state}, so there is nothing to do. The night goes on, and its report will follow.`;
-  return operatorMail(site, `${hosts} ${state}`, { headline, sections: [] });
+  return operatorMail(site, `${nameHypervisors(names)} ${state}`, { headline, sections: [] });
 }
 
 /** Takes the place of the night's report, if the rest of the night could not be planned. */
 export function firstPartMail(site: MailSite, night: NightSummary, why: string): Mail {
   const { rebooted, notRebooted, moves } = night;
-  const subject = `The night could not go on; ${formatCount(rebooted.length, 'hypervisor')} rebooted`;
+  const subject = 'A fault has cut the night short';
   const failure = `${asSentence(why)} The next scheduled campaign plans afresh.`;
   const others = notRebooted.map((group) => ({
     subject: formatList(group.names, NAMES_SHOWN),
@@ -141,6 +140,10 @@ export function firstPartMail(site: MailSite, night: NightSummary, why: string):
     ],
   });
   return { ...mail, reportsFailure: true };
+}
+
+function nameHypervisors(names: readonly string[]): string {
+  return names.length > NAMES_SHOWN ? formatCount(names.length, 'hypervisor') : formatList(names);
 }
 
 function listAffected({ failed, silent }: NightFault): string[] {

@@ -1,4 +1,5 @@
 /** Puts crashed machines into words: for a breaker, the report of a run, and the mail that goes out at once. */
+
 import { formatCount, formatDuration, formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { toIso } from '../../../../common/time/instant.ts';
@@ -6,8 +7,9 @@ import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { announceStop } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
-import { describeUpdate } from '../../names/update.ts';
+import { describeUpdate, describeVersion } from '../../names/update.ts';
 import { listAccused, updateBreaker } from '../breakers/reboot-breakers.ts';
 import { PROVEN_BY } from '../trial/stage.ts';
 import { type MachineCrash } from './crashes.ts';
@@ -54,10 +56,10 @@ export function crashMail(site: MailSite, { crashes, lostServers, incidents }: C
   const names = [...new Set(crashes.map(({ name }) => name))];
   const stopped = [...new Set(crashes.filter(({ isBlamed }) => isBlamed).map(updateBreaker))];
   const whoCrashed = `${names.length > MAX_NAMED ? formatCount(names.length, 'machine') : formatList(names)} crashed`;
-  const updates = formatList(stopped.flatMap(listAccused));
+  const updates = formatList(stopped.flatMap(listAccused).map(describeVersion));
   const consequence =
     stopped.length > 0 ? `Nightshift has stopped the rollout of ${updates}.` : whyRolloutContinues(crashes);
-  const subject = stopped.length > 0 ? `${whoCrashed}, and the rollout of ${updates} is stopped` : whoCrashed;
+  const subject = stopped[0] === undefined ? whoCrashed : announceStop(stopped[0], whoCrashed);
   return operatorMail(site, subject, {
     headline: `${whoCrashed} within a week of being rebooted. ${consequence}`,
     sections: [incidents, { key: 'recurring', items: adviseOnRecurring(crashes) }, lostServers],

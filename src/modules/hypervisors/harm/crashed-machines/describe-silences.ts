@@ -1,4 +1,5 @@
 /** Puts silent machines into words: for a breaker, a report, and the mails about the start and the end of a silence. */
+
 import { formatCount, formatDuration, formatList } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { toIso } from '../../../../common/time/instant.ts';
@@ -6,9 +7,10 @@ import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
-import { describeStop } from '../../names/breakers.ts';
+import { announceStop, describeStop } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeUpdate, hasUpdate } from '../../names/update.ts';
+import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import type { MachineSilence } from './crashes.ts';
 
 /** Enough for the hosts behind one switch. */
@@ -65,10 +67,8 @@ export function silenceMail(
   incidents: ReportSection,
 ): Mail {
   const blamed = silences.filter(hasUpdate).filter(({ isBlamed }) => isBlamed);
-  const held = [...new Set(blamed.map(describeUpdate))];
-  const subject =
-    describeSilences(silences) +
-    (held.length === 0 ? '' : `, and the rollout of ${formatList(held)} is stopped`);
+  const cause = describeSilences(silences);
+  const subject = blamed[0] === undefined ? cause : announceStop(updateBreaker(blamed[0]), cause);
   const remarks = joinSentences([
     silences.some(({ isShared }) => isShared)
       ? 'Hypervisors that were updated on other days, or not at all, stopped answering at the same time, so check the management network and the power.'

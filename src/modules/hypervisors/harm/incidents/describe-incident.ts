@@ -1,12 +1,13 @@
 /** Puts an incident into words: what has happened, what that has stopped, and what is waiting. */
 
 import { formatCount, formatList } from '../../../../common/format.ts';
-import { asSentence, capitalised, joinClauses } from '../../../../common/text/sentence.ts';
+import { asSentence, beginSentence, capitalised, joinClauses } from '../../../../common/text/sentence.ts';
 import { onlyPartOf } from '../../../../core/breakers/breakers.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
-import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { joinLines, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import {
   ALL_REBOOTS,
+  announceStop,
   describeStop,
   imageOfBreaker,
   kernelOfBreaker,
@@ -16,7 +17,7 @@ import {
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { CHECKS_FAILED, SERVERS_DOWN } from '../../names/reason.ts';
 import { describeUpdate, hasNewKernel } from '../../names/update.ts';
-import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
+import { explainPresentFaults } from '../../obstacles/describe-outcome.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { listAccused } from '../breakers/reboot-breakers.ts';
 import { crashItem, describeCrash } from '../crashed-machines/describe-crashes.ts';
@@ -38,12 +39,14 @@ import {
 import { endsWithRepair, listNextSteps } from './ways-on.ts';
 
 const MAX_NAMED = 3;
-/** Further hosts with troubles of a kind that has been described are only named. */
-const MAX_OF_A_KIND = 2;
+/** A subject has no room for more beside a stop. */
+const MAX_FAILED_NAMED = 2;
+/** So many hosts get a line each. Further ones with troubles of a kind that has been described are only named. */
+const MAX_OF_A_KIND = 3;
 
 const ENDS_OF_STOPS: Readonly<Record<HostTrouble['kind'], string>> = {
-  failed: 'A successful repair ends the stop.',
-  lost: 'A successful repair ends the stop.',
+  failed: 'A repair ends the stop.',
+  lost: 'A repair ends the stop.',
   silent: 'If the host has not crashed, the stop ends by itself.',
   suspect: 'If the signs of life return without a restart, the work goes on by itself.',
   crashed: '',
@@ -57,7 +60,7 @@ export function incidentItem(incident: Incident): ReportItem {
     subject: hosts.length === 0 ? undefined : formatList(hosts, MAX_NAMED),
     code,
     facts: { ...facts, hypervisors: hosts, breakers: stops.map(({ name }) => name) },
-    text: joinSentences(describeIncident(incident)),
+    text: (hosts.length > 1 ? joinLines : joinSentences)(describeIncident(incident)),
     actions: listNextSteps(incident),
   };
 }
@@ -66,29 +69,27 @@ export function incidentSection(incidents: readonly Incident[]): ReportSection {
   return { key: 'attention', state: NEEDS_ATTENTION, items: incidents.map(incidentItem) };
 }
 
-/** `hv06 has not come back from its reboot; kernel 6.1.0-51 is stopped`. */
+/** `Kernel 6.1.0-51 is stopped: hv06 has not come back`. */
 export function incidentHeadline({ troubles, stops: [stop] }: Incident): string {
-  const stopped = stop && describeStop(stop.name);
   const [first] = troubles;
-  if (first === undefined) return capitalised(stopped ?? '');
+  if (first === undefined) return capitalised(describeStop(stop!.name));
   const cause = summarizeTroubles(troubles.filter(({ kind }) => kind === first.kind));
-  return stopped === undefined ? cause : `${cause}; ${stopped}`;
+  return stop === undefined ? beginSentence(cause) : announceStop(stop.name, cause);
 }
 
 /** The troubles are all of one kind. */
-export function summarizeTroubles(troubles: readonly HostTrouble[]): string {
+function summarizeTroubles(troubles: readonly HostTrouble[]): string {
   const hosts = listTroubledHosts(troubles);
-  const names = hosts.length > MAX_NAMED ? formatCount(hosts.length, 'machine') : formatList(hosts);
-  const [has, is, its] = hosts.length === 1 ? ['has', 'is', 'its'] : ['have', 'are', 'their'];
-  switch (troubles[0]!.kind) {
+  const { kind } = troubles[0]!;
+  const isNamed = hosts.length <= (kind === 'failed' ? MAX_FAILED_NAMED : MAX_NAMED);
+  const names = isNamed ? formatList(hosts) : formatCount(hosts.length, 'machine');
+  const has = hosts.length === 1 ? 'has' : 'have';
+  switch (kind) {
     case 'failed': {
       const failures = troubles.flatMap((one) => (one.kind === 'failed' ? one.failure : []));
       if (failures.every(({ repair }) => repair?.isEnabled)) return `${names} failed and ${has} been enabled`;
-      if (failures.every(lacksOnlyServices))
-        return `${names} ${is} back from ${its} reboot, but an OpenStack service is not`;
-      return failures.every(isAway)
-        ? `${names} ${has} not come back from ${its} reboot`
-        : `${names} failed and ${is} out of service`;
+      if (failures.every(lacksOnlyServices)) return `a service is down on ${names}`;
+      return `${names} ${has} ${failures.every(isAway) ? 'not come back' : 'failed'}`;
     }
     case 'crashed':
       return `${names} ${has} crashed`;
@@ -116,7 +117,10 @@ export function describeIncident(incident: Incident): ReportText[] {
 }
 
 function describeKind(troubles: readonly HostTrouble[], subject: string | undefined): ReportText[] {
-  const groups = [...Map.groupBy(troubles, likenessOf).values()];
+  const groups =
+    troubles.length <= MAX_OF_A_KIND
+      ? troubles.map((trouble) => [trouble])
+      : [...Map.groupBy(troubles, likenessOf).values()];
   const others = listTroubledHosts(groups.slice(MAX_OF_A_KIND).flat());
   const described = groups
     .slice(0, MAX_OF_A_KIND)
@@ -177,23 +181,29 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
   const { name, record, repair, hasServersOff } = failure;
   if (record.reason?.code === SERVERS_DOWN)
     return `${name} returns to service by itself once its harmed servers are repaired or deleted.`;
-  const finding = asSentence(explainPresentFailure(record, repair));
-  const place = repair?.isEnabled
-    ? 'Somebody has enabled it, so Nova may place new servers on it'
-    : 'It is still disabled';
+  const finding = asSentence(explainPresentFaults(record, repair));
+  const state = describePlace(failure);
   // Rows of earlier releases lack the time even if there was a reboot.
-  if (record.requestedAt === undefined) return `${subject} has failed. ${finding} ${place}.`;
-  const isInto = hasNewKernel(record) && !record.hasBootedOtherKernel;
-  const reboot = reportText`${subject} was rebooted ${isInto ? 'into' : 'for'} ${describeUpdate(record)} on ${{ at: record.requestedAt }}`;
-  const state = `${place}${record.hasStoppedServers || repair?.isEnabled ? '' : ', and no server was running on it'}.`;
-  if (!isAway(failure)) return reportText`${reboot}. ${finding} ${state}`;
+  if (record.requestedAt === undefined) return `${subject} has failed. ${finding} ${state}`;
+  const update = `${hasNewKernel(record) && !record.hasBootedOtherKernel ? 'into' : 'for'} ${describeUpdate(record)}`;
+  const reboot = reportText`was rebooted ${update} on ${{ day: record.requestedAt }}`;
+  if (!isAway(failure))
+    return subject === name
+      ? reportText`${name} ${reboot}. ${finding} ${state}`
+      : reportText`${finding} The host ${reboot}. ${state}`;
   const servers =
     hasServersOff && record.reason?.code === CHECKS_FAILED ? record.reason.facts.before : undefined;
   return joinSentences([
-    reportText`${reboot}, and has not answered since.`,
+    reportText`${subject} has not answered since its reboot ${update} on ${{ at: record.requestedAt }}.`,
     state,
     servers ? asSentence(servers) : '',
   ]);
+}
+
+function describePlace({ record, repair }: HostFailure): string {
+  if (repair?.isEnabled) return 'Somebody has enabled it, so Nova may place new servers on it.';
+  const isEmpty = record.requestedAt !== undefined && !record.hasStoppedServers;
+  return isEmpty ? 'It is empty and disabled.' : 'It is still disabled.';
 }
 
 function adviseOnFailure(failure: HostFailure): string {
@@ -204,7 +214,7 @@ function adviseOnFailure(failure: HostFailure): string {
   if (failure.record.isCancelled) return 'Its run was cancelled and cannot be resumed.';
   if (failure.retriesStart) return 'Nightshift keeps trying to start its servers for a day.';
   if (lacksOnlyServices(failure))
-    return 'The host itself answers over SSH, so read the log of that service there, and check its connection to the message bus.';
+    return 'The host answers over SSH, so read the log of that service, and check the message bus.';
   if (failure.isLeftToDaemon) return 'Nightshift checks it again by itself once everything answers.';
   if (failure.record.hasBootedOtherKernel && failure.repair?.kind !== 'healed' && !isAway(failure))
     return 'Its boot loader has started the wrong kernel, so check which menu it reads.';
@@ -236,7 +246,6 @@ function describeConsequences({
 }: Incident): ReportText {
   const targets = stops.flatMap(({ name }) => targetOfBreaker(name) ?? []);
   const wider = stops.filter(({ name }) => targetOfBreaker(name) === undefined);
-  const held = formatCount(waiting.length, 'host is', 'hosts are');
   return joinSentences([
     ...wider.map((stop) => `${capitalised(describeStop(stop.name))}${describeReach(stop)}.`),
     exposed.length === 0
@@ -251,9 +260,14 @@ function describeConsequences({
     wider.some(({ name }) => listAccused(name).length > 0 && !kernelOfBreaker(name) && !imageOfBreaker(name))
       ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'
       : '',
-    waiting.length === 0 ? '' : `${held} waiting to be patched.`,
-    dueAt === undefined ? '' : reportText`The deadline for patching is ${{ day: dueAt }}.`,
+    stops.length === 0 ? '' : describeWaiting(waiting.length, dueAt),
   ]);
+}
+
+function describeWaiting(count: number, dueAt: Incident['dueAt']): ReportText {
+  const held = formatCount(count, 'host is', 'hosts are');
+  if (dueAt === undefined) return count === 0 ? '' : `${held} waiting.`;
+  return reportText`${count === 0 ? 'The' : `${held} waiting, and the`} deadline is ${{ day: dueAt }}.`;
 }
 
 /** For the stops that no repair of a host ends. Beside troubles, their own reason is not shown. */
@@ -272,7 +286,7 @@ function describeReach(stop: NamedStop): string {
   if (stop.name === ALL_REBOOTS) return '';
   if (imageOfBreaker(stop.name)) return ', so no server is migrated to a host with that image';
   const kind = onlyPartOf(stop);
-  return `, so no further host ${kind === undefined ? '' : `of the kind "${kind}" `}gets it`;
+  return kind === undefined ? '' : ` on hosts of the kind "${kind}"`;
 }
 
 /** These codes and facts are part of the JSON. */

@@ -9,6 +9,7 @@ import { ALL_REBOOTS, kernelOfBreaker, LIVE_MIGRATION } from '../../names/breake
 import { SERVERS_DOWN } from '../../names/reason.ts';
 import { goBackAction } from '../../tables/bad-kernels.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
+import { presentFindings } from '../../tables/repair-checks.ts';
 import { listAccused } from '../breakers/reboot-breakers.ts';
 import { resetStateCommand } from '../lost-servers/describe-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
@@ -30,7 +31,22 @@ const MAX_COMMANDS = 3;
 const LIFT_BROKEN_MIGRATION = 'To go on anyway, and treat each failing server as one that cannot be moved';
 
 export function listNextSteps(incident: Incident): ReportAction[] {
+  return [...listRemedies(incident), ...pointToOtherChoices(incident)];
+}
+
+/** The likely remedy comes first. */
+export function listRemedies(incident: Incident): ReportAction[] {
   return [...listFirstAid(incident.troubles), ...listWaysOn(incident).flat()];
+}
+
+/** `why` has the rare remedies for a failed host. Beside the two ways on from a stop, only a difference is worth the line. */
+function pointToOtherChoices({ troubles, stops }: Incident): ReportAction[] {
+  const host = troubles.find((trouble) => {
+    if (trouble.kind !== 'failed' || !isClaimable(trouble)) return false;
+    const { record, repair } = trouble.failure;
+    return stops.length === 0 || presentFindings(record, repair)?.acceptable !== undefined;
+  })?.host;
+  return host === undefined ? [] : [{ label: 'Other choices', command: `nightshift why ${host}` }];
 }
 
 export function listWaysOn(incident: Incident): Way[] {
@@ -47,10 +63,7 @@ export function listWaysOn(incident: Incident): Way[] {
       [resetAction(stops[0]!.name, 'If the kernel is fine, lift the stop')],
     ];
   if (stops[0]?.name === LIVE_MIGRATION) return [[resetAction(LIVE_MIGRATION, LIFT_BROKEN_MIGRATION)]];
-  const goBack =
-    kernel === undefined
-      ? []
-      : [goBackAction(kernel, 'If the kernel was at fault, preview going back from it')];
+  const goBack = kernel === undefined ? [] : [goBackAction(kernel)];
   const repair = inSequence(
     unclaimed.flatMap((trouble) => returnHost(trouble, stops)).slice(0, MAX_COMMANDS),
     'Likewise',
@@ -58,9 +71,10 @@ export function listWaysOn(incident: Incident): Way[] {
   const lift = liftStops(stops);
   // A stop that outlasts the repair makes both one way.
   const ways = endsWithRepair(stops) ? [repair, goBack, lift] : [[...lift, ...repair], goBack];
-  const [first, second] = [...ways, stops.length === 0 ? claimHost(unclaimed) : []].filter(
-    ({ length }) => length > 0,
-  );
+  const [first, second] = [
+    ...ways,
+    stops.length === 0 ? claimHost(unclaimed.filter(hasNoRepairCommand)) : [],
+  ].filter(({ length }) => length > 0);
   return (first === goBack ? [second, first] : [first, second]).filter((way) => way !== undefined);
 }
 
@@ -112,9 +126,9 @@ function returnHost(trouble: HostTrouble, stops: readonly NamedStop[]): ReportAc
   const isHealed = repair?.kind === 'healed';
   if (failure.isLeftToDaemon || (repair?.isEnabled && (isHealed || !canResume))) return [];
   const afterRepair = stops.some(({ name }) => kernelOfBreaker(name))
-    ? 'If the host was at fault, repair it and run'
-    : 'After fixing it, run';
-  const label = isHealed ? 'To return it to service, run' : afterRepair;
+    ? 'After repairing the host'
+    : 'After repairing it';
+  const label = isHealed ? 'To return it to service' : afterRepair;
   return [
     canResume
       ? { label, command: `nightshift resume ${host}`, path: withQuery('/do/resume', { run }) }
@@ -148,7 +162,11 @@ function resetAction(name: string, label: string): ReportAction {
   return { label, command: resetCommand(name), path: withQuery('/do/reset-breaker', { name }) };
 }
 
-function claimHost(troubles: readonly HostTrouble[]): Way {
+function hasNoRepairCommand({ kind }: HostTrouble): boolean {
+  return kind !== 'failed';
+}
+
+export function claimHost(troubles: readonly HostTrouble[]): Way {
   const trouble = troubles.find(isClaimable);
   if (trouble === undefined) return [];
   const { host: hypervisor, kind } = trouble;

@@ -131,9 +131,10 @@ export function suspectSection(suspects: readonly Suspect[]): ReportSection {
 }
 
 export function suspicionMail(site: MailSite, suspects: readonly Suspect[], incidents: ReportSection): Mail {
-  const subject = describeSuspects(suspects);
+  const finding = describeSuspects(suspects);
+  const subject = suspects.length === 1 ? finding : `${nameServers(suspects)} are missing signs of life`;
   return operatorMail(site, subject, {
-    headline: `${subject}, although Nova shows no fault. Nightshift keeps looking, and will write again if that changes.`,
+    headline: `${finding}, although Nova shows no fault. Nightshift keeps looking, and will write again if that changes.`,
     // An incident describes only the first suspect of each host.
     sections: [incidents, ...(suspects.length > 1 ? [suspectSection(suspects)] : [])],
   });

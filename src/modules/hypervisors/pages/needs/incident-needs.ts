@@ -10,7 +10,6 @@ import {
   describeIncident,
   incidentHeadline,
   incidentItem,
-  summarizeTroubles,
 } from '../../harm/incidents/describe-incident.ts';
 import {
   type HostTrouble,
@@ -19,7 +18,7 @@ import {
   isInHand,
   listTroubledHosts,
 } from '../../harm/incidents/incidents.ts';
-import { endsWithRepair, isClaimable, listNextSteps } from '../../harm/incidents/ways-on.ts';
+import { claimHost, endsWithRepair, isClaimable, listRemedies } from '../../harm/incidents/ways-on.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
@@ -85,15 +84,16 @@ function describeOutcomeOfWaiting({ troubles: [first], stops }: Incident): strin
 function troubleNeed(trouble: HostTrouble, view: FleetView): OperatorNeed {
   const { host, at } = trouble;
   const alone = { troubles: [trouble], stops: [] };
+  const remedies = [...listRemedies(alone), ...(trouble.kind === 'failed' ? claimHost([trouble]) : [])];
   const need = {
     tone: 'failed',
-    headline: summarizeTroubles([trouble]),
+    headline: incidentHeadline(alone),
     lines: [describeHostTrouble(trouble)],
     otherwise: describeOutcomeOfWaiting(alone),
     since: toIso(at),
-    command: listNextSteps(alone)[0]?.command,
+    command: remedies[0]?.command,
     source: sourceOf(host, view),
-    forms: listNextSteps(alone).flatMap((action) => formOf(action) ?? []),
+    forms: remedies.flatMap((action) => formOf(action) ?? []),
   } as const;
   if (trouble.kind !== 'failed') return need;
   const { record, repair } = trouble.failure;

@@ -8,7 +8,8 @@ import { followGrubbyCommand, GRUBBY_IS_IGNORED } from '../../machine/next-boot/
 import type { HostCheck } from '../../machine/probes/check.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
 import type { HostState } from '../../machine/probes/host-state.ts';
-import type { Update } from '../../names/update.ts';
+import { shortRelease, type Update } from '../../names/update.ts';
+import type { CheckFindings } from '../../tables/reboots.ts';
 
 export interface ExpectedBoot {
   /** Id of the old boot, which must have ended. Absent after a maintenance, which need not include a reboot. */
@@ -106,6 +107,22 @@ export function whyCloudCannotConfirm(
   return [service, agents].find((answer) => 'away' in answer)?.away;
 }
 
+/** `remarks` follow what the checks have seen. Only a host that was rebooted has differences to accept. */
+export function summarizeFailedChecks(
+  failed: readonly HostCheck[],
+  { wasRebooted, remarks = [] }: { readonly wasRebooted: boolean; readonly remarks?: readonly string[] },
+): CheckFindings {
+  // A service that is down has sent no heartbeat either.
+  const isServiceDown = failed.some(({ name }) => name === 'service up');
+  const seen = failed.flatMap(({ name, saw }) => (isServiceDown && name === 'heartbeat' ? [] : saw));
+  const faults = joinClauses(...new Set(seen), ...remarks);
+  if (!wasRebooted || failed.length === 0 || failed.some(({ acceptable }) => !acceptable)) return { faults };
+  return {
+    faults: joinClauses(faults, ...failed.map(({ cost }) => cost)),
+    acceptable: failed.flatMap(({ acceptable = [] }) => acceptable),
+  };
+}
+
 /** The error of a verification. `faults`: what the failed checks have seen. */
 export function describeFailedChecks(
   name: string,
@@ -115,14 +132,9 @@ export function describeFailedChecks(
 ): string {
   const kernels = seen && findWrongKernel(expected, seen);
   if (kernels === undefined) return `${name} failed its checks. ${beginSentence(faults)}`;
-  // The flavour, such as `-amd64`, matters only if it differs.
-  const [flavour = ''] = /-[a-z][\w-]*$/.exec(kernels.next) ?? [];
-  const isSameFlavour = kernels.running.endsWith(flavour);
-  const shorten = (kernel: string) =>
-    isSameFlavour ? kernel.slice(0, kernel.length - flavour.length) : kernel;
   const cure = `${GRUBBY_IS_IGNORED}. On the host, run \`${followGrubbyCommand(kernels.next)}\``;
   return joinClauses(
-    `${name} came back with kernel ${shorten(kernels.running)} instead of ${shorten(kernels.next)}`,
+    `${name} came back with kernel ${shortRelease(kernels.running)} instead of ${shortRelease(kernels.next)}`,
     expected.ignoresGrubby && cure,
   );
 }

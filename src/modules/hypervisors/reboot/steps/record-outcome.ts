@@ -10,6 +10,7 @@ import { kernelFailureCause, updateFailureCause } from '../../harm/breakers/caus
 import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
 import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
 import type { AskedBy } from '../../names/hypervisor-work.ts';
+import { CHECKS_FAILED } from '../../names/reason.ts';
 import { outcomeKey, rebootKey } from '../../names/step-keys.ts';
 import type { Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -23,7 +24,7 @@ import { beginCheck } from '../../updates/patched/steps/record-evidence.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import { describeOutcome } from '../outcome-report.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
-import { failedChecks, rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
+import { failedChecks, readFindings, rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
 import { backInServiceMail, endFailure } from '../repair/steps/end-failure.ts';
 import { hasCaughtUp, type WayBack } from '../repair/ways-back.ts';
 import { deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
@@ -72,14 +73,16 @@ export async function recordOutcome(
       const hasGotUpdate = kernel !== before.next || request !== undefined;
       const isSecondLook = scope.retriedFor !== undefined;
       const isSameFailure = isSecondLook && failure !== undefined && verdict === Verdict.failed;
-      const failedStart = findFailedStart(selectStepsFor(name, scope.journal()));
-      const failed = verdict === Verdict.failed ? failedChecks(selectStepsFor(name, scope.journal())) : [];
+      const ownSteps = selectStepsFor(name, scope.journal());
+      const failedStart = findFailedStart(ownSteps);
+      const failed = verdict === Verdict.failed ? failedChecks(ownSteps) : [];
       // A person may have brought up another kernel after the intended one had failed.
       const hadFailedWithKernel = failure?.requestedAt !== undefined && !failure.hasBootedOtherKernel;
       const latest = {
         verdict,
         why,
         reason,
+        findings: reason?.code === CHECKS_FAILED ? readFindings(ownSteps) : undefined,
         kernel,
         brings: await readBootChange(ctx, scope, name, before.brings),
         hasFailedBeforeUpdate: (verdict === Verdict.failed && !hasGotUpdate) || undefined,

@@ -1,9 +1,14 @@
 /** What belongs to one incident, what a claim quiets, and which ways on are offered. */
+
 import { expect, it } from 'vitest';
 import type { Breaker } from '../../../../../src/core/breakers/breakers.ts';
+import { renderSections } from '../../../../../src/core/reports/render-text.ts';
 import { formatText } from '../../../../../src/core/reports/text.ts';
 import { causedBy } from '../../../../../src/modules/hypervisors/harm/breakers/causes.ts';
-import { incidentItem } from '../../../../../src/modules/hypervisors/harm/incidents/describe-incident.ts';
+import {
+  incidentHeadline,
+  incidentItem,
+} from '../../../../../src/modules/hypervisors/harm/incidents/describe-incident.ts';
 import {
   type HostFailure,
   type IncidentFacts,
@@ -69,8 +74,8 @@ function derive(facts: Partial<IncidentFacts>) {
 }
 
 it.for<[string, Partial<IncidentFacts>, string[]]>([
-  ['a failed host', { failures: [failure('hv1')] }, ['resume', 'claim']],
-  ['a host whose run is gone', { failures: [failure('hv1', { canResume: false })] }, ['compute', 'claim']],
+  ['a failed host', { failures: [failure('hv1')] }, ['resume']],
+  ['a host whose run is gone', { failures: [failure('hv1', { canResume: false })] }, ['compute']],
   ['a fault that may pass', { ...FIRST_RING, failures: [failure('hv1', { isLeftToDaemon: true })] }, []],
   ['a failure in the first ring', FIRST_RING, ['resume', 'go-back']],
   ['the same after a claim', { ...FIRST_RING, claimOf: () => CLAIM }, ['reset-breaker', 'go-back']],
@@ -117,6 +122,54 @@ it('warns of a rejected kernel on a failed host that has come up with it', () =>
 
   expect(formatText(incidentItem(incident!).text, 'UTC')).toContain('That kernel is rejected');
 });
+
+const FINDINGS = { faults: 'the unit ovs.service has failed', acceptable: ['unit:ovs.service'] };
+
+function failedChecks(name: string): HostFailure {
+  const facts = { finding: `${name} failed its checks. The unit ovs.service has failed` };
+  const { record } = failure(name);
+  return failure(name, {
+    record: { ...record, reason: { code: 'checks-failed', facts }, findings: FINDINGS },
+  });
+}
+
+function print(facts: Partial<IncidentFacts>): string[] {
+  const items = derive(facts).map(incidentItem);
+  return renderSections([{ key: 'attention', items }], { zone: 'UTC' }).slice(1);
+}
+
+it('tells what has failed, offers the repair first, and leaves rare remedies to `why`', () => {
+  expect(print({ failures: [failedChecks('hv1')] })).toEqual([
+    'hv1  The unit ovs.service has failed. The host was rebooted into kernel 6.1.0-51 on Tue 12 Jan 2027. It is empty and disabled.',
+    '     After repairing it:  nightshift resume hv1',
+    '     Other choices:       nightshift why hv1',
+  ]);
+});
+
+it('gives each host of an item a line', () => {
+  expect(print({ failures: ['hv1', 'hv2'].map(failedChecks) }).slice(0, 2)).toEqual([
+    expect.stringMatching(/^hv1 and hv2 {2}hv1 was rebooted .* has failed\. It is empty and disabled\.$/),
+    expect.stringMatching(/^ {13}hv2 was rebooted /),
+  ]);
+});
+
+it('needs fewer than 200 words for three hosts that have failed in different ways', () => {
+  const failures = [failedChecks('hv1'), failure('hv2'), failure('hv3', { hasServersOff: true })];
+
+  expect(print({ failures }).join(' ').split(/\s+/).length).toBeLessThan(200);
+});
+
+it.for([`kernel ${KERNEL}`, ALL_REBOOTS, 'update qemu 1:7.2+dfsg-7+deb12u19, libvirt 9.0.0-4+deb12u2'])(
+  'fits the stop "%s" and its cause into a subject',
+  (name) => {
+    for (const hosts of [['hv01'], ['hv01', 'hv02'], ['hv01', 'hv02', 'hv03']]) {
+      const breakers = new Map([stop(name, ...hosts.map((host) => `failure ${host}`))]);
+      const [incident] = derive({ breakers, failures: hosts.map((host) => failure(host)) });
+
+      expect(`[nightshift] ${incidentHeadline(incident!)}`).toMatch(/^(?=.* stopped: .* failed$).{1,78}$/);
+    }
+  },
+);
 
 it('keeps an unrelated failure apart from a stop', () => {
   const incidents = derive({ ...LOSS, failures: [failure('hv2')] });

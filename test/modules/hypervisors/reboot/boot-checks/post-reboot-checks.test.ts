@@ -229,8 +229,8 @@ describe('whyWontRecover', () => {
 
 it.each([
   ['6.1.0-18-amd64', 'hv04 came back with kernel 6.1.0-18 instead of 6.1.0-28'],
-  ['6.1.0-28-rt-amd64', 'hv04 came back with kernel 6.1.0-28-rt instead of 6.1.0-28'],
-  ['6.1.0-28-custom', 'hv04 came back with kernel 6.1.0-28-custom instead of 6.1.0-28-amd64'],
+  ['6.1.0-28-rt-amd64', 'hv04 came back with kernel 6.1.0-28-rt-amd64 instead of 6.1.0-28'],
+  ['6.1.0-28-custom', 'hv04 came back with kernel 6.1.0-28-custom instead of 6.1.0-28'],
   ['6.1.0-28-amd64', 'hv04 failed its checks. The unit ovs.service has failed'],
 ])('words the failure of a hypervisor that runs %s', (running, text) => {
   const look = { ...well, boot: { bootId: 'boot-2', running } };

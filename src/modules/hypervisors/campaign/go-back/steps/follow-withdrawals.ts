@@ -60,7 +60,7 @@ export async function mailWithdrawals(
 ): Promise<void> {
   if (ctx.operators.length === 0) return;
   for (const kernel of kernels) {
-    const alarm = await readStopAlarm(ctx, scope, kernelBreaker(kernel), 'A kernel was withdrawn');
+    const alarm = await readStopAlarm(ctx, scope, kernelBreaker(kernel), 'it was withdrawn');
     scope.mail(`stop of ${kernel}`, alarm);
   }
 }

@@ -33,7 +33,7 @@ export async function stopIfMigrationIsBroken(ctx: Context<unknown>, scope: Step
   await openBreaker(scope, LIVE_MIGRATION, { why, run: ctx.runId, causes: causedBy([BROKEN_MIGRATION]) });
   for (const { server } of broken.attempts) scope.table(FAILED_DEPARTURES).delete(server);
   if (ctx.operators.length === 0) return;
-  const alarm = await readStopAlarm(ctx, scope, LIVE_MIGRATION, 'Live migration is broken');
+  const alarm = await readStopAlarm(ctx, scope, LIVE_MIGRATION, 'live migration is broken');
   // Drains that open the stop at the same moment send one mail.
   scope.mail('broken migration', { ...alarm, id: `stop.live-migration.${broken.workedAt ?? 0}` });
 }

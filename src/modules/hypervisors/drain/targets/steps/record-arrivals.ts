@@ -175,7 +175,7 @@ async function stopUpdate(
   if (before?.state === 'open' || ctx.operators.length === 0) return;
   // Drains that stop the update at the same moment send one mail.
   const id = `stop.${breaker.replaceAll(/\W+/g, '-')}.${before?.closedAt ?? before?.since ?? 0}`;
-  const alarm = await readStopAlarm(ctx, scope, breaker, 'Live migrations to updated hosts fail');
+  const alarm = await readStopAlarm(ctx, scope, breaker, 'live migrations fail with it');
   scope.mail('stop', { ...alarm, id });
 }
 

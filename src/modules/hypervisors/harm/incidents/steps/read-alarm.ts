@@ -7,7 +7,7 @@ import type { Mail } from '../../../../../core/engine/job.ts';
 import { contributions } from '../../../../../core/module-api/contributions.ts';
 import { operatorMail } from '../../../../../core/reports/operator-mail.ts';
 import type { ReportSection } from '../../../../../core/reports/report.ts';
-import { describeStop } from '../../../names/breakers.ts';
+import { announceStop } from '../../../names/breakers.ts';
 import { incidentSection } from '../describe-incident.ts';
 import { type Incident, type IncidentFacts, listIncidents } from '../incidents.ts';
 
@@ -41,7 +41,7 @@ export async function readStopAlarm(
 ): Promise<Mail> {
   const breakers = new Map([...(await scope.table(BREAKERS).all())].filter(([other]) => other === name));
   const incidents = await addConsequences(ctx, scope, listIncidents({ breakers }));
-  const subject = `${cause}; ${describeStop(name)}`;
+  const subject = announceStop(name, cause);
   return operatorMail(ctx, subject, { headline: `${subject}.`, sections: [incidentSection(incidents)] });
 }
 

@@ -9,7 +9,7 @@ import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { ACCEPTED_DIFFERENCES, keyOfKind } from '../../../tables/accepted-differences.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import { LOST_CPU_FEATURE } from '../differences.ts';
+import { LOST_CPU_FEATURE, OWN_CHECK } from '../differences.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
@@ -55,6 +55,12 @@ export function acceptCommand(name: string, ids: readonly string[]): string {
   const differences = [...new Set(ids)].map(shellQuote).join(' --difference ');
   const reach = ids.some((id) => id.startsWith(LOST_CPU_FEATURE)) ? ' --whole-kind' : '';
   return `nightshift reboot accept ${name} --difference ${differences}${reach}`;
+}
+
+export function acceptAction(name: string, ids: readonly string[]): { label: string; command: string } {
+  const isOwnCheck = ids.every((id) => id.startsWith(OWN_CHECK));
+  const label = isOwnCheck ? 'If the check itself is wrong' : 'If that is intended';
+  return { label, command: acceptCommand(name, ids) };
 }
 
 /** An operator may have named the hypervisor in full or up to the first dot. */

@@ -1,7 +1,7 @@
 /** Waits for a hypervisor or a controller to come back from its reboot, and repeats its checks until they pass. */
 
 import { PermanentError } from '../../../../../common/errors.ts';
-import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
@@ -9,14 +9,13 @@ import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { isOutageGoingOn } from '../../../harm/crashed-machines/crashes.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
-import { OWN_CHECK } from '../../../machine/probes/differences.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
-import { acceptCommand } from '../../../machine/probes/steps/accepted-differences.ts';
+import { acceptAction } from '../../../machine/probes/steps/accepted-differences.ts';
 import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { reviewLostArguments } from '../../../machine/probes/steps/lost-arguments.ts';
 import { CHECKS_FAILED } from '../../../names/reason.ts';
 import { checksKey } from '../../../names/step-keys.ts';
-import { SLOWEST_BOOT_MS } from '../../../tables/reboots.ts';
+import { type CheckFindings, SLOWEST_BOOT_MS } from '../../../tables/reboots.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import type { VerificationDetails } from '../../reboot-story.ts';
 import {
@@ -24,6 +23,7 @@ import {
   describeFailedChecks,
   type ExpectedBoot,
   hasRebooted,
+  summarizeFailedChecks,
   whyWontRecover,
 } from '../post-reboot-checks.ts';
 
@@ -43,8 +43,10 @@ export interface Verification {
   /** Its silence is put down to an outage that the daemon sees on other machines, for as long as a boot may take. */
   readonly sitsOutOutage?: boolean;
   readonly key?: string | undefined;
-  /** The error says how to accept a difference. By default only after a reboot, because a maintenance has its own advice. */
-  readonly advisesAccept?: boolean;
+  /** Default: whether an old boot must have ended. A maintenance has its own advice on differences. */
+  readonly wasRebooted?: boolean;
+  /** `why` will not know of a failure, so the error itself says how to accept a difference. */
+  readonly isUnrecorded?: boolean | undefined;
   /** Returns the function that runs all checks once. It may remember its earlier calls in this attempt. */
   readonly inspector: (scope: StepScope) => (boot: BootReply) => Promise<Inspection>;
   readonly onPassed: (scope: StepScope, boot: HostBoot) => Promise<void> | void;
@@ -72,8 +74,11 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
     // After an early end, the other checks have not failed: they had no time to pass.
     const conclusiveChecks =
       whyHopeless === undefined ? checks : checks.filter(({ ok, saw }) => ok || saw === whyHopeless);
-    scope.describe({ answeredAt, checks: conclusiveChecks } satisfies VerificationDetails);
-    if (passedIn === undefined) throw toFailure(verification, progress);
+    const findings = listFindings(verification, progress);
+    scope.describe({ answeredAt, checks: conclusiveChecks, findings } satisfies VerificationDetails);
+    const advice = howToAccept(name, findings);
+    if (advice !== undefined) scope.log.info(asSentence(advice));
+    if (passedIn === undefined) throw toFailure(verification, progress, findings);
     await onPassed(scope, passedIn);
     const newlyLost = checks.flatMap(({ lostArguments = [] }) => lostArguments);
     await reviewLostArguments(ctx, scope, name, newlyLost);
@@ -159,22 +164,28 @@ async function followBoot(
   return progress;
 }
 
-function toFailure(
-  { name, expected, advisesAccept = expected.bootId !== undefined }: Verification,
+/** Undefined if no check has failed by itself, because the wait has ended early or the cloud has not answered. */
+function listFindings(
+  { expected, wasRebooted = expected.bootId !== undefined }: Verification,
   { last, boots, whyHopeless }: BootProgress,
+): CheckFindings | undefined {
+  const failed = last?.checks.filter(({ ok }) => !ok) ?? [];
+  if (failed.length === 0 || whyHopeless !== undefined || last?.outage !== undefined) return undefined;
+  const remarks = boots.size > 1 ? [`the host has booted ${boots.size} times during the checks`] : [];
+  return summarizeFailedChecks(failed, { wasRebooted, remarks });
+}
+
+function toFailure(
+  { name, expected, isUnrecorded }: Verification,
+  { last, whyHopeless }: BootProgress,
+  findings: CheckFindings | undefined,
 ): Error {
   if (last?.outage !== undefined) {
     const unverified = `${name} is responding, but OpenStack did not answer during its checks`;
     return new PermanentError(joinClauses(unverified, last.outage), { code: CLOUD_UNAVAILABLE });
   }
   const failed = last?.checks.filter(({ ok }) => !ok) ?? [];
-  // A service that is down has sent no heartbeat either.
-  const isServiceDown = failed.some((check) => check.name === 'service up');
-  const faults = new Set(
-    failed.flatMap((check) => (isServiceDown && check.name === 'heartbeat' ? [] : check.saw)),
-  );
-  if (boots.size > 1) faults.add(`the host has booted ${boots.size} times during the checks`);
-  const why = whyHopeless ?? joinClauses(...faults, advisesAccept ? howToAccept(name, failed) : '');
+  const why = whyHopeless ?? joinClauses(findings?.faults, isUnrecorded ? howToAccept(name, findings) : '');
   const lacksOnlyBus = failed.length > 0 && failed.every((check) => HEARTBEAT_CHECKS.has(check.name));
   return new PermanentError(describeFailedChecks(name, expected, last, why), {
     code: CHECKS_FAILED,
@@ -182,13 +193,8 @@ function toFailure(
   });
 }
 
-/** Says how to accept the differences that the checks have found. Returns '' unless that would make all checks pass. */
-export function howToAccept(name: string, failed: readonly HostCheck[]): string {
-  const ids = failed.flatMap(({ acceptable = [] }) => acceptable);
-  if (ids.length === 0 || failed.some(({ acceptable }) => !acceptable)) return '';
-  const condition = ids.every((id) => id.startsWith(OWN_CHECK))
-    ? 'the check itself is wrong'
-    : 'that is intended';
-  const costs = failed.map(({ cost }) => cost);
-  return joinClauses(...costs, `If ${condition}, run \`${acceptCommand(name, ids)}\` and resume the run`);
+function howToAccept(name: string, findings: CheckFindings | undefined): string | undefined {
+  if (findings?.acceptable === undefined) return undefined;
+  const { label, command } = acceptAction(name, findings.acceptable);
+  return `${label}, run \`${command}\` and resume the run`;
 }

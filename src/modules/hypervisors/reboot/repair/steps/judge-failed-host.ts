@@ -20,6 +20,7 @@ import { bootTimeoutOf } from '../../../options/boot-timeout.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { withAnswer } from '../../../tables/merge-last-seen.ts';
+import type { CheckFindings } from '../../../tables/reboots.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { PACKAGE_MANAGERS } from '../../../updates/package-managers/package-managers.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
@@ -30,8 +31,9 @@ import {
   type BootReply,
   describeFailedChecks,
   describeWrongKernel,
+  summarizeFailedChecks,
 } from '../../boot-checks/post-reboot-checks.ts';
-import { howToAccept, type Inspection, verifyBoot } from '../../boot-checks/steps/verify-boot.ts';
+import { type Inspection, verifyBoot } from '../../boot-checks/steps/verify-boot.ts';
 import {
   beginWatchingForCrashes,
   type CheckingClients,
@@ -72,7 +74,8 @@ export async function judgeFailedHost(
     name,
     key,
     expected: {},
-    advisesAccept: expected.bootId !== undefined,
+    wasRebooted: expected.bootId !== undefined,
+    isUnrecorded: host.isUnrecorded,
     backWithinMinutes: bootTimeoutOf(ctx.options, expected.state?.model ?? null),
     inspector: (scope) => createRepairInspector(ctx, scope, host),
     async onPassed(scope, boot) {
@@ -111,7 +114,7 @@ async function renewAnswer(ctx: Context<RebootSettings>, scope: StepScope, name:
 }
 
 type PresentState =
-  | { readonly kind: 'away' | 'broken'; readonly why: string }
+  | { readonly kind: 'away' | 'broken'; readonly why: string; readonly findings?: CheckFindings }
   | { readonly kind: 'sound'; readonly boot: HostBoot };
 
 /** One round of the same checks, which changes nothing and awaits no heartbeats. Without `work`, the host need only answer. */
@@ -127,19 +130,22 @@ export async function findPresentState(
       kind: 'away',
       why: `${name} ${service?.up ? 'reports to Nova, but cannot be reached over SSH' : 'answers neither Nova nor SSH'}`,
     };
-  const why =
-    judgeReach(reading) === 'only-ssh'
-      ? `${name} answers over SSH, but its compute service does not report to Nova`
-      : work && (await whyStillBroken(ctx, scope, { ...work, name }, answer.boot));
-  return why === undefined ? { kind: 'sound', boot: answer.boot } : { kind: 'broken', why };
+  if (judgeReach(reading) === 'only-ssh')
+    return {
+      kind: 'broken',
+      why: `${name} answers over SSH, but its compute service does not report to Nova`,
+    };
+  const findings = work && (await findWhatIsStillBroken(ctx, scope, { ...work, name }, answer.boot));
+  if (findings === undefined) return { kind: 'sound', boot: answer.boot };
+  return { kind: 'broken', why: describeFailedChecks(name, {}, undefined, findings.faults), findings };
 }
 
-async function whyStillBroken(
+async function findWhatIsStillBroken(
   ctx: CheckingClients,
   scope: CheckingScope,
   host: FailedHost,
   boot: HostBoot,
-): Promise<string | undefined> {
+): Promise<CheckFindings | undefined> {
   const { name, expected } = host;
   const { checks, outage } = await createRepairInspector(ctx, scope, host)(boot);
   if (outage !== undefined) throw new CallError(outage, { retryable: true, sent: true });
@@ -152,9 +158,7 @@ async function whyStillBroken(
     ...dead.map((binary) => ({ name: binary, ok: false, saw: `the network agent ${binary} is not alive` })),
   ];
   if (failed.length === 0) return undefined;
-  const advice = expected.bootId === undefined ? undefined : howToAccept(name, failed);
-  const faults = joinClauses(...new Set(failed.map(({ saw }) => saw)), advice);
-  return describeFailedChecks(name, {}, undefined, faults);
+  return summarizeFailedChecks(failed, { wasRebooted: expected.bootId !== undefined });
 }
 
 function createRepairInspector(

@@ -47,7 +47,7 @@ export const ADVICE = {
   failedChecks: /failed its checks|too late for its checks/,
   endMaintenance: /nightshift undrain (\S+)/,
   enableHost: /Enable it in Nova/,
-  otherChoices: /Other choices\W+nightshift why (\S+)/,
+  otherChoices: /Other choices.*\s*nightshift why (\S+)/,
   otherWay: /Or enable it yourself\W.*/g,
   changeSettings: /Set these keys and reload/,
   addCapacity: /\b[Aa]dd (?:a hypervisor|or free|that capacity)|\badds? \d[\d,.]* [GT]iB/,

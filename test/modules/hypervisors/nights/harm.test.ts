@@ -171,7 +171,7 @@ it.for(['live', 'cold'])(
     });
 
     expect(report?.headline).toMatch(
-      /There is no safe target\. The rollout of kernel (\S+) is stopped, so no server is migrated to hv\d.* run: nightshift reset-breaker 'kernel \1' --reason '…'/,
+      /There is no safe target\. The rollout of kernel (\S+) is stopped, so no server is migrated to hv\d.* run: nightshift reset-breaker 'kernel \1-amd64' --reason '…'/,
     );
     expect(site.events('guest died')).toHaveLength(1);
   },

@@ -47,7 +47,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
     expect(inClone.length).toBeLessThan(24);
     expect(inClone.filter((line) => line.length > 80)).toEqual([]);
     expect(screen.join('\n')).toMatch(
-      /Pakiti.*verified.*gpu-308.*Defragmentation has emptied.*kill -9.*repeated no migration.*empty ones first.*should be met/s,
+      /Pakiti.*verified.*gpu-308.*Defragmentation has emptied.*kill -9.*repeated no migration.*empty ones first.*in time for the deadline/s,
     );
   });
 

@@ -41,7 +41,7 @@ describe('the demo', () => {
     const patched = hypervisors('demo').filter(({ boot }) => boot.kernel === NEW_KERNEL);
     expect(out).toMatch(
       new RegExp(
-        `^${patched.length} of 8 hypervisors are patched.* should be met.* Nothing needs attention`,
+        `^${patched.length} of 8 hypervisors are patched.* in time for the deadline.* Nothing needs attention`,
         'm',
       ),
     );

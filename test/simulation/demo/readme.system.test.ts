@@ -173,7 +173,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('a visitor with the files of the
     const { exit, out, err } = await demo(...printed('--fleet')).ended;
 
     expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
-    expect(out).toMatch(/node1 is back in service.*2 of 2 hypervisors are patched/s);
+    expect(out).toMatch(/node1 is back in service.*All 2 hypervisors are patched/s);
     expect(loadState(join(home, 'demo/cloud.json'))!.state.hypervisors).toMatchObject({
       node1: { boots: 1 },
       node2: { boots: 1 },

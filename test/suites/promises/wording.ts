@@ -5,11 +5,13 @@ import { START } from './site/start.ts';
 
 /** A check is blind once its pattern has stopped matching, so the kept stories must together match each of these. */
 export const CLAIMS = {
-  patchedCount: /(\d+) of (\d+) (?:hypervisors? |machines? )?(?:is|are) patched(?! against)/,
+  patchedCount:
+    /(?:All |(?=\d+ of ))(\d+)(?: of \d+)? (?:hypervisors? |machines? )?(?:is|are) patched(?! against)/,
   protectedCount: /(CVE-[\d-]+) (?:All )?(\d+)(?: of \d+)? (?:hypervisors?|machines?) (?:is|are) patched/g,
   patchedHost: /^\S+ is patched\./,
   ownersNotified: /owner has been notified/,
-  shouldBeMet: /deadline of \w{3} (\d+ \w{3}) should be met/g,
+  shouldBeMet:
+    /(?:in time for the deadline of|should be met; the next is|deadline of(?= \w{3} \d+ \w{3} should be met)) \w{3} (\d+ \w{3})/g,
   deadlinePassed: /deadline of \w{3} \d+ \w{3} has passed/,
   shouldBeDone: /should be done by \w{3} (\d+ \w{3})/g,
   hostOfServer: /(\S+) should be rebooted by \w{3} (\d+ \w{3})(?: \d{4})? (\d\d:\d\d)/,

@@ -2,7 +2,7 @@
 
 import { formatDay } from '../../../common/format.ts';
 import type { JobSummary, SummarizeJob } from '../../../core/console/job-summaries.ts';
-import { joinSentences } from '../../../core/reports/text.ts';
+import { joinSentences, type ReportText } from '../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import {
   type DeadlineOutlook,
@@ -15,7 +15,8 @@ import { describeExceptions, describeFleet } from '../outlook/fleet/fleet-outloo
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { summarizeRule } from '../outlook/standing-rule/rule-report.ts';
 import { parseForecastTimes } from '../tables/forecasts.ts';
-import { describeRepositoryDates } from './deadlines/repository-dates.ts';
+import { describeContentDate, describeContentDateIfOld } from '../updates/patched/describe-updates.ts';
+import { listRepositoryDates } from './deadlines/repository-dates.ts';
 
 const OUTLOOKS = {
   [Outlook.overdue]: 'has passed',
@@ -68,19 +69,24 @@ function describeProspect(outlook: DeadlineOutlook): string {
   return OUTLOOKS[outlook.kind];
 }
 
+/** Only the facts in JSON have the date of repositories that are fresh. */
 function describeHypervisors(view: FleetView): Pick<JobSummary, 'text' | 'facts'> {
   const { rule, hypervisors, forecast, now } = view;
   const hasRuleCounts = rule !== undefined && hypervisors.length > 0;
-  const ofRule = rule ? summarizeRule(rule, view) : '';
-  const ofFleet = hasRuleCounts
-    ? describeExceptions(hypervisors)
-    : joinSentences([
-        describeFleet(hypervisors, forecast && parseForecastTimes(forecast), now),
-        describeRepositoryDates(hypervisors, view),
-      ]);
+  const describe = (describeDates: typeof describeContentDate): [ofRule: string, ofFleet: ReportText] => [
+    rule ? summarizeRule(rule, view, describeDates) : '',
+    hasRuleCounts
+      ? describeExceptions(hypervisors)
+      : joinSentences([
+          describeFleet(hypervisors, forecast && parseForecastTimes(forecast), now),
+          describeDates(listRepositoryDates(hypervisors, view), view),
+        ]),
+  ];
+  const [ofRule, ofFleet] = describe(describeContentDate);
   const facts = [
     { subject: 'Patching', text: ofRule },
     { subject: 'Hypervisors', text: ofFleet },
   ].filter(({ text }) => text !== '');
-  return { text: hasRuleCounts ? joinSentences([ofRule, ofFleet]) : ofFleet, facts };
+  const brief = describe(describeContentDateIfOld);
+  return { text: hasRuleCounts ? joinSentences(brief) : brief[1], facts };
 }

@@ -28,7 +28,7 @@ it('patches in time, mails only on the mornings after work, and keeps the eviden
   await site.dryRun();
   expect((await SHOW_STATUS.run({}, site.context())).facts[0]).toEqual({
     label: 'Patching',
-    text: '0 of 2 hypervisors are patched. 2 are due. The deadline of Mon 18 Jan should be met. 2 hypervisors should be done by Tue 12 Jan.',
+    text: '0 of 2 hypervisors are patched. Both should be done by Tue 12 Jan, in time for the deadline of Mon 18 Jan.',
   });
 
   for (let night = 0; night < 3; night += 1) await site.night();
@@ -58,22 +58,22 @@ it.each([
   [
     { install: 'needed' },
     'This round would take 1 night, no live migrations and no restarts of servers. 2 hypervisors need a reboot. 2 would be rebooted in this run.',
-    'The deadline of Mon 18 Jan should be met. 2 hypervisors should be done by Mon 11 Jan.',
+    '0 of 2 hypervisors are patched. Both should be done by Mon 11 Jan, in time for the deadline of Mon 18 Jan.',
   ],
   [
     {},
     'No hypervisor can be patched by a reboot alone.',
-    'The deadline of Mon 18 Jan will be missed for hv1 and hv2 unless somebody acts. Nightshift installs no updates until you add `install: needed` to the options of reboot-hypervisors.',
+    '0 of 2 hypervisors are patched and 2 are due. The deadline of Mon 18 Jan will be missed for hv1 and hv2 unless somebody acts. Nightshift installs no updates until you add `install: needed` to the options of reboot-hypervisors.',
   ],
 ])(
   'leads the first dry run with its cost and the state of the rule (%j)',
-  async (options, headline, rest) => {
+  async (options, headline, progress) => {
     await using site = await openWithUpdate({ top: { patchWithin: '7d' }, options });
 
     const { report } = await site.dryRun();
 
     expect(report?.headline).toBe(headline);
-    expect(report?.sections?.[0]?.text).toBe(`0 of 2 hypervisors are patched. 2 are due. ${rest}`);
+    expect(report?.sections?.[0]?.text).toBe(progress);
   },
 );
 

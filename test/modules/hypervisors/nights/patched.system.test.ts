@@ -196,7 +196,7 @@ it.for([top, {}])(
     ]);
     const { facts } = await SHOW_STATUS.run({}, site.context());
     expect(facts.map(({ text }) => text).join(' ')).toMatch(
-      /2 of 2 (hypervisors )?are patched\. The repositories are from \w+ \d+ Jan/,
+      /(2 of 2|All 2 hypervisors) are patched\. The repositories are from \w+ \d+ Jan/,
     );
   },
 );

@@ -40,7 +40,7 @@ export const DATES_ARE_TRUE: Checks = {
         );
         yield {
           isKept: late === undefined,
-          fault: `on ${stamp(at)}, status said that the ${claim}. Nothing has happened since, but ${late?.host.name} is late`,
+          fault: `on ${stamp(at)}, status said "${claim}". Nothing has happened since, but ${late?.host.name} is late`,
         };
       }
   },

@@ -40,8 +40,6 @@ export interface DeadlineOutlook {
   readonly atRisk: readonly DueMachine[];
   /** The machines at risk that miss `deadline` itself, and not a later due date. */
   readonly missingDeadline: readonly DueMachine[];
-  /** When the last machine that has a date should be patched. */
-  readonly finish: EpochMs | undefined;
 }
 
 /** Whether the machine has a date, and that date misses its deadline. */
@@ -71,7 +69,6 @@ export function judgeDeadline(machines: readonly DueMachine[], now: EpochMs): De
     deadline,
     atRisk: withoutDuplicates(atRisk),
     missingDeadline: withoutDuplicates(missingDeadline),
-    finish: lastDate(machines.map(({ estimate }) => estimate)),
   };
 }
 
@@ -121,10 +118,16 @@ export function describeOutlook(outlook: DeadlineOutlook, date: string): string 
   }
 }
 
-/** Answers "will we make it?". */
-export function describeDeadline(machines: readonly DueMachine[], { now, zone }: Present): string {
+/** Answers "will we make it?". `subject` stands for all of these machines, as in "The other 2". */
+export function describeDeadline(
+  machines: readonly DueMachine[],
+  present: Present,
+  subject?: string,
+): string {
+  const { now, zone } = present;
   const outlook = judgeDeadline(machines, now);
   if (outlook === undefined) return '';
+  if (outlook.kind === Outlook.onTrack) return describeOnTrack(machines, present, subject);
   const day = (time: EpochMs): string => formatDay(time, zone, now);
   const sentences = [describeOutlook(outlook, day(outlook.deadline))];
   const earliestUndated = Math.min(
@@ -132,12 +135,34 @@ export function describeDeadline(machines: readonly DueMachine[], { now, zone }:
   );
   if (earliestUndated < outlook.deadline && day(earliestUndated) !== day(outlook.deadline))
     sentences.push(`There is no forecast yet for the earlier deadline of ${day(earliestUndated)}.`);
-  const next = judgeNextDeadline(machines, { now, zone });
+  const next = judgeNextDeadline(machines, present);
   if (next !== undefined) sentences.push(describeOutlook(next, day(next.deadline)));
+  return [...sentences, ...describeFinish(machines, present)].join(' ');
+}
+
+/** The last machine can be done after the first deadline, if its own is later. */
+function describeOnTrack(machines: readonly DueMachine[], { now, zone }: Present, subject?: string): string {
+  const day = (time: EpochMs): string => formatDay(time, zone, now);
+  const deadline = Math.min(...machines.map(({ dueAt }) => dueAt));
+  const finish = lastDate(machines.map(({ estimate }) => estimate))!;
+  const done = `${subject ?? countMachines(withoutDuplicates(machines))} should be done by ${day(finish)}`;
+  if (finish <= deadline) return `${done}, in time for the deadline of ${day(deadline)}.`;
+  const first = withoutDuplicates(machines.filter(({ dueAt }) => day(dueAt) === day(deadline)));
+  return `${done}. Every deadline should be met; the next is ${day(deadline)}, for ${first.length} of them.`;
+}
+
+/** Follows sentences about the machines that are not on track, so it says whether it means those or others. */
+function describeFinish(machines: readonly DueMachine[], { now, zone }: Present): string[] {
+  const finish = lastDate(machines.map(({ estimate }) => estimate));
+  if (finish === undefined) return [];
   const dated = withoutDuplicates(machines.filter(({ estimate }) => estimate.kind === 'dated'));
-  if (outlook.finish !== undefined)
-    sentences.push(`${countMachines(dated)} should be done by ${day(outlook.finish)}.`);
-  return sentences.join(' ');
+  const offTrack = new Set(
+    machines.filter((machine) => judgeMachine(machine, now) !== Outlook.onTrack).map(({ name }) => name),
+  );
+  const by = `should be done by ${formatDay(finish, zone, now)}.`;
+  if (!dated.some(({ name }) => offTrack.has(name))) return [`${formatCount(dated.length, 'other')} ${by}`];
+  if (dated.length === 1) return [`${dated[0]!.name} ${by}`];
+  return [`In all, ${countMachines(dated)} ${by}`];
 }
 
 /** Returns the earliest due date of each machine, by its name. */

@@ -7,8 +7,11 @@ import { formatText } from '../../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
 import { RENEW } from '../../updates/patched/describe-patch-verdict.ts';
-import { describeContentDate } from '../../updates/patched/describe-updates.ts';
-import { countMachines, describeDeadline } from '../deadlines/deadline-outlook.ts';
+import {
+  type describeContentDate,
+  describeContentDateIfOld,
+} from '../../updates/patched/describe-updates.ts';
+import { countMachines, describeDeadline, judgeDeadline, Outlook } from '../deadlines/deadline-outlook.ts';
 import { describeMachine } from './describe-machine.ts';
 import {
   installsUpdates,
@@ -36,23 +39,40 @@ const TITLES: Readonly<Record<RuleState, string>> = {
   'up-to-date': 'Patched',
 };
 
-/** `171 of 186 machines are patched. 15 are due. The deadline of Mon 18 Jan should be met. …` */
-export function summarizeRule({ machines, dueMachines }: RuleStatus, view: Present): string {
+/** `171 of 186 machines are patched. The other 15 should be done by Tue 12 Jan, in time for the deadline of Mon 18 Jan.` */
+export function summarizeRule(
+  { machines, dueMachines }: RuleStatus,
+  view: Present,
+  describeDates: typeof describeContentDate = describeContentDateIfOld,
+): string {
   if (machines.length === 0) return 'No machine has been checked yet.';
-  const count = (wanted: RuleState): number => machines.filter(({ state }) => state === wanted).length;
+  const inState = (wanted: RuleState) => machines.filter(({ state }) => state === wanted);
+  const [done, due] = [inState('up-to-date'), inState('due').length];
+  // The sentence on the deadline then counts them.
+  const areAllOnTrack =
+    judgeDeadline(dueMachines, view.now)?.kind === Outlook.onTrack &&
+    new Set(dueMachines.map(({ name }) => name)).size === due;
   const others = (['overdue', 'due', 'unknown', 'out-of-service'] as const)
-    .filter((state) => count(state) > 0)
-    .map((state) => `${formatCount(count(state), 'is', 'are')} ${TITLES[state].toLowerCase()}`);
-  const done = count('up-to-date');
+    .filter((state) => inState(state).length > 0 && !(state === 'due' && areAllOnTrack))
+    .map((state) => `${formatCount(inState(state).length, 'is', 'are')} ${TITLES[state].toLowerCase()}`);
   return [
-    `${done} of ${countMachines(machines)} ${done === 1 || machines.length === 1 ? 'is' : 'are'} patched.`,
-    others.length > 0 && `${formatList(others)}.`,
-    describeDeadline(dueMachines, view),
-    describeContentDate(listContentDates(machines.filter(({ state }) => state === 'up-to-date')), view),
+    `${formatList([countPatched(done.length, machines), ...others])}.`,
+    describeDeadline(dueMachines, view, areAllOnTrack ? nameTheRest(due, machines.length) : undefined),
+    describeDates(listContentDates(done), view),
     describeContainers(machines),
   ]
     .filter(Boolean)
     .join(' ');
+}
+
+function countPatched(count: number, machines: readonly MachineUnderRule[]): string {
+  if (count === machines.length && count > 1) return `All ${countMachines(machines)} are patched`;
+  return `${count} of ${countMachines(machines)} ${count === 1 || machines.length === 1 ? 'is' : 'are'} patched`;
+}
+
+function nameTheRest(count: number, total: number): string {
+  if (count === total) return ['It', 'Both'][count - 1] ?? `All ${count}`;
+  return count === 1 ? 'The other one' : `The other ${count}`;
 }
 
 function describeContainers(machines: readonly MachineUnderRule[]): string {

@@ -2,6 +2,7 @@
 
 import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import type { PackageRole, UpdateStatus } from '../../tables/updates.ts';
 import { FRESH_LISTS_SECONDS, refreshFailed } from '../required-fixes/missing-fix.ts';
@@ -63,6 +64,14 @@ export function describeContentDate(dates: readonly EpochMs[], { now, zone }: Pr
   if (dates.length === 0) return '';
   const [oldest, newest] = [Math.min(...dates), Math.max(...dates)].map((at) => formatDay(at, zone, now));
   return `The repositories are from ${oldest}${oldest === newest ? '' : ' or later'}.`;
+}
+
+/** A distribution is often silent for a long weekend. */
+const FRESH_CONTENT_MS = 5 * DAY_MS;
+
+/** Fresh repositories are normal, so the short texts say nothing about them. */
+export function describeContentDateIfOld(dates: readonly EpochMs[], present: Present): string {
+  return present.now - Math.min(...dates) > FRESH_CONTENT_MS ? describeContentDate(dates, present) : '';
 }
 
 export function describeStaleContent(seconds: number): string {

@@ -53,7 +53,7 @@ it('says that the hosts get the correction, and no longer that they go back', as
   const view = await site.view();
   expect(describeWayBack(view)).toContain('should get its correction');
   expect(describeFix(view.fixes[0]!, view).headline).toMatch(
-    /has yet to replace .* on gpu1 and gpu2.*should be met/,
+    /has yet to replace .* on gpu1 and gpu2.*in time for the deadline/,
   );
 });
 

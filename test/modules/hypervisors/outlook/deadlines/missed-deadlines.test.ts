@@ -28,9 +28,31 @@ it('names the machines that miss a deadline, apart from those with a later one',
 
 it('counts a machine with two deadlines once', () => {
   expect(describeDeadline([LATE, { ...LATE, dueAt: 9 * DAY_MS }], NOW)).toContain(
-    '1 hypervisor should be done',
+    'for gpu1. gpu1 should be done',
   );
 });
+
+it.for([
+  [[9, 9], '2 hypervisors should be done by Tue 6 Jan, in time for the deadline of Sat 10 Jan.'],
+  [
+    [3, 9],
+    '2 hypervisors should be done by Tue 6 Jan. Every deadline should be met; the next is Sun 4 Jan, for 1 of them.',
+  ],
+  [
+    [1, 9],
+    'The deadline of Fri 2 Jan will be missed for hv1. In all, 2 hypervisors should be done by Tue 6 Jan.',
+  ],
+] as const)(
+  'says which machines a date is for, if they are due on the days %j',
+  ([[first, second], text]) => {
+    const machines = [
+      { name: 'hv1', dueAt: first * DAY_MS, estimate: patchedBy(2 * DAY_MS) },
+      { name: 'hv2', dueAt: second * DAY_MS, estimate: patchedBy(5 * DAY_MS) },
+    ];
+
+    expect(describeDeadline(machines, NOW)).toBe(text);
+  },
+);
 
 it('plans a machine with two deadlines for the earlier one', () => {
   const later = { ...LATE, dueAt: 9 * DAY_MS };
@@ -133,7 +155,7 @@ it.each([
   ];
 
   expect(describeDeadline(machines, NOON)).toBe(
-    `${blocked} The deadline of Sat 10 Jan should be met. 1 hypervisor should be done by Sat 3 Jan.`,
+    `${blocked} The deadline of Sat 10 Jan should be met. 1 other should be done by Sat 3 Jan.`,
   );
 });
 

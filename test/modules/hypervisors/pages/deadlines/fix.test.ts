@@ -113,7 +113,7 @@ it('answers first whether the standing rule will be met, and has the forecast in
 
   const { text } = await (await kim.open('/hypervisors')).follow('Security updates');
 
-  expect(text).toMatch(/The deadline of [^.]+ should be met.*\(forecast\).*hv02 ?kernel 6.1.119-1 ?Due/s);
+  expect(text).toMatch(/in time for the deadline of .*\(forecast\).*hv02 ?kernel 6.1.119-1 ?Due/s);
   expect((await kim.open('/compliance/updates?from=2021-01-01&to=2021-01-31')).text).toContain(
     'No update was recorded',
   );

@@ -5,7 +5,7 @@ import { stamp } from '../promises/checker/check.ts';
 import type { Occurrence } from '../promises/site/history.ts';
 import type { DeliveredMail } from '../promises/site/relay.ts';
 import { START } from '../promises/site/start.ts';
-import { CLAIMS, flatText, mentions } from '../promises/wording.ts';
+import { CLAIMS, flatText, isNightReport, mentions } from '../promises/wording.ts';
 import type { Figure } from './figures.ts';
 import { followFirmNotices, type Life, patchedAt, type Round } from './life-figures.ts';
 
@@ -51,14 +51,15 @@ const MOST_BROKEN_NOTICES = 0.1;
 const FOR_AN_OWNER = /^advised resize /;
 /** A Message-ID names the job, except that of a release's mail, which names the release. */
 const OTHER_JOBS = /defragment-hypervisors|patch-compliance|watch-announcements|^<release\./;
-const MOST_WORDS = { status: 300, mail: 500 };
+const MOST_WORDS = { status: { median: 120, longest: 300 }, mail: { median: 120, longest: 400 }, week: 900 };
+const LONGEST_SUBJECT = 78;
 /** Nightshift gives up on a migration or a boot within this time, and reports that. */
 const REPORTED_WITHIN_MS = 3 * HOUR_MS;
 
 export function countCosts(bill: Bill): Row[] {
   const restarts = bill.restarts.filter(({ hasGpu }) => !hasGpu);
   const overloaded = new Set(bill.overloads.map(({ hypervisor }) => hypervisor));
-  const mornings = bill.operatorMails.filter(({ subject }) => CLAIMS.nightReport.test(subject));
+  const mornings = bill.operatorMails.filter(isNightReport);
   return [
     countCommands(bill),
     none(
@@ -90,8 +91,15 @@ export function countCosts(bill: Bill): Row[] {
     },
     countMigrations(bill),
     countMails(bill),
-    countWords('Words in `status`', bill.statuses, MOST_WORDS.status),
-    countWords('Words in the morning mail', mornings, MOST_WORDS.mail),
+    countWeeklyWords(bill),
+    judgeLengths('Words in the morning mail', mornings, MOST_WORDS.mail),
+    judgeLengths('Words in `status`', bill.statuses, MOST_WORDS.status),
+    none(
+      `Subjects to operators of more than ${LONGEST_SUBJECT} characters`,
+      bill.operatorMails
+        .filter(({ subject }) => subject.length > LONGEST_SUBJECT)
+        .map(({ at, subject }) => ({ at, cause: `${subject.length} characters: ${subject}` })),
+    ),
     none(
       'Checks of the promises that failed',
       bill.breaches.map(({ at, check, fault }) => ({ at, cause: `${check}: ${fault}` })),
@@ -285,12 +293,10 @@ function countMigrations({ events, hypervisors, gpuNodes, servers, gpuServers }:
 /** Besides the report of a night, a real failure or a silence allows two mails: one when it begins, and one when it ends. */
 function countMails(bill: Bill): Row {
   const counted = new Set(
-    bill.operatorMails.filter(
-      ({ subject }) => CLAIMS.nightReport.test(subject) || !CLAIMS.warning.test(subject),
-    ),
+    bill.operatorMails.filter((mail) => isNightReport(mail) || !CLAIMS.warning.test(mail.subject)),
   );
   const alerts = bill.operatorMails.filter(
-    (mail) => !CLAIMS.nightReport.test(mail.subject) && !bill.falseAlarms.includes(mail),
+    (mail) => !isNightReport(mail) && !bill.falseAlarms.includes(mail),
   );
   const allowTwo = ({ from, until }: Period, names: readonly string[]): void => {
     const about = alerts
@@ -314,19 +320,48 @@ function countMails(bill: Bill): Row {
   return total('Mails to operators', bill.operatorMails.length, allowance, costs);
 }
 
-function countWords(what: string, texts: Bill['statuses'], most: number): Row {
-  const counts = texts.map(({ at, text }) => ({ at, words: text.match(/\S+/g)?.length ?? 0 }));
-  const costs = counts
-    .filter(({ words }) => words > most)
-    .map(({ at, words }) => ({ at, cause: `${words} words` }));
+function countWords(text: string): number {
+  return text.match(/\S+/g)?.length ?? 0;
+}
+
+/** Subjects count too. A week that has begun counts as a whole one. */
+function countWeeklyWords({ operatorMails, endedAt }: Bill): Row {
+  const weekOf = (at: number): number => Math.floor(dayOf(at) / 7);
+  const wordsIn = (mails: readonly DeliveredMail[]): number => sum(mails.map(flatText).map(countWords));
+  const average = wordsIn(operatorMails) / (weekOf(endedAt) + 1);
   return {
-    what,
-    figure: `${Math.max(0, ...counts.map(({ words }) => words))}`,
-    bar: `≤ ${most}`,
+    what: 'Words that operators get by mail in a week, on average',
+    figure: average.toFixed(0),
+    bar: `≤ ${MOST_WORDS.week}`,
+    met: average <= MOST_WORDS.week,
+    how: `in ${operatorMails.length} mails`,
+    costs: Array.from(Map.groupBy(operatorMails, ({ at }) => weekOf(at)).values(), (mails) => ({
+      at: mails[0]!.at,
+      cause: `${wordsIn(mails)} words in the ${mails.length} mails of that week`,
+    })),
+  };
+}
+
+/** Of an even number of texts, the median is the longer of the middle two. */
+function judgeLengths(
+  what: string,
+  texts: Bill['statuses'],
+  most: Record<'median' | 'longest', number>,
+): Row {
+  const counts = texts.map(({ at, text }) => ({ at, words: countWords(text) }));
+  const sorted = counts.map(({ words }) => words).toSorted((a, b) => a - b);
+  const [median = 0, longest = 0] = [sorted[Math.floor(sorted.length / 2)], sorted.at(-1)];
+  const limit = median > most.median ? most.median : most.longest;
+  return {
+    what: `${what}: the median; the longest`,
+    figure: `${median}; ${longest}`,
+    bar: `≤ ${most.median}; ${most.longest}`,
     // Mails that are no longer recognised must not pass for short ones.
-    met: counts.length > 0 && costs.length === 0,
-    how: `the longest of ${counts.length}`,
-    costs,
+    met: counts.length > 0 && median <= most.median && longest <= most.longest,
+    how: `of ${counts.length}`,
+    costs: counts
+      .filter(({ words }) => words > limit)
+      .map(({ at, words }) => ({ at, cause: `${words} words` })),
   };
 }
 

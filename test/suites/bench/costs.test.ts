@@ -93,6 +93,8 @@ describe('the table of costs', () => {
   const mail = (at: number, subject: string, text = '') => ({ at, to: 'operators', subject, text });
   const typed = (what: string, subject: string) => ({ what: `advised ${what}`, subject, from: night(3) });
   const REPORT = mail(night(1, 300), '1 hypervisor rebooted (night of 12 January)');
+  const ofLengths = (...lengths: number[]) =>
+    lengths.map((words, day) => ({ ...REPORT, at: night(day), text: 'word '.repeat(words) }));
   const REBOOT = { what: 'reboot asked', at: night(1), hypervisor: 'hv1' } as const;
   const BOOT = { what: 'booted', at: night(1, 5), hypervisor: 'hv1', kernel: '6.1.0-51-amd64' } as const;
   const MOVE = { what: 'moved', at: night(1), server: 'a', from: 'hv1', to: 'hv2' } as const;
@@ -128,7 +130,7 @@ describe('the table of costs', () => {
     falseAlarms: [],
     overloads: [],
     needlessPairs: [],
-    statuses: [{ at: night(1), text: 'word '.repeat(300) }],
+    statuses: [{ at: night(1), text: 'word '.repeat(120) }],
   };
   const LATE = { rounds: [{ ...FREE.rounds[0]!, dueAt: night(1, 1) }] };
   const DIED = {
@@ -197,8 +199,16 @@ describe('the table of costs', () => {
       { operatorMails: [SILENT, SILENT, BACK, REPORT].map((one) => ({ ...one })), silences: [SILENCE] },
       'Mails',
     ],
-    ['a long status', { statuses: [{ at: night(1), text: 'word '.repeat(301) }] }, 'Words in `status`'],
-    ['a long report', { operatorMails: [{ ...REPORT, text: 'word '.repeat(501) }] }, 'Words in the morning'],
+    ['one long status', { statuses: ofLengths(1, 1, 301) }, 'Words in `status`'],
+    ['a status that is usually long', { statuses: ofLengths(1, 121) }, 'Words in `status`'],
+    ['one long report', { operatorMails: ofLengths(1, 1, 401) }, 'Words in the morning'],
+    ['a report that is usually long', { operatorMails: ofLengths(1, 121) }, 'Words in the morning'],
+    [
+      'many words in other mails',
+      { operatorMails: [REPORT, mail(night(2), 'A release', 'word '.repeat(3 * 900))] },
+      'Words that operators get',
+    ],
+    ['a long subject', { operatorMails: [REPORT, mail(night(2), 'x'.repeat(79))] }, 'Subjects'],
     ['a breach', { breaches: [{ promise: 1, check: '', at: night(1), fault: '' }] }, 'Checks'],
   ])('counts %s, with its cause', (_, change, row) => {
     expect(missed(change)).toMatchObject([{ what: expect.stringContaining(row), costs: [{}] }]);
@@ -224,6 +234,8 @@ describe('the table of costs', () => {
   });
 
   it('misses the goal for morning mails if it recognises none', () => {
-    expect(missed({ operatorMails: [] })).toMatchObject([{ what: 'Words in the morning mail' }]);
+    expect(missed({ operatorMails: [] })).toMatchObject([
+      { what: expect.stringContaining('Words in the morning mail') },
+    ]);
   });
 });

@@ -6,7 +6,7 @@ import { tellsOfHarm } from '../promises/checker/harm.ts';
 import { CAMPAIGN, OPERATORS } from '../promises/site/settings.ts';
 import type { Site } from '../promises/site/site.ts';
 import { type Status, textOf } from '../promises/views.ts';
-import { CLAIMS, mentions } from '../promises/wording.ts';
+import { CLAIMS, isNightReport, mentions } from '../promises/wording.ts';
 import { MISHAPS, type Mishap } from './bad-luck.ts';
 import type { BadLuckCell, Outcome } from './cells.ts';
 import { isPatched, listen, openSmallSite, passNight, publish, readStops, type Trace } from './small-site.ts';
@@ -76,7 +76,7 @@ async function listDemands({ readJson }: Site, excusedHost: string | undefined):
 /** Operators get a line in the morning mail, and no alarm. */
 function listAlarms({ relay }: Site, { concernsOwner }: Mishap): string[] {
   return relay.mails
-    .filter(({ to, subject }) => (to === OPERATORS ? !CLAIMS.nightReport.test(subject) : !concernsOwner))
+    .filter((mail) => (mail.to === OPERATORS ? !isNightReport(mail) : !concernsOwner))
     .filter((mail) => CLAIMS.missingSign.test(mail.subject) || tellsOfHarm(mail))
     .map(({ to, subject }) => `${to} was alarmed: ${subject}`);
 }

@@ -19,7 +19,8 @@ export const CLAIMS = {
   nextCampaign: /campaign starts on \w{3} (\d+ \w{3})/g,
   tonight: /It should reboot (.+?)\./,
   lastNight: /Nightshift rebooted (no|\d+) hypervisors?\..* (No|\d+) servers? (?:was|were) shut down/,
-  nightReport: /\(night of /,
+  /** A morning mail whose subject is a warning or a reminder still ends with the page of its night. */
+  nightReport: /\(night of |See the night: \S+\/nights\//,
   warning: /at risk of missing|overdue/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
   allIsWell: /Nothing needs attention/,
@@ -58,6 +59,10 @@ export const ADVICE = {
 /** Mails wrap their lines anywhere. */
 export function flatText({ subject, text }: DeliveredMail): string {
   return `${subject} ${text}`.replaceAll(/\s+/g, ' ');
+}
+
+export function isNightReport(mail: DeliveredMail): boolean {
+  return CLAIMS.nightReport.test(flatText(mail));
 }
 
 export function mentions(text: string, name: string): boolean {

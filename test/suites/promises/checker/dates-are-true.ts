@@ -2,7 +2,7 @@
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import { statusText } from '../views.ts';
-import { ADMISSIONS, CLAIMS, flatText, mentions, readDay, readNews } from '../wording.ts';
+import { ADMISSIONS, CLAIMS, flatText, isNightReport, mentions, readDay, readNews } from '../wording.ts';
 import { type Checks, isNew, logged, newsOf, openNotices, operatorMails, stamp } from './check.ts';
 import { shutdowns } from './harm.ts';
 import {
@@ -86,9 +86,7 @@ export const DATES_ARE_TRUE: Checks = {
   },
 
   *'a night leaves no hypervisor that could go'(look) {
-    for (const mail of operatorMails(look.site, look.since).filter(({ subject }) =>
-      CLAIMS.nightReport.test(subject),
-    ))
+    for (const mail of operatorMails(look.site, look.since).filter(isNightReport))
       yield {
         isKept: !ADMISSIONS.leftFreeHost.test(flatText(mail)),
         fault: `the night of ${stamp(mail.at)} has left a hypervisor, although nothing was in its way`,

@@ -62,7 +62,7 @@ export interface Clients {
   readonly optionsOf?: (job: string) => Readonly<Record<string, unknown>>;
   /** When and where a job acts, by the site's configuration. Absent without a configuration. */
   readonly scheduleOf?: (job: string) => JobSchedule;
-  /** Where the site's other jobs stand, for the morning mail. Absent without a configuration. */
+  /** Where the site's other jobs stand, for a job's own report. Absent without a configuration. */
   readonly summarizeJobs?: (scope: StepScope) => Promise<ReportItem[]>;
   readonly handback: Handback;
 }

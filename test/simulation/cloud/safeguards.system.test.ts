@@ -142,8 +142,9 @@ describe('a campaign with safeguards', () => {
 
     expect(more).toEqual([]);
     expect(mail?.to).toEqual(['ops@example.org']);
-    expect(mail?.subject).toMatch(/] 1 hypervisor rebooted \(/);
-    expect(mail?.text).toContain(run.report?.headline);
+    expect(mail?.subject).toMatch(/] 1 hypervisor patched, nothing to do \(/);
+    expect(mail?.text).toMatch(/hv01 got kernel .* and is back in service/);
+    expect(run.report?.headline).toContain('1 was rebooted');
   });
 
   it('owners are notified a day before their server is stopped, and the server keeps running until then', async () => {

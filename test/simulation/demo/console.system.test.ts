@@ -68,7 +68,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
       new RegExp(`Hypervisors rebooted ?${rebooted} .*Live migrations ?${migrations.length} `),
     );
     expect(mails.map(({ subject }) => subject)).toContainEqual(
-      expect.stringContaining(`${rebooted} hypervisors rebooted`),
+      expect.stringContaining(`${rebooted} hypervisors patched`),
     );
     const notices = mails.filter(({ messageId }) => messageId?.startsWith('<patch-compliance.'));
     expect(new Set(notices.flatMap(({ to }) => [to].flat().map((one) => one?.text))).size).toBe(

@@ -92,12 +92,12 @@ describe('five hypervisors that need a new kernel', () => {
     expect(new Set(ALL.flatMap((name) => domainsOn(name).running))).toEqual(new Set(Object.values(awake)));
   });
 
-  it('a reboot campaign sends one report, which names every hypervisor', () => {
+  it('a reboot campaign sends one report, which counts every hypervisor', () => {
     const mails = site.mails();
 
     expect(mails.map(kindOf)).toEqual(['report']);
     expect(hostsBySection(night.run)).toEqual({ rebooted: ALL });
-    for (const name of ALL) expect(mails[0]?.text).toContain(name);
+    expect(mails[0]?.subject).toContain(`] ${ALL.length} hypervisors `);
   });
 
   it('a second campaign reboots nothing if all hypervisors are up to date', async () => {

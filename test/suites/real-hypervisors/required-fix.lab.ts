@@ -62,9 +62,6 @@ it('installs a kernel that a fix requires, boots it and shows the evidence, alth
   expect(await why()).toMatch(
     new RegExp(`Fixed: 1\\s+${MACHINE} +The kernel package ${fixedVersion} \\(\\S+\\)\\s+is\\s+running`),
   );
-  const mailed = site
-    .mails()
-    .map(({ text }) => text)
-    .join();
-  for (const version of [oldVersion, fixedVersion]) expect(mailed).toContain(version);
+  const reported = JSON.stringify((await site.show(run)).report);
+  for (const version of [oldVersion, fixedVersion]) expect(reported).toContain(version);
 });

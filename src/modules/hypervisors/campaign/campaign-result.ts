@@ -70,6 +70,8 @@ export interface CampaignResult extends CampaignStop {
   /** When the remaining hypervisors will be done. */
   readonly forecast?: string | null;
   readonly turns?: NextTurns;
+  /** The hypervisors that `status` had announced for this night. Absent if a person has started the run. */
+  readonly announced?: readonly string[] | undefined;
   readonly at: EpochMs;
 }
 

@@ -68,12 +68,7 @@ export function reviewSections(review: ServerReview | undefined): ReportSection[
     lossSection(review.lost),
     suspectSection(review.suspects ?? []),
     { key: 'opened-breakers', title: 'What has stopped', items: describeOpenedBreakers(review) },
-    {
-      key: 'volumes',
-      title: 'Volumes that were not detached',
-      state: NEEDS_ATTENTION,
-      items: (review.stillAttached ?? []).flatMap(volumeItems),
-    },
+    volumeSection(review.stillAttached ?? []),
     {
       key: 'watched',
       title: 'Servers afterwards',
@@ -98,6 +93,11 @@ function describeOpenedBreakers({ lost, crashes = [] }: ServerReview): ReportIte
 
 export function describeStaleVolume(volume: string, server: string): string {
   return `The volume ${volume} of ${server} is still attached to its previous hypervisor. The log of cinder-volume has the cause.`;
+}
+
+export function volumeSection(stillAttached: readonly WatchedServer[]): ReportSection {
+  const items = stillAttached.flatMap(volumeItems);
+  return { key: 'volumes', title: 'Volumes that were not detached', state: NEEDS_ATTENTION, items };
 }
 
 function volumeItems({ id, name, staleVolumes = [] }: WatchedServer): ReportItem[] {

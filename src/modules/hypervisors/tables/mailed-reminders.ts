@@ -17,6 +17,19 @@ export function recordUpdateReminderNight({ table }: Scope, night: string): void
   table(MAILED_REMINDERS).set(CAMPAIGN_JOB, night);
 }
 
+/** For each standing fact, the night whose morning mail last told it. */
+export type MailedFacts = Readonly<Record<string, string>>;
+
+const MORNING_MAIL = 'morning mail';
+
+export async function readMailedFacts({ table }: Scope): Promise<MailedFacts> {
+  return JSON.parse((await table(MAILED_REMINDERS).get(MORNING_MAIL)) ?? '{}') as MailedFacts;
+}
+
+export function recordMailedFacts({ table }: Scope, facts: MailedFacts): void {
+  table(MAILED_REMINDERS).set(MORNING_MAIL, JSON.stringify(facts));
+}
+
 /** A pool with too little room, and the number of hypervisors that its zone has. */
 interface FullPool {
   readonly zone?: string | undefined;

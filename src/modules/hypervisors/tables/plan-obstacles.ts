@@ -8,7 +8,7 @@ export const PLAN_OBSTACLES = defineConvertedTable<PlanObstacles>('plan-obstacle
   instants: { at: true },
 });
 
-/** A dry run adds to a hypervisor's row but removes nothing, so that only a night resets the reminders. */
+/** A dry run adds to a hypervisor's row but removes nothing, so that only a night resets the ages. */
 export const OBSTACLE_AGES = defineConvertedTable<ObstacleAges>('obstacle-ages', {
   instants: { since: { '*': true } },
 });
@@ -32,6 +32,4 @@ export type PlanObstacles = {
 export type ObstacleAges = {
   /** When each obstacle was first seen, by `obstacleKey`. */
   readonly since: Readonly<Record<string, EpochMs>>;
-  /** The latest night whose mail named this hypervisor, as in `2026-11-24`. */
-  readonly reportedOn?: string;
 };

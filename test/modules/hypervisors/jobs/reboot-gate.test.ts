@@ -126,7 +126,7 @@ describe('the health check before each hypervisor', () => {
     expect(note(worked, 'gate before hv2')).toBe(`red: ${why}`);
     const mails = testBed.sent.slice(before);
     expect(mails.map(({ subject }) => subject)).toEqual([
-      expect.stringMatching(/] Campaign stopped by a health check, 1 hypervisor rebooted \(/),
+      expect.stringMatching(/] Action needed: a health check failed \(/),
     ]);
     expect(mails[0]?.text).toContain(beginSentence(why));
   });
@@ -145,7 +145,7 @@ describe('the health check before each hypervisor', () => {
       '  hv1 and hv2 have to wait for a later run. The health check "ok-to-stop" failed. The command exited with 1: "is well".',
     );
     expect(testBed.sent.slice(before).map(({ subject }) => subject)).toEqual([
-      expect.stringMatching(/] Campaign stopped by a health check \(/),
+      expect.stringMatching(/] Action needed: a health check failed \(/),
     ]);
   });
 

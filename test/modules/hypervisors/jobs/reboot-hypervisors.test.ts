@@ -113,8 +113,10 @@ describe('reboot-hypervisors', () => {
     const mails = testBed.sent.slice(before);
     expect(mails).toHaveLength(1);
     expect(mails[0]).toMatchObject({ to: ['ops@example.org'] });
-    expect(mails[0]?.subject).toMatch(/^\[nightshift\] 2 hypervisors rebooted \(night of \d+ \w+\)$/);
-    expect(mails[0]?.text).toContain('Rebooted\n  hv2 and hv1 are back in service.');
+    expect(mails[0]?.subject).toMatch(
+      /^\[nightshift\] 2 hypervisors patched, nothing to do \(night of \d+ \w+\)$/,
+    );
+    expect(mails[0]?.text).toMatch(/hv1 and hv2 got kernel \S+ and are back in service\./);
   });
 
   it('writes a recovery file with undo commands before disabling a hypervisor', async () => {
@@ -639,10 +641,8 @@ describe('reboot-hypervisors', () => {
     expect(outcome).toBe('cancelled');
     expect(cloud.state.hosts.hv1).toMatch(/nightshift/);
     expect(run.notes.find(({ subject }) => subject === 'hypervisor hv1')?.verdict).toBe('needs you');
-    const mail = testBed.sent.slice(before).find(({ subject }) => subject.includes('1 needs attention'));
-    expect(mail?.subject).toMatch(
-      /] Campaign cancelled, 1 server went down, 1 hypervisor rebooted, 1 needs attention \(/,
-    );
+    const mail = testBed.sent.slice(before).find(({ subject }) => subject.includes('Action needed'));
+    expect(mail?.subject).toMatch(/] Action needed: 1 server went down \(/);
     expect(mail?.text).toContain('Its run was cancelled and cannot be resumed.');
   });
 
@@ -706,6 +706,7 @@ describe('reboot-hypervisors', () => {
       'plan',
       'check the moved servers',
       'read the incidents',
+      'read the progress',
     ]);
   });
 

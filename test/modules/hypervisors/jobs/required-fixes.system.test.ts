@@ -16,13 +16,13 @@ const INSTALL = { install: 'needed' };
 const OFFERED = { mirror: { kernel: FIXED_KERNEL } };
 const ONE = { hypervisors: 1 };
 
-it('mails the old and the new versions, once for all hosts that received the same update', async () => {
+it('reports the old and the new versions, once for all hosts that received the same update', async () => {
   await using site = await openFixSite({ hypervisors: 2 }, INSTALL);
   site.change(OFFERED);
 
-  await site.campaign();
+  const { report } = await site.campaign();
 
-  const text = (await site.mails()).map((mail) => mail.text.replaceAll(/\s+/g, ' ')).join('');
+  const text = report?.lines?.join();
   const names = site.hosts.map(({ name }) => name).join(' and ');
   expect(text).toContain(`Updated on ${names}: linux-image-amd64 from 6.1.176-1 to 6.1.177-1.`);
 });

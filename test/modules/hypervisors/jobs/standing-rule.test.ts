@@ -36,8 +36,8 @@ it('patches in time, mails only on the mornings after work, and keeps the eviden
   await site.pass(25 * DAY_MS);
 
   expect(await site.subjects()).toEqual([
-    '1 hypervisor rebooted (night of 11 January)',
-    '1 hypervisor rebooted (night of 12 January)',
+    '1 hypervisor patched, nothing to do (night of 11 January)',
+    '1 hypervisor patched, nothing to do (night of 12 January)',
   ]);
   const rowsOf = async (from: string, to: string) =>
     (await findEvidence(site.engine.control, await site.view(), { from, to })).updates;

@@ -61,7 +61,8 @@ describe.for([
     );
     const [alarm, morning, ...more] = (await site.mails()).slice(1);
     expect([alarm?.subject, more]).toEqual([expect.stringContaining('hv1 crashed'), []]);
-    expect(morning?.subject).toContain('1 machine crashed, 2 servers went down');
+    expect(morning?.subject).toContain('Action needed: hv1 crashed');
+    expect(morning?.text).toMatch(/went\s+down/);
   });
 
   it('is reported once by the daemon', async () => {

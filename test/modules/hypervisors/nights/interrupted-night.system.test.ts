@@ -1,4 +1,5 @@
 /** A night that a passing fault has ended goes on, but only within its window and its limits. */
+
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -6,6 +7,7 @@ import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts
 import { RELAY_OUTAGES, UNTOLD } from '../../../../src/core/health/relay-outages.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import { readNightReports } from '../../../support/campaigns/night-report.ts';
 
 type Site = Awaited<ReturnType<typeof openSite>>;
 
@@ -69,8 +71,9 @@ it('goes on after a failed reboot has recovered, with what is left of its limit'
 
   expect([site.patched().length, site.disabled(), await site.openBreakers()]).toEqual([2, [], []]);
   const moved = site.events('moved').map(({ server }) => server);
-  expect(lastMail(site)).toContain(
-    `${moved.length} live migrations succeeded. No server was shut down. Servers afterwards ${new Set(moved).size} of ${new Set(moved).size} servers`,
+  expect(lastMail(site)).toContain(`${moved.length} live migrations succeeded. No server was shut down.`);
+  expect(await readNightReports(site.engine)).toContain(
+    `Servers afterwards ${new Set(moved).size} of ${new Set(moved).size} servers`,
   );
 });
 
@@ -104,7 +107,7 @@ it('does not count the migrations of another run in its report', async () => {
   const moves = site.events('moved');
   const own = moves.filter(({ from }) => from !== 'hv3');
   expect(own.length).toBeLessThan(moves.length);
-  expect(lastMail(site)).toContain(`2 were rebooted. ${own.length} live migrations succeeded.`);
+  expect(lastMail(site)).toContain(`are back in service. ${own.length} live migrations succeeded.`);
 });
 
 it('goes on once SSH is back, with an alarm, an all-clear and one report', async () => {
@@ -117,7 +120,7 @@ it('goes on once SSH is back, with an alarm, an all-clear and one report', async
   expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
     '[nightshift] hv1, hv2 and hv3 do not answer',
     '[nightshift] hv1, hv2 and hv3 are answering again',
-    '[nightshift] 2 hypervisors rebooted (night of 12 January)',
+    '[nightshift] 2 hypervisors patched, nothing to do (night of 12 January)',
   ]);
 });
 
@@ -135,8 +138,8 @@ it('sends no second alarm for an outage that has already silenced a rebooted hyp
 });
 
 it.for([
-  ['goes on once its health check passes again', HOUR_MS, '2 hypervisors rebooted'],
-  ['stays stopped while its health check fails', 9 * HOUR_MS, 'Campaign stopped by a health check'],
+  ['goes on once its health check passes again', HOUR_MS, '2 hypervisors patched'],
+  ['stays stopped while its health check fails', 9 * HOUR_MS, 'Action needed: a health check failed'],
 ] as const)('%s, and is reported once', async ([, ms, result]) => {
   const site = await openSite();
   site.onEvent('reboot asked', () => site.after(ms, site.network.cutBus(['hv2'])));

@@ -131,6 +131,11 @@ it('keeps to the latest night that the owner has chosen', async () => {
   );
   await site.passDays(4);
   expect(site.rebootNights()).toEqual({ gpu1: 4 });
+  const answers = (await site.mails()).filter(({ text }) => text.includes('Answers from owners'));
+  expect(answers.at(-1)).toMatchObject({
+    to: [OPERATOR],
+    text: expect.stringMatching(/restart it from Thu 14 Jan/),
+  });
 });
 
 it('confirms each answer with the plan that follows from it', async () => {

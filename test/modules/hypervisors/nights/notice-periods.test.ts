@@ -6,6 +6,7 @@ import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../src/common/time/instant.ts';
 import { OWNER_NOTICES } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { PLAN_OBSTACLES } from '../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
+import { readNightReports } from '../../../support/campaigns/night-report.ts';
 import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 async function openSite(noticeHours: number, hypervisors = 1) {
@@ -94,5 +95,6 @@ it('reports a night only after the relay has had time to accept its notices', as
   await setReceipt('accepted');
   await passUntil('22:31:55');
   const [report] = (await site.mails()).filter(({ to }) => to.includes(OPERATOR));
-  expect(report?.text.replaceAll(/\s+/g, ' ')).toContain('The owner has been notified.');
+  expect(report?.subject).toContain('1 restart announced, nothing to do');
+  expect(await readNightReports(site.engine)).toContain('The owner has been notified.');
 });

@@ -60,7 +60,7 @@ it.for(CASES)('needs no person if %s fails at the step "%s"', async ([outage, st
     leftovers: [],
     kernel: OFFERED_KERNEL,
     reboots: 1,
-    reports: [expect.stringContaining('1 hypervisor rebooted')],
+    reports: [expect.stringContaining('1 hypervisor patched')],
     advice: [],
   });
   expect(mails.length).toBeLessThanOrEqual(3);

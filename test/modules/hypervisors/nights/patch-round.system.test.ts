@@ -1,8 +1,10 @@
 /** Campaigns that finish: servers that will not move, GPU nodes, and the choice of targets, over several nights. */
+
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { reboot } from '../../../../src/simulation/cloud/power.ts';
+import { readNightReports } from '../../../support/campaigns/night-report.ts';
 import { EVERY_NIGHT, OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 import { agreeAsOwners } from '../../../support/campaigns/people.ts';
 
@@ -103,10 +105,10 @@ describe('a server whose live migration always fails', () => {
     expect(site.patched().size).toBe(13);
     expect(await site.forecast()).toMatchObject({ remaining: 0 });
     const report = (await site.mails()).find(({ subject }) => subject.includes('night of 12 January'));
-    expect(report?.subject).toContain('7 hypervisors rebooted');
-    expect(report?.text).toContain('Another run has rebooted gpu1.');
+    expect(report?.subject).toContain('7 hypervisors patched');
+    expect(await readNightReports(site.engine)).toContain('Another run has rebooted gpu1.');
     expect(report?.text).toContain('1 server was shut down by other runs.');
-    expect(report?.text).not.toContain('wait for a later run');
+    expect(report?.text).not.toContain('Not rebooted');
   });
 
   it('reports a hypervisor as in progress if its wait is rebooting it when a later campaign ends', async () => {
@@ -118,8 +120,9 @@ describe('a server whose live migration always fails', () => {
     await site.passDays(1);
 
     const report = (await site.mails()).find(({ subject }) => subject.includes('night of 12 January'));
-    expect(report?.text).toContain('Another run is working on gpu1.');
-    expect(report?.text).not.toContain('wait for a later run');
+    expect(report?.text).toMatch(/In progress +gpu1/);
+    expect(await readNightReports(site.engine)).toContain('Another run is working on gpu1.');
+    expect(report?.text).not.toContain('Not rebooted');
   });
 
   it('does not wait for a server that fails to migrate if the maximum number of hypervisors is already waiting', async () => {
@@ -156,7 +159,7 @@ describe('a server whose live migration always fails', () => {
 
 describe('a drain for which Nova finds no valid host', () => {
   const requestsIn = async (site: Awaited<ReturnType<typeof open>>) =>
-    (await site.mails()).filter(({ subject }) => /your decision/i.test(subject));
+    (await site.mails()).filter(({ subject }) => /your decision|cannot be drained/i.test(subject));
 
   it('gives up a drain after Nova finds no valid host on two nights, and asks operators once for a decision', async () => {
     const site = await open(smallFleet(), { hosts: ['hv1'], waitDays: 0.2 });

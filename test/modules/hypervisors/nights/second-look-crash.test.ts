@@ -28,7 +28,7 @@ describe.for(POINTS)('a daemon that dies $when each $script', (point) => {
     expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
       '[nightshift] hv1 does not answer',
       '[nightshift] hv1 is back in service',
-      '[nightshift] 1 hypervisor rebooted (night of 12 January)',
+      '[nightshift] 1 hypervisor patched, nothing to do (night of 12 January)',
     ]);
   });
 

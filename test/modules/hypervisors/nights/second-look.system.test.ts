@@ -64,7 +64,7 @@ describe('a host that is slow to boot', () => {
       '[nightshift] All reboots are stopped: hv1 has not come back',
       [],
     ]);
-    expect(report?.subject).toContain('1 hypervisor rebooted');
+    expect(report?.subject).toContain('1 hypervisor patched');
     expect(alarm?.text).toMatch(/After repairing the host.*may only be slow/s);
     expect(alarm?.text).not.toMatch(/reset-breaker|at risk/);
     expect(report?.text).not.toMatch(/resume|reset-breaker|at risk/);
@@ -189,7 +189,7 @@ describe('SSH that is lost during the update', () => {
 
     expect([await site.leftovers(), site.events('reboot asked').length]).toEqual([[], 1]);
     expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
-      expect.stringContaining('1 hypervisor rebooted'),
+      expect.stringContaining('1 hypervisor patched'),
     ]);
   });
 

@@ -1,4 +1,5 @@
 /** Guests that stay ACTIVE in Nova although they hang, are cut off or have not booted, with the daemon in simulated time. */
+
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
@@ -7,6 +8,7 @@ import { WATCHED_MACHINES } from '../../../../src/modules/hypervisors/tables/wat
 import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
 import { afflictGuest } from '../../../../src/simulation/cloud/guest-life.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import { readNightReports } from '../../../support/campaigns/night-report.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 
 const KERNEL = `kernel ${NEW_KERNEL}`;
@@ -60,7 +62,7 @@ it.for([
     await site.pass(1.5 * HOUR_MS);
 
     expect([site.patched().length, await site.openBreakers(), site.toOwners()]).toEqual([2, [], []]);
-    expect(site.toOperators()).toEqual([expect.stringContaining('2 hypervisors rebooted')]);
+    expect(site.toOperators()).toEqual([expect.stringContaining('2 hypervisors patched, nothing to do')]);
     expect(site.report().includes('which may be out of date')).toBe(isInReport);
   },
 );
@@ -82,7 +84,7 @@ describe('a kernel that harms arriving guests', () => {
     await site.skip(REST_OF_WINDOW_MS);
     expect(site.mailsToOperators()).toMatchObject([
       { subject: expect.stringContaining(finding), text: expect.stringContaining(advice) },
-      { subject: expect.stringContaining('1 server missing signs of life') },
+      { subject: expect.stringContaining('Action needed: 1 server lost signs of life') },
     ]);
     expect(JSON.stringify(await site.status())).toContain(advice);
   });
@@ -166,7 +168,7 @@ describe('a kernel that harms arriving guests', () => {
     await site.pass(2 * HOUR_MS);
 
     expect([site.patched().length, await site.openBreakers()]).toEqual([3, []]);
-    expect(site.report()).toContain('No signs of life could be read');
+    expect(await readNightReports(site.engine)).toContain('No signs of life could be read');
   });
 });
 
@@ -366,5 +368,7 @@ it(`needs no command and alarms no owner in ${HEALTHY_MOVES} healthy moves`, {
     [],
   ]);
   expect(site.toOperators().filter((subject) => !subject.includes('night of'))).toEqual([]);
-  expect(site.report()).toMatch(/\d+ of \d+ servers that this run moved or restarted showed signs of life/);
+  expect(await readNightReports(site.engine)).toMatch(
+    /\d+ of \d+ servers that this run moved or restarted showed signs of life/,
+  );
 });

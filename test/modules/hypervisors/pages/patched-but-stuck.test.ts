@@ -7,6 +7,7 @@ import { describeAudit } from '../../../../src/modules/hypervisors/audit/audit-r
 import { dateFindings } from '../../../../src/modules/hypervisors/audit/compare-audits.ts';
 import { nightMail } from '../../../../src/modules/hypervisors/campaign/reports/night-mail.ts';
 import { describeRoundCost } from '../../../../src/modules/hypervisors/campaign/reports/round-cost.ts';
+import { factsOfObstacles } from '../../../../src/modules/hypervisors/campaign/reports/standing-facts.ts';
 import {
   groupObstructed,
   OBSTRUCTED_INSTANTS,
@@ -14,9 +15,9 @@ import {
 } from '../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
 import { NEEDS_REBOOT, SEEN_AT, statusFromRows } from '../support/stored-facts.ts';
 
-const NOW = SEEN_AT + 3 * DAY_MS;
+const NOW = SEEN_AT + 8 * DAY_MS;
 
-/** Somebody else has disabled it, and it has asked for a reboot for three days. */
+/** Somebody else has disabled it, and it has asked for a reboot for eight days. */
 function stuck(name: string, isPatched: boolean, disabled = 'disk swap') {
   return statusFromRows(name, {
     seen: {
@@ -39,6 +40,10 @@ function reportsOn(hosts: readonly ReturnType<typeof stuck>[]) {
   const plan = { order: [], waits: [], held: [], later: [] };
   const unpatched = formatInstants(obstructed, OBSTRUCTED_INSTANTS);
   const { headline, sections } = describeAudit({ ...audit, unpatched }, 20);
+  const mailed = Object.fromEntries(
+    obstructed.flatMap((group) => factsOfObstacles(group, NOW)).map((fact) => [fact, '2026-11-20']),
+  );
+  const fleet = { progress: [], gains: {}, replies: [], replyIds: [], mailed };
   return {
     why: obstacleSections(hosts.at(-1)!, NOW),
     obstacles: obstructedSections(obstructed, NOW).flatMap(({ items, summary }) => summary ?? items),
@@ -47,8 +52,8 @@ function reportsOn(hosts: readonly ReturnType<typeof stuck>[]) {
     auditTitles: sections.map(({ title }) => title),
     reminder: nightMail(
       { plan, limit: 1000, outcomes: [], obstructed, zone: 'UTC', at: NOW },
-      { date: '2026-11-27', operators: ['ops@example.org'], mailReason: 'reminder' },
-    )?.subject,
+      { date: '2026-11-27', operators: ['ops@example.org'], fleet },
+    )?.mail.subject,
   };
 }
 

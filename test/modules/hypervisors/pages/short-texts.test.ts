@@ -10,6 +10,7 @@ import type { Report } from '../../../../src/core/reports/report.ts';
 import { summarized } from '../../../../src/core/reports/summarize.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
 import { forecastSections } from '../../../../src/modules/hypervisors/campaign/planning/steps/preview-forecast.ts';
+import { listProgress } from '../../../../src/modules/hypervisors/campaign/reports/fleet-progress.ts';
 import { nightMail } from '../../../../src/modules/hypervisors/campaign/reports/night-mail.ts';
 import { describePlan } from '../../../../src/modules/hypervisors/campaign/reports/plan-report.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
@@ -124,7 +125,7 @@ describe.each([1, 8])('on day %i of a round', (days) => {
     expect(run.report?.lines?.join()).toContain('openstack server stop gpu699-vm0');
   });
 
-  it('the morning mail has at most 500 words', () => {
+  it('the morning mail has at most 400 words', () => {
     const date = '2027-01-04';
     const outcomes = PATCHED.map((name) => ({
       name,
@@ -133,7 +134,8 @@ describe.each([1, 8])('on day %i of a round', (days) => {
       run: name,
       drainMs: 9e5,
     }));
-    const mail = nightMail(
+    const progress = listProgress(view, { troubled: [], held: [] });
+    const { mail } = nightMail(
       { plan: plan(), limit: 1000, outcomes, zone: 'UTC', at: view.now, stopped: 'the window has closed' },
       {
         date,
@@ -141,11 +143,12 @@ describe.each([1, 8])('on day %i of a round', (days) => {
         operators: ['ops@example.org'],
         runId: 'reboot-hypervisors~20270104T223000Z',
         deadlines: findDeadlineNews(view, new Map(), date),
+        fleet: { progress, gains: {}, replies: [], replyIds: [], mailed: {} },
       },
-    );
+    )!;
 
-    expectAtMost(500, mail!.text);
-    expect(mail!.html).not.toContain('gpu650');
+    expectAtMost(400, mail.text);
+    expect(mail.html).not.toContain('gpu650');
   });
 });
 
@@ -164,33 +167,4 @@ it('each page has one count of patched hypervisors, also if a patched hypervisor
   expect(text).toContain('2 are patched, including 1 disabled.');
   expect(text).not.toContain(' 1 patched');
   expect((await operator.open('/hypervisors')).text).toMatch(/2 of 700 hypervisors are patched.*Patched 2/);
-});
-
-it('the morning mail of a night with failures tells their cause and the other ways to go on only once', () => {
-  const cause = 'The breaker "reboot-hypervisors" is open, because 3 hypervisors have failed.';
-  const obstacle = {
-    code: 'breaker-open',
-    cause,
-    nextStep: '',
-    who: 'operator',
-    since: 0,
-    actions: [],
-  } as const;
-  const obstructed = [{ names: DATED, label: 'skipped', obstacles: [obstacle] }] as const;
-  const failed = ['hv-a', 'hv-b', 'hv-c'];
-  const outcomes = failed.map((name) => ({
-    name,
-    run: name,
-    verdict: Verdict.failed,
-    why: 'it is not back',
-  }));
-  const plan = { order: [], waits: [], held: [], later: [] };
-
-  const { text } = nightMail(
-    { plan, limit: 1000, outcomes, obstructed, openBreaker: cause, zone: 'UTC', at: 0 },
-    { date: '2027-01-04', operators: ['ops@example.org'] },
-  )!;
-
-  const count = (words: string) => text.replaceAll(/\s+/g, ' ').split(words).length - 1;
-  expect([cause, 'Or enable it yourself', 'nightshift resume'].map(count)).toEqual([1, 1, failed.length]);
 });

@@ -16,7 +16,7 @@ import {
 } from '../../harm/incidents/incidents.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { CHECKS_FAILED } from '../../names/reason.ts';
-import { describeNightMoves } from '../reports/night-mail.ts';
+import { describeNightMoves } from '../reports/night-news.ts';
 import { type NightSummary, nameNotRebooted, nightHeadline } from '../reports/night-summary.ts';
 
 export type NightFault = {

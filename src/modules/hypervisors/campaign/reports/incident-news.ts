@@ -12,11 +12,14 @@ export type IncidentNews = {
   readonly wayBack?: string | undefined;
 };
 
-const SECTIONS_OF_HARM = new Set(['crashed', 'silent', 'lost', 'suspected']);
+/** The hosts on which the incidents have happened. */
+export function listTroubled(news: IncidentNews | undefined): string[] {
+  return news?.items.flatMap(namesInItem) ?? [];
+}
 
 /** A claimed hypervisor is not counted, and is no reason for a mail. */
 export function withoutClaimed(result: CampaignResult, news: IncidentNews | undefined): CampaignResult {
-  const urgent = new Set(news?.items.flatMap(namesInItem));
+  const urgent = new Set(listTroubled(news));
   const calm = news?.claimed.flatMap(namesInItem).filter((name) => !urgent.has(name)) ?? [];
   if (calm.length === 0) return result;
   const keep = (groups: readonly Obstructed[] | undefined) =>
@@ -28,26 +31,18 @@ export function withoutClaimed(result: CampaignResult, news: IncidentNews | unde
   };
 }
 
-/** Leaves out what the incidents say too. */
+/** Leaves out the obstacles that the incidents explain. */
 export function withoutIncidents(
   sections: readonly ReportSection[],
   news: IncidentNews | undefined,
 ): readonly ReportSection[] {
   if (news === undefined) return sections;
   const explained = new Set([...news.explained, ...news.claimed.flatMap(namesInItem)]);
-  const harmed = new Set(news.items.flatMap(namesInItem));
-  function isTold(section: ReportSection, item: ReportItem): boolean {
-    const { subject = '', code, facts } = item;
-    if (SECTIONS_OF_HARM.has(section.key))
-      return harmed.has(typeof facts?.hypervisor === 'string' ? facts.hypervisor : subject);
-    const names = namesInItem(item);
-    if (code === 'breakers-opened' || (code === 'breaker-open' && names.length === 0)) return true;
-    if (code === 'awaits-kernel' && news?.wayBack !== undefined) return true;
-    if (facts?.label !== undefined) return names.every((name) => explained.has(name));
-    return section.key === 'attention' && explained.has(subject);
-  }
+  const isTold = (item: ReportItem): boolean =>
+    (item.code === 'awaits-kernel' && news.wayBack !== undefined) ||
+    namesInItem(item).every((name) => explained.has(name));
   return sections.map((section) => {
-    const keep = (items: ReportSection['items']) => items?.filter((item) => !isTold(section, item));
+    const keep = (items: ReportSection['items']) => items?.filter((item) => !isTold(item));
     return { ...section, items: keep(section.items), summary: keep(section.summary) };
   });
 }

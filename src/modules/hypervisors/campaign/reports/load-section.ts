@@ -32,14 +32,17 @@ export function loadSection(
           : `The highest use of physical memory is ${format(before)}, and would be ${format(after)} after these drains.`,
     },
   ];
-  const hypervisors = before.isOvercommitted
-    ? []
-    : after.overfilled.filter((name) => !before.overfilled.includes(name));
-  if (hypervisors.length > 0)
-    items.push({
-      code: 'beyond-physical-memory',
-      facts: { hypervisors },
-      text: `Servers ${tense === 'past' ? 'now' : 'would'} exceed the physical memory of ${formatList(hypervisors, SHOWN)}. A drain does that only if it has no other way.`,
-    });
-  return { key: 'load', title: 'Memory', items };
+  return { key: 'load', title: 'Memory', items: [...items, ...overfillItems(before, after, tense)] };
+}
+
+/** Returns one item for the hypervisors that drains fill beyond their physical memory, or none. */
+export function overfillItems(
+  before: MemoryLoad,
+  after: MemoryLoad,
+  tense: 'past' | 'planned',
+): ReportItem[] {
+  const hypervisors = after.overfilled.filter((name) => !before.overfilled.includes(name));
+  if (before.isOvercommitted || hypervisors.length === 0) return [];
+  const text = `Servers ${tense === 'past' ? 'now' : 'would'} exceed the physical memory of ${formatList(hypervisors, SHOWN)}. A drain does that only if it has no other way.`;
+  return [{ code: 'beyond-physical-memory', facts: { hypervisors }, text }];
 }

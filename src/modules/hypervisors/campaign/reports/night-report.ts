@@ -5,7 +5,6 @@ import { asSentence } from '../../../../common/text/sentence.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
 import { reviewSections } from '../../harm/describe-harm.ts';
 import { formatChanges } from '../../names/package-changes.ts';
-import { Verdict } from '../../names/verdict.ts';
 import { describeLostArguments } from '../../obstacles/describe-outcome.ts';
 import { mismatchSection } from '../../options/rule-references.ts';
 import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
@@ -14,7 +13,7 @@ import { leftOutSection } from '../../updates/install/left-out.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { loadSection } from './load-section.ts';
 import { missingRoomSection } from './missing-room.ts';
-import { type NightTally, tallyNight, WHY_CLEARED } from './night-tally.ts';
+import { listNewlyDisabled, type NightTally, tallyNight, WHY_CLEARED } from './night-tally.ts';
 import { formatHeadline, separateEarlierFailures, withoutOwnSentence } from './report-headline.ts';
 import {
   campaignSection,
@@ -63,7 +62,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
     campaignSection('returned', tally.drainFailed.map(outcomeItem)),
     campaignSection('upToDate', tally.upToDate.map(outcomeItem)),
     ...obstacleSections,
-    campaignSection('waits', waitingItems(newlyDisabled(night), notWaiting)),
+    campaignSection('waits', waitingItems(listNewlyDisabled(night), notWaiting)),
     campaignSection('toDo', [
       ...otherRunItems(byOthers, 'inProgress'),
       ...(isUnderWay ? [{ facts: { hypervisors: unreached }, text: formatList(unreached, SHOWN) }] : []),
@@ -87,26 +86,6 @@ function findHarmAfterReboot({ servers }: CampaignResult, name: string): string 
   if (servers?.silences?.some((silence) => silence.name === name)) return 'it stopped answering';
   const hasLoss = servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);
   return hasLoss ? 'a server went down on it' : undefined;
-}
-
-/**
- * Whether the night has changed anything or announced a restart, or a fault has stopped it. It is no news that a
- * hypervisor is still waiting for its servers, or for its repair.
- */
-export function hasNews(night: CampaignResult): boolean {
-  const { outcomes, isUnhealthy } = night;
-  if (night.servers?.lost.length || night.servers?.crashes?.length || night.announcedServers?.length)
-    return true;
-  const isChanged = outcomes.some(
-    ({ verdict }) => verdict !== Verdict.notNeeded && verdict !== Verdict.notStarted,
-  );
-  const wasInterrupted = isUnhealthy === true || night.passedFault !== undefined;
-  return isChanged || newlyDisabled(night).length > 0 || wasInterrupted;
-}
-
-/** The hypervisors that this run has disabled in order to wait for their servers. */
-function newlyDisabled({ nowWaiting = [], outcomes }: CampaignResult): string[] {
-  return [...nowWaiting, ...listNames(outcomes.filter(({ isWaiting }) => isWaiting))];
 }
 
 function formatNightHeadline(
@@ -160,7 +139,7 @@ function rebootedItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
 }
 
 /** One item for all hypervisors that lost the same kernel arguments. */
-function lostArgumentItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
+export function lostArgumentItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
   const losses = rebooted.flatMap(({ name, reason }) =>
     reason?.code === 'rebooted' && reason.facts.lostArguments
       ? [{ name, lost: reason.facts.lostArguments }]

@@ -1,51 +1,109 @@
-/** The subject of the mail to operators about the night of a campaign. */
+/** The verdict on a night, as the subject and the first line of its mail give it: one message, and whether to act. */
 
 import { formatCount } from '../../../../common/format.ts';
-import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
-import { countLosses } from '../../harm/lost-servers/describe-losses.ts';
-import { countObstructed } from '../../outlook/fleet/obstructed.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import { areAllUnpatched, daysUnpatched, namesIn } from '../../outlook/fleet/obstructed.ts';
 import type { CampaignResult } from '../campaign-result.ts';
-import { tallyNight } from './night-tally.ts';
-import { separateEarlierFailures } from './report-headline.ts';
-import type { StateCount } from './report-parts.ts';
+import { listTroubled } from './incident-news.ts';
+import type { MorningFacts } from './morning-facts.ts';
+import { nameTrouble, sayOf, type Wordings } from './night-attention.ts';
+import { hasNews, listShortfall } from './night-news.ts';
+import type { SortedDeadlines, SortedObstacles } from './night-obstacles.ts';
+import { listRebooted } from './night-tally.ts';
 
-/** The subject of the mail about the night of `date` (`2026-11-24`). */
-export function nightSubject(
-  night: CampaignResult,
-  date: string,
-  { isByDay }: { readonly isByDay?: true | undefined } = {},
-): string {
-  const { rebooted, failed, drainFailed, obstructed, byOthers } = tallyNight(night);
-  const { failedEarlier, others } = separateEarlierFailures(obstructed);
-  const counts: StateCount[] = [
-    [rebooted.length + byOthers.rebooted.length, 'rebooted'],
-    [failed.length + failedEarlier, 'needs attention', 'need attention'],
-    [drainFailed.length, 'could not be drained'],
-    ...countObstructed(others, night.turns, 'brief'),
-  ];
-  const lost = night.servers?.lost ?? [];
-  const parts: string[] = [];
-  if (night.cancelled) parts.push('Campaign cancelled');
-  if (night.isUnhealthy) parts.push('Campaign stopped by a health check');
-  const crashed = new Set(night.servers?.crashes?.map(({ name }) => name));
-  if (crashed.size > 0) parts.push(`${formatCount(crashed.size, 'machine')} crashed`);
-  const silences = night.servers?.silences ?? [];
-  if (silences.length > 0) parts.push(describeSilences(silences));
-  if (lost.length > 0) parts.push(countLosses(lost));
-  const suspected = night.servers?.suspects?.length ?? 0;
-  if (suspected > 0) parts.push(`${formatCount(suspected, 'server')} missing signs of life`);
-  const shown = counts.filter(([count]) => count > 0);
-  for (const [index, [count, singular, plural = singular]] of shown.entries()) {
-    // Only the first count has the noun.
-    const number = index === 0 ? formatCount(count, 'hypervisor') : count;
-    parts.push(`${number} ${count === 1 ? singular : plural}`);
+/** With its prefix, a subject then has at most 78 characters. */
+const MAX_LENGTH = 78 - '[nightshift] '.length;
+
+export interface NightVerdict {
+  readonly subject: string;
+  readonly firstLine: string;
+  readonly mustAct: boolean;
+}
+
+interface Findings {
+  readonly obstacles: SortedObstacles;
+  readonly deadlines: SortedDeadlines;
+  /** Earlier mails have named all hypervisors that have obstacles. */
+  readonly isReminder: boolean;
+  /** The mail has advice that can wait. */
+  readonly hasAdvice: boolean;
+}
+
+export function judgeNight(night: CampaignResult, facts: MorningFacts, findings: Findings): NightVerdict {
+  const { obstacles, deadlines, isReminder, hasAdvice } = findings;
+  const act = (subject: string, what: string): NightVerdict => ({
+    subject,
+    firstLine: `Action needed: ${what}.`,
+    mustAct: true,
+  });
+  const trouble = nameTrouble(night, facts);
+  if (trouble !== undefined)
+    return act(
+      withNight(
+        trouble.map((words) => `Action needed: ${words}`),
+        facts,
+      ),
+      trouble[0],
+    );
+  if (deadlines.warning !== undefined)
+    return {
+      subject: deadlines.warning,
+      firstLine: `Action needed. ${asSentence(deadlines.warning)}`,
+      mustAct: true,
+    };
+  const open = nameOpenMatter(facts, obstacles);
+  if (open !== undefined) {
+    const subject = isReminder && !hasNews(night) ? remind(obstacles, night) : withNight(open, facts);
+    return { subject, firstLine: `${open[0]}.`, mustAct: true };
   }
-  const announced = night.announcedServers?.length ?? 0;
-  if (announced > 0) parts.push(`restart notices for ${formatCount(announced, 'server')}`);
-  const day = new Date(date).toLocaleDateString('en-GB', { day: 'numeric', month: 'long', timeZone: 'UTC' });
-  const left = Object.values(night.plan.needs ?? {}).find(
-    (need) => need.need === 'yes' && need.goesBack === 'rejected',
-  )?.running;
-  const topic = left === undefined ? '' : `Going back from kernel ${left}: `;
-  return `${topic}${parts.join(', ')} (${isByDay ? 'by day' : `night of ${day}`})`;
+  const verdict = hasAdvice ? 'nothing urgent' : 'nothing to do';
+  return {
+    subject: deadlines.success ?? withNight([`${summarizeWork(night, facts, obstacles)}, ${verdict}`], facts),
+    firstLine: `There is ${verdict}.`,
+    mustAct: false,
+  };
+}
+
+/** What needs operators although nothing has gone wrong in this night. */
+function nameOpenMatter(
+  { incidents }: MorningFacts,
+  { urgent, known }: SortedObstacles,
+): Wordings | undefined {
+  const names = [...new Set([...listTroubled(incidents), ...namesIn([...urgent, ...known])])];
+  if (names.length > 0) return sayOf(names, ['needs attention', 'need attention']);
+  return incidents?.items.length ? ['Stopped work needs attention'] : undefined;
+}
+
+function summarizeWork(night: CampaignResult, facts: MorningFacts, { waiting }: SortedObstacles): string {
+  const gains = listRebooted(night).map((name) => facts.fleet?.gains[name]);
+  const count = formatCount(gains.length, 'hypervisor');
+  const postponed = listShortfall(night, facts).length;
+  const notices = night.announcedServers?.length ?? 0;
+  if (night.cancelled) return `Cancelled after ${formatCount(gains.length, 'reboot')}`;
+  if (gains.length > 0 && gains.every((gain) => gain?.isReturn)) return `${count} rolled back`;
+  if (gains.length > 0) return `${count} ${gains.every((gain) => gain?.isPatched) ? 'patched' : 'rebooted'}`;
+  if (postponed > 0) return `${formatCount(postponed, 'reboot')} postponed`;
+  if (notices > 0) return `${formatCount(notices, 'restart')} announced`;
+  if (waiting.length > 0) return `${formatCount(namesIn(waiting).length, 'hypervisor')} waiting`;
+  return 'No hypervisor rebooted';
+}
+
+function remind({ stuck }: SortedObstacles, { at }: CampaignResult): string {
+  const days = Math.max(0, ...stuck.map((group) => daysUnpatched(group, at)));
+  const { length } = namesIn(stuck);
+  if (!areAllUnpatched(stuck) || days === 0)
+    return `Reminder: ${formatCount(length, 'hypervisor still needs', 'hypervisors still need')} somebody to act`;
+  const [count, age] = [formatCount(length, 'hypervisor is', 'hypervisors are'), formatCount(days, 'day')];
+  return length === 1
+    ? `Reminder: ${count} still not patched after ${age}`
+    : `Reminder: ${count} not patched after up to ${age}`;
+}
+
+/** Adds the night to the first wording that leaves room for it. The month is abbreviated before a name is given up. */
+function withNight(wordings: readonly string[], { date, isByDay }: MorningFacts): string {
+  const day = (month: 'long' | 'short'): string =>
+    `${Number(date.slice(-2))} ${new Date(date).toLocaleDateString('en-US', { month, timeZone: 'UTC' })}`;
+  const nights = isByDay ? ['by day'] : [`night of ${day('long')}`, `night of ${day('short')}`];
+  const subjects = wordings.flatMap((words) => nights.map((night) => `${words} (${night})`));
+  return subjects.find(({ length }) => length <= MAX_LENGTH) ?? wordings.at(-1)!;
 }

@@ -68,6 +68,17 @@ export function tallyNight(night: CampaignResult): NightTally {
   };
 }
 
+/** Includes the hypervisors that other runs have rebooted during the campaign. */
+export function listRebooted(night: CampaignResult): string[] {
+  const { rebooted, byOthers } = tallyNight(night);
+  return [...rebooted.map(({ name }) => name), ...byOthers.rebooted];
+}
+
+/** The hypervisors that this run has disabled in order to wait for their servers. */
+export function listNewlyDisabled({ nowWaiting = [], outcomes }: CampaignResult): string[] {
+  return [...nowWaiting, ...outcomes.filter(({ isWaiting }) => isWaiting).map(({ name }) => name)];
+}
+
 export function listObstructed(plan: ReportedPlan, now: EpochMs): readonly Obstructed[] {
   return plan.obstructed ?? obstaclesOfEarlierPlan(plan, now);
 }

@@ -5,6 +5,7 @@ import { type ReportSection, withoutEmptySections } from '../../../../core/repor
 import type { DeadlineReport } from '../../tables/deadlines.ts';
 import { adviceSections } from '../advice/deadline-advice.ts';
 import type { FleetView } from '../fleet/fleet-view.ts';
+import { awaitsRing } from '../fleet/hypervisor-status.ts';
 import { groupObstructed, obstructedSections } from '../fleet/obstructed.ts';
 import { olderKernelSection } from '../fleet/older-kernels.ts';
 import { isReminderDue } from '../fleet/reminders.ts';
@@ -15,6 +16,12 @@ export type DeadlineNews = {
   /** The candidates for the mail's subject, the earliest deadline first. There are none if nothing is new or due. */
   readonly subjects: readonly string[];
   readonly sections: readonly ReportSection[];
+  /** The subjects of all deadlines that are in danger, new or not. Absent in earlier journals, as are the next two. */
+  readonly warnings?: readonly string[];
+  /** The keys of the sections that only say that the standing rule is being kept. */
+  readonly routine?: readonly string[];
+  /** The keys of the sections with advice. */
+  readonly advice?: readonly string[];
   /** The hypervisors that no campaign will bring to the newest kernel. Absent in the journals of earlier releases. */
   readonly olderKernels?: ReportSection;
   /** What blocks the hypervisors that are at risk, for a mail whose report does not say so. Absent in earlier journals. */
@@ -38,9 +45,15 @@ export function findDeadlineNews(
     (a, b) => (a.deadline ?? noDeadline) - (b.deadline ?? noDeadline),
   );
   const shown = topics.filter((topic) => !topic.isFinished || newsworthy.includes(topic));
+  const advice = adviceSections(view.dueMachines, view);
   return {
     subjects: earliestFirst.flatMap(({ subject }) => subject ?? []),
-    sections: [...shown.map(({ section }) => section), ...adviceSections(view.dueMachines, view)],
+    sections: [...shown.map(({ section }) => section), ...advice],
+    warnings: topics.flatMap(({ subject, isFinished }) => (isFinished ? [] : (subject ?? []))),
+    routine: topics.flatMap(({ id, subject, section }) =>
+      id === 'patchWithin' && subject === undefined ? section.key : [],
+    ),
+    advice: advice.map(({ key }) => key),
     olderKernels: olderKernelSection(view.hypervisors),
     obstacles: describeObstaclesToDeadlines(view),
     attachments: newsworthy.flatMap(({ attachments = [] }) => attachments),
@@ -65,7 +78,13 @@ function describeObstaclesToDeadlines({
 }: FleetView): ReportSection[] {
   const atRisk = new Set(judgeDeadline(dueMachines, now)?.atRisk.map(({ name }) => name));
   const groups = groupObstructed([...hypervisors, ...controllers].filter(({ name }) => atRisk.has(name)));
-  return withoutEmptySections(obstructedSections(groups, now));
+  // A ring that has yet to begin is normal, and the forecast has taken it into account.
+  return withoutEmptySections(
+    obstructedSections(
+      groups.filter((group) => !awaitsRing(group)),
+      now,
+    ),
+  );
 }
 
 /** Whether a deadline is at risk in a way of which no mail has told. */

@@ -7,10 +7,9 @@ import { type EpochMs, type Formatted, type Present, toIso } from '../../../../c
 import { localDay } from '../../../../common/time/local-time.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { formatText, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
-import { verdictName } from '../../../../core/reports/verdicts.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { type HypervisorObstacle, OBSTACLE_INSTANTS } from '../../obstacles/obstacle-types.ts';
-import { nightOf } from '../../tables/nights.ts';
+import { nameNightOf, nightOf } from '../../tables/nights.ts';
 import type { MachineStatus } from './hypervisor-status.ts';
 import { awaitsRing } from './hypervisor-status.ts';
 import { needsSomebody } from './obstacles.ts';
@@ -114,40 +113,39 @@ export function areAllUnpatched(groups: readonly Pick<Obstructed, 'hasPatched'>[
   return groups.every(({ hasPatched }) => !hasPatched);
 }
 
-/** The hypervisors that the forecast expects in the coming nights. */
-export type NextTurns = Readonly<Record<string, 'tonight' | 'tomorrow'>>;
+/** For each hypervisor that the forecast expects in the next two nights: when, as in `on Wednesday night`. */
+export type NextTurns = Readonly<Record<string, string>>;
 
-export function findNextTurns(dates: Readonly<Record<string, EpochMs>>, { now, zone }: Present): NextTurns {
-  const today = Date.parse(localDay(now, zone));
-  const turns = Object.entries(dates).flatMap(([name, at]) => {
-    const turn = (['tonight', 'tomorrow'] as const)[(Date.parse(nightOf(at, zone)) - today) / DAY_MS];
-    return turn === undefined ? [] : [[name, turn] as const];
-  });
-  return Object.fromEntries(turns);
+export function findNextTurns(dates: Readonly<Record<string, EpochMs>>, present: Present): NextTurns {
+  const today = Date.parse(localDay(present.now, present.zone));
+  const turns = Object.entries(dates)
+    .toSorted(([, a], [, b]) => a - b)
+    .map(([name, at]) => [name, nightOf(at, present.zone)] as const)
+    .filter(([, night]) => [today, today + DAY_MS].includes(Date.parse(night)));
+  return Object.fromEntries(turns.map(([name, night]) => [name, `on ${nameNightOf(night, present)}`]));
 }
 
-/** Returns the count of each state, with its words for one hypervisor and for several. The style `brief` has few verbs. */
+/** Returns the count of each state, with its words for one hypervisor and for several. */
 export function countObstructed(
   groups: readonly Obstructed[],
   turns: NextTurns = {},
-  style?: 'brief',
 ): (readonly [number, string, string])[] {
   const others = groups.filter((group) => !goesToPlan(group) && !isHeldBack(group));
   const byLabel = LABELS.map((label): [number, string, string] => {
     const count = namesIn(withLabel(others, label)).length;
-    const { state, is, are } = SECTIONS[label];
-    const name = verdictName(state);
-    return style === 'brief' && label !== 'needs-update' ? [count, name, name] : [count, is, are];
+    return [count, SECTIONS[label].is, SECTIONS[label].are];
   });
   const planned = groups
     .filter(goesToPlan)
     .flatMap((group) => group.names.map((name) => turns[name] ?? (awaitsRing(group) ? 'ring' : 'later')));
-  const count = (turn: (typeof planned)[number]): number => planned.filter((one) => one === turn).length;
+  const count = (turn: string): number => planned.filter((one) => one === turn).length;
   return [
     ...byLabel,
     [namesIn(groups.filter(isHeldBack)).length, 'is held back', 'are held back'],
-    [count('tonight'), 'follows tonight', 'follow tonight'],
-    [count('tomorrow'), 'follows tomorrow', 'follow tomorrow'],
+    ...Array.from(
+      new Set(Object.values(turns)),
+      (turn) => [count(turn), `follows ${turn}`, `follow ${turn}`] as const,
+    ),
     [count('ring'), 'is waiting for its ring', 'are waiting for their ring'],
     [count('later'), 'follows later', 'follow later'],
   ];
@@ -156,7 +154,7 @@ export function countObstructed(
 const LATER_TURNS = new Set(['ring', 'window', 'budget', 'room-later', 'restart-planned', 'notice-period']);
 
 /** Its state is Skipped, but it only awaits its turn, so no sentence calls it that. */
-export function goesToPlan({ label, obstacles }: Obstructed): boolean {
+function goesToPlan({ label, obstacles }: Obstructed): boolean {
   return label === 'skipped' && obstacles.every(({ code, who }) => who === 'nobody' && LATER_TURNS.has(code));
 }
 
@@ -284,22 +282,6 @@ export function describeCause({ names, obstacles, groups }: CommonCause): Report
 
 function sharedByAll<Value>(values: readonly Value[]): Value | undefined {
   return new Set(values.map((value) => JSON.stringify(value))).size === 1 ? values[0] : undefined;
-}
-
-/** One item for groups that go to plan, whatever each is waiting for. */
-export function plannedItem(groups: readonly Obstructed[]): ReportItem {
-  const names = namesIn(groups).toSorted(byName);
-  const withRestarts = groups.filter(({ obstacles }) => obstacles.some(({ restarts }) => restarts));
-  const obstacles = withRestarts.flatMap((group) => group.obstacles);
-  return {
-    subject: formatList(names, 3),
-    facts: { hypervisors: names, label: 'skipped' },
-    text: joinSentences([
-      'They are waiting for their turn.',
-      ...(obstacles.length === 0 ? [] : describeRestarts(namesIn(withRestarts), obstacles)),
-    ]),
-    actions: [{ label: 'To list all of them', command: 'nightshift hypervisors', path: '/hypervisors' }],
-  };
 }
 
 function describeRestarts(names: readonly string[], obstacles: readonly HypervisorObstacle[]): ReportText[] {

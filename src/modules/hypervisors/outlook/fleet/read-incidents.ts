@@ -221,6 +221,6 @@ export function listClaimItems(view: FleetView): ReportItem[] {
   });
 }
 
-export function isClaimed({ claims = {}, now }: FleetView, name: string): boolean {
+export function isClaimed({ claims = {}, now }: Pick<FleetView, 'claims' | 'now'>, name: string): boolean {
   return currentClaim(claims, name, now) !== undefined;
 }

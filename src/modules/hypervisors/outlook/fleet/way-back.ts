@@ -20,7 +20,10 @@ import type { StoredFacts } from './stored-facts.ts';
 type View = Pick<FleetView, 'hypervisors' | 'controllers' | 'dueMachines' | 'observed' | 'now' | 'zone'>;
 
 /** Undefined if no machine runs a rejected kernel or is waiting for a corrected one, and no pin is left to lift. */
-export function describeWayBack(view: View): string | undefined {
+export function describeWayBack(
+  view: View,
+  nameTime = (at: EpochMs) => nameNight(at, view),
+): string | undefined {
   const machines = [
     ...view.hypervisors.map((one) => ({ ...one, isController: false })),
     ...view.controllers.map((one) => ({
@@ -37,7 +40,7 @@ export function describeWayBack(view: View): string | undefined {
       const which = dates.length === group.length ? ', and' : `. ${dates.length} of them`;
       const goForward = group.every(({ name }) => isGoingForward(view.observed.get(name)?.seen.answer));
       const aim = goForward ? 'get its correction' : 'be back';
-      const when = dates.length === 0 ? '' : `${which} should ${aim} ${nameNight(Math.max(...dates), view)}`;
+      const when = dates.length === 0 ? '' : `${which} should ${aim} ${nameTime(Math.max(...dates))}`;
       return `${countMachines(group)} still ${group.length === 1 ? 'runs' : 'run'} the rejected kernel ${kernel}${when}.`;
     },
   );

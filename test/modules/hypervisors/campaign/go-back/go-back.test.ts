@@ -114,9 +114,9 @@ it('takes all hosts back in one night, although they lose a required fix', { tag
   expect(JSON.stringify([describeRule(view.rule!, view), await site.mails()])).not.toMatch(
     /remove (that|the) pin|install it|Left on an older/i,
   );
-  const report = (await site.mails()).find(({ subject }) => subject.includes('rebooted'));
+  const report = (await site.mails()).find(({ text }) => text.includes('back in service'));
   expect(report?.text.match(/waiting for a/g)).toHaveLength(1);
-  expect(report?.subject).toContain(`Going back from kernel ${BAD}: 2 hypervisors rebooted`);
+  expect(report?.text).toMatch(/hv1 and hv2 went back to kernel 6\.1\.0-50.*Going back.*was rejected/s);
 });
 
 it('counts the hosts that have yet to go back for each deadline, until a reset', {

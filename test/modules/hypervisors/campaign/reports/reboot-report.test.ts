@@ -5,12 +5,10 @@ import { describe, expect, it } from 'vitest';
 import { withLines } from '../../../../../src/core/reports/render-text.ts';
 import { type StructuredReport, withoutEmptySections } from '../../../../../src/core/reports/report.ts';
 import type { CampaignResult } from '../../../../../src/modules/hypervisors/campaign/campaign-result.ts';
-import { nightMail } from '../../../../../src/modules/hypervisors/campaign/reports/night-mail.ts';
 import { describeNight } from '../../../../../src/modules/hypervisors/campaign/reports/night-report.ts';
 import { nameNotRebooted } from '../../../../../src/modules/hypervisors/campaign/reports/night-summary.ts';
 import { listNotRebooted } from '../../../../../src/modules/hypervisors/campaign/reports/not-rebooted.ts';
 import { describePlan } from '../../../../../src/modules/hypervisors/campaign/reports/plan-report.ts';
-import { Verdict } from '../../../../../src/modules/hypervisors/names/verdict.ts';
 import {
   findNextTurns,
   groupObstructed,
@@ -112,101 +110,34 @@ it('does not speak of the longest drain if only one hypervisor was rebooted', ()
   expect(lines).toContain('  hv07 is back in service. Its drain took 11 min.');
 });
 
-describe('the morning mail about 55 hypervisors with one cause', () => {
-  type Outcome = CampaignResult['outcomes'][number];
-  const names = Array.from({ length: 55 }, (_, i) => `node${i + 10}`);
-  const each = (more: (name: string) => Partial<Outcome>) => ({
-    outcomes: names.map(
-      (name): Outcome => ({
-        name,
-        verdict: Verdict.notStarted,
-        why: `${name} did not answer in time`,
-        run: RUN,
-        ...more(name),
-      }),
-    ),
-  });
-  const textOf = (changes: Partial<CampaignResult>) =>
-    nightMail(
-      { ...night, ...changes },
-      { date: '2026-11-24', operators: ['ops@example.org'] },
-    )!.text.replaceAll(/\s+/g, ' ');
+it('names the moves that made room, and the waits that did not start', () => {
+  const outcomes = [{ ...night.outcomes[0]!, movedForRoom: ['vm10'] }];
+  const lines = linesOf(
+    describeNight({ ...night, outcomes, notWaiting: [{ name: 'hv19', why: 'Nova is away' }] }),
+  );
 
-  it.each<[string, Partial<CampaignResult>]>([
-    ['refused starts', { ...each(() => ({})), isUnhealthy: true }],
-    ['failures', each(() => ({ verdict: Verdict.failed }))],
-    [
-      'failed drains',
-      each((name) => ({
-        verdict: Verdict.returnedToService,
-        code: 'drain-stopped',
-        why: `vm${name.slice(4)} stayed`,
-      })),
-    ],
-    ['waits that did not start', { notWaiting: names.map((name) => ({ name, why: 'Nova is away' })) }],
-  ])('stays short for %s', (_, changes) => {
-    const text = textOf(changes);
+  expect(lines.join('\n')).toMatch(/live-migrated vm10.*hv19 was not started\. Nova is away/s);
+});
 
-    expect(text.split(' ').length).toBeLessThan(200);
-    expect(text).toMatch(/(same applies to|similar entries for) node11, node12/);
-  });
+it('counts the hypervisors that go to plan by their night, and calls only the others skipped', () => {
+  const wait = { cause: 'It waits.', nextStep: '', who: 'nobody', actions: [], since: night.at } as const;
+  const codes = ['ring', 'ring', 'restart-planned', 'claimed'];
+  const obstructed = codes.map((code, i) => ({
+    names: [`node${i}`],
+    label: 'skipped' as const,
+    obstacles: [{ ...wait, code }],
+  }));
 
-  it('leaves the moves that made room to the report of the run', () => {
-    const changes = each((name) => ({ verdict: Verdict.rebooted, movedForRoom: [`vm${name.slice(4)}`] }));
+  const { headline } = describeNight({ ...night, obstructed, turns: { node0: 'on Wednesday night' } });
 
-    expect(textOf(changes)).not.toContain('vm10');
-    expect(JSON.stringify(describeNight({ ...night, ...changes }))).toContain('vm10');
-  });
-
-  it('has one item for all hosts that go to plan, and calls only the others skipped', () => {
-    const wait = { cause: 'It waits.', nextStep: '', who: 'nobody', actions: [], since: night.at } as const;
-    const restarts = { from: Date.parse('2026-11-26T22:30Z'), servers: 2, unnotified: 0, lacksRoom: false };
-    const obstacles = [
-      { ...wait, code: 'ring' },
-      { ...wait, code: 'restart-planned', restarts },
-      { ...wait, code: 'claimed', cause: 'Kim has claimed it.', who: 'operator' },
-    ] as const;
-    const obstructed = ['node10', 'node11', 'node12'].map((name, i) => ({
-      names: [name],
-      label: 'skipped' as const,
-      obstacles: [obstacles[i]!],
-    }));
-
-    const text = textOf({ obstructed });
-
-    expect(text).toContain('1 is skipped, 1 is waiting for its ring, 1 follows later');
-    expect(text).toContain(
-      'node12 Kim has claimed it. node10 and node11 They are waiting for their turn. 2 servers on 1 hypervisor will be restarted after Thu 26 Nov 2026 22:30 UTC, because they cannot be moved.',
-    );
-  });
-
-  it.each([
-    [100, ['Other jobs', 'back in service']],
-    [300, ['back in service']],
-    [450, []],
-  ])('beside a failure of %i words, keeps %j', (words, kept) => {
-    const [failure, ...others] = each(() => ({ verdict: Verdict.rebooted })).outcomes;
-    const outcomes = [{ ...failure!, verdict: Verdict.failed, why: 'word '.repeat(words) }, ...others];
-    const otherJobs = [{ subject: 'Releases', text: 'word '.repeat(150) }];
-
-    const { text } = nightMail({ ...night, outcomes }, { date: '2026-11-24', operators: ['a'], otherJobs })!;
-
-    expect(['Other jobs', 'back in service'].filter((part) => text.includes(part))).toEqual(kept);
-  });
-
-  it('names every host that needs a command, and shows a rare cause in full', () => {
-    const text = textOf(
-      each((name) => ({ verdict: Verdict.failed, ...(name === 'node40' && { why: 'its GPU is missing' }) })),
-    );
-
-    expect(names.filter((name) => !text.includes(name))).toEqual([]);
-    expect(text).toContain('GPU is missing');
-  });
+  expect(headline).toContain(
+    '1 is skipped, 1 follows on Wednesday night, 1 is waiting for its ring, 1 follows later',
+  );
 });
 
 it.each([
-  ['2026-11-24T23:30Z', '2026-11-26T01:00Z', 'tomorrow'],
-  ['2026-11-25T03:00Z', '2026-11-25T23:00Z', 'tonight'],
+  ['2026-11-24T23:30Z', '2026-11-26T01:00Z', 'on Wednesday night'],
+  ['2026-11-25T03:00Z', '2026-11-25T23:00Z', 'on Wednesday night'],
   ['2026-11-26T23:30Z', '2026-11-30T23:00Z', undefined],
 ])('at %s, says of a reboot at %s that it follows: %s', (now, at, turn) => {
   expect(findNextTurns({ hv1: Date.parse(at) }, { now: Date.parse(now), zone: 'UTC' }).hv1).toBe(turn);
@@ -340,117 +271,18 @@ describe('hypervisors that could not be checked', () => {
   });
 });
 
-describe('nightMail', () => {
-  it('the morning report describes a successful night of reboots', () => {
-    expect(mailOf(night)).toMatchObject({
-      subject: '[nightshift] 2 hypervisors rebooted, 1 skipped (night of 24 November)',
-      text: [
-        '5 hypervisors needed a reboot. 2 were rebooted, 1 is skipped and 2 were postponed.',
-        '',
-        'Rebooted',
-        '  hv03 and hv07 are back in service. The longest drain took 11 min (hv07).',
-        '',
-        'Skipped',
-        '  hv11  Disabled by somebody else: "disk swap, ask Kim".',
-        '',
-        'Postponed',
-        '  hv04 and hv05 have to wait for a later run. The limit is 2 hypervisors per run.',
-        '',
-      ].join('\n'),
-    });
-  });
-
-  it('starts the morning report with the problems that need attention and the commands to fix them', () => {
-    const why = 'failed 1 of 6 checks: the host is running kernel 6.1.0-18 instead of 6.1.0-28';
-    const mail = mailOf({
-      ...night,
-      outcomes: [{ name: 'hv03', verdict: 'failed', why, run: `${RUN}~hv03` }],
-      stopped: 'the campaign stopped after hv03',
-    });
-
-    expect(mail?.reportsFailure).toBe(true);
-    expect(mail?.subject).toBe('[nightshift] 1 hypervisor needs attention, 1 skipped (night of 24 November)');
-    expect(mail?.text.split('\n').slice(0, 7)).toEqual([
-      '5 hypervisors needed a reboot. 1 needs attention, 1 is skipped and 3 were postponed.',
-      '',
-      'Needs attention',
-      '  hv03  Failed 1 of 6 checks: the host is running kernel 6.1.0-18 instead of 6.1.0-28. It is still disabled.',
-      '        See what happened:      nightshift show hv03',
-      '        After fixing it, run:   nightshift resume hv03',
-      '        Or enable it yourself:  openstack compute service set --enable "$(openstack hypervisor show hv03 -f value -c service_host)" nova-compute',
-    ]);
-    expect(mail?.text).toContain('hv07 has to wait for a later run. The campaign stopped after hv03');
-  });
-
-  it('reports that a night was cancelled, and what to do about a run that cannot be resumed', () => {
-    const why = 'the drain left 1 server broken: a is in ERROR';
-    const mail = mailOf({
-      ...night,
-      outcomes: [{ name: 'hv03', verdict: 'failed', why, run: `${RUN}~hv03`, cancelled: true }],
-      stopped: 'cancelled by kim: wrong night',
-      cancelled: true,
-    });
-
-    expect(mail?.subject).toBe(
-      '[nightshift] Campaign cancelled, 1 hypervisor needs attention, 1 skipped (night of 24 November)',
-    );
-    expect(mail?.text).toContain(
-      'Then try again:        nightshift run reboot-hypervisors --hosts hv03 --go\n',
-    );
-    expect(mail?.text).not.toContain('nightshift resume');
-    expect(mail?.text).toContain('hv07 has to wait for a later run. Cancelled by kim: wrong night');
-  });
-
-  it('counts the migrations, and links to the timeline and to the page that resumes a failed hypervisor', () => {
-    const outcomes = [
-      { name: 'hv03', verdict: 'failed', why: 'it did not come back', run: 'r~hv03' } as const,
-    ];
-    const moves = { migrated: 10, retried: 1, stopped: 2 };
-
-    const mail = nightMail(
-      { ...night, outcomes },
-      { operators: [], date: '2026-11-24', moves, consoleUrl: 'https://ns.example' },
-    );
-
-    expect(mail?.text).toContain(
-      '11 live migrations succeeded. 1 of them needed a retry. 2 servers were stopped for a reboot.',
-    );
-    expect(mail?.text).toMatch(/\n\nSee the details: +https:\/\/ns.example\/nights\/2026-11-24\n$/);
-    expect(mail?.html).toContain('href="https://ns.example/do/resume?run=r~hv03"');
-  });
-
-  it('puts the deadlines after the failures, and before the lists of hypervisors', () => {
-    const outcomes = [{ name: 'hv03', verdict: 'failed', why: 'it is down', run: 'r~hv03' } as const];
-    const sections = [{ key: 'rule', title: 'Security updates', text: '2 are due.' }];
-    const deadlines = { subjects: [], sections, attachments: [], situations: {} };
-
-    const mail = nightMail({ ...night, outcomes }, { operators: [], date: '2026-11-24', deadlines });
-
-    expect(mail?.text).toMatch(/^Needs attention$.*^Security updates$.*^Skipped$/ms);
-  });
-
-  it('adds the obstacle of a hypervisor at risk that the report of the night lacks', () => {
-    const outcomes = [
-      { name: 'hv03', verdict: 'failed', why: 'it is down', run: 'r~hv03' },
-      { name: 'hv98', verdict: 'done', why: '', run: 'r~hv98' },
-    ] as const;
-    const items = ['hv03', 'hv98', 'hv99'].map((name) => ({
-      text: `Enable ${name}.`,
-      facts: { hypervisors: [name] },
-    }));
-    const obstacles = [{ key: 'disabled', items }];
-    const deadlines = { subjects: [], sections: [], obstacles, attachments: [], situations: {} };
-
-    const mail = nightMail({ ...night, outcomes }, { operators: [], date: '2026-11-24', deadlines });
-
-    expect(mail?.text.match(/Enable hv\d+/g)).toEqual(['Enable hv98', 'Enable hv99']);
-  });
-
-  it('writes no morning report for a night in which nothing was changed', () => {
-    const outcomes = [{ name: 'hv03', verdict: 'held', why: 'no room', run: `${RUN}~hv03` } as const];
-
-    expect(mailOf({ ...night, outcomes })).toBeUndefined();
-  });
+it('lists every hypervisor of a successful night, with its reason', () => {
+  expect(linesOf(describeNight(night))).toEqual([
+    '',
+    'Rebooted',
+    '  hv03 and hv07 are back in service. The longest drain took 11 min (hv07).',
+    '',
+    'Skipped',
+    '  hv11  Disabled by somebody else: "disk swap, ask Kim".',
+    '',
+    'Postponed',
+    '  hv04 and hv05 have to wait for a later run. The limit is 2 hypervisors per run.',
+  ]);
 });
 
 describe('describeNight', () => {
@@ -521,10 +353,6 @@ it('reports a hypervisor that failed on an earlier night as needing attention, a
   );
   expect(listedIn(report)).toEqual({ attention: ['hv11'] });
 });
-
-function mailOf(result: CampaignResult) {
-  return nightMail(result, { operators: [], date: '2026-11-24' });
-}
 
 function linesOf(report: StructuredReport): readonly string[] {
   return withLines(report, 'UTC').lines ?? [];

@@ -5,6 +5,10 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../../src/common/time/instant.ts';
 import { formatText } from '../../../../../src/core/reports/text.ts';
+import {
+  areWorthMail,
+  factsOfObstacles,
+} from '../../../../../src/modules/hypervisors/campaign/reports/standing-facts.ts';
 import type { Reason } from '../../../../../src/modules/hypervisors/names/reason.ts';
 import type { RestartProhibition } from '../../../../../src/modules/hypervisors/names/restart-prohibition.ts';
 import type { ServerCause } from '../../../../../src/modules/hypervisors/names/server-cause.ts';
@@ -19,7 +23,6 @@ import {
   groupObstructed,
   obstructedItem,
 } from '../../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
-import { whyObstaclesNeedMail } from '../../../../../src/modules/hypervisors/outlook/fleet/reminders.ts';
 import { lossReason } from '../../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { mergeFleetCheck } from '../../../../../src/modules/hypervisors/tables/merge-last-seen.ts';
 import { nextRebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
@@ -379,20 +382,21 @@ it('reminds operators of a stuck hypervisor within a week, and never sooner than
   const stuckFrom = fc.array(fc.nat(20), { minLength: 1, maxLength: 4 });
   fc.assert(
     fc.property(stuckFrom, (firstNights) => {
-      const ages = new Map<string, { since: Record<string, number>; reportedOn: string }>();
+      const mailed: Record<string, string> = {};
       let lastMail = Number.NEGATIVE_INFINITY;
       for (let n = 0; n < 40; n += 1) {
         const night = isoDay(n).slice(0, 10);
         const stuck = firstNights.flatMap((first, i) => (first <= n ? [`hv${i}`] : []));
         const groups = groupObstructed(stuck.map((name) => statusOf({ obstacle: planned(LOCKED) }, name)));
 
-        const due = whyObstaclesNeedMail(groups, ages, night);
+        const facts = groups.flatMap((group) => factsOfObstacles(group, day(0)));
+        const due = areWorthMail(facts, { mailed, date: night });
 
         const isWeekOver = stuck.length > 0 && n - lastMail === 7;
-        expect(due).toBe(firstNights.includes(n) ? 'news' : (isWeekOver && 'reminder') || undefined);
-        if (due === undefined) continue;
+        expect(due).toBe(firstNights.includes(n) || isWeekOver);
+        if (!due) continue;
         lastMail = n;
-        for (const name of stuck) ages.set(name, { since: {}, reportedOn: night });
+        for (const fact of facts) mailed[fact] = night;
       }
     }),
     { numRuns: 25 },

@@ -174,12 +174,12 @@ async function expectPagesToAgree(
   }
 }
 
-/** Returns how many obstacles it has compared. */
-function expectMailToAgree({ hypervisors, fixes }: FleetView, mail: string): number {
+/** Returns how many obstacles it has compared. The cause of one may be in a mail of an earlier night instead. */
+function expectMailToAgree({ hypervisors, fixes }: FleetView, mail: string, earlier: string): number {
   const stuck = hypervisors.filter(needsSomebody);
   for (const { name } of stuck) expect(mail).toContain(name);
   const obstacles = stuck.flatMap((hypervisor) => hypervisor.obstacles);
-  for (const { cause } of obstacles) expect(normalize(mail)).toContain(normalize(cause));
+  for (const { cause } of obstacles) expect(normalize(`${earlier} ${mail}`)).toContain(normalize(cause));
   if (fixes[0]!.unpatched.length > 0) expect(normalize(mail)).toContain(normalize(countPatched(fixes[0]!)));
   return obstacles.length;
 }
@@ -225,14 +225,14 @@ it('shows the same true state in every view after each event', { timeout: 600_00
     await using browser = openBrowser(site);
     await site.dryRun();
     for (const [name, n] of events) {
-      const sentBefore = (await site.mails()).length;
+      const earlier = (await site.mails()).map(({ text }) => text);
       await EVENTS[name](site, n);
       site.world.changed();
       await expectViewsToAgree(site);
       await expectPagesToAgree(await site.view(), await browser.connect());
-      const report = (await site.mails()).slice(sentBefore).at(-1);
+      const report = (await site.mails()).slice(earlier.length).at(-1);
       if (name === 'night' && report !== undefined)
-        mailedObstacles += expectMailToAgree(await site.view(), report.text);
+        mailedObstacles += expectMailToAgree(await site.view(), report.text, earlier.join());
       await expectTruth(site, SURVEYS.has(name));
     }
   });

@@ -74,12 +74,12 @@ describe('the night, after a later dry run', () => {
 
   it("links to the night's page from the HTML morning report", async () => {
     await site.engine.sendMails();
-    const report = site.testBed.sent.find(({ subject }) => subject.includes('1 hypervisor rebooted'));
+    const report = site.testBed.sent.find(({ subject }) => subject.includes('Action needed: hv2 failed'));
 
     // The delivery adds this page to the text part.
     expect(report?.path).toBe(nightPath);
     expect(report?.html).toContain(`href="https://console.example${nightPath}"`);
-    expect(report?.html).toContain('1 was rebooted');
+    expect(report?.html).toContain('is back in service');
     expect(report?.html).toContain('nightshift resume hv2');
   });
 

@@ -1,12 +1,15 @@
 /** Brings the stored forecast up to date after work that has changed it. A failure here never fails that work. */
 
 import { joinClauses } from '../../../../../common/text/sentence.ts';
-import { formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
+import { isContinuation } from '../../../names/continued-night.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readCampaignSite } from '../../../options/site-rules.ts';
+import { readRunStart } from '../../../options/steps/run-start.ts';
 import {
   findNextTurns,
   groupObstructed,
@@ -18,7 +21,8 @@ import {
 } from '../../../outlook/fleet/obstructed.ts';
 import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
-import type { StoredForecast } from '../../../tables/forecasts.ts';
+import { FORECASTS, type StoredForecast } from '../../../tables/forecasts.ts';
+import { nightOf } from '../../../tables/nights.ts';
 import type { CampaignResult } from '../../campaign-result.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
 
@@ -37,6 +41,7 @@ type Renewal =
       readonly headline: string;
       readonly outOfReach: readonly StoredObstructed[];
       readonly turns?: NextTurns;
+      readonly announced?: readonly string[] | undefined;
     };
 
 /**
@@ -46,7 +51,7 @@ type Renewal =
 export async function forecastAfterRun(
   ctx: CampaignContext,
   night?: CampaignResult,
-): Promise<Pick<CampaignResult, 'forecast' | 'obstructed' | 'turns'>> {
+): Promise<Pick<CampaignResult, 'forecast' | 'obstructed' | 'turns' | 'announced'>> {
   const isScheduled = ctx.trigger.kind === 'cron';
   const isCancelledManualRun = !isScheduled && night?.cancelled;
   if (ctx.scheduleOf === undefined || isCancelledManualRun) return { forecast: null };
@@ -61,6 +66,7 @@ export async function forecastAfterRun(
   return {
     forecast: isScheduled ? found.headline : null,
     turns: found.turns,
+    announced: found.announced,
     obstructed: [...keepObstructed(night?.obstructed ?? [], (name) => !names.has(name)), ...outOfReach],
   };
 }
@@ -70,19 +76,38 @@ async function renewAfterRun(
   scope: StepScope,
   night?: CampaignResult,
 ): Promise<Renewal> {
+  const earlier = await scope.table(FORECASTS).get(CAMPAIGN_JOB);
   // The obstacles have just been recorded.
   const obstructed = groupObstructed((await readViewInStep(ctx, scope)).hypervisors);
   const forecast = await renewForecast(ctx, scope, { obstructed, waitingRunIds: night?.waitingRunIds });
   if (forecast.remaining === 0) return null;
   const { headline, dates = {} } = forecast;
   const turns = findNextTurns(dates, { now: scope.now().getTime(), zone: ctx.zone ?? 'UTC' });
+  const announced = listAnnounced(ctx, scope, { before: earlier?.dates ?? {}, after: dates });
   if (forecast.outOfReach === undefined || overridesSiteOptions(ctx, ctx.options, 'plan'))
-    return { headline, turns, outOfReach: [] };
+    return { headline, turns, announced, outOfReach: [] };
   const outOfReach = (await readViewInStep(ctx, scope)).hypervisors.filter(
     ({ name, obstacles }) =>
       night?.plan.needs?.[name] && obstacles.some(({ code }) => code === 'out-of-reach'),
   );
-  return { headline, turns, outOfReach: formatInstants(groupObstructed(outOfReach), OBSTRUCTED_INSTANTS) };
+  return {
+    headline,
+    turns,
+    announced,
+    outOfReach: formatInstants(groupObstructed(outOfReach), OBSTRUCTED_INSTANTS),
+  };
+}
+
+/** The hypervisors that had a date in the night of this run, without those that a later run of that night will take. */
+function listAnnounced(
+  ctx: CampaignContext,
+  scope: StepScope,
+  { before, after }: Record<'before' | 'after', NonNullable<StoredForecast['dates']>>,
+): string[] | undefined {
+  if (ctx.trigger.kind !== 'cron' && !isContinuation(ctx)) return undefined;
+  const night = nightOf(readRunStart(scope), ctx.zone);
+  const isInNight = (at: EpochMs | undefined): boolean => at !== undefined && nightOf(at, ctx.zone) === night;
+  return Object.keys(before).filter((name) => isInNight(before[name]) && !isInNight(after[name]));
 }
 
 /**

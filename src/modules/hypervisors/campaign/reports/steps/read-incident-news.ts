@@ -7,6 +7,7 @@ import { isInHand } from '../../../harm/incidents/incidents.ts';
 import { listClaimItems, listExplained, readIncidents } from '../../../outlook/fleet/read-incidents.ts';
 import { readViewInStep, stepSource } from '../../../outlook/fleet/steps/read-view.ts';
 import { describeWayBack } from '../../../outlook/fleet/way-back.ts';
+import { nameNightOf, nightOf } from '../../../tables/nights.ts';
 import type { IncidentNews } from '../incident-news.ts';
 
 /** Returns undefined if they cannot be read. The mail then has the words of the run's own report. */
@@ -20,7 +21,7 @@ export async function readIncidentNews(ctx: Context<unknown>): Promise<IncidentN
         items: open.map(incidentItem),
         explained: [...listExplained(open, view)],
         claimed: listClaimItems(view),
-        wayBack: describeWayBack(view),
+        wayBack: describeWayBack(view, (at) => `on ${nameNightOf(nightOf(at, view.zone), view)}`),
       };
     }),
   );

@@ -9,7 +9,7 @@ import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import type { CampaignResult } from '../../campaign-result.ts';
 import { campaignSection, pendingUpdateItems } from '../report-sections.ts';
 
-/** The morning report lists these updates too, so a night that has sent one needs no reminder. */
+/** Morning mails list these updates once a week too, so a night that has sent one needs no reminder. */
 export async function remindOfUpdates(
   ctx: CampaignContext,
   { plan, zone }: CampaignResult,
@@ -25,7 +25,7 @@ export async function remindOfUpdates(
     async (scope) => {
       const weekBeganOn = await readUpdateReminderNight(scope);
       const isWeekOver = weekBeganOn !== undefined && isReminderDue(weekBeganOn, night);
-      // A new week begins when the updates are first seen, and with every mail that lists them.
+      // A new week begins when the updates are first seen, and with every mail.
       if (weekBeganOn === undefined || wasReportMailed || isWeekOver) recordUpdateReminderNight(scope, night);
       return isWeekOver && !wasReportMailed;
     },

@@ -1,0 +1,106 @@
+/** The table of the morning mail: how far the fleet has come, and when the rest follows. Each hypervisor is in one row. */
+
+import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
+import { byName } from '../../../../common/names.ts';
+import { capitalised } from '../../../../common/text/sentence.ts';
+import type { ReportSection } from '../../../../core/reports/report.ts';
+import { judgeDeadline, Outlook } from '../../outlook/deadlines/deadline-outlook.ts';
+import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
+import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
+import { type HypervisorStatus, needsNoWork, stateName } from '../../outlook/fleet/hypervisor-status.ts';
+import { isClaimed } from '../../outlook/fleet/read-incidents.ts';
+import { lastDate } from '../../outlook/forecast/patch-estimate.ts';
+import { nameNightOf, nightOf } from '../../tables/nights.ts';
+
+const NAMES_SHOWN = 3;
+const DONE = 'Done';
+
+export type ProgressRow = {
+  readonly label: string;
+  readonly hypervisors: readonly string[];
+  readonly text: string;
+};
+
+type View = Pick<FleetView, 'hypervisors' | 'dueMachines' | 'expectedRestarts' | 'claims' | 'now' | 'zone'>;
+
+/** The hypervisors on which an incident has happened, and those that are waiting for its end. */
+export type Affected = Readonly<Record<'troubled' | 'held', readonly string[]>>;
+
+export function listProgress(view: View, affected: Affected): ProgressRow[] {
+  const labelled = view.hypervisors.map((host) => ({ ...host, row: chooseRow(host, view, affected) }));
+  const done = labelled.filter(({ row }) => row === DONE);
+  const undated = Map.groupBy(
+    labelled.filter(({ row }) => row !== DONE && row !== undefined),
+    ({ row }) => row!,
+  );
+  const total = view.hypervisors.length;
+  const share = done.length === total && total > 1 ? `All ${total}` : `${done.length} of ${total}`;
+  return [
+    { label: DONE, hypervisors: listNames(done), text: `${share}${describeTimeliness(view)}` },
+    ...listComingNights(
+      labelled.filter(({ row }) => row === undefined),
+      view,
+    ),
+    ...Array.from(undated, ([label, hosts]) => toRow(label, hosts)),
+  ];
+}
+
+export function progressSection(rows: readonly ProgressRow[]): ReportSection {
+  return { key: 'progress', items: rows.map(({ label, text }) => ({ subject: label, text })) };
+}
+
+/** Returns undefined for a hypervisor that has a date. */
+function chooseRow(host: HypervisorStatus, view: View, { troubled, held }: Affected): string | undefined {
+  const { name, label, patched, plannedFor, obstacles } = host;
+  if (troubled.includes(name)) return 'Needs attention';
+  if (patched && needsNoWork(host)) return DONE;
+  if (isClaimed(view, name)) return label === 'failed' ? 'In repair' : 'Claimed';
+  if (mustOperatorsAct({ ...host, names: [name] }, view.now) && !held.includes(name))
+    return 'Needs attention';
+  if (held.includes(name) || obstacles.some(({ code }) => code === 'breaker-open')) return 'Held back';
+  return plannedFor === undefined ? capitalised(stateName(host)) : undefined;
+}
+
+/** The next night with work has its own row, and all later ones share a second. */
+function listComingNights(dated: readonly HypervisorStatus[], view: View): ProgressRow[] {
+  const inOrder = dated.toSorted((a, b) => a.plannedFor! - b.plannedFor!);
+  const [next, ...later] = Map.groupBy(inOrder, ({ plannedFor }) => nightOf(plannedFor!, view.zone));
+  if (next === undefined) return [];
+  const rows = later.length > 1 ? [next] : [next, ...later];
+  const labelled = rows.map(([night, hosts]) => [capitalised(nameNightOf(night, view)), hosts] as const);
+  if (later.length > 1)
+    labelled.push([
+      `From ${formatDay(new Date(later[0]![0]), 'UTC', view.now)}`,
+      later.flatMap(([, hosts]) => hosts),
+    ]);
+  return labelled.map(([label, hosts]) => {
+    const { length } = hosts.flatMap(({ name }) => view.expectedRestarts?.[name] ?? []);
+    const restarts = length === 1 ? 'the restart of 1 server' : `restarts of ${length} servers`;
+    return toRow(label, hosts, length === 0 ? '' : `, with ${restarts}`);
+  });
+}
+
+/** A deadline that is in danger has a warning of its own. A date is named only if all the work precedes it. */
+function describeTimeliness({ dueMachines, now, zone }: View): string {
+  const outlook = judgeDeadline(dueMachines, now);
+  if (outlook?.kind !== Outlook.onTrack) return '';
+  const { deadline } = outlook;
+  const finish = lastDate(dueMachines.map(({ estimate }) => estimate)) ?? deadline;
+  return `, on time for ${finish > deadline ? 'every deadline' : formatDay(deadline, zone, now)}`;
+}
+
+function toRow(label: string, hosts: readonly HypervisorStatus[], remark = ''): ProgressRow {
+  const hypervisors = listNames(hosts);
+  return { label, hypervisors, text: `${nameOrCount(hypervisors)}${remark}` };
+}
+
+/** `hv1 and hv2`, or `34 hypervisors`. */
+export function nameOrCount(hypervisors: readonly string[]): string {
+  return hypervisors.length > NAMES_SHOWN
+    ? formatCount(hypervisors.length, 'hypervisor')
+    : formatList(hypervisors.toSorted(byName));
+}
+
+function listNames(hosts: readonly HypervisorStatus[]): string[] {
+  return hosts.map(({ name }) => name);
+}

@@ -1,0 +1,114 @@
+/** The obstacles and the deadlines in the morning mail. What ends by itself, or is on time, is left to its table. */
+
+import {
+  type ReportItem,
+  type ReportSection,
+  withoutEmptySections,
+} from '../../../../core/reports/report.ts';
+import type { DeadlineNews } from '../../outlook/deadlines/deadline-news.ts';
+import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
+import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
+import {
+  briefItem,
+  keepObstructed,
+  listObstacleItems,
+  namesIn,
+  namesInItem,
+  type Obstructed,
+} from '../../outlook/fleet/obstructed.ts';
+import type { CampaignResult } from '../campaign-result.ts';
+import { nameOrCount } from './fleet-progress.ts';
+import { withoutIncidents } from './incident-news.ts';
+import type { MorningFacts } from './morning-facts.ts';
+import { tallyNight } from './night-tally.ts';
+import { campaignSection } from './report-sections.ts';
+import { factsOfObstacles, isDue, type MailHistory } from './standing-facts.ts';
+
+export interface SortedObstacles {
+  /** All hypervisors that stay as they are until a person acts. */
+  readonly stuck: readonly Obstructed[];
+  /** Operators have to act on these. They are new, due for a reminder, or endanger a deadline. */
+  readonly urgent: readonly Obstructed[];
+  /** Operators have to act on these too, but have had the details within a week. */
+  readonly known: readonly Obstructed[];
+  /** Others have to act on these, and they are new or due for a reminder. */
+  readonly waiting: readonly Obstructed[];
+}
+
+export function sortObstacles(
+  night: CampaignResult,
+  { incidents, deadlines, undecided = [] }: MorningFacts,
+  history: MailHistory,
+): SortedObstacles {
+  const stuck = tallyNight(night).obstructed.filter(needsSomebody);
+  const toldElsewhere = new Set([...(incidents?.explained ?? []), ...undecided]);
+  const atRisk = new Set(deadlines?.obstacles?.flatMap(({ items = [] }) => items.flatMap(namesInItem)));
+  const {
+    urgent = [],
+    known = [],
+    waiting = [],
+  } = Object.groupBy(
+    keepObstructed(stuck, (name) => !toldElsewhere.has(name)),
+    (group) => {
+      if (group.names.some((name) => atRisk.has(name))) return 'urgent';
+      const isNews = isDue(factsOfObstacles(group, night.at), history);
+      if (mustOperatorsAct(group, night.at)) return isNews ? 'urgent' : 'known';
+      return isNews ? 'waiting' : 'unmentioned';
+    },
+  );
+  return { stuck, urgent, known, waiting };
+}
+
+export function urgentSection({ urgent, known }: SortedObstacles, { at }: CampaignResult): ReportSection {
+  const { items = [], summary = items } = listObstacleItems(urgent, at);
+  const names = namesIn(known);
+  const reminder = {
+    subject: nameOrCount(names),
+    text: 'An earlier mail has the details.',
+    actions: [{ label: 'To see what to do', command: `nightshift why ${names[0]}` }],
+  };
+  return campaignSection('attention', names.length === 0 ? summary : [...summary, reminder]);
+}
+
+export function waitingSection({ waiting }: SortedObstacles, { at }: CampaignResult): ReportSection {
+  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, at, briefItem) };
+}
+
+/** The night's own obstacles lack those of a controller, and of a hypervisor that it has rebooted or not planned. */
+export function listFurtherObstacles(
+  { deadlines, incidents }: MorningFacts,
+  night: CampaignResult,
+): ReportSection[] {
+  const { obstructed, failed } = tallyNight(night);
+  const told = new Set([...namesIn(obstructed), ...failed.map(({ name }) => name)]);
+  const isUntold = (item: ReportItem): boolean => namesInItem(item).some((name) => !told.has(name));
+  const sections = (deadlines?.obstacles ?? []).map(({ items = [], summary, ...section }) => ({
+    ...section,
+    items: items.filter(isUntold),
+    summary: summary?.filter(isUntold),
+  }));
+  return withoutEmptySections(withoutIncidents(sections, incidents));
+}
+
+export interface SortedDeadlines {
+  /** The subject for the most urgent deadline that is in danger. */
+  readonly warning: string | undefined;
+  /** The subject for a deadline that has just been met. */
+  readonly success: string | undefined;
+  readonly sections: readonly ReportSection[];
+  /** Advice that is only a precaution, because no deadline is in danger. */
+  readonly precautions: readonly ReportSection[];
+}
+
+/** Journals of earlier releases do not tell warnings from successes, so each of their subjects counts as a warning. */
+export function sortDeadlines(news: DeadlineNews | undefined): SortedDeadlines {
+  const { subjects = [], sections = [], warnings = subjects, routine = [], advice = [] } = news ?? {};
+  const warning = subjects.find((subject) => warnings.includes(subject)) ?? warnings[0];
+  const isPrecaution = ({ key }: ReportSection): boolean => warning === undefined && advice.includes(key);
+  return {
+    warning,
+    success: subjects.find((subject) => !warnings.includes(subject)),
+    sections: sections.filter((section) => !routine.includes(section.key) && !isPrecaution(section)),
+    precautions: sections.filter(isPrecaution),
+  };
+}

@@ -97,7 +97,7 @@ describe('five hypervisors that need a new kernel', () => {
 
     expect(mails.map(kindOf)).toEqual(['report']);
     expect(hostsBySection(night.run)).toEqual({ rebooted: ALL });
-    expect(mails[0]?.subject).toContain(`] ${ALL.length} hypervisors `);
+    expect(mails[0]?.text).toMatch(new RegExp(`${ALL.length} hypervisors (got|were rebooted)`));
   });
 
   it('a second campaign reboots nothing if all hypervisors are up to date', async () => {

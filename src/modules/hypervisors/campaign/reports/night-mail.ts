@@ -80,7 +80,8 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
     ...joinAlike([...troubleSections(night, facts), urgentSection(obstacles, night)]),
     ...(verdict.mustAct ? [...deadlines.sections, ...listFurtherObstacles(facts, night)] : []),
     { key: 'work', text: work.filter(Boolean).join(' ') },
-    progressSection(fleet?.progress ?? []),
+    // A warning about the standing rule counts the hypervisors itself.
+    progressSection(deadlines.sections.some(({ key }) => key === 'rule') ? [] : (fleet?.progress ?? [])),
     ...(verdict.mustAct ? [] : deadlines.sections),
     { key: 'way-back', title: 'Going back', text: incidents?.wayBack },
     undoneSection(night, facts, detailed),

@@ -91,7 +91,7 @@ export function listExplained(incidents: readonly Incident[], view: FleetView): 
   return new Set([...listTroubledHosts(outOfOrder), ...onlyWaiting.map(({ name }) => name)]);
 }
 
-const FROM_STOPS = new Set(['breaker-open', 'no-safe-target']);
+const FROM_STOPS = new Set(['breaker-open', 'no-safe-target', 'out-of-reach']);
 
 async function readFailures(
   source: FactSource,

@@ -149,6 +149,16 @@ function symptomOf(failure: HostFailure): string {
   return JSON.stringify([finding, describeUpdate(record), hasServersOff && name, repair?.isEnabled === true]);
 }
 
+/** The symptom that the failure would have had on an empty host. */
+function symptomWithoutServers(failure: HostFailure): string {
+  const { record } = failure;
+  const reason =
+    record.reason?.code === CHECKS_FAILED
+      ? { ...record.reason, facts: { ...record.reason.facts, before: undefined } }
+      : record.reason;
+  return symptomOf({ ...failure, record: { ...record, reason }, hasServersOff: false });
+}
+
 /** A kernel that a person has rejected needs no further decision. */
 function listStops(breakers: IncidentFacts['breakers']): NamedStop[] {
   const open = [...breakers]
@@ -287,14 +297,19 @@ function isCoveredBy({ since }: Claim, trouble: HostTrouble): boolean {
   }
 }
 
-/** Troubles belong together if they share a host, a stop or a drain. Those that stop nothing also do if they are alike. */
+/**
+ * Troubles belong together if they share a host, a stop or a drain. Those that stop nothing also do if they are alike,
+ * and such a failure joins a like one that has caused a stop.
+ */
 function listLinks(trouble: HostTrouble): string[] {
   const links = [`host ${trouble.host}`, ...trouble.stops.map((name) => `stop ${name}`)];
   const isFromDrain =
     trouble.kind === 'lost' ||
     (trouble.kind === 'failed' && trouble.failure.record.requestedAt === undefined);
   if (isFromDrain && isChildRun(trouble.run)) links.push(`drain ${trouble.run}`);
-  return trouble.stops.length > 0 || trouble.claim !== undefined ? links : [...links, likenessOf(trouble)];
+  if (trouble.claim !== undefined) return links;
+  if (trouble.stops.length === 0) return [...links, likenessOf(trouble)];
+  return trouble.kind === 'failed' ? [...links, symptomWithoutServers(trouble.failure)] : links;
 }
 
 /** Troubles with the same likeness are told in one sentence. */

@@ -73,7 +73,10 @@ export function withConsequences(incident: Incident, view: FleetView, machines: 
   return withWaiting(withExposed(incident, runningIt), view);
 }
 
-/** The machines of which the incidents tell all that matters: their own, and those that only wait for a stop. */
+/**
+ * The machines of which the incidents tell all that matters: their own, and those that wait for a stop, unless an operator
+ * has something else to do for them. No owner can help a stopped machine by clearing it.
+ */
 export function listExplained(incidents: readonly Incident[], view: FleetView): Set<string> {
   const waiting = new Set(incidents.flatMap((incident) => incident.waiting ?? []));
   // The hosts of an image's harmed guests may not have had their own turn yet.
@@ -82,9 +85,13 @@ export function listExplained(incidents: readonly Incident[], view: FleetView): 
   );
   const isHeld = ({ name, obstacles }: MachineStatus): boolean =>
     waiting.has(name) || (named.includes(name) && obstacles.some(({ code }) => code === 'breaker-open'));
+  const followsFromStop = (name: string, code: string): boolean =>
+    FROM_STOPS.has(code) || (code === 'capacity-missing' && lacksRoomOf([...named, ...waiting], name, view));
   const onlyWaiting = [...view.hypervisors, ...view.controllers]
     .filter(isHeld)
-    .filter(({ obstacles }) => obstacles.every(({ code, who }) => who === 'nobody' || FROM_STOPS.has(code)));
+    .filter(({ name, obstacles }) =>
+      obstacles.every(({ code, who }) => who !== 'operator' || followsFromStop(name, code)),
+    );
   const outOfOrder = incidents
     .flatMap(({ troubles }) => troubles)
     .filter((trouble) => hasDisabledHost(trouble) || !(trouble.isOver || 'servers' in trouble));
@@ -92,6 +99,14 @@ export function listExplained(incidents: readonly Incident[], view: FleetView): 
 }
 
 const FROM_STOPS = new Set(['breaker-open', 'no-safe-target']);
+
+/** Whether the hypervisor's servers lack room while suitable hosts are out of service, all of which are among `hosts`. */
+function lacksRoomOf(hosts: readonly string[], name: string, { observed }: FleetView): boolean {
+  const missed = (observed.get(name)?.plan?.reasons ?? []).flatMap(({ code, facts }) =>
+    code === 'capacity-missing' ? facts.outOfService : [],
+  );
+  return missed.length > 0 && missed.every((host) => hosts.includes(host));
+}
 
 async function readFailures(
   source: FactSource,
@@ -156,10 +171,8 @@ function listLatestCrashes(
   return [...new Map([...past, ...open].map((crash) => [crash.name, crash])).values()];
 }
 
-function withWaiting(
-  incident: Incident,
-  { hypervisors, controllers, observed, dueMachines }: FleetView,
-): Incident {
+function withWaiting(incident: Incident, view: FleetView): Incident {
+  const { hypervisors, controllers, observed, dueMachines } = view;
   const own = listTroubledHosts(incident.troubles);
   const breakers = Object.fromEntries(incident.stops.map((stop) => [stop.name, stop]));
   const resets = new Set(incident.stops.map(({ name }) => resetCommand(name)));
@@ -177,7 +190,14 @@ function withWaiting(
           ...hypervisors.filter((host) => hasStopAsObstacle(host) || wouldBeStopped(host)),
           ...controllers.filter(hasStopAsObstacle),
         ];
-  const waiting = held.map(({ name }) => name).filter((name) => !own.includes(name));
+  const stopped = held.map(({ name }) => name);
+  const outOfService = resets.size === 0 ? [] : [...own, ...stopped];
+  const withoutRoom = hypervisors.flatMap(({ name, obstacles }) =>
+    obstacles.some(({ code }) => code === 'capacity-missing') && lacksRoomOf(outOfService, name, view)
+      ? name
+      : [],
+  );
+  const waiting = [...new Set([...stopped, ...withoutRoom])].filter((name) => !own.includes(name));
   const wouldBoot = [...hypervisors, ...controllers].flatMap(({ name, stoppedKernel: mark }) =>
     mark?.bootsNext && !mark.isRunning && kernelBreaker(mark.kernel) in breakers ? name : [],
   );

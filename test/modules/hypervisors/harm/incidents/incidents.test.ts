@@ -13,6 +13,7 @@ import {
 } from '../../../../../src/modules/hypervisors/harm/incidents/incidents.ts';
 import { listWaysOn } from '../../../../../src/modules/hypervisors/harm/incidents/ways-on.ts';
 import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
+import { CHECKS_FAILED } from '../../../../../src/modules/hypervisors/names/reason.ts';
 import { Verdict } from '../../../../../src/modules/hypervisors/names/verdict.ts';
 import type { LostServer } from '../../../../../src/modules/hypervisors/tables/watched-servers.ts';
 
@@ -125,6 +126,23 @@ it('keeps an unrelated failure apart from a stop', () => {
     [['hv1'], 2],
     [['hv2'], 0],
   ]);
+});
+
+it.for<[string, Partial<HostFailure['record']>, string[][]]>([
+  ['in the same way joins', {}, [['hv1', 'hv2']]],
+  ['in another way stays apart from', { why: 'hv2 has lost a disk' }, [['hv1'], ['hv2']]],
+  ['with another kernel stays apart from', { kernel: '6.1.0-50-amd64' }, [['hv1'], ['hv2']]],
+])('a host that has failed %s the one whose failure has stopped the update', ([, change, hosts]) => {
+  const [first, second] = [failure('hv1', { hasServersOff: true }), failure('hv2')];
+  const facts = { before: '1 server is stopped', finding: first.record.why };
+  const failures = [
+    { ...first, record: { ...first.record, reason: { code: CHECKS_FAILED, facts } } as const },
+    { ...second, record: { ...second.record, ...change } },
+  ];
+
+  expect(derive({ ...FIRST_RING, failures }).map(({ troubles }) => listTroubledHosts(troubles))).toEqual(
+    hosts,
+  );
 });
 
 it('names twenty like failures in one short item', () => {

@@ -2,6 +2,7 @@
  * An earlier release and this version plan the same clouds and feeds with the same configuration. A different decision is a
  * fault, unless the upgrade guide announces it.
  */
+import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
@@ -13,18 +14,20 @@ import {
 } from '../../../src/simulation/cloud/untidy.ts';
 import type { World } from '../../../src/simulation/cloud/world.ts';
 import { planWithBoth } from './upgrade/plan-with-both.ts';
-import { hasCommit } from './upgrade/release.ts';
+import { hasCommit, isLater, releasesFrom } from './upgrade/release.ts';
 
 const GUIDE = ['guides/upgrade.md', 'reference/older-upgrades.md']
   .map((page) => readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8'))
   .join('\n');
 
 /** The earlier decision, the present one, and the words with which the guide announces that. */
-type Change = [before: string, now: string, announcement: string];
+type Change = [before: string | undefined, now: string, announcement: string];
 
 interface Case {
   readonly job: string;
   readonly cloud: string;
+  /** The first release to compare. Default: all. */
+  readonly from?: string;
   readonly prepare?: (world: World) => void;
   readonly options?: Record<string, unknown>;
   /** By the release that has made them, and then by subject. */
@@ -58,6 +61,20 @@ function addRoles(world: World): void {
 function statePolicies(world: World): void {
   for (const [i, policy] of ['cold', 'stop', 'ask', 'never', 'nonsense'].entries())
     oneGuestEach(world)[i]!.metadata['nightshift:drain'] = policy;
+}
+
+/** A group with one member on each hypervisor that has guests. */
+function addSoftGroup(world: World): void {
+  const members = oneGuestEach(world);
+  const { projectId, userId } = members[0]!;
+  const group = {
+    id: randomUUID(),
+    name: 'workers',
+    policy: 'soft-anti-affinity',
+    projectId,
+    userId,
+  } as const;
+  for (const member of members) world.join(member, group);
 }
 
 const CAMPAIGN = 'reboot-hypervisors';
@@ -98,6 +115,31 @@ const CASES: Case[] = [
     options: { ...ALL, owners: { ask: true } },
   },
   { job: 'defragment-hypervisors', cloud: 'an untidy cloud', prepare: makeUntidy },
+  { job: CAMPAIGN, cloud: 'a soft group', from: '0.9.0', prepare: addSoftGroup, options: ALL },
+  {
+    job: 'defragment-hypervisors',
+    cloud: 'a soft group',
+    from: '0.9.0',
+    prepare: addSoftGroup,
+    changesIn: {
+      '0.10.0': Object.fromEntries(
+        ['hv01', 'hv02', 'hv06', 'hv08'].map((name): [string, Change] => [
+          `hypervisor ${name}`,
+          [undefined, 'held', 'defragmentation may empty fewer hosts'],
+        ]),
+      ),
+    },
+  },
+  {
+    job: CAMPAIGN,
+    cloud: 'rings for each kind, and restarts of GPU servers',
+    from: '0.9.0',
+    options: {
+      ...ALL,
+      rings: [{ hypervisors: 2 }, { perKind: 2 }, 'all'],
+      owners: { ask: true, otherwise: 'restart' },
+    },
+  },
   { job: 'patch-compliance', cloud: 'a feed with findings', options: { feed: 'list' } },
 ];
 
@@ -112,32 +154,27 @@ function decisionsOf({ job, state, notes, report, result }: RunRecord): Record<s
   ]);
 }
 
-describe.each([
-  ['0.4.0', '861ad782'],
-  ['0.5.0', '67f26ea4'],
-  ['0.6.0', 'dac84036'],
-  ['0.7.0', '2035d17e9'],
-  ['0.8.0', 'd286de29c'],
-])('after an upgrade from %s (needs its commit in the git history)', (release, commit) => {
-  it.skipIf(!hasCommit(commit)).each(CASES)(
-    '$job decides as before, or as the guide announces, for $cloud',
-    async ({ changesIn = {}, ...given }) => {
-      const later = Object.entries(changesIn).filter(
-        ([since]) => since.localeCompare(release, 'en', { numeric: true }) > 0,
-      );
-      const changes = Object.fromEntries(later.flatMap(([, bySubject]) => Object.entries(bySubject)));
-      const { before, now } = await planWithBoth(commit, given);
+describe.each(releasesFrom('0.4.0'))(
+  'after an upgrade from %s (needs its commit in the git history)',
+  (release, commit) => {
+    it.skipIf(!hasCommit(commit)).each(CASES.filter(({ from = release }) => !isLater(from, release)))(
+      '$job decides as before, or as the guide announces, for $cloud',
+      async ({ changesIn = {}, ...given }) => {
+        const later = Object.entries(changesIn).filter(([since]) => isLater(since, release));
+        const changes = Object.fromEntries(later.flatMap(([, bySubject]) => Object.entries(bySubject)));
+        const { before, now } = await planWithBoth(commit, given);
 
-      const [earlier, present] = [decisionsOf(before), decisionsOf(now)];
-      const different = Object.keys({ ...earlier, ...present }).filter(
-        (key) => earlier[key] !== present[key],
-      );
-      expect(earlier['the run']).toBe('succeeded');
-      expect(Object.keys(earlier).length).toBeGreaterThan(1);
-      expect(Object.fromEntries(different.map((key) => [key, [earlier[key], present[key]]]))).toEqual(
-        Object.fromEntries(Object.entries(changes).map(([key, [from, to]]) => [key, [from, to]])),
-      );
-      for (const [, , announcement] of Object.values(changes)) expect(GUIDE).toContain(announcement);
-    },
-  );
-});
+        const [earlier, present] = [decisionsOf(before), decisionsOf(now)];
+        const different = Object.keys({ ...earlier, ...present }).filter(
+          (key) => earlier[key] !== present[key],
+        );
+        expect(earlier['the run']).toBe('succeeded');
+        expect(Object.keys(earlier).length).toBeGreaterThan(1);
+        expect(Object.fromEntries(different.map((key) => [key, [earlier[key], present[key]]]))).toEqual(
+          Object.fromEntries(Object.entries(changes).map(([key, [from, to]]) => [key, [from, to]])),
+        );
+        for (const [, , announcement] of Object.values(changes)) expect(GUIDE).toContain(announcement);
+      },
+    );
+  },
+);

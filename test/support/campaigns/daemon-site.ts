@@ -39,6 +39,8 @@ interface Layout {
   readonly window?: Settings;
   /** The key `jobs` of the configuration. */
   readonly jobs: Settings;
+  /** Further keys at the top of the configuration. */
+  readonly more?: Settings;
   /** The site's own YAML jobs, by name. */
   readonly ownJobs?: Settings;
 }
@@ -50,13 +52,13 @@ export interface KillPoint {
 }
 
 export const NEW_KERNEL = '6.1.0-28-amd64';
-const OPERATORS = 'operators@example.org';
+export const OPERATORS = 'operators@example.org';
 const START = Date.UTC(2027, 0, 12, 22);
 const TURN_MS = 5 * MINUTE_MS;
 
 /** The hypervisors are hv1, hv2 and so on, and the servers of hv1 are web-hv1-0, web-hv1-1 and so on. */
 export async function openDaemonSite(layout: Layout) {
-  const { hosts = 4, serversPerHost = 1, window, jobs, ownJobs = {} } = layout;
+  const { hosts = 4, serversPerHost = 1, window, jobs, more, ownJobs = {} } = layout;
   const testBed = await openTestBed({ durable: true });
   const redis = testBed.redis.connect();
   // No machine loses its power here, and waiting for the disk would take most of the time.
@@ -83,6 +85,7 @@ export async function openDaemonSite(layout: Layout) {
     operators: { mail: [OPERATORS] },
     mail: { smtp: 'smtp://relay.invalid', from: 'nightshift@example.org' },
     jobs,
+    ...more,
   };
 
   /** Set once runs are to lose their owner. It has the steps at which they have. */

@@ -2,11 +2,31 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { Product } from '../../../support/campaigns/daemon-site.ts';
 import { COMPILE_CACHE } from '../../../support/compile-cache.ts';
 
 export const RELEASE = '15c17ac';
 export const REPOSITORY = join(import.meta.dirname, '../../../..');
 export const HAS_RELEASE = hasCommit(RELEASE);
+
+/** The releases with which this version is compared, each with its last commit. */
+const RELEASES: [release: string, commit: string][] = [
+  ['0.4.0', '861ad782'],
+  ['0.5.0', '67f26ea4'],
+  ['0.6.0', 'dac84036'],
+  ['0.7.0', '2035d17e9'],
+  ['0.8.0', 'd286de29c'],
+  ['0.9.0', '26d08d5bb'],
+];
+
+/** By their numbers, so that 0.10.0 follows 0.9.0. */
+export function isLater(release: string, than: string): boolean {
+  return release.localeCompare(than, 'en', { numeric: true }) > 0;
+}
+
+export function releasesFrom(first: string): typeof RELEASES {
+  return RELEASES.filter(([release]) => !isLater(first, release));
+}
 
 /** False in a shallow clone or a source archive. */
 export function hasCommit(commit: string): boolean {
@@ -27,4 +47,13 @@ export function installRelease(commit = RELEASE): string {
   });
   renameSync(cwd, folder);
   return folder;
+}
+
+/** Loads its daemon into this process. */
+export async function loadRelease(commit: string): Promise<Product> {
+  const load = (path: string) => import(join(installRelease(commit), 'src', path));
+  await load('use-modules.ts');
+  const { openInstallation }: Product = await load('core/installation/installation.ts');
+  const { openSimulatedDaemon }: Product = await load('simulation/demo/simulated-daemon.ts');
+  return { openInstallation, openSimulatedDaemon };
 }

@@ -1,0 +1,199 @@
+/**
+ * An upgrade alone enables no host, lifts no stop, and repeats no mail. An earlier release plays each story on two sites.
+ * Only one is then upgraded, and the other shows what would have happened anyway.
+ */
+import { beforeAll, describe, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
+import type { Json } from '../../../src/core/engine/job.ts';
+import { OPERATORS, openDaemonSite, type Product } from '../../support/campaigns/daemon-site.ts';
+import { hasCommit, isLater, loadRelease, releasesFrom } from './upgrade/release.ts';
+
+const CAMPAIGN = 'reboot-hypervisors';
+const KERNEL = '6.1.0-30-amd64';
+const STOP = `kernel ${KERNEL}`;
+const OPTIONS = { install: 'needed', rings: [{ hypervisors: 2 }, 'all'], pollMs: 60_000 };
+/** It includes the weekly reminder. */
+const DAYS_AFTER = 8;
+
+type Site = Awaited<ReturnType<typeof openDaemonSite>>;
+
+interface Story {
+  readonly state: string;
+  readonly options?: Record<string, Json>;
+  readonly patchWithin?: string;
+  readonly play: (site: Site) => Promise<void>;
+  /** What shows that the earlier release has reached the state. */
+  readonly reached: {
+    readonly disabled?: string[];
+    readonly stops?: string[];
+    readonly mailsToOwners?: number;
+  };
+  /** A stop that earlier releases did not open. It comes in the first night, with its alarm, as the upgrade guide says. */
+  readonly newStop?: { readonly name: string; readonly since: string };
+}
+
+function offer({ world }: Site, kernel: string): void {
+  for (const host of Object.values(world.state.hypervisors))
+    host.packages = { ...host.packages, mirror: { kernel } };
+}
+
+/** From 22:00 to 22:00. The daemon looks around only in the first hours of the night, and at noon. */
+async function passDays(site: Site, days: number): Promise<void> {
+  for (let day = 0; day < days; day += 1) {
+    await site.skip(HOUR_MS);
+    await site.pass(HOUR_MS / 2);
+    await site.skip(12 * HOUR_MS);
+    await site.pass(HOUR_MS / 4);
+    await site.skip(DAY_MS - 13.75 * HOUR_MS);
+  }
+}
+
+const withPolicy = (policy: string, days: number) => (site: Site) => {
+  site.world.server('web-hv4-0')!.metadata['nightshift:drain'] = policy;
+  return passDays(site, days);
+};
+
+const STORIES: Story[] = [
+  {
+    state: 'a failed host',
+    play(site) {
+      site.world.state.faults.reboots.hv1 = 'less memory';
+      return passDays(site, 2);
+    },
+    reached: { disabled: ['hv1'], stops: [STOP, CAMPAIGN] },
+  },
+  {
+    state: 'a kernel that a crash has stopped',
+    play(site) {
+      site.world.state.faults.kernels = { [KERNEL]: { what: 'host reboots', seconds: 3000 } };
+      return passDays(site, 2);
+    },
+    reached: { stops: [STOP] },
+  },
+  {
+    state: 'a kernel that hung guests have stopped',
+    play(site) {
+      site.world.state.faults.kernels = { [KERNEL]: { what: 'guests hang' } };
+      return passDays(site, 2);
+    },
+    reached: { stops: [STOP, 'migrations to hv1'] },
+  },
+  {
+    state: 'a withdrawn kernel',
+    async play(site) {
+      const { kernel } = site.world.named('hv4').boot;
+      await passDays(site, 1);
+      offer(site, kernel);
+      await passDays(site, 1);
+    },
+    reached: { stops: [STOP] },
+    newStop: { name: STOP, since: '0.10.0' },
+  },
+  {
+    state: 'a rejected kernel',
+    async play(site) {
+      await passDays(site, 1);
+      const options = { ...OPTIONS, goBack: { kernel: KERNEL, reason: 'hosts crash' } };
+      await site.engine.create({ job: CAMPAIGN, options, trigger: { kind: 'cli', by: 'kim' }, acting: true });
+      await passDays(site, 2);
+    },
+    reached: { stops: [STOP] },
+  },
+  {
+    state: 'an owner who has been asked',
+    options: { owners: { ask: true }, waitPollSeconds: 3600 },
+    play: withPolicy('ask', 3),
+    reached: { disabled: ['hv4'], mailsToOwners: 2 },
+  },
+  {
+    state: 'an announced restart',
+    options: { owners: { ask: true, otherwise: 'restart' } },
+    play: withPolicy('ask', 1),
+    reached: { mailsToOwners: 1 },
+  },
+  { state: 'a standing obstacle', play: withPolicy('never', 3), reached: {} },
+  {
+    state: 'a warning of a deadline',
+    patchWithin: '7d',
+    play: withPolicy('never', 6),
+    reached: {},
+  },
+  {
+    state: 'a missed deadline',
+    patchWithin: '3d',
+    play: withPolicy('never', 5),
+    reached: {},
+  },
+];
+
+async function playUntilUpgrade({ options, patchWithin = '14d', play }: Story, earlierRelease: Product) {
+  const campaign = {
+    armed: true,
+    window: 'nightly',
+    schedule: '30 22 * * *',
+    options: { ...OPTIONS, ...options },
+  };
+  const site = await openDaemonSite({
+    earlierRelease,
+    jobs: { [CAMPAIGN]: campaign },
+    more: { patchWithin },
+  });
+  for (const host of Object.values(site.world.state.hypervisors)) host.kernels = [host.boot.kernel];
+  offer(site, KERNEL);
+  await play(site);
+  return site;
+}
+
+function listMails(site: Site) {
+  return [...site.mailsToOperators(), ...site.mailsToOwners()];
+}
+
+/** How things stand after each of the next days, and who has got mail. The words of a mail may differ. */
+async function watch(site: Site) {
+  const days = [];
+  for (let day = 0; day < DAYS_AFTER; day += 1) {
+    const start = site.world.now;
+    await passDays(site, 1);
+    const mailed = listMails(site).flatMap(({ at, to }) => (at > start ? to : []));
+    days.push({ disabled: site.disabled(), stops: await site.openBreakers(), mailed });
+  }
+  return days;
+}
+
+describe.each(releasesFrom('0.9.0'))(
+  'after an upgrade from %s (needs its commit in the git history)',
+  (release, commit) => {
+    let earlierRelease: Product;
+
+    beforeAll(async () => {
+      if (hasCommit(commit)) earlierRelease = await loadRelease(commit);
+    });
+
+    it.skipIf(!hasCommit(commit)).for(STORIES)(
+      'nothing is undone or told again about $state',
+      async (story) => {
+        const kept = await playUntilUpgrade(story, earlierRelease);
+        const upgraded = await playUntilUpgrade(story, earlierRelease);
+        const { disabled = [], stops = [], mailsToOwners = 0 } = story.reached;
+        const newStop = story.newStop && isLater(story.newStop.since, release) ? [story.newStop.name] : [];
+        expect(upgraded.disabled()).toEqual(disabled);
+        expect(await upgraded.openBreakers()).toEqual(stops.filter((stop) => !newStop.includes(stop)));
+        expect(upgraded.mailsToOwners()).toHaveLength(mailsToOwners);
+        expect(upgraded.mailsToOperators()).not.toEqual([]);
+
+        await upgraded.reload({});
+
+        const expected = (await watch(kept)).map((day, i) => ({
+          ...day,
+          stops: [...day.stops, ...newStop],
+          mailed: i === 0 && newStop.length > 0 ? [OPERATORS, ...day.mailed] : day.mailed,
+        }));
+        const days = await watch(upgraded);
+        const subjects = listMails(upgraded).map(
+          ({ at, subject }) => `${new Date(at).toISOString()} ${subject}`,
+        );
+        expect(days, subjects.join('\n')).toEqual(expected);
+      },
+    );
+  },
+);

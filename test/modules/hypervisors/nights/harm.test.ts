@@ -34,7 +34,7 @@ it.for([
     );
     expect(report?.subject).toContain('1 server went down');
     expect(run.report?.lines?.join('\n')).toMatch(
-      /all reboots and migrations are stopped and the rollout of (kernel \S+) is stopped.*reset-breaker reboot-hypervisors .*reset-breaker '\1'/s,
+      /all reboots and migrations are stopped and the rollout of (kernel \S+) is stopped.*reset-breaker reboot-hypervisors .*reset-breaker '\1-amd64'/s,
     );
     expect(report?.text).not.toMatch(/No server was shut down|back in service/);
   },
@@ -171,7 +171,7 @@ it.for(['live', 'cold'])(
     });
 
     expect(report?.headline).toMatch(
-      /There is no safe target\. The rollout of kernel (\S+) is stopped, so no server is migrated to hv\d.* run: nightshift reset-breaker 'kernel \1' --reason '…'/,
+      /There is no safe target\. The rollout of kernel (\S+) is stopped, so no server is migrated to hv\d.* run: nightshift reset-breaker 'kernel \1-amd64' --reason '…'/,
     );
     expect(site.events('guest died')).toHaveLength(1);
   },

@@ -7,7 +7,6 @@ import { joinSentences, type ReportText } from '../reports/text.ts';
 import { OVERVIEW } from './status-sections.ts';
 
 const MAX_WORDS = 275;
-const OWN_BACKGROUND = ['Running', 'Window'];
 
 type Summary = Pick<JobSummary, 'title' | 'text' | 'figure' | 'note' | 'facts' | 'isBehind'>;
 
@@ -27,15 +26,16 @@ export function shortenStatus(
     return {
       headline: '',
       sections: sections.map((section) =>
-        section.key === OVERVIEW ? { ...section, summary: section.items?.flatMap(shorten) } : section,
+        section.key === OVERVIEW
+          ? { ...section, summary: (section.summary ?? section.items)?.flatMap(shorten) }
+          : section,
       ),
     };
   };
-  const labels = [...OWN_BACKGROUND, ...backgroundLines];
   const shorter = [
     without([]),
-    ...labels.map((_, i) => without(labels.slice(0, i + 1))),
-    without(labels, ({ figure, note }) => joinSentences([`${figure.join(' ').trim()}.`, note])),
+    ...backgroundLines.map((_, i) => without(backgroundLines.slice(0, i + 1))),
+    without(backgroundLines, ({ figure, note }) => joinSentences([`${figure.join(' ').trim()}.`, note])),
   ];
   return firstThatFits([{ headline: '', sections: [...sections] }, ...shorter], MAX_WORDS).sections;
 }

@@ -41,7 +41,11 @@ export const StatusSchema = z
         }),
       )
       .describe('Everything that needs the attention of an operator, the most urgent first'),
-    sections: z.array(SectionSchema).describe('The same information as the command shows it'),
+    sections: z
+      .array(SectionSchema)
+      .describe(
+        'The same information as the command shows it. Of a section with a summary, it shows only that',
+      ),
   })
   .meta({ id: 'Status' });
 export type Status = RecordOf<typeof StatusSchema>;

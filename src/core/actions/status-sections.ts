@@ -1,7 +1,8 @@
-/** `nightshift status` as report data: an overview, what needs attention, and the unfinished runs. */
+/** `nightshift status` as report data: the verdict, an overview, and the unfinished runs. */
 import { formatCount } from '../../common/format.ts';
 import { shortRunName } from '../../common/run-names.ts';
 import { endSentence } from '../../common/text/sentence.ts';
+import { DAY_MS } from '../../common/time/duration.ts';
 import type { OperatorNeed } from '../console/needs.ts';
 import { ACCEPT_REDIS } from '../health/describe-trouble.ts';
 import type { Fault } from '../health/trouble.ts';
@@ -9,12 +10,16 @@ import type { ReportItem, ReportSection } from '../reports/report.ts';
 import { joinSentences, type ReportText, reportText, toSentences } from '../reports/text.ts';
 import type { Status } from './status-schema.ts';
 
-/** The key of the section to which modules add their lines of the overview, each with its label as the subject. */
+/**
+ * The key of the section to which modules add their lines of the overview, each with its label as the subject. Its
+ * `summary` has the lines that people read, and its `items` also have those that only say what is normal.
+ */
 export const OVERVIEW = 'overview';
 
 const MAX_RUNS = 5;
 const MAX_NEEDS = 10;
 const MAX_LINES = 3;
+const LONG_WEEKEND_MS = 4 * DAY_MS;
 
 type Facts = Omit<Status, 'sections' | 'facts'>;
 
@@ -36,21 +41,36 @@ export function statusSections(
 ): ReportSection[] {
   const { dryRun, window, queued, waiting } = status;
   const running = status.running.filter(({ run }) => !queued.some((other) => other.run === run));
-  const overview = [
-    { subject: 'Daemons', text: describeDaemons(status, faults) },
-    dryRun && { subject: 'Changes', text: 'Disabled, because the configuration says dryRun: true.' },
-    window && { subject: 'Window', text: describeWindow(window, now) },
-    ...overviewItems(ofModules),
-    running.length === 0 && { subject: 'Running', text: 'Nothing.' },
-  ].filter((item) => typeof item === 'object');
+  const daemons = { subject: 'Daemons', text: describeDaemons(status, faults) };
+  const lacksDaemon = status.daemons === 0 && faults.length === 0 && !mustAcceptRedis(status);
+  const changes = dryRun
+    ? [{ subject: 'Changes', text: 'Disabled, because the configuration says dryRun: true.' }]
+    : [];
+  const opening = window ? [{ subject: 'Window', text: describeWindow(window, now) }] : [];
+  const overview = {
+    key: OVERVIEW,
+    items: [
+      daemons,
+      ...changes,
+      ...opening,
+      ...overviewItems(ofModules),
+      ...(running.length === 0 ? [{ subject: 'Running', text: 'Nothing.' }] : []),
+    ],
+    summary: [
+      ...(faults.length > 0 || mustAcceptRedis(status) ? [daemons] : []),
+      ...changes,
+      ...(window && holdsUpWork(window, now) ? opening : []),
+      ...ofModules.flatMap(({ key, items = [], summary = items }) => (key === OVERVIEW ? summary : [])),
+    ],
+  };
   const items = [...needs, ...ofModules.flatMap((section) => section.items ?? [])];
   const subjects = new Set(items.flatMap(({ subject }) => subject?.split(/,? /) ?? []));
   // A waiting child run, such as that for hv07, is not listed again if another section has an item about hv07.
   // A top-level run is always listed, because an item about its job may concern a different run.
   const hasOwnItem = (name: string, job: string) => name !== job && subjects.has(name);
   return [
-    { key: OVERVIEW, items: overview },
-    needs.length === 0 && isWaitingForPeople ? { key: 'needs' } : needsSection(needs),
+    ...verdictSections(needs, { lacksDaemon, isWaitingForPeople }),
+    overview,
     runsSection('running', 'Running', running),
     runsSection('queued', 'Queued', queued),
     ...ofModules.filter(({ key }) => key !== OVERVIEW),
@@ -108,14 +128,24 @@ export function needItem(
 
 const NO_DAEMON = 'No daemon is running, so nothing runs by itself. To start one, run: nightshift daemon';
 
-function describeDaemons({ daemons, needs }: Facts, faults: readonly Fault[]): string {
-  if (needs.some(({ command }) => command === ACCEPT_REDIS))
+function mustAcceptRedis({ needs }: Facts): boolean {
+  return needs.some(({ command }) => command === ACCEPT_REDIS);
+}
+
+function describeDaemons(status: Facts, faults: readonly Fault[]): string {
+  const { daemons } = status;
+  if (mustAcceptRedis(status))
     return `${daemons === 0 ? 'None' : daemons} running on this machine. No work starts until you run: ${ACCEPT_REDIS}`;
   if (daemons === 0)
     return faults.some(({ kind }) => kind === 'redis-unreliable')
       ? 'Unknown until Redis is repaired.'
       : NO_DAEMON;
   return `${daemons} running${faults.length === 0 ? '' : ', with the trouble described below'}.`;
+}
+
+/** A window that stays closed over a weekend is normal. */
+function holdsUpWork({ isOpen, opensAt }: NonNullable<Status['window']>, now: Date): boolean {
+  return !isOpen && Date.parse(opensAt) - now.getTime() > LONG_WEEKEND_MS;
 }
 
 function describeWindow(window: NonNullable<Status['window']>, now: Date): ReportText {
@@ -125,8 +155,23 @@ function describeWindow(window: NonNullable<Status['window']>, now: Date): Repor
     : reportText`Closing. No new work starts, and work in progress must finish by ${{ at: window.backBy }}.`;
 }
 
+/** The first lines say whether the reader has to act. */
+function verdictSections(
+  needs: readonly ReportItem[],
+  { lacksDaemon, isWaitingForPeople }: { lacksDaemon: boolean; isWaitingForPeople: boolean | undefined },
+): ReportSection[] {
+  const first = lacksDaemon ? [{ key: 'verdict', text: NO_DAEMON }] : [];
+  if (needs.length > 0) return [...first, needsSection(needs)];
+  if (!isWaitingForPeople)
+    return [...first, { key: 'needs', text: `Nothing ${lacksDaemon ? 'else ' : ''}needs attention.` }];
+  const waiting = {
+    key: 'verdict',
+    text: 'There is nothing to do yet, but some work is waiting for others.',
+  };
+  return [first[0] ?? waiting, { key: 'needs' }];
+}
+
 function needsSection(needs: readonly ReportItem[]): ReportSection {
-  if (needs.length === 0) return { key: 'needs', text: 'Nothing needs attention.' };
   const hidden = needs.length - MAX_NEEDS;
   const more = { text: `To see ${formatCount(hidden, 'more item')}, use the web console or --json.` };
   return {

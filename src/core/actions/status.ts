@@ -44,7 +44,10 @@ export const SHOW_STATUS = defineAction({
       text: joinSentences([text, ...signsOfLife]),
     }));
     const factsOfJobs = overview.summaries.flatMap(({ facts }, i) => facts ?? [ofJobs[i]!]);
-    const ofModules = [{ key: OVERVIEW, items: ofJobs }, ...parts.flat()];
+    const ofBusyJobs = overview.summaries
+      .filter(({ isIdle }) => !isIdle)
+      .map(({ title, text }) => ({ subject: title, text }));
+    const ofModules = [{ key: OVERVIEW, items: ofJobs, summary: ofBusyJobs }, ...parts.flat()];
     const { current, next } = mainWindow(config, now) ?? {};
     const opening = current ?? next;
     // An open parent stands for its child runs, except for those that are queued for a worker.
@@ -95,8 +98,8 @@ export const SHOW_STATUS = defineAction({
     return { ...status, sections: shortenStatus(sections, overview.summaries, background) };
   },
   description:
-    'Shows whether work is frozen, whether a daemon is running, when the maintenance window opens, what is running, ' +
-    'and everything that needs attention.',
+    'Shows whether anything needs attention, how far the work has come, and what is running. The daemons and the ' +
+    'maintenance window are shown if they hold up work, and always with --json.',
   print: ({ mode, sections }, { zone, now }) => [
     { headline: mode.mode === '' ? '' : formatMode(mode, zone, now), sections },
   ],

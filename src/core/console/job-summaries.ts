@@ -22,9 +22,11 @@ export interface JobSummary {
   readonly note: ReportText;
   /** Whether the note says that something is late or undone. */
   readonly isBehind?: boolean;
+  /** The job has no open work, so the text of `status` leaves it out. */
+  readonly isIdle?: boolean;
   /** The same in whole sentences. */
   readonly text: ReportText;
-  /** When its sources last showed life. The morning mail leaves that out, because a silent source is a need. */
+  /** When its sources last showed life. Only JSON has that, because a silent source is a need. */
   readonly signsOfLife?: readonly ReportText[];
   /** The parts of `text` under the labels that scripts know from `facts` in the JSON of `status`. Default: `title`. */
   readonly facts?: readonly ReportItem[];

@@ -31,7 +31,7 @@ export interface OverviewSource {
   overview?(engine: Engine, config: Config): Promise<Partial<ModuleOverview>>;
   /** What is waiting for a person. */
   needs?(engine: Engine, overview: ModuleOverview): Promise<OperatorNeed[]>;
-  /** Its sections in `nightshift status`. The items of a section with the key `OVERVIEW` join the lines at the top. */
+  /** Its sections in `nightshift status`. The items of a section with the key `OVERVIEW` join the overview. */
   status?(context: ActionContext, overview: ModuleOverview): Promise<ReportSection[]>;
   /** Whether somebody other than an operator has to act. `status` then does not say that nothing needs attention. */
   isWaitingForPeople?(overview: ModuleOverview): boolean;

@@ -34,6 +34,7 @@ const summarize: SummarizeJob = async ({ rows, config: { announcements }, now })
     ...ABOUT,
     ...describeReleases(chooseFeatured(waiting), releases),
     isBehind: withFixes.length > 0,
+    isIdle: waiting.length === 0,
     signsOfLife: sources.sentences,
     needs: [...(withFixes.length === 0 ? [] : [securityNeed(withFixes)]), ...sources.needs],
   };

@@ -10,10 +10,11 @@ const JOB = 'defragment-hypervisors';
 
 const summarize: SummarizeJob = async ({ rows, config, now }) => {
   if (formatSchedules(config.jobs[JOB]) === undefined) return undefined;
-  const about = { job: JOB, title: 'Defragmentation', path: `/jobs/${JOB}` };
+  // Its work is over with each night.
+  const about = { job: JOB, title: 'Defragmentation', path: `/jobs/${JOB}`, isIdle: true };
   const latest = await readLatestDefragmentation({ rows });
   if (latest === undefined) {
-    const text = 'No server has been moved lately.';
+    const text = 'This job has emptied no hypervisor lately.';
     return { ...about, figure: [0, 'emptied'], note: text, text };
   }
   const { date, entry } = latest;

@@ -45,7 +45,9 @@ export async function summarizeServers({
   rows,
   config: { timezone },
   now,
-}: SummarySource): Promise<Pick<JobSummary, 'figure' | 'isBehind'> & { headline: string; note: string }> {
+}: SummarySource): Promise<
+  Pick<JobSummary, 'figure' | 'isBehind' | 'isIdle'> & { headline: string; note: string }
+> {
   const totals = (await rows(PATCH_TOTALS)).get(TOTALS_ROW);
   if (totals === undefined)
     return {
@@ -76,6 +78,7 @@ export async function summarizeServers({
         : `${capitalised(formatCount(open, 'server needs', 'servers need'))} patching.`,
     note: describeDeadlines(),
     isBehind: overdue > 0 || byState.overdue !== undefined,
+    isIdle: open === 0 && byState.overdue === undefined,
   };
 }
 

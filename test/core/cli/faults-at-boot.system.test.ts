@@ -71,8 +71,9 @@ it('shows the status while the configuration has a typing error', async () => {
   rmSync(join(site.dir, 'state/last-configuration.yaml'));
   const { exit, out } = await site.nightshift('status');
   expect(exit).toBe(0);
-  expect(out).toMatch(/Daemons +1 running.*shows only the daemons and the runs/s);
-  expect(out).not.toMatch(/Hypervisors|dryRun: true/);
+  expect(out).toMatch(/shows only\s+the\s+daemons\s+and\s+the\s+runs/);
+  expect(out).not.toMatch(/No daemon is running|Hypervisors|dryRun: true/);
+  expect(await site.json<Status>('status')).toMatchObject({ daemons: 1 });
 });
 
 it('checks the options of jobs in `status` unless a daemon has accepted exactly this file', async () => {

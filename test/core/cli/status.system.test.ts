@@ -11,18 +11,22 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-it('nightshift status says that nothing is running in a new installation', async () => {
+it('nightshift status begins with the missing daemon in a new installation', async () => {
   const { out, exit } = await site.nightshift('status');
 
   expect(out.split('\n')).toEqual([
-    expect.stringMatching(/^Daemons {6}No daemon is running, .* nightshift daemon$/),
-    expect.stringMatching(/^Window {7}(Open|Closing|Closed)\. /),
-    expect.stringMatching(/^Hypervisors {2}No hypervisor has been checked yet/),
-    'Running      Nothing.',
+    expect.stringMatching(/^No daemon is running, .* nightshift daemon$/),
     '',
-    'Nothing needs attention.',
+    'Nothing else needs attention.',
+    '',
+    expect.stringMatching(/^Hypervisors {2}No hypervisor has been checked yet/),
     '',
   ]);
+  expect(await site.json('status')).toMatchObject({
+    daemons: 0,
+    window: { isOpen: expect.any(Boolean) },
+    running: [],
+  });
   expect(exit).toBe(0);
 });
 

@@ -34,7 +34,7 @@ it('tells operators of sources that cannot be read, and closes no finding', asyn
   for (const job of ['patch-compliance', 'watch-announcements'])
     expect(daysOf(seen, `${job} has failed`)).toEqual([1]);
   expect(seen.views[0]!.status).toMatch(
-    /3 servers need patching.*Needs attention.*returned 403.*cannot be read/,
+    /Needs attention.*returned 403.*cannot be read.*3 servers need patching/,
   );
 });
 
@@ -59,9 +59,9 @@ it('keeps overdue servers and a security release in view, with the same numbers 
     finish: [/should be done by (.+?)[.,]/, null, /should be done by (.+?)[.,]/],
     rebooted: [/rebooted (\d+) hypervisors/, /Hypervisors rebooted ?(\d+)/, /(\d+) were rebooted/],
     stopped: everywhere(/(\w+) servers? w\w+ shut down/),
-    tonight: [/It should reboot (.+?)\./, /It should reboot (.+?)\./, null],
-    emptied: [/emptied (\d+)/, /(\d+) emptied/, /emptied (\d+)/],
-    defragmentation: everywhere(/with (\d+) migrations/),
+    tonight: [/should reboot (.+?)\./, /should reboot (.+?)\./, null],
+    emptied: [null, /(\d+) emptied/, /emptied (\d+)/],
+    defragmentation: [null, /with (\d+) migrations/, /with (\d+) migrations/],
     unpatched: everywhere(/(\d+) (?:servers )?need patching/),
     overdue: everywhere(/(\d+) are overdue/),
     escalated: everywhere(/(\d+) unpatched servers were escalated to you/),

@@ -16,6 +16,6 @@ export default {
   needs: readHypervisorNeeds,
   status: fleetStatusSections,
   isWaitingForPeople,
-  backgroundLines: ['Last check', 'Rollout', 'Restarts', 'Last night', 'Tonight'],
+  backgroundLines: ['Last check', 'Rollout', 'Restarts', 'Last night', 'Tonight', 'Next run', 'Now'],
   cleanupJobs: [RETURN_RESERVED_JOB],
 } satisfies OverviewSource;

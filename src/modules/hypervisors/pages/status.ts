@@ -11,8 +11,9 @@ import { joinSentences, type ReportText, reportText } from '../../../core/report
 import { describeDayWork, nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { firstStartFrom, hasOnlyDryRuns, NEVER } from '../options/timetable.ts';
+import { hasMissedScheduledCheck } from '../outlook/deadlines/check-is-due.ts';
 import { isOnlyWaiting, judgeDeadline } from '../outlook/deadlines/deadline-outlook.ts';
-import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
+import { describeTonight, labelTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { needsSomebody } from '../outlook/fleet/obstacles.ts';
@@ -29,22 +30,60 @@ import { describeWayBack } from '../outlook/fleet/way-back.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
 import { type NightEntry, nightOf, nightTable, splitByDay } from '../tables/nights.ts';
 
+const OLD_CHECK_MS = 7 * DAY_MS;
+
+/** JSON has every line under its label. People read it under `shownAs`, or not at all if that is false. */
+type Line = readonly [label: string, text: ReportText | undefined, shownAs?: string | false];
+
 export async function fleetStatusSections(context: ActionContext, view: FleetView): Promise<ReportSection[]> {
   const { hypervisors, fixes, tonight } = view;
   const seenAt = hypervisors[0]?.seenAt;
   const { atNight, byDay } = await readLatestWork(context, view);
-  const lines: (readonly [subject: string, text: ReportText | undefined])[] = [
+  const isDryRun = hasOnlyDryRuns(view.campaignTimetable);
+  const { isAnnounced, areAll } = judgeRestartsOfRun(view);
+  const lines: Line[] = [
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', describeLastNight(atNight, view)],
     ['By day', describeDayWork(byDay)],
-    ['Tonight', describeTonight(tonight, hasOnlyDryRuns(view.campaignTimetable))],
+    ['Tonight', describeTonight(tonight, isDryRun, isAnnounced), labelTonight(tonight, view)],
     ['Going back', describeWayBack(view)],
-    ['Rollout', summarizeRollout(view.rollouts ?? [])],
-    ['Restarts', describeComingRestarts(view)],
-    ['Last check', seenAt === undefined ? undefined : reportText`${{ at: seenAt }}.`],
+    ['Rollout', summarizeRollout(view.rollouts ?? []), isHeldByTrial(view) && 'Rollout'],
+    ['Restarts', describeComingRestarts(view), !(isAnnounced && areAll) && 'Restarts'],
+    [
+      'Last check',
+      seenAt === undefined ? undefined : reportText`${{ at: seenAt }}.`,
+      isCheckLate(view) && 'Last check',
+    ],
   ];
   const items = lines.flatMap(([subject, text]): ReportItem[] => (text ? [{ subject, text }] : []));
-  return [{ key: OVERVIEW, items }, waitingSection(view)];
+  const summary = lines.flatMap(([label, text, subject = label]): ReportItem[] =>
+    text && subject ? [{ subject, text }] : [],
+  );
+  return [{ key: OVERVIEW, items, summary }, waitingSection(view)];
+}
+
+/** Whether the restarts of the next run have all been announced, and whether they are all that are planned. */
+function judgeRestartsOfRun({ tonight, restarts }: FleetView): { isAnnounced: boolean; areAll: boolean } {
+  const ofRun = new Set(tonight.kind === 'run' ? tonight.hypervisors.flatMap((host) => host.restarts) : []);
+  const planned = restarts.flatMap(({ servers }) => servers);
+  const announced = planned.filter(({ name }) => ofRun.has(name));
+  return {
+    isAnnounced:
+      new Set(announced.map(({ name }) => name)).size === ofRun.size &&
+      announced.every(({ notifiedAt }) => notifiedAt !== undefined),
+    areAll: announced.length === planned.length,
+  };
+}
+
+/** Whether a trial explains why the next run reboots nothing. */
+function isHeldByTrial({ tonight, rollouts = [] }: FleetView): boolean {
+  const isIdle = tonight.kind === 'run' && tonight.hypervisors.length === 0;
+  return isIdle && rollouts.some(({ state }) => state === 'on trial');
+}
+
+function isCheckLate(view: FleetView): boolean {
+  const isOld = view.now - (view.hypervisors[0]?.seenAt ?? view.now) > OLD_CHECK_MS;
+  return isOld || hasMissedScheduledCheck(view);
 }
 
 export function waitingSection(view: FleetView): ReportSection {

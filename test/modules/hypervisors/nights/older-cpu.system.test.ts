@@ -75,7 +75,7 @@ it('counts the cold migration as a restart in the dry run, the forecast, the sta
   expect((await site.dryRun()).report?.headline).toContain('1 restart of a server');
   await site.passDays(2);
   expect((await site.view()).expectedRestarts).toEqual({ new1: ['db-new1'] });
-  expect((await site.status()).lines.Tonight).toContain('1 server will be restarted: db-new1');
+  expect((await site.status()).lines.Tonight).toContain('. db-new1 will be restarted');
   await site.passDays(0.9);
 
   expect(site.world.server('db-new1')?.host).toBe('old');

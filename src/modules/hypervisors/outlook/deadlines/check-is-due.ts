@@ -30,7 +30,11 @@ export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, Deadli
 }
 
 /** A campaign was skipped, or has ended before its check. The cause may be over, but the next one can be days away. */
-function hasMissedScheduledCheck({ observed, campaignTimetable: { schedule }, now }: FleetView): boolean {
+export function hasMissedScheduledCheck({
+  observed,
+  campaignTimetable: { schedule },
+  now,
+}: FleetView): boolean {
   if (observed.size === 0) return false;
   const checkedAt = Math.max(...observed.values().map(({ seen }) => seen.at));
   return firstStartFrom(schedule, checkedAt + SAME_RUN_MS) < now - SAME_RUN_MS;

@@ -1,14 +1,36 @@
 /** Puts tonight's plan into words. */
 
-import { formatCount, formatList } from '../../../../common/format.ts';
+import { formatClock, formatList } from '../../../../common/format.ts';
+import type { Present } from '../../../../common/time/instant.ts';
+import { localDay } from '../../../../common/time/local-time.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { nightOf } from '../../tables/nights.ts';
 import { describePatchDelay } from '../deadlines/describe-delays.ts';
 import type { PlannedRun, TonightsPlan } from './tonight.ts';
 
 const NAMES_SHOWN = 3;
 
-/** Returns undefined if there is nothing to say. `isDryRun`: the scheduled campaigns may not make changes. */
-export function describeTonight(plan: TonightsPlan, isDryRun: boolean): ReportText | undefined {
+/** Runs that start between these hours are not at night. */
+const DAYTIME = { from: 6, until: 18 };
+
+/** Only a run of the coming night stands under "Tonight". */
+export function labelTonight(plan: TonightsPlan, { now, zone }: Present): 'Tonight' | 'Next run' | 'Now' {
+  if (plan.kind !== 'run') return 'Next run';
+  if (plan.start === undefined) return 'Now';
+  const hour = Number.parseInt(formatClock(plan.start, zone), 10);
+  const isByDay = DAYTIME.from <= hour && hour < DAYTIME.until;
+  return !isByDay && nightOf(plan.start, zone) <= localDay(now, zone) ? 'Tonight' : 'Next run';
+}
+
+/**
+ * Returns undefined if there is nothing to say. `isDryRun`: the scheduled campaigns may not make changes.
+ * `isAnnounced`: the owners of all servers that the run restarts have been notified.
+ */
+export function describeTonight(
+  plan: TonightsPlan,
+  isDryRun: boolean,
+  isAnnounced = false,
+): ReportText | undefined {
   if (plan.kind === 'none') return undefined;
   if (plan.kind === 'needs-somebody') return 'No hypervisor can be rebooted until somebody acts.';
   if (plan.kind === 'awaits-servers')
@@ -17,27 +39,31 @@ export function describeTonight(plan: TonightsPlan, isDryRun: boolean): ReportTe
     return plan.delay.kind === 'failures'
       ? 'There is no plan, because the latest campaigns have failed.'
       : joinSentences(['No new reboot will start.', describePatchDelay(plan.delay)]);
-  return describePlannedRun(plan, isDryRun);
+  const { start, hypervisors, undated } = plan;
+  const isOnlyDryRun = isDryRun && start !== undefined;
+  const servers = hypervisors.flatMap(({ restarts }) => restarts);
+  const restarted = isOnlyDryRun
+    ? 'would be restarted'
+    : `will be restarted${isAnnounced ? ', as announced' : ''}`;
+  return joinSentences([
+    describeReboots(plan, isOnlyDryRun),
+    servers.length === 0 ? '' : `${formatList(servers, NAMES_SHOWN)} ${restarted}.`,
+    undated.length === 0 ? '' : `There is no date yet for ${formatList(undated, NAMES_SHOWN)}.`,
+  ]);
 }
 
-function describePlannedRun({ start, hypervisors, undated }: PlannedRun, isDryRun: boolean): ReportText {
-  const opening =
-    start === undefined
-      ? 'The campaign is running'
-      : reportText`The next campaign starts on ${{ at: start }}`;
-  const isOnlyDryRun = isDryRun && start !== undefined;
-  const verb = isOnlyDryRun ? 'would' : 'will';
-  const names = hypervisors.map(({ name }) => name);
-  const servers = hypervisors.flatMap(({ restarts }) => restarts);
-  const sentences = [reportText`${opening}${isOnlyDryRun ? ', but only as a dry run' : ''}.`];
-  if (names.length > 0)
-    sentences.push(
-      `It ${isOnlyDryRun ? 'would' : 'should'} reboot ${formatList(names, NAMES_SHOWN)}.`,
-      servers.length === 0
-        ? `No server ${verb} be restarted${undated.length > 0 ? ' there' : ''}.`
-        : `${formatCount(servers.length, 'server')} ${verb} be restarted: ${formatList(servers, NAMES_SHOWN)}.`,
-    );
-  if (undated.length > 0) sentences.push(`There is no date yet for ${formatList(undated, NAMES_SHOWN)}.`);
-  else if (names.length === 0) sentences.push('The remaining hypervisors are planned for later nights.');
-  return joinSentences(sentences);
+function describeReboots({ start, hypervisors, undated }: PlannedRun, isDryRun: boolean): ReportText {
+  const names = formatList(
+    hypervisors.map(({ name }) => name),
+    NAMES_SHOWN,
+  );
+  const hasReboots = hypervisors.length > 0;
+  if (start === undefined) return `Nightshift is working${hasReboots ? `, and should reboot ${names}` : ''}.`;
+  const at = { at: start };
+  if (isDryRun)
+    return reportText`The next run starts on ${at}, but only as a dry run.${hasReboots ? ` It would reboot ${names}.` : ''}`;
+  if (hasReboots) return reportText`From ${at}, Nightshift should reboot ${names}.`;
+  return undated.length > 0
+    ? reportText`The next run starts on ${at}.`
+    : reportText`No reboot is planned for ${{ day: start }}.`;
 }

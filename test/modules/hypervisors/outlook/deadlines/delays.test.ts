@@ -141,7 +141,7 @@ it('shows which hypervisors the next campaign takes, and which servers it restar
     smallFleet({ hypervisors: 2, each: 1, gpus: [2] }),
   );
   expect((await site.status()).lines.Tonight).toMatch(
-    /Mon 11 Jan 2027 22:30 UTC. It should reboot hv\d and hv\d. No server/,
+    /Mon 11 Jan 2027 22:30 UTC, Nightshift should reboot hv\d and hv\d\.$/,
   );
 
   await site.passDays(1);

@@ -118,7 +118,7 @@ async function expectViewsToAgree(site: ConfiguredSite): Promise<void> {
   }
   expect(status).toMatch(new RegExp(`${done} of 3 (is|are) patched`));
   expect(Number(/(\d) needs? somebody to act/.exec(status)?.[1] ?? 0)).toBe(stuck);
-  expect(stuck > 0 && status.includes('Nothing needs attention')).toBe(false);
+  expect(stuck > 0 && /Nothing (else )?needs attention/.test(status)).toBe(false);
   expect(forecast).toMatchObject({ remaining: unpatched, blocked: stuck });
   expect(metrics).toContain(`nightshift_campaign_blocked_hypervisors ${stuck}`);
   for (const { name, obstacles } of list) {

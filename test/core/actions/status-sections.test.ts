@@ -49,7 +49,7 @@ it('never leaves a breaker among the items that are too many to show', () => {
 });
 
 const CALM = {
-  mode: { mode: '' },
+  mode: { mode: '', why: '' },
   dryRun: false,
   daemons: 1,
   window: {

@@ -42,12 +42,20 @@ export const ObstacleSchema = z
     who: z
       .enum(['operator', 'owner', 'nobody'])
       .describe('Who can remove the obstacle. It is nobody if the obstacle ends by itself'),
+    ownerHasUntil: Timestamp.optional().describe(
+      'If the owner has been asked to remove the obstacle, the time from which an operator should act instead',
+    ),
     nextStep: ReportTextSchema,
     actions: z.array(ActionSchema),
   })
   .meta({ id: 'Obstacle' });
 
-export const OBSTACLE_INSTANTS = { since: true, checkedAt: true, restarts: { from: true } } as const;
+export const OBSTACLE_INSTANTS = {
+  since: true,
+  checkedAt: true,
+  ownerHasUntil: true,
+  restarts: { from: true },
+} as const;
 export type HypervisorObstacle = Parsed<RecordOf<typeof ObstacleSchema>, typeof OBSTACLE_INSTANTS>;
 
 /** An obstacle whose age is known only if its cause says when it began. */

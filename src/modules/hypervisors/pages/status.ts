@@ -12,7 +12,7 @@ import { describeDayWork, nightHeadline, summariseNight } from '../campaign/repo
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { firstStartFrom, hasOnlyDryRuns, NEVER } from '../options/timetable.ts';
 import { hasMissedScheduledCheck } from '../outlook/deadlines/check-is-due.ts';
-import { isOnlyWaiting, judgeDeadline } from '../outlook/deadlines/deadline-outlook.ts';
+import { isOnlyWaiting, judgeDeadline, Outlook } from '../outlook/deadlines/deadline-outlook.ts';
 import { describeTonight, labelTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
@@ -102,14 +102,14 @@ function listWaiting(view: FleetView): Obstructed[] {
   return groupObstructed(unclaimed).filter((group) => isWaitingForOthers(group, view.now));
 }
 
-/** A claimed hypervisor needs nobody else, and neither does one that has time to wait for its servers to end. */
+/** A claimed hypervisor needs nobody else, and neither does one that has time to wait for its servers or their owners. */
 export function isWaitingForPeople(view: FleetView): boolean {
   const hasTime = (name: string): boolean => {
     const outlook = judgeDeadline(
       view.dueMachines.filter((due) => due.name === name),
       view.now,
     );
-    return outlook !== undefined && isOnlyWaiting(outlook);
+    return outlook !== undefined && (outlook.kind === Outlook.awaitsOwners || isOnlyWaiting(outlook));
   };
   return !namesIn(listWaiting(view)).every(hasTime);
 }

@@ -33,9 +33,9 @@ it('reports daily on the deadline of a campaign without a schedule, and compares
   expect(lines[2]).toContain('allow 4 hypervisors per run');
   expect([...mails.map(({ subject }) => subject), mails.at(-1)?.text]).toMatchInlineSnapshot(`
       [
-        "[nightshift] Reboots due Thu 26 Nov 2026: 22 h 50 min late, 6 hypervisors left",
-        "[nightshift] Reboots due Thu 26 Nov 2026: 22 h 33 min late, 4 hypervisors left",
-        "[nightshift] Reboots due Thu 26 Nov 2026: met",
+        "[nightshift] Reboots due Thu 26 Nov: 22 h 50 min late, 6 hypervisors left",
+        "[nightshift] Reboots due Thu 26 Nov: 22 h 33 min late, 4 hypervisors left",
+        "[nightshift] Reboots due Thu 26 Nov: met",
         "The deadline of Thu 26 Nov 2026 00:00 UTC was met.
 
       All hypervisors that needed a reboot were done by Wed 25 Nov 2026 22:36 UTC, 1 h 23 min early.

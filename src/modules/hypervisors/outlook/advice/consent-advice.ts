@@ -1,13 +1,19 @@
 /** The next step for a server whose owner is asked to agree to a restart. */
 
 import { formatCount } from '../../../../common/format.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { withQuery } from '../../../../core/console/parts/links.ts';
 import { type ReportText, reportText, toSentences } from '../../../../core/reports/text.ts';
 import type { BlockingServer, Reason } from '../../names/reason.ts';
 import { consentCommand } from '../../notices/consent/consent-command.ts';
 import { describeDelivery, type TrackedNotice } from '../../notices/notice-delivery.ts';
-import { type Advice, byItself, byOperator } from '../../obstacles/kinds/obstacle-kind.ts';
+import {
+  type Advice,
+  byItself,
+  byOperator,
+  STEP_IN_AFTER_DAYS,
+} from '../../obstacles/kinds/obstacle-kind.ts';
 import { describeServerCause } from '../../obstacles/servers/describe-server-cause.ts';
 import { mustUnpauseFirst } from '../../obstacles/servers/owner-requests.ts';
 import type { ObstacleFacts } from '../fleet/stored-facts.ts';
@@ -15,7 +21,7 @@ import type { ObstacleFacts } from '../fleet/stored-facts.ts';
 /** Says how far the request for consent to a restart has come. Undefined if the owner is not asked. */
 export function adviseOnConsent(
   server: BlockingServer,
-  { wait, plan, notices }: ObstacleFacts,
+  { wait, plan, notices, seen }: ObstacleFacts,
 ): Advice | undefined {
   const { who } = describeServerCause(server.cause);
   const consent = wait?.agreed?.[server.id];
@@ -26,7 +32,13 @@ export function adviseOnConsent(
 
   const notice = notices?.get(server.id);
   const wasAskedByWaitingRun = wait !== undefined && notice?.run === wait.run;
-  if (wasAskedByWaitingRun) return adviseOnConsentRequest(server, notice);
+  if (wasAskedByWaitingRun) {
+    const advice = adviseOnConsentRequest(server, notice);
+    const stepInAt = (seen.unpatched?.since ?? wait.since) + STEP_IN_AFTER_DAYS * DAY_MS;
+    return advice.who === 'owner'
+      ? { ...advice, ownerHasUntil: Math.min(stepInAt, wait.until ?? stepInAt) }
+      : advice;
+  }
   const terms = plan?.waitTerms;
   const willBeAsked = terms?.asksOwners && who === 'owner';
   return willBeAsked ? adviseBeforeConsentRequest(server, terms.days) : undefined;

@@ -4,7 +4,7 @@ import { formatList } from '../../../../common/format.ts';
 import { type ReportSection, withoutEmptySections } from '../../../../core/reports/report.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
-import { type DueMachine, isExpectedLate } from '../deadlines/deadline-outlook.ts';
+import { type DueMachine, isAwaitingOwners, isExpectedLate } from '../deadlines/deadline-outlook.ts';
 import { delaySection } from '../deadlines/describe-delays.ts';
 import type { FleetView } from '../fleet/fleet-view.ts';
 import { adviseOnWaits } from './advise-on-waits.ts';
@@ -31,7 +31,9 @@ type AdviceView = Pick<FleetView, 'site' | 'hypervisors' | 'forecast' | 'now'>;
 
 /** What would meet the deadlines of these machines: the end of a delay, or other settings. */
 export function adviceSections(machines: readonly DueMachine[], view: AdviceView): ReportSection[] {
-  const others = machines.filter(({ delay }) => delay === undefined);
+  const others = machines.filter(
+    (machine) => machine.delay === undefined && !isAwaitingOwners(machine, view.now),
+  );
   return [
     ...withoutEmptySections([delaySection(machines, view.now)]),
     ...adviseOnSettings(others, view),

@@ -44,6 +44,7 @@ export function adviseOnRemovalRequest(
   const setting = entry.cause === cause ? words.setting : undefined;
   const advise = (who: Advice['who'], step: ReportText) => ({
     who,
+    ownerHasUntil: who === 'owner' ? entry.by : undefined,
     nextStep: joinSentences([step, setting ?? '']),
   });
   if (email === null) return advise('operator', `No owner is known, so find somebody who can ${task}.`);

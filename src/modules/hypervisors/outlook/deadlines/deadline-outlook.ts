@@ -15,6 +15,8 @@ export interface DueMachine {
   /** No reboot would meet this deadline, for example because no mirror has the fix. */
   readonly needsMoreThanReboot?: boolean;
   readonly delay?: PatchDelay;
+  /** Only owners who have been asked are in the way. Until this time, no operator has to act. */
+  readonly ownersHaveUntil?: EpochMs;
   /** It was patched at its last successful check, and is due only because that check is too old. */
   readonly hasExpiredProof?: boolean;
 }
@@ -24,6 +26,7 @@ export const Outlook = {
   overdue: 'overdue',
   late: 'late',
   needsSomebody: 'stuck',
+  awaitsOwners: 'waiting',
   noForecast: 'undated',
   onTrack: 'on-track',
 } as const;
@@ -40,6 +43,8 @@ export interface DeadlineOutlook {
   readonly atRisk: readonly DueMachine[];
   /** The machines at risk that miss `deadline` itself, and not a later due date. */
   readonly missingDeadline: readonly DueMachine[];
+  /** The machines whose owners still have time. They are not at risk. */
+  readonly awaitingOwners: readonly DueMachine[];
 }
 
 /** Whether the machine has a date, and that date misses its deadline. */
@@ -47,8 +52,13 @@ export function isExpectedLate({ dueAt, estimate }: DueMachine): boolean {
   return estimate.kind === 'dated' && estimate.at > dueAt;
 }
 
+export function isAwaitingOwners({ ownersHaveUntil = 0 }: DueMachine, now: EpochMs): boolean {
+  return now < ownersHaveUntil;
+}
+
 function judgeMachine(machine: DueMachine, now: EpochMs): DeadlineOutlook['kind'] {
   if (machine.dueAt < now) return Outlook.overdue;
+  if (isAwaitingOwners(machine, now)) return Outlook.awaitsOwners;
   if (machine.estimate.kind === 'needs-somebody') return Outlook.needsSomebody;
   if (machine.estimate.kind === 'no-forecast') return Outlook.noForecast;
   return isExpectedLate(machine) ? Outlook.late : Outlook.onTrack;
@@ -69,6 +79,7 @@ export function judgeDeadline(machines: readonly DueMachine[], now: EpochMs): De
     deadline,
     atRisk: withoutDuplicates(atRisk),
     missingDeadline: withoutDuplicates(missingDeadline),
+    awaitingOwners: byKind[Outlook.awaitsOwners] ?? [],
   };
 }
 
@@ -111,6 +122,8 @@ export function describeOutlook(outlook: DeadlineOutlook, date: string): string 
       return describeMiss(outlook, date);
     case Outlook.needsSomebody:
       return describeCondition(outlook.missingDeadline, date);
+    case Outlook.awaitsOwners:
+      return describeWait(outlook, date);
     case Outlook.noForecast:
       return `The deadline is ${date}, and there is no forecast for it yet.`;
     case Outlook.onTrack:
@@ -173,6 +186,12 @@ export function earliestDueDates(machines: readonly DueMachine[]): Record<string
 
 export function lackOnlyCorrectedKernel(machines: readonly DueMachine[]): boolean {
   return machines.every(({ estimate }) => estimate.kind === 'needs-somebody' && estimate.awaitsKernel);
+}
+
+function describeWait({ awaitingOwners }: DeadlineOutlook, date: string): string {
+  const machines = withoutDuplicates(awaitingOwners);
+  const [is, it] = machines.length === 1 ? ['is', 'it'] : ['are', 'the first'];
+  return `${nameMachines(machines)} ${is} waiting for owners who have been asked. If that lasts, ${it} will be late after ${date}.`;
 }
 
 function describeCondition(machines: readonly DueMachine[], date: string): string {

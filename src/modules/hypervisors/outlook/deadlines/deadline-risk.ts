@@ -51,7 +51,7 @@ function describeRisks(risks: readonly DeadlineOutlook[], { now, zone }: Present
   const days = risks
     .filter(({ kind }) => kind !== 'overdue')
     .map(({ deadline }) => formatDay(deadline, zone, now));
-  const atRisk = `at risk of missing the ${days.length === 1 ? 'deadline' : 'deadlines'} of ${formatList(days)}`;
-  if (days.length === risks.length) return atRisk;
-  return days.length === 0 ? 'overdue' : `overdue, and ${atRisk}`;
+  if (days.length === 0) return 'overdue';
+  if (risks.length === 1) return `at risk of missing the ${days[0]} deadline`;
+  return `${days.length < risks.length ? 'overdue, and ' : ''}at risk of missing ${formatList(days)}`;
 }

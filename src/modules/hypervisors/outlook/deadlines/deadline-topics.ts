@@ -1,17 +1,20 @@
 /** The section of the morning mail for each of the site's deadlines. */
 
 import { formatDay, formatList } from '../../../../common/format.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
+import { Verdict } from '../../names/verdict.ts';
+import { firstStartFrom } from '../../options/timetable.ts';
 import type { DeadlineReport } from '../../tables/deadlines.ts';
 import type { FleetView } from '../fleet/fleet-view.ts';
 import { evidenceFiles } from '../required-fixes/evidence-files.ts';
 import { type FixStatus, type HostFix, isMet } from '../required-fixes/fix-evidence.ts';
-import { countPatched, fixPath, fixSection, summarizeFix } from '../required-fixes/fix-report.ts';
+import { fixPath, fixSection, fixSubject, summarizeFix } from '../required-fixes/fix-report.ts';
 import { ruleItems, SHOW_RULE, summarizeRule } from '../standing-rule/rule-report.ts';
 import type { RuleStatus } from '../standing-rule/rule-status.ts';
-import { countMachines, describeDeadline } from './deadline-outlook.ts';
+import { countMachines, type DueMachine, describeDeadline } from './deadline-outlook.ts';
 import { assessRisk, type DeadlineRisk } from './deadline-risk.ts';
 
 /** A deadline that was given with the option `by`. */
@@ -79,7 +82,7 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
   return {
     id,
     situation: metSituation(key),
-    subject: `${id}: ${countPatched(fix)}`,
+    subject: fixSubject(fix),
     section: sectionWithEvidence,
     isFinished: true,
     attachments: Object.values(evidenceFiles(fix)),
@@ -134,6 +137,19 @@ function listUnexplained(rule: RuleStatus): RuleStatus['machines'] {
   );
 }
 
+/**
+ * The deadline of this machine passed while its reboot had failed. Whoever has just resumed it can do no more, so it is
+ * news only if the next run is not going to patch it, or has not.
+ */
+function isJustBackFromRepair({ name, dueAt, estimate }: DueMachine, view: FleetView): boolean {
+  if (dueAt >= view.now || estimate.kind === 'needs-somebody') return false;
+  const reboot = view.observed.get(name)?.reboot;
+  if (reboot?.verdict !== Verdict.rebooted || reboot.requestedAt === undefined) return false;
+  if (dueAt < reboot.requestedAt || reboot.at < dueAt) return false;
+  const endOfNextRun = firstStartFrom(view.campaignTimetable.schedule, reboot.at) + DAY_MS / 4;
+  return (estimate.kind === 'dated' ? Math.max(estimate.at, view.now) : view.now) < endOfNextRun;
+}
+
 function ruleTopic(rule: RuleStatus, view: FleetView): DeadlineTopic {
   // The report of the night names the hypervisors that have obstacles.
   const unexplained = listUnexplained(rule);
@@ -142,7 +158,11 @@ function ruleTopic(rule: RuleStatus, view: FleetView): DeadlineTopic {
     ...ruleItems(rule, unexplained, view),
   ];
   const topic = { id: 'patchWithin', section: { key: 'rule', title: 'Security updates', items } };
-  const risk = assessRisk('Security updates are', rule.dueMachines, view);
+  const risk = assessRisk(
+    'Security updates are',
+    rule.dueMachines.filter((machine) => !isJustBackFromRepair(machine, view)),
+    view,
+  );
   if (risk.subject !== undefined || unexplained.length === 0) return { ...topic, ...risk };
   return {
     ...topic,

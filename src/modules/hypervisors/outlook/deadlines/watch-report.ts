@@ -15,7 +15,7 @@ export interface DeadlineOutcome {
   readonly zone: string;
 }
 
-/** The subject of the daily mail. */
+/** The subject of the daily mail, which has room for the two weightiest facts. */
 export function forecastSubject({ onTime, remaining, blocked, finishAt, deadline }: Forecast): string {
   const lateMs = finishAt === null || deadline === null ? 0 : finishAt - deadline;
   const parts = [
@@ -24,7 +24,7 @@ export function forecastSubject({ onTime, remaining, blocked, finishAt, deadline
     blocked > 0 && `${formatCount(blocked, 'needs', 'need')} action`,
     `${formatCount(remaining, 'hypervisor')} left`,
   ];
-  return parts.filter(Boolean).join(', ');
+  return parts.filter(Boolean).slice(0, 2).join(', ');
 }
 
 /** Lists each forecast beside what has happened. */

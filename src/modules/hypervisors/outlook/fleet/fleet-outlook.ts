@@ -3,14 +3,12 @@
 import { formatList } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { STEP_IN_AFTER_DAYS } from '../../obstacles/kinds/obstacle-kind.ts';
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
 import type { Forecast } from '../../tables/forecasts.ts';
 import { displayedLabel, type HypervisorStatus, needsNoWork, stateName } from './hypervisor-status.ts';
 import { needsSomebody } from './obstacles.ts';
 import { daysUnpatched, type Obstructed } from './obstructed.ts';
-
-/** After this long, operators are expected to step in, whoever could remove the obstacle. */
-const STEP_IN_AFTER_DAYS = 7;
 
 /** These obstacles raise no alarm at first, because operators have chosen them or hear of them in another way. */
 const KNOWN_TO_OPERATORS = new Set([
@@ -36,9 +34,10 @@ type FinishDate = Pick<Forecast, 'finishAt' | 'undated'>;
 export function mustOperatorsAct(group: Obstructed, now: EpochMs): boolean {
   const isUpToOperators = ({ who, code }: HypervisorObstacle) =>
     who === 'operator' && !KNOWN_TO_OPERATORS.has(code);
-  return (
-    needsSomebody(group) &&
-    (group.obstacles.some(isUpToOperators) || daysUnpatched(group, now) >= STEP_IN_AFTER_DAYS)
+  const isTimeOver = ({ ownerHasUntil }: HypervisorObstacle) =>
+    ownerHasUntil === undefined ? daysUnpatched(group, now) >= STEP_IN_AFTER_DAYS : ownerHasUntil <= now;
+  return group.obstacles.some(
+    (obstacle) => obstacle.who !== 'nobody' && (isUpToOperators(obstacle) || isTimeOver(obstacle)),
   );
 }
 

@@ -25,6 +25,7 @@ import { parseForecast } from '../forecast/parse-forecast.ts';
 import type { PatchEstimate } from '../forecast/patch-estimate.ts';
 import { type FixStatus, fixStatuses } from '../required-fixes/fix-evidence.ts';
 import { type RuleStatus, ruleStatus } from '../standing-rule/rule-status.ts';
+import { createOwnersTimeAdder, withOwnersTime } from './apply-owners-time.ts';
 import { findComingRestarts } from './coming-restarts.ts';
 import { type ControllerStatus, readControllers } from './controller-status.ts';
 import { HYPERVISOR_STATES, type HypervisorStatus } from './hypervisor-status.ts';
@@ -95,7 +96,18 @@ export async function readFleetView(
   const machines = listMachines(statuses, { controllers, observed, estimates });
   const addDelays = createDelayAdder({ ...facts, controllerTimetable });
   const deadlinesByOption = await readDeadlinesByOption(source, site, names);
-  const deadlines = judgeDeadlines(machines, { site, now, deadlinesByOption, estimates, addDelays });
+  const rollouts =
+    site.rules.rings.length === 0
+      ? []
+      : listRollouts(observed, Object.fromEntries(await source.rows(WATCHED_MACHINES)), now);
+  const addOwnersTime = createOwnersTimeAdder(statuses, { ...facts, rollouts });
+  const deadlines = judgeDeadlines(machines, {
+    site,
+    now,
+    deadlinesByOption,
+    estimates,
+    addDelays: (due) => addDelays(due).map(addOwnersTime),
+  });
   const hasNews = () =>
     statuses.some(
       (status) => hasNewClaim(status, forecast, facts) || hasNewReply(status, forecast?.at, observed),
@@ -104,14 +116,13 @@ export async function readFleetView(
     ...facts,
     ...deadlines,
     zone: site.zone,
-    hypervisors: statuses.map((status) => withDate(status, estimates.get(status.name))).toSorted(byState),
+    hypervisors: withOwnersTime(statuses, deadlines.dueMachines)
+      .map((status) => withDate(status, estimates.get(status.name)))
+      .toSorted(byState),
     controllers,
     restarts: listComingRestarts(names, facts),
     claims: Object.fromEntries(await source.rows(CLAIMS)),
-    rollouts:
-      site.rules.rings.length === 0
-        ? []
-        : listRollouts(observed, Object.fromEntries(await source.rows(WATCHED_MACHINES)), now),
+    rollouts,
     isForecastOutdated: forecastChange === undefined ? hasNews() : isChangeOfOperator(forecastChange),
     expectedRestarts: forecast?.restarts,
     tonight: planTonight({

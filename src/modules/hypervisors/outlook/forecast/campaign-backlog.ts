@@ -21,6 +21,8 @@ export interface BlockedHypervisor {
   readonly why: string;
   /** What `why` says, as data, if the planner has left it out. */
   readonly reasons?: readonly Reason[] | undefined;
+  /** A stop holds it back, which the views read for themselves and which may end at any time. */
+  readonly isStopped?: boolean | undefined;
   /** The member of an earlier ring whose fault holds it back. */
   readonly pausedBy?: string | undefined;
 }
@@ -60,11 +62,12 @@ export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
     name,
     why,
     reasons,
+    isStopped: reasons?.some(({ code }) => code === 'breaker-open') || undefined,
   }));
   const withUnmovableServers = waitingForServers.map(({ name }) => name);
   const whyStopped = whyAllStopped(input.exclusions);
   if (whyStopped !== undefined) {
-    const stopped = order.map(({ name }) => ({ name, why: whyStopped }));
+    const stopped = order.map(({ name }) => ({ name, why: whyStopped, isStopped: true }));
     return { queue: [], blocked: [...blocked, ...stopped], withUnmovableServers };
   }
 

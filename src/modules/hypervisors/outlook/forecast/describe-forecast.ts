@@ -45,7 +45,11 @@ export function describeCampaignForecast(
   const dueMachines = listDueMachines(estimates, reportFacts);
   const facts = { ...reportFacts, deadline: commonDeadline(dueMachines, estimates.size) };
   const needingSomebody = facts.obstructed.filter(hasOwnObstacle);
-  const outOfReach = groupOutOfReach(blocked, needingSomebody);
+  const undated = groupOutOfReach(blocked, needingSomebody);
+  const outOfReach = groupOutOfReach(
+    blocked.filter(({ isStopped }) => !isStopped),
+    needingSomebody,
+  );
   const allSections = [
     ...describeAdvice(forecast, facts),
     ...describeUnmovableOutlook(forecast.unmovableServers, facts.options),
@@ -54,7 +58,7 @@ export function describeCampaignForecast(
     {
       key: OUT_OF_REACH,
       title: 'No date',
-      items: outOfReach.map(({ names, why }) => ({
+      items: undated.map(({ names, why }) => ({
         subject: formatList(names, MAX_NAMES_SHOWN),
         facts: { hypervisors: names },
         text: asSentence(why),

@@ -41,6 +41,15 @@ export function countPatched({ hosts }: FixStatus, against?: string): string {
   return `${count} of ${total} ${count === 1 || hosts.length === 1 ? 'is' : 'are'} ${patched}${others}`;
 }
 
+/** The subject of a mail. It counts the mitigated machines in fewer words. */
+export function fixSubject(fix: FixStatus): string {
+  const { id, hosts } = fix;
+  const mitigated = hosts.filter(({ state }) => state === 'mitigated').length;
+  if (mitigated === 0) return `${id}: ${countPatched(fix)}`;
+  const patched = hosts.filter(({ state }) => isProtected(state)).length - mitigated;
+  return `${id}: ${patched} of ${hosts.length} patched, ${mitigated} mitigated`;
+}
+
 export function describeFixDeadline(fix: FixStatus, { now, zone }: Present): string {
   if (fix.dueMachines.length > 0) return describeDeadline(fix.dueMachines, { now, zone });
   const isOnlyInDoubt = fix.unpatched.length > 0 && fix.unpatched.every((host) => host.wasProtected);

@@ -160,11 +160,7 @@ it.each([
 });
 
 it.each([
-  [
-    'too slow',
-    2 * DAY_MS,
-    ['Security updates are overdue, and at risk of missing the deadline of Fri 2 Jan'],
-  ],
+  ['too slow', 2 * DAY_MS, ['Security updates are overdue, and at risk of missing Fri 2 Jan']],
   ['on track', DAY_MS, []],
 ])('decides whether a round that is %s is news while another machine is overdue', (_, date, subjects) => {
   const dueMachines = [OVERDUE, { ...LATE, estimate: patchedBy(date) }];

@@ -127,7 +127,7 @@ async function publish(
     if (ctx.operators.length === 0) return scope.skipped('no operators are configured');
     if (await isInMorningMail(ctx, scope))
       return scope.skipped("the campaign's morning mail covers this deadline");
-    const due = formatDay(deadline, ctx.zone ?? 'UTC');
+    const due = formatDay(deadline, ctx.zone ?? 'UTC', scope.now());
     scope.mail(`report ${day}`, operatorMail(ctx, `Reboots due ${due}: ${subject}`, report));
   });
 }

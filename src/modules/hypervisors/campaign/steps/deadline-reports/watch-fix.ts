@@ -18,7 +18,7 @@ import type { FleetView } from '../../../outlook/fleet/fleet-view.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { evidenceFiles } from '../../../outlook/required-fixes/evidence-files.ts';
 import { type FixStatus, isMet } from '../../../outlook/required-fixes/fix-evidence.ts';
-import { countPatched, describeFix, fixPath } from '../../../outlook/required-fixes/fix-report.ts';
+import { describeFix, fixPath, fixSubject } from '../../../outlook/required-fixes/fix-report.ts';
 import { OVERDUE_MS } from '../../../tables/deadlines.ts';
 import { FIX_WATCHES } from '../../../tables/fix-evidence.ts';
 import { checkFleet } from '../../planning/steps/check-fleet.ts';
@@ -106,7 +106,7 @@ function reportProgress(
   scope.table(FIX_WATCHES).set(fix.id, { run: ctx.runId, met: isMet(fix) ? fix.key : undefined });
   if (ctx.operators.length > 0)
     scope.mail(`report ${day}`, {
-      ...operatorMail(ctx, `${fix.id}: ${countPatched(fix)}`, report),
+      ...operatorMail(ctx, fixSubject(fix), report),
       attachments: isMet(fix) ? Object.values(evidenceFiles(fix)) : undefined,
     });
   return report;

@@ -45,7 +45,11 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', describeLastNight(atNight, view)],
     ['By day', describeDayWork(byDay)],
-    ['Tonight', describeTonight(tonight, isDryRun, isAnnounced), labelTonight(tonight, view)],
+    [
+      'Tonight',
+      describeTonight(tonight, isDryRun, isAnnounced),
+      tonight.kind !== 'needs-somebody' && labelTonight(tonight, view),
+    ],
     ['Going back', describeWayBack(view)],
     ['Rollout', summarizeRollout(view.rollouts ?? []), isHeldByTrial(view) && 'Rollout'],
     ['Restarts', describeComingRestarts(view), !(isAnnounced && areAll) && 'Restarts'],

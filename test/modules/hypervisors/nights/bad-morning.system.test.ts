@@ -34,7 +34,9 @@ async function openSite(
   await site.reload({ patchWithin: '14d' });
   for (const host of Object.values(site.world.state.hypervisors))
     host.packages = { mirror: { kernel: KERNEL } };
-  const section = async (wanted: string) => (await site.status()).sections.find(({ key }) => key === wanted);
+  /** A simulated daemon registers only when it is asked to. */
+  const status = () => site.engine.reconcile().then(site.status);
+  const section = async (wanted: string) => (await status()).sections.find(({ key }) => key === wanted);
   function print(report: Report): string {
     const view = { zone: 'UTC', width: 100, now: new Date(site.world.now) };
     return renderReport(withShortTimes(summarized(report), view), view).join('\n');
@@ -57,7 +59,7 @@ async function openSite(
       const view = await readView(site.engine, site.asOperator());
       return print((await whyHypervisor(site.engine, name, view))!.report!);
     },
-    printStatus: async () => print({ headline: '', sections: (await site.status()).sections }),
+    printStatus: async () => print({ headline: '', sections: (await status()).sections }),
     async criticalMetric(): Promise<unknown> {
       const values = new Map<string, unknown>();
       const { engine, now, config } = site.asOperator();

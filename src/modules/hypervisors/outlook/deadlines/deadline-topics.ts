@@ -170,3 +170,8 @@ function ruleTopic(rule: RuleStatus, view: FleetView): DeadlineTopic {
     subject: `Security updates are unknown on ${countMachines(unexplained)}`,
   };
 }
+
+/** Leaves the counts and the verdict out of the section of the standing rule. */
+export function withoutProgress(section: ReportSection): ReportSection {
+  return section.key === 'rule' ? { ...section, items: section.items?.slice(1) } : section;
+}

@@ -1,11 +1,18 @@
 /** A warning about a deadline comes when an operator should act, and no sooner. */
 import { expect, it } from 'vitest';
-import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
+import { HOUR_MS } from '../../../../../src/common/time/duration.ts';
+import {
+  installNetwork,
+  networkAgents,
+  startNetworkAgent,
+} from '../../../../../src/simulation/cloud/api/network-agents.ts';
+import { confirm } from '../../../../../src/simulation/cloud/cold-migration.ts';
 import { leaveResizeUnconfirmed } from '../../../../../src/simulation/cloud/untidy.ts';
 import { openDaemonSite } from '../../../../support/campaigns/daemon-site.ts';
 import { STARTER_OPTIONS } from '../../../../support/starter-options.ts';
 
 const KERNEL = '6.1.0-30-amd64';
+const NEXT_KERNEL = '6.1.0-31-amd64';
 
 /** The first campaign is on Tuesday 12 January. */
 async function openSite(patchWithin: string) {
@@ -42,20 +49,53 @@ it('waits for the owner of an unconfirmed resize, and warns while an operator ca
   const server = world.server('web-hv1-0')!;
   leaveResizeUnconfirmed(world, server, 'hv1');
 
-  await site.passUntilMorningOf(13);
-  const waiting = await site.status();
-  console.log(
-    JSON.stringify(waiting.sections, null, 0),
-    site.mailsToOwners().map((m) => m.subject),
+  await site.passUntilMorningOf(16);
+
+  expect(site.mailsToOwners()).toMatchObject([{ subject: expect.stringContaining('by Sat 16 Jan') }]);
+  expect(site.warnings()).toEqual([]);
+  const { needs, facts } = await site.status();
+  expect(needs).toEqual([]);
+  expect(facts[0]?.text).toContain(
+    'hv1 is waiting for owners who have been asked. If that lasts, it will be late after Sat 23 Jan.',
   );
 
-  await site.passUntilMorningOf(19);
-  console.log(JSON.stringify((await site.status()).sections, null, 0));
-  console.log(
-    site
-      .mailsToOperators()
-      .map((m) => `${new Date(m.at).toISOString()} ${m.subject}\n${m.text}`)
-      .join('\n=====\n'),
+  await site.passUntilMorningOf(17);
+
+  const [warning, ...more] = site.warnings();
+  expect([warning?.subject, more]).toEqual([
+    '[nightshift] Security updates are at risk of missing the Sat 23 Jan deadline',
+    [],
+  ]);
+  expect(warning?.text).toMatch(
+    /^The deadline of Sat 23 Jan will be missed for hv1 unless somebody acts\.\n/,
   );
-  expect(DAY_MS).toBe(DAY_MS);
+  expect(warning?.text).toContain('openstack server resize confirm web-hv1-0');
+  expect(warning?.text.match(/will be missed/g)).toHaveLength(1);
+  expect((await site.status()).needs).toMatchObject([{ command: 'nightshift why hv1' }]);
+
+  confirm(world, world.state.migrations.find((migration) => migration.server === server.id)!);
+  await site.passUntilMorningOf(19);
+
+  expect(world.named('hv1').boot.kernel).toBe(KERNEL);
+});
+
+it('sends no warning when a repaired hypervisor is resumed after its deadline, and the next night patches it', async () => {
+  const site = await openSite('3d');
+  const { world } = site;
+  installNetwork(world, 'OVN');
+  world.state.faults.reboots.hv3 = 'no network agent';
+  await site.passUntilMorningOf(13);
+  site.offer(NEXT_KERNEL);
+  await site.passUntilMorningOf(18);
+  const { length } = site.warnings();
+
+  delete world.state.faults.reboots.hv3;
+  startNetworkAgent(world, networkAgents(world.named('hv3'))[0]!);
+  await site.engine.control.resume('reboot-hypervisors~20270112T223000Z~hv3', { by: 'kim', why: 'repaired' });
+  await site.pass(HOUR_MS);
+
+  expect(site.disabled()).toEqual([]);
+  expect((await site.status()).facts[0]?.text).toContain('1 is overdue');
+  await site.passUntilMorningOf(19);
+  expect([world.named('hv3').boot.kernel, site.warnings().slice(length)]).toEqual([NEXT_KERNEL, []]);
 });

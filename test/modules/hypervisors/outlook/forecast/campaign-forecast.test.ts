@@ -449,6 +449,8 @@ describe('the forecast', () => {
       finishAt: null,
       daysLeft: null,
       onTime: false,
+      // Otherwise, the views would advise another schedule.
+      outOfReach: undefined,
     });
   });
 });

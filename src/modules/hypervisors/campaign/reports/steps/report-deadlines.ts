@@ -2,9 +2,10 @@
 
 import type { Context } from '../../../../../core/context.ts';
 import { operatorMail } from '../../../../../core/reports/operator-mail.ts';
+import type { ReportSection } from '../../../../../core/reports/report.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { type DeadlineNews, findDeadlineNews } from '../../../outlook/deadlines/deadline-news.ts';
-import { metSituation } from '../../../outlook/deadlines/deadline-topics.ts';
+import { metSituation, withoutProgress } from '../../../outlook/deadlines/deadline-topics.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { DEADLINE_REPORTS } from '../../../tables/deadlines.ts';
 import { FIX_WATCHES } from '../../../tables/fix-evidence.ts';
@@ -50,11 +51,15 @@ export async function recordDeadlineNews(
   });
 }
 
+export interface WarningOpening {
+  readonly headline: string;
+  /** The headline already says whether the deadlines will be met. */
+  readonly judgesDeadlines?: true;
+  readonly remark?: string | undefined;
+}
+
 /** Mails the news about deadlines when no campaign has worked, for example during a freeze. The mail begins with `why`. */
-export async function reportDeadlinesOnly(
-  ctx: Context<unknown>,
-  why: { readonly headline: string; readonly remark?: string },
-): Promise<void> {
+export async function reportDeadlinesOnly(ctx: Context<unknown>, why: WarningOpening): Promise<void> {
   const night = nightOf(ctx.now(), ctx.zone);
   const news = ctx.operators.length === 0 ? undefined : await readDeadlineNews(ctx, night);
   if (news === undefined) return;
@@ -69,8 +74,8 @@ export async function reportDeadlinesOnly(
           headline: why.headline,
           sections: [
             campaignSection('attention', incidents?.items ?? []),
-            ...sections,
             ...withoutIncidents(obstacles, incidents),
+            ...(why.judgesDeadlines ? withoutRepeatedVerdict(news) : sections),
             { key: 'others', title: 'Waiting for others', items: incidents?.claimed },
             { key: 'remark', text: why.remark ?? '' },
           ],
@@ -81,4 +86,9 @@ export async function reportDeadlinesOnly(
     );
   }
   await recordDeadlineNews(ctx, news, { night, isMailed: subject !== undefined });
+}
+
+/** If the standing rule is the only deadline, the headline is its verdict. */
+function withoutRepeatedVerdict({ sections, situations }: DeadlineNews): readonly ReportSection[] {
+  return Object.keys(situations).length === 1 ? sections.map(withoutProgress) : sections;
 }

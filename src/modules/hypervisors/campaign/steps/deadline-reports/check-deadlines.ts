@@ -16,9 +16,10 @@ import { mailPlan } from '../../announcements/steps/mail-owners.ts';
 import { checkFleet } from '../../planning/steps/check-fleet.ts';
 import { type CampaignPlan, makePlan } from '../../planning/steps/plan-campaign.ts';
 import { renewForecast } from '../../planning/steps/refresh-forecast.ts';
+import type { WarningOpening } from '../../reports/steps/report-deadlines.ts';
 
 /** A cloud that cannot be read does not fail the run, because the known deadlines must be reported all the more. */
-export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline: string; remark: string }> {
+export async function checkDeadlines(ctx: Context<unknown>): Promise<WarningOpening> {
   const checked = await tryStep(() => checkFleetAndRenewForecast(ctx));
   const basis = checked.ok
     ? 'Nightshift has checked the machines outside a campaign, and has rebooted nothing.'
@@ -40,7 +41,7 @@ export async function checkDeadlines(ctx: Context<unknown>): Promise<{ headline:
     headline,
     sections: [...sections, { key: 'basis', text: basis }],
   });
-  return { headline, remark: basis };
+  return { headline, judgesDeadlines: true, remark: checked.ok ? undefined : basis };
 }
 
 async function checkFleetAndRenewForecast(ctx: Context<unknown>): Promise<void> {

@@ -16,14 +16,14 @@ export const CLAIMS = {
   shouldBeDone: /should be done by \w{3} (\d+ \w{3})/g,
   hostOfServer: /(\S+) should be rebooted by \w{3} (\d+ \w{3})(?: \d{4})? (\d\d:\d\d)/,
   firstRestart: /restarted, starting on \w{3} (\d+ \w{3})/g,
-  nextCampaign: /campaign starts on \w{3} (\d+ \w{3})/g,
-  tonight: /It should reboot (.+?)\./,
+  nextCampaign: /(?:From|next run starts on|No reboot is planned for) \w{3} (\d+ \w{3})/g,
+  tonight: /should reboot (.+?)\./,
   lastNight: /Nightshift rebooted (no|\d+) hypervisors?\..* (No|\d+) servers? (?:was|were) shut down/,
   /** A morning mail whose subject is a warning or a reminder still ends with the page of its night. */
   nightReport: /\(night of |See the night: \S+\/nights\//,
   warning: /at risk of missing|overdue/,
   deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
-  allIsWell: /Nothing needs attention/,
+  allIsWell: /Nothing (?:else )?needs attention/,
   harm: /(?<!connection )(?:was|were|has been|have been) lost|servers? went down|crashed/,
   missingSign:
     /may not be working|seems? to hang|not to have booted|port that is down|(?:missing|lost) signs of life/,

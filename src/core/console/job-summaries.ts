@@ -1,6 +1,6 @@
 /**
- * Where the work of each configured job stands: a number, a line, and what needs a person. `status`, the console's first
- * page and the morning mail all show these.
+ * Where the work of each configured job stands: a number, a line, and what needs a person. `status` and the console's first
+ * page show these.
  */
 import type { EpochMs } from '../../common/time/instant.ts';
 import type { Config } from '../config/read-config.ts';

@@ -35,6 +35,7 @@ export interface ReportMail {
 const FONT = 'font:15px/1.45 -apple-system,Segoe UI,Roboto,sans-serif;color:#1b1f27';
 const QUIET = 'color:#5a6272';
 const RULE = 'border-top:1px solid #e3e6ec';
+const APART = 'display:inline-block;max-width:100%;margin-top:8px';
 const FIXED_WIDTH = 'font:13px/1.45 ui-monospace,Menlo,Consolas,monospace;color:#1b1f27';
 const COMMAND = `${FIXED_WIDTH};background:#f2f4f7`;
 const QUOTE = `margin:6px 0;padding-left:12px;border-left:3px solid #c9ced8;white-space:pre-wrap;${FIXED_WIDTH}`;
@@ -101,7 +102,9 @@ function renderItem(item: ReportItem, shownState: string | undefined, view: View
   ];
   const lines = [
     head.filter(Boolean).join(' &nbsp;'),
-    ...splitLines(text).map((line) => renderText(line, view)),
+    ...splitLines(text).map((line, i) =>
+      i === 0 ? renderText(line, view) : `<span style="${APART}">${renderText(line, view)}</span>`,
+    ),
     ...renderActions(actions, view),
   ];
   return `<tr><td style="${RULE};${style}">${lines.filter(Boolean).join('<br>')}</td></tr>`;

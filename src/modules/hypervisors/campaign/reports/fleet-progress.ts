@@ -14,6 +14,7 @@ import { nameNightOf, nightOf } from '../../tables/nights.ts';
 
 const NAMES_SHOWN = 3;
 const DONE = 'Done';
+const URGENT = 'Needs attention';
 
 export type ProgressRow = {
   readonly label: string;
@@ -45,6 +46,10 @@ export function listProgress(view: View, affected: Affected): ProgressRow[] {
   ];
 }
 
+export function listUrgent(rows: readonly ProgressRow[]): readonly string[] {
+  return rows.find(({ label }) => label === URGENT)?.hypervisors ?? [];
+}
+
 export function progressSection(rows: readonly ProgressRow[]): ReportSection {
   return { key: 'progress', items: rows.map(({ label, text }) => ({ subject: label, text })) };
 }
@@ -52,11 +57,10 @@ export function progressSection(rows: readonly ProgressRow[]): ReportSection {
 /** Returns undefined for a hypervisor that has a date. */
 function chooseRow(host: HypervisorStatus, view: View, { troubled, held }: Affected): string | undefined {
   const { name, label, patched, plannedFor, obstacles } = host;
-  if (troubled.includes(name)) return 'Needs attention';
+  if (troubled.includes(name)) return URGENT;
   if (patched && needsNoWork(host)) return DONE;
   if (isClaimed(view, name)) return label === 'failed' ? 'In repair' : 'Claimed';
-  if (mustOperatorsAct({ ...host, names: [name] }, view.now) && !held.includes(name))
-    return 'Needs attention';
+  if (mustOperatorsAct({ ...host, names: [name] }, view.now) && !held.includes(name)) return URGENT;
   if (held.includes(name) || obstacles.some(({ code }) => code === 'breaker-open')) return 'Held back';
   return plannedFor === undefined ? capitalised(stateName(host)) : undefined;
 }

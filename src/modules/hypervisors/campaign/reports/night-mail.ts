@@ -59,8 +59,8 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
 
   const deadlines = sortDeadlines(facts.deadlines);
   const [allAdvice, allNotes] = [listAdvice(night, facts, deadlines.precautions), listNotes(night, facts)];
-  // After a bad night, standing advice waits for the next mail.
   const isWanted = (section: ReportSection): boolean => isDue(factsOfSection(section), history);
+  // After a bad night, standing advice waits for the next mail.
   const advice = nameTrouble(night, facts) === undefined ? allAdvice.filter(isWanted) : [];
   const notes = allNotes.filter(isWanted);
   const room = withoutEmptySections([missingRoomSection(night.plan.announcements ?? [])]);
@@ -79,7 +79,11 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
   const sections = [
     ...joinAlike([...troubleSections(night, facts), urgentSection(obstacles, night)]),
     ...(verdict.mustAct ? [...deadlines.sections, ...listFurtherObstacles(facts, night)] : []),
-    { key: 'work', text: work.filter(Boolean).join(' ') },
+    {
+      key: 'work',
+      title: verdict.mustAct ? 'What was done' : undefined,
+      text: work.filter(Boolean).join(' '),
+    },
     // A warning about the standing rule counts the hypervisors itself.
     progressSection(deadlines.sections.some(({ key }) => key === 'rule') ? [] : (fleet?.progress ?? [])),
     ...(verdict.mustAct ? [] : deadlines.sections),

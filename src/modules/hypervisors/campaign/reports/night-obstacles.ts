@@ -17,8 +17,8 @@ import {
   type Obstructed,
 } from '../../outlook/fleet/obstructed.ts';
 import type { CampaignResult } from '../campaign-result.ts';
-import { nameOrCount } from './fleet-progress.ts';
-import { withoutIncidents } from './incident-news.ts';
+import { listUrgent, nameOrCount } from './fleet-progress.ts';
+import { listTroubled, withoutIncidents } from './incident-news.ts';
 import type { MorningFacts } from './morning-facts.ts';
 import { tallyNight } from './night-tally.ts';
 import { campaignSection } from './report-sections.ts';
@@ -29,15 +29,15 @@ export interface SortedObstacles {
   readonly stuck: readonly Obstructed[];
   /** Operators have to act on these. They are new, due for a reminder, or endanger a deadline. */
   readonly urgent: readonly Obstructed[];
-  /** Operators have to act on these too, but have had the details within a week. */
-  readonly known: readonly Obstructed[];
+  /** Operators have to act on these too, but have had the details within a week, or this run was not about them. */
+  readonly known: readonly string[];
   /** Others have to act on these, and they are new or due for a reminder. */
   readonly waiting: readonly Obstructed[];
 }
 
 export function sortObstacles(
   night: CampaignResult,
-  { incidents, deadlines, undecided = [] }: MorningFacts,
+  { incidents, deadlines, fleet, undecided = [] }: MorningFacts,
   history: MailHistory,
 ): SortedObstacles {
   const stuck = tallyNight(night).obstructed.filter(needsSomebody);
@@ -56,18 +56,19 @@ export function sortObstacles(
       return isNews ? 'waiting' : 'unmentioned';
     },
   );
-  return { stuck, urgent, known, waiting };
+  const told = new Set([...toldElsewhere, ...listTroubled(incidents), ...namesIn([...urgent, ...waiting])]);
+  const outside = listUrgent(fleet?.progress ?? []).filter((name) => !told.has(name) && !atRisk.has(name));
+  return { stuck, urgent, known: [...new Set([...namesIn(known), ...outside])], waiting };
 }
 
 export function urgentSection({ urgent, known }: SortedObstacles, { at }: CampaignResult): ReportSection {
   const { items = [], summary = items } = listObstacleItems(urgent, at);
-  const names = namesIn(known);
   const reminder = {
-    subject: nameOrCount(names),
-    text: 'An earlier mail has the details.',
-    actions: [{ label: 'To see what to do', command: `nightshift why ${names[0]}` }],
+    subject: nameOrCount(known),
+    text: 'Nightshift cannot go on here without you.',
+    actions: [{ label: 'To see what to do', command: `nightshift why ${known[0]}` }],
   };
-  return campaignSection('attention', names.length === 0 ? summary : [...summary, reminder]);
+  return campaignSection('attention', known.length === 0 ? summary : [...summary, reminder]);
 }
 
 export function waitingSection({ waiting }: SortedObstacles, { at }: CampaignResult): ReportSection {

@@ -57,8 +57,10 @@ export function judgeNight(night: CampaignResult, facts: MorningFacts, findings:
     return { subject, firstLine: `${open[0]}.`, mustAct: true };
   }
   const verdict = hasAdvice ? 'nothing urgent' : 'nothing to do';
+  const calm = `${deadlines.success ?? summarizeWork(night, facts, obstacles)}, ${verdict}`;
+  const fittingSuccess = deadlines.success && (calm.length <= MAX_LENGTH ? calm : deadlines.success);
   return {
-    subject: deadlines.success ?? withNight([`${summarizeWork(night, facts, obstacles)}, ${verdict}`], facts),
+    subject: fittingSuccess ?? withNight([calm], facts),
     firstLine: `There is ${verdict}.`,
     mustAct: false,
   };
@@ -69,7 +71,7 @@ function nameOpenMatter(
   { incidents }: MorningFacts,
   { urgent, known }: SortedObstacles,
 ): Wordings | undefined {
-  const names = [...new Set([...listTroubled(incidents), ...namesIn([...urgent, ...known])])];
+  const names = [...new Set([...listTroubled(incidents), ...namesIn(urgent), ...known])];
   if (names.length > 0) return sayOf(names, ['needs attention', 'need attention']);
   return incidents?.items.length ? ['Stopped work needs attention'] : undefined;
 }

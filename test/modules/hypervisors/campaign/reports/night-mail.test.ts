@@ -151,6 +151,16 @@ describe('the subject', () => {
     ['Action needed: a health check failed (night of 26 January)', { isUnhealthy: true }, {}],
     ['Action needed: hv3 failed (night of 26 January)', failure, atRisk],
     [warning, ONE_REBOOT, atRisk],
+    [
+      'hv5 needs attention (night of 26 January)',
+      ONE_REBOOT,
+      { fleet: { ...NO_NEWS, progress: [{ label: 'Needs attention', hypervisors: ['hv5'], text: 'hv5' }] } },
+    ],
+    [
+      'CVE-2027-1 is fixed, nothing to do',
+      ONE_REBOOT,
+      { deadlines: { ...NO_DEADLINES, subjects: ['CVE-2027-1 is fixed'], warnings: [] } },
+    ],
   ])('can be "%s"', (subject, changes, facts) => {
     expect(write(changes, facts)?.mail.subject).toBe(`[nightshift] ${subject}`);
   });
@@ -322,7 +332,7 @@ describe('a night with failures', () => {
     expect(
       textOf({ ...failure, obstructed, openBreaker: 'it is open', announced: ['hv1'] }, { incidents }),
     ).toBe(
-      'Action needed: hv03 failed. Needs attention hv03 It has stopped the kernel. No hypervisor was rebooted. ',
+      'Action needed: hv03 failed. Needs attention hv03 It has stopped the kernel. What was done No hypervisor was rebooted. ',
     );
   });
 

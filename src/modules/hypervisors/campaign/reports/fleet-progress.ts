@@ -62,7 +62,7 @@ function chooseRow(host: HypervisorStatus, view: View, { troubled, held }: Affec
   if (isClaimed(view, name)) return label === 'failed' ? 'In repair' : 'Claimed';
   if (mustOperatorsAct({ ...host, names: [name] }, view.now) && !held.includes(name)) return URGENT;
   if (held.includes(name) || obstacles.some(({ code }) => code === 'breaker-open')) return 'Held back';
-  return plannedFor === undefined ? capitalised(stateName(host)) : undefined;
+  return plannedFor === undefined || label === 'in-progress' ? capitalised(stateName(host)) : undefined;
 }
 
 /** The next night with work has its own row, and all later ones share a second. */

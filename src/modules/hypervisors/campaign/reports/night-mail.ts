@@ -105,7 +105,9 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
     mailed: rememberFacts(history, {
       standing: [...obstacleFacts, ...[...allAdvice, ...allNotes].flatMap(factsOfSection)],
       told: [
-        ...keepObstructed(obstacles.stuck, (name) => detailed.includes(name)).flatMap(factsOf),
+        ...keepObstructed(night.obstructed ?? obstacles.stuck, (name) => detailed.includes(name)).flatMap(
+          factsOf,
+        ),
         ...[...advice, ...notes].flatMap(factsOfSection),
       ],
     }),

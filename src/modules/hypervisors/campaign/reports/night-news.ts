@@ -52,7 +52,8 @@ function isAbout(name: string): (item: ReportItem) => boolean {
 export function describeReboots(night: CampaignResult, { fleet, incidents }: MorningFacts): string {
   const troubled = listTroubled(incidents);
   const rebooted = listRebooted(night).filter((name) => !troubled.includes(name));
-  if (rebooted.length === 0) return listRebooted(night).length === 0 ? 'No hypervisor was rebooted.' : '';
+  const hasTried = listRebooted(night).length + tallyNight(night).failed.length > 0;
+  if (rebooted.length === 0) return hasTried ? '' : 'No hypervisor was rebooted.';
   const [was, is] = rebooted.length === 1 ? ['was', 'is'] : ['were', 'are'];
   const gains = rebooted.map((name) => fleet?.gains[name]);
   const updates = [...new Set(gains.map((gain) => gain?.update))];

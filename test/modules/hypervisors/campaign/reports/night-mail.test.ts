@@ -331,9 +331,7 @@ describe('a night with failures', () => {
 
     expect(
       textOf({ ...failure, obstructed, openBreaker: 'it is open', announced: ['hv1'] }, { incidents }),
-    ).toBe(
-      'Action needed: hv03 failed. Needs attention hv03 It has stopped the kernel. What was done No hypervisor was rebooted. ',
-    );
+    ).toBe('Action needed: hv03 failed. Needs attention hv03 It has stopped the kernel. ');
   });
 
   it('puts a deadline after the failures, and adds the obstacles that the night has not seen', () => {

@@ -17,14 +17,7 @@ import { progressSection } from './fleet-progress.ts';
 import { missingRoomSection } from './missing-room.ts';
 import type { MorningFacts } from './morning-facts.ts';
 import { hasFailure, nameTrouble, troubleSections } from './night-attention.ts';
-import {
-  describeNightMoves,
-  describeReboots,
-  hasNews,
-  listRemarks,
-  listShortfall,
-  undoneSection,
-} from './night-news.ts';
+import { describeWork, hasNews, listRemarks, listShortfall, undoneSection } from './night-news.ts';
 import {
   listFurtherObstacles,
   sortDeadlines,
@@ -75,14 +68,13 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
 
   const explained = [...(incidents?.explained ?? []), ...undecided];
   const detailed = [...explained, ...namesIn([...obstacles.urgent, ...obstacles.waiting])];
-  const work = [describeReboots(night, facts), describeNightMoves(facts.moves ?? {}, facts.otherMoves)];
   const sections = [
     ...joinAlike([...troubleSections(night, facts), urgentSection(obstacles, night)]),
     ...(verdict.mustAct ? [...deadlines.sections, ...listFurtherObstacles(facts, night)] : []),
     {
       key: 'work',
       title: verdict.mustAct ? 'What was done' : undefined,
-      text: work.filter(Boolean).join(' '),
+      text: describeWork(night, facts),
     },
     // A warning about the standing rule counts the hypervisors itself.
     progressSection(deadlines.sections.some(({ key }) => key === 'rule') ? [] : (fleet?.progress ?? [])),

@@ -48,8 +48,15 @@ function isAbout(name: string): (item: ReportItem) => boolean {
   return ({ subject }) => subject === name;
 }
 
+/** Beside a server that has gone down, it would mislead to say that migrations succeeded and nothing was shut down. */
+export function describeWork(night: CampaignResult, facts: MorningFacts): string {
+  const { moves = {}, otherMoves } = facts;
+  const servers = night.servers?.lost.length ? '' : describeNightMoves(moves, otherMoves);
+  return [describeReboots(night, facts), servers].filter(Boolean).join(' ');
+}
+
 /** `34 hypervisors got kernel 6.1.0-51 and are back in service.` One that has come to harm since is left out. */
-export function describeReboots(night: CampaignResult, { fleet, incidents }: MorningFacts): string {
+function describeReboots(night: CampaignResult, { fleet, incidents }: MorningFacts): string {
   const troubled = listTroubled(incidents);
   const rebooted = listRebooted(night).filter((name) => !troubled.includes(name));
   const hasTried = listRebooted(night).length + tallyNight(night).failed.length > 0;

@@ -104,13 +104,21 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
       html`${failedStep && html`<strong>The step "${labelOf(failedStep)}" failed:</strong> `}${richText(asSentence(shortened(error, 4000)))}`,
     );
   const leftRunning = isOver(run.state) ? ownCommands(run) : [];
+  // A run that is waiting says so itself, but a step that repeats something has only its note.
+  const explainsDelay = run.state === 'running' && notes.some(({ verdict }) => verdict === 'waits');
   const main = [
     moduleSections.main,
     await childrenCard(visit, children),
     await outputCard(visit, output, { grid, labelOf }),
     report && Boolean(report.sheet ?? report.lines?.length) && card('Report', reportDetails(visit, report)),
     notes.length > 0 &&
-      folded(visit, 'notes', html`Notes <small>${notes.length}</small>`, notesTable(visit, notes)),
+      folded(
+        visit,
+        'notes',
+        html`Notes <small>${notes.length}</small>`,
+        notesTable(visit, notes),
+        explainsDelay,
+      ),
     run.steps.length > 0 && stepsCard(visit, run, labelOf),
     optionsCard(visit, run),
     await logCard(visit, { id, children }, labelOf),
@@ -167,8 +175,14 @@ function controls(visit: Visit, run: RunDetails): Html {
 }
 
 /** Closed, unless the visitor is paging through it. */
-function folded({ query }: Visit, name: string, summary: HtmlContent, content: HtmlContent): Html {
-  return html`<details class="card" id="${name}"${name in query && ' open'}><summary>${summary}</summary>${content}</details>`;
+function folded(
+  { query }: Visit,
+  name: string,
+  summary: HtmlContent,
+  content: HtmlContent,
+  isOpen = false,
+): Html {
+  return html`<details class="card" id="${name}"${(isOpen || name in query) && ' open'}><summary>${summary}</summary>${content}</details>`;
 }
 
 async function childrenCard(visit: Visit, ids: readonly string[]): Promise<HtmlContent> {

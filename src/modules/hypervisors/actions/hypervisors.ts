@@ -3,10 +3,12 @@
 import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
+import type { Present } from '../../../common/time/instant.ts';
 import { defineRedisAction } from '../../../core/actions/action.ts';
 import type { ExplainEngine } from '../../../core/actions/explain.ts';
 import { formatText, joinSentences } from '../../../core/reports/text.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
+import { isLaterTurn } from '../obstacles/ends-by-itself.ts';
 import { type SiteSource } from '../options/settings-fingerprints.ts';
 import { parseSite, readConfiguredSite } from '../options/site.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
@@ -20,6 +22,7 @@ import {
   stateName,
 } from '../outlook/fleet/hypervisor-status.ts';
 import { mergeAlike } from '../outlook/fleet/obstructed.ts';
+import { describeRebootDate } from '../outlook/fleet/planned-reboot.ts';
 
 const MAX_NAMED = 8;
 
@@ -56,14 +59,17 @@ export const LIST_HYPERVISORS = defineRedisAction({
   },
   description:
     'Lists hypervisors with their last known state and kernel. Hypervisors with problems come first. Every run of reboot-hypervisors or audit-cloud, even a dry run, refreshes the list.',
-  print(json, { zone }) {
+  print(json, { zone, now }) {
     const hypervisors = json.map(parseHypervisor);
     const refresh = 'To refresh the list with a dry run: nightshift run reboot-hypervisors';
     const [first] = hypervisors;
     if (first === undefined) return [`No matching hypervisors were found. ${refresh}`];
-    const sharedReasons = findSharedRebootReasons(hypervisors);
+    const present = { zone, now: now.getTime() };
+    const sharedReasons = findSharedRebootReasons(
+      hypervisors.filter((hypervisor) => describeRebootDate(hypervisor, present) === undefined),
+    );
     const rows = hypervisors.map((hypervisor) => {
-      const shown = { ...hypervisor, why: explainInRow(hypervisor, sharedReasons, zone) };
+      const shown = { ...hypervisor, why: explainInRow(hypervisor, sharedReasons, present) };
       return Object.values(HYPERVISOR_COLUMNS).map((valueOf) => valueOf(shown) ?? null);
     });
     return [
@@ -79,15 +85,18 @@ export const LIST_HYPERVISORS = defineRedisAction({
 
 /** Empty if the reason would only repeat the state and the kernel, or if it is printed once below the table. */
 function explainInRow(
-  { label, obstacles, why }: HypervisorStatus,
+  hypervisor: HypervisorStatus,
   sharedReasons: ReadonlyMap<string, unknown>,
-  zone: string,
+  present: Present,
 ): string {
+  const { label, obstacles, why } = hypervisor;
+  const date = describeRebootDate(hypervisor, present);
+  if (date !== undefined && obstacles.every(isLaterTurn)) return `It should be rebooted ${date}.`;
   if (label === 'up-to-date' || label === 'rebooted') return '';
   if (label === 'needs-reboot' && sharedReasons.has(why)) return '';
   if (label !== 'blocked' && label !== 'skipped') return why;
   const causes = mergeAlike(obstacles).map(({ cause }) => cause);
-  return formatText(joinSentences(causes), zone) || why;
+  return formatText(joinSentences(causes), present.zone) || why;
 }
 
 /** The reasons for a reboot that several hypervisors have, with their names. */

@@ -166,9 +166,7 @@ export const ACCEPT_DIFFERENCES = defineAction({
   print: ({ hypervisor, differences, wholeKind }) => [
     `Accepted for the current reboot of ${hypervisor}: ${formatList(differences, 10)}.`,
     ...(wholeKind
-      ? [
-          `Accepted for all hypervisors of the kind "${wholeKind.kind}": ${formatList(wholeKind.differences, 10)}.`,
-        ]
+      ? [`Accepted for all hypervisors of its kind: ${formatList(wholeKind.differences, 10)}.`]
       : []),
     ...(differences.some((id) => id.startsWith(LOST_CPU_FEATURE)) ? [`${COST_OF_LOST_FEATURE}.`] : []),
     `If the run that rebooted the hypervisor has already failed, resume it. To find the run: nightshift why ${hypervisor}`,

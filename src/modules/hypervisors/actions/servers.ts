@@ -14,6 +14,7 @@ import {
   SERVER_MOVES,
   type ServerMove,
   type ServerPlace,
+  SHELVED,
   type StoredServer,
 } from '../tables/servers.ts';
 
@@ -32,6 +33,7 @@ export async function findServers(
   limit: number,
 ): Promise<{ servers: KnownServer[]; total: number }> {
   const found = [...(await control.rows(SERVER_LISTS))]
+    .filter(([hypervisor]) => hypervisor !== SHELVED)
     .flatMap(([hypervisor, list]) => list.filter(matches).map((server) => ({ server, hypervisor })))
     .toSorted(({ server: a }, { server: b }) => a.name.length - b.name.length || byName(a.name, b.name));
   const servers = found.slice(0, limit).map(async ({ server, hypervisor }) => {

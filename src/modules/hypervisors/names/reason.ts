@@ -172,6 +172,8 @@ export type BlockingServer = BlockingFacts &
     /** Its drain policy counts as consent to a restart. */
     readonly hasAgreed?: true;
     readonly isPaused?: true;
+    /** The latest lookup has found nobody who is responsible for it. */
+    readonly isOwnerless?: true;
     /** Why Nightshift must not restart it without consent, even if the deadline is near. */
     readonly bar?: RestartProhibition;
   };

@@ -2,7 +2,7 @@
 import { type Reason } from '../names/reason.ts';
 
 /** Whether the reason only says that a later campaign takes the hypervisor. */
-export function isLaterTurn({ code }: Reason): boolean {
+export function isLaterTurn({ code }: { readonly code: string }): boolean {
   return code === 'ring' || code === 'window' || code === 'budget' || code === 'room-later';
 }
 

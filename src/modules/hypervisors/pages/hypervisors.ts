@@ -32,6 +32,7 @@ import { readLatestDefragmentation } from '../campaign/reports/night-summary.ts'
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { compareReleases } from '../names/kernel-releases.ts';
+import { labelStoredKind } from '../outlook/fleet/kind-labels.ts';
 import { describeRepositoryDates } from './deadlines/repository-dates.ts';
 import { defragmentationCard } from './defragmentation.ts';
 import { countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
@@ -74,7 +75,8 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
       ],
     };
 
-  const chosenGroup = aggregate ?? zone ?? (kind && `the kind "${kind}"`);
+  const chosenGroup =
+    aggregate ?? zone ?? (kind && `the kind "${labelStoredKind(kind, visit.overview.observed)}"`);
   const tilesInGroup = fleet.filter(
     (tile) =>
       (!zone || tile.zone === zone) &&

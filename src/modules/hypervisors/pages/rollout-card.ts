@@ -18,7 +18,9 @@ import { when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { Tone } from '../../../core/reports/verdicts.ts';
 import { kernelOfBreaker } from '../names/breakers.ts';
-import type { KindProgress } from '../outlook/fleet/rollouts.ts';
+import { describeVersion } from '../names/update.ts';
+import { labelStoredKind } from '../outlook/fleet/kind-labels.ts';
+import { type KindProgress, STATE_LABELS } from '../outlook/fleet/rollouts.ts';
 import { describeWayBack } from '../outlook/fleet/way-back.ts';
 
 const TONES: Readonly<Record<KindProgress['state'], Tone>> = {
@@ -37,14 +39,17 @@ export function activeRolloutCard(visit: Visit): HtmlContent {
 }
 
 export function rolloutCard(visit: Visit): HtmlContent {
-  const { rollouts = [] } = visit.overview;
+  const { rollouts = [], observed } = visit.overview;
   const wayBack = describeWayBack(visit.overview);
   if (rollouts.length === 0 && wayBack === undefined) return undefined;
   const rows = rollouts.map((row) => {
     const { kind, update, hosts, running, state, stop } = row;
-    const word = stop?.rejected ? 'rejected' : state;
+    const word = stop?.rejected ? 'rejected' : STATE_LABELS[state];
     return [
-      withDetail(link(withQuery('/hypervisors', { kind }), kind), update),
+      withDetail(
+        link(withQuery('/hypervisors', { kind }), labelStoredKind(kind, observed)),
+        describeVersion(update),
+      ),
       withDetail(
         badge({ tone: TONES[state], word: running === hosts && state === 'tried' ? 'done' : word }),
         explain(row),
@@ -62,7 +67,7 @@ export function rolloutCard(visit: Visit): HtmlContent {
 
 function explain({ state, stop, triedAt, hosts, running }: KindProgress): string {
   if (stop !== undefined) return shortened(asSentence(stop.why));
-  if (state === 'waiting') return 'No host of this kind has had its turn yet.';
+  if (state === 'waiting') return 'No host of this kind has the update yet.';
   if (state === 'tried')
     return running === hosts ? '' : 'The first hosts are running it well, so the others may follow.';
   return triedAt === undefined

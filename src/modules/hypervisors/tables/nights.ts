@@ -1,7 +1,7 @@
 /** The record of a night. It is kept after the runs that wrote it have been deleted. */
 import { SCHEDULED_RUN, topRunOf } from '../../../common/run-names.ts';
-import { HOUR_MS } from '../../../common/time/duration.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
+import type { EpochMs, Present } from '../../../common/time/instant.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 import { type ConvertedTable, defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
@@ -25,6 +25,17 @@ export function nightTable(date: string): ConvertedTable<NightEntry> {
 /** A night lasts from noon to noon, and has the date of its evening, as in `2026-11-24`. */
 export function nightOf(at: EpochMs | string | Date, zone = 'UTC'): string {
   return new Date(wallClockAt(new Date(at).getTime(), zone) - 12 * HOUR_MS).toISOString().slice(0, 10);
+}
+
+/** `Wednesday night`, or `the night of 3 Feb` if a weekday would be ambiguous. It stays true when it is read hours later. */
+export function nameNightOf(night: string, { now, zone }: Present): string {
+  const date = new Date(night);
+  const format = (parts: Intl.DateTimeFormatOptions) =>
+    date.toLocaleDateString('en-US', { ...parts, timeZone: 'UTC' });
+  const isNear = date.getTime() - Date.parse(nightOf(now, zone)) < 7 * DAY_MS;
+  return isNear
+    ? `${format({ weekday: 'long' })} night`
+    : `the night of ${date.getUTCDate()} ${format({ month: 'short' })}`;
 }
 
 /** The fleet after the night's last campaign, or after a later reboot. Empty until it has been counted. */

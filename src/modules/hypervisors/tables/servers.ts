@@ -12,6 +12,8 @@ export const HYPERVISOR_LOADS = defineConvertedTable<HypervisorLoad>('hypervisor
 });
 /** The servers on each hypervisor, at the time of its load. */
 export const SERVER_LISTS = defineTable<readonly StoredServer[]>('hypervisor-servers');
+/** The key of the list of shelved servers, which are on no hypervisor. */
+export const SHELVED = '(shelved)';
 /** The latest moves of each server by its id, with the oldest first. The row is deleted with the server. */
 export const SERVER_MOVES = defineConvertedTable<readonly ServerMove[]>('server-moves', {
   instants: { startedAt: true, endedAt: true, runningAt: true, notStarted: { at: true } },

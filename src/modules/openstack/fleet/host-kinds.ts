@@ -10,11 +10,34 @@ import { cpuOf } from './migration-compatibility.ts';
 import { listDevicesOf } from './pinned.ts';
 import { physicalMbOf } from './resources.ts';
 
-/** The name of its kind, such as `EPYC-Rome, 512 GiB, A100`. */
+/** The stored name of its kind, such as `EPYC-Rome, 512 GiB, A100`. People read the one of `labelKind`. */
 export function kindOf(host: Hypervisor): string {
   const { vendor, model, cpuTraits, ramGib, devices } = hardwareOf(host);
   const byTraits = cpuTraits > 0 && `${vendor ?? 'x86'} CPU with ${formatCount(cpuTraits, 'trait')}`;
   return [model ?? byTraits, `${ramGib} GiB`, ...devices].filter(Boolean).join(', ');
+}
+
+/** Names a kind by what sets it apart from the site's other kinds, such as `512 GiB` or `AMD CPU, A100`. */
+export function labelKind(kind: Hardware, site: readonly Hardware[]): string {
+  const parts = [
+    (one: Hardware) => labelCpu(one, site),
+    ({ ramGib }: Hardware) => `${ramGib} GiB`,
+    ({ devices }: Hardware) => devices.join(', '),
+  ];
+  const telling = parts.filter((partOf) => site.some((other) => partOf(other) !== partOf(kind)));
+  if (telling.length === 0) return 'all hypervisors';
+  return telling.flatMap((partOf) => partOf(kind) || []).join(', ') || 'no passthrough devices';
+}
+
+/** Where Nova names no model, only the number of its features tells one CPU of a vendor from another. */
+function labelCpu({ model, vendor, cpuTraits }: Hardware, site: readonly Hardware[]): string {
+  if (model !== undefined) return model;
+  const cpu = `${vendor ?? 'unknown'} CPU`;
+  const alike = site.filter((other) => other.model === undefined && other.vendor === vendor);
+  const counts = new Set(alike.map((other) => other.cpuTraits));
+  if (counts.size <= 1) return cpu;
+  if (counts.size > 2) return `${cpu} with ${formatCount(cpuTraits, 'feature')}`;
+  return `${cpu} with ${cpuTraits === Math.max(...counts) ? 'more' : 'fewer'} features`;
 }
 
 /** Without `withKinds`, this is only what Nova and Placement show of the host at present. */

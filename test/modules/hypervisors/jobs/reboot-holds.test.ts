@@ -207,11 +207,9 @@ describe('rollout rings', () => {
     const third = await night({ ...options, ringDays: 0 });
 
     expect(whyOf(first, 'hypervisor hv1')).toMatch(/^done: /);
-    expect(whyOf(first, 'hypervisor hv2')).toBe(
-      'held: it is in a later rollout ring of kernel 6.1.0-28, and ring 1 (1 hypervisor) comes first',
-    );
+    expect(whyOf(first, 'hypervisor hv2')).toBe('held: kernel 6.1.0-28 goes to 1 other hypervisor first');
     expect(whyOf(second, 'hypervisor hv2')).toMatch(
-      /^held: ring 2 of kernel 6\.1\.0-28 starts on \w{3} \d+ \w{3} \d{4}, after ring 1 has run that kernel for 1 day$/,
+      /^held: kernel 6\.1\.0-28 is on trial on other hypervisors until \w{3} \d+ \w{3} \d{4}$/,
     );
     expect(third.run.report?.headline).toBe('2 hypervisors needed a reboot. 2 were rebooted.');
     expect(rebooted()).toEqual(['hv1', 'hv2', 'hv3']);

@@ -273,6 +273,24 @@ describe('the report on a waiting hypervisor', () => {
     expect([held?.run, queue]).toEqual([CHILD, []]);
   });
 
+  it('notes the last consent before the wait ends', async () => {
+    await campaign({ owners });
+    await until('the wait', CHILD, ({ state }) => state === 'waiting');
+    await mails();
+    const answers: unknown[] = [];
+    vi.spyOn(cloud, 'stop').mockImplementationOnce(async (...args) => {
+      const { sheet } = (await process.engine.runs.why('hypervisor hv1'))!.note;
+      answers.push(...sheet!.rows.map(([, , , , answer]) => answer));
+      return FakeCloud.prototype.stop.apply(cloud, args);
+    });
+
+    for (const id of ['gpu-a', 'gpu-b', 'gpu-c'])
+      await process.engine.control.approve(CHILD, { key: `stop ${id}`, answer: 'yes', ...KIM });
+    await until('the end of the run', CHILD, ({ state }) => isOver(state));
+
+    expect(answers).toEqual([NOTED, NOTED, NOTED]);
+  });
+
   it('explains why a hypervisor is waiting even if owners are not asked', async () => {
     await campaign({});
     const { notes } = await until('the wait', CHILD, ({ state }) => state === 'waiting');

@@ -45,7 +45,7 @@ describe('while a run waits to disable a hypervisor', () => {
     ['somebody disables it', ({ hv1 }) => hv1.updateService('disk swap')],
     ['somebody claims it', claim],
     ['somebody reboots it', rebootByHand],
-    ['it no longer needs a reboot', ({ hv1 }) => (hv1.next = hv1.kernel)],
+    ['a reboot would change nothing now', ({ hv1 }) => (hv1.next = hv1.kernel)],
     ['it stops answering', ({ hv1 }) => (hv1.fault = 'unreachable')],
     [
       'it gets a server that cannot be moved',

@@ -101,7 +101,7 @@ it('does not call a hypervisor skipped whose servers have a date for their resta
   const why = await explainSubject(site.engine, name, site.context());
 
   expect({ label, obstacles }).toMatchObject({ label: 'skipped', obstacles: [{ code: 'restart-planned' }] });
-  expect(why?.present?.[0]).toContain(`${name} needs a reboot, and is waiting for its turn.`);
+  expect(why?.present?.[0]).toMatch(new RegExp(`^${name} should get kernel 6.1.0-51 on .*night`));
 });
 
 it('says nothing about the rule in a dry run that tries other options', async () => {

@@ -125,6 +125,22 @@ it('the alarm does not say that a host is away if only its compute service is', 
   expect(alarm?.text).not.toContain('management network');
 });
 
+it('shows a failing check while it is repeated', async () => {
+  const site = await openSite();
+  site.faults.reboots.hv1 = 'failed unit';
+  await site.skip(50 * MINUTE_MS);
+  const { runs } = site.engine;
+  const { id } = (await runs.open()).find(({ job }) => job === 'reboot-hypervisor')!;
+  const findNote = async () => (await runs.get(id))?.notes.find(({ subject }) => subject === 'checks of hv1');
+
+  expect(await findNote()).toMatchObject({
+    verdict: 'waits',
+    why: 'for its checks to pass. The unit openvswitch-switch.service has failed.',
+  });
+  await site.skip(HOUR_MS);
+  expect((await findNote())?.verdict).not.toBe('waits');
+});
+
 it('a stop by failed migrations has one alarm, with the item that status shows', async () => {
   const site = await openSite({}, { hosts: 8, serversPerHost: 4 });
   badKernel({ what: 'guests cannot arrive' })(site);

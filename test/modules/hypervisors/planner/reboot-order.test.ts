@@ -317,7 +317,7 @@ describe('planReboots', () => {
     expect(held).toMatchObject([
       {
         name: 'hv2',
-        why: 'it is in a later rollout ring of kernel 6.1.0-28, and ring 1 (1 hypervisor) comes first',
+        why: 'kernel 6.1.0-28 goes to 1 other hypervisor first',
         reasons: [{ code: 'ring' }, { code: 'servers-block' }],
       },
     ]);

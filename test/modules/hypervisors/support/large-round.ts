@@ -27,8 +27,7 @@ dryRun: false
 patchWithin: 14d
 jobs: { reboot-hypervisors: { armed: true, schedule: "30 22 * * *" } }`;
 
-const RING =
-  'it is in a later rollout ring of kernel 6.1.0-28-amd64, and ring 2 (200 hypervisors) comes first';
+const RING = 'kernel 6.1.0-28 goes to 200 other hypervisors first';
 
 function gpuServersOn(host: string) {
   return [0, 1, 2, 3].map((i) => server(`${host}-vm${i}`, host, { projectId: `project-${host}` }));

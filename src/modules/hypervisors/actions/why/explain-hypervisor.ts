@@ -6,6 +6,7 @@ import { presentReport } from '../../../../core/actions/why-report.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
 import { toSentences } from '../../../../core/reports/text.ts';
+import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { listTroubledHosts } from '../../harm/incidents/incidents.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
@@ -20,6 +21,7 @@ import { explainWayBack } from '../../outlook/fleet/way-back.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
 import { listClaims, type ShownClaim } from '../claims.ts';
 import { explainHypervisor } from './explain-state.ts';
+import { withStoredAnswers } from './owner-answers.ts';
 
 /** Explains `hypervisor hv19`, or its name alone. */
 export async function whyHypervisor(
@@ -46,7 +48,9 @@ export async function whyHypervisor(
     status,
     seen,
     reboot,
-    latestNote: latestNote && (await readDetailedNote(engine, status, latestNote)),
+    latestNote:
+      latestNote &&
+      (await addAnswers(engine, status, await readDetailedNote(engine, status, latestNote), view.zone)),
     earlierNotes: await engine.runs.earlierNotes(subject),
     expectedBy: expectedBy(status, view.forecast && parseForecastTimes(view.forecast), view.now),
     wayBack: explainWayBack(status, view.observed.get(name)!),
@@ -60,6 +64,18 @@ export async function whyHypervisor(
   if (status.state === 'claimed') return { ...explanation, ...toClaimNote(claim), isCurrent: true };
   const text = `${quoteReason(`${claim.by} has claimed this hypervisor`, claim.reason)}.`;
   return withSection(explanation, { key: 'claim', text }, view.zone);
+}
+
+async function addAnswers(
+  { control }: ExplainEngine,
+  { obstacles }: HypervisorStatus,
+  known: SubjectNote,
+  zone: string,
+): Promise<SubjectNote> {
+  if (known.note.verdict !== 'waits') return known;
+  const servers = obstacles.flatMap(({ server }) => server ?? []);
+  const replies = [...(await control.rows(OWNER_REPLIES)).values()];
+  return { ...known, note: withStoredAnswers(known.note, { run: known.run, servers, replies, zone }) };
 }
 
 function toClaimNote({ hypervisor, by, reason, since, until }: ShownClaim): SubjectNote {

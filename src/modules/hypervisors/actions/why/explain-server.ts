@@ -2,16 +2,14 @@
 
 import { plainName } from '../../../../common/names.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
-import { asSentence } from '../../../../common/text/sentence.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import { type ExplainEngine, noteOf, withReport } from '../../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
-import { readColumn } from '../../../../core/reports/sheet.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { describeVerdict } from '../../../../core/reports/verdicts.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
-import { formatReply, newestFirst } from '../../../openstack/owners/replies.ts';
+import { formatReply } from '../../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { datedLossItem } from '../../harm/lost-servers/describe-losses.ts';
 import { suspectItem } from '../../harm/signs/describe-signs.ts';
@@ -21,11 +19,15 @@ import { describePatchDelay } from '../../outlook/deadlines/describe-delays.ts';
 import { isPending } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
-import { describeMove } from '../../tables/servers.ts';
+import { describeMove, SERVER_LISTS, SERVER_MOVES, SHELVED } from '../../tables/servers.ts';
 import { isSuspect, LOST_SERVERS, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
 import { describePlanFor, type KnownServer } from '../servers.ts';
+import { findLatestReply } from './owner-answers.ts';
 
-function sourceOfNote({ moves, seenAt }: KnownServer): Pick<SubjectNote, 'run' | 'at'> {
+function sourceOfNote({
+  moves,
+  seenAt,
+}: Pick<KnownServer, 'moves' | 'seenAt'>): Pick<SubjectNote, 'run' | 'at'> {
   return { run: moves.at(-1)?.run ?? '', at: toIso(seenAt) ?? '' };
 }
 
@@ -42,8 +44,6 @@ export async function whyServer(
     .filter((obstacle) => obstacle.server?.id === server.id)
     .map(({ code, cause, nextStep, actions }) => ({ code, text: joinSentences([cause, nextStep]), actions }));
   const isInTheWay = obstacles.length > 0;
-  const waitingRunId = isInTheWay ? status?.run : undefined;
-  const ownersAnswer = waitingRunId === undefined ? '' : await describeAnswer(runs, server, waitingRunId);
   const why = `${name} was last seen on ${server.hypervisor}${isInTheWay ? ', where it is in the way of a reboot' : ''}.`;
   // A reply about any server of the hypervisor may change the date of all of them.
   const renewal = isInTheWay ? undefined : status?.obstacles.find(({ code }) => code === 'new-reply');
@@ -57,7 +57,7 @@ export async function whyServer(
     { key: 'renewal', text: renewal ? joinSentences([renewal.cause, renewal.nextStep]) : '' },
     { key: 'delay', text: describeDelay(status, view) },
     { key: 'planned', text: describePlanFor(server, view)?.text ?? '' },
-    { key: 'place', text: joinSentences([ownersAnswer, ...listRemarks(server, { isInTheWay })]) },
+    { key: 'place', text: joinSentences(listRemarks(server, { isInTheWay })) },
     ...(await describeWhatOwnerSees(engine, server.id, view)),
   ];
   const baseNote =
@@ -65,6 +65,26 @@ export async function whyServer(
   return {
     ...withReport(baseNote, { headline: why, sections }, view.zone),
     history: listHistory(server, latestNote),
+  };
+}
+
+/** A shelved server is on no hypervisor, so no reboot concerns it. */
+export async function whyShelvedServer(
+  { control, runs }: ExplainEngine,
+  serverId: string,
+  { zone }: FleetView,
+): Promise<SubjectNote | undefined> {
+  const server = (await control.row(SERVER_LISTS, SHELVED))?.find(({ id }) => id === serverId);
+  if (server === undefined) return undefined;
+  const name = plainName(server.name);
+  const moves = (await control.row(SERVER_MOVES, serverId)) ?? [];
+  const latestNote = await runs.why(`server ${server.name}`);
+  const why = `${name} was shelved when Nightshift last saw it, so it is on no hypervisor.`;
+  const source = sourceOfNote({ moves, seenAt: moves.at(-1)?.endedAt });
+  const baseNote = latestNote ?? noteOf(source, { subject: `server ${name}`, verdict: 'found', why });
+  return {
+    ...withReport(baseNote, { headline: why, sections: [] }, zone),
+    history: listHistory({ moves }, latestNote),
   };
 }
 
@@ -82,9 +102,7 @@ async function describeLatestReply(
   serverId: string,
   { zone }: FleetView,
 ): Promise<ReportText> {
-  const [reply] = [...(await control.rows(OWNER_REPLIES)).values()]
-    .filter(({ topic, server }) => topic === 'reboot' && server.id === serverId)
-    .toSorted(newestFirst);
+  const reply = findLatestReply([...(await control.rows(OWNER_REPLIES)).values()], serverId);
   if (reply === undefined) return '';
   const decision = reply.decision === undefined ? '' : ` An operator has ${reply.decision.verdict} that.`;
   return reportText`On ${{ at: reply.at }}, its owner answered: "${formatReply(reply, zone)}."${decision}`;
@@ -102,7 +120,10 @@ function listRemarks(
 }
 
 /** The newest event comes first. */
-function listHistory({ moves }: KnownServer, latest: SubjectNote | undefined): SubjectNote['history'] {
+function listHistory(
+  { moves }: Pick<KnownServer, 'moves'>,
+  latest: SubjectNote | undefined,
+): SubjectNote['history'] {
   const events = moves.map((move) => ({ at: toIso(move.endedAt), text: describeMove(move), run: move.run }));
   if (latest !== undefined)
     events.push({ at: latest.at, text: describeVerdict(latest.note), run: latest.run });
@@ -124,22 +145,4 @@ async function describeWhatOwnerSees(
     text: joinSentences([`${heading}.`, servers[0]?.text ?? '']),
   }));
   return items.length === 0 ? [] : [{ key: 'owner', title: 'What its owner sees', items }];
-}
-
-/**
- * Reads the owner's answer from the table in the note of the run that is waiting for the server. That table has only the
- * names of servers, so the result is empty if the name occurs twice.
- */
-async function describeAnswer(
-  runs: ExplainEngine['runs'],
-  { name, hypervisor }: KnownServer,
-  waitingRunId: string,
-): Promise<string> {
-  const run = await runs.getWithoutChildren(waitingRunId);
-  const sheet = run?.notes.find(({ subject }) => subject === `hypervisor ${hypervisor}`)?.sheet;
-  if (sheet === undefined) return '';
-  const row = readColumn(sheet, 'server').indexOf(name);
-  const isNameUnique = row === readColumn(sheet, 'server').lastIndexOf(name);
-  const answer = readColumn(sheet, 'answer')[row];
-  return isNameUnique && typeof answer === 'string' ? asSentence(answer) : '';
 }

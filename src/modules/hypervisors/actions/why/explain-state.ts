@@ -6,7 +6,8 @@
 import { toIso } from '../../../../common/time/instant.ts';
 import { noteOf, withReport } from '../../../../core/actions/explain.ts';
 import type { EarlierNote, SubjectNote } from '../../../../core/engine/runs/runs.ts';
-import { stateAsNoteVerdict } from '../../outlook/fleet/hypervisor-status.ts';
+import { Verdict } from '../../names/verdict.ts';
+import { isPlanned, stateAsNoteVerdict } from '../../outlook/fleet/hypervisor-status.ts';
 import { isFailedCheck, listPastEvents, type PastFacts } from './past-events.ts';
 import { describePresentState, type StateFacts } from './present-state.ts';
 
@@ -25,8 +26,12 @@ export function explainHypervisor(facts: ExplanationFacts): SubjectNote {
   const presentState = describePresentState(facts, isCurrent ? latest.note : undefined);
 
   const isRunStillWaiting = isCurrent && status.label === 'blocked';
+  // A run that has left it for a later night is no event.
+  const isToldAbove = isPlanned(status) && latest?.note.verdict === Verdict.notStarted;
   const latestPastNotes =
-    latest === undefined || isRunStillWaiting ? [] : [{ ...latest.note, run: latest.run, at: latest.at }];
+    latest === undefined || isRunStillWaiting || isToldAbove
+      ? []
+      : [{ ...latest.note, run: latest.run, at: latest.at }];
   return {
     ...withReport(latest ?? noteFromStatus(facts), presentState, zone),
     isCurrent,

@@ -14,6 +14,7 @@ import { type Incident, isAway, isInHand } from '../../harm/incidents/incidents.
 import { claimHost, listRemedies } from '../../harm/incidents/ways-on.ts';
 import { acceptAction } from '../../machine/probes/steps/accepted-differences.ts';
 import { SERVERS_DOWN } from '../../names/reason.ts';
+import { isLaterTurn } from '../../obstacles/ends-by-itself.ts';
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
 import {
   displayedLabel,
@@ -22,6 +23,7 @@ import {
   type MachineStatus,
 } from '../../outlook/fleet/hypervisor-status.ts';
 import { describeAge, mergeAlike } from '../../outlook/fleet/obstructed.ts';
+import { describeGain, describeRebootDate } from '../../outlook/fleet/planned-reboot.ts';
 import { findRejectedKernel } from '../../outlook/fleet/stopped-kernel.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
 import { presentFindings } from '../../tables/repair-checks.ts';
@@ -62,7 +64,7 @@ export function describeState(status: MachineStatus): string {
   if (findRejectedKernel(status) !== undefined && hasDate(status))
     return `${status.name} is planned for a reboot that replaces its rejected kernel.`;
   const phrase = isPlanned(status)
-    ? 'needs a reboot, and is waiting for its turn'
+    ? 'needs a reboot, and is planned for a later night'
     : STATE_PHRASES[displayedLabel(status)];
   return `${status.name} ${phrase}.`;
 }
@@ -76,6 +78,8 @@ function isPlanned({ label, obstacles }: MachineStatus): boolean {
 /** `note` comes from the run that is responsible for the present state. It may have a table of servers and evidence. */
 export function describePresentState(facts: StateFacts, note: Note | undefined): StructuredReport {
   const { status } = facts;
+  const date = findRejectedKernel(status) === undefined ? describeRebootDate(status, facts) : undefined;
+  if (date !== undefined && !facts.incidents?.length) return describePlannedState(facts, date);
   const isInRepair = status.label === 'failed' && facts.incidents?.some(isInHand);
   const state = isInRepair ? `${status.name} has failed, and is claimed.` : describeState(status);
   const isWaitingForServers = note?.verdict === 'waits' && note.until !== undefined;
@@ -97,6 +101,28 @@ export function describePresentState(facts: StateFacts, note: Note | undefined):
             ? undefined
             : reportText`Nightshift last checked this on ${{ at: checkedAt }}.`,
       },
+    ],
+  };
+}
+
+/** Nothing is wrong, so the date says more than the age of the wait or the time of the check. */
+function describePlannedState(facts: StateFacts, date: string): StructuredReport {
+  const { status, seen, dateCondition = '' } = facts;
+  const items = mergeAlike(status.obstacles).map(({ code, cause, nextStep, actions }) => ({
+    code,
+    text: joinSentences([cause, isLaterTurn({ code }) ? '' : nextStep]),
+    actions,
+  }));
+  const remarks = [
+    dateCondition,
+    ...remarkIfDisabled(facts),
+    ...listRemarks({ ...facts, expectedBy: undefined }),
+  ];
+  return {
+    headline: `${status.name} should ${describeGain(seen.answer)} ${date}.`,
+    sections: [
+      { key: 'obstacles', items },
+      { key: 'remarks', text: joinSentences(remarks) },
     ],
   };
 }
@@ -210,7 +236,7 @@ function listRemarks({
 }: StateFacts): ReportText[] {
   const remarks: ReportText[] = wayBack === undefined ? [] : [wayBack];
   if (expectedBy !== undefined)
-    remarks.push(reportText`The campaign is expected to reboot it by ${{ day: expectedBy }}.`, dateCondition);
+    remarks.push(reportText`It should be rebooted by ${{ day: expectedBy }}.`, dateCondition);
   if (dueAt !== undefined) remarks.push(reportText`The deadline is ${{ day: dueAt }}.`);
   if (roles !== undefined) remarks.push(`Host roles: ${roles}.`);
   return remarks;

@@ -1,17 +1,21 @@
 /** The servers that the hypervisor jobs have seen, and what `why` says about their places, moves and restarts. */
 import type { ServerKnowledge } from '../../../openstack/actions/server-subjects.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
-import { SERVER_LISTS } from '../../tables/servers.ts';
+import { SERVER_LISTS, SHELVED } from '../../tables/servers.ts';
 import { readView } from '../read-view.ts';
 import { findServers } from '../servers.ts';
-import { whyServer } from './explain-server.ts';
+import { whyServer, whyShelvedServer } from './explain-server.ts';
 import { whyOwner, whyProject } from './explain-server-group.ts';
 
 export default {
   async list(control) {
     const notices = await control.rows(OWNER_NOTICES);
-    return [...(await control.rows(SERVER_LISTS))].flatMap(([hypervisor, servers]) =>
-      servers.map((server) => ({ ...server, hypervisor, owner: notices.get(server.id)?.email ?? undefined })),
+    return [...(await control.rows(SERVER_LISTS))].flatMap(([key, servers]) =>
+      servers.map((server) => ({
+        ...server,
+        hypervisor: key === SHELVED ? undefined : key,
+        owner: notices.get(server.id)?.email ?? undefined,
+      })),
     );
   },
 
@@ -20,8 +24,8 @@ export default {
     const { servers } = await findServers(engine.control, ({ id }) => ids.has(id), Infinity);
     const view = await readView(engine, context);
     if (subject.kind === 'owner') return whyOwner(engine, subject.name, servers, view);
-    return subject.kind === 'project'
-      ? whyProject(engine, servers, view)
-      : servers[0] && whyServer(engine, servers[0], view);
+    if (subject.kind !== 'server') return whyProject(engine, servers, view);
+    const [server] = servers;
+    return server ? whyServer(engine, server, view) : whyShelvedServer(engine, subject.server.id, view);
   },
 } satisfies ServerKnowledge;

@@ -47,6 +47,7 @@ export type NightFault = {
 
 const NAMES_SHOWN = 5;
 
+/** It cannot be known whether somebody has helped, as by replacing an expired credential. */
 export function describePassedFault({
   failed,
   silent,
@@ -57,13 +58,13 @@ export function describePassedFault({
 }: NightFault): string {
   const hosts = [...new Set([...silent, ...watched, ...(isCloudAway ? [] : failed.map(({ name }) => name))])];
   const causes = [
-    ...(isCloudAway ? ['OpenStack did not answer'] : []),
+    ...(isCloudAway ? ['requests to OpenStack failed'] : []),
     ...(hosts.length > 0 ? [`${formatList(hosts, NAMES_SHOWN)} did not answer`] : []),
     ...(signStops ? ['signs of life were missing'] : []),
     ...(isUnhealthy && !isCloudAway ? ['a health check failed'] : []),
   ];
   const cause = causes.length === 0 ? 'something did not answer' : formatList(causes);
-  return `The work was interrupted, because ${cause}. That has passed by itself.`;
+  return `The work was interrupted, because ${cause}. That is over.`;
 }
 
 /** `incidents` are those of its failed hypervisors. Nobody has to act yet, because the daemon looks again by itself. */

@@ -67,7 +67,9 @@ function summariseOutcome({
 }: RebootOutcome): readonly [subject: string, headline: string] {
   if (verdict === Verdict.rebooted)
     return ['was rebooted after its wait', 'was rebooted and is back in service'];
-  if (verdict === Verdict.notNeeded) return ['no longer needs a reboot', 'no longer needs a reboot'];
+  // It may still lack an update, as after the rejection of its new kernel.
+  if (verdict === Verdict.notNeeded)
+    return ['is no longer waiting for a reboot', 'is no longer waiting, because a reboot would not help now'];
   if (verdict === Verdict.failed)
     return ['needs attention after its wait', 'needs attention and is still disabled'];
   if (cancelled)

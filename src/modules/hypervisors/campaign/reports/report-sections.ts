@@ -27,7 +27,7 @@ const SECTIONS = {
   rebooted: { state: 'rebooted' },
   room: { title: 'Making room' },
   returned: { state: 'given back', title: 'Returned to service without a reboot' },
-  upToDate: { state: 'up to date', title: 'No reboot needed any more' },
+  upToDate: { state: 'up to date', title: 'No reboot needed at present' },
   needsUpdate: { state: 'needs update', title: 'Pending updates without a planned reboot' },
   waits: { state: 'waits', title: 'Waiting for servers' },
   toDo: { state: 'under way', title: 'In progress or still to do' },

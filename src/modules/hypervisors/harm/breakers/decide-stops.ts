@@ -172,7 +172,7 @@ function stopKind(failure: Reboot, percent: number, facts: StopFacts): Stop | un
   );
   if (causes.length === 0) return undefined;
   const names = formatList(namesOf(failures), NAMES_SHOWN);
-  const why = `${names} failed during the update to ${nameInOwnStop(failure)}${kind ? `, which stops it on the kind "${kind}"` : ''}`;
+  const why = `${names} failed during the update to ${nameInOwnStop(failure)}${kind ? ', which stops it on that kind of host' : ''}`;
   return { breaker: updateBreaker(failure), since: at, why, causes };
 }
 

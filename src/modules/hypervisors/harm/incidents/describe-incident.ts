@@ -243,11 +243,12 @@ function describeConsequences({
   dueAt,
   exposed = [],
   wouldBoot = [],
+  kindLabels = {},
 }: Incident): ReportText {
   const targets = stops.flatMap(({ name }) => targetOfBreaker(name) ?? []);
   const wider = stops.filter(({ name }) => targetOfBreaker(name) === undefined);
   return joinSentences([
-    ...wider.map((stop) => `${capitalised(describeStop(stop.name))}${describeReach(stop)}.`),
+    ...wider.map((stop) => `${capitalised(describeStop(stop.name))}${describeReach(stop, kindLabels)}.`),
     exposed.length === 0
       ? ''
       : `That update is ${troubles.length === 0 ? '' : 'also '}running on ${formatList(exposed, 5)}.`,
@@ -281,12 +282,12 @@ function describeOwnEnd(stop: NamedStop, { hasTroubles }: { readonly hasTroubles
     : "Read your distribution's announcements. The stop ends by itself once the kernel is on offer again, or replaced.";
 }
 
-function describeReach(stop: NamedStop): string {
+function describeReach(stop: NamedStop, kindLabels: NonNullable<Incident['kindLabels']>): string {
   if (stop.name === LIVE_MIGRATION) return ', but empty hosts are still patched';
   if (stop.name === ALL_REBOOTS) return '';
   if (imageOfBreaker(stop.name)) return ', so no server is migrated to a host with that image';
   const kind = onlyPartOf(stop);
-  return kind === undefined ? '' : ` on hosts of the kind "${kind}"`;
+  return kind === undefined ? '' : ` on hosts of the kind "${kindLabels[kind] ?? kind}"`;
 }
 
 /** These codes and facts are part of the JSON. */

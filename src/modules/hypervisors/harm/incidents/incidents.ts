@@ -79,6 +79,8 @@ export interface Incident {
   readonly exposed?: readonly string[];
   /** The machines that are running another kernel, but would boot the stopped one next. */
   readonly wouldBoot?: readonly string[];
+  /** What people read for the kinds to which its stops are limited, by their stored names. */
+  readonly kindLabels?: Readonly<Record<string, string>>;
 }
 
 export interface IncidentFacts {

@@ -28,7 +28,7 @@ export function adviseOnConsent(
   const wasAskedByWaitingRun = wait !== undefined && notice?.run === wait.run;
   if (wasAskedByWaitingRun) return adviseOnConsentRequest(server, notice);
   const terms = plan?.waitTerms;
-  const willBeAsked = terms?.asksOwners && who === 'owner';
+  const willBeAsked = terms?.asksOwners && who === 'owner' && !server.isOwnerless;
   return willBeAsked ? adviseBeforeConsentRequest(server, terms.days) : undefined;
 }
 
@@ -91,6 +91,6 @@ export function listCauseActions(server: BlockingServer, otherCommand?: string):
     return [{ label: `${name} must be unpaused first`, command: `openstack server unpause ${id}` }];
   const { who, command: usualCommand } = describeServerCause(cause);
   const command = otherCommand ?? usualCommand;
-  const label = who === 'owner' ? `The owner of ${name} can run` : `For ${name}`;
+  const label = who === 'owner' && !server.isOwnerless ? `The owner of ${name} can run` : `For ${name}`;
   return command === undefined ? [] : [{ label, command: `${command} ${id}` }];
 }

@@ -1,7 +1,7 @@
 /** Reads the incidents of the fleet, each with the machines that wait for it and with its deadline. */
 
 import { once } from '../../../../common/once.ts';
-import { BREAKERS, resetCommand } from '../../../../core/breakers/breakers.ts';
+import { BREAKERS, onlyPartOf, resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { ReportItem } from '../../../../core/reports/report.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { kernelBreaker, runsAccused } from '../../harm/breakers/reboot-breakers.ts';
@@ -32,6 +32,7 @@ import { LOST_SERVERS, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
 import { findOpenBreaker } from './current-reasons.ts';
 import type { FleetView } from './fleet-view.ts';
 import type { HypervisorStatus, MachineStatus } from './hypervisor-status.ts';
+import { labelStoredKind } from './kind-labels.ts';
 import { needsSomebody } from './obstacles.ts';
 import { obstructedItem } from './obstructed.ts';
 import { findRejectedKernel } from './stopped-kernel.ts';
@@ -70,7 +71,9 @@ export function withConsequences(incident: Incident, view: FleetView, machines: 
       ? name
       : [],
   );
-  return withWaiting(withExposed(incident, runningIt), view);
+  const kinds = incident.stops.flatMap((stop) => onlyPartOf(stop) ?? []);
+  const kindLabels = Object.fromEntries(kinds.map((kind) => [kind, labelStoredKind(kind, view.observed)]));
+  return { ...withWaiting(withExposed(incident, runningIt), view), kindLabels };
 }
 
 /** The machines of which the incidents tell all that matters: their own, and those that only wait for a stop. */

@@ -1,12 +1,20 @@
 /** How far each pending update has come on each kind of hypervisor. */
+
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
+import { beginSentence } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { findUpdateStop } from '../../harm/breakers/reboot-breakers.ts';
 import { isOnTrial } from '../../harm/trial/stage.ts';
 import { judgeBoot } from '../../harm/trial/watched-boots.ts';
-import { asKernelVersion, listNewVersions, listVersions, type Update } from '../../names/update.ts';
+import {
+  asKernelVersion,
+  describeVersion,
+  listNewVersions,
+  listVersions,
+  type Update,
+} from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { updateOf } from '../../tables/reboot-need.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
@@ -26,6 +34,14 @@ export interface KindProgress {
   /** When its trial ends, if that is known. */
   readonly triedAt?: EpochMs | undefined;
 }
+
+/** People take "tried" for "attempted". */
+export const STATE_LABELS: Readonly<Record<KindProgress['state'], string>> = {
+  waiting: 'waiting',
+  'on trial': 'on trial',
+  tried: 'trial passed',
+  stopped: 'stopped',
+};
 
 type Facts = Pick<StoredFacts, 'seen' | 'reboot' | 'breakers'>;
 
@@ -92,7 +108,7 @@ export function summarizeRollout(rollouts: readonly KindProgress[]): string | un
   if (byState.size < 2) return undefined;
   const parts = [...byState].map(
     ([state, { length }], index) =>
-      `${state} on ${index === 0 ? formatCount(length, 'kind of host', 'kinds of host') : length}`,
+      `${state === 'tried' ? 'has passed its trial' : `is ${state}`} on ${index === 0 ? formatCount(length, 'kind of host', 'kinds of host') : length}`,
   );
-  return `${update.replace(/^kernel /, 'Kernel ')} is ${formatList(parts)}.`;
+  return `${beginSentence(describeVersion(update))} ${formatList(parts)}.`;
 }

@@ -81,12 +81,11 @@ function listProhibitionActions(server: BlockingServer, prohibition: RestartProh
 
 function adviseOnCause(server: BlockingServer, facts: ObstacleFacts): Advice {
   const { who, nextStep, setting } = describeServerCause(server.cause);
-  const advice = [who === 'owner' && 'The owner can clear this.', nextStep, setting]
-    .filter(Boolean)
-    .join(' ');
+  const ofOwner = server.isOwnerless ? 'No owner is known.' : 'The owner can clear this.';
+  const advice = [who === 'owner' && ofOwner, nextStep, setting].filter(Boolean).join(' ');
   const meanwhile = describeMeanwhile(facts);
   return {
-    who,
+    who: who === 'owner' && server.isOwnerless ? 'operator' : who,
     nextStep: meanwhile === undefined ? advice : reportText`${advice} ${meanwhile}`,
     actions: listCauseActions(server),
   };

@@ -2,6 +2,7 @@
 
 import { type Breakers, isOpenFor } from '../../../../core/breakers/breakers.ts';
 import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
+import { shortRelease } from '../../names/update.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
@@ -32,14 +33,15 @@ export function findStoppedKernel(
   };
 }
 
-/** `6.1.0-51-amd64 (stopped)`, for a column of kernels. */
+/** `6.1.0-51 (stopped)`, for a column of kernels. */
 export function markKernel({
   kernel,
   stoppedKernel: stopped,
 }: Pick<HypervisorStatus, 'kernel' | 'stoppedKernel'>): string | undefined {
-  if (stopped === undefined || kernel === undefined) return kernel;
+  if (kernel === undefined) return undefined;
+  if (stopped === undefined) return shortRelease(kernel);
   const state = stopped.isRejected ? 'rejected' : 'stopped';
-  return `${kernel} (${stopped.isRunning ? state : `boots the ${state} ${stopped.kernel} next`})`;
+  return `${shortRelease(kernel)} (${stopped.isRunning ? state : `boots the ${state} ${shortRelease(stopped.kernel)} next`})`;
 }
 
 export function awaitsCorrectedKernel({ obstacles }: Pick<MachineStatus, 'obstacles'>): boolean {

@@ -11,7 +11,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { judgeTrialOf } from '../../harm/trial/stage.ts';
-import { needsFirstRing } from '../../names/update.ts';
+import { describeVersion, needsFirstRing } from '../../names/update.ts';
 import { isRingOfKinds, isWave, withoutWaves } from '../../options/start-limit-options.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import { findRingPause, limitByRings, type RingCandidate, type RingPause, type RingRule } from './rings.ts';
@@ -210,8 +210,9 @@ function whyKindIsUntried(
   { ringDays }: RingSettings,
   input: RingInput,
 ): string | undefined {
-  const { version, kind, guests, pause, triedAt = input.now } = rollout;
-  if (pause !== undefined) return `${version} is paused on the kind "${kind}", because ${pause.fault}`;
+  const { guests, pause, triedAt = input.now } = rollout;
+  const version = describeVersion(rollout.version);
+  if (pause !== undefined) return `${version} is paused on this kind of hypervisor, because ${pause.fault}`;
   if (ringDays > 0 && guests.areComing)
     return `${version} gets its first guests on this kind of hypervisor tonight`;
   if (triedAt <= input.now) return undefined;

@@ -1,16 +1,18 @@
 /** Stores which servers are where, and each move of a server. */
 
-import { DAY_MS } from '../../../../common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
+import { PLAN_OBSTACLES } from '../plan-obstacles.ts';
 import {
   HYPERVISOR_LOADS,
   type HypervisorLoad,
   LAST_MOVES,
   SERVER_LISTS,
   SERVER_MOVES,
+  SHELVED,
   type StoredServer,
 } from '../servers.ts';
 
@@ -18,6 +20,8 @@ const MAX_NEW_PROJECTS = 500;
 /** Keystone is asked for each user and project, so a large cloud learns its owners over several checks. */
 const MAX_OWNER_LOOKUPS = 100;
 const OWNER_KNOWN_FOR_MS = 7 * DAY_MS;
+/** Operators are told who can clear a server that blocks a reboot. */
+const OWNER_OF_OBSTACLE_KNOWN_FOR_MS = HOUR_MS;
 
 /** By server id. */
 type Recipients = ReadonlyMap<string, StoredServer['recipient']>;
@@ -41,16 +45,22 @@ export async function recordServers(
   const projects = await readProjectNames(cloud, servers, [...before.values()].flat());
   const earlier = listRecipients(before);
   const serversOn = Map.groupBy(servers, ({ hypervisor }) => hypervisor);
-  for (const { name, capacity, used } of hypervisors) {
-    const list = (serversOn.get(name) ?? []).map((server) => ({
+  const writeList = (key: string, members: readonly Server[]): void => {
+    const list = members.map((server) => ({
       ...toStored(server, projects),
       recipient: recipients?.get(server.id) ?? earlier.get(server.id),
     }));
-    const load: HypervisorLoad = { at, servers: list.length, capacity, used };
+    if (JSON.stringify(list) !== JSON.stringify(before.get(key))) lists.set(key, list);
+    before.delete(key);
+  };
+  for (const { name, capacity, used } of hypervisors) {
+    const members = serversOn.get(name) ?? [];
+    const load: HypervisorLoad = { at, servers: members.length, capacity, used };
     loads.set(name, load);
-    if (JSON.stringify(list) !== JSON.stringify(before.get(name))) lists.set(name, list);
-    before.delete(name);
+    writeList(name, members);
   }
+  const shelved = servers.filter(({ status }) => status === 'SHELVED_OFFLOADED');
+  if (shelved.length > 0) writeList(SHELVED, shelved);
   // The hypervisors that are left over are no longer in the cloud.
   for (const removed of before.keys())
     for (const rows of [loads, lists, table(LAST_MOVES)]) rows.delete(removed);
@@ -60,7 +70,7 @@ function listRecipients(lists: ReadonlyMap<string, readonly StoredServer[]>): Re
   return new Map([...lists.values()].flat().map(({ id, recipient }) => [id, recipient]));
 }
 
-/** Who would get the mail of the servers for which that is unknown or a week old. No job fails for lack of the answer. */
+/** Who would get the mail of the servers for which that is unknown or out of date. No job fails for lack of the answer. */
 export async function lookUpRecipients(
   ctx: Context<unknown>,
   scope: StepScope,
@@ -69,8 +79,14 @@ export async function lookUpRecipients(
   const earlier = listRecipients(await scope.table(SERVER_LISTS).all());
   const now = scope.now();
   const lookedUpAt = ({ id }: Server): EpochMs => Date.parse(earlier.get(id)?.at ?? '') || 0;
+  const reasons = [...(await scope.table(PLAN_OBSTACLES).all()).values()].flatMap((row) => row.reasons ?? []);
+  const blocking = new Set(
+    reasons.flatMap(({ code, facts }) => (code === 'servers-block' ? facts.servers.map(({ id }) => id) : [])),
+  );
+  const knownForMs = ({ id }: Server) =>
+    blocking.has(id) ? OWNER_OF_OBSTACLE_KNOWN_FOR_MS : OWNER_KNOWN_FOR_MS;
   const outdated = servers
-    .filter((server) => now.getTime() - lookedUpAt(server) >= OWNER_KNOWN_FOR_MS)
+    .filter((server) => now.getTime() - lookedUpAt(server) >= knownForMs(server))
     .toSorted((a, b) => lookedUpAt(a) - lookedUpAt(b));
   const byCreator = Map.groupBy(outdated, ({ userId, projectId }) => `${userId} ${projectId}`);
   const asked = [...byCreator.values()].slice(0, MAX_OWNER_LOOKUPS).flat();

@@ -15,6 +15,7 @@ import { whyHypervisor } from '../../../../../src/modules/hypervisors/actions/wh
 import { kernelBreaker } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { followGrubbyCommand } from '../../../../../src/modules/hypervisors/machine/next-boot/pin-commands.ts';
 import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
+import { shortRelease } from '../../../../../src/modules/hypervisors/names/update.ts';
 import { markKernel } from '../../../../../src/modules/hypervisors/outlook/fleet/stopped-kernel.ts';
 import { describeWayBack } from '../../../../../src/modules/hypervisors/outlook/fleet/way-back.ts';
 import { isMet } from '../../../../../src/modules/hypervisors/outlook/required-fixes/fix-evidence.ts';
@@ -383,12 +384,18 @@ it('marks a host that would boot a stopped kernel, and pins it without a reboot'
   site.world.changed();
   await stop(site, kernelBreaker(BAD));
   await site.dryRun();
-  expect(markKernel(await site.statusOf())).toBe(`${GOOD} (boots the stopped ${BAD} next)`);
+  expect(markKernel(await site.statusOf())).toBe(
+    `${shortRelease(GOOD)} (boots the stopped ${shortRelease(BAD)} next)`,
+  );
 
   await site.goBack();
   await site.night();
 
-  expect([markKernel(await site.statusOf()), site.next(), site.hosts[0]?.boots]).toEqual([GOOD, [GOOD], 0]);
+  expect([markKernel(await site.statusOf()), site.next(), site.hosts[0]?.boots]).toEqual([
+    shortRelease(GOOD),
+    [GOOD],
+    0,
+  ]);
 });
 
 it('reports a withdrawn kernel once, and calls all hosts patched when they are back', async () => {

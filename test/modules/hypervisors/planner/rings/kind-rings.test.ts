@@ -260,7 +260,7 @@ describe('a kernel on trial', () => {
       'd 0/1 stopped',
     ]);
     expect(summarizeRollout(rows)).toBe(
-      `Kernel ${KERNEL} is tried on 1 kind of host, on trial on 1, waiting on 1 and stopped on 1.`,
+      `Kernel ${KERNEL} has passed its trial on 1 kind of host, is on trial on 1, is waiting on 1 and is stopped on 1.`,
     );
   });
 });

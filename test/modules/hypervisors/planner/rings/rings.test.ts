@@ -98,15 +98,15 @@ describe('rollout rings', () => {
       what: 'start with one hypervisor',
       given: {},
       go: ['hv1'],
-      why: { hv2: `it is in a later rollout ring of kernel ${K}, and ring 1 (1 hypervisor) comes first` },
+      why: { hv2: `kernel ${K} goes to 1 other hypervisor first` },
     },
     {
       what: 'delay the second ring for a day',
       given: { verified: { hv1: 0.5 } },
       go: [],
       why: {
-        hv2: `ring 2 of kernel ${K} starts on Wed 25 Nov 2026, after ring 1 has run that kernel for 1 day`,
-        hv5: `ring 2 of kernel ${K} starts on Wed 25 Nov 2026, after ring 1 has run that kernel for 1 day`,
+        hv2: `kernel ${K} is on trial on other hypervisors until Wed 25 Nov 2026`,
+        hv5: `kernel ${K} is on trial on other hypervisors until Wed 25 Nov 2026`,
       },
     },
     {
@@ -118,13 +118,13 @@ describe('rollout rings', () => {
       what: 'complete a ring that was started on an earlier night',
       given: { verified: { hv1: 3, hv2: 1.5 } },
       go: ['hv3'],
-      why: { hv4: `it is in a later rollout ring of kernel ${K}, and ring 2 (2 hypervisors) comes first` },
+      why: { hv4: `kernel ${K} goes to 2 other hypervisors first` },
     },
     {
       what: 'can consist of a whole aggregate',
       given: { verified: { hv1: 5, hv2: 3, hv3: 3 } },
       go: ['hv5', 'hv6'],
-      why: { hv4: `it is in a later rollout ring of kernel ${K}, and ring 3 (aggregate canary) comes first` },
+      why: { hv4: `kernel ${K} goes to the aggregate canary first` },
     },
     {
       what: 'can end with all remaining hypervisors',

@@ -5,6 +5,7 @@
 
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
+import type { Reason } from '../../../names/reason.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
 import { readCampaignSite } from '../../../options/site-rules.ts';
@@ -23,6 +24,7 @@ import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { withAnswer } from '../../../tables/merge-last-seen.ts';
 import { OBSTACLE_AGES, type ObstacleAges, PLAN_OBSTACLES } from '../../../tables/plan-obstacles.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
+import { SERVER_LISTS } from '../../../tables/servers.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { listPlanObstacles } from '../plan-obstacles.ts';
 import { planWithDates } from './plan-with-dates.ts';
@@ -70,6 +72,7 @@ export async function recordObstacles(
     if (facts === undefined) continue;
     const obstacle = foundByPlan && {
       ...foundByPlan,
+      reasons: await markOwnerless(scope, name, foundByPlan.reasons ?? []),
       at: now,
       fingerprint: siteOfRun.fingerprints?.plan,
     };
@@ -85,6 +88,25 @@ export async function recordObstacles(
     recordAges(scope, shown, { before: facts.obstacleAges, mayForget: ctx.acting });
   }
   return groupObstructed(statuses);
+}
+
+async function markOwnerless(
+  { table }: StepScope,
+  name: string,
+  reasons: readonly Reason[],
+): Promise<readonly Reason[]> {
+  if (!reasons.some(({ code }) => code === 'servers-block')) return reasons;
+  const listed = (await table(SERVER_LISTS).get(name)) ?? [];
+  const ownerless = new Set(
+    listed.flatMap(({ id, recipient }) => (recipient && recipient.email === undefined ? id : [])),
+  );
+  return reasons.map((reason) => {
+    if (reason.code !== 'servers-block') return reason;
+    const servers = reason.facts.servers.map((server) =>
+      ownerless.has(server.id) ? { ...server, isOwnerless: true as const } : server,
+    );
+    return { ...reason, facts: { servers } };
+  });
 }
 
 /** A campaign plans again hours after its check of the fleet, or days after a freeze, and then knows more than the views. */

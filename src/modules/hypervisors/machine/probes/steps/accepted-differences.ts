@@ -59,7 +59,7 @@ export function acceptCommand(name: string, ids: readonly string[]): string {
 
 export function acceptAction(name: string, ids: readonly string[]): { label: string; command: string } {
   const isOwnCheck = ids.every((id) => id.startsWith(OWN_CHECK));
-  const label = isOwnCheck ? 'If the check itself is wrong' : 'If that is intended';
+  const label = isOwnCheck ? 'If the check itself is wrong' : 'If the difference is intended';
   return { label, command: acceptCommand(name, ids) };
 }
 

@@ -26,6 +26,7 @@ import {
   summarizeFailedChecks,
   whyWontRecover,
 } from '../post-reboot-checks.ts';
+import { FailingChecks } from './report-failing-checks.ts';
 
 /** `stopWithinSeconds` is absent if the caller has already seen the machine go down. */
 type Ctx = Context<{ readonly pollMs: number; readonly stopWithinSeconds?: number }>;
@@ -55,6 +56,8 @@ export interface Verification {
 /** While only the cloud does not answer, the time for the checks is extended by this much, up to twelve times. */
 const EXTENSION_MS = 5 * MINUTE_MS;
 const MOST_EXTENSIONS = 12;
+/** A healthy host fails some checks for so long after its boot, until its services have started and reported. */
+const START_OF_SERVICES_MS = MINUTE_MS;
 /** These checks fail while a healthy host lacks the message bus. */
 const HEARTBEAT_CHECKS = new Set(['heartbeat', 'service up', 'network agents']);
 
@@ -68,7 +71,9 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
   const label = `Wait for ${name} and run its checks`;
   const timeoutMs = backWithinMinutes * MINUTE_MS + SLOWEST_BOOT_MS + (MOST_EXTENSIONS + 1) * EXTENSION_MS;
   return ctx.step(key, { effect: 'read', timeoutMs, label, phase: 'checks' }, async (scope) => {
-    const progress = await followBoot(ctx, verification, scope);
+    const failing = new FailingChecks(ctx, scope, name);
+    const progress = await followBoot(ctx, verification, scope, failing);
+    failing.end(progress.passedIn !== undefined);
     const { last, answeredAt, whyHopeless, passedIn } = progress;
     const checks = last?.checks ?? [];
     // After an early end, the other checks have not failed: they had no time to pass.
@@ -110,6 +115,7 @@ async function followBoot(
   ctx: Ctx,
   { name, expected, backWithinMinutes, sitsOutOutage, inspector }: Verification,
   scope: StepScope,
+  failing: FailingChecks,
 ): Promise<BootProgress> {
   const { signal, timers } = scope;
   const { pollMs, stopWithinSeconds = backWithinMinutes * 60 } = ctx.options;
@@ -124,7 +130,10 @@ async function followBoot(
     progress.last = inspection;
     progress.passedIn = inspection.checks.every(({ ok }) => ok) ? boot : undefined;
     progress.whyHopeless = whyWontRecover(expected, inspection);
-    if (inspection.outage !== undefined) progress.outageAt = scope.now().getTime();
+    const now = scope.now().getTime();
+    if (inspection.outage !== undefined) progress.outageAt = now;
+    const isStarting = now - Date.parse(progress.answeredAt) < START_OF_SERVICES_MS;
+    if (!isStarting) failing.report(inspection.checks.filter(({ ok }) => !ok));
   };
   const isDecided = async (): Promise<boolean> => {
     const boot = await askBoot(ctx, name, signal);

@@ -80,6 +80,12 @@ export async function checkAnswers(
     agreed: listConsents(awaitedServers, rules),
   });
   const haveAllAgreed = awaitedServers.every(({ consent }) => consent.kind === 'agreed');
+  const report = () =>
+    ignoringFailure(scope, () =>
+      reportConsents(ctx, scope, { name, period, rules, awaitedServers, onStatus }),
+    );
+  // The note outlasts the wait, until the reboot.
+  if (haveAllAgreed && awaitedServers.length > 0) await report();
   if (haveAllAgreed) return { is: CheckEnd.allAgreed, agreed: awaitedServers.flatMap(asAgreed) };
   const ended =
     judgeRefusals(awaitedServers, rules) ??
@@ -91,9 +97,7 @@ export async function checkAnswers(
   )
     return { is: CheckEnd.mailIsDue };
   if (hasChanged) return { is: CheckEnd.serversOrAnswersChanged };
-  await ignoringFailure(scope, () =>
-    reportConsents(ctx, scope, { name, period, rules, awaitedServers, onStatus }),
-  );
+  await report();
   return undefined;
 }
 

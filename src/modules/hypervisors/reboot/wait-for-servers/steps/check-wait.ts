@@ -63,5 +63,5 @@ export async function unlessLockedOut<T>({ log }: StepScope, check: Promise<T>):
 }
 
 export function noLongerNeeded(why: string): Reason<ObstacleCode> {
-  return asReason('no-reboot-needed', joinClauses('it no longer needs a reboot', why));
+  return asReason('no-reboot-needed', joinClauses('a reboot would change nothing now', why));
 }

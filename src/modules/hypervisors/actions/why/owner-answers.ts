@@ -1,0 +1,46 @@
+/** The note of a waiting run is as old as its latest check, so `why` takes the owners' answers from their stored replies. */
+
+import type { Note } from '../../../../core/engine/job.ts';
+import { readColumn } from '../../../../core/reports/sheet.ts';
+import { formatReply, newestFirst, type OwnerReply } from '../../../openstack/owners/replies.ts';
+import { consentCommand } from '../../notices/consent/consent-command.ts';
+
+interface Wait {
+  readonly run: string;
+  /** The servers that are in the way. */
+  readonly servers: readonly { readonly id: string; readonly name: string }[];
+  readonly replies: readonly OwnerReply[];
+  readonly zone: string;
+}
+
+export function findLatestReply(replies: readonly OwnerReply[], serverId: string): OwnerReply | undefined {
+  return replies
+    .filter(({ topic, server }) => topic === 'reboot' && server.id === serverId)
+    .toSorted(newestFirst)[0];
+}
+
+/** The table has only the names of servers, so a name that occurs twice keeps its row. */
+export function withStoredAnswers(note: Note, { run, servers, replies, zone }: Wait): Note {
+  const { sheet, lines, since } = note;
+  const column = sheet?.keys?.indexOf('answer') ?? -1;
+  if (sheet === undefined || since === undefined || column < 0) return note;
+  const answered = servers.flatMap((server) => {
+    const reply = findLatestReply(replies, server.id);
+    const counts = reply && reply.at >= Date.parse(since) && reply.decision?.verdict !== 'declined';
+    return counts ? [{ server, reply }] : [];
+  });
+  const names = readColumn(sheet, 'server');
+  const rows = sheet.rows.map((row, i) => {
+    const isUnique = names.indexOf(names[i]!) === names.lastIndexOf(names[i]!);
+    const { reply } = answered.find(({ server }) => isUnique && server.name === names[i]) ?? {};
+    return reply === undefined ? row : row.with(column, `"${formatReply(reply, zone)}"`);
+  });
+  const needless = answered.flatMap(({ server, reply }) =>
+    reply.answer === 'may-stop' ? consentCommand(run, server) : [],
+  );
+  return {
+    ...note,
+    sheet: { ...sheet, rows },
+    lines: lines?.filter((line) => !needless.some((command) => line.endsWith(command))),
+  };
+}

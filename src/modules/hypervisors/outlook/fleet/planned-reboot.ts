@@ -1,0 +1,33 @@
+/** Says when a waiting hypervisor is rebooted, and what it gets then. */
+
+import { formatClock, formatDay } from '../../../../common/format.ts';
+import type { EpochMs, Present } from '../../../../common/time/instant.ts';
+import { describeUpdate } from '../../names/update.ts';
+import { nameNightOf, nightOf } from '../../tables/nights.ts';
+import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
+import { type HypervisorStatus, isPlanned } from './hypervisor-status.ts';
+
+/** A reboot that ends between these hours belongs to no night. */
+const DAYTIME = { from: 8, until: 18 };
+
+/** `on Tuesday night`. Undefined unless the hypervisor has a date that is still to come. */
+export function describeRebootDate(status: HypervisorStatus, present: Present): string | undefined {
+  const { plannedFor } = status;
+  if (plannedFor === undefined || plannedFor < present.now || !isPlanned(status)) return undefined;
+  return describeDate(plannedFor, present);
+}
+
+function describeDate(at: EpochMs, present: Present): string {
+  const { now, zone } = present;
+  const hour = Number.parseInt(formatClock(at, zone), 10);
+  const isByDay = DAYTIME.from <= hour && hour < DAYTIME.until;
+  return `on ${isByDay ? formatDay(at, zone, now) : nameNightOf(nightOf(at, zone), present)}`;
+}
+
+/** `get kernel 6.1.0-51`, or `be rebooted` if no new version is known. */
+export function describeGain(need: RebootNeed | undefined): string {
+  if (need?.need !== 'yes') return 'be rebooted';
+  const update = updateOf(need);
+  const isNew = update.kernel !== need.running || (update.brings?.added.length ?? 0) > 0;
+  return isNew ? `get ${describeUpdate(update)}` : 'be rebooted';
+}

@@ -170,6 +170,7 @@ describe('an audit', () => {
   it('lists a hypervisor that a locked server keeps unpatched, although no campaign has run', async () => {
     cloud.hosts.get('hv1')!.kernel = '6.1.0-18';
     cloud.servers.get('a')!.locked = true;
+    cloud.users.set('alice', 'alice@alpha.example');
 
     const { items, result } = await audit();
 

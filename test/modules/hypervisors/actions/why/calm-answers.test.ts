@@ -26,6 +26,11 @@ async function why(site: ConfiguredSite, subject: string): Promise<string[]> {
   return renderReport(whyReport(known!), { zone: 'UTC' }).filter((line) => line !== '');
 }
 
+/** The simulated Keystone keeps the lists with which it has started. */
+function remove(rows: readonly { readonly id: string }[], id: string): void {
+  (rows as unknown[]).splice(rows.findIndex((row) => row.id === id), 1);
+}
+
 it('says in which night a waiting host gets its kernel', async () => {
   await using site = await openWithUpdate({ rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.9 });
   await site.night();
@@ -56,8 +61,9 @@ it('knows a shelved server, and its moves', async () => {
   world.list(server, '');
   Object.assign(server, { vmState: 'shelved_offloaded', power: 4 });
 
-  await site.dryRun();
+  const run = await site.dryRun();
 
+  expect(run.error).toBeUndefined();
   for (const subject of [id, server.name])
     expect((await why(site, subject)).join('\n')).toMatch(/was shelved.*Nightshift live-migrated it from/s);
 });
@@ -68,10 +74,8 @@ it('does not leave a server to an owner who has been deleted', async () => {
   expect(await audit()).toContain('The owner can clear this');
   const { state } = site.world;
   const { userId, projectId } = site.world.server('gpu1-s1')!;
-  Object.assign(state, {
-    users: state.users.filter(({ id }) => id !== userId),
-    projects: state.projects.filter(({ id }) => id !== projectId),
-  });
+  remove(state.users, userId);
+  remove(state.projects, projectId);
   await site.pass(2 * HOUR_MS);
 
   const report = await audit();

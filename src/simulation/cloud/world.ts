@@ -249,8 +249,8 @@ export class World {
     this.changed();
   }
 
-  /** Changes the host of the server in Nova's records. */
-  list(server: SimulatedServer, host: string): void {
+  /** Changes the host of the server in Nova's records. A shelved server has none. */
+  list(server: SimulatedServer, host: SimulatedServer['host']): void {
     entry(this.#listed, server.host)?.delete(server);
     server.host = host;
     server.updatedAt = this.now;

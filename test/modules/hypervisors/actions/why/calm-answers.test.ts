@@ -28,7 +28,10 @@ async function why(site: ConfiguredSite, subject: string): Promise<string[]> {
 
 /** The simulated Keystone keeps the lists with which it has started. */
 function remove(rows: readonly { readonly id: string }[], id: string): void {
-  (rows as unknown[]).splice(rows.findIndex((row) => row.id === id), 1);
+  (rows as unknown[]).splice(
+    rows.findIndex((row) => row.id === id),
+    1,
+  );
 }
 
 it('says in which night a waiting host gets its kernel', async () => {
@@ -58,7 +61,7 @@ it('knows a shelved server, and its moves', async () => {
   const server = world.server(id)!;
   world.run(server, null);
   world.unbook(id);
-  world.list(server, '');
+  world.list(server, null);
   Object.assign(server, { vmState: 'shelved_offloaded', power: 4 });
 
   const run = await site.dryRun();

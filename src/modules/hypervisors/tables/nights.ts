@@ -27,6 +27,14 @@ export function nightOf(at: EpochMs | string | Date, zone = 'UTC'): string {
   return new Date(wallClockAt(new Date(at).getTime(), zone) - 12 * HOUR_MS).toISOString().slice(0, 10);
 }
 
+/** Work between these hours is not said to be at night. */
+const DAYTIME = { from: 6, until: 18 };
+
+export function isDaytime(at: EpochMs, zone: string): boolean {
+  const hour = new Date(wallClockAt(at, zone)).getUTCHours();
+  return DAYTIME.from <= hour && hour < DAYTIME.until;
+}
+
 /** `Wednesday night`, or `the night of 3 Feb` if a weekday would be ambiguous. It stays true when it is read hours later. */
 export function nameNightOf(night: string, { now, zone }: Present): string {
   const date = new Date(night);

@@ -1,25 +1,22 @@
 /** Puts tonight's plan into words. */
 
-import { formatClock, formatList } from '../../../../common/format.ts';
+import { formatList } from '../../../../common/format.ts';
 import type { Present } from '../../../../common/time/instant.ts';
 import { localDay } from '../../../../common/time/local-time.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
-import { nightOf } from '../../tables/nights.ts';
+import { isDaytime, nightOf } from '../../tables/nights.ts';
 import { describePatchDelay } from '../deadlines/describe-delays.ts';
 import type { PlannedRun, TonightsPlan } from './tonight.ts';
 
 const NAMES_SHOWN = 3;
 
-/** Runs that start between these hours are not at night. */
-const DAYTIME = { from: 6, until: 18 };
-
 /** Only a run of the coming night stands under "Tonight". */
 export function labelTonight(plan: TonightsPlan, { now, zone }: Present): 'Tonight' | 'Next run' | 'Now' {
   if (plan.kind !== 'run') return 'Next run';
   if (plan.start === undefined) return 'Now';
-  const hour = Number.parseInt(formatClock(plan.start, zone), 10);
-  const isByDay = DAYTIME.from <= hour && hour < DAYTIME.until;
-  return !isByDay && nightOf(plan.start, zone) <= localDay(now, zone) ? 'Tonight' : 'Next run';
+  return !isDaytime(plan.start, zone) && nightOf(plan.start, zone) <= localDay(now, zone)
+    ? 'Tonight'
+    : 'Next run';
 }
 
 /**

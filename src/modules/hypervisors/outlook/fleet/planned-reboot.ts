@@ -1,14 +1,11 @@
 /** Says when a waiting hypervisor is rebooted, and what it gets then. */
 
-import { formatClock, formatDay } from '../../../../common/format.ts';
+import { formatDay } from '../../../../common/format.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import { describeUpdate } from '../../names/update.ts';
-import { nameNightOf, nightOf } from '../../tables/nights.ts';
+import { isDaytime, nameNightOf, nightOf } from '../../tables/nights.ts';
 import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
 import { type HypervisorStatus, isPlanned } from './hypervisor-status.ts';
-
-/** A reboot that ends between these hours belongs to no night. */
-const DAYTIME = { from: 8, until: 18 };
 
 /** `on Tuesday night`. Undefined unless the hypervisor has a date that is still to come. */
 export function describeRebootDate(status: HypervisorStatus, present: Present): string | undefined {
@@ -19,9 +16,7 @@ export function describeRebootDate(status: HypervisorStatus, present: Present): 
 
 function describeDate(at: EpochMs, present: Present): string {
   const { now, zone } = present;
-  const hour = Number.parseInt(formatClock(at, zone), 10);
-  const isByDay = DAYTIME.from <= hour && hour < DAYTIME.until;
-  return `on ${isByDay ? formatDay(at, zone, now) : nameNightOf(nightOf(at, zone), present)}`;
+  return `on ${isDaytime(at, zone) ? formatDay(at, zone, now) : nameNightOf(nightOf(at, zone), present)}`;
 }
 
 /** `get kernel 6.1.0-51`, or `be rebooted` if no new version is known. */

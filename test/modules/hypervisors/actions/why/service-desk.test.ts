@@ -67,7 +67,7 @@ it.each([
   ['has no schedule', LARGE_SITE.replace(/, schedule: ".*"/, ''), /that a campaign is started every day/],
   ['is not armed', LARGE_SITE.replace('armed: true', 'armed: false'), /only dry runs/],
   ['is overruled by dryRun', LARGE_SITE.replace('dryRun: false', ''), /only dry runs/],
-  ['runs by itself', LARGE_SITE, /^(?!.*assumes).*(?: by | on \w+ night)/],
+  ['runs by itself', LARGE_SITE, /^(?!.*assumes).*(?: by |should get kernel \S+ on )/],
 ])('says what a date depends on if the campaign %s', async (_, settings, condition) => {
   const other = await openSite(settings);
   onTestFinished(() => other.close());

@@ -17,6 +17,14 @@ export interface WorkingTime {
   readonly holidays: readonly DayRange[];
 }
 
+/** For people whose working time is not configured. */
+export const OFFICE_HOURS: Omit<WorkingTime, 'zone'> = {
+  days: ['mon', 'tue', 'wed', 'thu', 'fri'],
+  from: '09:00',
+  to: '17:00',
+  holidays: [],
+};
+
 /** A number of calendar or working days; negative for days before. */
 export interface Days {
   readonly count: number;

@@ -2,7 +2,7 @@
 import { formatDuration } from '../../../common/format.ts';
 import { durationMs } from '../../../common/time/duration.ts';
 import { firstStart, type SiteWindow } from '../../../common/time/window.ts';
-import { endOfWork, parseGrace } from '../../../common/time/working-time.ts';
+import { endOfWork, OFFICE_HOURS, parseGrace } from '../../../common/time/working-time.ts';
 import type { PlanStep, UpdatePlan } from './plan-format.ts';
 import type { SentNotice } from './update-progress.ts';
 import { needsWindow, type UpdateNotice, type UpdateSteps } from './update-steps.ts';
@@ -21,12 +21,6 @@ export type StartTimes = ReadonlyMap<string, Date>;
 
 /** Time for a backup and the last checks before a part, and for its verification afterwards. */
 const MARGIN_MS = 30 * 60_000;
-const OFFICE_HOURS = {
-  days: ['mon', 'tue', 'wed', 'thu', 'fri'],
-  from: '09:00',
-  to: '17:00',
-  holidays: [],
-} as const;
 
 /** Replaces the notice periods of the inventory. */
 export function withNoticeHours(plan: UpdatePlan, hours: number | undefined): UpdatePlan {

@@ -2,7 +2,7 @@
 
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { endOfWork } from '../../../common/time/working-time.ts';
+import { endOfWork, OFFICE_HOURS } from '../../../common/time/working-time.ts';
 import type { EntryOf } from '../names/list-entry.ts';
 import { LONG_AGO } from '../options/timetable.ts';
 import { lastNightBefore, type RestartNight } from './restart-dates/restart-nights.ts';
@@ -11,12 +11,6 @@ import { lastNightBefore, type RestartNight } from './restart-dates/restart-nigh
 const RESERVE_MS = 7 * DAY_MS;
 /** An operator needs this long to act in her place. */
 const OPERATORS_TIME_MS = DAY_MS;
-const OFFICE_HOURS = {
-  days: ['mon', 'tue', 'wed', 'thu', 'fri'],
-  from: '09:00',
-  to: '17:00',
-  holidays: [],
-} as const;
 
 type RequestDate = Pick<EntryOf<'request'>, 'by' | 'isOverdue'>;
 

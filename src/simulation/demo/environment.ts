@@ -7,7 +7,7 @@ import { openSimulator, type Simulator } from '../cloud/simulator.ts';
 import type { SiteJobs } from './extra-jobs.ts';
 import { cloudFile, DAEMON_LOG, type DemoSettings, type Folder } from './folder.ts';
 import { openPakitiSite } from './pakiti-site.ts';
-import { onFreePort, usualPort } from './ports.ts';
+import { holdPort, onHeldPort, usualPort } from './ports.ts';
 import { demoTimes } from './scenario.ts';
 import { accessFiles, formatInventory, INVENTORY_FILE, proposeSettings } from './site.ts';
 import { openDownloadSite } from './vendor.ts';
@@ -33,15 +33,16 @@ export async function openOutsideWorld({ folder, night, siteJobs, program }: Dem
   await using cleanup = new AsyncDisposableStack();
   const { input } = night;
   const times = demoTimes(night.fleet.at);
-  const simulator = await onFreePort(usualPort('cloud', folder), (port) =>
-    openSimulator({
+  const simulator = await onHeldPort(await holdPort(usualPort('cloud', folder)), async (held) => {
+    await held.release();
+    return openSimulator({
       ...night.fleet,
       clock: Date,
-      port,
+      port: held.port,
       keepIn: cloudFile(folder),
       savesOnlyAtEnd: input !== undefined,
-    }),
-  );
+    });
+  });
   cleanup.defer(() => simulator.close());
   const { url: pakitiUrl } = cleanup.use(await openPakitiSite(simulator.world, times));
   const { announcements } = cleanup.use(await openDownloadSite(folder));

@@ -36,7 +36,7 @@ import { findReplyPath } from './mails.ts';
 import { openNarrator } from './narrator.ts';
 import { cloudForJobs, type OwnCloud, readOwnCloud } from './own-input.ts';
 import { playPast } from './past.ts';
-import { choosePort, usualPort } from './ports.ts';
+import { holdPort, usualPort } from './ports.ts';
 import { followVisitor, openPresent, type Present, readDemoOutcome } from './present.ts';
 import { remindOwners } from './remind-owners.ts';
 import { demoTimes } from './scenario.ts';
@@ -70,7 +70,10 @@ async function main(): Promise<number> {
   delete process.env['REDIS_URL'];
   const { folder, interrupted } = await chooseFolder(options.fresh || own !== undefined);
   const siteJobs = ownJobs ?? (await readSiteJobs(copyExamples(folder)));
-  const night = interrupted ?? (await prepareNight(folder, { ...options, at }, own, siteJobs));
+  // The mails of the past link to the console, which opens only afterwards.
+  const apiPort = await holdPort(interrupted?.apiPort ?? usualPort('api', folder));
+  const night =
+    interrupted ?? (await prepareNight(folder, { ...options, at, apiPort: apiPort.port }, own, siteJobs));
   const demo = { folder, night, siteJobs, program };
   const startOver = interrupted && `${demoCommand}${byNpm ? ' --' : ''} --new`;
   printLines(
@@ -92,7 +95,7 @@ async function main(): Promise<number> {
   };
   if (signals.stop.aborted) return reportStop();
 
-  await using present = await openPresent(demo);
+  await using present = await openPresent(demo, apiPort);
   if (hasPatchList) screen.print(await remindOwners(present.daemon.installation, signals.stop));
   else narrator.tell(tellStory(present.facts));
   if (signals.stop.aborted) return reportStop();
@@ -126,17 +129,12 @@ async function chooseFolder(
 
 async function prepareNight(
   folder: Folder,
-  { pace, seed, hypervisors, servers, at }: DemoOptions & { readonly at: number },
+  { pace, seed, hypervisors, servers, at, apiPort }: DemoOptions & Readonly<Record<'at' | 'apiPort', number>>,
   own: OwnCloud | undefined,
   { hosts }: SiteJobs,
 ): Promise<DemoSettings> {
   const fleet = { seed, hypervisors, servers, at };
-  const night = {
-    fleet,
-    input: own?.input,
-    timesFaster: pace,
-    apiPort: await choosePort(usualPort('api', folder)),
-  };
+  const night = { fleet, input: own?.input, timesFaster: pace, apiPort };
   const { start } = demoTimes(fleet.at);
   await prepareRelease(folder, start);
   beginNight(folder, night, withHosts(own?.state ?? seedFleet({ ...fleet, at: start }), hosts));

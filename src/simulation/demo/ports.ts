@@ -13,19 +13,31 @@ export function usualPort(of: keyof typeof PORTS, { number }: Folder): number {
   return PORTS[of] + PORT_STEP * (number - 1);
 }
 
-/** Returns this port, or any free one if it is taken. */
-export async function choosePort(wanted: number): Promise<number> {
-  return (await listenOnce(wanted)) ?? (await listenOnce(0)) ?? 0;
+/** A port that no other process can take until it is released. */
+export interface HeldPort {
+  readonly port: number;
+  release(): Promise<void>;
 }
 
-/** Opens something on this port, or on any free one if it is taken. */
-export async function onFreePort<T>(wanted: number, open: (port: number) => Promise<T>): Promise<T> {
+/** Holds this port, or any free one if it is taken. It does not keep the process alive. */
+export async function holdPort(wanted: number): Promise<HeldPort> {
+  const holder = net.createServer((socket) => socket.destroy()).unref();
+  const listen = (port: number) => once(holder.listen(port, '127.0.0.1'), 'listening');
+  await listen(wanted).catch(() => listen(0));
+  return {
+    port: (holder.address() as net.AddressInfo).port,
+    release: () => new Promise((closed) => holder.close(() => closed())),
+  };
+}
+
+/** Opens something on the held port. `open` releases it just before it listens. */
+export async function onHeldPort<T>(held: HeldPort, open: (held: HeldPort) => Promise<T>): Promise<T> {
   try {
-    return await open(await choosePort(wanted));
+    return await open(held);
   } catch (error) {
-    // Another process may have taken the port between the check and the opening.
+    // Another process may have taken the port between its release and the opening.
     if (!messageOf(error).includes('EADDRINUSE')) throw error;
-    return open(await choosePort(0));
+    return open(await holdPort(0));
   }
 }
 
@@ -36,17 +48,4 @@ export async function listenLocally(server: http.Server): Promise<{ readonly por
     port: (server.address() as net.AddressInfo).port,
     [Symbol.dispose]: () => server.close().closeAllConnections(),
   };
-}
-
-/** Listens on the port for a moment. Returns its number; undefined if it is taken. */
-async function listenOnce(port: number): Promise<number | undefined> {
-  const probe = net.createServer();
-  try {
-    await once(probe.listen(port, '127.0.0.1'), 'listening');
-    return (probe.address() as net.AddressInfo).port;
-  } catch {
-    return undefined;
-  } finally {
-    await new Promise<void>((closed) => probe.close(() => closed()));
-  }
 }

@@ -15,7 +15,7 @@ import { type DemoFacts, readDemoFacts } from './facts.ts';
 import { fasterMachines } from './fleet.ts';
 import { readCrash } from './folder.ts';
 import type { Narrator } from './narrator.ts';
-import { onFreePort } from './ports.ts';
+import { type HeldPort, onHeldPort } from './ports.ts';
 import { demoTimes } from './scenario.ts';
 import type { Signals } from './signals.ts';
 import { wakeOpenRuns } from './simulated-daemon.ts';
@@ -36,7 +36,7 @@ export interface Present extends AsyncDisposable {
 }
 
 /** From now on, the machines are faster than real ones, so that a visitor need not wait for them. */
-export async function openPresent(demo: Demo): Promise<Present> {
+export async function openPresent(demo: Demo, apiPort: HeldPort): Promise<Present> {
   const { folder, night } = demo;
   await using cleanup = new AsyncDisposableStack();
   const outside = cleanup.use(await openOutsideWorld(demo));
@@ -52,8 +52,8 @@ export async function openPresent(demo: Demo): Promise<Present> {
       whyNotSimulated: (host, argv) => whyNotSimulated(world, host, argv),
     }),
   });
-  const { daemon, consoleUrl } = await onFreePort(night.apiPort, (port) =>
-    startDaemon({ ...outside.configure(port).options, check, surroundings: { adaptClients } }),
+  const { daemon, consoleUrl } = await onHeldPort(apiPort, (held) =>
+    startDaemon({ ...outside.configure(held.port).options, check, surroundings: { adaptClients } }, held),
   );
   cleanup.defer(() => daemon.close());
   const staging = { times: demoTimes(night.fleet.at), crash: readCrash(folder), cloud: state };
@@ -62,10 +62,14 @@ export async function openPresent(demo: Demo): Promise<Present> {
   return { daemon, consoleUrl, facts, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
 
-async function startDaemon(options: OpenOptions): Promise<Pick<Present, 'daemon' | 'consoleUrl'>> {
+async function startDaemon(
+  options: OpenOptions,
+  port: HeldPort,
+): Promise<Pick<Present, 'daemon' | 'consoleUrl'>> {
   const daemon = await Daemon.open({ ...options, demoToken: TOKEN });
   try {
     await wakeOpenRuns(daemon.installation);
+    await port.release();
     return { daemon, consoleUrl: await daemon.start() };
   } catch (error) {
     await daemon.close();

@@ -32,6 +32,8 @@ export interface HostQuery {
   readonly from: string | undefined;
   /** Keys of `targets.where`. With a job, they narrow its targets. */
   readonly where: object;
+  /** Those that match no target count as plain SSH hosts, as they do in the `on` of a step. */
+  readonly plainNames?: readonly string[];
 }
 
 export interface HostStatus {
@@ -54,6 +56,8 @@ export interface FoundHosts {
 }
 
 const LOGIN_MS = 30_000;
+/** Anything else is a pattern. */
+const HOST_NAME = /^\w[\w.-]*$/;
 
 export async function findHosts(config: Config, clients: Clients, query: HostQuery): Promise<FoundHosts> {
   const job = query.job === undefined ? undefined : await targetsOfJob(config, query.job, query);
@@ -64,11 +68,17 @@ export async function findHosts(config: Config, clients: Clients, query: HostQue
   );
   if (asked === undefined) throw new UserError(`Invalid filter for ${from}: ${formatIssues(error)}`);
   const { targets, values } = job ?? { targets: asked, values: new Map() };
-  const matching = filterCandidates(await listTargetCandidates(clients, targets), targets, values);
+  const known = await listTargetCandidates(clients, targets);
+  const isUnknown = (name: string): boolean =>
+    filterCandidates(known, targetsSchema(from).parse({ from, where: { name } }), values).length === 0;
+  const unlisted = [...new Set(query.plainNames)].filter((name) => HOST_NAME.test(name) && isUnknown(name));
   return {
     noun: nounOf(targets),
     where: [...new Set([targets, asked])].map((one) => formatWhere(one, values)).join(', '),
-    candidates: filterCandidates(matching, asked, values),
+    candidates: [
+      ...filterCandidates(filterCandidates(known, targets, values), asked, values),
+      ...unlisted.map((name) => ({ target: { name, zone: '' }, facts: {} })),
+    ],
   };
 }
 

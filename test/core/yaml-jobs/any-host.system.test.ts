@@ -221,8 +221,21 @@ describe('host keys', () => {
     expect(read('known_hosts')).toContain('confirmed by kim');
   });
 
-  it('does not report a host key as confirmed if no host has the given name', async () => {
-    expect(await site.nightshift('hosts', 'web9', '--fingerprint', fingerprint())).toMatchObject({ exit: 1 });
+  it('does not report a host key as confirmed if no host matches the given pattern', async () => {
+    expect(await site.nightshift('hosts', 'web9*', '--fingerprint', fingerprint())).toMatchObject({
+      exit: 1,
+    });
+  });
+
+  it('trusts the key of a host that is in no inventory', async () => {
+    replaceKnownHosts('');
+
+    expect(await hosts('127.0.0.1', '--fingerprint', 'SHA256:other')).toMatchObject([
+      { connection: 'new key' },
+    ]);
+    expect(await hosts('127.0.0.1', '--fingerprint', fingerprint())).toMatchObject([
+      { name: '127.0.0.1', connection: 'ok' },
+    ]);
   });
 
   it('never replaces a known host key', async () => {

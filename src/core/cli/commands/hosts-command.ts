@@ -67,7 +67,7 @@ export function defineHosts(command: Command): void {
     .option('--trust', 'show all new host keys and ask once whether to trust them')
     .option(
       '--fingerprint <sha256>',
-      'trust the new host key of the named hosts if it has this fingerprint; repeatable',
+      'trust the new host key of the named hosts if it has this fingerprint, also if they are in no inventory; repeatable',
       (one: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), one],
     )
     .action(async (names: string[], _: unknown, self: Command) => {
@@ -101,6 +101,7 @@ async function showHosts(names: readonly string[], options: HostsOptions): Promi
       job,
       from,
       where: filterOf(names, options.where),
+      plainNames: trust || fingerprint ? names : [],
       optionsFor: (schema) => valuesOf(option, schema),
     });
     const { candidates } = found;

@@ -57,7 +57,7 @@ export async function indexManual(pages: readonly ManualPage[]): Promise<SearchM
   await index.addAllAsync(
     entries.map(({ page, section, prose, examples }, id) => ({
       id,
-      heading: withCompounds(section.title),
+      heading: withOtherWords(section.title),
       title: page.title,
       prose: prose.join('\n'),
       examples: examples.join('\n'),
@@ -84,9 +84,9 @@ function wordsOf(text: string): string[] {
   return text.split(WORD).filter((_, i) => i % 2 === 1);
 }
 
-/** So that "backup" finds "Back up", and "setup" finds "Set up". */
-function withCompounds(heading: string): string {
-  return heading.replaceAll(/\b(\w+) (up|back|out)\b/g, '$& $1$2');
+/** So that "backup" finds "Back up", "setup" finds "Set up", and "enable" finds "arming". */
+function withOtherWords(heading: string): string {
+  return heading.replaceAll(/\b(\w+) (up|back|out)\b/g, '$& $1$2').replace(/\barm(?:ing)?\b/i, '$& enable');
 }
 
 /** The stem of a word, followed by those of its parts, so that "room" finds `makeRoom`. */

@@ -1,4 +1,5 @@
 /** The schedules of a job: the one in `schedule`, and the named ones in `schedules`. */
+import { describeCron } from '../../common/time/describe-cron.ts';
 import type { Json } from '../engine/job.ts';
 
 type Options = Readonly<Record<string, Json>>;
@@ -32,10 +33,10 @@ export function listSchedules({
   ];
 }
 
-/** `0 2 * * *; full: 0 3 * * sun`. Undefined if the job has no schedule. */
+/** `daily 02:00; full: Sun 03:00`. Undefined if the job has no schedule. */
 export function formatSchedules(settings?: Settings): string | undefined {
   const texts = listSchedules(settings).map(({ name, cron }) =>
-    name === undefined ? cron : `${name}: ${cron}`,
+    name === undefined ? describeCron(cron) : `${name}: ${describeCron(cron)}`,
   );
   return texts.join('; ') || undefined;
 }

@@ -11,3 +11,6 @@ export const REFUSED_BY_WINDOW = 'refused-by-window';
 
 /** A dry run has found no work for a real run. */
 export const NOTHING_TO_DO = 'nothing-to-do';
+
+/** The code of a report whose job has looked for news, and has found none. */
+export const NOTHING_NEW = 'nothing-new';

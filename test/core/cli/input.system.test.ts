@@ -147,13 +147,14 @@ describe('jobs', () => {
     const { exit, out } = await site.nightshift('jobs');
 
     const ours = [...(await ownJobs())].map(
-      ([name, { job }]) => `${name.padEnd(22)}  nowhere     ${job.summary}`,
+      ([name, { job }]) =>
+        `${name.padEnd(22)}  ${job.hasNoDryRun ? 'not needed  ' : 'dry run only'}  ${job.summary}`,
     );
     expect(out.split('\n').slice(0, ours.length + 3)).toEqual([
-      'job                     armed       description',
+      'job                     armed         description',
+      `send-ping               yes           ${sendPing.summary}`,
       ...ours,
-      `count-hypervisors       nowhere     ${countHypervisors.summary}`,
-      `send-ping               everywhere  ${sendPing.summary}`,
+      `count-hypervisors       dry run only  ${countHypervisors.summary}`,
     ]);
     expect(exit).toBe(0);
   });
@@ -163,7 +164,7 @@ describe('jobs', () => {
 
     expect(out.split('\n')).toEqual([
       'send-ping: Send some pings',
-      '  armed  everywhere',
+      '  armed  yes',
       '',
       'option   default         description',
       'file     text, required  Where each ping leaves a line',

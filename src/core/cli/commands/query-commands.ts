@@ -75,7 +75,13 @@ async function jobs(
   if (name !== undefined) {
     const { job, facts } = findJob(new Map(allJobs.map((entry) => [entry.facts.name, entry])), name);
     const row = { ...facts, takes: optionsOf(job.options) };
-    terminal.print(...renderJob(row, { dryRun: config.dryRun, zone, width }, job.layout));
+    terminal.print(
+      ...renderJob(
+        { ...row, hasNoDryRun: job.hasNoDryRun },
+        { dryRun: config.dryRun, zone, width },
+        job.layout,
+      ),
+    );
     const { findScripts } = await import('../../yaml-jobs/shown-scripts.ts');
     const { printScripts } = await import('../output/print-scripts.ts');
     const scripts = await printScripts(
@@ -86,14 +92,14 @@ async function jobs(
     terminal.json({ ...row, scripts });
     return EXIT.done;
   }
-  const rows = allJobs.map(({ facts }) => facts);
+  const rows = allJobs.map(({ job, facts }) => ({ ...facts, hasNoDryRun: job.hasNoDryRun }));
   terminal.print(
     ...renderJobs(
       rows.filter(({ name }) => !config.jobs[name]?.hidden),
       { dryRun: config.dryRun, zone, width },
     ),
   );
-  terminal.json(rows);
+  terminal.json(allJobs.map(({ facts }) => facts));
   return EXIT.done;
 }
 

@@ -11,13 +11,16 @@ import { RUN_STATE_FILTERS, type RunFilter } from '../../engine/runs/runs.ts';
 import { loadJobsOf, type RedisContext, withRedis } from '../command-context.ts';
 import { EXIT } from '../exit-codes.ts';
 import { optionParser, withChoices } from '../flags.ts';
-import { withChildren } from '../output/fold-runs.ts';
+import { foldIdleRuns, withChildren } from '../output/fold-runs.ts';
 import { renderRuns } from '../output/render-runs.ts';
+
+/** Enough for five days of two jobs that run every 15 minutes. */
+const MAX_FOLDED_RUNS = 1000;
 
 export function defineRuns(command: Command): void {
   command
     .description(
-      'Lists runs, newest first. Child runs are listed only if they failed or need attention. Output to a file or a pipe has one line for each run, with its ID.',
+      'Lists runs, newest first. Child runs are listed only if they failed or need attention. The scheduled runs of a job that found nothing new share one row. Output to a file or a pipe has one line for each run, with its ID.',
     )
     .option('--job <job>', 'list only runs of this job')
     .addOption(withChoices(new Option('--state <state>', 'list only runs in this state'), RUN_STATE_FILTERS))
@@ -49,12 +52,19 @@ async function runs(
 ): Promise<number> {
   const folds = !children && !common.json && filter.job === undefined && filter.state === undefined;
   const start = since === undefined ? '' : parseSince(since, view).toISOString();
-  const newest = await engine.runs.list({ ...filter, topLevel: folds });
-  const found = newest.filter(({ createdAt }) => createdAt >= start);
+  const read = async (limit = filter.limit) => {
+    const newest = await engine.runs.list({ ...filter, limit, topLevel: folds });
+    return newest.filter(({ createdAt }) => createdAt >= start);
+  };
+  const found = await read();
   // A removed job may still have runs; an unknown name without runs is a typo.
   if (found.length === 0 && filter.job !== undefined)
     findJob(new Map(Object.entries(await loadJobsOf(settings))), filter.job);
-  const listed = folds ? await withChildren(engine.runs, found) : found;
+  let rows = folds && !verbose && Number.isFinite(view.width) ? foldIdleRuns(found) : found;
+  // Older runs take the rows that folding has freed.
+  if (rows.length < found.length && found.length === filter.limit)
+    rows = foldIdleRuns(await read(Math.max(found.length, MAX_FOLDED_RUNS))).slice(0, found.length);
+  const listed = folds ? await withChildren(engine.runs, rows) : rows;
   terminal.print(...renderRuns(listed, view, verbose ?? filter.job !== undefined));
   terminal.json(found);
   const needsDaemon = found.some(({ state }) => state === 'queued' || state === 'waiting');

@@ -17,6 +17,7 @@ interface JobRow extends Pick<JobConfig, 'schedule' | 'schedules'> {
   readonly name: string;
   readonly summary: string;
   readonly armed: Armed;
+  readonly hasNoDryRun?: boolean | undefined;
   readonly window?: string | undefined;
   readonly health?: JobHealth | undefined;
 }
@@ -35,11 +36,13 @@ export interface JobsView extends Pick<View, 'zone' | 'width'> {
   readonly dryRun: boolean;
 }
 
-/** All jobs, and on which clouds each is armed. */
+/** All jobs and where each is armed. The scheduled ones come first, and then those that are armed. */
 export function renderJobs(jobs: readonly JobRow[], { dryRun, width, zone }: JobsView): string[] {
-  const rows = jobs.map(({ name, summary, armed, window, ...job }) => [
+  const rankOf = (job: JobRow): number => (formatSchedules(job) ? 0 : 2) + (job.armed === false ? 1 : 0);
+  const sorted = jobs.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const rows = sorted.map(({ name, summary, window, ...job }) => [
     name,
-    formatWhere(armed),
+    formatArming(job),
     formatSchedules(job) ?? null,
     window ?? null,
     summary,
@@ -57,13 +60,13 @@ export function renderJobs(jobs: readonly JobRow[], { dryRun, width, zone }: Job
 
 /** One job with its options, the common ones first. */
 export function renderJob(
-  { name, summary, armed, window, health, takes, ...job }: JobRow & { readonly takes: readonly JobOption[] },
+  { name, summary, window, health, takes, ...job }: JobRow & { readonly takes: readonly JobOption[] },
   { dryRun, width, zone }: JobsView,
   layout?: Layout,
 ): string[] {
   const schedule = formatSchedules(job);
   const facts: (readonly [string, string] | undefined)[] = [
-    ['armed', formatWhere(armed)],
+    ['armed', formatArming(job)],
     dryRun
       ? ['dry run', 'the configuration has dryRun: true, so nothing is changed even if jobs are armed']
       : undefined,
@@ -105,9 +108,10 @@ const DEFAULT_WIDTH = 28;
 
 const DRY_RUN = 'The configuration has dryRun: true, so nothing is changed even if jobs are armed.';
 
-function formatWhere(armed: Armed): string {
-  if (typeof armed !== 'boolean') return formatArmed(armed);
-  return armed ? 'everywhere' : 'nowhere';
+function formatArming({ armed, hasNoDryRun }: Pick<JobRow, 'armed' | 'hasNoDryRun'>): string {
+  if (hasNoDryRun) return 'not needed';
+  if (typeof armed !== 'boolean') return `only ${formatArmed(armed)}`;
+  return armed ? 'yes' : 'dry run only';
 }
 
 /** The default value, shortened: it may be a whole script. */

@@ -38,7 +38,7 @@ function renderWithIds(runs: readonly ListedRun[], { zone, width, now, colour }:
   return renderRows({ columns: ['run', 'state', 'started', 'by', 'took', 'result'], rows }, width, colour);
 }
 
-function renderByDay(runs: readonly ListedRun[], { zone, width, colour = false }: View): string[] {
+function renderByDay(runs: readonly ListedRun[], { zone, width, now, colour = false }: View): string[] {
   const names = runs.map(({ id, job, parent }, i) => {
     if (parent === undefined) return job;
     const isBelowParent = runs.slice(0, i).some((run) => run.id === parent);
@@ -48,7 +48,9 @@ function renderByDay(runs: readonly ListedRun[], { zone, width, colour = false }
     formatClock(timeOf(run), zone),
     names[i]!,
     formatState(run),
-    [formatResult(run), optionsLine(run.ownOptions)].filter(Boolean).join(' '),
+    run.idle
+      ? `${run.idle.count} runs since ${formatInstant(new Date(run.idle.since), zone, now)} found nothing new.`
+      : [formatResult(run), optionsLine(run.ownOptions)].filter(Boolean).join(' '),
   ]);
   const { header, rows } = layOutTable(
     { columns: ['time', 'run', 'state', 'result'], rows: cells },
@@ -62,7 +64,7 @@ function renderByDay(runs: readonly ListedRun[], { zone, width, colour = false }
       if (i === 0) return [days[0]!, ...header, ...row];
       return days[i] === days[i - 1] ? row : ['', days[i]!, ...row];
     }),
-    ...(new Set(names).size < names.length ? hint : []),
+    ...(new Set(names).size < names.length || runs.some(({ idle }) => idle) ? hint : []),
   ];
 }
 

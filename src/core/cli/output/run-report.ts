@@ -48,7 +48,9 @@ export function describeRun(run: RunRecord, view: RunView): (string | Report)[] 
     notesOf(run, view),
     ...(hasFinalReport(run) && !view.verbose ? [] : [childrenOf(run, view)]),
     stepsOf(run, view),
-    { key: 'needs', state: 'needs you', items: needs } as const,
+    run.withoutAlerts && isOver(run.state)
+      ? { key: 'needs', items: needs }
+      : ({ key: 'needs', state: 'needs you', items: needs } as const),
     { key: 'particulars', items: detailsOf(run, view) },
   ];
   return [

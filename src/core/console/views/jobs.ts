@@ -159,8 +159,8 @@ async function readSchedules(
   const paused = await pausedSchedules(visit.control, now);
   const ahead = engine.cron.forecast(now, 1);
   return (job) => {
-    const cron = formatSchedules(config.jobs[job]);
-    if (cron === undefined) return { text: 'Not scheduled' };
+    const schedules = formatSchedules(config.jobs[job]);
+    if (schedules === undefined) return { text: 'Not scheduled' };
     const pause = paused.find((one) => one.job === job);
     if (pause !== undefined)
       return {
@@ -172,10 +172,7 @@ async function readSchedules(
       };
     const next = ahead.find((one) => one.job === job);
     return {
-      text: withDetail(
-        next ? capitalised(when(next.at, { now, zone })) : 'Never',
-        html`<code>${cron}</code>`,
-      ),
+      text: withDetail(next ? capitalised(when(next.at, { now, zone })) : 'Never', schedules),
       button: confirmButton(visit, { form: 'pause', label: 'Pause the schedule', subject: { job } }),
     };
   };

@@ -118,6 +118,10 @@ const summary = {
     .describe(
       'Whether Redis has lost data since the run was created. Such a run neither continues nor cleans up. Resuming it starts a new run',
     ),
+  withoutAlerts: z
+    .literal(true)
+    .optional()
+    .describe('Whether the job has `alerts: false`, so that a failure of the run needs no attention'),
   recoveredAt: Timestamp.optional().describe(
     'When the run was last taken over from a process that had crashed or stopped responding',
   ),

@@ -73,7 +73,7 @@ const CHILD_FIELDS = [
 const FILTER_FIELDS = ['state', 'parent', 'acting', 'questions'];
 const BRIEF_FIELDS = [
   ...CHILD_FIELDS,
-  ...'job trigger ownOptions acting parent progress report questions cancel killed outdated lostData error failedStep owner recoveredAt'.split(
+  ...'job trigger ownOptions acting parent progress report questions cancel killed withoutAlerts outdated lostData error failedStep owner recoveredAt'.split(
     ' ',
   ),
 ];
@@ -523,6 +523,7 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
     ...(fields.recoveredAt !== undefined && { recoveredAt: iso(fields.recoveredAt) }),
     ...(fields.killed === '1' && { killed: true }),
     ...(isOutdated(fields) && { outdated: true }),
+    ...(fields.withoutAlerts === '1' && { withoutAlerts: true }),
     ...(cancel === undefined ? {} : { cancel }),
     ...(error === undefined ? {} : { error }),
     ...(failedStep === undefined ? {} : { failedStep }),

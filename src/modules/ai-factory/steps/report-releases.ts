@@ -5,6 +5,7 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import type { Context } from '../../../core/context.ts';
 import { textItems } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
+import { NOTHING_NEW } from '../../../core/steps/refused.ts';
 import type { ReleaseChange } from '../announcements/merge-announcements.ts';
 import { neededReleases } from '../releases/needed-releases.ts';
 import { type ReleaseRecord, releaseKey } from '../releases/release-record.ts';
@@ -51,8 +52,10 @@ export async function reportReleases(
   );
   for (const { release, state, why, since, until } of open)
     ctx.note({ subject: `release ${release}`, verdict: state, why, since, ...(until && { until }) });
+  const isIdle = reading.mails + reading.news.length + sent.length === 0;
   ctx.report({
     headline: headlineOf(reading, sent),
+    ...(isIdle && { code: NOTHING_NEW }),
     ...(open.length > 0 && {
       sheet: createSheet(
         { release: 'release', level: 'level', state: 'state', reason: 'why', downtime: 'downtime' },

@@ -7,6 +7,7 @@ import { type MailSite, operatorMail } from '../../../core/reports/operator-mail
 import type { ReportItem, ReportSection, StructuredReport } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { reportText, toSentences } from '../../../core/reports/text.ts';
+import { NOTHING_NEW } from '../../../core/steps/refused.ts';
 import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
 import type { BounceReading } from '../notices/bounces.ts';
 
@@ -60,6 +61,7 @@ export function describeMarkingResult({ marked, mails, ignored }: MarkingResult)
   );
   return {
     headline: `Read ${formatCount(mails, 'mail')} and marked ${formatCount(marked.length, 'address', 'addresses')}.${ignoredNote}`,
+    ...(mails + marked.length === 0 && { code: NOTHING_NEW }),
     sheet: marked.length > 0 ? sheet : undefined,
     sections: [
       {

@@ -2,6 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
+import { foldIdleRuns } from '../../../../src/core/cli/output/fold-runs.ts';
 import { renderRuns, type View } from '../../../../src/core/cli/output/render-runs.ts';
 import { describeRun } from '../../../../src/core/cli/output/run-report.ts';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
@@ -75,6 +76,30 @@ describe('a list of runs', () => {
     { ...run, ...ended, id: `${ID}~hv03`, parent: ID, trigger: { kind: 'run', by: ID } },
   ];
 
+  it('folds only the scheduled runs that have succeeded without finding anything new', () => {
+    const idle = { ...run, job: 'watch', state: 'succeeded', outcome: 'nothing-new' } as const;
+    const at = (time: string, more: Partial<RunRecord> = {}): RunRecord => {
+      const createdAt = `2026-11-24T${time}:00Z`;
+      return { ...idle, id: time, createdAt, startedAt: createdAt, ...more };
+    };
+    const folded = foldIdleRuns([
+      at('15:00'),
+      at('14:00', { outcome: undefined, headline: 'One change.' }),
+      at('13:00', { state: 'failed', error: 'no answer' }),
+      at('12:00', { trigger: { kind: 'cli', by: 'kim' }, headline: 'By hand.' }),
+      at('11:00', { job: 'other', headline: 'Only once.' }),
+      at('10:00'),
+    ]);
+
+    expect(renderRuns(folded, { ...view, zone: 'UTC', width: 100 }).slice(2, -2)).toEqual([
+      '15:00  watch  Succeeded  2 runs since Tue 24 Nov 10:00 UTC found nothing new.',
+      '14:00  watch  Succeeded  One change.',
+      '13:00  watch  Failed     No answer.',
+      '12:00  watch  Succeeded  By hand.',
+      '11:00  other  Succeeded  Only once.',
+    ]);
+  });
+
   it('shows names and times by day on a terminal', () => {
     expect(renderRuns(runs, { ...view, zone: 'Europe/Berlin', width: 80 })).toEqual([
       'Wed 25 Nov 2026, CET',
@@ -122,6 +147,16 @@ describe('the details of a run', () => {
     steps: [{ key: 'plan', effect: 'read', ...done }],
     children: [{ id: `${ID}~hv03`, state: 'succeeded', for: null, since: done.endedAt, until: null }],
   };
+
+  it.each([
+    [{}, true],
+    [{ withoutAlerts: true }, false],
+  ] as const)('offer to resume a failed run, and ask for attention only if it alerts (%j)', (more, asks) => {
+    const lines = show({ ...whole, state: 'failed', failedStep: 'plan', ...more });
+
+    expect(commandsIn(lines)).toContainEqual(expect.stringContaining('resume'));
+    expect(lines.includes('Needs attention')).toBe(asks);
+  });
 
   it('lead with the state and the report, and leave out the bookkeeping', () => {
     expect(show(whole)).toEqual([

@@ -68,6 +68,16 @@ type Request = {
   readonly isOverdue?: true;
 };
 
+/** Why a restart does not happen on its announced date. */
+export type DelayReason =
+  | 'work-stopped'
+  | 'machine-held'
+  | 'update-on-trial'
+  | 'no-room'
+  | 'other-servers'
+  | 'no-time'
+  | 'late-notice';
+
 export type OutcomeEntry =
   /** `isUnconfirmed`: it was started, but nothing shows that its guest has booted. */
   | {
@@ -98,6 +108,7 @@ export type OutcomeEntry =
       readonly kind: 'delayed';
       readonly from: EpochMs;
       readonly until: EpochMs;
+      readonly reason?: DelayReason | undefined;
     }
   /** The notice of a brief unpause no longer counts. `isMoved`: the server is on another hypervisor, and paused. */
   | { readonly kind: 'unpause-over'; readonly isMoved?: true | undefined }
@@ -105,6 +116,7 @@ export type OutcomeEntry =
   | {
       readonly kind: 'postponed' | 'called-off';
       readonly isOff?: boolean;
+      readonly reason?: DelayReason | undefined;
       /** Set in a mail that was delayed past this date of the restart. A newer notice may have overtaken that mail. */
       readonly missedDate?: EpochMs;
     };

@@ -1,9 +1,10 @@
 /** Puts an owner's list into words. Servers with the same news share a section, and no explanation is repeated. */
 
-import { formatCount, formatDay, formatInstant } from '../../../../common/format.ts';
+import { formatCount, formatDay, formatDuration, formatInstant } from '../../../../common/format.ts';
+import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ListSection } from '../../../openstack/owners/owner-list.ts';
-import type { ListEntry, ListedServer } from '../../names/list-entry.ts';
+import type { DelayReason, ListEntry, ListedServer } from '../../names/list-entry.ts';
 import { describeRequest } from '../../obstacles/servers/owner-requests.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 
@@ -35,7 +36,7 @@ const ORDER: readonly ListEntry['kind'][] = [
 
 interface EntryInWords {
   readonly heading: string;
-  /** The same for all servers under the heading. */
+  /** Servers share a section if they have the same heading and this text. */
   readonly textForAll?: string;
   /** The sentences about this server. Those that do not apply are false or undefined. */
   readonly sentences?: readonly (string | false | undefined)[];
@@ -55,10 +56,10 @@ export function sortList(entries: readonly ListEntry[]): ListEntry[] {
 export function describeList(entries: readonly ListEntry[], zone: string): ListSection[] {
   const worded = sortList(entries).map((entry) => ({ entry, ...describeEntry(entry, zone) }));
   return Array.from(
-    Map.groupBy(worded, ({ heading }) => heading),
-    ([heading, alike]) => ({
+    Map.groupBy(worded, ({ heading, textForAll }) => `${heading} ${textForAll}`).values(),
+    (alike) => ({
       kind: alike[0]!.entry.kind,
-      heading,
+      heading: alike[0]!.heading,
       servers: alike.map(({ entry: { server }, sentences = [], commands = [] }) => ({
         id: server.id,
         name: server.name,
@@ -145,7 +146,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         heading: entry.isUnconfirmed ? 'Started again' : 'Running again',
         sentences: [
           downUntil
-            ? `It was down from ${at(downFrom)} to ${at(downUntil)}.`
+            ? `It was down for ${formatDowntime(downUntil - downFrom)}, from ${at(downFrom)}.`
             : `We shut it down on ${at(downFrom)}.`,
         ],
         textForAll: `${entry.isUnconfirmed ? 'We cannot see whether the boot has succeeded. ' : ''}Please check that your services have started.`,
@@ -221,7 +222,10 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         textForAll: 'The machine was running all the time. You do not need to do anything.',
       };
     case 'delayed':
-      return { heading: `Restart postponed until ${period(entry)}` };
+      return {
+        heading: `Restart postponed until ${period(entry)}`,
+        textForAll: entry.reason && `We have to wait, because ${WHY_DELAYED[entry.reason]}.`,
+      };
     case 'postponed':
       if (entry.missedDate !== undefined)
         return {
@@ -232,8 +236,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       return {
         heading: 'Restart postponed',
         sentences: [entry.isOff && 'It is shut down. If you start it, it may need a restart later.'],
-        textForAll:
-          'The maintenance is still needed. We will send you a new date before we restart anything.',
+        textForAll: `${entry.reason ? `We have to wait, because ${WHY_DELAYED[entry.reason]}` : 'The maintenance is still needed'}. We will send you a new date before we restart anything.`,
       };
     case 'called-off':
       return {
@@ -243,6 +246,21 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       };
   }
 }
+
+function formatDowntime(ms: number): string {
+  const minutes = Math.max(1, Math.round(ms / MINUTE_MS));
+  return minutes < 60 ? formatCount(minutes, 'minute') : formatDuration(ms);
+}
+
+const WHY_DELAYED: Readonly<Record<DelayReason, string>> = {
+  'work-stopped': 'we are looking into a problem first',
+  'machine-held': 'our operators have to work on the machine first',
+  'update-on-trial': 'an update has to be tried on other machines first',
+  'no-room': 'we have no room yet for the other servers on the machine',
+  'other-servers': 'other servers cannot leave the machine yet',
+  'no-time': 'other machines have to be updated first',
+  'late-notice': 'our notice reached you late',
+};
 
 const KEEPS_FAILING =
   'Its machine keeps failing, so this may happen again. While that lasts, we will write only once a day.';

@@ -29,6 +29,11 @@ export function toListMail(entries: readonly ListEntry[], zone: string, round?: 
 }
 
 function introduce(entries: readonly ListEntry[]): string {
+  const servers = entries.length === 1 ? 'your server' : 'your servers';
+  if (entries.every(({ kind }) => kind === 'running-again'))
+    return `We had to restart ${servers} for maintenance.`;
+  if (entries.every((entry) => entry.kind === 'delayed' || (entry.kind === 'postponed' && !entry.missedDate)))
+    return `We will not restart ${servers} on the announced date.`;
   const isAboutFuture = entries.some(
     (entry) => isPlannedEntry(entry) || entry.kind === 'request' || entry.kind === 'live-move',
   );

@@ -27,7 +27,10 @@ export function judgeLateNotice(
   const dateOnArrival = findRestartTime(restart.from, notice, { ...terms, now: delivery.at });
   if (dateOnArrival - restart.from < SAME_NIGHT_MS) return undefined;
   const from = findRestartTime(restart.from, notice, terms);
-  return from < restart.until ? { kind: 'delayed', from, until: restart.until } : { kind: 'postponed' };
+  const reason = 'late-notice';
+  return from < restart.until
+    ? { kind: 'delayed', from, until: restart.until, reason }
+    : { kind: 'postponed', reason };
 }
 
 /** Whether the owner has already read this outcome, in the revision of a notice that was delayed. */

@@ -68,3 +68,17 @@ it.each([
     expected,
   );
 });
+
+it('says that a server was restarted, and for how long it was down', () => {
+  const [downFrom, downUntil] = [night(13), night(13) + 290_000];
+
+  expect(write([{ kind: 'running-again', server: listed('a'), downFrom, downUntil }]).text).toContain(
+    [
+      'We had to restart your server for maintenance.',
+      '',
+      'Running again',
+      '  a (172.16.105.23, project genomics): It was down for 5 minutes, from Wed 13 Jan 2027 22:30 UTC.',
+      'Please check that your services have started.',
+    ].join('\n'),
+  );
+});

@@ -42,8 +42,12 @@ it('keeps moving the date on the page while the relay has not accepted the notic
 
 it.each([
   ['in the same night', jan(11, 23), undefined],
-  ['after its date', jan(14, 8), { kind: 'delayed', from: jan(18), until: period.until }],
-  ['too late for all of its nights', jan(18, 8), { kind: 'postponed' }],
+  [
+    'after its date',
+    jan(14, 8),
+    { kind: 'delayed', from: jan(18), until: period.until, reason: 'late-notice' },
+  ],
+  ['too late for all of its nights', jan(18, 8), { kind: 'postponed', reason: 'late-notice' }],
 ])('corrects a notice as needed that arrives %s', (_, at, correction) => {
   expect(judgeLateNotice(acceptedAt(at), termsAt(at), () => [])).toEqual(correction);
 });

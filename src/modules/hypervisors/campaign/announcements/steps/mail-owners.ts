@@ -11,6 +11,7 @@ import { findOutcomes } from '../../../notices/outcomes/steps/find-outcomes.ts';
 import { forgetOldNews, sendOwnerNews } from '../../../notices/outcomes/steps/send-outcomes.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
+import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { chooseNextNight, type ExpectedNights } from '../../../outlook/forecast/owners-dates.ts';
 import { readComingNights } from '../../../reboot/steps/readiness/read-last-resort.ts';
 import {
@@ -113,7 +114,12 @@ export async function findNightOutcomes(
   const findNextNight = isLastNight ? async () => undefined : createNightFinder(ctx, scope, deadline);
   const noticeHours = ctx.options.owners.noticeHours;
   return findOutcomes(ctx, scope, {
-    campaign: { hypervisors: Object.keys(needs), findNextNight, noticeHours },
+    campaign: {
+      hypervisors: Object.keys(needs),
+      findNextNight,
+      findObstacles: createObstacleFinder(ctx, scope),
+      noticeHours,
+    },
   });
 }
 
@@ -133,6 +139,15 @@ function createNightFinder(ctx: CampaignContext, scope: StepScope, deadline: Epo
       hypervisor,
       nights.filter(({ start }) => start > scope.now().getTime()),
     );
+  };
+}
+
+/** The view is read only if a restart is postponed. */
+function createObstacleFinder(ctx: CampaignContext, scope: StepScope) {
+  let view: Awaited<ReturnType<typeof readViewInStep>> | undefined;
+  return async (hypervisor: string): Promise<string[]> => {
+    view ??= await readViewInStep(ctx, scope);
+    return view.hypervisors.find(({ name }) => name === hypervisor)?.obstacles.map(({ code }) => code) ?? [];
   };
 }
 

@@ -18,6 +18,7 @@ import { restartTermsOf } from '../../restart-dates/restart-time.ts';
 import { SAME_NIGHT_MS } from '../../restart-dates/revised-dates.ts';
 import { readRestartFacts } from '../../restart-dates/steps/read-restarts.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
+import { chooseDelayReason } from '../delay-reason.ts';
 import { isCertainRestart, judgeUnusedNotice } from '../judge-outcome.ts';
 import type { Occasion, ServerRecords } from './read-server-records.ts';
 
@@ -44,11 +45,16 @@ export async function judgeOpenNotice(
   const kind = judgeUnusedNotice(notice, work, facts, now);
   if (kind === 'unpause-over')
     return { kind, isMoved: (server.status === 'PAUSED' && server.hypervisor !== hypervisor) || undefined };
-  if (kind !== undefined) return { kind, isOff: server.status === 'SHUTOFF' || undefined };
+  const { campaign } = occasion;
+  if (kind !== undefined) {
+    const isOff = server.status === 'SHUTOFF' || undefined;
+    if (kind === 'called-off') return { kind, isOff };
+    const obstacles = facts.claim ? ['claimed'] : ((await campaign?.findObstacles(hypervisor)) ?? []);
+    return { kind, isOff, reason: chooseDelayReason(obstacles) };
+  }
 
   const correction = await findCorrection(ctx, scope, records);
   if (correction !== undefined) return correction;
-  const { campaign } = occasion;
   return campaign?.hypervisors.includes(hypervisor)
     ? judgeMissedRestart(ctx, scope, { notice, server, campaign })
     : undefined;
@@ -96,7 +102,8 @@ async function judgeMissedRestart(
   const next = await campaign.findNextNight(restart.hypervisor);
   // An obstacle may still be removed before the announced night.
   if (!isMissed && (next === undefined || next < status.from + SAME_NIGHT_MS)) return undefined;
+  const reason = chooseDelayReason(await campaign.findObstacles(restart.hypervisor));
   return next === undefined || next >= restart.until
-    ? { kind: 'postponed' }
-    : { kind: 'delayed', from: next, until: restart.until };
+    ? { kind: 'postponed', reason }
+    : { kind: 'delayed', from: next, until: restart.until, reason };
 }

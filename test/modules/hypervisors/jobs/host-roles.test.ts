@@ -71,9 +71,7 @@ describe('hypervisors with Ceph OSDs', () => {
 
     const { report } = await campaign({}, false);
 
-    expect(report?.sheet?.rows[0]).toContain(
-      'kernel 6.1.0-18 is running, but 6.1.0-28 boots next. Host roles: Ceph OSDs',
-    );
+    expect(report?.sheet?.rows[0]).toContain('new kernel 6.1.0-28. Host roles: Ceph OSDs');
     expect([...ceph.noout, ...site.cloud.calls]).toEqual([]);
   });
 

@@ -15,7 +15,6 @@ import { openProcess, type Worked, type World, work } from '../../../support/run
 const ID = 'reboot-hypervisors~20261124T224100Z';
 const KIM = { by: 'kim', why: 'looked at it' };
 const QUICK = { pollMs: 1, migrateAtLeastSeconds: 20, stopWithinSeconds: 20 };
-const kernels = 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next';
 
 async function create(
   process: TestEngine<Clients>,
@@ -153,7 +152,7 @@ describe('reboot-hypervisors', () => {
       headline: '2 hypervisors need a reboot. 1 would be rebooted in this run and 1 is disabled.',
       sheet: {
         columns: ['#', 'hypervisor', 'servers', 'reason', 'drain time', 'GiB to move'],
-        rows: [[1, 'hv1', 2, kernels, '~6 min', 36]],
+        rows: [[1, 'hv1', 2, 'new kernel 6.1.0-28', '~6 min', 36]],
       },
       sections: [
         { key: 'disabled', items: [{ subject: 'hv2', code: 'disabled' }] },

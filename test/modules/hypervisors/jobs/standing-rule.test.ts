@@ -57,7 +57,7 @@ it('patches in time, mails only on the mornings after work, and keeps the eviden
 it.each([
   [
     { install: 'needed' },
-    'This round would take 1 night, no live migrations and no restarts of servers. 2 hypervisors need a reboot. 2 would be rebooted in this run.',
+    '2 hypervisors need a reboot. 2 would be rebooted in this run. The reboots would take 1 night, no live migrations and no restarts of servers.',
     '0 of 2 hypervisors are patched. Both should be done by Mon 11 Jan, in time for the deadline of Mon 18 Jan.',
   ],
   [
@@ -109,7 +109,7 @@ it('says nothing about the rule in a dry run that tries other options', async ()
 
   const { report } = await site.dryRun({ install: 'needed' });
 
-  expect(report?.headline).toMatch(/^This round would take [^.]*\. 2 hypervisors need a reboot/);
+  expect(report?.headline).toMatch(/^2 hypervisors need a reboot\. .* The reboots would take /);
   expect(report?.sections?.map(({ key }) => key)).not.toContain('rule');
 });
 

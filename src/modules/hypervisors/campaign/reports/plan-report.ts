@@ -1,6 +1,7 @@
 /** The report on the plan of a campaign, as a dry run shows it. */
 
-import { formatCount, formatEstimate } from '../../../../common/format.ts';
+import { formatCount, formatEstimate, formatList } from '../../../../common/format.ts';
+import { byName } from '../../../../common/names.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import {
   type ReportSection,
@@ -10,14 +11,17 @@ import {
 } from '../../../../core/reports/report.ts';
 import { createSheet } from '../../../../core/reports/sheet.ts';
 import { withRoles } from '../../machine/roles/host-roles.ts';
+import { describeUpdate } from '../../names/update.ts';
+import { awaitsRing } from '../../outlook/fleet/hypervisor-status.ts';
 import {
   countObstructed,
   type NextTurns,
   namesIn,
+  type Obstructed,
   obstructedSections,
 } from '../../outlook/fleet/obstructed.ts';
 import { hasFailedDrain, type PlannedReboot } from '../../planner/reboot-plan.ts';
-import type { RebootNeed } from '../../tables/reboot-need.ts';
+import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import { leftOutSection } from '../../updates/install/left-out.ts';
 import { oldListsSection } from '../../updates/patched/old-lists.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
@@ -25,7 +29,9 @@ import { splitHeldHypervisors } from '../planning/plan-obstacles.ts';
 import { listObstructed } from './night-tally.ts';
 import { formatHeadline, withoutOwnSentence } from './report-headline.ts';
 import { campaignSection, overLimitItems, pendingUpdateItems, plannedRoomItems } from './report-sections.ts';
+import type { RoundOutlook } from './round-cost.ts';
 
+const MAX_NAMES = 6;
 const PLAN_COLUMNS = {
   rank: '#',
   hypervisor: 'hypervisor',
@@ -40,8 +46,7 @@ export interface PlanOutlook {
   /** How many reboots the forecast expects to fit into one run. */
   readonly fitting?: number;
   readonly turns?: NextTurns;
-  /** Single sentences about the whole round, the weightiest first. */
-  readonly round?: readonly string[];
+  readonly round?: RoundOutlook;
   /** These have the advice, which would get lost below the obstacles of a large cloud. */
   readonly firstSections?: readonly ReportSection[];
 }
@@ -55,7 +60,7 @@ interface PlanFacts extends PlanOutlook {
 /** The plan, as shown before anything is done. */
 export function describePlan(
   plan: ReportedPlan,
-  { limit, acting, now, fitting, turns, round = [], firstSections = [] }: PlanFacts,
+  { limit, acting, now, fitting, turns, round = {}, firstSections = [] }: PlanFacts,
 ): StructuredReport {
   const { order, warnings = [] } = plan;
   const obstructed = listObstructed(plan, now);
@@ -74,25 +79,47 @@ export function describePlan(
   ]);
   // The headline has at most three sentences, of which the counts take two or all.
   const hasRoom = withoutOwnSentence(obstructed).length === obstructed.length;
-  const weightiest =
-    warnings.length > 0 ? `This plan has ${formatCount(warnings.length, 'warning')}.` : round[0];
-  const lead = hasRoom ? weightiest : undefined;
-  const headline = lead === undefined ? counts : `${lead} ${counts}`;
+  const { request, cost, nights } = round;
+  const verdict = warnings.length > 0 ? `This plan has ${formatCount(warnings.length, 'warning')}.` : request;
+  const opening = verdict === undefined ? [counts, cost] : [verdict, counts];
+  const headline = hasRoom ? opening.filter(Boolean).join(' ') : counts;
+  const rest = [request, cost].filter((sentence) => sentence && !(hasRoom && opening.includes(sentence)));
   const rows = order.map((planned, index) => [index + 1, ...planCells(planned, plan)]);
   const sections = [
     ...withoutEmptySections([
       { key: 'warnings', title: 'Warnings', items: textItems(warnings) },
-      { key: 'round', title: 'This round', text: round.filter((sentence) => sentence !== lead).join(' ') },
+      { key: 'round', text: rest.join(' ') },
       ...firstSections,
     ]),
     campaignSection('room', plannedRoomItems(order, acting)),
-    ...obstructedSections(obstructed, now),
+    ...obstructedSections(obstructed, now).map((section) => withNights(section, obstructed, nights)),
     campaignSection('postponed', overLimitItems(overLimit, limit)),
     campaignSection('needsUpdate', pendingUpdateItems(plan.needs ?? {}, namesIn(obstructed))),
     leftOutSection(plan.needs ?? {}),
     oldListsSection(plan.needs ?? {}),
   ];
   return { headline, sheet: rows.length > 0 ? createSheet(PLAN_COLUMNS, rows) : undefined, sections };
+}
+
+/** Of hypervisors that only wait for the trial of their update, people need the nights. `why` has the rings. */
+function withNights(
+  section: ReportSection,
+  obstructed: readonly Obstructed[],
+  nights: RoundOutlook['nights'] = {},
+): ReportSection {
+  const skipped = obstructed.filter(({ label }) => label === 'skipped');
+  const names = namesIn(skipped);
+  if (section.key !== 'skipped' || names.length === 0) return section;
+  if (!skipped.every(awaitsRing) || !names.every((name) => Object.hasOwn(nights, name))) return section;
+  const dated = Object.entries(nights).filter(([name]) => names.includes(name));
+  const summary = Array.from(
+    Map.groupBy(dated, ([, night]) => night),
+    ([night, hosts]) => ({
+      subject: night,
+      text: formatList(hosts.map(([name]) => name).toSorted(byName), MAX_NAMES),
+    }),
+  );
+  return { ...section, title: 'Later nights, after the first hypervisors have tried the update', summary };
 }
 
 function planCells(planned: PlannedReboot, { needs, drainFactor = 1 }: ReportedPlan) {
@@ -104,11 +131,12 @@ function planCells(planned: PlannedReboot, { needs, drainFactor = 1 }: ReportedP
   return [name, servers, reason, drainTime, gibToMove];
 }
 
-/** The usual reason, a kernel that is yet to be installed, fits into one line of the table. `why` has the details. */
+/** The signs that a new kernel explains, and those of the updates that come with it. */
+const UPDATE_SIGN = /^(?:kernel|install|reboot-required|needs-restarting|inactive|driver|fix)(?::|$)/;
+
+/** The usual reason, a new kernel, fits into one line of the table. `why` has the details. */
 function shortReason(need: RebootNeed | undefined): string | undefined {
-  if (need?.need !== 'yes' || need.kernelAfterUpdate === undefined) return undefined;
-  const isOnlyKernel = need.signs?.every(
-    (sign) => sign === `install:${need.kernelAfterUpdate}` || sign.startsWith('fix:'),
-  );
-  return isOnlyKernel ? withRoles({ ...need, why: `new kernel ${need.kernelAfterUpdate}` }) : undefined;
+  if (need?.need !== 'yes' || need.goesBack || kernelToBoot(need) === need.running) return undefined;
+  if (!need.signs?.every((sign) => UPDATE_SIGN.test(sign))) return undefined;
+  return withRoles({ ...need, why: `new ${describeUpdate({ kernel: kernelToBoot(need) })}` });
 }

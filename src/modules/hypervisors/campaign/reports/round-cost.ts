@@ -1,18 +1,28 @@
 /** The first sentences of a dry run: what it would cost to patch all hypervisors, and where a person must act first. */
 
-import { formatCount, formatList } from '../../../../common/format.ts';
+import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
 import { areAllUnpatched, namesIn } from '../../outlook/fleet/obstructed.ts';
 import type { StoredForecast } from '../../tables/forecasts.ts';
 import { nightOf } from '../../tables/nights.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
 
-/** Empty if there is nothing to do. Migrations are a minimum, because a server may have to move twice. */
+export interface RoundOutlook {
+  /** A sentence, if somebody has to act. */
+  readonly request?: string | undefined;
+  /** A sentence, if there is something to do. */
+  readonly cost?: string | undefined;
+  /** For each hypervisor, the day on which its night begins, as in `Wed 13 Jan`. The earliest comes first. */
+  readonly nights?: Readonly<Record<string, string>>;
+}
+
+/** Migrations are a minimum, because a server may have to move twice. */
 export function describeRoundCost(
   { needs = {}, obstructed = [] }: Pick<ReportedPlan, 'needs' | 'obstructed'>,
   { dates = {}, restarts = {} }: Pick<StoredForecast, 'dates' | 'restarts'>,
   zone: string | undefined,
-): string[] {
+): RoundOutlook {
   const stuckGroups = obstructed.filter(needsSomebody);
   const stuck = namesIn(stuckGroups);
   const dated = Object.entries(dates).filter(([name]) => !stuck.includes(name));
@@ -40,8 +50,15 @@ export function describeRoundCost(
   const request = areAllUnpatched(stuckGroups)
     ? `${names} cannot be patched until somebody acts`
     : `Somebody has to act on ${names}`;
-  return [
-    nights > 0 && `This round would take ${formatList(costs)}${leftOut}.`,
-    stuck.length > 0 && `${request}, as described below.`,
-  ].filter((sentence) => sentence !== false);
+  return {
+    request: stuck.length > 0 ? `${request}, as described below.` : undefined,
+    cost: nights > 0 ? `The reboots would take ${formatList(costs)}${leftOut}.` : undefined,
+    nights: Object.fromEntries(
+      dated.toSorted(([, a], [, b]) => a - b).map(([name, at]) => [name, formatNight(at, zone)]),
+    ),
+  };
+}
+
+function formatNight(at: EpochMs, zone: string | undefined): string {
+  return formatDay(new Date(nightOf(at, zone)), 'UTC', at);
 }

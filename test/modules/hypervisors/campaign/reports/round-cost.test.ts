@@ -21,17 +21,28 @@ it.each<[Record<string, number>, string[]]>([
   [
     { hv3: EVENING },
     [
-      'This round would take 1 night, no live migrations and no restarts of servers, not counting 3 hypervisors without a date.',
+      'The reboots would take 1 night, no live migrations and no restarts of servers, not counting 3 hypervisors without a date.',
     ],
   ],
   [
     { hv1: EVENING, hv2: MORNING, hv3: NEXT_EVENING },
     [
-      'This round would take 2 nights, at least 11 live migrations and 2 restarts of servers, not counting 1 hypervisor without a date.',
+      'The reboots would take 2 nights, at least 11 live migrations and 2 restarts of servers, not counting 1 hypervisor without a date.',
     ],
   ],
 ])('counts only the hypervisors with the dates %j', (dates, sentences) => {
   const restarts = { hv2: ['gpu-a', 'gpu-b'], undated: ['gpu-c'] };
 
-  expect(describeRoundCost({ needs }, { dates, restarts }, 'UTC')).toEqual(sentences);
+  const { request, cost } = describeRoundCost({ needs }, { dates, restarts }, 'UTC');
+
+  expect([request, cost].filter(Boolean)).toEqual(sentences);
+});
+
+it('names each night by the day on which it begins, the earliest first', () => {
+  const dates = { hv1: NEXT_EVENING, hv2: MORNING };
+
+  expect(Object.entries(describeRoundCost({ needs }, { dates }, 'UTC').nights!)).toEqual([
+    ['hv2', 'Tue 24 Nov'],
+    ['hv1', 'Wed 25 Nov'],
+  ]);
 });

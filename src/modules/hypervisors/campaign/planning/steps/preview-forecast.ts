@@ -32,16 +32,18 @@ export async function previewForecast(
       return forecast;
     }),
   );
-  const sections = result.ok ? forecastSections(result.value) : [failureSection(result.error)];
   const forecast = result.ok ? result.value : undefined;
   const zone = ctx.zone ?? ctx.window?.zone ?? 'UTC';
   const rule = { key: 'rule', title: 'Security updates', text: (await describeStandingRule(ctx)).join(' ') };
+  const sections = result.ok ? forecastSections(result.value) : [failureSection(result.error)];
+  // The state of the rule already says that its deadline should be met, and when the work should be done.
+  const isRepeated = rule.text !== '' && ctx.options.by === undefined && forecast?.onTime === true;
   ctx.report(
     reportOnPlan(ctx, plan, {
       fitting: ctx.window && forecast?.firstRun,
       turns: findNextTurns(forecast?.dates ?? {}, { now: ctx.now().getTime(), zone }),
       round: forecast && describeRoundCost(plan, forecast, zone),
-      firstSections: [rule, ...sections],
+      firstSections: [rule, ...sections.filter(({ key }) => !isRepeated || key !== 'forecast')],
     }),
   );
 }

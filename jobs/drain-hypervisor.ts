@@ -54,7 +54,10 @@ export default defineJob({
     const isWorthMail =
       verdict === Verdict.maintained ? maintenance.until !== null : verdict !== Verdict.notStarted;
     if ((await judgeStartTry(ctx))?.isNews ?? isWorthMail)
-      await notifyOperators(ctx, 'result', report, { reportsFailure: verdict !== Verdict.maintained });
+      await notifyOperators(ctx, 'result', report, {
+        subject: headline,
+        reportsFailure: verdict !== Verdict.maintained,
+      });
     if (error !== undefined) throw error;
     if (verdict !== Verdict.maintained) throw new PermanentError(joinClauses(headline, why));
     return { name, verdict, why };

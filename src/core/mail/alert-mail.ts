@@ -27,14 +27,16 @@ import { reportText, toSentences } from '../reports/text.ts';
 /** Undefined if no operators are configured. */
 export function alertMail(alert: Alert, site: MailSite): Mail | undefined {
   if (site.operators.length === 0) return undefined;
-  const { subject, sections } = describeAlert(alert, site.zone ?? 'UTC');
+  const { subject, shortSubject = subject, sections } = describeAlert(alert, site.zone ?? 'UTC');
   const runId = 'run' in alert ? alert.run : undefined;
-  return operatorMail({ ...site, runId }, subject, { headline: `${subject}.`, sections });
+  return operatorMail({ ...site, runId }, [subject, shortSubject], { headline: `${subject}.`, sections });
 }
 
 interface AlertReport {
   /** It is also the headline. */
   readonly subject: string;
+  /** Takes its place if it is too long for a subject. */
+  readonly shortSubject?: string | undefined;
   readonly sections: readonly ReportSection[];
 }
 
@@ -58,7 +60,11 @@ function describeAlert(alert: Alert, zone: string): AlertReport {
     case 'undecided':
       return describeUndecided(alert);
     case 'orphans':
-      return { subject: summarizeOrphans(alert.orphans), sections: orphanSections(alert.orphans) };
+      return {
+        subject: summarizeOrphans(alert.orphans),
+        shortSubject: `${formatCount(alert.orphans.length, 'orphan needs', 'orphans need')} attention`,
+        sections: orphanSections(alert.orphans),
+      };
   }
   throw new Error(
     `this version cannot format alerts of kind "${(alert as Alert).kind}", which a newer version created`,
@@ -77,6 +83,7 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
     subject: isFirst
       ? `${nameOfRun(run)} ${formatNews(alert)}`
       : `${job} has been failing since ${formatDay(new Date(since), zone)}`,
+    shortSubject: `${nameOfRun(run)} ${isFirst ? formatNews(alert, 'counted') : 'is still failing'}`,
     sections: [
       { key: 'summary', text: reportText`${which} ${outcome}${step} on ${instant(alert.at)}.` },
       ...(options === undefined ? [] : [{ key: 'options', text: options }]),
@@ -120,9 +127,10 @@ function newlyFailedHosts({ news = [] }: FailureAlert): string[] {
   return news.flatMap((subject) => subject.split(' ').slice(1)).toSorted(byName);
 }
 
-function formatNews(alert: FailureAlert): string {
+function formatNews(alert: FailureAlert, style?: 'counted'): string {
   const names = newlyFailedHosts(alert);
-  return names.length === 0 ? 'has failed' : `has a new failure on ${formatList(names, 5)}`;
+  if (names.length === 0) return 'has failed';
+  return `has a new failure on ${style ? formatCount(names.length, 'host') : formatList(names, 5)}`;
 }
 
 /** Only a run that stopped at a failed step can be resumed. */
@@ -201,6 +209,7 @@ function describeUnscheduled({ job, why }: Unscheduled): AlertReport {
   const fix = `Correct jobs.${job}.schedule in the configuration, and reload the daemon.`;
   return {
     subject: `${job} has an invalid schedule and will not start`,
+    shortSubject: `${job} has an invalid schedule`,
     sections: [
       { key: 'summary', text: 'Other jobs are not affected.' },
       attention({ text: toSentences(why, fix), actions: [startAction(job)] }),
@@ -214,6 +223,7 @@ function describeWait({ run, state, why, since, promised, at }: WaitingAlert): A
   const what = state === 'waiting' ? 'has been waiting' : 'has needed your decision';
   return {
     subject: `${nameOfRun(run)} ${what} for ${formatDuration(at - since)}`,
+    shortSubject: `${nameOfRun(run)} ${state === 'waiting' ? 'is still waiting' : 'still needs your decision'}`,
     sections: [
       { key: 'summary', text: reportText`The wait began on ${instant(since)}${expected}.` },
       stoppedRun(run, why, state === 'waiting' ? [] : [resumeAction(run)]),
@@ -225,6 +235,7 @@ function describeWait({ run, state, why, since, promised, at }: WaitingAlert): A
 function describeUndecided({ run, why }: Undecided): AlertReport {
   return {
     subject: `${nameOfRun(run)} has stopped and needs attention`,
+    shortSubject: `${nameOfRun(run)} needs attention`,
     sections: [stoppedRun(run, why, [resumeAction(run)])],
   };
 }

@@ -28,7 +28,8 @@ export function decisionMail({ run, step, evidence, ...site }: UnknownStep): Mai
     cancelAction(run),
   ];
   const name = nameOfRun(run);
-  return operatorMail({ ...site, runId: run }, `${name} needs attention: did "${step}" happen?`, {
+  const subject = [`${name} needs attention: did "${step}" happen?`, `${name} needs your decision`] as const;
+  return operatorMail({ ...site, runId: run }, subject, {
     headline: `Did the step "${step}" of ${name} happen?`,
     sections: [
       {
@@ -77,7 +78,9 @@ export function questionMail(asked: OperatorQuestion): Mail | undefined {
   ];
   // The jobs of a site may write an explanation behind their question, which is too long for a subject.
   const headline = question.replace(/(?<=\?)\s.*/s, '');
-  return operatorMail({ ...asked, runId: run }, `${nameOfRun(run)} asks: ${headline}`, {
+  const name = nameOfRun(run);
+  const subject = [`${name} asks: ${headline}`, headline, `${name} needs your answer`] as const;
+  return operatorMail({ ...asked, runId: run }, subject, {
     headline,
     sections: [
       { key: 'summary', text: question.slice(headline.length).trim() },

@@ -15,13 +15,19 @@ export interface MailSite {
   readonly runId?: string | undefined;
 }
 
+/** A subject, or its versions from the longest to the shortest. The mail gets the first that fits, or else the last. */
+export type Subject = string | readonly [string, ...string[]];
+
+/** Including the prefix. Mail programs hide the rest, or fold the header. */
+export const MAX_SUBJECT_LENGTH = 78;
+
 /**
  * Use it as `ctx.mail(key, operatorMail(ctx, subject, report))`. The subject gets its prefix here. The mail ends with
  * `details`, which by default leads to the run.
  */
 export function operatorMail(
   site: MailSite,
-  subject: string,
+  subject: Subject,
   report: StructuredReport,
   details: ReportAction | undefined = site.runId === undefined ? undefined : showAction(site.runId),
 ): ReportMail & { readonly to: readonly string[]; readonly path?: string } {
@@ -30,8 +36,13 @@ export function operatorMail(
   return {
     to: site.operators,
     ...(details?.path && { path: details.path }),
-    ...renderMail(`[nightshift] ${subject}`, { headline: report.headline, sections }, site),
+    ...renderMail(chooseSubject(subject), { headline: report.headline, sections }, site),
   };
+}
+
+function chooseSubject(subject: Subject): string {
+  const versions = [subject].flat().map((version) => `[nightshift] ${version}`);
+  return versions.find(({ length }) => length <= MAX_SUBJECT_LENGTH) ?? versions.at(-1)!;
 }
 
 /** Only the sentences that continue the headline stay in front of what somebody has to act on. */

@@ -1,6 +1,6 @@
 /** The reports of a defragmentation run: the plan before the run, and the result and mail after it. */
 
-import { formatCount, formatDay, formatDuration, formatList } from '../../common/format.ts';
+import { formatCount, formatDuration, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
 import { asSentence } from '../../common/text/sentence.ts';
 import type { Mail } from '../../core/engine/job.ts';
@@ -65,7 +65,6 @@ export interface EmptiedNight {
   readonly stopped?: string | undefined;
   readonly red?: true;
   readonly cancelled?: true;
-  readonly at: Date;
 }
 
 const MB_PER_GIB = 1024;
@@ -165,26 +164,28 @@ export function emptiedMail(
   const hasTrouble = hasFailed || red || cancelled;
   const hasNews = !isRoutine && (moved > 0 || failed.length > 0);
   if (!hasTrouble && !hasNews) return undefined;
-  const mail = operatorMail(site, subjectOf(night, site.zone ?? 'UTC'), describeEmptied(night));
+  // The report of the run keeps what nobody acts on.
+  const { headline, sections } = describeEmptied({
+    ...night,
+    dropped: [],
+    arrivals: night.arrivals && { ...night.arrivals, movingAgain: 0 },
+  });
+  const hasDoubts = (night.servers?.doubts?.length ?? 0) > 0;
+  const shown = sections.filter(({ key }) => key !== 'watched' || hasDoubts);
+  const mail = operatorMail(site, subjectOf(night), { headline, sections: shown });
   return { ...mail, reportsFailure: hasFailed };
 }
 
-function subjectOf(
-  { emptied, moved, failed, needAttention, servers, red, cancelled, at }: EmptiedNight,
-  zone: string,
-): string {
+/** The worst that has happened. */
+function subjectOf({ emptied, failed, needAttention, servers, red, cancelled }: EmptiedNight): string {
   const lost = servers?.lost.length ?? 0;
-  const counts = [
-    lost > 0 && `${formatCount(lost, 'server')} went down`,
-    emptied.length > 0 && `${formatCount(emptied.length, 'hypervisor')} emptied`,
-    moved > 0 && `${formatCount(moved, 'server')} moved`,
-    failed.length > 0 && `${formatCount(failed.length, 'server')} could not be moved`,
-    needAttention.length > 0 && formatAttention(needAttention),
-  ].filter((count) => count !== false);
-  const unhealthy = red ? ' was stopped by a health check' : '';
-  const ending = cancelled ? ' was cancelled' : unhealthy;
-  const result = counts.length === 0 ? '' : `: ${counts.join(', ')}`;
-  return `Defragmentation${ending}${result} (${formatDay(at, zone)})`;
+  if (lost > 0) return `Defragmentation: ${formatCount(lost, 'server')} went down`;
+  if (needAttention.length > 0) return `Defragmentation: ${formatAttention(needAttention)}`;
+  if (red) return 'Defragmentation was stopped by a health check';
+  if (cancelled) return 'Defragmentation was cancelled';
+  if (failed.length > 0) return `Defragmentation could not move ${formatCount(failed.length, 'server')}`;
+  const isCalm = reviewSections(servers).every(({ items = [] }) => items.length === 0);
+  return `Defragmentation emptied ${formatCount(emptied.length, 'hypervisor')}${isCalm ? ', nothing to do' : ', but needs attention'}`;
 }
 
 function summaryOf(night: EmptiedNight): string {

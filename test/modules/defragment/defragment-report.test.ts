@@ -54,7 +54,6 @@ function emptied(more: Partial<EmptiedNight> = {}): EmptiedNight {
     dropped: [],
     back: [],
     needAttention: [],
-    at: new Date('2026-11-24T23:00:00Z'),
     ...more,
   };
 }
@@ -159,7 +158,17 @@ describe('the report of a defragmentation run', () => {
   });
 
   it.each<{ what: string; more: Partial<EmptiedNight>; subject: string }>([
-    { what: 'that went well', more: {}, subject: 'Defragmentation: 2 hypervisors emptied, 6 servers moved' },
+    { what: 'that went well', more: {}, subject: 'Defragmentation emptied 2 hypervisors, nothing to do' },
+    {
+      what: 'in which a migration failed',
+      more: { failed: [{ name: 'web-1', why: 'it did not leave' }] },
+      subject: 'Defragmentation could not move 1 server',
+    },
+    {
+      what: 'with several troubles',
+      more: { red: true, needAttention: [{ name: 'hv4', why: 'c is in ERROR' }] },
+      subject: 'Defragmentation: 1 hypervisor needs attention',
+    },
     {
       what: 'that a health check stopped',
       more: { red: true, moved: 0, movedMb: 0, emptied: [] },
@@ -168,10 +177,10 @@ describe('the report of a defragmentation run', () => {
     {
       what: 'that was cancelled',
       more: { cancelled: true, emptied: [] },
-      subject: 'Defragmentation was cancelled: 6 servers moved',
+      subject: 'Defragmentation was cancelled',
     },
   ])('gives the result in the mail subject for a run $what', ({ more, subject }) => {
-    expect(emptiedMail(SITE, emptied(more))?.subject).toBe(`[nightshift] ${subject} (Wed 25 Nov 2026)`);
+    expect(emptiedMail(SITE, emptied(more))?.subject).toBe(`[nightshift] ${subject}`);
   });
 
   it.each<{ what: string; more: Partial<EmptiedNight>; headline: string }>([

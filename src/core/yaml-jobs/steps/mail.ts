@@ -89,8 +89,10 @@ function mailOf(step: MailStep, to: readonly string[], at: StepContext): Mail {
     return { to, subject: title ?? '', text: fillString(text, withFailedStdout(values)) };
   const report = at.report();
   const day = formatDay(ctx.now(), ctx.zone ?? 'UTC');
-  const mail = operatorMail(ctx, `${day}: ${job}: ${report.headline.replace(/\.$/, '')}`, report);
   const hasFailures = report.sections.some(({ state, items = [] }) => state === 'failed' && items.length > 0);
+  const result = `${job}: ${report.headline.replace(/\.$/, '')}`;
+  const verdict = hasFailures ? `${job} has failures that need attention` : `Report of ${job}`;
+  const mail = operatorMail(ctx, [`${day}: ${result}`, result, verdict], report);
   return {
     ...mail,
     to,

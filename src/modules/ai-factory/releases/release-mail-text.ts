@@ -70,11 +70,13 @@ export interface ReleaseMailData {
   readonly now: Date;
 }
 
-const STATE_LABELS = {
-  verified: 'verified',
-  unverified: 'not verified',
-  refused: 'its bundle was refused',
-} as const;
+const DOWNTIME_HINTS: Readonly<Record<UpdatePlan['downtime']['worst'], string>> = {
+  none: ' (no downtime)',
+  depends: '',
+  'management-plane-only': ' (with downtime)',
+  'maintenance-window': ' (with downtime)',
+  'full-node': ' (with downtime)',
+};
 const BUNDLE_WARNINGS: Partial<Record<ReleaseState, string>> = {
   unverified: ', but its bundle is not verified',
   refused: ', but its bundle was refused',
@@ -100,7 +102,7 @@ export function releaseMail(occasion: Occasion, facts: ReleaseMailData): Release
 
 const REPORTS: Readonly<Record<Occasion, (facts: ReleaseMailData) => StructuredReport>> = {
   here: (facts) => ({
-    headline: `${nameOf(facts.release)} is ${formatLevel(facts.release)}${BUNDLE_WARNINGS[facts.release.state] ?? ''}.`,
+    headline: `${nameOf(facts.release)} is ${formatLevel(facts.release)}${describeBundle(facts.release)}.`,
     sections: [openingSection(facts), ...bundleSections(facts.release), ...planSections(facts)],
   }),
   corrected: (facts) => ({
@@ -215,23 +217,19 @@ function subjectOf(
   { release, plan, installed, unfinished, now }: ReleaseMailData,
 ): string {
   const name = nameOf(release);
-  const upgradeWarning = plan?.unmetCondition === undefined ? '' : `, no direct upgrade from ${installed}`;
-  const downtime = plan === undefined ? 'no update plan yet' : `${formatPlanDowntime(plan)}${upgradeWarning}`;
   const security = release.security ? 'Security: ' : '';
   // A later mail may put the release on hold or change its downtime, so the subject neither offers it nor urges it.
-  if (plan?.hasLaterMails && OFFERS.has(occasion)) {
-    const approval = lineOf(release) === undefined ? ' needs a new approval' : ' needs attention';
-    const doubt = release.state === 'unverified' ? ', not verified' : '';
-    return `${security}${name}${approval}: read the vendor's later mail first${doubt}${upgradeWarning}`;
-  }
+  if (plan?.hasLaterMails && OFFERS.has(occasion))
+    return `${security}${name}: read the vendor's later mail first`;
   switch (occasion) {
     case 'here':
-      if (release.state === 'refused') return `${name}: its bundle was refused`;
-      if (release.state === 'announced')
-        return `${security}${name} was announced${plan === undefined ? '' : `: ${downtime}`}, no bundle to download`;
-      return `${security}${name} is available: ${stateWord(release)}, ${downtime}`;
+      if (release.state === 'refused') return `${name} needs attention: its bundle was refused`;
+      if (release.state === 'unverified') return `${security}${name} needs attention: it is not verified`;
+      if (plan?.unmetCondition !== undefined)
+        return `${security}${name}: no direct upgrade from ${installed}`;
+      return `${security}${name} ${describeOffer(release, plan)}`;
     case 'corrected':
-      return `${name} was corrected: ${stateWord(release)}, ${downtime}`;
+      return `${name} was corrected${BUNDLE_WARNINGS[release.state] ?? ': check its plan again'}`;
     case 'withdrawn':
       return installed === release.version
         ? `${name} was withdrawn, but is installed at your site`
@@ -239,16 +237,18 @@ function subjectOf(
     case 'disputed':
       return `${name} needs attention: its checksums conflict`;
     case 'waiting':
-      return `${name} was announced, but its bundle is not available yet`;
+      return `${name} has no bundle yet, nothing to do`;
     case 'unfinished':
       return `${security}${name} is still ${describeUnfinished(unfinished!.done)}`;
     case 'reminder':
-      return `Security: ${name} is still not installed, ${formatAge(release, now)} after it was announced`;
+      return `Security: ${name} is still not installed after ${formatAge(release, now)}`;
   }
 }
 
-function stateWord({ state }: ReleaseRecord): string {
-  return state in STATE_LABELS ? STATE_LABELS[state as keyof typeof STATE_LABELS] : state;
+function describeOffer({ state }: ReleaseRecord, plan: UpdatePlan | undefined): string {
+  if (plan === undefined) return 'has no update plan yet';
+  if (plan.verdict === 'nothing') return 'is available, nothing to do';
+  return `${state === 'announced' ? 'was announced' : 'is ready to install'}${DOWNTIME_HINTS[plan.downtime.worst]}`;
 }
 
 function formatAge({ announcements, since }: ReleaseRecord, now: Date): string {
@@ -279,17 +279,21 @@ function confirmAction({ version }: ReleaseRecord, checksum: string): ReportActi
   };
 }
 
-/** Whether the bundle is verified, and why. */
+function describeBundle({ state }: ReleaseRecord): string {
+  return state === 'verified' ? ', and its bundle is verified' : (BUNDLE_WARNINGS[state] ?? '');
+}
+
+/** What is wrong with the bundle. `why` describes one that is verified. */
 function bundleSections(release: ReleaseRecord): ReportSection[] {
   const { bundle, state } = release;
   if (bundle === undefined) return [{ key: 'bundle', text: 'This release has no bundle.' }];
-  const verification = state === 'verified' ? 'is verified' : 'is not verified';
+  if (state === 'verified') return [];
   const size = `${bundle.files} files, ${formatBundleSize(bundle.bytes)}`;
   const confirmation = state === 'unverified' ? [confirmAction(release, bundle.sha256)] : [];
   return [
     {
       key: 'bundle',
-      title: `The bundle ${state === 'refused' ? 'was refused' : verification}`,
+      title: `The bundle ${state === 'refused' ? 'was refused' : 'is not verified'}`,
       text: asSentence(plainName(bundle.why, 300)),
       items: labelledItems({
         File: bundle.path && `${bundle.path} (${size})`,
@@ -298,7 +302,7 @@ function bundleSections(release: ReleaseRecord): ReportSection[] {
         'Copied to': bundle.delivered && `${bundle.delivered.host}:${bundle.delivered.path}`,
       }),
     },
-    ...(state === 'verified' ? [] : [toDoSection(release, ...confirmation)]),
+    toDoSection(release, ...confirmation),
   ];
 }
 
@@ -318,15 +322,7 @@ function planSections({ release, plan }: ReleaseMailData): ReportSection[] {
       : [],
   );
   return [
-    {
-      key: 'plan',
-      title: 'These components will be updated, in this order',
-      sheet: createSheet(
-        { rank: '#', component: 'component', downtime: 'downtime' },
-        plan.steps.map((step, i) => [i + 1, step.name, formatDowntime(step)]),
-      ),
-      items: [{ subject: 'In total', text: formatPlanDowntime(plan) }],
-    },
+    componentsSection(plan),
     noticeSection(plan.tell),
     { key: 'read', title: 'Read first', items: reading },
     {
@@ -338,6 +334,24 @@ function planSections({ release, plan }: ReleaseMailData): ReportSection[] {
       ? [approvalOf(plan), previewSection(plan, release)]
       : manualStepsOf(plan, release)),
   ];
+}
+
+function componentsSection(plan: UpdatePlan): ReportSection {
+  const { steps } = plan;
+  if (plan.downtime.worst === 'none')
+    return {
+      key: 'plan',
+      text: `It updates ${formatList(steps.map(({ name }) => name))}, with no downtime.`,
+    };
+  return {
+    key: 'plan',
+    title: 'These components will be updated, in this order',
+    sheet: createSheet(
+      { rank: '#', component: 'component', downtime: 'downtime' },
+      steps.map((step, i) => [i + 1, step.name, formatDowntime(step)]),
+    ),
+    items: [{ subject: 'In total', text: formatPlanDowntime(plan) }],
+  };
 }
 
 function manualStepsOf({ steps, hasLaterMails }: UpdatePlan, release: ReleaseRecord): ReportSection[] {

@@ -51,7 +51,7 @@ export function updateNoticeToOperators(
   notice: UpdateNotice,
   data: NoticeData,
 ) {
-  const { announced, names, subject } = collectContent(notice, data);
+  const { announced, names, subject, day } = collectContent(notice, data);
   const parts = announced.map(({ part, why, begin }): ReportSection => {
     const longest = longestMs(part);
     const when = needsWindow(part) ? ', in a maintenance window' : '';
@@ -72,7 +72,7 @@ export function updateNoticeToOperators(
     text: 'You do not need to do anything, unless you want to stop the update.',
     actions: [cancelAction(site.runId, 'Cancel the update')],
   };
-  return operatorMail({ ...site, operators: notice.to }, subject, {
+  return operatorMail({ ...site, operators: notice.to }, [subject, `AI Factory will be updated${day}`], {
     headline: `Nightshift is going to update ${names}.`,
     sections: [{ key: 'choice', items: [choice] }, ...parts],
   });
@@ -87,5 +87,5 @@ function collectContent(notice: UpdateNotice, { steps, beginnings: startTimes, z
   const names = formatList(announced.map(({ part }) => part.name));
   const [first] = announced;
   const day = first === undefined ? '' : ` on or after ${formatDay(first.begin, zone)}`;
-  return { announced, names, subject: `Maintenance of ${names}${day}` };
+  return { announced, names, day, subject: `Maintenance of ${names}${day}` };
 }

@@ -95,7 +95,6 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
     until,
     arrivals: describeArrivals(night.moves, { pending: plan.aim.pending, memory: plan.memory }),
     servers,
-    at: ctx.now(),
     ...ending,
   });
   await recordDefragmentation(ctx, emptied);

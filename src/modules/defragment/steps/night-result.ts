@@ -157,7 +157,7 @@ export class NightResult {
 
   /** `emptied`: hypervisors emptied by this run; `kept`: those that stay disabled for the campaign. */
   summarize(
-    outcome: Pick<EmptiedNight, 'planned' | 'emptied' | 'kept' | 'until' | 'at'> & Partial<EmptiedNight>,
+    outcome: Pick<EmptiedNight, 'planned' | 'emptied' | 'kept' | 'until'> & Partial<EmptiedNight>,
   ): EmptiedNight {
     const { moved, movedMb, avoided, dropped, back, needAttention } = this;
     const failed = [...this.failed.values(), ...this.#refused.values()];

@@ -1,7 +1,7 @@
 /** Ends a rolling update by comparing what was requested with what the machines show. */
 
 import { PermanentError } from '../../../common/errors.ts';
-import { formatList } from '../../../common/format.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
 import type { Context } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
@@ -84,7 +84,11 @@ async function remindOperators(
     );
     if (mailReason === undefined) return;
     for (const name of stuck) rows.set(name, night);
-    const subject = `${formatList(stuck, 3)} ${mailReason === 'reminder' ? 'still ' : ''}cannot be ${describeSkippedWork(skipped, stuck)}`;
+    const state = `${mailReason === 'reminder' ? 'still ' : ''}cannot be ${describeSkippedWork(skipped, stuck)}`;
+    const subject = [
+      `${formatList(stuck, 3)} ${state}`,
+      `${formatCount(stuck.length, 'machine')} ${state}`,
+    ] as const;
     scope.mail('report', operatorMail(ctx, subject, report));
   });
 }

@@ -38,7 +38,7 @@ it('a rejected mail is read again, and an unsigned checksum is accepted, once th
   expect(await day.watch()).toMatchObject({ exit: 0 });
   expect(await day.mails()).toMatchObject([
     {
-      subject: expect.stringContaining(`${VERSION} is available: verified`),
+      subject: expect.stringContaining(`${VERSION} is ready to install`),
       text: expect.stringMatching(/This\s+is\s+not\s+a\s+signature/),
     },
   ]);

@@ -34,7 +34,7 @@ it('a new release is downloaded, verified and planned, with one mail and one app
   expect((await day.site.nightshift('releases')).out).toMatch(/^2\.4\.0 .* verified /m);
   const told = await day.mails();
   expect(told.map(({ subject }) => subject)).toEqual([
-    expect.stringContaining(`AI Factory ${VERSION} is available: verified`),
+    expect.stringContaining(`AI Factory ${VERSION} is ready to install`),
   ]);
   expect(told[0]?.text).toContain(`nightshift.yaml run update-ai-factory --option release=${VERSION}`);
   expect((await day.site.nightshift('why', 'release', VERSION)).out).toContain(`is signed by PGP`);
@@ -60,6 +60,6 @@ it('a bundle that is signed with an unknown key is refused and is not reported a
 
   expect((await day.site.nightshift('releases')).out).toMatch(/^2\.4\.0 .* refused /m);
   expect((await day.mails()).map(({ subject }) => subject)).toEqual([
-    expect.stringContaining(`AI Factory ${VERSION}: its bundle was refused`),
+    expect.stringContaining(`AI Factory ${VERSION} needs attention: its bundle was refused`),
   ]);
 });

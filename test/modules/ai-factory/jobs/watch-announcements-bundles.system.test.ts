@@ -107,7 +107,7 @@ it('verifies and unpacks a bundle as soon as the mirror has it', async () => {
   expect(readdirSync(known!.bundle!.path!)).toContain('SHA256SUMS');
   expect(fetched()).toBe(2);
   expect((await toldAt(testBed, 'one')).map(({ subject }) => subject)).toContainEqual(
-    expect.stringContaining('AI Factory 2.4.0 is available: verified'),
+    expect.stringContaining('AI Factory 2.4.0 is ready to install'),
   );
 });
 

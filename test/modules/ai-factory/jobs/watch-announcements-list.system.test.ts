@@ -54,13 +54,12 @@ async function open(platform: string, { preReleases = false } = {}) {
   return { site, install, watch, control: living.engine.control };
 }
 
-const available = (version: string, downtime = 'no downtime') =>
-  `AI Factory ${version} is available: verified, ${downtime}`;
+const available = (version: string, downtime = ' (no downtime)') =>
+  `AI Factory ${version} is ready to install${downtime}`;
 /** For a release whose announcement is not the newest mail of the vendor. */
-const toApprove = (version: string) =>
-  `AI Factory ${version} needs a new approval: read the vendor's later mail first`;
-const NODE_OS = 'Security: Node OS 2026.12.1 was announced: one node down at a time, no bundle to download';
-const WINDOW = 'maintenance window of 1 h to 2 h';
+const toApprove = (version: string) => `AI Factory ${version}: read the vendor's later mail first`;
+const NODE_OS = 'Security: Node OS 2026.12.1 was announced (with downtime)';
+const WINDOW = ' (with downtime)';
 const USUAL = 'paas guest-images';
 
 describe('notifications for mails from a real mailing list', () => {
@@ -74,23 +73,18 @@ describe('notifications for mails from a real mailing list', () => {
     [
       'e1 a2',
       '4.0.2',
-      [available('5.0.0', `${WINDOW}, no direct upgrade from 4.0.2`), toApprove('4.1.1')],
+      ['AI Factory 5.0.0: no direct upgrade from 4.0.2', toApprove('4.1.1')],
       [`openstack ${USUAL}`, USUAL],
     ],
     [
       'f1',
       '4.1.0',
-      ['Security: Management cluster 1.31.4 was announced: management plane only, no bundle to download'],
+      ['Security: Management cluster 1.31.4 was announced (with downtime)'],
       ['management-cluster'],
     ],
-    [
-      'f2',
-      '4.1.0',
-      ['Guest images 2026-12-15 was announced: no downtime, no bundle to download'],
-      ['guest-images'],
-    ],
-    ['f3', '4.1.0', [available('4.1.2', 'downtime depends on the change')], [USUAL]],
-    ['g1', '4.1.0', [available('4.1.2', 'downtime depends on the change')], [USUAL]],
+    ['f2', '4.1.0', ['Guest images 2026-12-15 was announced (no downtime)'], ['guest-images']],
+    ['f3', '4.1.0', [available('4.1.2', '')], [USUAL]],
+    ['g1', '4.1.0', [available('4.1.2', '')], [USUAL]],
     ['h1', '4.1.0', [available('4.1.2')], [USUAL]],
     ['h2', '4.1.0', [available('4.1.2')], [USUAL]],
     ['h3', '4.1.0', [`Security: ${available('4.1.2')}`], [USUAL]],

@@ -43,7 +43,7 @@ it('reads a mail, fetches and verifies its bundle, plans the update, and notifie
     [bundleUrl('2.4.0'), 'unsigned mail'],
   ]);
   expect(await subjects()).toEqual([
-    expect.stringMatching(/^\[nightshift\] AI Factory 2\.4\.0 is available: verified, /),
+    expect.stringMatching(/^\[nightshift\] AI Factory 2\.4\.0 is ready to install /),
   ]);
   expect(first.notes).toMatchObject([{ subject: 'release AI Factory 2.4.0', verdict: 'verified' }]);
   expect(first.report?.headline).toBe(
@@ -123,7 +123,7 @@ it('retries at the scheduled time if the mirror does not have the bundle yet', a
   });
   expect(site.fetched).toHaveLength(2);
   expect((await cases())['AI Factory 2.4.0']).toMatchObject({ state: 'verified' });
-  expect(await subjects()).toContainEqual(expect.stringContaining('2.4.0 is available: verified'));
+  expect(await subjects()).toContainEqual(expect.stringContaining('2.4.0 is ready to install'));
 });
 
 it('forwards the announcement at once, and notifies operators once if its bundle is missing for hours', async () => {
@@ -218,7 +218,7 @@ it('downloads available bundles even if many unavailable bundles are announced',
   await watch();
 
   expect((await cases())['AI Factory 2.4.0']).toMatchObject({ state: 'verified' });
-  expect(await subjects()).toContainEqual(expect.stringContaining('2.4.0 needs a new approval'));
+  expect(await subjects()).toContainEqual(expect.stringContaining('2.4.0: read the vendor'));
 });
 
 it('retries a missing bundle at increasing intervals', async () => {

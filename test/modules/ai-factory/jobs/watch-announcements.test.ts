@@ -149,8 +149,7 @@ describe('watch-announcements', () => {
     site.now = later(100);
     await watch();
 
-    const warning =
-      "[nightshift] Security: AI Factory 2.4.0 needs a new approval: read the vendor's later mail first";
+    const warning = "[nightshift] Security: AI Factory 2.4.0: read the vendor's later mail first";
     expect((await subjects()).filter((one) => one.includes('2.4.0'))).toEqual([warning, warning]);
     expect(await listReleases(living.engine.control)).toMatchObject([
       { toDo: expect.stringContaining('later mails') },
@@ -253,7 +252,7 @@ describe('watch-announcements', () => {
     await watch();
 
     expect(site.fetched.map(({ version }) => version)).toEqual(['2.4.3']);
-    expect((await subjects()).filter((one) => one.includes('is available'))).toHaveLength(1);
+    expect((await subjects()).filter((one) => one.includes('is ready to install'))).toHaveLength(1);
   });
 
   it('downloads no more bundles than the `keep` limit, no matter how many unsigned announcements arrive', async () => {

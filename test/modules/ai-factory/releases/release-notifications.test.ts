@@ -2,6 +2,7 @@
 
 import { beforeAll, describe, expect, it } from 'vitest';
 import { operatorMail } from '../../../../src/core/reports/operator-mail.ts';
+import { renderReport } from '../../../../src/core/reports/render-text.ts';
 import {
   mergeAnnouncement,
   mergeBundle,
@@ -14,6 +15,7 @@ import {
   notificationDue,
 } from '../../../../src/modules/ai-factory/releases/release-notifications.ts';
 import type { ReleaseRecord } from '../../../../src/modules/ai-factory/releases/release-record.ts';
+import { describeRelease } from '../../../../src/modules/ai-factory/releases/release-story.ts';
 import type { DowntimeMatrix } from '../../../../src/modules/ai-factory/update/downtime-matrix.ts';
 import { planUpdate } from '../../../../src/modules/ai-factory/update/update-plan.ts';
 import type { Guide } from '../../../../src/modules/ai-factory/update/upgrade-guide.ts';
@@ -77,30 +79,19 @@ const delivered = { host: 'bastion', path: '/srv/bundles/ai-factory-2.4.0.tar.gz
 const guided = 'https://downloads.ai-factory.example/upgrade-guide/2.4.0';
 
 describe('the text of a release notification', () => {
-  it('the notification describes the bundle, its verification, the downtime and the command that starts the update', () => {
+  it('the notification says that the bundle is verified, and gives the downtime and the command that starts the update', () => {
     const release = mergeBundle(caseOf(announced({ upgradeGuide: guided })), obtained({ delivered }), AT);
     const mail = due(release);
     expect(mail).toMatchObject({
       what: 'verified aaaaaaaaaaaa',
-      subject: '[nightshift] AI Factory 2.4.0 is available: verified, no downtime',
+      subject: '[nightshift] AI Factory 2.4.0 is ready to install (no downtime)',
     });
     expect(mail?.text).toMatchInlineSnapshot(`
-      "AI Factory 2.4.0 is a minor release.
+      "AI Factory 2.4.0 is a minor release, and its bundle is verified.
 
       It was announced on Tue 3 Nov 2026 09:01 UTC. The installed version is 2.3.9.
 
-      The bundle is verified
-        Its checksums are signed by a pinned key.
-        File       /srv/bundles/2.4.0/ai-factory-2.4.0 (5 files, 3.2 MiB)
-        SHA-256    aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
-        Signed by  PGP C43D…A941
-        Copied to  bastion:/srv/bundles/ai-factory-2.4.0.tar.gz
-
-      These components will be updated, in this order
-        #  component                           downtime
-        1  PaaS (iaas-console, observability)  no downtime
-        2  Guest images                        no downtime
-        In total  no downtime
+      It updates PaaS (iaas-console, observability) and Guest images, with no downtime.
 
       Read first
         Release notes  https://downloads.ai-factory.example/docs/release-notes-2.4.0.html
@@ -118,6 +109,15 @@ describe('the text of a release notification', () => {
     `);
   });
 
+  it('the details of a release say where its verified bundle is, and who has signed it', () => {
+    const release = mergeBundle(caseOf(announced()), obtained({ delivered }), AT);
+    const report = describeRelease(release, { cases: [release], plan: undefined });
+
+    expect(renderReport(report, { zone: 'UTC' }).join('\n')).toMatch(
+      /Folder +\/srv\/bundles\/2.4.0.*SHA-256 +a{64}.*Signed by +PGP.*Copied to +bastion:\/srv\/bundles/s,
+    );
+  });
+
   it('the notification for a major release lists who to notify, what to read and why approval is needed', () => {
     const major = announced({
       version: '3.0.0',
@@ -132,23 +132,15 @@ describe('the text of a release notification', () => {
     );
     const cases = [release, caseOf(announced({ version: '2.4.3', security: true, upgradeGuide: guided }))];
     const mail = due(release, { cases, guide: { state: 'none' } });
-    expect(mail?.subject).toBe(
-      '[nightshift] AI Factory 3.0.0 is available: verified, maintenance window of 1 h to 2 h, then one node down at a time',
-    );
+    expect(mail?.subject).toBe('[nightshift] AI Factory 3.0.0 is ready to install (with downtime)');
     expect(mail?.text).toMatchInlineSnapshot(`
-      "AI Factory 3.0.0 is a major release.
+      "AI Factory 3.0.0 is a major release, and its bundle is verified.
 
       It was announced on Tue 3 Nov 2026 09:01 UTC. The installed version is 2.3.9.
 
       Why an operator must approve this update
         No upgrade guide is known for 3.0.0, so manual steps may be required.
         The update skips 2.4.3, whose upgrade guides must also be read.
-
-      The bundle is verified
-        Its checksums are signed by a pinned key.
-        File       /srv/bundles/3.0.0 (5 files, 3.2 MiB)
-        SHA-256    aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
-        Signed by  PGP C43D…A941
 
       These components will be updated, in this order
         #  component                           downtime
@@ -182,9 +174,7 @@ describe('the text of a release notification', () => {
     });
     const release = mergeBundle(caseOf(announced({ security: true })), unsigned, AT);
     const mail = due(release, { installed: undefined });
-    expect(mail?.subject).toBe(
-      '[nightshift] Security: AI Factory 2.4.0 is available: not verified, no downtime',
-    );
+    expect(mail?.subject).toBe('[nightshift] Security: AI Factory 2.4.0 needs attention: it is not verified');
     expect(mail?.text).toContain('The installed version is unknown.');
     expect(sectionItems(mail?.report, 'to-do')).toEqual([expect.stringContaining('second source')]);
     expect(mail?.text).toContain(`nightshift release confirm 2.4.0 --sha256 ${SHA_A} --reason '…'\n`);
@@ -217,7 +207,7 @@ describe('the text of a release notification', () => {
     const mail = due(mergeBundle(caseOf(announced()), left, AT));
     expect(mail).toMatchObject({
       what: 'refused bbbbbbbbbbbb',
-      subject: '[nightshift] AI Factory 2.4.0: its bundle was refused',
+      subject: '[nightshift] AI Factory 2.4.0 needs attention: its bundle was refused',
     });
     expect(mail?.text).toMatchInlineSnapshot(`
       "AI Factory 2.4.0 is a minor release, but its bundle was refused.
@@ -334,7 +324,7 @@ describe('when release notifications are sent', () => {
     const evaluated = mergeBundle(corrected, obtained(), AT);
     expect(due(evaluated)).toMatchObject({
       what: 'corrected 1',
-      subject: '[nightshift] AI Factory 2.4.0 was corrected: verified, no downtime',
+      subject: '[nightshift] AI Factory 2.4.0 was corrected: check its plan again',
     });
     expect(due(told(evaluated, due(evaluated)))).toBeUndefined();
   });
@@ -349,7 +339,7 @@ describe('when release notifications are sent', () => {
     const late = due(waiting, { now: '2026-11-03T11:06:00.000Z' });
     expect(late).toMatchObject({
       what: 'waiting',
-      subject: '[nightshift] AI Factory 2.4.0 was announced, but its bundle is not available yet',
+      subject: '[nightshift] AI Factory 2.4.0 has no bundle yet, nothing to do',
     });
     expect(late?.text).toMatchInlineSnapshot(`
       "AI Factory 2.4.0 is a minor release, but its bundle is not available yet.
@@ -371,7 +361,7 @@ describe('when release notifications are sent', () => {
     const nodeOs = caseOf(unlinked({ version: '2.4.1', nodeOs: true, components: ['node-os'] }));
     expect(due(nodeOs)).toMatchObject({
       what: 'announced',
-      subject: '[nightshift] AI Factory 2.4.1 was announced: one node down at a time, no bundle to download',
+      subject: '[nightshift] AI Factory 2.4.1 was announced (with downtime)',
     });
     const hint = mergeAnnouncement(undefined, unlinked({ nodeOs: true }), FEED, AT).case;
     expect(due(hint)).toBeUndefined();
@@ -410,8 +400,7 @@ describe('when release notifications are sent', () => {
     const first = due(once, { now: '2026-11-06T09:05:00.000Z' });
     expect(first).toMatchObject({
       what: 'reminder 1',
-      subject:
-        '[nightshift] Security: AI Factory 2.4.0 is still not installed, 3 days after it was announced',
+      subject: '[nightshift] Security: AI Factory 2.4.0 is still not installed after 3 days',
     });
     expect(first?.text).toContain(
       '2.4.0 fixes vulnerabilities in the installed version, and has not been installed yet.',

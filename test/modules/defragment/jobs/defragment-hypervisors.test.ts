@@ -682,7 +682,7 @@ describe('defragment-hypervisors', () => {
     const mails = testBed.sent.slice(before);
     expect(mails).toHaveLength(1);
     expect(mails[0]?.subject).toMatch(
-      /^\[nightshift\] Defragmentation: 3 hypervisors emptied, 6 servers moved \(\w{3} \d+ \w{3} \d{4}\)$/,
+      /^\[nightshift\] Defragmentation emptied 3 hypervisors, nothing to do$/,
     );
     expect(mails[0]?.text).toContain('hv1 and hv2 are disabled and reserved for reboot-hypervisors until');
   });

@@ -63,8 +63,8 @@ describe('a drain for maintenance', () => {
 
     expect(hv01.disabled).toBe(false);
     expect(await subjects()).toEqual([
-      'hv01 is drained and stays disabled until Wed 25 Nov 2026 02:00 UTC',
-      'Reminder: hv01 will be checked and enabled on Wed 25 Nov 2026 02:00 UTC',
+      'hv01 is drained until Wed 25 Nov 2026 02:00 UTC',
+      'Reminder: hv01 will be enabled on Wed 25 Nov 2026 02:00 UTC',
       'The maintenance of hv01 is over',
     ]);
     expect([all('went down'), await listMaintenances(engine), [...handback]]).toEqual([[], [], []]);

@@ -137,3 +137,18 @@ export function describeRecovery(name: string, { wasAway }: { readonly wasAway: 
     : 'failed its checks, but passes them now';
   return `the hypervisor ${change}. It stays disabled in case somebody is still working on it. Once it is ready, run: nightshift undrain ${name}`;
 }
+
+/** The subject of a mail about a drained hypervisor. */
+export function summarizeMaintenance(
+  { hypervisor, state, until, staying = [] }: Maintenance,
+  zone: string,
+): string {
+  if (state === NEEDS_ATTENTION) return `${hypervisor} needs attention and stays disabled`;
+  if (staying.length > 0)
+    return `${hypervisor} is drained except for ${formatCount(staying.length, 'stopped server')}`;
+  return `${hypervisor} is drained until ${formatText(describeEnd(until), zone)}`;
+}
+
+export function summarizeReminder({ hypervisor, until }: Maintenance, zone: string): string {
+  return `Reminder: ${hypervisor} will be enabled on ${formatText(describeEnd(until), zone)}`;
+}

@@ -27,7 +27,13 @@ import { failedChecks } from '../../reboot-story.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
 import { findPresentState, judgeFailedHost } from '../../repair/steps/judge-failed-host.ts';
 import { listMaintenanceEvents, type MaintenanceEvent } from '../maintenance-events.ts';
-import { describeMaintenance, describeRecovery, describeReminder } from '../maintenance-report.ts';
+import {
+  describeMaintenance,
+  describeRecovery,
+  describeReminder,
+  summarizeMaintenance,
+  summarizeReminder,
+} from '../maintenance-report.ts';
 import { notifyOperators, publishMaintenanceStatus } from './maintenance-status.ts';
 
 export type MaintenanceEnd =
@@ -126,6 +132,7 @@ class OpenMaintenance {
       this.#ctx,
       this.#numberedKey('reminder'),
       describeReminder(this.#maintenance, this.#ctx.zone),
+      { subject: summarizeReminder(this.#maintenance, this.#ctx.zone) },
     );
     return STILL_OPEN;
   }
@@ -245,7 +252,13 @@ class OpenMaintenance {
     const ctx = this.#ctx;
     await this.#setStatus(status);
     this.#events = listMaintenanceEvents(status.until, ctx.now().getTime(), ctx.options.remindMinutes);
-    await notifyOperators(ctx, this.#numberedKey('status'), describeMaintenance(this.#maintenance, ctx.zone));
+    const subject = summarizeMaintenance(this.#maintenance, ctx.zone);
+    await notifyOperators(
+      ctx,
+      this.#numberedKey('status'),
+      describeMaintenance(this.#maintenance, ctx.zone),
+      { subject },
+    );
     return STILL_OPEN;
   }
 

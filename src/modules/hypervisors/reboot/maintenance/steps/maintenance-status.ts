@@ -39,8 +39,8 @@ export async function notifyOperators(
   ctx: MaintenanceContext,
   key: string,
   report: StructuredReport,
-  { reportsFailure = false } = {},
+  { subject, reportsFailure = false }: { readonly subject: string; readonly reportsFailure?: boolean },
 ): Promise<void> {
   if (ctx.operators.length === 0) return;
-  await ctx.mail(key, { ...operatorMail(ctx, report.headline.replace(/\.$/, ''), report), reportsFailure });
+  await ctx.mail(key, { ...operatorMail(ctx, subject, report), reportsFailure });
 }

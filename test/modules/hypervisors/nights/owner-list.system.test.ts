@@ -96,7 +96,7 @@ it('shows the plan and then its outcome, to the owner alone', async () => {
   expect((await site.ownerMails()).slice(1)).toMatchObject([
     {
       subject: 'Your server gpu1-s1 is running again',
-      text: expect.stringMatching(/down from Wed 13 Jan .* to Wed 13 Jan/),
+      text: expect.stringMatching(/down for \d+ minutes, from Wed 13 Jan/),
     },
   ]);
 });

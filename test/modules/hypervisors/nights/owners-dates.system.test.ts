@@ -35,6 +35,11 @@ async function openSite(gpus: readonly number[], changes: Record<string, Json> =
           : [],
       ),
     /** The headings under which the server of this GPU node was listed, up to their first date. */
+    async reasonsForDelay() {
+      return (await site.mails()).flatMap(
+        ({ text }) => /(?<=We have to wait, because )[^.]+/.exec(text) ?? [],
+      );
+    },
     async newsOf(node: string) {
       const mails = (await site.mails()).filter(({ to }) => !to.includes(OPERATOR));
       const sections = mails
@@ -82,6 +87,7 @@ it('postpones a restart before its night, once the rings of a newer kernel are i
   await site.passDays(1);
 
   expect(await site.newsOf('gpu1')).toEqual(['Restart after Wed 13', 'Restart postponed until after Thu 14']);
+  expect(await site.reasonsForDelay()).toEqual(['an update has to be tried on other machines first']);
 });
 
 it.each([1, 2])(
@@ -117,6 +123,7 @@ it('stops no server for a kernel that does not boot, and names no new date', asy
     [],
     ['Restart after Wed 13', 'Restart postponed'],
   ]);
+  expect(await site.reasonsForDelay()).toEqual(['we are looking into a problem first']);
 });
 
 it('lets an emptied host go first even if the owner has agreed to the restart', async () => {

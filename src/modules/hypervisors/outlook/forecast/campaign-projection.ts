@@ -43,6 +43,8 @@ export interface Projection {
   readonly firstRun: number;
   /** Hypervisors that no run reaches. */
   readonly blocked: readonly BlockedHypervisor[];
+  /** Hypervisors whose restarts will have to wait for a ring, although their notice period is over. */
+  readonly heldByRings: readonly string[];
 }
 
 interface CampaignConditions extends Scenario, RunConditions {
@@ -72,6 +74,7 @@ class ProjectedCampaign {
   readonly #nights: Record<string, EpochMs> = {};
   /** For each hypervisor that the latest plan has left out. */
   readonly #whyLeftOut = new Map<string, Pick<BlockedHypervisor, 'why' | 'pausedBy'>>();
+  readonly #heldByRings = new Set<string>();
 
   constructor({ queue, blocked }: Backlog, conditions: CampaignConditions) {
     const { fleet, needs, exclusions } = conditions.plannerInput;
@@ -106,6 +109,7 @@ class ProjectedCampaign {
       nights: this.#nights,
       firstRun: rebootsInFirstRun,
       blocked: [...this.#blocked, ...unreached],
+      heldByRings: [...this.#heldByRings],
     };
   }
 
@@ -207,6 +211,7 @@ class ProjectedCampaign {
       const why = whyRefused(planned);
       if (why !== undefined) {
         this.#whyLeftOut.set(planned.name, { why, pausedBy: rings.pausedBy(planned.name) });
+        if (planned.restarts && rings.whyNot(planned) !== undefined) this.#heldByRings.add(planned.name);
         continue;
       }
       rings.take(planned);

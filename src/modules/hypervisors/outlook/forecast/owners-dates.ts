@@ -23,7 +23,7 @@ import { type Assumption, createProjector, type ForecastInput, isPaceMeasured } 
 /** A later date keeps room for longer, which can delay other hypervisors in turn. */
 const MAX_PROJECTIONS = 3;
 
-export type ExpectedNights = Pick<Projection, 'nights' | 'blocked'>;
+export type ExpectedNights = Pick<Projection, 'nights' | 'blocked' | 'heldByRings'>;
 
 /** Whether an owner may be about to get a date. Other plans are spared the cost of a forecast. */
 export function needsDates(input: RebootPlanInput, { announcements, order }: RebootPlan): boolean {
@@ -44,12 +44,12 @@ export function expectNights(forecast: ForecastInput, assumption: Assumption = '
       ...forecast,
       plannerInput: withNights(input, assumed),
     });
-    const { nights, blocked } = project(NO_CHANGES, assumption);
+    const { nights, blocked, heldByRings } = project(NO_CHANGES, assumption);
     const isSettled = backlog.queue.every(
       ({ name, restarts }) => !restarts || nights[name] === assumed[name],
     );
     const keepsRoom = backlog.queue.some(({ restartsForRoom }) => restartsForRoom);
-    if (!keepsRoom || count === MAX_PROJECTIONS || isSettled) return { nights, blocked };
+    if (!keepsRoom || count === MAX_PROJECTIONS || isSettled) return { nights, blocked, heldByRings };
     assumed = nights;
   }
 }
@@ -106,7 +106,7 @@ function findGuessedDates(
 
 /** The new date of a restart that has missed its night. There is none while somebody has to act, such as after a stop. */
 export function chooseNextNight(
-  { nights, blocked }: ExpectedNights,
+  { nights, blocked }: Pick<ExpectedNights, 'nights' | 'blocked'>,
   hypervisor: string,
   coming: readonly RestartNight[],
 ): EpochMs | undefined {

@@ -111,27 +111,24 @@ export async function findNightOutcomes(
   { isLastNight = false } = {},
 ): Promise<EntryToMail[]> {
   if (ctx.options.owners === undefined) return [];
-  const findNextNight = isLastNight ? async () => undefined : createNightFinder(ctx, scope, deadline);
+  const finders = createFinders(ctx, scope, deadline);
+  const findNextNight = isLastNight ? async () => undefined : finders.findNextNight;
   const noticeHours = ctx.options.owners.noticeHours;
   return findOutcomes(ctx, scope, {
-    campaign: {
-      hypervisors: Object.keys(needs),
-      findNextNight,
-      findObstacles: createObstacleFinder(ctx, scope),
-      noticeHours,
-    },
+    campaign: { ...finders, hypervisors: Object.keys(needs), findNextNight, noticeHours },
   });
 }
 
-/** The forecast is made only if an owner has a date. */
-function createNightFinder(ctx: CampaignContext, scope: StepScope, deadline: EpochMs | undefined) {
+/** The forecast is made only if an owner has a date, and the view is read only if a restart is postponed. */
+function createFinders(ctx: CampaignContext, scope: StepScope, deadline: EpochMs | undefined) {
   const readForecast = async () => {
     const needs = await readOpenNeeds(scope, ctx.options.hosts);
     const plannerInput = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline });
     return readExpectedNights(ctx, scope, { site: ctx, plannerInput });
   };
   let forecast: ExpectedNights | undefined;
-  return async (hypervisor: string): Promise<EpochMs | undefined> => {
+  let view: Awaited<ReturnType<typeof readViewInStep>> | undefined;
+  const findNextNight = async (hypervisor: string): Promise<EpochMs | undefined> => {
     forecast ??= await readForecast();
     const { nights } = await readComingNights(ctx, scope);
     return chooseNextNight(
@@ -140,15 +137,14 @@ function createNightFinder(ctx: CampaignContext, scope: StepScope, deadline: Epo
       nights.filter(({ start }) => start > scope.now().getTime()),
     );
   };
-}
-
-/** The view is read only if a restart is postponed. */
-function createObstacleFinder(ctx: CampaignContext, scope: StepScope) {
-  let view: Awaited<ReturnType<typeof readViewInStep>> | undefined;
-  return async (hypervisor: string): Promise<string[]> => {
+  const findObstacles = async (hypervisor: string): Promise<string[]> => {
     view ??= await readViewInStep(ctx, scope);
-    return view.hypervisors.find(({ name }) => name === hypervisor)?.obstacles.map(({ code }) => code) ?? [];
+    const { obstacles = [] } = view.hypervisors.find(({ name }) => name === hypervisor) ?? {};
+    // Before the announced night, only the forecast knows that a ring will be in the way.
+    const foreseen = forecast?.heldByRings.includes(hypervisor) ? ['ring'] : [];
+    return [...obstacles.map(({ code }) => code), ...foreseen];
   };
+  return { findNextNight, findObstacles };
 }
 
 /** A new date says by itself that the old one is off. */

@@ -28,7 +28,7 @@ export interface Occasion {
     readonly hypervisors: readonly string[];
     /** The start of the night in which the hypervisor is now expected, if a date can be given. */
     readonly findNextNight: (hypervisor: string) => Promise<EpochMs | undefined>;
-    /** The codes of what keeps the hypervisor from its reboot now. */
+    /** The codes of what keeps the hypervisor from its reboot. */
     readonly findObstacles: (hypervisor: string) => Promise<readonly string[]>;
     readonly noticeHours: number;
   };

@@ -17,14 +17,7 @@ import { progressSection } from './fleet-progress.ts';
 import { missingRoomSection } from './missing-room.ts';
 import type { MorningFacts } from './morning-facts.ts';
 import { hasFailure, nameTrouble, troubleSections } from './night-attention.ts';
-import {
-  describeNightMoves,
-  describeReboots,
-  hasNews,
-  listRemarks,
-  listShortfall,
-  undoneSection,
-} from './night-news.ts';
+import { describeWork, hasNews, listRemarks, listShortfall, undoneSection } from './night-news.ts';
 import {
   listFurtherObstacles,
   sortDeadlines,
@@ -59,8 +52,8 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
 
   const deadlines = sortDeadlines(facts.deadlines);
   const [allAdvice, allNotes] = [listAdvice(night, facts, deadlines.precautions), listNotes(night, facts)];
-  // After a bad night, standing advice waits for the next mail.
   const isWanted = (section: ReportSection): boolean => isDue(factsOfSection(section), history);
+  // After a bad night, standing advice waits for the next mail.
   const advice = nameTrouble(night, facts) === undefined ? allAdvice.filter(isWanted) : [];
   const notes = allNotes.filter(isWanted);
   const room = withoutEmptySections([missingRoomSection(night.plan.announcements ?? [])]);
@@ -75,11 +68,14 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
 
   const explained = [...(incidents?.explained ?? []), ...undecided];
   const detailed = [...explained, ...namesIn([...obstacles.urgent, ...obstacles.waiting])];
-  const work = [describeReboots(night, facts), describeNightMoves(facts.moves ?? {}, facts.otherMoves)];
   const sections = [
     ...joinAlike([...troubleSections(night, facts), urgentSection(obstacles, night)]),
     ...(verdict.mustAct ? [...deadlines.sections, ...listFurtherObstacles(facts, night)] : []),
-    { key: 'work', text: work.filter(Boolean).join(' ') },
+    {
+      key: 'work',
+      title: verdict.mustAct ? 'What was done' : undefined,
+      text: describeWork(night, facts),
+    },
     // A warning about the standing rule counts the hypervisors itself.
     progressSection(deadlines.sections.some(({ key }) => key === 'rule') ? [] : (fleet?.progress ?? [])),
     ...(verdict.mustAct ? [] : deadlines.sections),
@@ -101,7 +97,9 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
     mailed: rememberFacts(history, {
       standing: [...obstacleFacts, ...[...allAdvice, ...allNotes].flatMap(factsOfSection)],
       told: [
-        ...keepObstructed(obstacles.stuck, (name) => detailed.includes(name)).flatMap(factsOf),
+        ...keepObstructed(night.obstructed ?? obstacles.stuck, (name) => detailed.includes(name)).flatMap(
+          factsOf,
+        ),
         ...[...advice, ...notes].flatMap(factsOfSection),
       ],
     }),

@@ -78,6 +78,7 @@ function forecastOfRound(now: EpochMs, days: number) {
     dates,
     ends: Object.values(dates),
     firstRun: 2,
+    heldByRings: [],
     blocked: blocked.map((name) => ({ name, why: 'no scheduled run reaches it within 180 days' })),
     pace: averagePace({}, 0),
     unmovableServers: { count: GPU_NODES.length, days: [] },

@@ -13,7 +13,6 @@ import { forecastSections } from '../../../../src/modules/hypervisors/campaign/p
 import { listProgress } from '../../../../src/modules/hypervisors/campaign/reports/fleet-progress.ts';
 import { nightMail } from '../../../../src/modules/hypervisors/campaign/reports/night-mail.ts';
 import { describePlan } from '../../../../src/modules/hypervisors/campaign/reports/plan-report.ts';
-import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import { findDeadlineNews } from '../../../../src/modules/hypervisors/outlook/deadlines/deadline-news.ts';
 import type { FleetView } from '../../../../src/modules/hypervisors/outlook/fleet/fleet-view.ts';
 import { groupObstructed, namesIn } from '../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';

@@ -5,7 +5,6 @@
 
 import { CallError } from '../../../../../common/errors.ts';
 import { formatList } from '../../../../../common/format.ts';
-import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { BREAKERS, isOpenFor } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { type Clients } from '../../../../../core/context.ts';

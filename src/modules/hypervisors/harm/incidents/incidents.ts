@@ -12,7 +12,7 @@ import type { ReportItem } from '../../../../core/reports/report.ts';
 import { ALL_REBOOTS, kernelOfBreaker, LIVE_MIGRATION, targetOfBreaker } from '../../names/breakers.ts';
 import { CHECKS_FAILED } from '../../names/reason.ts';
 import { describeUpdate, hasUpdate } from '../../names/update.ts';
-import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
+import { explainPresentFaults } from '../../obstacles/describe-outcome.ts';
 import type { Claim } from '../../tables/claims.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { RepairCheck } from '../../tables/repair-checks.ts';
@@ -147,7 +147,7 @@ export function lacksOnlyServices({ record, repair }: HostFailure): boolean {
 /** It is the same for hosts that have failed in the same way. */
 function symptomOf(failure: HostFailure): string {
   const { name, record, repair, hasServersOff } = failure;
-  const finding = isAway(failure) ? 'away' : explainPresentFailure(record, repair).replaceAll(name, '');
+  const finding = isAway(failure) ? 'away' : explainPresentFaults(record, repair).replaceAll(name, '');
   return JSON.stringify([finding, describeUpdate(record), hasServersOff && name, repair?.isEnabled === true]);
 }
 

@@ -56,11 +56,13 @@ export function describeWork(night: CampaignResult, facts: MorningFacts): string
 }
 
 /** `34 hypervisors got kernel 6.1.0-51 and are back in service.` One that has come to harm since is left out. */
-function describeReboots(night: CampaignResult, { fleet, incidents }: MorningFacts): string {
+function describeReboots(night: CampaignResult, facts: MorningFacts): string {
+  const { fleet, incidents } = facts;
   const troubled = listTroubled(incidents);
   const rebooted = listRebooted(night).filter((name) => !troubled.includes(name));
   const hasTried = listRebooted(night).length + tallyNight(night).failed.length > 0;
-  if (rebooted.length === 0) return hasTried ? '' : 'No hypervisor was rebooted.';
+  if (rebooted.length === 0)
+    return !hasTried && listShortfall(night, facts).length > 0 ? 'No hypervisor was rebooted.' : '';
   const [was, is] = rebooted.length === 1 ? ['was', 'is'] : ['were', 'are'];
   const gains = rebooted.map((name) => fleet?.gains[name]);
   const updates = [...new Set(gains.map((gain) => gain?.update))];

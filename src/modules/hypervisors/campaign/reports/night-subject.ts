@@ -73,7 +73,7 @@ function nameOpenMatter(
 ): Wordings | undefined {
   const names = [...new Set([...listTroubled(incidents), ...namesIn(urgent), ...known])];
   if (names.length > 0) return sayOf(names, ['needs attention', 'need attention']);
-  return incidents?.items.length ? ['Stopped work needs attention'] : undefined;
+  return incidents?.items.length ? ['Action needed: a stop is in force'] : undefined;
 }
 
 function summarizeWork(night: CampaignResult, facts: MorningFacts, { waiting }: SortedObstacles): string {

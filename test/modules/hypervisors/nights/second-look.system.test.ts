@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { summarized } from '../../../../src/core/reports/summarize.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
@@ -342,7 +343,8 @@ it("tells the cause of a failure once in status, and does not call it last night
   const site = await openSite({ hosts: [], maxFailed: 1 });
   site.world.state.faults.reboots.hv1 = 'less memory';
   const count = async (words: string) =>
-    JSON.stringify((await site.status()).sections).split(words).length - 1;
+    JSON.stringify(summarized({ headline: '', sections: (await site.status()).sections })).split(words)
+      .length - 1;
 
   await site.pass(2 * HOUR_MS);
   expect([await count('was rebooted into'), await count('hv1 failed. ')]).toEqual([1, 1]);

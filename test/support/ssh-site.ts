@@ -12,10 +12,10 @@ export async function openSshSite(
   env: Readonly<Record<string, string>> = {},
 ): Promise<Site> {
   const site = await openSite({ env });
-  const { user, userKeyFile, port } = servers[0]!;
+  const { user, userKeyFile } = servers[0]!;
   for (const other of servers.slice(1)) copyFileSync(`${userKeyFile}.pub`, `${other.userKeyFile}.pub`);
   mkdirSync(join(site.dir, 'jobs'));
-  site.write('known_hosts', servers.map((one) => `[127.0.0.1]:${one.port} ${one.hostKey}\n`).join(''));
+  site.write('known_hosts', servers.map(({ port, hostKey }) => `[127.0.0.1]:${port} ${hostKey}\n`).join(''));
   site.write(
     'nightshift.yaml',
     stringify({
@@ -24,7 +24,7 @@ export async function openSshSite(
       jobsDir: 'jobs',
       http: { listen: '127.0.0.1:0' },
       operators: { mail: ['ops@example.org'] },
-      ssh: { user, port, key: `file:${userKeyFile}`, knownHosts: 'known_hosts' },
+      ssh: { user, key: `file:${userKeyFile}`, knownHosts: 'known_hosts' },
       inventories: { site: { file: 'hosts.yaml' } },
       ...settings,
     }),

@@ -34,7 +34,7 @@ function describeInterval({ minutes, hours }: CronTimes): string | undefined {
 function describeWeekdays(fromSunday: readonly number[]): string {
   const days = fromSunday.map((day) => day || 7).toSorted((a, b) => a - b);
   const names = days.map((day) => capitalised(WEEKDAYS[day % 7]!));
-  const isRange = days.length > 2 && days.at(-1)! - days[0]! === days.length - 1;
+  const isRange = days.length > 2 && days.every((day, i) => day - i === days[0]);
   return isRange ? `${names[0]}–${names.at(-1)}` : names.join(', ');
 }
 

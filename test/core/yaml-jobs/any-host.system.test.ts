@@ -26,6 +26,8 @@ beforeAll(async () => {
     [sshd],
     {
       jobs: { job: { armed: true }, other: { armed: true } },
+      // A host that is in no inventory has this port.
+      ssh: { user: sshd.user, port: sshd.port, key: `file:${sshd.userKeyFile}`, knownHosts: 'known_hosts' },
       localCommands: { jobs },
       secrets: {
         a: { from: 'env:TOKEN', jobs },

@@ -98,7 +98,7 @@ it.each(releasesWith('slow-boot'))(
     const allClear = { subject: expect.stringContaining('hv12 is back in service') };
     expect(mails.filter(({ to }) => to.includes(OPERATORS[0]!))).toMatchObject([
       allClear,
-      { subject: expect.stringContaining('1 hypervisor patched') },
+      { text: expect.stringMatching(/hv12 got kernel \S+ and is back in service/) },
     ]);
     expect(mails.filter(({ to }) => !to.includes(OPERATORS[0]!))).toMatchObject([RUNNING, RUNNING]);
   },

@@ -48,24 +48,24 @@ it('keeps overdue servers and a security release in view, with the same numbers 
     patched: [
       /(\d+ of \d+) hypervisors are patched/,
       /Hypervisors ?(\d+ of \d+) patched/,
-      /(\d+ of \d+) hypervisors are patched/,
+      /Done\s+(\d+ of \d+)/,
     ],
-    due: [/The other (\d+)/, /(\d+) planned/, /The other (\d+)/],
+    due: [/The other (\d+)/, /(\d+) planned/, null],
     deadline: [
       /in time for the deadline of (.+?)\./,
       /The deadline of (.+?) should be met/,
-      /in time for the deadline of (.+?)\./,
+      /on time for (\w+ \d+ \w+)/,
     ],
-    finish: [/should be done by (.+?)[.,]/, null, /should be done by (.+?)[.,]/],
-    rebooted: [/rebooted (\d+) hypervisors/, /Hypervisors rebooted ?(\d+)/, /(\d+) were rebooted/],
+    finish: [/should be done by (\w{3})/, null, /.*\b([A-Z][a-z]{2})\w*day night/s],
+    rebooted: [/rebooted (\d+) hypervisors/, /Hypervisors rebooted ?(\d+)/, null],
     stopped: everywhere(/(\w+) servers? w\w+ shut down/),
     tonight: [/should reboot (.+?)\./, /should reboot (.+?)\./, null],
-    emptied: [null, /(\d+) emptied/, /emptied (\d+)/],
-    defragmentation: [null, /with (\d+) migrations/, /with (\d+) migrations/],
-    unpatched: everywhere(/(\d+) (?:servers )?need patching/),
-    overdue: everywhere(/(\d+) are overdue/),
-    escalated: everywhere(/(\d+) unpatched servers were escalated to you/),
-    release: everywhere(/AI Factory (\S+) has security fixes, and is not installed/),
+    emptied: [null, /(\d+) emptied/, null],
+    defragmentation: [null, /with (\d+) migrations/, null],
+    unpatched: inViews(/(\d+) (?:servers )?need patching/),
+    overdue: inViews(/(\d+) are overdue/),
+    escalated: inViews(/(\d+) unpatched servers were escalated to you/),
+    release: inViews(/AI Factory (\S+) has security fixes, and is not installed/),
   };
   for (const [name, patterns] of Object.entries(numbers)) {
     const found = [status, firstPage, latestMail].flatMap((text, i) =>
@@ -73,13 +73,22 @@ it('keeps overdue servers and a security release in view, with the same numbers 
     );
     expect([...new Set(found)], name).toEqual([expect.any(String)]);
   }
-  // The page counts the whole night, and the mail each job by itself.
-  const [, ofCampaign, ofDefragmentation] =
-    /(\d+) live migrations.*with (\d+) migrations/s.exec(latestMail) ?? [];
+  // The mail names a few hypervisors instead of counting them.
+  const [rebooted, coming] = latestMail.split('Done').map((part) => part.match(/hv\d+/g));
+  expect(rebooted).toHaveLength(Number(/Hypervisors rebooted ?(\d+)/.exec(firstPage)?.[1]));
+  expect(coming).toHaveLength(Number(/(\d+) planned/.exec(firstPage)?.[1]));
+  // The page counts the whole night, and the mail only its own job.
+  const ofCampaign = /(\d+) live migrations/.exec(latestMail)?.[1];
+  const ofDefragmentation = /with (\d+) migrations/.exec(firstPage)?.[1];
   expect(Number(/Live migrations ?(\d+)/.exec(firstPage)?.[1])).toBe(
     Number(ofCampaign) + Number(ofDefragmentation) || -1,
   );
 });
+
+/** The morning mail leaves the other jobs to their own mails. */
+function inViews(pattern: RegExp): [RegExp, RegExp, null] {
+  return [pattern, pattern, null];
+}
 
 function everywhere(pattern: RegExp): [RegExp, RegExp, RegExp] {
   return [pattern, pattern, pattern];

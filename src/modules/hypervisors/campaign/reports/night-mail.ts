@@ -30,7 +30,7 @@ import { tallyNight } from './night-tally.ts';
 import { campaignSection, pendingUpdateItems } from './report-sections.ts';
 import { areWorthMail, factsOfObstacles, factsOfSection, isDue, rememberFacts } from './standing-facts.ts';
 
-export interface MorningMail {
+interface MorningMail {
   readonly mail: Mail;
   /** What operators will have been told once it is sent. */
   readonly mailed: MailedFacts;

@@ -14,7 +14,7 @@ import { listRebooted } from './night-tally.ts';
 /** With its prefix, a subject then has at most 78 characters. */
 const MAX_LENGTH = 78 - '[nightshift] '.length;
 
-export interface NightVerdict {
+interface NightVerdict {
   readonly subject: string;
   readonly firstLine: string;
   readonly mustAct: boolean;

@@ -124,7 +124,7 @@ it('names the deadline and the error while Keystone refuses the credential', asy
 
   const [warning, ...more] = site.operatorMails.slice(1);
   expect(more).toEqual([]);
-  expect(warning).toMatchObject({ day: 14, subject: expect.stringContaining('deadline of Mon 25 Jan') });
+  expect(warning).toMatchObject({ day: 14, subject: expect.stringContaining('Mon 25 Jan deadline') });
   expect(warning?.text).toMatch(/401[^]*nightshift show reboot-hypervisors/);
   expect((await site.status()).lines.Restarts).toContain('is postponed');
 

@@ -17,6 +17,9 @@ export function kindOf(host: Hypervisor): string {
   return [model ?? byTraits, `${ramGib} GiB`, ...devices].filter(Boolean).join(', ');
 }
 
+/** The label of the kind at a site that has no other. */
+export const ONLY_KIND = 'all hypervisors';
+
 /** Names a kind by what sets it apart from the site's other kinds, such as `512 GiB` or `AMD CPU, A100`. */
 export function labelKind(kind: Hardware, site: readonly Hardware[]): string {
   const parts = [
@@ -25,7 +28,7 @@ export function labelKind(kind: Hardware, site: readonly Hardware[]): string {
     ({ devices }: Hardware) => devices.join(', '),
   ];
   const telling = parts.filter((partOf) => site.some((other) => partOf(other) !== partOf(kind)));
-  if (telling.length === 0) return 'all hypervisors';
+  if (telling.length === 0) return ONLY_KIND;
   return telling.flatMap((partOf) => partOf(kind) || []).join(', ') || 'no passthrough devices';
 }
 

@@ -5,6 +5,7 @@ import { asSentence, beginSentence, capitalised, joinClauses } from '../../../..
 import { onlyPartOf } from '../../../../core/breakers/breakers.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { joinLines, joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { ONLY_KIND } from '../../../openstack/fleet/host-kinds.ts';
 import {
   ALL_REBOOTS,
   announceStop,
@@ -182,14 +183,16 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
   if (record.reason?.code === SERVERS_DOWN)
     return `${name} returns to service by itself once its harmed servers are repaired or deleted.`;
   const finding = asSentence(explainPresentFaults(record, repair));
-  const state = describePlace(failure);
+  const state = describePlace(failure, 'It');
+  // After a finding, "it" would be the unit or the device.
+  const findingAndState = `${finding} ${describePlace(failure, 'The host')}`;
   // Rows of earlier releases lack the time even if there was a reboot.
-  if (record.requestedAt === undefined) return `${subject} has failed. ${finding} ${state}`;
+  if (record.requestedAt === undefined) return `${subject} has failed. ${findingAndState}`;
   const update = `${hasNewKernel(record) && !record.hasBootedOtherKernel ? 'into' : 'for'} ${describeUpdate(record)}`;
   const reboot = reportText`was rebooted ${update} on ${{ day: record.requestedAt }}`;
   if (!isAway(failure))
     return subject === name
-      ? reportText`${name} ${reboot}. ${finding} ${state}`
+      ? reportText`${name} ${reboot}. ${findingAndState}`
       : reportText`${finding} The host ${reboot}. ${state}`;
   const servers =
     hasServersOff && record.reason?.code === CHECKS_FAILED ? record.reason.facts.before : undefined;
@@ -200,10 +203,11 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
   ]);
 }
 
-function describePlace({ record, repair }: HostFailure): string {
-  if (repair?.isEnabled) return 'Somebody has enabled it, so Nova may place new servers on it.';
+function describePlace({ record, repair }: HostFailure, host: 'It' | 'The host'): string {
+  if (repair?.isEnabled)
+    return `Somebody has enabled ${host.toLowerCase()}, so Nova may place new servers on it.`;
   const isEmpty = record.requestedAt !== undefined && !record.hasStoppedServers;
-  return isEmpty ? 'It is empty and disabled.' : 'It is still disabled.';
+  return `${host} is ${isEmpty ? 'empty and' : 'still'} disabled.`;
 }
 
 function adviseOnFailure(failure: HostFailure): string {
@@ -287,7 +291,8 @@ function describeReach(stop: NamedStop, kindLabels: NonNullable<Incident['kindLa
   if (stop.name === ALL_REBOOTS) return '';
   if (imageOfBreaker(stop.name)) return ', so no server is migrated to a host with that image';
   const kind = onlyPartOf(stop);
-  return kind === undefined ? '' : ` on hosts of the kind "${kindLabels[kind] ?? kind}"`;
+  const label = kind && (kindLabels[kind] ?? kind);
+  return label === undefined || label === ONLY_KIND ? '' : ` on hosts of the kind "${label}"`;
 }
 
 /** These codes and facts are part of the JSON. */

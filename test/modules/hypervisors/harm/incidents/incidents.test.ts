@@ -149,7 +149,9 @@ it('tells what has failed, offers the repair first, and leaves rare remedies to 
 
 it('gives each host of an item a line', () => {
   expect(print({ failures: ['hv1', 'hv2'].map(failedChecks) }).slice(0, 2)).toEqual([
-    expect.stringMatching(/^hv1 and hv2 {2}hv1 was rebooted .* has failed\. It is empty and disabled\.$/),
+    expect.stringMatching(
+      /^hv1 and hv2 {2}hv1 was rebooted .* has failed\. The host is empty and disabled\.$/,
+    ),
     expect.stringMatching(/^ {13}hv2 was rebooted /),
   ]);
 });

@@ -30,6 +30,8 @@ interface Story {
   };
   /** A stop that earlier releases did not open. It comes in the first night, with its alarm, as the upgrade guide says. */
   readonly newStop?: { readonly name: string; readonly since: string };
+  /** A mail to operators that this version sends on another of the days after the upgrade. */
+  readonly movedMail?: { readonly from: number; readonly to: number; readonly since: string };
 }
 
 function offer({ world }: Site, kernel: string): void {
@@ -104,6 +106,8 @@ const STORIES: Story[] = [
     options: { owners: { ask: true }, waitPollSeconds: 3600 },
     play: withPolicy('ask', 3),
     reached: { disabled: ['hv4'], mailsToOwners: 2 },
+    // The deadline comes to be at risk when the owner's time ends, and that warning replaces the weekly reminder.
+    movedMail: { from: 6, to: 4, since: '0.10.0' },
   },
   {
     state: 'an announced restart',
@@ -188,6 +192,9 @@ describe.each(releasesFrom('0.9.0'))(
           stops: [...day.stops, ...newStop],
           mailed: i === 0 && newStop.length > 0 ? [OPERATORS, ...day.mailed] : day.mailed,
         }));
+        const { movedMail } = story;
+        if (movedMail && isLater(movedMail.since, release))
+          expected[movedMail.to]!.mailed.unshift(expected[movedMail.from]!.mailed.shift()!);
         const days = await watch(upgraded);
         const subjects = listMails(upgraded).map(
           ({ at, subject }) => `${new Date(at).toISOString()} ${subject}`,

@@ -32,4 +32,6 @@ export type PlanObstacles = {
 export type ObstacleAges = {
   /** When each obstacle was first seen, by `obstacleKey`. */
   readonly since: Readonly<Record<string, EpochMs>>;
+  /** The latest night whose mail named this hypervisor, as in `2026-11-24`. Only earlier releases wrote it. */
+  readonly reportedOn?: string;
 };

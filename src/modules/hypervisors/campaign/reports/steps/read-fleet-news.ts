@@ -32,16 +32,26 @@ export async function readFleetNews(
       const replies = (await newReplies(scope)).filter(({ topic }) => topic === 'reboot');
       const recent = replies.filter(({ at }) => at > view.now - NEW_REPLY_MS);
       const items = replyItems(groupReplies(recent), view.zone);
+      const mailed = await readMailedFacts(scope);
       return {
         progress: listProgress(view, { troubled: listTroubled(incidents), held: incidents?.explained ?? [] }),
         gains: Object.fromEntries(rebooted.map((name) => [name, findGain(view, name)])),
         replies: firstItems(items, REPLIES_SHOWN, { command: 'nightshift replies' }) ?? items,
         replyIds: replies.map(({ id }) => id),
-        mailed: await readMailedFacts(scope),
+        mailed,
+        namedEarlier: Object.keys(mailed).length === 0 ? listNamedEarlier(view) : undefined,
       };
     }),
   );
   return read.ok ? read.value : undefined;
+}
+
+function listNamedEarlier({ observed }: FleetView): Record<string, string> {
+  return Object.fromEntries(
+    [...observed].flatMap(([name, { obstacleAges }]) =>
+      obstacleAges?.reportedOn === undefined ? [] : [[name, obstacleAges.reportedOn]],
+    ),
+  );
 }
 
 function findGain({ observed, hypervisors }: FleetView, name: string): Gain {

@@ -23,6 +23,7 @@ import {
   listObstacleItems,
   namesIn,
   type Obstructed,
+  waitingItem,
 } from '../outlook/fleet/obstructed.ts';
 import { isClaimed, listClaimItems } from '../outlook/fleet/read-incidents.ts';
 import { summarizeRollout } from '../outlook/fleet/rollouts.ts';
@@ -40,10 +41,10 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   const seenAt = hypervisors[0]?.seenAt;
   const { atNight, byDay } = await readLatestWork(context, view);
   const isDryRun = hasOnlyDryRuns(view.campaignTimetable);
-  const { isAnnounced, areAll } = judgeRestartsOfRun(view);
+  const isAnnounced = areRestartsOfRunAnnounced(view);
   const lines: Line[] = [
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
-    ['Last night', describeLastNight(atNight, view)],
+    ['Last night', describeLastNight(atNight, view), hasTouchedAnything(atNight) && 'Last night'],
     ['By day', describeDayWork(byDay)],
     [
       'Tonight',
@@ -52,7 +53,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     ],
     ['Going back', describeWayBack(view)],
     ['Rollout', summarizeRollout(view.rollouts ?? []), isHeldByTrial(view) && 'Rollout'],
-    ['Restarts', describeComingRestarts(view), !(isAnnounced && areAll) && 'Restarts'],
+    ['Restarts', describeComingRestarts(view), !areRestartsRoutine(view) && 'Restarts'],
     [
       'Last check',
       seenAt === undefined ? undefined : reportText`${{ at: seenAt }}.`,
@@ -66,17 +67,26 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   return [{ key: OVERVIEW, items, summary }, waitingSection(view)];
 }
 
-/** Whether the restarts of the next run have all been announced, and whether they are all that are planned. */
-function judgeRestartsOfRun({ tonight, restarts }: FleetView): { isAnnounced: boolean; areAll: boolean } {
+/** Whether the restarts of the next run have all been announced. */
+function areRestartsOfRunAnnounced({ tonight, restarts }: FleetView): boolean {
   const ofRun = new Set(tonight.kind === 'run' ? tonight.hypervisors.flatMap((host) => host.restarts) : []);
   const planned = restarts.flatMap(({ servers }) => servers);
   const announced = planned.filter(({ name }) => ofRun.has(name));
-  return {
-    isAnnounced:
-      new Set(announced.map(({ name }) => name)).size === ofRun.size &&
-      announced.every(({ notifiedAt }) => notifiedAt !== undefined),
-    areAll: announced.length === planned.length,
-  };
+  return new Set(announced.map(({ name }) => name)).size === ofRun.size && announced.every(isNotified);
+}
+
+/** Announced restarts are named on their day. Before that, they need a line only if they explain an idle night, or are held up. */
+function areRestartsRoutine(view: FleetView): boolean {
+  const { tonight, restarts } = view;
+  const isBusy = tonight.kind === 'run' && tonight.hypervisors.length > 0;
+  return (
+    isBusy &&
+    restarts.every(({ hypervisor, servers }) => servers.every(isNotified) && !isClaimed(view, hypervisor))
+  );
+}
+
+function isNotified({ notifiedAt }: { readonly notifiedAt?: unknown }): boolean {
+  return notifiedAt !== undefined;
 }
 
 /** Whether a trial explains why the next run reboots nothing. */
@@ -91,13 +101,15 @@ function isCheckLate(view: FleetView): boolean {
 }
 
 export function waitingSection(view: FleetView): ReportSection {
-  const { items = [], summary } = listObstacleItems(listWaiting(view), view.now, briefItem);
+  const waiting = listWaiting(view);
+  const { items = [] } = listObstacleItems(waiting, view.now, briefItem);
+  const { items: lines = [], summary = lines } = listObstacleItems(waiting, view.now, waitingItem);
   const claimed = listClaimItems(view);
   return {
     key: 'others',
     title: 'Waiting for others',
     items: [...claimed, ...items],
-    ...(summary && { summary: [...claimed, ...summary] }),
+    summary: [...claimed, ...summary],
   };
 }
 
@@ -128,6 +140,13 @@ function describeLastNight(entries: readonly NightEntry[], view: FleetView): str
   // The other lines say what is still to do.
   const failed = summary.notRebooted.filter(({ state }) => state === 'failed');
   return `${nightHeadline({ ...summary, notRebooted: failed })} ${servers} shut down.`;
+}
+
+function hasTouchedAnything(entries: readonly NightEntry[]): boolean {
+  const { rebooted, notRebooted, moves } = summariseNight(entries);
+  return (
+    rebooted.length + Object.keys(moves).length > 0 || notRebooted.some(({ state }) => state === 'failed')
+  );
 }
 
 function isNightUnderWay({ campaignTimetable: { isRunning, schedule }, now }: FleetView): boolean {

@@ -120,8 +120,8 @@ it('reports an update that nothing installs once, again when it is overdue, and 
 
   expect(await site.subjects()).toEqual([
     'Security updates are at risk of missing the Thu 14 Jan deadline',
-    'Security updates are overdue',
-    'Security updates are overdue',
+    'Security updates are overdue on hv1',
+    'Security updates are overdue on hv1',
   ]);
   const { now, config } = site.context();
   expect(await moduleMetrics(site.engine, now, config)).toContain(

@@ -184,7 +184,8 @@ describe('a suspicion', () => {
 
     expect([site.patched().length, await site.openBreakers()]).toEqual([3, []]);
     expect(site.toOwners()).toEqual([expect.stringContaining('may not be working')]);
-    expect(site.report()).toMatch(/seems to hang .* nothing is stopped for it/);
+    expect(site.report()).toMatch(/^There is nothing to do\..* seems to hang /);
+    expect(await readNightReports(site.engine)).toMatch(/seems to hang .* nothing is stopped for it/);
   });
 
   it('ends when the tunnel is mended, and the night goes on without a command', async () => {

@@ -59,7 +59,9 @@ export function describePassedFault({
   const hosts = [...new Set([...silent, ...watched, ...(isCloudAway ? [] : failed.map(({ name }) => name))])];
   const causes = [
     ...(isCloudAway ? ['requests to OpenStack failed'] : []),
-    ...(hosts.length > 0 ? [`${formatList(hosts, NAMES_SHOWN)} did not answer`] : []),
+    ...(hosts.length > 0
+      ? [`${hosts.length > 3 ? formatCount(hosts.length, 'machine') : formatList(hosts)} did not answer`]
+      : []),
     ...(signStops ? ['signs of life were missing'] : []),
     ...(isUnhealthy && !isCloudAway ? ['a health check failed'] : []),
   ];

@@ -8,12 +8,14 @@ import { judgeDeadline, Outlook } from '../../outlook/deadlines/deadline-outlook
 import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { type HypervisorStatus, needsNoWork, stateName } from '../../outlook/fleet/hypervisor-status.ts';
+import { findOwnersTime } from '../../outlook/fleet/obstructed.ts';
 import { isClaimed } from '../../outlook/fleet/read-incidents.ts';
 import { lastDate } from '../../outlook/forecast/patch-estimate.ts';
 import { nameNightOf, nightOf } from '../../tables/nights.ts';
 
 const NAMES_SHOWN = 3;
 const DONE = 'Done';
+const ASKED = 'Waiting for owners';
 const URGENT = 'Needs attention';
 
 export type ProgressRow = {
@@ -42,12 +44,18 @@ export function listProgress(view: View, affected: Affected): ProgressRow[] {
       labelled.filter(({ row }) => row === undefined),
       view,
     ),
-    ...Array.from(undated, ([label, hosts]) => toRow(label, hosts)),
+    ...Array.from(undated, ([label, hosts]) =>
+      toRow(label, hosts, label === ASKED ? describeOwnersTime(hosts, view) : ''),
+    ),
   ];
 }
 
 export function listUrgent(rows: readonly ProgressRow[]): readonly string[] {
   return rows.find(({ label }) => label === URGENT)?.hypervisors ?? [];
+}
+
+export function listAsked(rows: readonly ProgressRow[]): readonly string[] {
+  return rows.find(({ label }) => label === ASKED)?.hypervisors ?? [];
 }
 
 export function progressSection(rows: readonly ProgressRow[]): ReportSection {
@@ -62,6 +70,7 @@ function chooseRow(host: HypervisorStatus, view: View, { troubled, held }: Affec
   if (isClaimed(view, name)) return label === 'failed' ? 'In repair' : 'Claimed';
   if (mustOperatorsAct({ ...host, names: [name] }, view.now) && !held.includes(name)) return URGENT;
   if (held.includes(name) || obstacles.some(({ code }) => code === 'breaker-open')) return 'Held back';
+  if (findOwnersTime(host) !== undefined) return ASKED;
   return plannedFor === undefined || label === 'in-progress' ? capitalised(stateName(host)) : undefined;
 }
 
@@ -84,13 +93,22 @@ function listComingNights(dated: readonly HypervisorStatus[], view: View): Progr
   });
 }
 
-/** A deadline that is in danger has a warning of its own. A date is named only if all the work precedes it. */
+/** A deadline that is in danger has a warning of its own. It is on time for a date only if all the work precedes that. */
 function describeTimeliness({ dueMachines, now, zone }: View): string {
   const outlook = judgeDeadline(dueMachines, now);
-  if (outlook?.kind !== Outlook.onTrack) return '';
-  const { deadline } = outlook;
+  if (outlook === undefined || outlook.atRisk.length > 0) return '';
+  const { kind, deadline } = outlook;
+  if (kind !== Outlook.onTrack) {
+    const first = Math.min(...dueMachines.map(({ dueAt }) => dueAt));
+    return `; the deadline is ${formatDay(first, zone, now)}`;
+  }
   const finish = lastDate(dueMachines.map(({ estimate }) => estimate)) ?? deadline;
   return `, on time for ${finish > deadline ? 'every deadline' : formatDay(deadline, zone, now)}`;
+}
+
+function describeOwnersTime(hosts: readonly HypervisorStatus[], { now, zone }: View): string {
+  const first = Math.min(...hosts.flatMap((host) => findOwnersTime(host) ?? []));
+  return `, until ${formatDay(first, zone, now)}`;
 }
 
 function toRow(label: string, hosts: readonly HypervisorStatus[], remark = ''): ProgressRow {

@@ -9,6 +9,8 @@ export type IncidentNews = {
   /** The machines of which those items tell all that matters. */
   readonly explained: readonly string[];
   readonly claimed: readonly ReportItem[];
+  /** The headline of the incident that stops the most, if any has stopped something. */
+  readonly stop?: string | undefined;
   readonly wayBack?: string | undefined;
 };
 

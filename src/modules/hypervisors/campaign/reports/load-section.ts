@@ -43,6 +43,10 @@ export function overfillItems(
 ): ReportItem[] {
   const hypervisors = after.overfilled.filter((name) => !before.overfilled.includes(name));
   if (before.isOvercommitted || hypervisors.length === 0) return [];
-  const text = `Servers ${tense === 'past' ? 'now' : 'would'} exceed the physical memory of ${formatList(hypervisors, SHOWN)}. A drain does that only if it has no other way.`;
+  const excess = `exceed the physical memory of ${formatList(hypervisors, SHOWN)}`;
+  const text =
+    tense === 'past'
+      ? `Servers now ${excess}.`
+      : `Servers would ${excess}. A drain does that only if it has no other way.`;
   return [{ code: 'beyond-physical-memory', facts: { hypervisors }, text }];
 }

@@ -7,8 +7,11 @@ import {
   type ReportSection,
   withoutEmptySections,
 } from '../../../../core/reports/report.ts';
-import { describeDoubts } from '../../harm/signs/describe-signs.ts';
+import { withShortTimes } from '../../../../core/reports/short-times.ts';
+import { summarized } from '../../../../core/reports/summarize.ts';
+import { nameDoubts } from '../../harm/signs/describe-signs.ts';
 import { mismatchSection } from '../../options/rule-references.ts';
+import { warningSections } from '../../outlook/deadlines/deadline-news.ts';
 import { keepObstructed, namesIn, type Obstructed } from '../../outlook/fleet/obstructed.ts';
 import type { MailedFacts } from '../../tables/mailed-reminders.ts';
 import { leftOutSection } from '../../updates/install/left-out.ts';
@@ -76,25 +79,31 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
 
   const explained = [...(incidents?.explained ?? []), ...undecided];
   const detailed = [...explained, ...namesIn([...obstacles.urgent, ...obstacles.waiting])];
+  const undone = undoneSection(night, facts, detailed);
+  const outlook = warningSections({ ...facts.deadlines, sections: deadlines.sections }, verdict.firstLine);
   const sections = [
     ...joinAlike([...troubleSections(night, facts), urgentSection(obstacles, night)]),
-    ...(verdict.mustAct ? [...deadlines.sections, ...listFurtherObstacles(facts, night)] : []),
+    ...(verdict.mustAct ? [...outlook, ...listFurtherObstacles(facts, night)] : []),
     {
       key: 'work',
       title: verdict.mustAct ? 'What was done' : undefined,
       text: describeWork(night, facts),
     },
-    // A warning about the standing rule counts the hypervisors itself.
-    progressSection(deadlines.sections.some(({ key }) => key === 'rule') ? [] : (fleet?.progress ?? [])),
-    ...(verdict.mustAct ? [] : deadlines.sections),
+    progressSection(fleet?.progress ?? []),
+    ...(verdict.mustAct ? [] : outlook),
     { key: 'way-back', title: 'Going back', text: incidents?.wayBack },
-    undoneSection(night, facts, detailed),
-    ...joinAlike([waitingSection(obstacles, night), { key: 'remarks', items: listRemarks(night) }, ...notes]),
+    undone,
+    ...joinAlike([
+      waitingSection(obstacles, night, facts),
+      { key: 'remarks', items: listRemarks(night, undone) },
+      ...notes,
+    ]),
     { key: 'replies', title: 'Answers from owners', items: fleet?.replies },
     ...room,
     ...advice,
   ];
-  const report = { headline: verdict.firstLine, sections: withoutEmptySections(sections) };
+  const whole = summarized({ headline: verdict.firstLine, sections: withoutEmptySections(sections) });
+  const report = { ...whole, ...withShortTimes(whole, { zone: night.zone, now: new Date(night.at) }) };
   const { attachments = [] } = facts.deadlines ?? {};
   return {
     mail: {
@@ -130,12 +139,16 @@ function listAdvice(
   ]);
 }
 
-/** Standing facts that ask for nothing. */
-function listNotes({ servers }: CampaignResult, { incidents }: MorningFacts): ReportSection[] {
-  const doubts = describeDoubts(servers?.doubts ?? []);
+/** Standing facts that ask for nothing. The table names the claimed hypervisors. */
+function listNotes({ servers }: CampaignResult, { incidents, fleet }: MorningFacts): ReportSection[] {
+  const doubts = nameDoubts(servers?.doubts ?? []);
+  const inTable = new Set(fleet?.progress.flatMap(({ hypervisors }) => hypervisors));
+  const claimed = incidents?.claimed.filter(
+    ({ subject = '', facts }) => !inTable.has(subject) || facts?.rejectedKernel !== undefined,
+  );
   return withoutEmptySections([
     { key: 'remarks', items: doubts === '' ? [] : [{ text: doubts }] },
-    { key: 'others', title: 'Waiting for others', items: incidents?.claimed },
+    { key: 'others', title: 'Waiting for others', items: claimed },
   ]);
 }
 

@@ -1,6 +1,6 @@
 /** What a night has changed, and what it has left undone, in the words of the morning mail. */
 
-import { formatCount, formatList } from '../../../../common/format.ts';
+import { formatCount } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -117,20 +117,24 @@ export function undoneSection(
     ...(isPlanExpected ? unreached : []),
   ]);
   for (const name of [...told, ...failed.map((outcome) => outcome.name)]) expected.delete(name);
-  const items = listNotRebooted(night).flatMap(({ names, why }) => {
+  // What each hypervisor was told during a stop no longer holds once that has ended.
+  const reasons = night.isStopOver
+    ? [{ names: [...expected], why: night.passedFault ?? 'Failures had stopped the work. That is over.' }]
+    : listNotRebooted(night);
+  const items = reasons.flatMap(({ names, why }) => {
     const hypervisors = names.filter((name) => expected.has(name));
     const code = night.outcomes.find(({ name }) => name === hypervisors[0])?.code;
-    const item = { subject: formatList(hypervisors, 3), code, facts: { hypervisors }, text: asSentence(why) };
+    const item = { subject: nameOrCount(hypervisors), code, facts: { hypervisors }, text: asSentence(why) };
     return hypervisors.length === 0 ? [] : [item];
   });
   return withGroupedEntries({ key: 'undone', title: 'Not rebooted', items });
 }
 
-/** What has happened in this night only, and needs nobody. */
-export function listRemarks(night: CampaignResult): ReportItem[] {
+/** What has happened in this night only, and needs nobody. `undone` may have told of the fault. */
+export function listRemarks(night: CampaignResult, undone: ReportSection): ReportItem[] {
   const { passedFault, servers, announcedServers = [], plan, loadAfter, strainedGroups } = night;
   const sentences = [
-    passedFault,
+    !(night.isStopOver && undone.items?.length) && passedFault,
     announcedServers.length > 0 &&
       `Restart notices were written for ${formatCount(announcedServers.length, 'server')}.`,
     servers?.whyUnknown !== undefined &&

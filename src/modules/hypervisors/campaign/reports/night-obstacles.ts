@@ -9,15 +9,15 @@ import type { DeadlineNews } from '../../outlook/deadlines/deadline-news.ts';
 import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
 import {
-  briefItem,
   keepObstructed,
   listObstacleItems,
   namesIn,
   namesInItem,
   type Obstructed,
+  waitingItem,
 } from '../../outlook/fleet/obstructed.ts';
 import type { CampaignResult } from '../campaign-result.ts';
-import { listUrgent, nameOrCount } from './fleet-progress.ts';
+import { listAsked, listUrgent, nameOrCount } from './fleet-progress.ts';
 import { listTroubled, withoutIncidents } from './incident-news.ts';
 import type { MorningFacts } from './morning-facts.ts';
 import { tallyNight } from './night-tally.ts';
@@ -71,8 +71,15 @@ export function urgentSection({ urgent, known }: SortedObstacles, { at }: Campai
   return campaignSection('attention', known.length === 0 ? summary : [...summary, reminder]);
 }
 
-export function waitingSection({ waiting }: SortedObstacles, { at }: CampaignResult): ReportSection {
-  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, at, briefItem) };
+/** The table says enough of owners who have been asked. */
+export function waitingSection(
+  { waiting }: SortedObstacles,
+  { at }: CampaignResult,
+  { fleet }: MorningFacts,
+): ReportSection {
+  const asked = listAsked(fleet?.progress ?? []);
+  const others = keepObstructed(waiting, (name) => !asked.includes(name));
+  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(others, at, waitingItem) };
 }
 
 /** The night's own obstacles lack those of a controller, and of a hypervisor that it has rebooted or not planned. */
@@ -94,6 +101,8 @@ export function listFurtherObstacles(
 export interface SortedDeadlines {
   /** The subject for the most urgent deadline that is in danger. */
   readonly warning: string | undefined;
+  /** Which machines that deadline is in danger for. */
+  readonly danger: string | undefined;
   /** The subject for a deadline that has just been met. */
   readonly success: string | undefined;
   readonly sections: readonly ReportSection[];
@@ -108,6 +117,7 @@ export function sortDeadlines(news: DeadlineNews | undefined): SortedDeadlines {
   const isPrecaution = ({ key }: ReportSection): boolean => warning === undefined && advice.includes(key);
   return {
     warning,
+    danger: warning && news?.verdicts?.find(({ subject }) => subject === warning)?.dangers.join(' '),
     success: subjects.find((subject) => !warnings.includes(subject)),
     sections: sections.filter((section) => !routine.includes(section.key) && !isPrecaution(section)),
     precautions: sections.filter(isPrecaution),

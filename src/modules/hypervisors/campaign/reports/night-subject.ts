@@ -45,10 +45,18 @@ export function judgeNight(night: CampaignResult, facts: MorningFacts, findings:
       ),
       trouble[0],
     );
+  // A stop is what endangers the deadline, and what operators can end.
+  const stop = facts.incidents?.stop;
+  if (deadlines.warning !== undefined && stop !== undefined)
+    return {
+      subject: withNight([stop, ...(nameOpenMatter(facts, obstacles) ?? [])], facts),
+      firstLine: `Action needed. ${asSentence(stop)}`,
+      mustAct: true,
+    };
   if (deadlines.warning !== undefined)
     return {
       subject: deadlines.warning,
-      firstLine: `Action needed. ${asSentence(deadlines.warning)}`,
+      firstLine: `Action needed. ${deadlines.danger || asSentence(deadlines.warning)}`,
       mustAct: true,
     };
   const open = nameOpenMatter(facts, obstacles);

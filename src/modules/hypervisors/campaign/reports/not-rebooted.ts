@@ -1,7 +1,7 @@
 /** The hypervisors that a campaign did not reboot, with the reasons, for the record of its night. */
 
 import { formatCount } from '../../../../common/format.ts';
-import { joinClauses } from '../../../../common/text/sentence.ts';
+import { capitalised } from '../../../../common/text/sentence.ts';
 import { formatText, joinSentences } from '../../../../core/reports/text.ts';
 import { awaitsRing } from '../../outlook/fleet/hypervisor-status.ts';
 import type { Obstructed } from '../../outlook/fleet/obstructed.ts';
@@ -22,10 +22,7 @@ export function listNotRebooted(night: CampaignResult): NotRebooted[] {
   const { failed, drainFailed, refusedByCheck, obstructed, unreached, overLimit, noLongerObstructed } =
     tallyNight(night);
   const { stopped: whyStopped, limit, zone } = night;
-  const whyUnreached =
-    whyStopped === undefined
-      ? 'The campaign did not reach it'
-      : joinClauses('The campaign stopped', whyStopped);
+  const whyUnreached = whyStopped === undefined ? 'The campaign did not reach it' : capitalised(whyStopped);
   const groups: NotRebooted[] = [
     ...byReason('failed', failed),
     ...byReason('returned', drainFailed),

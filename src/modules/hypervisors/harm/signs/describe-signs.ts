@@ -94,6 +94,10 @@ export function describeLostSigns(suspects: readonly Suspect[]): string {
 /** The line in a report on the suspects that have stopped nothing. */
 export function describeDoubts(doubts: readonly Suspect[]): string {
   if (doubts.length === 0) return '';
+  return `${nameDoubts(doubts)} That is too little to blame the update, so nothing is stopped for it.`;
+}
+
+export function nameDoubts(doubts: readonly Suspect[]): string {
   const ports = doubts.filter(({ suspicion }) => suspicion.isPortUnconfirmed);
   const others = doubts.filter((doubt) => !ports.includes(doubt));
   const names = formatList(
@@ -103,7 +107,6 @@ export function describeDoubts(doubts: readonly Suspect[]): string {
   return [
     others.length > 0 && `${describeSuspects(others)}.`,
     ports.length > 0 && `Neutron shows a port of ${names} as down, which may be out of date.`,
-    'That is too little to blame the update, so nothing is stopped for it.',
   ]
     .filter(Boolean)
     .join(' ');

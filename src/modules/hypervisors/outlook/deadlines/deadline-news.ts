@@ -12,6 +12,12 @@ import { isReminderDue } from '../fleet/reminders.ts';
 import { judgeDeadline } from './deadline-outlook.ts';
 import { type DeadlineTopic, listDeadlineTopics } from './deadline-topics.ts';
 
+/** What a warning says in place of the first item of the section with this key. */
+type Verdict = Pick<DeadlineTopic, 'subject' | 'count'> & {
+  readonly key: string;
+  readonly dangers: readonly string[];
+};
+
 export type DeadlineNews = {
   /** The candidates for the mail's subject, the earliest deadline first. There are none if nothing is new or due. */
   readonly subjects: readonly string[];
@@ -26,6 +32,8 @@ export type DeadlineNews = {
   readonly olderKernels?: ReportSection;
   /** What blocks the hypervisors that are at risk, for a mail whose report does not say so. Absent in earlier journals. */
   readonly obstacles?: readonly ReportSection[];
+  /** Absent in earlier journals. */
+  readonly verdicts?: readonly Verdict[];
   /** The evidence for the fixes that have just been met. */
   readonly attachments: NonNullable<Mail['attachments']>;
   /** A fingerprint of the situation of each deadline. It is stored, so that the next night can tell what has changed. */
@@ -54,11 +62,32 @@ export function findDeadlineNews(
       id === 'patchWithin' && subject === undefined ? section.key : [],
     ),
     advice: advice.map(({ key }) => key),
+    verdicts: topics.flatMap(({ section: { key }, subject, count, dangers }) =>
+      dangers === undefined || (key !== 'rule' && dangers.length === 0)
+        ? []
+        : { key, subject, count, dangers },
+    ),
     olderKernels: olderKernelSection(view.hypervisors),
     obstacles: describeObstaclesToDeadlines(view),
     attachments: newsworthy.flatMap(({ attachments = [] }) => attachments),
     situations: Object.fromEntries(topics.map(({ id, situation }) => [id, situation])),
   };
+}
+
+/** The sections for a mail that begins with `opening`. Each danger is told once, and without the progress of the others. */
+export function warningSections(
+  { sections, verdicts = [] }: Pick<DeadlineNews, 'sections' | 'verdicts'>,
+  opening: string,
+): ReportSection[] {
+  return sections.map((section) => {
+    const index = verdicts.findIndex(({ key }) => key === section.key);
+    if (index < 0) return section;
+    const { count, dangers } = verdicts[index]!;
+    const told = [opening, ...verdicts.slice(0, index).flatMap((earlier) => earlier.dangers)].join(' ');
+    const text = [count, ...dangers.filter((danger) => !told.includes(danger))].filter(Boolean).join(' ');
+    const [progress, ...others] = section.items ?? [];
+    return { ...section, items: text === '' ? others : [{ ...progress, text }, ...others] };
+  });
 }
 
 function isNewsworthy(

@@ -153,6 +153,15 @@ export function describeDeadline(
   return [...sentences, ...describeFinish(machines, present)].join(' ');
 }
 
+/** One sentence for each deadline that has passed or is at risk. */
+export function describeDangers(machines: readonly DueMachine[], present: Present): string[] {
+  return [judgeDeadline(machines, present.now), judgeNextDeadline(machines, present)].flatMap((outlook) =>
+    outlook?.atRisk.length
+      ? describeOutlook(outlook, formatDay(outlook.deadline, present.zone, present.now))
+      : [],
+  );
+}
+
 /** The last machine can be done after the first deadline, if its own is later. */
 function describeOnTrack(machines: readonly DueMachine[], { now, zone }: Present, subject?: string): string {
   const day = (time: EpochMs): string => formatDay(time, zone, now);

@@ -51,7 +51,8 @@ function describeRisks(risks: readonly DeadlineOutlook[], { now, zone }: Present
   const days = risks
     .filter(({ kind }) => kind !== 'overdue')
     .map(({ deadline }) => formatDay(deadline, zone, now));
-  if (days.length === 0) return 'overdue';
+  const { atRisk } = risks[0]!;
+  if (days.length === 0) return atRisk.length === 1 ? `overdue on ${atRisk[0]!.name}` : 'overdue';
   if (risks.length === 1) return `at risk of missing the ${days[0]} deadline`;
   return `${days.length < risks.length ? 'overdue, and ' : ''}at risk of missing ${formatList(days)}`;
 }

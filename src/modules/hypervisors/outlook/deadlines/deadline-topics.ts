@@ -11,10 +11,16 @@ import type { DeadlineReport } from '../../tables/deadlines.ts';
 import type { FleetView } from '../fleet/fleet-view.ts';
 import { evidenceFiles } from '../required-fixes/evidence-files.ts';
 import { type FixStatus, type HostFix, isMet } from '../required-fixes/fix-evidence.ts';
-import { fixPath, fixSection, fixSubject, summarizeFix } from '../required-fixes/fix-report.ts';
+import {
+  fixPath,
+  fixSection,
+  fixSubject,
+  summarizeFix,
+  summarizeProtection,
+} from '../required-fixes/fix-report.ts';
 import { ruleItems, SHOW_RULE, summarizeRule } from '../standing-rule/rule-report.ts';
 import type { RuleStatus } from '../standing-rule/rule-status.ts';
-import { countMachines, type DueMachine, describeDeadline } from './deadline-outlook.ts';
+import { countMachines, type DueMachine, describeDangers, describeDeadline } from './deadline-outlook.ts';
 import { assessRisk, type DeadlineRisk } from './deadline-risk.ts';
 
 /** A deadline that was given with the option `by`. */
@@ -24,6 +30,10 @@ type ManualDeadline = FleetView['manualDeadlines'][number];
 export interface DeadlineTopic extends DeadlineRisk {
   readonly id: string;
   readonly section: ReportSection;
+  /** A sentence for each due date in danger. Absent unless the first item of the section is about progress. */
+  readonly dangers?: readonly string[];
+  /** The few words on progress that a warning keeps. */
+  readonly count?: string;
   /** A deadline without work left is reported only once. */
   readonly isFinished?: boolean;
   readonly attachments?: NonNullable<Mail['attachments']>;
@@ -72,6 +82,8 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
       id,
       ...risk,
       situation: [risk.situation, ...latecomers].join(', '),
+      dangers: describeDangers(fix.dueMachines, view),
+      count: summarizeProtection(fix),
       section: { ...section, text: '', items: [{ text, actions }, ...remarks, ...items] },
     };
   }
@@ -157,7 +169,8 @@ function ruleTopic(rule: RuleStatus, view: FleetView): DeadlineTopic {
     { text: summarizeRule(rule, view), actions: [SHOW_RULE] },
     ...ruleItems(rule, unexplained, view),
   ];
-  const topic = { id: 'patchWithin', section: { key: 'rule', title: 'Security updates', items } };
+  const section = { key: 'rule', title: 'Security updates', items };
+  const topic = { id: 'patchWithin', section, dangers: describeDangers(rule.dueMachines, view) };
   const risk = assessRisk(
     'Security updates are',
     rule.dueMachines.filter((machine) => !isJustBackFromRepair(machine, view)),
@@ -169,9 +182,4 @@ function ruleTopic(rule: RuleStatus, view: FleetView): DeadlineTopic {
     situation: 'unknown',
     subject: `Security updates are unknown on ${countMachines(unexplained)}`,
   };
-}
-
-/** Leaves the counts and the verdict out of the section of the standing rule. */
-export function withoutProgress(section: ReportSection): ReportSection {
-  return section.key === 'rule' ? { ...section, items: section.items?.slice(1) } : section;
 }

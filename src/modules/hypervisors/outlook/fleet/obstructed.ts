@@ -355,6 +355,29 @@ export function briefItem(group: Obstructed, now: EpochMs): ReportItem {
   return (item.actions?.length ?? 0) > 1 ? { ...item, actions: [why] } : item;
 }
 
+/** When the first owner's time is up. Undefined unless only owners who have been asked are in the way. */
+export function findOwnersTime(group: Pick<Obstructed, 'obstacles'>): EpochMs | undefined {
+  const lasting = group.obstacles.filter(({ who }) => who !== 'nobody');
+  const times = lasting.flatMap(({ ownerHasUntil }) => ownerHasUntil ?? []);
+  return times.length > 0 && times.length === lasting.length ? Math.min(...times) : undefined;
+}
+
+/** While owners have time, one line says enough. `why` has the causes and the owners' commands. */
+export function waitingItem(group: Obstructed, now: EpochMs): ReportItem {
+  const item = briefItem(group, now);
+  const day = findOwnersTime(group);
+  if (day === undefined) return item;
+  const servers = new Set(
+    group.obstacles.flatMap(({ ownerHasUntil, server }) => (ownerHasUntil && server?.name) || []),
+  );
+  const owners = servers.size === 1 ? `The owner of ${formatList([...servers])} has` : 'The owners have';
+  return {
+    ...item,
+    text: reportText`${owners} been asked. After ${{ day }}, an operator must act.`,
+    actions: [],
+  };
+}
+
 /** Obstacles that follow each other with the same next step share it. */
 export function describeObstacles(obstacles: readonly HypervisorObstacle[]): ReportText[] {
   const merged = mergeAlike(obstacles);

@@ -238,7 +238,7 @@ export function listClaimItems(view: FleetView): ReportItem[] {
     return {
       subject: name,
       code: 'claimed',
-      facts: { hypervisors: [name] },
+      facts: { hypervisors: [name], ...(rejected && { rejectedKernel: rejected }) },
       text: reportText`${state} ${describeClaim(claim)}.${rejected === undefined ? '' : ` It is still running the rejected kernel ${rejected}.`}`,
     };
   });

@@ -69,6 +69,11 @@ export function summarizeFix(fix: FixStatus, view: Present): string {
   ].join(' ');
 }
 
+/** Gives the count alone, for a warning that says the rest. */
+export function summarizeProtection(fix: FixStatus): string {
+  return [asSentence(countPatched(fix, 'it')), ...describeLoss(fix)].join(' ');
+}
+
 function describeLoss({ losing }: FixStatus): string[] {
   return Array.from(
     Map.groupBy(losing, ({ goesForward }) => goesForward),

@@ -375,6 +375,61 @@ describe('a night with failures', () => {
   });
 });
 
+describe('a warning about a deadline', () => {
+  const [subject, danger] = ['Security updates are overdue on hv1', 'The deadline has passed for hv1.'];
+  const deadlines = {
+    ...NO_DEADLINES,
+    subjects: [subject],
+    sections: ['rule', 'fix'].map((key) => ({ key, title: key, items: [{ text: `2 are due. ${danger}` }] })),
+    verdicts: [
+      { key: 'rule', subject, dangers: [danger] },
+      { key: 'fix', count: '1 is patched.', dangers: [danger] },
+    ],
+  };
+
+  it('names the late hypervisor once, in the first line', () => {
+    expect(textOf({}, { deadlines })).toBe(`Action needed. ${danger} fix 1 is patched. `);
+  });
+
+  it('leaves the subject to an incident that has stopped the work', () => {
+    const incidents = { items: [], explained: [], claimed: [], stop: 'All reboots are stopped: hv2 crashed' };
+
+    const { mail } = write({}, { deadlines, incidents })!;
+
+    expect(mail.subject).toBe('[nightshift] All reboots are stopped: hv2 crashed (night of 26 January)');
+    expect(mail.text.split(danger)).toHaveLength(2);
+  });
+});
+
+it('gives one count and one reason for what a stop that has ended has left undone', () => {
+  const passedFault = 'The work was interrupted, because hv1 did not answer. That is over.';
+  const outcomes = [
+    ...ended(Verdict.returnedToService, ['hv1'], { why: 'hv1 cannot be reached' }),
+    ...ended(Verdict.notStarted, names(4, 'next'), { why: 'all reboots are stopped' }),
+  ];
+
+  expect(textOf({ outcomes, passedFault, isStopOver: true })).toBe(
+    `There is nothing to do. Not rebooted 5 hypervisors ${passedFault} `,
+  );
+});
+
+it('says in one line that an owner has been asked, and keeps the deadline in its table', () => {
+  const [obstacle] = stuck('hv1', 'owner').obstacles;
+  const obstacles = [{ ...obstacle!, ownerHasUntil: NOW + 2 * DAY_MS }];
+  const due = { name: 'hv1', dueAt: NOW + 9 * DAY_MS, ownersHaveUntil: NOW + 2 * DAY_MS };
+  const view = {
+    hypervisors: [host('hv1', { label: 'blocked', obstacles })],
+    dueMachines: [{ ...due, estimate: { kind: 'needs-somebody' } as const }],
+    now: NOW,
+    zone: 'UTC',
+  };
+  const fleet = { ...NO_NEWS, progress: listProgress(view, NOT_AFFECTED) };
+
+  expect(textOf({ obstructed: [{ ...stuck('hv1', 'owner'), obstacles }] }, { fleet })).toBe(
+    'There is nothing to do. Done 0 of 1; the deadline is Thu 4 Feb Waiting for owners hv1, until Thu 28 Jan ',
+  );
+});
+
 it('counts the servers that were shut down', () => {
   expect(textOf(ONE_REBOOT, { moves: { migrated: 10, retried: 1, stopped: 2 } })).toContain(
     '11 live migrations succeeded. 2 servers were stopped for a reboot.',

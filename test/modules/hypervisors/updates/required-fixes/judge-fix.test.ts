@@ -198,7 +198,7 @@ describe('the evidence', () => {
     [
       'lacked the fix',
       { ...HOST, installed: [qemu('1:7.2+dfsg-7+deb12u1')] },
-      'fix is overdue',
+      'fix is overdue on =hv1',
       'has passed for',
     ],
   ])(

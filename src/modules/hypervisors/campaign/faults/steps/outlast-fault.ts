@@ -255,6 +255,7 @@ async function withLaterOutcomes<Night extends FinishedCampaign>(
     ...night,
     outcomes: [...earlier, ...outcomes],
     openBreaker: isStopped ? night.openBreaker : undefined,
+    isStopOver: (night.openBreaker !== undefined && !isStopped) || undefined,
     passedFault: night.passedFault ?? passedFault ?? describeRecovered(recovered),
   };
 }

@@ -2,7 +2,7 @@
 
 import type { Context } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
-import { incidentItem } from '../../../harm/incidents/describe-incident.ts';
+import { incidentHeadline, incidentItem } from '../../../harm/incidents/describe-incident.ts';
 import { isInHand } from '../../../harm/incidents/incidents.ts';
 import { listClaimItems, listExplained, readIncidents } from '../../../outlook/fleet/read-incidents.ts';
 import { readViewInStep, stepSource } from '../../../outlook/fleet/steps/read-view.ts';
@@ -20,6 +20,7 @@ export async function readIncidentNews(ctx: Context<unknown>): Promise<IncidentN
       return {
         items: open.map(incidentItem),
         explained: [...listExplained(open, view)],
+        stop: open.filter(({ stops }) => stops.length > 0).map((incident) => incidentHeadline(incident))[0],
         claimed: listClaimItems(view),
         wayBack: describeWayBack(view, (at) => `on ${nameNightOf(nightOf(at, view.zone), view)}`),
       };

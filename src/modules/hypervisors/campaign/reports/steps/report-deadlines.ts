@@ -2,10 +2,14 @@
 
 import type { Context } from '../../../../../core/context.ts';
 import { operatorMail } from '../../../../../core/reports/operator-mail.ts';
-import type { ReportSection } from '../../../../../core/reports/report.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
-import { type DeadlineNews, findDeadlineNews } from '../../../outlook/deadlines/deadline-news.ts';
-import { metSituation, withoutProgress } from '../../../outlook/deadlines/deadline-topics.ts';
+import {
+  type DeadlineNews,
+  findDeadlineNews,
+  warningSections,
+} from '../../../outlook/deadlines/deadline-news.ts';
+import { metSituation } from '../../../outlook/deadlines/deadline-topics.ts';
+import { namesInItem } from '../../../outlook/fleet/obstructed.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { DEADLINE_REPORTS } from '../../../tables/deadlines.ts';
 import { FIX_WATCHES } from '../../../tables/fix-evidence.ts';
@@ -67,6 +71,8 @@ export async function reportDeadlinesOnly(ctx: Context<unknown>, why: WarningOpe
   const [subject] = subjects;
   if (subject !== undefined) {
     const incidents = await readIncidentNews(ctx);
+    const atRisk = new Set(obstacles.flatMap(({ items = [] }) => items.flatMap(namesInItem)));
+    const claimed = incidents?.claimed.filter((item) => namesInItem(item).some((name) => atRisk.has(name)));
     await ctx.mail(
       'report',
       {
@@ -75,8 +81,8 @@ export async function reportDeadlinesOnly(ctx: Context<unknown>, why: WarningOpe
           sections: [
             campaignSection('attention', incidents?.items ?? []),
             ...withoutIncidents(obstacles, incidents),
-            ...(why.judgesDeadlines ? withoutRepeatedVerdict(news) : sections),
-            { key: 'others', title: 'Waiting for others', items: incidents?.claimed },
+            ...(why.judgesDeadlines ? warningSections(news, why.headline) : sections),
+            { key: 'others', title: 'Waiting for others', items: claimed },
             { key: 'remark', text: why.remark ?? '' },
           ],
         }),
@@ -86,9 +92,4 @@ export async function reportDeadlinesOnly(ctx: Context<unknown>, why: WarningOpe
     );
   }
   await recordDeadlineNews(ctx, news, { night, isMailed: subject !== undefined });
-}
-
-/** If the standing rule is the only deadline, the headline is its verdict. */
-function withoutRepeatedVerdict({ sections, situations }: DeadlineNews): readonly ReportSection[] {
-  return Object.keys(situations).length === 1 ? sections.map(withoutProgress) : sections;
 }

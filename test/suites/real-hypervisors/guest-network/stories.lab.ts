@@ -1,12 +1,17 @@
 /**
- * The daemon reboots two hypervisors again and again, without `monitor`. What it says about their guests is compared with
- * the pings of an observer. Each story begins where the previous one has ended, with all guests on one host.
+ * The daemon reboots two hypervisors, without `monitor`. What it says about their guests is compared with the pings of an
+ * observer. Each story has a new installation and new guests, which begin on one host.
  */
-import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import type { Connection } from '../../../../src/core/connections/check.ts';
 import type { RunSummary } from '../../../../src/core/engine/runs/runs.ts';
+import { targetBreaker } from '../../../../src/modules/hypervisors/names/breakers.ts';
 import { newsKey, OWNER_NEWS } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
-import type { Sign } from '../../../../src/modules/hypervisors/tables/signs-of-life.ts';
-import { WATCHED_SERVERS } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
+import type { Sign, SignCheck } from '../../../../src/modules/hypervisors/tables/signs-of-life.ts';
+import {
+  WATCHED_SERVERS,
+  type WatchedServer,
+} from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import type { HiddenFault } from '../../../contract/cloud/guest-signs.ts';
 import { sql } from '../../lab/support/cell.ts';
 import { act, cloud, disabled } from '../../lab/support/cloud.ts';
@@ -15,8 +20,10 @@ import {
   hasEnded,
   nextCampaign,
   OPERATORS,
+  OPTIONS,
   type Site,
   setUpSite,
+  waitForReports,
 } from '../../lab/support/daemon-site.ts';
 import { note, waitUntil } from '../../lab/support/diary.ts';
 import { isSshDown } from '../../lab/support/lab.ts';
@@ -24,98 +31,95 @@ import { type MailKind, ofKind } from '../../lab/support/mail-kinds.ts';
 import { ALICE, BOB, createAffinityGroup } from '../../lab/support/owners.ts';
 import { deleteGuests, migrationsOf } from '../support/guests.ts';
 import { runAsRoot } from '../support/hosts.ts';
-import { createGuests, type Guest, hostOf, listSilent, tell, waitForConsole } from './guests.ts';
+import { createGuests, type Guest, listSilent, tell, waitForConsole } from './guests.ts';
 import { HOSTS, type Host, otherHost, setFault } from './network.ts';
 
 /** A campaign that meets a fault may fail. */
 const AMID_FAULTS = { mayFail: true };
+/** `bare` has no balloon driver, and `busy` pings and writes to its disk. */
+const ALL_GUESTS = ['bare', 'busy', 'idle-1', 'idle-2', 'idle-3', 'paused'] as const;
+const ONE_OF_EACH = ['bare', 'busy', 'idle-1', 'paused'] as const;
 
 let site: Site;
-let running: Guest[];
-let paused: Guest;
-/** At the beginning of a story. */
-let [full, empty]: [Host, Host] = [...HOSTS];
-let beganAt: number;
+/** Alice's guests. */
+let guests: Partial<Record<(typeof ALL_GUESTS)[number], Guest>>;
+/** Only later mails count. */
+let mailsSince: number;
 
-beforeAll(async () => {
-  const guests = await createGuests(ALICE, ['bare', 'busy', 'idle-1', 'idle-2', 'idle-3', 'paused'], {
-    host: full,
-  });
-  ({ paused } = guests);
-  running = Object.values(guests).filter((guest) => guest !== paused);
-  await tell(guests.bare, 'remove the balloon');
-  await tell(guests.busy, 'work');
-  await act(paused.id, 'pause', 'PAUSED');
-  site = await setUpSite({
-    machines: HOSTS,
-    hasNeutron: true,
-    edits: {
-      'jobs.drain-hypervisor': { armed: true },
-      'jobs.reboot-hypervisors.options.waitPollSeconds': 15,
-      'jobs.reboot-hypervisors.options.owners': {
-        ask: true,
-        otherwise: 'restart',
-        noticeHours: 0.01,
-        gatherMinutes: 0,
-      },
-    },
-  });
-});
-
-beforeEach(async ({ task }) => {
+beforeEach(({ task }) => {
   note(`STORY: ${task.name}`);
-  beganAt = Date.now();
-  full = await hostOf(paused);
-  empty = otherHost(full);
+  guests = {};
+  mailsSince = 0;
+  onTestFinished(resetCloud);
 });
 
-afterAll(async () => {
-  await site?.close();
-  for (const host of HOSTS) await setFault(host, 'none');
-  await deleteGuests();
-});
+it('reads the signs with the sudo rules of the manual, and names the rule that is missing', async () => {
+  await begin(['idle-1'], 'kv1');
+  const check = async () => {
+    const { connections }: { connections: Connection[] } = JSON.parse(
+      await site.nightshift('check-config', '--connect', '--hypervisor', 'kv1', '--json'),
+    );
+    return connections.find(({ name }) => name === 'signs of life');
+  };
+  const withRule = await check();
+  expect([withRule?.result, withRule?.fix]).toEqual(['ok', undefined]);
 
-it('reads all signs with the sudo rules of the manual, and names the rule that is missing', async () => {
-  const check = () => site.nightshift('check-config', '--connect', '--hypervisor', full);
-  expect(await check()).toMatch(/ok +signs of life +all signs/);
-
-  await runAsRoot(full, 'sed -i /ovs-vsctl/d /etc/sudoers.d/nightshift');
-  const [rule] = /nightshift ALL=.*ovs-vsctl.*/.exec(await check()) ?? [];
-  await runAsRoot(full, `printf '%s\\n' '${rule}' >>/etc/sudoers.d/nightshift`);
+  await runAsRoot('kv1', 'sed -i /ovs-vsctl/d /etc/sudoers.d/nightshift');
+  const [rule] = /nightshift ALL=.*ovs-vsctl.*/.exec((await check())?.fix ?? '') ?? [];
+  await runAsRoot('kv1', `printf '%s\\n' '${rule}' >>/etc/sudoers.d/nightshift`);
 
   expect(rule).toContain('NOPASSWD');
-  expect(await check()).toMatch(/ok +signs of life +all signs/);
+  expect(await check()).toEqual(withRule);
 });
 
 it('reboots both hosts with no alarm, and sees the signs of every guest that runs', async () => {
+  await begin(ALL_GUESTS, 'kv1');
+
   await Promise.all(HOSTS.map(requireReboot));
   await site.startDaemon();
   for (const host of HOSTS) await waitForReboot(host);
 
   await waitForMail('report');
-  for (const guest of running) expect(await waitForVerdict(guest), guest.name).toBe('alive');
-  expect(await waitForVerdict(paused)).not.toBe('alive');
-  expect(await listGuestsOn(full)).toEqual([]);
+  for (const guest of listRunning())
+    expect(await waitForVerdict(guest), guest.name).toMatchObject({
+      state: 'alive',
+      expected: [...(guest === guests.bare ? [] : ['heartbeat']), 'ports', 'tunnels'],
+    });
+  expect((await waitForVerdict(guests.paused!))?.state).not.toBe('alive');
+  expect(await listGuestsOn('kv1')).toEqual([]);
   expect(listAlarms()).toEqual([]);
-});
-
-it('does not move the paused guest again until it has run', async () => {
-  const answer = await site.nightshift('drain', full, '--reason', 'test', '--exec', 'true').catch(String);
-
-  expect.soft(answer.replaceAll(/\s+/g, ' ')).toContain('paused since its last migration');
   await expectAllWell();
-  expect(await cloud.server(paused.id)).not.toHaveProperty('wasMovedWhilePaused');
 });
 
+it('does not move a paused guest again until it has run', async () => {
+  await begin(['paused'], 'kv1');
+  const { id } = guests.paused!;
+  await act(id, 'os-migrateLive', 'PAUSED', { host: 'kv2', block_migration: 'auto' });
+
+  await requireReboot('kv2');
+  await site.startDaemon();
+  await nextCampaign(site);
+
+  expect(await site.obstaclesOf('kv2')).toEqual(['moved-while-paused']);
+  expect(await migrationsOf(id)).toEqual(['completed to kv2']);
+
+  await expectPausedGuestWell();
+  await waitForReboot('kv2');
+
+  expect(await migrationsOf(id)).toEqual(['completed to kv2', 'completed to kv1']);
+  await expectPausedGuestWell();
+});
+
+// The tunnels break on the host that is no gateway, because the contract breaks those of the other.
 it.for([
-  ['tunnels break', 'tunnels'],
-  ['guests lose port', 'ports'],
+  ['tunnels break', 'tunnels', 'kv2'],
+  ['guests lose port', 'ports', 'kv1'],
 ] as const)(
   'stops after one guest if %s, and goes on without a command once that is mended',
-  async ([fault, sign]) => {
-    const victim = await expectStopAfterOneGuest(fault, sign);
+  async ([fault, sign, full]) => {
+    const victim = await expectStopAfterOneGuest(full, fault, sign);
 
-    await setFault(empty, 'none');
+    await setFault(otherHost(full), 'none');
     await waitForReboot(full);
 
     expect(listAlarms()).toEqual(['suspicion', 'end-of-suspicion']);
@@ -124,33 +128,48 @@ it.for([
   },
 );
 
-it('raises no alarm in thirty further migrations', async () => {
-  const before = await countMigrations();
+it('stops after one guest if guests hang, and leaves that guest alone', async () => {
+  const victim = await expectStopAfterOneGuest('kv1', 'guests hang', 'heartbeat');
 
-  for (const host of [full, empty, full, empty, full]) await drain(host);
+  await site.nightshift('stop', 'reboot-hypervisors');
+  expect((await waitForMail('report')).text).toContain(victim);
+  await nextCampaign(site, AMID_FAULTS);
+
+  expect([await listGuestsOn('kv2'), await listSilent(listRunning())]).toEqual([[victim], [victim]]);
+  expect(await needsReboot('kv1')).toBe(true);
+});
+
+it('raises no alarm in thirty migrations', async () => {
+  await begin(ALL_GUESTS, 'kv1');
+  await site.startDaemon();
+
+  for (const host of ['kv1', 'kv2', 'kv1', 'kv2', 'kv1'] as const) await drain(host);
   await nextCampaign(site);
 
-  expect((await countMigrations()) - before).toBe(30);
+  expect(await countMigrations()).toBe(30);
   expect(listAlarms()).toEqual([]);
   await expectAllWell();
 });
 
 it('does not call a guest running that stays in its initramfs, and does not keep its host out of service', async () => {
+  const host = 'kv1';
   const group = await createAffinityGroup(BOB);
-  const { sound, stuck } = await createGuests(BOB, ['sound', 'stuck'], { host: empty, group });
+  const { sound, stuck } = await createGuests(BOB, ['sound', 'stuck'], { host, group });
   await tell(stuck, 'spoil the next boot');
+  await install();
 
-  await requireReboot(empty);
+  await requireReboot(host);
+  await site.startDaemon();
   // No security update sets a deadline here, so the restart needs consent.
   for (const { name } of [sound, stuck])
     await waitUntil(
       `${name} may be restarted`,
-      () => site.nightshift('approve', empty, name, '--answer', 'yes'),
+      () => site.nightshift('approve', host, name, '--answer', 'yes'),
       // The command is refused until the run has asked.
       { isExpected: () => true },
     );
   await waitForConsole(stuck, 'Cannot use the disk');
-  await waitUntil(`${empty} is enabled`, async () => !(empty in (await disabled())));
+  await waitUntil(`${host} is enabled`, async () => !(host in (await disabled())));
   expect(await listNewsOf(stuck)).not.toContain('not-booted');
   await waitUntil(
     'the owner is told',
@@ -166,22 +185,53 @@ it('does not call a guest running that stays in its initramfs, and does not keep
   expect(await listSilent([sound, stuck])).toEqual(['stuck']);
   expect(await listNewsOf(stuck)).not.toContain('running-again');
   expect(await listNewsOf(sound)).toEqual(['running-again']);
+  await waitForReboot(host);
+});
+
+async function begin(names: readonly (keyof typeof guests)[], host: Host): Promise<void> {
+  guests = await createGuests(ALICE, names, { host });
+  if (guests.bare) await tell(guests.bare, 'remove the balloon');
+  if (guests.busy) await tell(guests.busy, 'work');
+  if (guests.paused) await act(guests.paused.id, 'pause', 'PAUSED');
+  await install();
+}
+
+async function install(): Promise<void> {
+  site = await setUpSite({
+    machines: HOSTS,
+    hasNeutron: true,
+    edits: {
+      'jobs.drain-hypervisor': { armed: true },
+      [`${OPTIONS}.waitPollSeconds`]: 15,
+      [`${OPTIONS}.owners`]: { ask: true, otherwise: 'restart', noticeHours: 0.01, gatherMinutes: 0 },
+    },
+  });
+  // This hook runs first, so the daemon has ended when the cloud is reset.
+  onTestFinished(site.close);
+}
+
+async function resetCloud(): Promise<void> {
+  for (const host of HOSTS) {
+    await waitUntil(`${host} answers`, () => runAsRoot(host, 'rm -f /run/reboot-required'), {
+      isExpected: isSshDown,
+    });
+    await setFault(host, 'none');
+    await cloud.uncordon(host);
+  }
+  await deleteGuests();
+}
+
+/** The empty host is rebooted, and has the fault when the full one is drained. Returns the name of the harmed guest. */
+async function expectStopAfterOneGuest(full: Host, fault: HiddenFault, sign: Sign): Promise<string> {
+  const empty = otherHost(full);
+  await begin(ONE_OF_EACH, full);
+  await requireReboot(empty);
+  await site.startDaemon();
   await waitForReboot(empty);
-});
+  await waitForReports(site, [empty]);
+  expect(listAlarms()).toEqual([]);
+  mailsSince = Date.now();
 
-it('stops after one guest if guests hang, and leaves that guest alone', async () => {
-  const victim = await expectStopAfterOneGuest('guests hang', 'heartbeat');
-
-  await site.nightshift('stop', 'reboot-hypervisors');
-  expect((await waitForMail('report')).text).toContain(victim);
-  await nextCampaign(site, AMID_FAULTS);
-
-  expect([await listGuestsOn(empty), await listSilent(running)]).toEqual([[victim], [victim]]);
-  expect(await needsReboot(full)).toBe(true);
-});
-
-/** The empty host has the fault when the other one is drained. Returns the name of the guest that it has harmed. */
-async function expectStopAfterOneGuest(fault: HiddenFault, sign: Sign): Promise<string> {
   await setFault(empty, fault);
   await requireReboot(full);
   const alarm = await waitForMail('suspicion');
@@ -189,14 +239,15 @@ async function expectStopAfterOneGuest(fault: HiddenFault, sign: Sign): Promise<
   await waitUntil(`${full} is enabled again`, async () => !(full in (await disabled())), AMID_FAULTS);
 
   const [victim = '', ...others] = await listGuestsOn(empty);
-  expect([others, await listSilent(running)]).toEqual([[], [victim]]);
+  expect([others, await listSilent(listRunning())]).toEqual([[], [victim]]);
   for (const name of [victim, empty]) expect(alarm.text).toContain(name);
   expect(
-    await site.row(WATCHED_SERVERS, running.find(({ name }) => name === victim)?.id ?? ''),
+    await site.row(WATCHED_SERVERS, listRunning().find(({ name }) => name === victim)?.id ?? ''),
   ).toMatchObject({
     hypervisor: empty,
     suspicion: { kind: 'not-back', missing: expect.arrayContaining([sign]) },
   });
+  expect(await site.openBreakers()).toContain(targetBreaker(empty));
   expect([await needsReboot(full), await disabled()]).toEqual([true, {}]);
   expect(JSON.stringify(await site.needs())).toContain(victim);
   return victim;
@@ -204,6 +255,7 @@ async function expectStopAfterOneGuest(fault: HiddenFault, sign: Sign): Promise<
 
 /** Its owner lets the paused guest run for a moment, which Nightshift asks for before it moves that guest again. */
 async function expectPausedGuestWell(): Promise<void> {
+  const paused = guests.paused!;
   expect(sql(`select message from nova.instance_faults where instance_uuid = '${paused.id}';`)).toBe('');
   await act(paused.id, 'unpause', 'ACTIVE');
   expect(await listSilent([paused])).toEqual([]);
@@ -212,7 +264,8 @@ async function expectPausedGuestWell(): Promise<void> {
 
 async function expectAllWell(): Promise<void> {
   await expectPausedGuestWell();
-  expect([await listSilent(running), await disabled(), site.mailsTo(ALICE.email)]).toEqual([[], {}, []]);
+  expect(await listSilent(listRunning())).toEqual([]);
+  expect([await disabled(), site.mailsTo(ALICE.email)]).toEqual([{}, []]);
   expect(await site.needs()).toEqual([]);
 }
 
@@ -244,15 +297,17 @@ async function waitForReboot(host: Host): Promise<void> {
 
 /** Waits for the story's first mail of this kind to operators. */
 async function waitForMail(kind: MailKind) {
-  const find = () => ofKind(kind, site.mailsTo(OPERATORS)).find(({ at }) => at > beganAt);
+  const find = () => ofKind(kind, site.mailsTo(OPERATORS)).find(({ at }) => at > mailsSince);
   return await waitUntil(`operators have a mail of the kind ${kind}`, find, AMID_FAULTS);
 }
 
-async function waitForVerdict({ id, name }: Guest): Promise<string> {
-  return await waitUntil(`the signs of ${name} are judged`, async () => {
-    const state = (await site.row(WATCHED_SERVERS, id))?.signs?.state ?? 'none';
-    return state !== 'awaited' && state;
+/** Undefined if the guest had no sign that could be read. */
+async function waitForVerdict({ id, name }: Guest): Promise<SignCheck | undefined> {
+  const { signs } = await waitUntil(`the signs of ${name} are judged`, async () => {
+    const row: Partial<WatchedServer> = (await site.row(WATCHED_SERVERS, id)) ?? {};
+    return row.signs?.state !== 'awaited' && row;
   });
+  return signs;
 }
 
 /** The kinds of what the owner was last told about the restart of this guest, and about harm to it. */
@@ -264,16 +319,22 @@ async function listNewsOf({ id }: Guest): Promise<string[]> {
 }
 
 function listAlarms(): string[] {
-  return site.operatorMails(beganAt).filter((kind) => kind !== 'report');
+  return site.operatorMails(mailsSince).filter((kind) => kind !== 'report');
+}
+
+function listRunning(): Guest[] {
+  return Object.values(guests).filter((guest) => guest !== guests.paused);
 }
 
 /** Alice's guests that libvirt has on the host. */
 async function listGuestsOn(host: Host): Promise<string[]> {
   const ids = await runAsRoot(host, 'virsh list --uuid');
-  return [...running, paused].filter(({ id }) => ids.includes(id)).map(({ name }) => name);
+  return Object.values(guests)
+    .filter(({ id }) => ids.includes(id))
+    .map(({ name }) => name);
 }
 
 async function countMigrations(): Promise<number> {
-  const migrations = await Promise.all([...running, paused].map(({ id }) => migrationsOf(id)));
+  const migrations = await Promise.all(Object.values(guests).map(({ id }) => migrationsOf(id)));
   return migrations.flat().filter((migration) => migration.startsWith('completed')).length;
 }

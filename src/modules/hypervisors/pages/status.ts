@@ -63,7 +63,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   const summary = lines.flatMap(([label, text, subject = label]): ReportItem[] =>
     text && subject ? [{ subject, text }] : [],
   );
-  return [{ key: OVERVIEW, items, summary }, waitingSection(view)];
+  return [{ key: OVERVIEW, items, summary }, waitingForOthersSection(view)];
 }
 
 /** Whether the restarts of the next run have all been announced, and whether they are all that are planned. */
@@ -90,7 +90,7 @@ function isCheckLate(view: FleetView): boolean {
   return isOld || hasMissedScheduledCheck(view);
 }
 
-export function waitingSection(view: FleetView): ReportSection {
+export function waitingForOthersSection(view: FleetView): ReportSection {
   const { items = [], summary } = listObstacleItems(listWaiting(view), view.now, briefItem);
   const claimed = listClaimItems(view);
   return {

@@ -15,14 +15,14 @@ import { hasOnlyDryRuns } from '../options/timetable.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isPlanned } from '../outlook/fleet/hypervisor-status.ts';
 import type { PlannedRun } from '../outlook/fleet/tonight.ts';
-import { waitingSection } from './status.ts';
+import { waitingForOthersSection } from './status.ts';
 
 const COLUMNS = ['Hypervisor', 'Back by', 'To migrate', 'To restart', 'Owners', 'Actions'];
 const HOSTS_SHOWN = 6;
 const SERVERS_SHOWN = 8;
 
 export function waitingCard(visit: Visit): HtmlContent {
-  const { key, title, items = [], summary = items } = waitingSection(visit.overview);
+  const { key, title, items = [], summary = items } = waitingForOthersSection(visit.overview);
   return summary.length > 0 && card(title, reportDetails(visit, { sections: [{ key, items: summary }] }));
 }
 

@@ -17,7 +17,7 @@ import { progressSection } from './fleet-progress.ts';
 import { missingRoomSection } from './missing-room.ts';
 import type { MorningFacts } from './morning-facts.ts';
 import { hasFailure, nameTrouble, troubleSections } from './night-attention.ts';
-import { describeWork, hasNews, listRemarks, listShortfall, undoneSection } from './night-news.ts';
+import { describeWorkOfNight, hasNews, listRemarks, listShortfall, undoneSection } from './night-news.ts';
 import {
   listFurtherObstacles,
   sortDeadlines,
@@ -82,7 +82,7 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
     {
       key: 'work',
       title: verdict.mustAct ? 'What was done' : undefined,
-      text: describeWork(night, facts),
+      text: describeWorkOfNight(night, facts),
     },
     // A warning about the standing rule counts the hypervisors itself.
     progressSection(deadlines.sections.some(({ key }) => key === 'rule') ? [] : (fleet?.progress ?? [])),

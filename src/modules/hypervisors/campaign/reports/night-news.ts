@@ -49,7 +49,7 @@ function isAbout(name: string): (item: ReportItem) => boolean {
 }
 
 /** Beside a server that has gone down, it would mislead to say that migrations succeeded and nothing was shut down. */
-export function describeWork(night: CampaignResult, facts: MorningFacts): string {
+export function describeWorkOfNight(night: CampaignResult, facts: MorningFacts): string {
   const { moves = {}, otherMoves } = facts;
   const servers = night.servers?.lost.length ? '' : describeNightMoves(moves, otherMoves);
   return [describeReboots(night, facts), servers].filter(Boolean).join(' ');

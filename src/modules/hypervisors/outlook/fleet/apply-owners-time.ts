@@ -1,12 +1,21 @@
 /** Gives the deadlines and the obstacles of the fleet the same time from which an operator should act in place of owners. */
 
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
+import type { Present } from '../../../../common/time/instant.ts';
+import type { SiteSettings } from '../../options/site.ts';
+import type { Timetable } from '../../options/timetable.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import { findEndOfOwnersTime } from '../deadlines/owners-time.ts';
-import type { FleetView } from './fleet-view.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
+import type { KindProgress } from './rollouts.ts';
+import type { StoredFacts } from './stored-facts.ts';
 
-type Facts = Pick<FleetView, 'site' | 'observed' | 'campaignTimetable' | 'rollouts' | 'now'>;
+interface Facts extends Pick<Present, 'now'> {
+  readonly site: SiteSettings;
+  readonly observed: ReadonlyMap<string, StoredFacts>;
+  readonly campaignTimetable: Timetable;
+  readonly rollouts: readonly KindProgress[];
+}
 
 /** A machine that is late for another reason as well is not waiting for owners. */
 export function createOwnersTimeAdder(
@@ -29,7 +38,7 @@ export function createOwnersTimeAdder(
 }
 
 /** The plan of a blocked hypervisor does not say whether it will need a notice, so one is assumed. */
-function estimateLead(name: string, { site: { rules }, observed, rollouts = [] }: Facts): number {
+function estimateLead(name: string, { site: { rules }, observed, rollouts }: Facts): number {
   const kind = observed.get(name)?.seen.kind;
   const awaitsTrial = rollouts.some((row) => row.kind === kind && row.state !== 'tried');
   const ringDays = awaitsTrial ? rules.rings.length * rules.ringDays : 0;

@@ -22,7 +22,7 @@ import { isMet } from '../../../../../src/modules/hypervisors/outlook/required-f
 import { describeFix } from '../../../../../src/modules/hypervisors/outlook/required-fixes/fix-report.ts';
 import { describeRule } from '../../../../../src/modules/hypervisors/outlook/standing-rule/rule-report.ts';
 import { deadlineNeeds } from '../../../../../src/modules/hypervisors/pages/needs/deadline-needs.ts';
-import { waitingSection } from '../../../../../src/modules/hypervisors/pages/status.ts';
+import { waitingForOthersSection } from '../../../../../src/modules/hypervisors/pages/status.ts';
 import { leftoverWatch } from '../../../../../src/modules/hypervisors/watch/watch-leftovers.ts';
 import { outdatedCheckWatch } from '../../../../../src/modules/hypervisors/watch/watch-outdated-checks.ts';
 import { crashGuest, crashHost } from '../../../../../src/simulation/cloud/crashes.ts';
@@ -587,7 +587,7 @@ it('says that a disabled host and a claimed one still run the rejected kernel', 
 
   const view = await site.view();
   expect(JSON.stringify((await site.statusOf()).obstacles)).toContain(`on the rejected kernel ${BAD}`);
-  expect(JSON.stringify(waitingSection(view))).toMatch(/hv2.*still running the rejected kernel/);
+  expect(JSON.stringify(waitingForOthersSection(view))).toMatch(/hv2.*still running the rejected kernel/);
   expect(await askWhy(site, 'hv2')).toMatch(/hv2 is planned.*rejected by .*hosts crash/);
   expect(describeWayBack(view)).toContain('and 2 more will need it after going back');
 });

@@ -66,6 +66,7 @@ export function verifyController(
   return verifyBoot(ctx, {
     name,
     expected,
+    isUnrecorded: true,
     backWithinMinutes: ctx.options.backWithinMinutes,
     inspector: (scope) => async (boot) => ({
       checks: [

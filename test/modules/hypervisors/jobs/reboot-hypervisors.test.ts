@@ -15,7 +15,6 @@ import { openProcess, type Worked, type World, work } from '../../../support/run
 const ID = 'reboot-hypervisors~20261124T224100Z';
 const KIM = { by: 'kim', why: 'looked at it' };
 const QUICK = { pollMs: 1, migrateAtLeastSeconds: 20, stopWithinSeconds: 20 };
-const kernels = 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next';
 
 async function create(
   process: TestEngine<Clients>,
@@ -113,8 +112,10 @@ describe('reboot-hypervisors', () => {
     const mails = testBed.sent.slice(before);
     expect(mails).toHaveLength(1);
     expect(mails[0]).toMatchObject({ to: ['ops@example.org'] });
-    expect(mails[0]?.subject).toMatch(/^\[nightshift\] 2 hypervisors rebooted \(night of \d+ \w+\)$/);
-    expect(mails[0]?.text).toContain('Rebooted\n  hv2 and hv1 are back in service.');
+    expect(mails[0]?.subject).toMatch(
+      /^\[nightshift\] 2 hypervisors patched, nothing to do \(night of \d+ \w+\)$/,
+    );
+    expect(mails[0]?.text).toMatch(/hv1 and hv2 got kernel \S+ and are back in service\./);
   });
 
   it('writes a recovery file with undo commands before disabling a hypervisor', async () => {
@@ -151,7 +152,7 @@ describe('reboot-hypervisors', () => {
       headline: '2 hypervisors need a reboot. 1 would be rebooted in this run and 1 is disabled.',
       sheet: {
         columns: ['#', 'hypervisor', 'servers', 'reason', 'drain time', 'GiB to move'],
-        rows: [[1, 'hv1', 2, kernels, '~6 min', 36]],
+        rows: [[1, 'hv1', 2, 'new kernel 6.1.0-28', '~6 min', 36]],
       },
       sections: [
         { key: 'disabled', items: [{ subject: 'hv2', code: 'disabled' }] },
@@ -639,10 +640,8 @@ describe('reboot-hypervisors', () => {
     expect(outcome).toBe('cancelled');
     expect(cloud.state.hosts.hv1).toMatch(/nightshift/);
     expect(run.notes.find(({ subject }) => subject === 'hypervisor hv1')?.verdict).toBe('needs you');
-    const mail = testBed.sent.slice(before).find(({ subject }) => subject.includes('1 needs attention'));
-    expect(mail?.subject).toMatch(
-      /] Campaign cancelled, 1 server went down, 1 hypervisor rebooted, 1 needs attention \(/,
-    );
+    const mail = testBed.sent.slice(before).find(({ subject }) => subject.includes('Action needed'));
+    expect(mail?.subject).toMatch(/] Action needed: 1 server went down \(/);
     expect(mail?.text).toContain('Its run was cancelled and cannot be resumed.');
   });
 
@@ -706,6 +705,7 @@ describe('reboot-hypervisors', () => {
       'plan',
       'check the moved servers',
       'read the incidents',
+      'read the progress',
     ]);
   });
 

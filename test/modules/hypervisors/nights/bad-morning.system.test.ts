@@ -34,7 +34,9 @@ async function openSite(
   await site.reload({ patchWithin: '14d' });
   for (const host of Object.values(site.world.state.hypervisors))
     host.packages = { mirror: { kernel: KERNEL } };
-  const section = async (wanted: string) => (await site.status()).sections.find(({ key }) => key === wanted);
+  /** A simulated daemon registers only when it is asked to. */
+  const status = () => site.engine.reconcile().then(site.status);
+  const section = async (wanted: string) => (await status()).sections.find(({ key }) => key === wanted);
   function print(report: Report): string {
     const view = { zone: 'UTC', width: 100, now: new Date(site.world.now) };
     return renderReport(withShortTimes(summarized(report), view), view).join('\n');
@@ -57,7 +59,7 @@ async function openSite(
       const view = await readView(site.engine, site.asOperator());
       return print((await whyHypervisor(site.engine, name, view))!.report!);
     },
-    printStatus: async () => print({ headline: '', sections: (await site.status()).sections }),
+    printStatus: async () => print({ headline: '', sections: (await status()).sections }),
     async criticalMetric(): Promise<unknown> {
       const values = new Map<string, unknown>();
       const { engine, now, config } = site.asOperator();
@@ -123,6 +125,22 @@ it('the alarm does not say that a host is away if only its compute service is', 
   expect(alarm?.subject).toContain('a service is down on hv1');
   expect(alarm?.text).toMatch(/nova-compute, is down.*answers over SSH.*nightshift resume hv1/s);
   expect(alarm?.text).not.toContain('management network');
+});
+
+it('shows a failing check while it is repeated', async () => {
+  const site = await openSite();
+  site.faults.reboots.hv1 = 'failed unit';
+  await site.skip(50 * MINUTE_MS);
+  const { runs } = site.engine;
+  const { id } = (await runs.open()).find(({ job }) => job === 'reboot-hypervisor')!;
+  const findNote = async () => (await runs.get(id))?.notes.find(({ subject }) => subject === 'checks of hv1');
+
+  expect(await findNote()).toMatchObject({
+    verdict: 'waits',
+    why: 'for its checks to pass. The unit openvswitch-switch.service has failed.',
+  });
+  await site.skip(HOUR_MS);
+  expect((await findNote())?.verdict).not.toBe('waits');
 });
 
 it('a stop by failed migrations has one alarm, with the item that status shows', async () => {

@@ -12,7 +12,7 @@ import type { ReportItem } from '../../../../core/reports/report.ts';
 import { ALL_REBOOTS, kernelOfBreaker, LIVE_MIGRATION, targetOfBreaker } from '../../names/breakers.ts';
 import { CHECKS_FAILED } from '../../names/reason.ts';
 import { describeUpdate, hasUpdate } from '../../names/update.ts';
-import { explainPresentFailure } from '../../obstacles/describe-outcome.ts';
+import { explainPresentFaults } from '../../obstacles/describe-outcome.ts';
 import type { Claim } from '../../tables/claims.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { RepairCheck } from '../../tables/repair-checks.ts';
@@ -79,6 +79,8 @@ export interface Incident {
   readonly exposed?: readonly string[];
   /** The machines that are running another kernel, but would boot the stopped one next. */
   readonly wouldBoot?: readonly string[];
+  /** What people read for the kinds to which its stops are limited, by their stored names. */
+  readonly kindLabels?: Readonly<Record<string, string>>;
 }
 
 export interface IncidentFacts {
@@ -145,8 +147,18 @@ export function lacksOnlyServices({ record, repair }: HostFailure): boolean {
 /** It is the same for hosts that have failed in the same way. */
 function symptomOf(failure: HostFailure): string {
   const { name, record, repair, hasServersOff } = failure;
-  const finding = isAway(failure) ? 'away' : explainPresentFailure(record, repair).replaceAll(name, '');
+  const finding = isAway(failure) ? 'away' : explainPresentFaults(record, repair).replaceAll(name, '');
   return JSON.stringify([finding, describeUpdate(record), hasServersOff && name, repair?.isEnabled === true]);
+}
+
+/** The symptom that the failure would have had on an empty host. */
+function symptomWithoutServers(failure: HostFailure): string {
+  const { record } = failure;
+  const reason =
+    record.reason?.code === CHECKS_FAILED
+      ? { ...record.reason, facts: { ...record.reason.facts, before: undefined } }
+      : record.reason;
+  return symptomOf({ ...failure, record: { ...record, reason }, hasServersOff: false });
 }
 
 /** A kernel that a person has rejected needs no further decision. */
@@ -287,14 +299,19 @@ function isCoveredBy({ since }: Claim, trouble: HostTrouble): boolean {
   }
 }
 
-/** Troubles belong together if they share a host, a stop or a drain. Those that stop nothing also do if they are alike. */
+/**
+ * Troubles belong together if they share a host, a stop or a drain. Those that stop nothing also do if they are alike,
+ * and such a failure joins a like one that has caused a stop.
+ */
 function listLinks(trouble: HostTrouble): string[] {
   const links = [`host ${trouble.host}`, ...trouble.stops.map((name) => `stop ${name}`)];
   const isFromDrain =
     trouble.kind === 'lost' ||
     (trouble.kind === 'failed' && trouble.failure.record.requestedAt === undefined);
   if (isFromDrain && isChildRun(trouble.run)) links.push(`drain ${trouble.run}`);
-  return trouble.stops.length > 0 || trouble.claim !== undefined ? links : [...links, likenessOf(trouble)];
+  if (trouble.claim !== undefined) return links;
+  if (trouble.stops.length === 0) return [...links, likenessOf(trouble)];
+  return trouble.kind === 'failed' ? [...links, symptomWithoutServers(trouble.failure)] : links;
 }
 
 /** Troubles with the same likeness are told in one sentence. */

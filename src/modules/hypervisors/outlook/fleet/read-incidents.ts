@@ -1,7 +1,7 @@
 /** Reads the incidents of the fleet, each with the machines that wait for it and with its deadline. */
 
 import { once } from '../../../../common/once.ts';
-import { BREAKERS, resetCommand } from '../../../../core/breakers/breakers.ts';
+import { BREAKERS, onlyPartOf, resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { ReportItem } from '../../../../core/reports/report.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { kernelBreaker, runsAccused } from '../../harm/breakers/reboot-breakers.ts';
@@ -32,6 +32,7 @@ import { LOST_SERVERS, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
 import { findOpenBreaker } from './current-reasons.ts';
 import type { FleetView } from './fleet-view.ts';
 import type { HypervisorStatus, MachineStatus } from './hypervisor-status.ts';
+import { labelStoredKind } from './kind-labels.ts';
 import { needsSomebody } from './obstacles.ts';
 import { obstructedItem } from './obstructed.ts';
 import { findRejectedKernel } from './stopped-kernel.ts';
@@ -70,10 +71,15 @@ export function withConsequences(incident: Incident, view: FleetView, machines: 
       ? name
       : [],
   );
-  return withWaiting(withExposed(incident, runningIt), view);
+  const kinds = incident.stops.flatMap((stop) => onlyPartOf(stop) ?? []);
+  const kindLabels = Object.fromEntries(kinds.map((kind) => [kind, labelStoredKind(kind, view.observed)]));
+  return { ...withWaiting(withExposed(incident, runningIt), view), kindLabels };
 }
 
-/** The machines of which the incidents tell all that matters: their own, and those that only wait for a stop. */
+/**
+ * The machines of which the incidents tell all that matters: their own, and those that wait for a stop, unless an operator
+ * has something else to do for them. No owner can help a stopped machine by clearing it.
+ */
 export function listExplained(incidents: readonly Incident[], view: FleetView): Set<string> {
   const waiting = new Set(incidents.flatMap((incident) => incident.waiting ?? []));
   // The hosts of an image's harmed guests may not have had their own turn yet.
@@ -82,16 +88,28 @@ export function listExplained(incidents: readonly Incident[], view: FleetView): 
   );
   const isHeld = ({ name, obstacles }: MachineStatus): boolean =>
     waiting.has(name) || (named.includes(name) && obstacles.some(({ code }) => code === 'breaker-open'));
+  const followsFromStop = (name: string, code: string): boolean =>
+    FROM_STOPS.has(code) || (code === 'capacity-missing' && lacksRoomOf([...named, ...waiting], name, view));
   const onlyWaiting = [...view.hypervisors, ...view.controllers]
     .filter(isHeld)
-    .filter(({ obstacles }) => obstacles.every(({ code, who }) => who === 'nobody' || FROM_STOPS.has(code)));
+    .filter(({ name, obstacles }) =>
+      obstacles.every(({ code, who }) => who !== 'operator' || followsFromStop(name, code)),
+    );
   const outOfOrder = incidents
     .flatMap(({ troubles }) => troubles)
     .filter((trouble) => hasDisabledHost(trouble) || !(trouble.isOver || 'servers' in trouble));
   return new Set([...listTroubledHosts(outOfOrder), ...onlyWaiting.map(({ name }) => name)]);
 }
 
-const FROM_STOPS = new Set(['breaker-open', 'no-safe-target']);
+const FROM_STOPS = new Set(['breaker-open', 'no-safe-target', 'out-of-reach']);
+
+/** Whether the hypervisor's servers lack room while suitable hosts are out of service, all of which are among `hosts`. */
+function lacksRoomOf(hosts: readonly string[], name: string, { observed }: FleetView): boolean {
+  const missed = (observed.get(name)?.plan?.reasons ?? []).flatMap(({ code, facts }) =>
+    code === 'capacity-missing' ? facts.outOfService : [],
+  );
+  return missed.length > 0 && missed.every((host) => hosts.includes(host));
+}
 
 async function readFailures(
   source: FactSource,
@@ -156,10 +174,8 @@ function listLatestCrashes(
   return [...new Map([...past, ...open].map((crash) => [crash.name, crash])).values()];
 }
 
-function withWaiting(
-  incident: Incident,
-  { hypervisors, controllers, observed, dueMachines }: FleetView,
-): Incident {
+function withWaiting(incident: Incident, view: FleetView): Incident {
+  const { hypervisors, controllers, observed, dueMachines } = view;
   const own = listTroubledHosts(incident.troubles);
   const breakers = Object.fromEntries(incident.stops.map((stop) => [stop.name, stop]));
   const resets = new Set(incident.stops.map(({ name }) => resetCommand(name)));
@@ -177,7 +193,14 @@ function withWaiting(
           ...hypervisors.filter((host) => hasStopAsObstacle(host) || wouldBeStopped(host)),
           ...controllers.filter(hasStopAsObstacle),
         ];
-  const waiting = held.map(({ name }) => name).filter((name) => !own.includes(name));
+  const stopped = held.map(({ name }) => name);
+  const outOfService = resets.size === 0 ? [] : [...own, ...stopped];
+  const withoutRoom = hypervisors.flatMap(({ name, obstacles }) =>
+    obstacles.some(({ code }) => code === 'capacity-missing') && lacksRoomOf(outOfService, name, view)
+      ? name
+      : [],
+  );
+  const waiting = [...new Set([...stopped, ...withoutRoom])].filter((name) => !own.includes(name));
   const wouldBoot = [...hypervisors, ...controllers].flatMap(({ name, stoppedKernel: mark }) =>
     mark?.bootsNext && !mark.isRunning && kernelBreaker(mark.kernel) in breakers ? name : [],
   );
@@ -221,6 +244,6 @@ export function listClaimItems(view: FleetView): ReportItem[] {
   });
 }
 
-export function isClaimed({ claims = {}, now }: FleetView, name: string): boolean {
+export function isClaimed({ claims = {}, now }: Pick<FleetView, 'claims' | 'now'>, name: string): boolean {
   return currentClaim(claims, name, now) !== undefined;
 }

@@ -15,13 +15,14 @@ import { whyHypervisor } from '../../../../../src/modules/hypervisors/actions/wh
 import { kernelBreaker } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { followGrubbyCommand } from '../../../../../src/modules/hypervisors/machine/next-boot/pin-commands.ts';
 import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
+import { shortRelease } from '../../../../../src/modules/hypervisors/names/update.ts';
 import { markKernel } from '../../../../../src/modules/hypervisors/outlook/fleet/stopped-kernel.ts';
 import { describeWayBack } from '../../../../../src/modules/hypervisors/outlook/fleet/way-back.ts';
 import { isMet } from '../../../../../src/modules/hypervisors/outlook/required-fixes/fix-evidence.ts';
 import { describeFix } from '../../../../../src/modules/hypervisors/outlook/required-fixes/fix-report.ts';
 import { describeRule } from '../../../../../src/modules/hypervisors/outlook/standing-rule/rule-report.ts';
 import { deadlineNeeds } from '../../../../../src/modules/hypervisors/pages/needs/deadline-needs.ts';
-import { waitingSection } from '../../../../../src/modules/hypervisors/pages/status.ts';
+import { waitingForOthersSection } from '../../../../../src/modules/hypervisors/pages/status.ts';
 import { leftoverWatch } from '../../../../../src/modules/hypervisors/watch/watch-leftovers.ts';
 import { outdatedCheckWatch } from '../../../../../src/modules/hypervisors/watch/watch-outdated-checks.ts';
 import { crashGuest, crashHost } from '../../../../../src/simulation/cloud/crashes.ts';
@@ -114,9 +115,9 @@ it('takes all hosts back in one night, although they lose a required fix', { tag
   expect(JSON.stringify([describeRule(view.rule!, view), await site.mails()])).not.toMatch(
     /remove (that|the) pin|install it|Left on an older/i,
   );
-  const report = (await site.mails()).find(({ subject }) => subject.includes('rebooted'));
+  const report = (await site.mails()).find(({ text }) => text.includes('back in service'));
   expect(report?.text.match(/waiting for a/g)).toHaveLength(1);
-  expect(report?.subject).toContain(`Going back from kernel ${BAD}: 2 hypervisors rebooted`);
+  expect(report?.text).toMatch(/hv1 and hv2 went back to kernel 6\.1\.0-50.*Going back.*was rejected/s);
 });
 
 it('counts the hosts that have yet to go back for each deadline, until a reset', {
@@ -383,12 +384,18 @@ it('marks a host that would boot a stopped kernel, and pins it without a reboot'
   site.world.changed();
   await stop(site, kernelBreaker(BAD));
   await site.dryRun();
-  expect(markKernel(await site.statusOf())).toBe(`${GOOD} (boots the stopped ${BAD} next)`);
+  expect(markKernel(await site.statusOf())).toBe(
+    `${shortRelease(GOOD)} (boots the stopped ${shortRelease(BAD)} next)`,
+  );
 
   await site.goBack();
   await site.night();
 
-  expect([markKernel(await site.statusOf()), site.next(), site.hosts[0]?.boots]).toEqual([GOOD, [GOOD], 0]);
+  expect([markKernel(await site.statusOf()), site.next(), site.hosts[0]?.boots]).toEqual([
+    shortRelease(GOOD),
+    [GOOD],
+    0,
+  ]);
 });
 
 it('reports a withdrawn kernel once, and calls all hosts patched when they are back', async () => {
@@ -580,7 +587,7 @@ it('says that a disabled host and a claimed one still run the rejected kernel', 
 
   const view = await site.view();
   expect(JSON.stringify((await site.statusOf()).obstacles)).toContain(`on the rejected kernel ${BAD}`);
-  expect(JSON.stringify(waitingSection(view))).toMatch(/hv2.*still running the rejected kernel/);
+  expect(JSON.stringify(waitingForOthersSection(view))).toMatch(/hv2.*still running the rejected kernel/);
   expect(await askWhy(site, 'hv2')).toMatch(/hv2 is planned.*rejected by .*hosts crash/);
   expect(describeWayBack(view)).toContain('and 2 more will need it after going back');
 });

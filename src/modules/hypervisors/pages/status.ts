@@ -64,7 +64,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   const summary = lines.flatMap(([label, text, subject = label]): ReportItem[] =>
     text && subject ? [{ subject, text }] : [],
   );
-  return [{ key: OVERVIEW, items, summary }, waitingSection(view)];
+  return [{ key: OVERVIEW, items, summary }, waitingForOthersSection(view)];
 }
 
 /** Whether the restarts of the next run have all been announced. */
@@ -100,7 +100,7 @@ function isCheckLate(view: FleetView): boolean {
   return isOld || hasMissedScheduledCheck(view);
 }
 
-export function waitingSection(view: FleetView): ReportSection {
+export function waitingForOthersSection(view: FleetView): ReportSection {
   const waiting = listWaiting(view);
   const { items = [] } = listObstacleItems(waiting, view.now, briefItem);
   const { items: lines = [], summary = lines } = listObstacleItems(waiting, view.now, waitingItem);

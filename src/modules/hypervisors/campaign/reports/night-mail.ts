@@ -20,7 +20,7 @@ import { progressSection } from './fleet-progress.ts';
 import { missingRoomSection } from './missing-room.ts';
 import type { MorningFacts } from './morning-facts.ts';
 import { hasFailure, nameTrouble, troubleSections } from './night-attention.ts';
-import { describeWork, hasNews, listRemarks, listShortfall, undoneSection } from './night-news.ts';
+import { describeWorkOfNight, hasNews, listRemarks, listShortfall, undoneSection } from './night-news.ts';
 import {
   listFurtherObstacles,
   sortDeadlines,
@@ -87,7 +87,7 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
     {
       key: 'work',
       title: verdict.mustAct ? 'What was done' : undefined,
-      text: describeWork(night, facts),
+      text: describeWorkOfNight(night, facts),
     },
     progressSection(fleet?.progress ?? []),
     ...(verdict.mustAct ? [] : outlook),

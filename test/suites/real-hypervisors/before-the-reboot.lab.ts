@@ -1,12 +1,16 @@
 /** Checks on real hosts before a reboot: whether it is needed, the next kernel, running guests and sudo rules. */
 import { expect, it } from 'vitest';
+import { itemsAbout, type Night } from '../lab/support/campaign.ts';
 import { disabled, migrationOf } from '../lab/support/cloud.ts';
 import { installedKernels, pinKernel, runningKernel } from './support/grub.ts';
 import { createGuest, setSpeed } from './support/guests.ts';
-import { asRoot, bootIdOf, MACHINE, requireReboot } from './support/hosts.ts';
-import { campaign, during, openSite } from './support/operator.ts';
+import { asRoot, bootIdOf, type Host, MACHINE, requireReboot } from './support/hosts.ts';
+import { campaign, checkConnections, during, openSite, statusOf } from './support/operator.ts';
 
-const NO_NEED = 'No hypervisor needs a reboot';
+/** The codes of the obstacles do not tell apart what these tests break. */
+function reportOn(host: Host, { run }: Night): string {
+  return JSON.stringify(itemsAbout(host, run));
+}
 
 /** An installed kernel other than the running one, which GRUB then boots next. */
 async function pinAnotherKernel(): Promise<string> {
@@ -20,16 +24,23 @@ it('reports that no reboot is needed if the running kernel is pinned in GRUB', a
   const site = await openSite();
   await pinKernel(await runningKernel());
 
-  expect((await campaign(site, [MACHINE])).out).toContain(NO_NEED);
+  const { run } = await campaign(site, [MACHINE]);
+
+  expect(run.report).not.toHaveProperty('sheet');
+  expect(await statusOf(site, MACHINE)).toMatchObject({ state: 'up-to-date' });
 });
 
 it('reports the kernel that is pinned in GRUB as the kernel that boots next', async () => {
   const site = await openSite();
   const next = await pinAnotherKernel();
 
-  expect((await campaign(site, [MACHINE])).out).toContain(
-    `kernel ${await runningKernel()} is running, but ${next} boots next`,
-  );
+  await campaign(site, [MACHINE]);
+
+  expect(await statusOf(site, MACHINE)).toMatchObject({
+    state: 'needs-reboot',
+    kernel: await runningKernel(),
+    why: expect.stringContaining(next),
+  });
 });
 
 it('does not guess the pinned kernel if only root can read the GRUB menu', async () => {
@@ -37,7 +48,7 @@ it('does not guess the pinned kernel if only root can read the GRUB menu', async
   await pinAnotherKernel();
   await during(MACHINE, 'chmod 600 /boot/grub/grub.cfg', 'chmod 644 /boot/grub/grub.cfg');
 
-  expect((await campaign(site, [MACHINE])).out).toContain('cat /boot/grub/grub.cfg');
+  expect(reportOn(MACHINE, await campaign(site, [MACHINE]))).toContain('cat /boot/grub/grub.cfg');
 });
 
 it('does not reboot into a truncated initramfs', async () => {
@@ -46,9 +57,9 @@ it('does not reboot into a truncated initramfs', async () => {
   await during(MACHINE, `cp ${file} /root/intact; truncate -s 1M ${file}`, `mv /root/intact ${file}`);
   const boot = await bootIdOf(MACHINE);
 
-  const { out } = await campaign(site, [MACHINE], '--go');
+  const night = await campaign(site, [MACHINE], '--go');
 
-  expect(out).toContain('cannot be unpacked and may have to be rebuilt');
+  expect(reportOn(MACHINE, night)).toMatch(/initramfs.*unpacked/);
   expect(await bootIdOf(MACHINE)).toBe(boot);
   expect(await disabled()).toEqual({});
 });
@@ -64,7 +75,7 @@ it('does not reboot into a kernel that was half installed during the drain', asy
   await during('kv1', 'echo image >/boot/vmlinuz-99.0', 'rm /boot/vmlinuz-99.0');
   await setSpeed(guest, 'kv1', 100);
 
-  expect((await night).out).toMatch(/[Tt]he next kernel, 99\.0, is missing its initramfs/);
+  expect(reportOn('kv1', await night)).toMatch(/99\.0.*initramfs/);
   expect(await bootIdOf('kv1')).toBe(boot);
   expect(await disabled()).toEqual({});
 });
@@ -78,10 +89,11 @@ it('does not treat an error from needs-restarting as a need to reboot', async ()
     'rm -r /usr/bin/needs-restarting ~nightshift/.rpmdb',
   );
 
-  const { out } = await campaign(site, ['kv1']);
+  const night = await campaign(site, ['kv1']);
 
-  expect(out).toContain('needs-restarting failed (exit 1)');
-  expect(out).not.toContain('1 hypervisor needs a reboot');
+  expect(reportOn('kv1', night)).toMatch(/needs-restarting.*exit 1/);
+  expect(night.run.report).not.toHaveProperty('sheet');
+  expect(await statusOf(site, 'kv1')).toMatchObject({ state: 'unknown' });
 });
 
 it('reboots a host for which edpm-ansible has requested a reboot', async () => {
@@ -89,7 +101,12 @@ it('reboots a host for which edpm-ansible has requested a reboot', async () => {
   const requests = '/var/lib/openstack/reboot_required';
   await during('kv1', `mkdir -p ${requests}; touch ${requests}/edpm_kernel`, `rm -r ${requests}`);
 
-  expect((await campaign(site, ['kv1'])).out).toMatch(/[Rr]equested by edpm_kernel/);
+  await campaign(site, ['kv1']);
+
+  expect(await statusOf(site, 'kv1')).toMatchObject({
+    state: 'needs-reboot',
+    why: expect.stringContaining('edpm_kernel'),
+  });
 });
 
 it('does not reboot a host without virsh if it runs a renamed QEMU process that Nova does not know about', async () => {
@@ -104,9 +121,9 @@ it('does not reboot a host without virsh if it runs a renamed QEMU process that 
   );
   const boot = await bootIdOf('kv2');
 
-  const { out } = await campaign(site, ['kv2'], '--go');
+  const night = await campaign(site, ['kv2'], '--go');
 
-  expect(out).toContain('handmade (PID');
+  expect(reportOn('kv2', night)).toContain('handmade (PID');
   expect(await bootIdOf('kv2')).toBe(boot);
   expect(await asRoot('kv2', 'cat /proc/[0-9]*/comm')).toContain('qemu:handmade');
 });
@@ -114,14 +131,20 @@ it('does not reboot a host without virsh if it runs a renamed QEMU process that 
 it('works with the sudo rules from the manual, and names the rules that a host is missing', async () => {
   const site = await openSite();
   const rules = '/etc/sudoers.d/nightshift';
-  const check = async () => (await site.nightshift('check-config', '--connect', '--hypervisor', 'kv1')).out;
+  const check = async () =>
+    Object.fromEntries((await checkConnections(site, 'kv1')).map((one) => [one.name, one]));
+  const missing = (command: string) => ({
+    result: 'failed',
+    fix: expect.stringContaining(`NOPASSWD: ${command}`),
+  });
 
   const complete = await check();
   await during('kv1', `mv ${rules} /root/rules`, `mv /root/rules ${rules}`);
   const lacking = await check();
 
-  expect(complete).toMatch(/ok +libvirt +responds on the host/);
-  expect(complete).toMatch(/ok +right to reboot/);
-  expect(lacking).toMatch(/FAILED +guests .*\n.*NOPASSWD: \/usr\/bin\/virsh list --name/);
-  expect(lacking).toMatch(/FAILED +right to reboot .*\n.*NOPASSWD: \/usr\/bin\/systemctl reboot/);
+  expect(complete).toMatchObject({ libvirt: { result: 'ok' }, 'right to reboot': { result: 'ok' } });
+  expect(lacking).toMatchObject({
+    guests: missing('/usr/bin/virsh list --name'),
+    'right to reboot': missing('/usr/bin/systemctl reboot'),
+  });
 });

@@ -1,5 +1,6 @@
 /** A campaign with default options: a running and a paused guest leave a libvirt host, and the machine boots a pinned kernel. */
 import { expect, it } from 'vitest';
+import { hostsBySection } from '../lab/support/campaign.ts';
 import { act, disabled } from '../lab/support/cloud.ts';
 import { kindOf } from '../lab/support/mail-kinds.ts';
 import { installedKernels, pinKernel, runningKernel } from './support/grub.ts';
@@ -19,7 +20,7 @@ it('drains a libvirt host and reboots it into the default GRUB kernel', async ()
   await act(paused, 'pause', 'PAUSED');
   const boot = await bootIdOf('kv1');
 
-  const { exit, out, err } = await campaign(site, ['kv1', MACHINE], '--go');
+  const { exit, out, err, run } = await campaign(site, ['kv1', MACHINE], '--go');
 
   expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
   expect(await runningKernel()).toBe(pinned);
@@ -29,6 +30,6 @@ it('drains a libvirt host and reboots it into the default GRUB kernel', async ()
   expect([await migrationsOf(running), await migrationsOf(paused)]).toEqual([[COMPLETED], [COMPLETED]]);
   expect(await disabled()).toEqual({});
   expect(site.handback()).toEqual([]);
-  expect(site.mails()).toMatchObject([{ text: expect.stringContaining(MACHINE) }]);
+  expect(hostsBySection(run).rebooted).toEqual(['kv1', MACHINE].toSorted());
   expect(site.mails().map(kindOf)).toEqual(['report']);
 });

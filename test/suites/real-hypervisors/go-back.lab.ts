@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { disabled } from '../lab/support/cloud.ts';
 import { labDir, openrc } from '../lab/support/lab.ts';
 import {
@@ -14,11 +15,12 @@ import {
 } from './support/disks.ts';
 import { installedKernels, runningKernel, versionOf } from './support/grub.ts';
 import { asRoot, bootIdOf, eventually, MACHINE } from './support/hosts.ts';
-import { openSite } from './support/operator.ts';
+import { checkConnections, openSite, statusOf } from './support/operator.ts';
 import { META, publish } from './support/snapshot.ts';
 
 const [DISK, PINNED_DISK] = [join(labDir, 'go-back.img'), join(labDir, 'pinned.img')];
 const PIN_FILE = '/etc/default/grub.d/zz-nightshift.cfg';
+const AWAITS_KERNEL = expect.objectContaining({ code: 'awaits-kernel' });
 
 const USUAL_RULES = [
   ...findInManual('guides/credentials.md', /^nightshift ALL=.*$/gm),
@@ -69,17 +71,13 @@ describe.each(Object.keys(BOOT_LAYOUTS) as BootLayout[])('with /boot on %s', (la
     rmSync(PINNED_DISK, { force: true });
     // The lab's Neutron has no agents, which would end `check-config` early.
     const site = await openSite({}, SITE, { ...openrc(), OS_HAS_NETWORK: 'false' });
-    async function nightshift(...args: string[]): Promise<string> {
+    async function nightshift(...args: string[]): Promise<void> {
       const { exit, out, err } = await site.nightshift(...args);
       console.log(`$ nightshift ${args.join(' ')}\n${out}${err}`);
       expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
-      return out.replaceAll(/\s+/g, ' ');
     }
-    async function checkConfig(): Promise<string> {
-      const { out } = await site.nightshift('check-config', '--connect', '--hypervisor', MACHINE);
-      console.log(out);
-      return out.replaceAll(/\s+/g, ' ');
-    }
+    const checkWayBack = async () =>
+      (await checkConnections(site, MACHINE)).filter(({ name }) => name === 'going back');
 
     await asRoot(MACHINE, 'sync');
     await bootNewDisk(DISK, layout);
@@ -90,18 +88,26 @@ describe.each(Object.keys(BOOT_LAYOUTS) as BootLayout[])('with /boot on %s', (la
     // A site needs no new rights until it goes back.
     await nightshift('run', 'reboot-hypervisors', '--go');
     expect(await runningKernel()).toBe(bad);
-    expect.soft(await checkConfig()).toContain(`NOPASSWD: ${PIN_COMMANDS}`);
+    expect
+      .soft(await checkWayBack())
+      .toMatchObject([{ result: 'skipped', detail: expect.stringContaining(`NOPASSWD: ${PIN_COMMANDS}`) }]);
     await allow([`nightshift ALL=(root) NOPASSWD: ${PIN_COMMANDS}`]);
-    expect.soft(await checkConfig()).toContain(`${MACHINE} can be pinned`);
+    expect
+      .soft(await checkWayBack())
+      .toMatchObject([{ result: 'ok', detail: expect.stringContaining(MACHINE) }]);
 
     const boot = await bootIdOf(MACHINE);
-    expect.soft(await nightshift('go-back', bad)).toContain(`Kernel ${good} would be pinned`);
+    const { report } = await site.ask<RunRecord>('go-back', bad);
+    expect
+      .soft(report?.sections?.find(({ key }) => key === 'going-back')?.items, JSON.stringify(report))
+      .toMatchObject([{ facts: { machines: [MACHINE], kernel: good } }]);
     expect([await bootIdOf(MACHINE), await asRoot(MACHINE, `ls ${PIN_FILE} || true`)]).toEqual([boot, '']);
 
     await nightshift('go-back', bad, '--reason', 'hosts crash', '--go');
     expect([await runningKernel(), await disabled()]).toEqual([good, {}]);
-    expect(site.handback()).toEqual([expect.stringContaining(`boots kernel ${good}`)]);
-    expect.soft(await nightshift('status')).toContain('waiting for a corrected kernel');
+    expect(site.handback()).toEqual([expect.stringContaining(good)]);
+    await nightshift('status');
+    expect.soft((await statusOf(site, MACHINE))?.obstacles).toContainEqual(AWAITS_KERNEL);
     await copyDisk(DISK, PINNED_DISK);
 
     const corrected = await publishCorrection();
@@ -109,12 +115,11 @@ describe.each(Object.keys(BOOT_LAYOUTS) as BootLayout[])('with /boot on %s', (la
     await eventually(async () => expect(await installedKernels()).toContain(corrected));
     await eventually(async () => expect([await runningKernel(), await disabled()]).toEqual([corrected, {}]));
     await eventually(() => expect(site.handback()).toEqual([]));
-    await eventually(async () =>
-      expect(await site.ask('hypervisor', 'list')).toContainEqual(
-        expect.objectContaining({ name: MACHINE, patched: true }),
-      ),
-    );
-    expect.soft(await nightshift('status')).not.toMatch(/corrected kernel|rejected/);
+    await eventually(async () => expect(await statusOf(site, MACHINE)).toMatchObject({ patched: true }));
+    await nightshift('status');
+    const status = await statusOf(site, MACHINE);
+    expect.soft(status?.obstacles).not.toContainEqual(AWAITS_KERNEL);
+    expect.soft(status).not.toHaveProperty('stoppedKernel');
   }, 3_600_000);
 
   it('leaves a pinned host that gets the next kernel without Nightshift', async () => {

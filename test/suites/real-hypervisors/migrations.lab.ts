@@ -35,7 +35,7 @@ it('aborts the migration of a guest with a local disk if the migration never con
   const { exit, out, err } = await draining;
 
   expect(exit).toBe(1);
-  expect(out + err).toMatch(/[Tt]he server changes its memory faster than it can be copied/);
+  expect(out + err).toMatch(/changes\s+its\s+memory\s+faster/);
   expect(await migrationsOf(busy)).toEqual([ABORTED, ABORTED]);
   expect(await domainsOf(busy)).toEqual(['running on kv2']);
 });

@@ -1,9 +1,10 @@
 /** What a boot would achieve, on the machine with the real GRUB and dpkg. */
 import { expect, it, onTestFinished } from 'vitest';
+import { itemsAbout } from '../lab/support/campaign.ts';
 import { disabled } from '../lab/support/cloud.ts';
 import { bootInto, installedKernels, pinKernel, runningKernel, versionOf } from './support/grub.ts';
 import { asRoot, bootIdOf, eventually, MACHINE } from './support/hosts.ts';
-import { campaign, openSite } from './support/operator.ts';
+import { campaign, fixOn, openSite } from './support/operator.ts';
 
 /** dpkg runs for as long as /run/installing exists. */
 const START_INSTALLATION = `mkdir -p /tmp/slow/DEBIAN; cd /tmp/slow/DEBIAN
@@ -24,7 +25,8 @@ it('reboots neither into a kernel that undoes a fix nor while dpkg is running, a
     'CVE-2026-2': requiring(await versionOf(fixed)),
   };
   const site = await openSite({}, { fixes });
-  const night = async () => (await campaign(site, [MACHINE], '--go')).out.replaceAll(/\s+/g, ' ');
+  const night = async () =>
+    JSON.stringify(itemsAbout(MACHINE, (await campaign(site, [MACHINE], '--go')).run));
   await bootInto(old);
   onTestFinished(async () => {
     await asRoot(MACHINE, `${END_INSTALLATION}; dpkg --purge slow`);
@@ -33,16 +35,15 @@ it('reboots neither into a kernel that undoes a fix nor while dpkg is running, a
   const boot = await bootIdOf(MACHINE);
 
   await pinKernel(backport);
-  expect(await night()).toContain(`kernel ${backport} would undo the fix for CVE-2026-1`);
+  expect(await night()).toMatch(new RegExp(`${backport}.*undo.*CVE-2026-1`));
 
   await pinKernel(fixed);
   await asRoot(MACHINE, START_INSTALLATION);
-  expect(await night()).toContain('package manager is running');
+  expect(await night()).toContain('package manager');
   expect([await bootIdOf(MACHINE), await disabled()]).toEqual([boot, {}]);
 
   await asRoot(MACHINE, END_INSTALLATION);
   const report = await night();
   expect([await runningKernel(), await disabled()], report).toEqual([fixed, {}]);
-  for (const id of Object.keys(fixes))
-    expect((await site.nightshift('why', id)).out).toMatch(new RegExp(`Fixed: 1\\s+${MACHINE}`));
+  for (const id of Object.keys(fixes)) expect(await fixOn(site, MACHINE, id)).toMatchObject({ key: 'fixed' });
 });

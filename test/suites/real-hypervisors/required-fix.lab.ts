@@ -5,7 +5,7 @@ import { disabled } from '../lab/support/cloud.ts';
 import { runOf } from '../lab/support/site.ts';
 import { bootInto, installedKernels, runningKernel, unpinKernel, versionOf } from './support/grub.ts';
 import { asRoot, bootIdOf, eventually, MACHINE } from './support/hosts.ts';
-import { campaign, openSite } from './support/operator.ts';
+import { campaign, checkConnections, fixOn, openSite } from './support/operator.ts';
 import { META, publish } from './support/snapshot.ts';
 
 const GUIDE = new URL('../../../docs/jobs/reboot-hypervisors.md', import.meta.url);
@@ -16,7 +16,7 @@ it('installs a kernel that a fix requires, boots it and shows the evidence, alth
   const [oldVersion, fixedVersion] = [await versionOf(old), await versionOf(fixed)];
   const fixes = { [CVE]: { by: '2099-01-01', fixedIn: { 'debian 12': { kernel: fixedVersion } } } };
   const site = await openSite({ install: 'needed' }, { fixes });
-  const why = async () => (await site.nightshift('why', CVE)).out;
+  const why = () => fixOn(site, MACHINE, CVE);
 
   await bootInto(old);
   onTestFinished(async () => {
@@ -31,17 +31,18 @@ it('installs a kernel that a fix requires, boots it and shows the evidence, alth
   await asRoot(MACHINE, `${publish(old, oldVersion)}; dpkg --install ${META}_*.deb`);
   await campaign(site, [MACHINE]);
   // The user has no sudo rule for apt yet, so the mirror is not blamed.
-  expect(await why()).toMatch(/could\s+not\s+be\s+refreshed/);
+  expect(await why()).toMatchObject({ code: 'old-lists' });
 
   await asRoot(MACHINE, publish(fixed, fixedVersion));
   await campaign(site, [MACHINE]);
-  expect(await why()).toMatch(new RegExp(`Needs update: 1\\s+${MACHINE}`));
+  expect(await why()).toMatchObject({ key: 'needs-update' });
 
-  const check = async () => (await site.nightshift('check-config', '--connect', '--hypervisor', MACHINE)).out;
+  const check = async () =>
+    (await checkConnections(site, MACHINE)).find(({ name }) => name === 'right to install');
   const [rule = ''] = /^nightshift ALL=.*apt-get$/m.exec(readFileSync(GUIDE, 'utf8')) ?? [];
-  expect((await check()).replaceAll(/\s+/g, ' ')).toContain(rule);
+  expect(await check()).toMatchObject({ result: 'failed', fix: expect.stringContaining(rule) });
   await asRoot(MACHINE, `echo '${rule}' >/etc/sudoers.d/install`);
-  expect(await check()).toMatch(/ok +right to install/);
+  expect(await check()).toMatchObject({ result: 'ok' });
 
   const boot = await bootIdOf(MACHINE);
   const daemon = await site.daemon();
@@ -59,9 +60,7 @@ it('installs a kernel that a fix requires, boots it and shows the evidence, alth
   expect(await disabled()).toEqual({});
   expect((await site.show(runOf(run, MACHINE))).claims).toBeGreaterThan(1);
   expect(await asRoot(MACHINE, 'grep -c ^Commandline.*only-upgrade /var/log/apt/history.log')).toBe('1');
-  expect(await why()).toMatch(
-    new RegExp(`Fixed: 1\\s+${MACHINE} +The kernel package ${fixedVersion} \\(\\S+\\)\\s+is\\s+running`),
-  );
+  expect(await why()).toMatchObject({ key: 'fixed', text: expect.stringContaining(fixedVersion) });
   const reported = JSON.stringify((await site.show(run)).report);
   for (const version of [oldVersion, fixedVersion]) expect(reported).toContain(version);
 });

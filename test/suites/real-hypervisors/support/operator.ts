@@ -2,6 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import type { Connection } from '../../../../src/core/connections/check.ts';
+import type { SubjectNote } from '../../../../src/core/engine/runs/records.ts';
+import type { ReportItem } from '../../../../src/core/reports/report.ts';
+import type { HypervisorStatus } from '../../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
+import { type Night, runCampaign } from '../../lab/support/campaign.ts';
 import { cloud } from '../../lab/support/cloud.ts';
 import { labDir, openrc } from '../../lab/support/lab.ts';
 import { type Said, Site, type SiteOptions } from '../../lab/support/site.ts';
@@ -49,8 +54,29 @@ export async function drain(site: Site, host: Host): Promise<Said> {
 }
 
 /** Runs `reboot-hypervisors` on these hosts. Without `--go` among the flags, it is a dry run. */
-export async function campaign(site: Site, hosts: readonly Host[], ...flags: string[]): Promise<Said> {
-  return await site.nightshift('run', 'reboot-hypervisors', '--option', `hosts=${hosts.join(',')}`, ...flags);
+export async function campaign(site: Site, hosts: readonly Host[], ...flags: string[]): Promise<Night> {
+  return await runCampaign(site, '--option', `hosts=${hosts.join(',')}`, ...flags);
+}
+
+export async function statusOf(site: Site, host: Host): Promise<HypervisorStatus | undefined> {
+  return (await site.ask<HypervisorStatus[]>('hypervisor', 'list')).find(({ name }) => name === host);
+}
+
+/** What `why` says about a required fix on a host. The key of its section is the state of that fix. */
+export async function fixOn(
+  site: Site,
+  host: Host,
+  id: string,
+): Promise<(ReportItem & { key: string }) | undefined> {
+  const { report } = await site.ask<SubjectNote>('why', id);
+  const items = report?.sections?.flatMap(({ key, items = [] }) => items.map((item) => ({ ...item, key })));
+  return items?.find(({ facts }) => [facts?.hypervisors].flat().includes(host));
+}
+
+/** The checks of `check-config --connect` on this host, including those that fail. */
+export async function checkConnections(site: Site, host: Host): Promise<Connection[]> {
+  const { out } = await site.nightshift('--json', 'check-config', '--connect', '--hypervisor', host);
+  return (JSON.parse(out) as { connections: Connection[] }).connections;
 }
 
 async function prepareHosts(): Promise<void> {

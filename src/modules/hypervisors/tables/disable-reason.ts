@@ -66,6 +66,11 @@ export function rebootRunIdInReason(reason: string): string | undefined {
   return run !== undefined && rebootReason(run) === reason ? run : undefined;
 }
 
+/** Whether `run` has disabled it in order to empty it, for any purpose but a reboot of its own. */
+export function isLeftByDrain(run: string, reason = ''): boolean {
+  return runIdInReason(reason) === run && reason !== rebootReason(run) && !isLossReason(reason);
+}
+
 /** Description of a hypervisor disabled under `reason`, for people. */
 export function describeDisabled(reason: string): string {
   if (reason === '') return 'disabled by somebody else, who gave no reason';

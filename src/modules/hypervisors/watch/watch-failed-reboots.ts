@@ -1,6 +1,7 @@
 /**
  * Keeps looking at the hypervisors whose reboots have failed. The daemon repeats their checks, and resumes a run once a
  * fault has passed, a start is due for another try, or a person has enabled the host. A claim or a take-over always wins.
+ * A host that another job has left disabled for its harmed servers returns in the same way, once those are repaired.
  */
 
 import { shortName } from '../../../common/names.ts';
@@ -21,7 +22,7 @@ import { selectStepsFor } from '../reboot/reboot-story.ts';
 import type { FailedWork } from '../reboot/repair/failed-work.ts';
 import { ENABLED, findStepToRepeat, isOurBoot, isOutageOfEarlierRelease } from '../reboot/second-look.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
-import { runIdInReason } from '../tables/disable-reason.ts';
+import { isLeftByDrain, runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
 import {
   currentRepairCheck,
@@ -29,10 +30,12 @@ import {
   REPAIR_CHECKS,
   type RepairCheck,
 } from '../tables/repair-checks.ts';
+import { RESERVATIONS } from '../tables/reservations.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../tables/servers.ts';
 import { LOST_SERVERS, type LostServer } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
 import { repeatChecks } from './repeat-checks.ts';
+import { hasUndonePrecautions } from './watch-leftovers.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
 /** Earlier versions of the job have left an unknown outcome to a person, who may be working on the host. */
@@ -73,6 +76,17 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
       const reading = await probeUnlessTaken(stopped.hypervisor, stopped.run.id, now);
       if (reading?.service?.disabled !== undefined) yield* resumeIfDue(stopped, reading);
     }
+    const repaired = await listRepairedDrains(engine());
+    const reasons =
+      repaired.length === 0
+        ? undefined
+        : await unlessCloudIsAway(() => clientsOf(RETURN_JOB).cloud.disableReasons());
+    for (const { run, hypervisor, noticedAt } of repaired) {
+      if (!isLeftByDrain(run, reasons?.get(hypervisor))) continue;
+      const reading = await probeUnlessTaken(hypervisor, run, now);
+      if (reading !== undefined && judgeReach(reading) === 'answers' && (await mayEnable(run)))
+        yield returnHost(hypervisor, run, noticedAt);
+    }
     if (errors.length > 0) throw errors[0];
   }
 
@@ -101,13 +115,7 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
       const retries = await listRetries(engine(), { run, hypervisor: name, record, check }, now);
       yield* resumeIfDue({ run, hypervisor: name, retries }, reading);
     } else if (isSoundInService(check) && check.work !== undefined && (await mayEnable(record.run)))
-      yield {
-        kind: 'new-run',
-        job: RETURN_JOB,
-        key: `${timestampForId(new Date(check.since))}-${shortName(name)}`,
-        options: { hypervisor: name },
-        trigger: { kind: 'run', by: record.run },
-      };
+      yield returnHost(name, record.run, check.since);
   }
 
   /** Undefined if OpenStack is away, or if the hypervisor has been claimed, taken over or removed. */
@@ -152,6 +160,37 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
   }
 
   return { what: 'look again at the reboots that have failed', everyMs: 5 * MINUTE_MS, findDue };
+}
+
+/** Starts one run for each `since`, which stands in for `failedRun`. */
+function returnHost(hypervisor: string, failedRun: string, since: EpochMs): Due {
+  return {
+    kind: 'new-run',
+    job: RETURN_JOB,
+    key: `${timestampForId(new Date(since))}-${shortName(hypervisor)}`,
+    options: { hypervisor },
+    trigger: { kind: 'run', by: failedRun },
+  };
+}
+
+/** One loss for each hypervisor that a failed drain without a reboot has left disabled, and whose servers are repaired. */
+async function listRepairedDrains(engine: Engine): Promise<LostServer[]> {
+  const { control, runs } = engine;
+  const losses = [...(await control.rows(LOST_SERVERS)).values()];
+  const repaired = losses.filter(({ work, fate }) => work === 'stayed' && fate === 'settled');
+  const found = new Map<string, LostServer>();
+  for (const loss of repaired.toSorted((a, b) => a.noticedAt - b.noticedAt)) {
+    const { run, hypervisor } = loss;
+    const state = await runs.state(run);
+    if (state !== 'failed' && state !== 'cancelled') continue;
+    const isWaitingForMore =
+      losses.some((other) => other.hypervisor === hypervisor && isStillDown(other)) ||
+      (await control.row(REBOOTS, hypervisor))?.verdict === Verdict.failed ||
+      (await control.row(RESERVATIONS, hypervisor)) !== undefined ||
+      !(await hasUndonePrecautions(engine, run));
+    if (!isWaitingForMore) found.set(hypervisor, loss);
+  }
+  return [...found.values()];
 }
 
 function afterFault(step: string, why = 'the hypervisor and OpenStack are answering again'): Retry {

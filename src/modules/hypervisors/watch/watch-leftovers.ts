@@ -100,14 +100,8 @@ export function leftoverWatch({ config, clientsOf, engine }: BackgroundContext):
 
   /** A run that could not undo a precaution, or whose stopped servers are still off, is worth resuming. */
   async function hasCleanedUp(run: string): Promise<boolean> {
-    const { runs, control } = engine();
-    for (const { state, details } of await runs.journal(run))
-      if (
-        state !== 'done' &&
-        state !== 'skipped' &&
-        (details as PrecautionDetails | undefined)?.does === 'undo'
-      )
-        return false;
+    const { control } = engine();
+    if (!(await hasUndonePrecautions(engine(), run))) return false;
     for (const [id, moves] of await control.rows(SERVER_MOVES))
       if (isLeftOffBy(run, moves) && moves.at(-1)?.notStarted?.kind !== 'left' && (await isOff(id)))
         return false;
@@ -132,6 +126,13 @@ async function* findEndedPins({ runs, control }: Engine, files: readonly Orphan[
       (await control.row(LAST_SEEN, name)) ?? (await control.row(CONTROLLERS, name)) ?? {};
     if (pin === undefined && pinFailure === undefined) yield { kind: 'delete-file', run, subject };
   }
+}
+
+export async function hasUndonePrecautions({ runs }: Engine, run: string): Promise<boolean> {
+  return (await runs.journal(run)).every(
+    ({ state, details }) =>
+      state === 'done' || state === 'skipped' || (details as PrecautionDetails | undefined)?.does !== 'undo',
+  );
 }
 
 async function hasEverDrained({ control }: Engine): Promise<boolean> {

@@ -50,6 +50,24 @@ it('a host whose drain has left a server in ERROR is enabled by the repair of th
   expect([site.disabled(), await site.openBreakers()]).toEqual([[], ['reboot-hypervisors']]);
 });
 
+it.for<[string, Json]>([
+  ['defragment-hypervisors', { wanted: 'max', keepEmpty: 0, iterations: 100 }],
+  ['drain-hypervisor', { hypervisor: 'hv1', reason: 'disk swap', until: '1h' }],
+])('a host that %s has left disabled is enabled by the repair of its server', async ([job, options]) => {
+  const site = await openDaemonSite({ jobs: { [job]: { armed: true, schedule: '30 22 * * *', options } } });
+  const { world } = site;
+  world.state.faults.rules.push({ when: { nth: 1 }, what: 'left in ERROR' });
+  await site.pass(2 * HOUR_MS);
+  const harmed = Object.values(world.state.servers).filter(({ vmState }) => vmState === 'error');
+  expect(harmed).toHaveLength(1);
+  expect(site.disabled()).toContain(harmed[0]!.host);
+
+  startServer(world, harmed[0]!);
+  await site.pass(30 * MINUTE_MS);
+
+  expect(site.disabled()).not.toContain(harmed[0]!.host);
+});
+
 it('with breaker.percent, a server that still runs in ERROR stops only its own host, and is not called failed', async () => {
   const site = await openSite({ breaker: { percent: 5 }, gate: { errorServers: false }, owners: {} });
   site.world.state.faults.migrations['web-hv1-0'] = 'left in ERROR';

@@ -133,13 +133,13 @@ export function findHostReasons(host: ObservedHost): Reason[] {
   return reasons;
 }
 
-/** The command that enables a host is offered only if a reboot has left it disabled. Others may have their reasons. */
+/** The command that enables a host is offered only if Nightshift has disabled it. Others may have their reasons. */
 function adviseOnDisabledHost(name: string, reason: string): Advice {
   const run = runIdInReason(reason);
   if (run === undefined) return byOperator('Enable it in Nova when it is ready for service.');
   const show = { label: 'See the run', command: `nightshift show ${run}` };
-  if (rebootRunIdInReason(reason) === undefined)
-    return byOperator('Find out whether that run still needs it.', show);
   const enable = { label: 'If it is healthy, run', command: enableCommand(name) };
-  return byOperator('That run has ended, so check the hypervisor.', show, enable);
+  return rebootRunIdInReason(reason) === undefined
+    ? byOperator('Find out whether that run still needs it.', show, { ...enable, label: 'If not, run' })
+    : byOperator('That run has ended, so check the hypervisor.', show, enable);
 }

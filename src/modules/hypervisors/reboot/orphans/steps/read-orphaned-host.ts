@@ -11,11 +11,12 @@ import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { configuredRules, type HypervisorRules, parseStoredRules } from '../../../options/site-rules.ts';
-import { describeDisabled, runIdInReason } from '../../../tables/disable-reason.ts';
+import { describeDisabled, isLeftByDrain, runIdInReason } from '../../../tables/disable-reason.ts';
 import { listOrphanedChanges, type OrphanedChange } from '../../../tables/hand-back.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { currentRepairCheck, REPAIR_CHECKS } from '../../../tables/repair-checks.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../../../tables/servers.ts';
+import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
 
 export interface OrphanedHost {
@@ -37,7 +38,7 @@ export interface DrainedState {
   readonly failure: RecordedFailure | undefined;
 }
 
-/** A failed reboot that its own run can no longer end. */
+/** A failed reboot or drain that its own run can no longer end. */
 type RecordedFailure = {
   readonly run: string;
   readonly work: FailedWork | undefined;
@@ -96,7 +97,10 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
       };
     const { id: serviceId, disabled } = service;
     // Whoever has it now may be about to switch it off, so no server is started and no precaution is undone.
-    if (disabled !== undefined && orphans.every(({ run }) => run !== runIdInReason(disabled)))
+    const isOurs =
+      orphans.some(({ run }) => run === runIdInReason(disabled ?? '')) ||
+      (failure !== undefined && isLeftByDrain(failure.run, disabled));
+    if (disabled !== undefined && !isOurs)
       throw new PermanentError(`nothing was changed, because ${name} is now ${describeDisabled(disabled)}`);
     const { servers } = await ctx.cloud.occupancy(name);
     return {
@@ -114,7 +118,10 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
   });
 }
 
-/** The daemon names the failed run in its trigger, once a person has enabled a hypervisor whose run cannot be resumed. */
+/**
+ * The daemon names the failed run in its trigger, once a person has enabled a hypervisor whose run cannot be resumed, or
+ * has repaired the servers that a drain has harmed.
+ */
 async function readFailure(
   ctx: Context<unknown>,
   table: StepScope['table'],
@@ -122,8 +129,13 @@ async function readFailure(
   orphans: readonly OrphanedChange[],
 ): Promise<RecordedFailure | undefined> {
   const record = await table(REBOOTS).get(name);
-  if (record?.verdict !== Verdict.failed) return undefined;
-  const { run } = record;
+  const failed = record?.verdict === Verdict.failed ? record : undefined;
+  const run = failed?.run ?? (ctx.trigger.kind === 'run' ? ctx.trigger.by : undefined);
+  if (run === undefined) return undefined;
+  // Any job can start this one, so without a record only a drain that has harmed a server here counts.
+  const losses = [...(await table(LOST_SERVERS).all()).values()];
+  if (failed === undefined && !losses.some((loss) => loss.run === run && loss.hypervisor === name))
+    return undefined;
   if (ctx.trigger.by !== run && orphans.every((orphan) => orphan.run !== run)) return undefined;
   const stopped: MovedServer[] = [];
   for (const [id, moves] of await table(SERVER_MOVES).all()) {
@@ -132,7 +144,7 @@ async function readFailure(
     if (stop?.from === name && isLeftOffBy(run, moves) && !isOrphan)
       stopped.push({ id, name: stop.name, by: 'stop', action: await findActionBeforeStop(ctx, id) });
   }
-  const check = currentRepairCheck(record, await table(REPAIR_CHECKS).get(name));
+  const check = failed && currentRepairCheck(failed, await table(REPAIR_CHECKS).get(name));
   return { run, stopped, work: check?.work as FailedWork | undefined };
 }
 

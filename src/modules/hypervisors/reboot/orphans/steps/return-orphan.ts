@@ -1,7 +1,7 @@
 /**
  * Checks a hypervisor whose run was lost or killed, undoes the changes of that run, and enables it. Each such change is
  * an "orphan", and is known from the hand-back file that the run wrote before making it. A freeze does not stop this.
- * It also ends a failed reboot whose run cannot be resumed.
+ * It also ends a failed reboot or drain whose run cannot be resumed.
  */
 
 import { PermanentError } from '../../../../../common/errors.ts';
@@ -37,7 +37,8 @@ export async function returnOrphan(jobCtx: Context<unknown>, name: string): Prom
   if (jobCtx.acting) await jobCtx.lease(`hypervisor ${name}`, 'it is returning the hypervisor to service');
   const { orphans, rules, state } = await readOrphanedHost(jobCtx, name);
   const reasonInNova = state.kind === 'drained' ? state.disableReason : undefined;
-  const writtenBy = orphans.map(({ run }) => run);
+  const failure = state.kind === 'drained' ? state.failure : undefined;
+  const writtenBy = [...orphans, ...(failure ? [failure] : [])].map(({ run }) => run);
   // From here on, this run stands in for the lost ones.
   const ctx: Ctx = {
     ...jobCtx,

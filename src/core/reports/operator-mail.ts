@@ -31,13 +31,22 @@ export function operatorMail(
   report: StructuredReport,
   details: ReportAction | undefined = site.runId === undefined ? undefined : showAction(site.runId),
 ): ReportMail & { readonly to: readonly string[]; readonly path?: string } {
-  const link = { key: 'link', items: details === undefined ? [] : [{ text: '', actions: [details] }] };
+  const link = {
+    key: 'link',
+    items: details === undefined ? [] : [{ text: '', actions: [oneWayTo(details, site)] }],
+  };
   const sections = [...withDecisionsFirst(summarized(report)), link];
   return {
     to: site.operators,
     ...(details?.path && { path: details.path }),
     ...renderMail(chooseSubject(subject), { headline: report.headline, sections }, site),
   };
+}
+
+/** The link if there is a console, and otherwise the command. */
+function oneWayTo(details: ReportAction, { consoleUrl }: MailSite): ReportAction {
+  const { label, path } = details;
+  return consoleUrl && path ? { label, path } : details;
 }
 
 function chooseSubject(subject: Subject): string {

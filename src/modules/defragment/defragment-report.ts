@@ -14,6 +14,7 @@ import {
 import { createSheet } from '../../core/reports/sheet.ts';
 import { reportText } from '../../core/reports/text.ts';
 import { reviewSections, type ServerReview } from '../hypervisors/harm/describe-harm.ts';
+import { countLosses } from '../hypervisors/harm/lost-servers/describe-losses.ts';
 import type { FleetFile } from '../openstack/fleet/fleet-file.ts';
 import type { Arrivals } from './arrivals.ts';
 import type { DefragmentPlan } from './defragment-plan.ts';
@@ -164,22 +165,44 @@ export function emptiedMail(
   const hasTrouble = hasFailed || red || cancelled;
   const hasNews = !isRoutine && (moved > 0 || failed.length > 0);
   if (!hasTrouble && !hasNews) return undefined;
+  const alarm = describeKnownCause(night);
+  if (alarm !== undefined) {
+    const headline = `${alarm} ${formatResult(night)}`;
+    return { ...operatorMail(site, subjectOf(night), { headline, sections: [] }), reportsFailure: hasFailed };
+  }
   // The report of the run keeps what nobody acts on.
   const { headline, sections } = describeEmptied({
     ...night,
     dropped: [],
+    back: [],
     arrivals: night.arrivals && { ...night.arrivals, movingAgain: 0 },
   });
   const hasDoubts = (night.servers?.doubts?.length ?? 0) > 0;
-  const shown = sections.filter(({ key }) => key !== 'watched' || hasDoubts);
+  const hidden = ['silent', ...(hasDoubts ? [] : ['watched']), ...(hasTrouble ? ['failed'] : [])];
+  const shown = sections.filter(({ key }) => !hidden.includes(key));
   const mail = operatorMail(site, subjectOf(night), { headline, sections: shown });
   return { ...mail, reportsFailure: hasFailed };
 }
 
+/** A sentence, if all that has gone wrong is harm or an outage that has an alarm of its own. */
+function describeKnownCause({ servers, needAttention, red, cancelled }: EmptiedNight): string | undefined {
+  if (servers === undefined || cancelled) return undefined;
+  const { lost, silences = [], stillAttached = [] } = servers;
+  const isExplained =
+    stillAttached.length === 0 &&
+    lost.every(({ isBlamed }) => isBlamed) &&
+    needAttention.every(({ name }) => lost.some(({ hypervisor }) => hypervisor === name));
+  if (!isExplained) return undefined;
+  if (lost.length > 0)
+    return `Defragmentation has ended after ${countLosses(lost)}, which has its own alarm.`;
+  return red && silences.length > 0
+    ? 'Defragmentation stopped early during an outage, which has its own alarm.'
+    : undefined;
+}
+
 /** The worst that has happened. */
 function subjectOf({ emptied, failed, needAttention, servers, red, cancelled }: EmptiedNight): string {
-  const lost = servers?.lost.length ?? 0;
-  if (lost > 0) return `Defragmentation: ${formatCount(lost, 'server')} went down`;
+  if (servers?.lost.length) return `Defragmentation: ${countLosses(servers.lost)}`;
   if (needAttention.length > 0) return `Defragmentation: ${formatAttention(needAttention)}`;
   if (red) return 'Defragmentation was stopped by a health check';
   if (cancelled) return 'Defragmentation was cancelled';

@@ -40,7 +40,7 @@ it('asks a question in the subject, explains it in the body, and links to both a
     This affects
       web1
 
-    See the details:  nightshift show upgrade~20261124T223000Z
+    See the details:  https://nightshift.example.org/runs/upgrade~20261124T223000Z
     "
   `);
   expect(linksIn(mail?.html)).toEqual([
@@ -65,7 +65,7 @@ it('says what is known about a step whose outcome is unknown, and links to each 
         Count it as failed:  nightshift decide upgrade~20261124T223000Z --step 'reboot hv07' --happened failed
         Cancel the run:      nightshift cancel upgrade~20261124T223000Z
 
-    See the details:  nightshift show upgrade~20261124T223000Z
+    See the details:  https://nightshift.example.org/runs/upgrade~20261124T223000Z
     "
   `);
   expect(linksIn(mail?.html).slice(0, 4)).toEqual([

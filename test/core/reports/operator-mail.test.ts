@@ -53,7 +53,8 @@ it('delivers the wrapped text, and ends with one link to the page that the mail 
   await deliver({ ...mail, messageId: '<1@x>', headers: { 'X-Nightshift-Run': site.runId } }, []);
 
   const [{ text, html }] = sent as [OutgoingMail];
-  expect(text.startsWith(mail.wrappedText)).toBe(true);
+  expect(text).toBe(mail.wrappedText);
+  expect(text).not.toContain(details.command);
   for (const part of [text, html])
     expect(part?.match(/https:[^\s"]+/g)).toEqual([`${site.consoleUrl}/releases`]);
 });

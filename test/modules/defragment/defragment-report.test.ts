@@ -10,6 +10,7 @@ import {
   emptiedMail,
   type PlannedNight,
 } from '../../../src/modules/defragment/defragment-report.ts';
+import type { MachineSilence } from '../../../src/modules/hypervisors/harm/crashed-machines/crashes.ts';
 import { sectionItems } from '../../support/report-sections.ts';
 
 const SITE = { operators: ['ops@example.org'], zone: 'Asia/Tokyo' };
@@ -216,6 +217,17 @@ describe('the report of a defragmentation run', () => {
     expect(emptiedMail(SITE, stayed)).toBeDefined();
     expect(emptiedMail(SITE, stayed, { isRoutine: true })).toBeUndefined();
     expect(emptiedMail(SITE, disabled, { isRoutine: true })).toBeDefined();
+  });
+
+  it('says in two sentences that an outage has ended the run, and leaves the rest to the report', () => {
+    const silences = [{ name: 'hv7', at: 0, guests: [] } as unknown as MachineSilence];
+    const servers = { lost: [], silences, well: 6, responded: 0 };
+    const night = emptied({ red: true, servers, back: [{ name: 'hv3', why: 'it still has 1 server' }] });
+
+    expect(emptiedMail(SITE, night)?.text).toBe(
+      'Defragmentation stopped early during an outage, which has its own alarm. 2 hypervisors were emptied, and 6 servers with 48 GiB of memory were live-migrated.\n',
+    );
+    expect(linesOf(describeEmptied(night)).join()).toMatch(/hv7.*hv3/);
   });
 
   it('sends no defragmentation report if no server was moved', () => {

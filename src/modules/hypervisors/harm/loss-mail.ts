@@ -6,7 +6,12 @@ import { type MailSite, operatorMail } from '../../../core/reports/operator-mail
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import type { LostServer } from '../tables/watched-servers.ts';
 import { isHostFailure } from '../tables/watched-servers.ts';
-import { countLosses, lossSection, MAX_NAMED, type OwnersOfLosses } from './lost-servers/describe-losses.ts';
+import {
+  countLosses,
+  lossesInAlarm,
+  MAX_NAMED,
+  type OwnersOfLosses,
+} from './lost-servers/describe-losses.ts';
 
 interface Alarm {
   readonly lost: readonly LostServer[];
@@ -20,7 +25,7 @@ export function lossMail(site: MailSite, { lost, owners, incidents }: Alarm): Ma
   const blamed = lost.filter(({ isBlamed, isTolerated }) => isBlamed && !isTolerated);
   return operatorMail(site, subject, {
     headline: `${subject}. ${describeConsequence(lost, blamed)}`,
-    sections: [incidents, lossSection(lost, owners), { key: 'sudo', items: adviseOnSudo(lost) }],
+    sections: [incidents, lossesInAlarm(lost, owners), { key: 'sudo', items: adviseOnSudo(lost) }],
   });
 }
 
@@ -28,7 +33,7 @@ function describeConsequence(lost: readonly LostServer[], blamed: readonly LostS
   if (lost.every(isHostFailure))
     return 'The cause is a failure of the hypervisor, so find out why it went down.';
   if (lost.every(({ isTolerated }) => isTolerated))
-    return 'That hypervisor cannot be drained until you have corrected the state in Nova. It then needs no other command. One such error does not stop the other hosts.';
+    return 'Correct the state in Nova, and the host returns to service by itself.';
   return blamed.length > 0
     ? 'Look for the cause there, in the network and in the logs of libvirt and the kernel.'
     : 'Nightshift has stopped migrating servers until its next run.';

@@ -85,10 +85,10 @@ export function faultMail(site: MailSite, fault: NightFault, incidents: readonly
     ...(others.length === 0 ? [] : [{ text: `There is no answer from ${formatList(others, 20)}.` }]),
   ];
   const advice = joinSentences([
-    hasFailedChecks && allFailures(isAway) ? 'The boot may only be slow, or the network may be away.' : '',
+    hasFailedChecks && allFailures(isAway) ? 'The boot may only be slow.' : '',
     allFailures(lacksOnlyServices) ? 'The service may only be slow to start.' : '',
-    hasFailedChecks ? '' : 'Check the management network, and the console of a machine that stays away.',
-    reportText`Nightshift keeps looking. If everything answers soon, it goes on by itself, and needs no command. You will hear from it again by ${{ at: until }}.`,
+    hasFailedChecks ? '' : 'Check the management network.',
+    reportText`If everything answers by ${{ at: until }}, the night goes on by itself. Nightshift will write again either way.`,
   ]);
   return operatorMail(site, subject, {
     headline: `${subject}. The campaign is waiting.`,
@@ -118,7 +118,7 @@ function asIfLasting(incident: Incident): Incident {
 export function endOfFaultMail(site: MailSite, fault: NightFault): Mail {
   const names = listAffected(fault);
   const state = `${names.length === 1 ? 'is' : 'are'} ${fault.failed.length === names.length ? 'back in service' : 'answering again'}`;
-  const headline = `${formatList(names, NAMES_SHOWN)} ${state}, so there is nothing to do. The night goes on, and its report will follow.`;
+  const headline = `${formatList(names, NAMES_SHOWN)} ${state}, so there is nothing to do. The night goes on.`;
   return operatorMail(site, `${nameHypervisors(names)} ${state}`, { headline, sections: [] });
 }
 

@@ -61,22 +61,35 @@ export function silenceSection(silences: readonly MachineSilence[]): ReportSecti
   return { key: 'silent', title: 'Machines that do not answer', state: NEEDS_ATTENTION, items };
 }
 
+/** `known` are the open silences that operators have already heard of. */
 export function silenceMail(
   site: MailSite,
   silences: readonly MachineSilence[],
-  incidents: ReportSection,
+  { incidents, known }: { readonly incidents: ReportSection; readonly known: readonly MachineSilence[] },
 ): Mail {
   const blamed = silences.filter(hasUpdate).filter(({ isBlamed }) => isBlamed);
   const cause = describeSilences(silences);
   const subject = blamed[0] === undefined ? cause : announceStop(updateBreaker(blamed[0]), cause);
+  const joinsOutage =
+    blamed.length === 0 &&
+    silences.every(({ isShared }) => isShared) &&
+    known.some(({ isShared }) => isShared);
+  if (joinsOutage) {
+    const names = formatList(
+      silences.map(({ name }) => name),
+      MAX_LISTED,
+    );
+    const headline = `The outage that Nightshift has reported also affects ${names}.`;
+    return operatorMail(site, subject, { headline, sections: [] });
+  }
   const remarks = joinSentences([
     silences.some(({ isShared }) => isShared)
-      ? 'Hypervisors that were updated on other days, or not at all, stopped answering at the same time, so check the management network and the power.'
+      ? 'Unrelated hosts fell silent together, so check the management network and the power.'
       : '',
     describeStalls(blamed) ?? '',
   ]);
   return operatorMail(site, subject, {
-    headline: `${subject}. The cause may be a crash, or only the network. Nightshift keeps looking, and will write again when it knows.`,
+    headline: `${subject}. Nightshift will write again when it knows whether this is a crash.`,
     sections: [{ key: 'remarks', text: remarks }, incidents],
   });
 }
@@ -87,11 +100,11 @@ function describeStalls(silences: readonly MachineSilence[]): string | undefined
   return `${nameMachines(repeated)} fell silent before on ${describeUpdate(repeated[0]!)}, which therefore stays stopped until you lift that stop. Look for the cause in the kernel's log.`;
 }
 
-/** `closed` are the breakers that only these silences had kept open. */
+/** `closed` are the breakers that only these silences had kept open. Many machines are named only if others stay silent. */
 export function endOfSilenceMail(
   site: MailSite,
   ended: readonly MachineSilence[],
-  closed: readonly string[],
+  { closed, areOthersSilent }: { readonly closed: readonly string[]; readonly areOthersSilent: boolean },
 ): Mail {
   const [are, they] = ended.length === 1 ? ['is', 'It has'] : ['are', 'They have'];
   const withoutService = ended.filter(({ isServiceDown }) => isServiceDown).map(({ name }) => name);
@@ -117,6 +130,8 @@ export function endOfSilenceMail(
   ];
   const names = formatList(ended.map(({ name }) => name).toSorted(), MAX_IN_ALL_CLEAR);
   const sections =
-    ended.length > MAX_NAMED ? [{ key: 'machines', title: 'Answering again', text: names }] : [];
+    ended.length > MAX_NAMED && areOthersSilent
+      ? [{ key: 'machines', title: 'Answering again', text: names }]
+      : [];
   return operatorMail(site, subject, { headline: sentences.join(' '), sections });
 }

@@ -2,9 +2,9 @@
  * Describes the servers that were lost, which means that they failed after Nightshift had moved them or rebooted their
  * host.
  */
-import { formatCount } from '../../../../common/format.ts';
+import { formatCount, formatList } from '../../../../common/format.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
-import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
+import type { ReportAction, ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { joinSentences, reportText } from '../../../../core/reports/text.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { LostServer, Symptom } from '../../tables/watched-servers.ts';
@@ -70,31 +70,42 @@ export function describeLosses(lost: readonly LostServer[]): string {
   return joinClauses(count, ...lost.slice(0, MAX_NAMED).map(describeLoss));
 }
 
-function lossItem(loss: LostServer, remark?: string): ReportItem {
-  const { id, hypervisor, symptom, isBlamed } = loss;
+function explainLoss(loss: LostServer) {
+  const { symptom, isBlamed } = loss;
   const afterwards =
     symptom.kind === 'stopped' && symptom.afterwards ? AFTERWARDS[symptom.afterwards] : undefined;
   const mayBeDown = afterwards === undefined && symptom.kind !== 'evacuated';
   const isQemuLost = symptom.kind === 'stopped' && symptom.isQemuLost;
   const mayBeCoincidence = !isBlamed && !isHostFailure(loss) && !isQemuLost;
   const doubt = mayBeCoincidence ? COINCIDENCE : undefined;
-  const cause = isQemuLost ? QEMU_LOST : doubt;
+  return { cause: isQemuLost ? QEMU_LOST : doubt, afterwards, needsStart: mayBeDown && !mayBeCoincidence };
+}
+
+function lossItem(loss: LostServer): ReportItem {
+  const { id, hypervisor, symptom } = loss;
+  const { cause, afterwards, needsStart } = explainLoss(loss);
   return {
     code: 'server-lost',
     facts: { server: id, hypervisor, symptom: symptom.kind },
-    text: asSentence(joinClauses(describeLoss(loss), cause, afterwards, remark)),
-    actions: mayBeDown && !mayBeCoincidence ? [restartAction(loss)] : [],
+    text: asSentence(joinClauses(describeLoss(loss), cause, afterwards)),
+    actions: needsStart ? restartActions([loss]) : [],
   };
 }
 
-function restartAction({ id, hypervisor, symptom, stillRuns }: LostServer) {
+/** The servers have the same hypervisor and symptom. Only `openstack server start` takes several. */
+function restartActions(alike: readonly LostServer[]): ReportAction[] {
+  const { hypervisor, symptom, stillRuns } = alike[0]!;
+  const ids = alike.map(({ id }) => id);
   if (stillRuns)
-    return { label: 'Check its volumes and ports, and then run', command: resetStateCommand(id) };
-  const isStopped = symptom.kind === 'stopped' || symptom.kind === 'host-crashed';
-  return {
-    label: `If it is still down and ${hypervisor} is working, run`,
-    command: `openstack server ${isStopped ? 'start' : 'reboot --hard'} ${id}`,
-  };
+    return ids.map((id) => ({
+      label: 'Check its volumes and ports, and then run',
+      command: resetStateCommand(id),
+    }));
+  const label = (count: number): string =>
+    `If ${count === 1 ? 'it is' : 'they are'} still down and ${hypervisor} is working, run`;
+  return symptom.kind === 'stopped' || symptom.kind === 'host-crashed'
+    ? [{ label: label(ids.length), command: `openstack server start ${ids.join(' ')}` }]
+    : ids.map((id) => ({ label: label(1), command: `openstack server reboot --hard ${id}` }));
 }
 
 /** By server id. */
@@ -102,17 +113,49 @@ export type OwnersOfLosses = Readonly<
   Record<string, { readonly email: string; readonly isMailed?: boolean }>
 >;
 
-function describeOwner(owner: OwnersOfLosses[string] | undefined): string {
-  if (owner === undefined) return 'Its owner is unknown';
-  return `Its owner, ${owner.email}, ${owner.isMailed ? 'gets a mail about this' : 'has not been told'}`;
+function describeOwners(lost: readonly LostServer[], owners: OwnersOfLosses): string {
+  if (lost.length === 1) {
+    const owner = owners[lost[0]!.id];
+    if (owner === undefined) return 'Its owner is unknown';
+    return `Its owner, ${owner.email}, ${owner.isMailed ? 'gets a mail about this' : 'has not been told'}`;
+  }
+  const untold = lost.filter(({ id }) => !owners[id]?.isMailed);
+  if (untold.length === 0) return 'Their owners get a mail about this';
+  const names = untold.map(({ id, name }) => `${name} (${owners[id]?.email ?? 'unknown'})`);
+  return `Nightshift has not told the ${untold.length === 1 ? 'owner' : 'owners'} of ${formatList(names, MAX_LISTED)}`;
 }
 
-/** With `owners`, it is for an alarm: it says whose each server is, and leaves starting them to the incident. */
-export function lossSection(lost: readonly LostServer[], owners?: OwnersOfLosses): ReportSection {
-  const items = lost.slice(0, MAX_LISTED).map((loss) => {
-    const item = lossItem(loss, owners && describeOwner(owners[loss.id]));
-    return owners && isStillDown(loss) ? { ...item, actions: [] } : item;
+/**
+ * What an alarm adds to its incidents: whether the owners know, and one command for the servers that may be down. Servers
+ * with the same story are one item.
+ */
+export function lossesInAlarm(lost: readonly LostServer[], owners: OwnersOfLosses): ReportSection {
+  const isInIncident = (loss: LostServer): boolean => loss.isBlamed || isStillDown(loss);
+  const storyOf = (loss: LostServer): string =>
+    JSON.stringify([
+      describeLoss({ ...loss, name: '' }),
+      explainLoss(loss),
+      isStillDown(loss),
+      isInIncident(loss),
+    ]);
+  const items = Array.from(Map.groupBy(lost, storyOf).values(), (alike): ReportItem => {
+    const first = alike[0]!;
+    const { cause, afterwards, needsStart } = explainLoss(first);
+    const story = isInIncident(first) ? undefined : describeLoss(first);
+    return {
+      subject: formatList(
+        alike.map(({ name }) => name),
+        MAX_LISTED,
+      ),
+      text: asSentence(joinClauses(story, cause, afterwards, describeOwners(alike, owners))),
+      actions: needsStart && !isStillDown(first) ? restartActions(alike) : [],
+    };
   });
+  return { key: 'lost', items: items.slice(0, MAX_LISTED) };
+}
+
+export function lossSection(lost: readonly LostServer[]): ReportSection {
+  const items = lost.slice(0, MAX_LISTED).map(lossItem);
   const others = lost.length - items.length;
   const rest = {
     text: `${formatCount(others, 'more server')} went down. \`nightshift why SERVER\` says what happened to each.`,

@@ -19,6 +19,7 @@ import { endCause } from '../breakers/steps/change-breakers.ts';
 import {
   isKnownToRecur,
   listCrashes,
+  listSilences,
   listUntoldSilences,
   type MachineSilence,
   whoShouldKnow,
@@ -29,7 +30,7 @@ import { changeCrash, changeSilence, readMachines } from '../crashed-machines/st
 import { readAlarmSection } from '../incidents/steps/read-alarm.ts';
 import { lossMail } from '../loss-mail.ts';
 import { stopsMigrations } from '../lost-servers/blame-losses.ts';
-import { lossSection, type OwnersOfLosses } from '../lost-servers/describe-losses.ts';
+import { lossesInAlarm, type OwnersOfLosses } from '../lost-servers/describe-losses.ts';
 import { reportSuspects } from '../signs/steps/handle-suspects.ts';
 
 /** The daemon's check sets `mayOnlyReport` while the job that did the work is not armed. */
@@ -75,7 +76,7 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
     await changeCrash(scope, crash, { isReported: true, isMuted: isMuted || undefined });
   for (const loss of lost) rows.set(loss.id, { ...loss, isReported: true });
   if (isMuted || ctx.operators.length === 0) return true;
-  const lostServers = lossSection(lost, await readOwners(ctx, scope, lost));
+  const lostServers = lossesInAlarm(lost, await readOwners(ctx, scope, lost));
   const open = crashes.map((crash) => ({
     ...crash,
     isDown: machines[crash.name]?.boot?.bootId === undefined,
@@ -94,7 +95,8 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
 /** Also lifts what a silence has held back. Operators hear of its end only if they have heard of its start. */
 async function reportSilences(ctx: Ctx, scope: StepScope): Promise<boolean> {
   const now = scope.now().getTime();
-  const untold = listUntoldSilences(await readMachines(scope), now);
+  const machines = await readMachines(scope);
+  const untold = listUntoldSilences(machines, now);
   const closed: string[] = [];
   for (const silence of untold) {
     await changeSilence(scope, silence.name, { told: whoShouldKnow(silence, now) });
@@ -108,9 +110,14 @@ async function reportSilences(ctx: Ctx, scope: StepScope): Promise<boolean> {
   };
   const begun = untold.filter(({ told, endedAt }) => told === 'nobody' && endedAt === undefined);
   const ended = untold.filter(({ told, endedAt }) => told !== 'nobody' && endedAt !== undefined);
+  const known = listSilences(machines, now).filter(
+    ({ told, endedAt }) => told !== 'nobody' && endedAt === undefined,
+  );
   const incidents = await readAlarmSection(ctx, scope, { silences: begun });
-  send('silence', begun, () => silenceMail(ctx, begun, incidents));
-  send('all-clear', ended, () => endOfSilenceMail(ctx, ended, closed));
+  send('silence', begun, () => silenceMail(ctx, begun, { incidents, known }));
+  send('all-clear', ended, () =>
+    endOfSilenceMail(ctx, ended, { closed, areOthersSilent: known.length + begun.length > 0 }),
+  );
   return untold.length > 0;
 }
 

@@ -65,10 +65,7 @@ export function backInServiceMail(
 ): Mail {
   const sentences = [
     `${name} is back in service${way === 'fell-back' ? '' : ', so there is nothing to do'}.`,
-    'Nightshift has checked it again after its failure.',
-    way === 'updated' || way === 'fell-back'
-      ? asSentence(why)
-      : 'It was not rebooted, so a later campaign will do that.',
+    way === 'updated' || way === 'fell-back' ? asSentence(why) : 'A later campaign will reboot it.',
     ...closed.map((breaker) => asSentence(describeStop(breaker, 'no longer stopped'))),
   ];
   const actions = [{ label: 'To see what keeps it from its update, run', command: `nightshift why ${name}` }];

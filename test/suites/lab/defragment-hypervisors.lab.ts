@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { type RehearsedNight, rehearseNight } from './defragment-rehearsed.ts';
-import { hostsBySection, runCampaign } from './support/campaign.ts';
+import { hostsBySection, plannedHosts, runCampaign } from './support/campaign.ts';
 import { cloud, createGroup, createServers, disabled, standing } from './support/cloud.ts';
 import {
   bootIdOf,
@@ -63,11 +63,19 @@ describe('five hypervisors with one server each', () => {
   it('a dry run of the defragmentation changes nothing, and shows what it would do', async () => {
     const before = await standing();
 
-    const { exit, out } = await site.nightshift('run', 'defragment-hypervisors', '--option', 'keepEmpty=0');
+    const { exit, out } = await site.nightshift(
+      '--json',
+      'run',
+      'defragment-hypervisors',
+      '--option',
+      'keepEmpty=0',
+    );
 
-    expect(exit).toBe(0);
-    expect(out).toContain('This is a dry run, so nothing will be changed. Add --go to make changes.');
-    expect(out).toMatch(/The plan empties \d hypervisors? with \d+ migrations?\. No plan within your limits/);
+    const run: RunRecord = JSON.parse(out);
+    expect([exit, run.acting]).toEqual([0, false]);
+    expect(plannedHosts(run)).toContain(HV01);
+    // Only the headline tells that the plan is optimal.
+    expect(run.report?.headline).toContain('No plan within your limits');
     expect(await standing()).toEqual(before);
     expect(await disabled()).toEqual({});
   });
@@ -84,11 +92,20 @@ describe('five hypervisors with one server each', () => {
     });
 
     expect(rehearsed.emptied.length).toBeGreaterThanOrEqual(2);
-    const forecast = await site.nightshift('rehearse', '--fleet', file, '--nights', '1', '--faults', 'none');
+    const forecast = await site.nightshift(
+      '--json',
+      'rehearse',
+      '--fleet',
+      file,
+      '--nights',
+      '1',
+      '--faults',
+      'none',
+    );
     // The site has no schedule, so the only warning names the example whose settings are used.
     const withoutProgress = forecast.err.replaceAll(/^night 1: \d of 5 rebooted\n/gm, '');
     expect([forecast.exit, withoutProgress]).toEqual([0, expect.stringMatching(/^.*example\.yaml\.\n$/)]);
-    expect(forecast.out).toContain('5 hypervisors need a reboot');
+    expect(JSON.parse(forecast.out)).toMatchObject({ courses: [{ needed: 5 }] });
   });
 
   it('a defragmentation empties all hypervisors except those with a server that cannot be migrated or whose migration fails', async () => {

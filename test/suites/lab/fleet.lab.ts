@@ -9,6 +9,7 @@ import { openStackCloud } from '../../../src/modules/openstack/api/cloud.ts';
 import { openImageProperties } from '../../../src/modules/openstack/api/image-properties.ts';
 import { readServerRow } from '../../../src/modules/openstack/api/servers.ts';
 import type { ServiceCall } from '../../../src/modules/openstack/api/session.ts';
+import { itemsAbout, runCampaign } from './support/campaign.ts';
 import { sql } from './support/cell.ts';
 import { cloud, createServers, session, settings } from './support/cloud.ts';
 import { HYPERVISORS, RELEASE, resetLab, restartCompute } from './support/lab.ts';
@@ -170,7 +171,9 @@ it('reports a server whose cell mapping is missing', async () => {
   const site = new Site();
   onTestFinished(() => site.close());
 
-  const { out } = await site.nightshift('run', 'reboot-hypervisors', '--go', '--option', `hosts=${HV03}`);
+  const { run } = await runCampaign(site, '--go', '--option', `hosts=${HV03}`);
 
-  expect(out.replaceAll(/\s+/g, ' ')).toContain("is in its cell's database, but Nova does not find it by id");
+  expect(itemsAbout(HV03, run)).toMatchObject([
+    { facts: { obstacles: [{ code: 'orphaned', server: 'orphan' }] } },
+  ]);
 });

@@ -2,10 +2,11 @@
 
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
+import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { unlessGone } from '../../../src/modules/openstack/api/error.ts';
 import { listFailoverHosts } from '../../../src/modules/openstack/api/masakari.ts';
 import type { ServiceCall, Session } from '../../../src/modules/openstack/api/session.ts';
-import { hostsBySection } from './support/campaign.ts';
+import { hostsBySection, itemsAbout, runCampaign } from './support/campaign.ts';
 import { cloud, disabled, session } from './support/cloud.ts';
 import {
   HYPERVISORS,
@@ -85,8 +86,10 @@ it("puts hosts into Masakari's maintenance mode while they reboot, and blocks re
 
   resetLab();
   await reportFailure(HV03);
-  const { out } = await site.nightshift('run', 'reboot-hypervisors');
-  expect(out).toContain('Masakari is handling a failure of hv03 in segment compute');
+  const { id } = await site.ask<RunRecord>('run', 'reboot-hypervisors');
+  expect(itemsAbout(HV01, await site.reached(id, 'succeeded'))).toMatchObject([
+    { text: expect.stringMatching(/Masakari.*hv03.*compute/) },
+  ]);
 });
 
 it.skipIf(NETWORK_AGENTS.length === 0)(
@@ -101,14 +104,8 @@ it.skipIf(NETWORK_AGENTS.length === 0)(
     onTestFinished(async () => void (await unlessGone(remove())));
     await cloud.addRouter(router, agents.get(HV01)!);
 
-    const { out } = await openSite({}).nightshift(
-      'run',
-      'reboot-hypervisors',
-      '--go',
-      '--option',
-      `hosts=${HV01}`,
-    );
-    expect(out).toMatch(/[Tt]he host runs the only working instance of 1 router \(edge\)/);
+    const refused = await runCampaign(openSite({}), '--go', '--option', `hosts=${HV01}`);
+    expect(itemsAbout(HV01, refused.run)).toMatchObject([{ text: expect.stringMatching(/router.*edge/) }]);
     expect(kernelOf(HV01)).toBe(OLD_KERNEL);
 
     const site = openSite({ routers: { move: true } });

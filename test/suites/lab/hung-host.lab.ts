@@ -2,10 +2,11 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
+import { shortRelease } from '../../../src/modules/hypervisors/names/update.ts';
 import { newsKey, OWNER_NEWS } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { WATCHED_MACHINES } from '../../../src/modules/hypervisors/tables/watched-machines.ts';
 import { factsOf, type Offer } from './support/archive.ts';
-import { hostsBySection } from './support/campaign.ts';
+import { hostsBySection, plannedHosts } from './support/campaign.ts';
 import { cloud, disabled } from './support/cloud.ts';
 import {
   campaignOn,
@@ -67,7 +68,7 @@ it('its ring had begun, and it has no server that needs room', async () => {
 it('operators get one alarm, which names the machine, the kernel and the server', () => {
   const [alarm, ...others] = ofKind('crash', site.mailsTo(OPERATORS));
   expect(others).toEqual([]);
-  for (const name of [FIRST, NEW_KERNEL, 'web']) expect(alarm?.text).toContain(name);
+  for (const name of [FIRST, shortRelease(NEW_KERNEL), 'web']) expect(alarm?.text).toContain(name);
 });
 
 it('the owner hears that her server has failed, although Nova still calls it active', async () => {
@@ -96,6 +97,6 @@ it('the breaker of the kernel is its only obstacle, so that it is planned again 
   const plan: RunRecord = JSON.parse(
     await site.nightshift('run', 'reboot-hypervisors', '--hosts', SECOND, '--json'),
   );
-  expect(plan.report?.sheet?.rows).toEqual([expect.arrayContaining([SECOND])]);
+  expect(plannedHosts(plan)).toEqual([SECOND]);
   expect(hostsBySection(plan)).not.toHaveProperty('skipped');
 });

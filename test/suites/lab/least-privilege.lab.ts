@@ -19,6 +19,7 @@ import {
   resetLab,
   until,
 } from './support/lab.ts';
+import { ALICE } from './support/owners.ts';
 import { Site } from './support/site.ts';
 
 const [HV01] = HYPERVISORS;
@@ -259,8 +260,8 @@ it('lets the read-only role do a dry run and send patch notices', async () => {
 
   expect(dryRun).toMatchObject({ exit: 0, out: expect.stringContaining(HV01) });
   expect(notices).toMatchObject({ exit: 0 });
-  // The report to the operators names no CVE, so this is the notice to the owner, whom Keystone has named.
-  expect(site.mails().filter(({ text }) => text.includes('CVE-2026-1234'))).toHaveLength(1);
+  // Only Keystone knows her address.
+  expect(site.mailsTo(ALICE.email)).toMatchObject([{ text: expect.stringContaining('CVE-2026-1234') }]);
 });
 
 it('the OpenStack role for draining hypervisors is sufficient to complete a reboot campaign', async () => {

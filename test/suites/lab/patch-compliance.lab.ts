@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { simpleParser } from 'mailparser';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import type { SubjectNote } from '../../../src/core/engine/runs/records.ts';
 import { cloud, openstack } from './support/cloud.ts';
 import { labDir, resetLab } from './support/lab.ts';
 import { Site } from './support/site.ts';
@@ -73,8 +74,13 @@ it("tells a server's creator, its project's contact or the operators only about 
   expect(textTo('alice@alpha.example')).toContain(idOf('vm01'));
   expect(namesIn(textTo(OPERATORS))).toEqual(['vm02', 'vm05']);
 
-  const why = await site.nightshift('why', 'owner', 'alice@alpha.example');
-  expect(why.out).toMatch(/^alice@alpha.example has \d+ open finding[^]*was last sent a first notice/);
+  const { report } = await site.ask<SubjectNote>('why', 'owner', 'alice@alpha.example');
+  expect(report?.sections.flatMap(({ items = [] }) => items)).toEqual(
+    expect.arrayContaining([
+      expect.objectContaining({ code: 'address', facts: { by: 'user' } }),
+      expect.objectContaining({ code: 'notified' }),
+    ]),
+  );
 });
 
 function namesIn(text: string): string[] {

@@ -1,6 +1,6 @@
 /** Canary servers on a real Nova decide whether a rebooted hypervisor stays in service. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostsBySection, runCampaign } from './support/campaign.ts';
+import { hostsBySection, itemsAbout, runCampaign } from './support/campaign.ts';
 import { cloud, disabled, standing } from './support/cloud.ts';
 import { HYPERVISORS, IMAGES, kernelOf, NEW_KERNEL, resetLab, serviceHost } from './support/lab.ts';
 import { Site } from './support/site.ts';
@@ -44,9 +44,9 @@ describe('a rebooted hypervisor of a real OpenStack', () => {
     afterAll(() => site.close());
 
     it("disables a rebooted hypervisor again immediately if the test server does not start, and reports Nova's error", async () => {
-      const { out } = await site.nightshift('run', 'reboot-hypervisors', '--go');
+      const { run } = await runCampaign(site, '--go');
 
-      expect(out).toContain('Flavor no-such-flavor could not be found.');
+      expect(JSON.stringify(itemsAbout(HV02, run))).toContain('Flavor no-such-flavor could not be found.');
       expect(kernelOf(HV02)).toBe(NEW_KERNEL);
       expect(await disabled()).toEqual({ [serviceHost(HV02)]: expect.stringMatching(/^nightshift /) });
       expect(site.handback()).not.toEqual([]);

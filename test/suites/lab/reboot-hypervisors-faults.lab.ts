@@ -33,6 +33,8 @@ const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
 
 let site: Site;
 let servers: Record<'minded' | 'stays' | 'lands', string>;
+/** The campaign in which two reboots fail. */
+let failedCampaign: string;
 
 beforeAll(async () => {
   resetLab();
@@ -52,6 +54,7 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
   writeFileSync(fileOf(HV02, NO_RETURN), '');
 
   const run = await start([HV01, HV02], { maxFailed: 2, backWithinMinutes: 0.3 });
+  failedCampaign = run;
 
   await site.reached(run, 'failed');
   const [fallenBack, silent] = await Promise.all([HV01, HV02].map((name) => site.show(runOf(run, name))));
@@ -81,10 +84,11 @@ it('resumes two failed reboots after an operator has repaired the machines', asy
 
   for (const command of commands) expect(await site.type(command)).toMatchObject({ exit: 0 });
 
-  const runs = commands.map((command) => command.split(' ').at(-1) ?? '');
-  for (const run of runs)
-    expect((await site.reached(run, 'succeeded')).result).toMatchObject({ verdict: 'done' });
-  expect(runs).toHaveLength(2);
+  expect(commands).toHaveLength(2);
+  for (const name of [HV01, HV02])
+    expect((await site.reached(runOf(failedCampaign, name), 'succeeded')).result).toMatchObject({
+      verdict: 'done',
+    });
   expect([HV01, HV02].map(kernelOf)).toEqual([NEW_KERNEL, NEW_KERNEL]);
   expect([HV01, HV02].map(bootIdOf)).toEqual(boots);
   expect(await disabled()).toEqual({});

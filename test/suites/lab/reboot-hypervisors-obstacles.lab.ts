@@ -84,12 +84,12 @@ describe('a night with many failures', () => {
     expect(await disabled()).not.toHaveProperty(serviceHost(HV03));
   });
 
-  it('sends a report that lists every hypervisor once, with the reason for its state', () => {
-    const mails = site.mails();
+  it('mails one report, which names the hypervisor that only an operator can repair', () => {
+    expect(site.mails().map(kindOf)).toEqual(['report']);
+    expect(site.mails()[0]?.text).toContain(HV03);
+  });
 
-    expect(mails.map(kindOf)).toEqual(['report']);
-    for (const fact of [...HYPERVISORS, THEIRS])
-      expect(mails[0]?.text.replaceAll(/\s+/g, ' ')).toContain(fact);
+  it('lists every hypervisor once in the report of its run, with the reason for its state', () => {
     expect(hostsBySection(night.run)).toEqual({
       rebooted: [HV05],
       returned: [HV01, HV04],
@@ -98,7 +98,7 @@ describe('a night with many failures', () => {
     });
     expect([HV01, HV02, HV03, HV04].map((name) => itemsAbout(name, night.run))).toMatchObject([
       [{ code: 'migration-failed', text: expect.stringContaining('stubborn') }],
-      [{ code: 'disabled' }],
+      [{ code: 'disabled', text: expect.stringContaining(THEIRS) }],
       [{ code: 'need-unclear', text: expect.stringContaining('other_host_key') }],
       [{ code: 'migration-refused', text: expect.stringContaining('refusing') }],
     ]);

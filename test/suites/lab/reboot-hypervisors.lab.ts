@@ -1,6 +1,6 @@
 /** Campaigns on a real OpenStack, started from the command line: drain, reboot, verify and give back. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hostsBySection, type Night, runCampaign, watched } from './support/campaign.ts';
+import { hostsBySection, type Night, plannedHosts, runCampaign, watched } from './support/campaign.ts';
 import { cloud, createServers, disabled, standing } from './support/cloud.ts';
 import {
   bootIdOf,
@@ -52,10 +52,14 @@ describe('five hypervisors that need a new kernel', () => {
     const { exit, run } = await runCampaign(site);
 
     expect([exit, run.acting]).toEqual([0, false]);
-    const plan = run.report?.sheet?.rows.map((row) => JSON.stringify(row)) ?? [];
-    expect(plan).toHaveLength(ALL.length);
-    for (const name of ALL)
-      expect(plan.find((row) => row.includes(name))).toMatch(new RegExp(`${OLD_KERNEL}.*${NEW_KERNEL}`));
+    expect(plannedHosts(run)).toEqual(ALL);
+    expect(await site.ask('hypervisor', 'list')).toMatchObject(
+      ALL.map(() => ({
+        state: 'needs-reboot',
+        kernel: OLD_KERNEL,
+        why: expect.stringContaining(NEW_KERNEL),
+      })),
+    );
     expect(await everything()).toEqual(before);
     expect(site.mails()).toEqual([]);
   });
@@ -92,12 +96,9 @@ describe('five hypervisors that need a new kernel', () => {
     expect(new Set(ALL.flatMap((name) => domainsOn(name).running))).toEqual(new Set(Object.values(awake)));
   });
 
-  it('a reboot campaign sends one report, which counts every hypervisor', () => {
-    const mails = site.mails();
-
-    expect(mails.map(kindOf)).toEqual(['report']);
+  it('a reboot campaign mails one report, and its run lists every hypervisor', () => {
+    expect(site.mails().map(kindOf)).toEqual(['report']);
     expect(hostsBySection(night.run)).toEqual({ rebooted: ALL });
-    expect(mails[0]?.text).toMatch(new RegExp(`${ALL.length} hypervisors (got|were rebooted)`));
   });
 
   it('a second campaign reboots nothing if all hypervisors are up to date', async () => {

@@ -1,6 +1,7 @@
 /** A whole round on a real Nova, which does not weigh a soft group when the target is named. */
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
+import { runCampaign } from './support/campaign.ts';
 import { cloud, createGroup, createServers, session } from './support/cloud.ts';
 import { HYPERVISORS, kernelOf, NEW_KERNEL, resetLab, serviceHost } from './support/lab.ts';
 import { Site } from './support/site.ts';
@@ -44,12 +45,12 @@ it('leaves three members of a soft anti-affinity group on three hypervisors afte
   const site = new Site();
   onTestFinished(() => site.close());
 
-  const { exit, out, err } = await site.nightshift('run', 'reboot-hypervisors', '--go');
+  const { exit, out, err, run } = await runCampaign(site, '--go');
 
   expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
   expect(HYPERVISORS.map(kernelOf)).toEqual(HYPERVISORS.map(() => NEW_KERNEL));
   const members = await Promise.all([one, two, three].map((id) => cloud.server(id)));
   expect(members.map((member) => member?.status)).toEqual(['ACTIVE', 'ACTIVE', 'ACTIVE']);
   expect(new Set(members.map((member) => member?.hypervisor)).size, out).toBe(3);
-  expect(out).not.toContain('control-plane');
+  expect(JSON.stringify(run.report)).not.toContain('control-plane');
 });

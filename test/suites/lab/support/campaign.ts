@@ -28,6 +28,11 @@ export function hostsBySection({ report }: RunRecord): Record<string, string[]> 
   return Object.fromEntries(sections.filter(([, hosts]) => hosts.length > 0));
 }
 
+/** The hypervisors in the table of a dry run, in alphabetical order. */
+export function plannedHosts({ report }: RunRecord): string[] {
+  return (report?.sheet?.rows ?? []).flatMap(([, name]) => (typeof name === 'string' ? name : [])).toSorted();
+}
+
 /** What the report says about a hypervisor. */
 export function itemsAbout(hypervisor: string, { report }: RunRecord): ReportItem[] {
   const items = report?.sections?.flatMap((section) => section.items ?? []) ?? [];

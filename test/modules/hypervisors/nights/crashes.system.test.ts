@@ -109,7 +109,7 @@ it('says what has crashed, what it has stopped, and how to continue', async () =
   const [, alarm] = await site.alarms();
   expect(alarm?.subject).toBe('[nightshift] Kernel 6.1.0-28 is stopped: hv1 crashed');
   expect(alarm?.text.replaceAll(/\s+/g, ' ')).toMatch(
-    /It went down on .*, 2 h \d+ min after its reboot into kernel .*also running on hv2\..*reset-breaker 'kernel .*went down with its hypervisor hv1/,
+    /It went down on .*, 2 h \d+ min after its reboot into kernel .*went down with its hypervisor hv1.*also running on hv2\..*reset-breaker 'kernel .*openstack server start web-\S+ web-/,
   );
 });
 

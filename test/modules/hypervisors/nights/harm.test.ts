@@ -29,9 +29,8 @@ it.for([
     expect(await site.control.row(BREAKERS, `kernel ${NEW_KERNEL}`)).toMatchObject({ isStrict: true });
     const [alarm, report, ...more] = await site.mails();
     expect([alarm?.subject, more]).toEqual([`[nightshift] 1 server went down on ${hypervisor}`, []]);
-    expect(alarm?.text).toMatch(
-      new RegExp(`reset-breaker.*--enable.*${arrivals[0]?.server} .* Its owner, \\S+@`, 's'),
-    );
+    expect(alarm?.text).toMatch(new RegExp(`reset-breaker.*--enable.*The owner of \\S+, \\S+@`, 's'));
+    expect(alarm?.text).toContain(arrivals[0]?.server);
     expect(report?.subject).toContain('1 server went down');
     expect(run.report?.lines?.join('\n')).toMatch(
       /all reboots and migrations are stopped and the rollout of (kernel \S+) is stopped.*reset-breaker reboot-hypervisors .*reset-breaker '\1-amd64'/s,

@@ -9,8 +9,8 @@ import type { ReportItem, ReportSection } from '../../../../core/reports/report.
 import { type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { announceStop } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
-import { describeUpdate, describeVersion } from '../../names/update.ts';
-import { listAccused, updateBreaker } from '../breakers/reboot-breakers.ts';
+import { describeUpdate } from '../../names/update.ts';
+import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { PROVEN_BY } from '../trial/stage.ts';
 import { type MachineCrash } from './crashes.ts';
 
@@ -56,12 +56,12 @@ export function crashMail(site: MailSite, { crashes, lostServers, incidents }: C
   const names = [...new Set(crashes.map(({ name }) => name))];
   const stopped = [...new Set(crashes.filter(({ isBlamed }) => isBlamed).map(updateBreaker))];
   const whoCrashed = `${names.length > MAX_NAMED ? formatCount(names.length, 'machine') : formatList(names)} crashed`;
-  const updates = formatList(stopped.flatMap(listAccused).map(describeVersion));
-  const consequence =
-    stopped.length > 0 ? `Nightshift has stopped the rollout of ${updates}.` : whyRolloutContinues(crashes);
   const subject = stopped[0] === undefined ? whoCrashed : announceStop(stopped[0], whoCrashed);
   return operatorMail(site, subject, {
-    headline: `${whoCrashed} within a week of being rebooted. ${consequence}`,
+    headline:
+      stopped.length > 0
+        ? `${subject}.`
+        : `${subject} within a week of being rebooted. ${whyRolloutContinues(crashes)}`,
     sections: [incidents, { key: 'recurring', items: adviseOnRecurring(crashes) }, lostServers],
   });
 }

@@ -115,14 +115,22 @@ export type OwnersOfLosses = Readonly<
 
 function describeOwners(lost: readonly LostServer[], owners: OwnersOfLosses): string {
   if (lost.length === 1) {
-    const owner = owners[lost[0]!.id];
-    if (owner === undefined) return 'Its owner is unknown';
-    return `Its owner, ${owner.email}, ${owner.isMailed ? 'gets a mail about this' : 'has not been told'}`;
+    const { id, name } = lost[0]!;
+    const owner = owners[id];
+    if (owner === undefined) return `The owner of ${name} is unknown`;
+    return `The owner of ${name}, ${owner.email}, ${owner.isMailed ? 'gets a mail about this' : 'has not been told'}`;
   }
   const untold = lost.filter(({ id }) => !owners[id]?.isMailed);
-  if (untold.length === 0) return 'Their owners get a mail about this';
+  if (untold.length === 0) return `The owners of ${nameServers(lost)} get a mail about this`;
   const names = untold.map(({ id, name }) => `${name} (${owners[id]?.email ?? 'unknown'})`);
   return `Nightshift has not told the ${untold.length === 1 ? 'owner' : 'owners'} of ${formatList(names, MAX_LISTED)}`;
+}
+
+function nameServers(lost: readonly LostServer[]): string {
+  return formatList(
+    lost.map(({ name }) => name),
+    MAX_LISTED,
+  );
 }
 
 /**
@@ -141,13 +149,11 @@ export function lossesInAlarm(lost: readonly LostServer[], owners: OwnersOfLosse
   const items = Array.from(Map.groupBy(lost, storyOf).values(), (alike): ReportItem => {
     const first = alike[0]!;
     const { cause, afterwards, needsStart } = explainLoss(first);
-    const story = isInIncident(first) ? undefined : describeLoss(first);
+    const others = alike.length > 1 ? `The same has happened to ${nameServers(alike.slice(1))}` : undefined;
+    const isTold = isInIncident(first) && (cause ?? afterwards) === undefined;
+    const story = isTold ? [] : [describeLoss(first), cause, afterwards, others];
     return {
-      subject: formatList(
-        alike.map(({ name }) => name),
-        MAX_LISTED,
-      ),
-      text: asSentence(joinClauses(story, cause, afterwards, describeOwners(alike, owners))),
+      text: asSentence(joinClauses(...story, describeOwners(alike, owners))),
       actions: needsStart && !isStillDown(first) ? restartActions(alike) : [],
     };
   });

@@ -17,7 +17,7 @@ export type StoryName = keyof typeof STORIES;
 export interface Seen {
   readonly mails: readonly { readonly day: number; readonly subject: string; readonly text: string }[];
   /** One for each time that the story has looked. */
-  readonly views: readonly Record<'status' | 'firstPage' | 'latestMail', string>[];
+  readonly views: readonly Record<'status' | 'facts' | 'firstPage' | 'latestMail', string>[];
 }
 
 const LIST = 'ai-factory-announce.lists.ai-factory.example';
@@ -42,6 +42,7 @@ async function look(): Promise<void> {
   const operator = await ConsoleClient.signedIn(site.daemon!.url, TOKEN);
   views.push({
     status: flat(await site.show(['status'])),
+    facts: JSON.stringify((await site.readJson<{ facts: unknown }>('/status')).facts),
     firstPage: flat((await operator.open('/')).text),
     latestMail: flat(mailsToOperators().at(-1)?.text ?? ''),
   });

@@ -95,9 +95,10 @@ function everywhere(pattern: RegExp): [RegExp, RegExp, RegExp] {
 }
 
 it("renews the plan after an owner's reply, without waiting for the next campaign", async () => {
-  const [before, atOnce, later] = (await play('an owner replies')).views.map(({ status }) => status);
+  const [before, atOnce, later] = (await play('an owner replies')).views;
 
-  expect(before).toContain('2 servers will be restarted, starting on Wed 13 Jan');
-  expect(atOnce).toContain('There is no date yet for hv05');
-  expect(later).toMatch(/should be done by Mon 18 Jan.*2 servers will be restarted, starting on Mon 18 Jan/);
+  expect(before?.facts).toContain('2 servers will be restarted, starting on Wed 13 Jan');
+  expect(atOnce?.status).toContain('There is no date yet for hv05');
+  expect(later?.status).toContain('should be done by Mon 18 Jan');
+  expect(later?.facts).toContain('2 servers will be restarted, starting on Mon 18 Jan');
 });

@@ -15,7 +15,6 @@ import { nameNightOf, nightOf } from '../../tables/nights.ts';
 
 const NAMES_SHOWN = 3;
 const DONE = 'Done';
-const ASKED = 'Waiting for owners';
 const URGENT = 'Needs attention';
 
 export type ProgressRow = {
@@ -44,18 +43,12 @@ export function listProgress(view: View, affected: Affected): ProgressRow[] {
       labelled.filter(({ row }) => row === undefined),
       view,
     ),
-    ...Array.from(undated, ([label, hosts]) =>
-      toRow(label, hosts, label === ASKED ? describeOwnersTime(hosts, view) : ''),
-    ),
+    ...Array.from(undated, ([label, hosts]) => toRow(label, hosts)),
   ];
 }
 
 export function listUrgent(rows: readonly ProgressRow[]): readonly string[] {
   return rows.find(({ label }) => label === URGENT)?.hypervisors ?? [];
-}
-
-export function listAsked(rows: readonly ProgressRow[]): readonly string[] {
-  return rows.find(({ label }) => label === ASKED)?.hypervisors ?? [];
 }
 
 export function progressSection(rows: readonly ProgressRow[]): ReportSection {
@@ -70,7 +63,7 @@ function chooseRow(host: HypervisorStatus, view: View, { troubled, held }: Affec
   if (isClaimed(view, name)) return label === 'failed' ? 'In repair' : 'Claimed';
   if (mustOperatorsAct({ ...host, names: [name] }, view.now) && !held.includes(name)) return URGENT;
   if (held.includes(name) || obstacles.some(({ code }) => code === 'breaker-open')) return 'Held back';
-  if (findOwnersTime(host) !== undefined) return ASKED;
+  if (findOwnersTime(host) !== undefined) return 'Waiting for owners';
   return plannedFor === undefined || label === 'in-progress' ? capitalised(stateName(host)) : undefined;
 }
 
@@ -104,11 +97,6 @@ function describeTimeliness({ dueMachines, now, zone }: View): string {
   }
   const finish = lastDate(dueMachines.map(({ estimate }) => estimate)) ?? deadline;
   return `, on time for ${finish > deadline ? 'every deadline' : formatDay(deadline, zone, now)}`;
-}
-
-function describeOwnersTime(hosts: readonly HypervisorStatus[], { now, zone }: View): string {
-  const first = Math.min(...hosts.flatMap((host) => findOwnersTime(host) ?? []));
-  return `, until ${formatDay(first, zone, now)}`;
 }
 
 function toRow(label: string, hosts: readonly HypervisorStatus[], remark = ''): ProgressRow {

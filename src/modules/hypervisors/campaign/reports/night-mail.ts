@@ -94,7 +94,7 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
     { key: 'way-back', title: 'Going back', text: incidents?.wayBack },
     undone,
     ...joinAlike([
-      waitingSection(obstacles, night, facts),
+      waitingSection(obstacles, night),
       { key: 'remarks', items: listRemarks(night, undone) },
       ...notes,
     ]),

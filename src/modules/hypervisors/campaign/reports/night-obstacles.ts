@@ -5,19 +5,22 @@ import {
   type ReportSection,
   withoutEmptySections,
 } from '../../../../core/reports/report.ts';
+import { joinSentences } from '../../../../core/reports/text.ts';
 import type { DeadlineNews } from '../../outlook/deadlines/deadline-news.ts';
 import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
 import {
+  briefItem,
+  describeObstacles,
+  findOwnersTime,
   keepObstructed,
   listObstacleItems,
   namesIn,
   namesInItem,
   type Obstructed,
-  waitingItem,
 } from '../../outlook/fleet/obstructed.ts';
 import type { CampaignResult } from '../campaign-result.ts';
-import { listAsked, listUrgent, nameOrCount } from './fleet-progress.ts';
+import { listUrgent, nameOrCount } from './fleet-progress.ts';
 import { listTroubled, withoutIncidents } from './incident-news.ts';
 import type { MorningFacts } from './morning-facts.ts';
 import { tallyNight } from './night-tally.ts';
@@ -71,15 +74,13 @@ export function urgentSection({ urgent, known }: SortedObstacles, { at }: Campai
   return campaignSection('attention', known.length === 0 ? summary : [...summary, reminder]);
 }
 
-/** The table says enough of owners who have been asked. */
-export function waitingSection(
-  { waiting }: SortedObstacles,
-  { at }: CampaignResult,
-  { fleet }: MorningFacts,
-): ReportSection {
-  const asked = listAsked(fleet?.progress ?? []);
-  const others = keepObstructed(waiting, (name) => !asked.includes(name));
-  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(others, at, waitingItem) };
+/** Once owners have been asked, operators need to know why and until when, but none of their commands. */
+export function waitingSection({ waiting }: SortedObstacles, { at }: CampaignResult): ReportSection {
+  const toItem = (group: Obstructed): ReportItem =>
+    findOwnersTime(group) === undefined
+      ? briefItem(group, at)
+      : { ...briefItem(group, at), text: joinSentences(describeObstacles(group.obstacles)), actions: [] };
+  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, at, toItem) };
 }
 
 /** The night's own obstacles lack those of a controller, and of a hypervisor that it has rebooted or not planned. */

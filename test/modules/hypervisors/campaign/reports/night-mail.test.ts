@@ -413,9 +413,10 @@ it('gives one count and one reason for what a stop that has ended has left undon
   );
 });
 
-it('says in one line that an owner has been asked, and keeps the deadline in its table', () => {
-  const [obstacle] = stuck('hv1', 'owner').obstacles;
-  const obstacles = [{ ...obstacle!, ownerHasUntil: NOW + 2 * DAY_MS }];
+it('gives no command for an owner who has been asked, and keeps the deadline in its table', () => {
+  const [obstacle] = stuck('hv1', 'owner', 'lock').obstacles;
+  const actions = [{ label: 'The owner can run', command: 'openstack server unlock vm1' }];
+  const obstacles = [{ ...obstacle!, actions, ownerHasUntil: NOW + 2 * DAY_MS }];
   const due = { name: 'hv1', dueAt: NOW + 9 * DAY_MS, ownersHaveUntil: NOW + 2 * DAY_MS };
   const view = {
     hypervisors: [host('hv1', { label: 'blocked', obstacles })],
@@ -426,7 +427,7 @@ it('says in one line that an owner has been asked, and keeps the deadline in its
   const fleet = { ...NO_NEWS, progress: listProgress(view, NOT_AFFECTED) };
 
   expect(textOf({ obstructed: [{ ...stuck('hv1', 'owner'), obstacles }] }, { fleet })).toBe(
-    'There is nothing to do. Done 0 of 1; the deadline is Thu 4 Feb Waiting for owners hv1, until Thu 28 Jan ',
+    'There is nothing to do. Done 0 of 1; the deadline is Thu 4 Feb Waiting for owners hv1 Waiting for others hv1 A lock is on hv1. ',
   );
 });
 

@@ -1,6 +1,7 @@
 /** Nights with failures that are known from practice, on the simulated cloud in virtual time. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
+import { REBOOTS } from '../../../src/modules/hypervisors/tables/reboots.ts';
 import { networkAgents, stopNetworkAgent } from '../../../src/simulation/cloud/api/network-agents.ts';
 import { FAILURES, type FaultRule } from '../../../src/simulation/cloud/failures.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
@@ -590,24 +591,22 @@ describe('a night with failing migrations, reboots or APIs', () => {
   });
 
   it.each([
-    ['no libvirt', /^needs you: .*libvirt failed to list its domains .*Failed to connect socket/],
-    ['no KVM', /^needs you: .*KVM is no longer available \([^)]*\)$/],
-    [
-      'no huge pages',
-      /^needs you: .*no huge pages of 2048kB instead of 64\. .* --difference 'hugepages:2048kB'`/,
-    ],
-    ['less memory', /^needs you: .* GiB of memory instead of .* --difference 'memory'`/],
-    ['no uplink', /^needs you: .*eno1 no longer belongs to ovs-system.* --difference 'link:eno1'`/],
-    ['new driver', /^done/],
+    ['no libvirt', /^needs you: .*libvirt failed to list its domains .*Failed to connect socket/, undefined],
+    ['no KVM', /^needs you: .*KVM is no longer available \([^)]*\)$/, undefined],
+    ['no huge pages', /^needs you: .*no huge pages of 2048kB instead of 64/, ['hugepages:2048kB']],
+    ['less memory', /^needs you: .* GiB of memory instead of /, ['memory']],
+    ['no uplink', /^needs you: .*eno1 no longer belongs to ovs-system/, ['link:eno1']],
+    ['new driver', /^done/, undefined],
   ] as const)(
     'a host that comes back with %s is enabled only if it can run guests',
-    async (what, outcome) => {
+    async (what, outcome, acceptable) => {
       const { says, world } = await night({
         rules: [{ what }],
         options: { backWithinMinutes: 5, pollMs: 20_000 },
       });
 
       expect(says('hv01')).toMatch(outcome);
+      expect((await rehearsal?.control.row(REBOOTS, 'hv01'))?.findings?.acceptable).toEqual(acceptable);
       expect(hv(world, 'hv01').disabled).toBe(what !== 'new driver');
     },
   );

@@ -8,6 +8,7 @@ import { judgeDeadline, Outlook } from '../../outlook/deadlines/deadline-outlook
 import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { type HypervisorStatus, needsNoWork, stateName } from '../../outlook/fleet/hypervisor-status.ts';
+import { findOwnersTime } from '../../outlook/fleet/obstructed.ts';
 import { isClaimed } from '../../outlook/fleet/read-incidents.ts';
 import { lastDate } from '../../outlook/forecast/patch-estimate.ts';
 import { nameNightOf, nightOf } from '../../tables/nights.ts';
@@ -62,6 +63,7 @@ function chooseRow(host: HypervisorStatus, view: View, { troubled, held }: Affec
   if (isClaimed(view, name)) return label === 'failed' ? 'In repair' : 'Claimed';
   if (mustOperatorsAct({ ...host, names: [name] }, view.now) && !held.includes(name)) return URGENT;
   if (held.includes(name) || obstacles.some(({ code }) => code === 'breaker-open')) return 'Held back';
+  if (findOwnersTime(host) !== undefined) return 'Waiting for owners';
   return plannedFor === undefined || label === 'in-progress' ? capitalised(stateName(host)) : undefined;
 }
 
@@ -84,11 +86,15 @@ function listComingNights(dated: readonly HypervisorStatus[], view: View): Progr
   });
 }
 
-/** A deadline that is in danger has a warning of its own. A date is named only if all the work precedes it. */
+/** A deadline that is in danger has a warning of its own. It is on time for a date only if all the work precedes that. */
 function describeTimeliness({ dueMachines, now, zone }: View): string {
   const outlook = judgeDeadline(dueMachines, now);
-  if (outlook?.kind !== Outlook.onTrack) return '';
-  const { deadline } = outlook;
+  if (outlook === undefined || outlook.atRisk.length > 0) return '';
+  const { kind, deadline } = outlook;
+  if (kind !== Outlook.onTrack) {
+    const first = Math.min(...dueMachines.map(({ dueAt }) => dueAt));
+    return `; the deadline is ${formatDay(first, zone, now)}`;
+  }
   const finish = lastDate(dueMachines.map(({ estimate }) => estimate)) ?? deadline;
   return `, on time for ${finish > deadline ? 'every deadline' : formatDay(deadline, zone, now)}`;
 }

@@ -5,11 +5,14 @@ import {
   type ReportSection,
   withoutEmptySections,
 } from '../../../../core/reports/report.ts';
+import { joinSentences } from '../../../../core/reports/text.ts';
 import type { DeadlineNews } from '../../outlook/deadlines/deadline-news.ts';
 import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
 import {
   briefItem,
+  describeObstacles,
+  findOwnersTime,
   keepObstructed,
   listObstacleItems,
   namesIn,
@@ -71,8 +74,13 @@ export function urgentSection({ urgent, known }: SortedObstacles, { at }: Campai
   return campaignSection('attention', known.length === 0 ? summary : [...summary, reminder]);
 }
 
+/** Once owners have been asked, operators need to know why and until when, but none of their commands. */
 export function waitingSection({ waiting }: SortedObstacles, { at }: CampaignResult): ReportSection {
-  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, at, briefItem) };
+  const toItem = (group: Obstructed): ReportItem =>
+    findOwnersTime(group) === undefined
+      ? briefItem(group, at)
+      : { ...briefItem(group, at), text: joinSentences(describeObstacles(group.obstacles)), actions: [] };
+  return { key: 'others', title: 'Waiting for others', ...listObstacleItems(waiting, at, toItem) };
 }
 
 /** The night's own obstacles lack those of a controller, and of a hypervisor that it has rebooted or not planned. */
@@ -94,6 +102,8 @@ export function listFurtherObstacles(
 export interface SortedDeadlines {
   /** The subject for the most urgent deadline that is in danger. */
   readonly warning: string | undefined;
+  /** Which machines that deadline is in danger for. */
+  readonly danger: string | undefined;
   /** The subject for a deadline that has just been met. */
   readonly success: string | undefined;
   readonly sections: readonly ReportSection[];
@@ -108,6 +118,7 @@ export function sortDeadlines(news: DeadlineNews | undefined): SortedDeadlines {
   const isPrecaution = ({ key }: ReportSection): boolean => warning === undefined && advice.includes(key);
   return {
     warning,
+    danger: warning && news?.verdicts?.find(({ subject }) => subject === warning)?.dangers.join(' '),
     success: subjects.find((subject) => !warnings.includes(subject)),
     sections: sections.filter((section) => !routine.includes(section.key) && !isPrecaution(section)),
     precautions: sections.filter(isPrecaution),

@@ -70,7 +70,7 @@ it.each([1, 2])(
       '2 servers will be restarted, starting on Wed 13 Jan 2027. Every owner has been notified.',
     );
     expect((await site.mails()).filter(({ to }) => to.includes(OPERATOR))).toMatchObject([
-      { subject: expect.stringContaining('restart notices for 2 servers') },
+      { subject: expect.stringContaining('2 restarts announced') },
     ]);
     // `maxWaiting` is 1.
     expect(['gpu1', 'gpu2'].map((name) => site.world.named(name).disabled)).toEqual([true, false]);

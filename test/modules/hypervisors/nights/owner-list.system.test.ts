@@ -271,7 +271,7 @@ it('tells operators once how much capacity would end restarts for lack of room',
   site.world.changed();
   await site.passDays(1);
 
-  const reports = (await site.mails()).filter(({ subject }) => subject.includes('restart notices'));
+  const reports = (await site.mails()).filter(({ subject }) => /restarts? announced/.test(subject));
   expect(reports.map(({ text }) => /at\s+least\s+(\d+)\s+GiB/.exec(text)?.[1])).toEqual(['63', undefined]);
 });
 

@@ -209,7 +209,7 @@ describe('a reboot during which the network goes away for 100 minutes', () => {
     expect(site.toOperators()).toEqual([
       expect.stringMatching(/do not answer$/),
       expect.stringMatching(/are answering again$/),
-      expect.stringMatching(/^\d hypervisors? rebooted/),
+      expect.stringMatching(/^\d hypervisors? patched, nothing to do/),
     ]);
     expect([site.disabled(), await site.needs()]).toEqual([[], []]);
   });

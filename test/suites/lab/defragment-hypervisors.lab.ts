@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { serverName } from '../../../src/common/names.ts';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { type RehearsedNight, rehearseNight } from './defragment-rehearsed.ts';
@@ -148,7 +149,7 @@ describe('five hypervisors with one server each', () => {
     expect(await cloud.migrations(servers.gpu)).toEqual([]);
     const { report }: RunRecord = JSON.parse(night.out);
     expect(report?.sections?.find(({ key }) => key === 'failed')?.items).toMatchObject([
-      { subject: 'batch' },
+      { subject: serverName({ name: 'batch', id: servers.batch }) },
     ]);
   });
 

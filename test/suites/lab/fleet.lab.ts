@@ -173,7 +173,8 @@ it('reports a server whose cell mapping is missing', async () => {
 
   const { run } = await runCampaign(site, '--go', '--option', `hosts=${HV03}`);
 
+  // Only the drain finds this out, and its outcome has no code for the cause.
   expect(itemsAbout(HV03, run)).toMatchObject([
-    { facts: { obstacles: [{ code: 'orphaned', server: 'orphan' }] } },
+    { text: expect.stringMatching(/orphan.*Nova does not find it by id/) },
   ]);
 });

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parseDocument } from 'yaml';
+import { zoneName } from '../../../src/common/format.ts';
 import { loadState } from '../../../src/simulation/cloud/persistence.ts';
 import { NEW_KERNEL, OLD_KERNEL } from '../../../src/simulation/cloud/seed.ts';
 import { runCommand } from '../../support/command-hosts.ts';
@@ -124,7 +125,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
 
     await nightshift('run', 'reboot-hypervisors', ...given, '--go', '--follow');
 
-    await expect.poll(() => onTerminal('status', 400), { interval: 1000 }).toMatch(/owners were asked/);
+    await expect.poll(() => onTerminal('status', 400), { interval: 1000 }).toMatch(/owners have been asked/);
 
     expect(await onTerminal(`why ${GPU_NODE}`)).toMatch(/approve hv\d+ gpu-\d+/);
   });
@@ -138,8 +139,8 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
   });
 
   it('everyday commands fit 80 and 120 columns, break no word, and show times in the zone of the site', async () => {
-    const status = await onTerminal('status');
-    const [, zone] = /^Window .* \d\d:\d\d (\S+)\.$/m.exec(status) ?? [];
+    const settings = parseDocument(readFileSync(join(home, 'demo/nightshift.yaml'), 'utf8'));
+    const zone = zoneName(new Date(), String(settings.get('timezone')));
     const [, blocked, server] = /approve (hv\d+) (\S+)/.exec(await onTerminal(`why ${GPU_NODE}`)) ?? [];
     const about = ['hv02', blocked, server, 'patching', 'check-services'].map((name) => `why ${name}`);
     const [night] = JSON.parse((await nightshift('--json', 'runs', '--job', 'reboot-hypervisors')).out) as [
@@ -171,9 +172,9 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
 
   it('an operator finds what is unpatched and why, and records the answer of an owner, without an id', async () => {
     const status = await onTerminal('status');
-    const [explain = ''] = /why hv\d+/.exec(status) ?? [];
+    const [, waiting] = /^Waiting for others\n +(hv\d+) /m.exec(status) ?? [];
     const [command = '', blocked, server = ''] =
-      /approve (hv\d+) (gpu-\d+) --answer yes/.exec(await onTerminal(explain)) ?? [];
+      /approve (hv\d+) (gpu-\d+) --answer yes/.exec(await onTerminal(`why ${waiting}`)) ?? [];
 
     expect(await onTerminal('why patching')).toMatch(new RegExp(`^Due.*\n[^]*${blocked}`, 'm'));
     expect(await onTerminal(`why ${blocked}`)).toContain(server);

@@ -71,7 +71,7 @@ it('gives the owner of a locked server one date, and then tells the operators to
     'Your server hv1-s1 needs your attention',
   ]);
   const told = (await site.mailsTo(OPERATOR)).map(({ text }) => text.replaceAll(/\s+/g, ' '));
-  expect(told.join()).toContain('After Tue 19 Jan 2027, an operator must act.');
+  expect(told.join()).toContain('After Tue 19 Jan, an operator must act.');
   expect(told.at(-1)).toContain('An operator must contact the owner');
 });
 

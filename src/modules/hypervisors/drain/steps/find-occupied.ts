@@ -65,8 +65,10 @@ export async function findOccupied(
   const found: Record<string, Reason> = {};
   for (const name of new Set(suspects).intersection(new Set(inService(search.fleet)))) {
     // One hypervisor must not prevent the plan. Its drain applies the same check, and reports the error.
-    const finding = await whyOccupied(ctx, name, { ...search, signal }).catch(() => undefined);
+    const seen = await readOccupation(ctx, name, { ...search, signal }).catch(() => undefined);
     signal.throwIfAborted();
+    // A host that does not answer has shown no guest.
+    const finding = seen?.hasAnswered ? seen.finding : undefined;
     if (finding !== undefined) found[name] = { code: 'occupied', facts: { finding } };
   }
   return found;
@@ -77,19 +79,34 @@ function inService({ hypervisors }: Fleet): string[] {
   return hypervisors.flatMap(({ name, up, disabled }) => (up && disabled === undefined ? [name] : []));
 }
 
+interface Question {
+  readonly fleet: Pick<Fleet, 'servers'>;
+  readonly listDomains: string;
+  readonly signal: AbortSignal;
+}
+
 export async function whyOccupied(
   ctx: Clients,
   name: string,
-  { fleet, listDomains, signal }: { fleet: Pick<Fleet, 'servers'>; listDomains: string; signal: AbortSignal },
+  question: Question,
 ): Promise<string | undefined> {
+  return (await readOccupation(ctx, name, question)).finding;
+}
+
+async function readOccupation(
+  ctx: Clients,
+  name: string,
+  { fleet, listDomains, signal }: Question,
+): Promise<{ finding: string | undefined; hasAnswered: boolean }> {
   const staleRecords = (await readStaleRecords(ctx.cloud, name)).map(({ key }) => key);
   const reported = await ctx.cloud.occupancy(name);
   const occupancy = { ...reported, migrations: withoutResizes(reported.migrations, fleet) };
   const host = await askGuests(ctx, name, listDomains, signal);
-  return whyCannotBeEmptied(
+  const finding = whyCannotBeEmptied(
     { occupancy, host, staleRecords },
     reported.servers.filter((row) => !isAtRest(row)),
   );
+  return { finding, hasAnswered: host.known };
 }
 
 /** A resize that is waiting for its owner is an obstacle of its own. */

@@ -84,7 +84,7 @@ export function faultMail(site: MailSite, fault: NightFault, incidents: readonly
   const subject = hasFailedChecks ? incidentHeadline(incidents[0]!) : summarizeOutage(fault);
   const items = [
     ...(hasFailedChecks ? incidents.map(asIfLasting) : incidents).map(incidentItem),
-    ...(others.length === 0 ? [] : [{ text: `There is no answer from ${formatList(others, 20)}.` }]),
+    ...(others.length === 0 ? [] : [{ text: `There is no answer from ${formatList(others, 10)}.` }]),
   ];
   const advice = joinSentences([
     hasFailedChecks && allFailures(isAway) ? 'The boot may only be slow.' : '',

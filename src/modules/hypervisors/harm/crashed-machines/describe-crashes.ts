@@ -1,7 +1,7 @@
 /** Puts crashed machines into words: for a breaker, the report of a run, and the mail that goes out at once. */
 
 import { formatCount, formatDuration, formatList } from '../../../../common/format.ts';
-import { joinClauses } from '../../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
@@ -11,7 +11,6 @@ import { announceStop } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeUpdate } from '../../names/update.ts';
 import { updateBreaker } from '../breakers/reboot-breakers.ts';
-import { PROVEN_BY } from '../trial/stage.ts';
 import { type MachineCrash } from './crashes.ts';
 
 const MAX_NAMED = 3;
@@ -47,21 +46,22 @@ export function crashSection(crashes: readonly MachineCrash[]): ReportSection {
 
 interface CrashAlarm {
   readonly crashes: readonly MachineCrash[];
-  /** The section about the servers that were running on these machines. */
+  /** How many servers were running on these machines. */
+  readonly servers: number;
+  /** The section about those servers. */
   readonly lostServers: ReportSection;
   readonly incidents: ReportSection;
 }
 
-export function crashMail(site: MailSite, { crashes, lostServers, incidents }: CrashAlarm): Mail {
+export function crashMail(site: MailSite, { crashes, servers, lostServers, incidents }: CrashAlarm): Mail {
   const names = [...new Set(crashes.map(({ name }) => name))];
   const stopped = [...new Set(crashes.filter(({ isBlamed }) => isBlamed).map(updateBreaker))];
   const whoCrashed = `${names.length > MAX_NAMED ? formatCount(names.length, 'machine') : formatList(names)} crashed`;
   const subject = stopped[0] === undefined ? whoCrashed : announceStop(stopped[0], whoCrashed);
+  const wentDown = `${formatCount(servers, 'server')} went down with ${names.length === 1 ? 'it' : 'them'}`;
+  const rollout = stopped.length > 0 ? undefined : whyRolloutContinues(crashes);
   return operatorMail(site, subject, {
-    headline:
-      stopped.length > 0
-        ? `${subject}.`
-        : `${subject} within a week of being rebooted. ${whyRolloutContinues(crashes)}`,
+    headline: asSentence(joinClauses('Action needed', subject, servers > 0 ? wentDown : undefined, rollout)),
     sections: [incidents, { key: 'recurring', items: adviseOnRecurring(crashes) }, lostServers],
   });
 }
@@ -75,6 +75,6 @@ function adviseOnRecurring(crashes: readonly MachineCrash[]): ReportItem[] {
 
 function whyRolloutContinues(crashes: readonly MachineCrash[]): string {
   return crashes.every(({ isShared }) => isShared)
-    ? 'This does not stop the rollout, because hypervisors that were updated on other days, or not at all, went down at the same time.'
-    : `This does not stop the rollout. Once ${PROVEN_BY} machines have run a kernel with guests for a day, that takes two crashes within a day, and crashes from before a reset do not count.`;
+    ? 'This does not stop the rollout, because hypervisors that were updated on other days, or not at all, went down at the same time'
+    : 'This does not stop the rollout';
 }

@@ -89,7 +89,7 @@ export function silenceMail(
     describeStalls(blamed) ?? '',
   ]);
   return operatorMail(site, subject, {
-    headline: `${subject}. Nightshift will write again when it knows whether this is a crash.`,
+    headline: `Action needed. ${subject}. Nightshift will write again when it knows more.`,
     sections: [{ key: 'remarks', text: remarks }, incidents],
   });
 }
@@ -118,9 +118,10 @@ export function endOfSilenceMail(
       : `Somebody has rebooted ${nameMachines(rebooted)} with an orderly shutdown`;
   const isAllWell = stalls === undefined && rebooted.every(({ guests }) => guests.length === 0);
   const sentences = [
+    ...(isAllWell && withoutService.length === 0 ? ['There is nothing to do.'] : []),
     `${subject}, after at most ${formatDuration(longestMs)}.`,
     withoutService.length === 0
-      ? `${cause}${isAllWell ? ', so there is nothing to do' : ''}.`
+      ? `${cause}.`
       : `${cause}, but nova-compute on ${formatList(withoutService, MAX_LISTED)} does not report to Nova yet. Restart that service unless it reconnects within a few minutes.`,
     ...(rebooted.some(({ guests }) => guests.length > 0)
       ? ['Check that the servers there are running again.']

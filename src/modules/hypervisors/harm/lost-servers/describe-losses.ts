@@ -121,15 +121,15 @@ function describeOwners(lost: readonly LostServer[], owners: OwnersOfLosses): st
     return `The owner of ${name}, ${owner.email}, ${owner.isMailed ? 'gets a mail about this' : 'has not been told'}`;
   }
   const untold = lost.filter(({ id }) => !owners[id]?.isMailed);
-  if (untold.length === 0) return `The owners of ${nameServers(lost)} get a mail about this`;
+  if (untold.length === 0) return `The owners of ${nameServers(lost, MAX_NAMED)} get a mail about this`;
   const names = untold.map(({ id, name }) => `${name} (${owners[id]?.email ?? 'unknown'})`);
   return `Nightshift has not told the ${untold.length === 1 ? 'owner' : 'owners'} of ${formatList(names, MAX_LISTED)}`;
 }
 
-function nameServers(lost: readonly LostServer[]): string {
+function nameServers(lost: readonly LostServer[], shown = MAX_LISTED): string {
   return formatList(
     lost.map(({ name }) => name),
-    MAX_LISTED,
+    shown,
   );
 }
 

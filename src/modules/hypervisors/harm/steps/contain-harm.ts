@@ -83,6 +83,7 @@ async function reportCrashes(ctx: Ctx, scope: StepScope): Promise<boolean> {
   }));
   const mail = crashMail(ctx, {
     crashes,
+    servers: lost.length,
     lostServers,
     incidents: await readAlarmSection(ctx, scope, { crashes: open, lost }),
   });

@@ -67,7 +67,7 @@ it('waits for the owner of an unconfirmed resize, and warns while an operator ca
     [],
   ]);
   expect(warning?.text).toMatch(
-    /^The deadline of Sat 23 Jan will be missed for hv1 unless somebody acts\.\n/,
+    /^Action needed\. The deadline of Sat 23 Jan will be missed for hv1\sunless\ssomebody acts\.\n/,
   );
   expect(warning?.text).toContain('openstack server resize confirm web-hv1-0');
   expect(warning?.text.match(/will be missed/g)).toHaveLength(1);

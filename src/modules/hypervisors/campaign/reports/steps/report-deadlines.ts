@@ -15,6 +15,7 @@ import { DEADLINE_REPORTS } from '../../../tables/deadlines.ts';
 import { FIX_WATCHES } from '../../../tables/fix-evidence.ts';
 import { nightOf } from '../../../tables/nights.ts';
 import { withoutIncidents } from '../incident-news.ts';
+import { sortDeadlines } from '../night-obstacles.ts';
 import { campaignSection } from '../report-sections.ts';
 import { readIncidentNews } from './read-incident-news.ts';
 
@@ -77,7 +78,7 @@ export async function reportDeadlinesOnly(ctx: Context<unknown>, why: WarningOpe
       'report',
       {
         ...operatorMail(ctx, subject, {
-          headline: why.headline,
+          headline: sortDeadlines(news).warning ? `Action needed. ${why.headline}` : why.headline,
           sections: [
             campaignSection('attention', incidents?.items ?? []),
             ...withoutIncidents(obstacles, incidents),

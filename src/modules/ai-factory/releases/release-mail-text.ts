@@ -283,18 +283,19 @@ function describeBundle({ state }: ReleaseRecord): string {
   return state === 'verified' ? ', and its bundle is verified' : (BUNDLE_WARNINGS[state] ?? '');
 }
 
-/** What is wrong with the bundle. `why` describes one that is verified. */
+/** What is wrong with the bundle, or what has verified it in place of a signature. `why` describes a signed one. */
 function bundleSections(release: ReleaseRecord): ReportSection[] {
   const { bundle, state } = release;
   if (bundle === undefined) return [{ key: 'bundle', text: 'This release has no bundle.' }];
-  if (state === 'verified') return [];
+  const why = asSentence(plainName(bundle.why, 300));
+  if (state === 'verified') return bundle.signedBy === undefined ? [{ key: 'bundle', text: why }] : [];
   const size = `${bundle.files} files, ${formatBundleSize(bundle.bytes)}`;
   const confirmation = state === 'unverified' ? [confirmAction(release, bundle.sha256)] : [];
   return [
     {
       key: 'bundle',
       title: `The bundle ${state === 'refused' ? 'was refused' : 'is not verified'}`,
-      text: asSentence(plainName(bundle.why, 300)),
+      text: why,
       items: labelledItems({
         File: bundle.path && `${bundle.path} (${size})`,
         'SHA-256': bundle.sha256,

@@ -79,6 +79,14 @@ const delivered = { host: 'bastion', path: '/srv/bundles/ai-factory-2.4.0.tar.gz
 const guided = 'https://downloads.ai-factory.example/upgrade-guide/2.4.0';
 
 describe('the text of a release notification', () => {
+  it('says what has verified a bundle that has no signature', () => {
+    const { signedBy: _, ...unsigned } = obtained({ why: 'its checksum matches. This is not a signature' });
+
+    expect(due(mergeBundle(caseOf(announced()), unsigned, AT))?.text).toContain(
+      'Its checksum matches. This is not a signature.',
+    );
+  });
+
   it('the notification says that the bundle is verified, and gives the downtime and the command that starts the update', () => {
     const release = mergeBundle(caseOf(announced({ upgradeGuide: guided })), obtained({ delivered }), AT);
     const mail = due(release);

@@ -51,9 +51,9 @@ export async function takeDayPictures(
       <h2>In the evening, it empties hypervisors</h2>${drawImage(memory)}
       <h2>At night, it drains, updates and reboots them, and survives a kill -9</h2>${drawImage(timeline)}
     </div><div>
-      <h2>You get one report</h2>${drawExcerpt(report, [/rebooted/, /live migrations/, /are patched/])}
+      <h2>You get one report</h2>${drawExcerpt(report, [/nothing to do/, /live\s+migrations/])}
       <h2>Owners hear what to patch</h2>${drawExcerpt(notice, [/CVE-/, /sudo/])}
-      <h2>A release is fetched and verified</h2>${drawExcerpt(release, [/installed\s+version/, /SHA256SUMS/])}
+      <h2>A release is fetched and verified</h2>${drawExcerpt(release, [/verified/, /installed\s+version/])}
       <p><small>From "npm run demo", on a simulated cloud. The mails are shortened.</small></p>
     </div></div>`,
   );

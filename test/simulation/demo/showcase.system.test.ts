@@ -125,7 +125,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
 
     await nightshift('run', 'reboot-hypervisors', ...given, '--go', '--follow');
 
-    await expect.poll(() => onTerminal('status', 400), { interval: 1000 }).toMatch(/owners have been asked/);
+    await expect.poll(() => onTerminal('status', 400), { interval: 1000 }).toMatch(/owners have until/);
 
     expect(await onTerminal(`why ${GPU_NODE}`)).toMatch(/approve hv\d+ gpu-\d+/);
   });

@@ -43,7 +43,7 @@ export const ObstacleSchema = z
       .enum(['operator', 'owner', 'nobody'])
       .describe('Who can remove the obstacle. It is nobody if the obstacle ends by itself'),
     ownerHasUntil: Timestamp.optional().describe(
-      'If the owner has been asked to remove the obstacle, the time from which an operator should act instead',
+      'If the owner is asked to remove the obstacle, the time from which an operator should act instead',
     ),
     nextStep: ReportTextSchema,
     actions: z.array(ActionSchema),

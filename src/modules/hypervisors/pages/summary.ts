@@ -22,7 +22,7 @@ const OUTLOOKS = {
   [Outlook.overdue]: 'has passed',
   [Outlook.late]: 'will be missed',
   [Outlook.needsSomebody]: 'will be missed unless somebody acts',
-  [Outlook.awaitsOwners]: 'depends on owners who have been asked',
+  [Outlook.awaitsOwners]: 'depends on owners',
   [Outlook.noForecast]: 'has no forecast yet',
   [Outlook.onTrack]: 'should be met',
 } as const;

@@ -200,7 +200,7 @@ export function lackOnlyCorrectedKernel(machines: readonly DueMachine[]): boolea
 function describeWait({ awaitingOwners }: DeadlineOutlook, date: string): string {
   const machines = withoutDuplicates(awaitingOwners);
   const [is, it] = machines.length === 1 ? ['is', 'it'] : ['are', 'the first'];
-  return `${nameMachines(machines)} ${is} waiting for owners who have been asked. If that lasts, ${it} will be late after ${date}.`;
+  return `${nameMachines(machines)} ${is} waiting for owners. If that lasts, ${it} will be late after ${date}.`;
 }
 
 function describeCondition(machines: readonly DueMachine[], date: string): string {

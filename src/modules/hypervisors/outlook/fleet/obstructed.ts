@@ -373,7 +373,7 @@ export function waitingItem(group: Obstructed, now: EpochMs): ReportItem {
   const owners = servers.size === 1 ? `The owner of ${formatList([...servers])} has` : 'The owners have';
   return {
     ...item,
-    text: reportText`${owners} been asked. After ${{ day }}, an operator must act.`,
+    text: reportText`${owners} until ${{ day }}. After that, an operator must act.`,
     actions: [],
   };
 }

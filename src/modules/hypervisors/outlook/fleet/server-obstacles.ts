@@ -1,11 +1,12 @@
 /** Makes an obstacle of each server that is in the way of a drain. Its next step depends on what the owner has been asked. */
 
 import { formatCount } from '../../../../common/format.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
 import { type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { replyActions } from '../../../openstack/owners/reply-mails.ts';
 import type { BlockingServer, ResizedServer } from '../../names/reason.ts';
 import type { RestartProhibition } from '../../names/restart-prohibition.ts';
-import { type Advice, byOperator } from '../../obstacles/kinds/obstacle-kind.ts';
+import { type Advice, byOperator, STEP_IN_AFTER_DAYS } from '../../obstacles/kinds/obstacle-kind.ts';
 import type { UndatedObstacle } from '../../obstacles/obstacle-types.ts';
 import { describeRestartProhibition } from '../../obstacles/servers/describe-restarts.ts';
 import { describeServerCause } from '../../obstacles/servers/describe-server-cause.ts';
@@ -36,15 +37,19 @@ export function resizeObstacle(server: ResizedServer, { requests, seen }: Obstac
     server: { id, name },
     cause: `The server ${name} was moved to ${to} by a resize that nobody has confirmed, so it may still return.`,
     ...((request && adviseOnRemovalRequest(request, 'unconfirmed-resize', seen.at)) ??
-      adviseOnResize(isOwnerAsked)),
+      adviseOnResize(isOwnerAsked, seen)),
     actions: [{ label: 'To confirm it, which cannot be undone', command: confirmResizeCommand(id) }],
   };
 }
 
-function adviseOnResize(isOwnerAsked: boolean): Omit<Advice, 'actions'> {
-  return isOwnerAsked
-    ? { who: 'owner', nextStep: 'Nightshift asks the owner to confirm or revert the resize.' }
-    : { who: 'operator', nextStep: 'Ask the owner to confirm or revert the resize.' };
+/** A resize that appears during a night has no request until the next one, and no operator has to act meanwhile. */
+function adviseOnResize(isOwnerAsked: boolean, seen: ObstacleFacts['seen']): Omit<Advice, 'actions'> {
+  if (!isOwnerAsked) return { who: 'operator', nextStep: 'Ask the owner to confirm or revert the resize.' };
+  return {
+    who: 'owner',
+    ownerHasUntil: (seen.unpatched?.since ?? seen.at) + STEP_IN_AFTER_DAYS * DAY_MS,
+    nextStep: 'Nightshift asks the owner to confirm or revert the resize.',
+  };
 }
 
 function confirmResizeCommand(id: string): string {

@@ -56,7 +56,7 @@ it('waits for the owner of an unconfirmed resize, and warns while an operator ca
   const { needs, facts } = await site.status();
   expect(needs).toEqual([]);
   expect(facts[0]?.text).toContain(
-    'hv1 is waiting for owners who have been asked. If that lasts, it will be late after Sat 23 Jan.',
+    'hv1 is waiting for owners. If that lasts, it will be late after Sat 23 Jan.',
   );
 
   await site.passUntilMorningOf(17);

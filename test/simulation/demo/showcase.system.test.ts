@@ -112,7 +112,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
       { exit: 0, err: '' },
       { stdout: expect.stringContaining('"kind":"http"') },
     ]);
-    await demo.says(/reboot-hypervisors \(dry run\): 2 hypervisors need a reboot/);
+    await demo.says(/reboot-hypervisors \(dry run\): 1 hypervisor needs a reboot\..* would take 1 night/);
   });
 
   it('a visitor can have the owners of the GPU servers asked during the day', async () => {

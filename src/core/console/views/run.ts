@@ -114,10 +114,9 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
     notes.length > 0 &&
       folded(
         visit,
-        'notes',
+        { name: 'notes', isOpen: explainsDelay },
         html`Notes <small>${notes.length}</small>`,
         notesTable(visit, notes),
-        explainsDelay,
       ),
     run.steps.length > 0 && stepsCard(visit, run, labelOf),
     optionsCard(visit, run),
@@ -177,10 +176,9 @@ function controls(visit: Visit, run: RunDetails): Html {
 /** Closed, unless the visitor is paging through it. */
 function folded(
   { query }: Visit,
-  name: string,
+  { name, isOpen = false }: { readonly name: string; readonly isOpen?: boolean },
   summary: HtmlContent,
   content: HtmlContent,
-  isOpen = false,
 ): Html {
   return html`<details class="card" id="${name}"${(isOpen || name in query) && ' open'}><summary>${summary}</summary>${content}</details>`;
 }
@@ -207,7 +205,7 @@ async function childrenCard(visit: Visit, ids: readonly string[]): Promise<HtmlC
     done.length > 0 &&
       folded(
         visit,
-        'done',
+        { name: 'done' },
         html`${badge({ tone: 'done', word: `${done.length} succeeded` })} <small>${formatList(done.map(childName), 8)}</small>`,
         paged(visit, 'done', done, list),
       ),
@@ -228,7 +226,7 @@ function stepsCard(visit: Visit, { steps, endedAt }: RunDetails, labelOf: (key: 
   const summary = html`Steps <small>${steps.length}${first.tone !== 'done' && ` · ${first.word}: ${labelOf(key)}`}</small>`;
   return folded(
     visit,
-    'steps',
+    { name: 'steps' },
     summary,
     paged(visit, 'steps', sorted, (some) => table(['Step', 'State', 'Started', 'Duration'], some.map(row))),
   );
@@ -264,7 +262,7 @@ function optionsCard(visit: Visit, { job, options, ownOptions }: RunDetails): Ht
     texts.length > 0 &&
     folded(
       visit,
-      'options',
+      { name: 'options' },
       html`Options <small>${texts.length} changed from the default</small>`,
       definitions('pairs', values),
     )

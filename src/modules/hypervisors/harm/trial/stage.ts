@@ -30,7 +30,7 @@ const STAGES = [
 export type Stage = (typeof STAGES)[number];
 
 /** A version is proven once so many hosts have run it with guests for a day. */
-export const PROVEN_BY = 20;
+const PROVEN_BY = 20;
 
 /** A hypervisor that has passed its checks after its latest reboot. It speaks for all versions that it runs. */
 export type Pass = Update &

@@ -12,7 +12,7 @@ it.each([
 ])('an unconfirmed resize without a request %s', (_, isOwnerAsked, expected) => {
   const server = { id: 'a1', name: 'web', to: 'hv2', isOwnerAsked };
 
-  const { who, ownerHasUntil } = resizeObstacle(server, FACTS as never);
+  const { who, ownerHasUntil } = resizeObstacle(server, FACTS);
 
   expect([who, ownerHasUntil]).toEqual(expected);
 });

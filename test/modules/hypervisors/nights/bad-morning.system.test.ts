@@ -149,10 +149,12 @@ it('a stop by failed migrations has one alarm, with the item that status shows',
   await site.skip(54 * HOUR_MS);
 
   const items = await site.items();
-  const alarms = site.mailsToOperators().filter(({ subject }) => subject.includes('is stopped'));
+  const mails = site.mailsToOperators().filter(({ subject }) => subject.includes('is stopped'));
   expect(items.map(verbsOf)).toEqual([['reset-breaker', 'go-back']]);
-  expect(alarms.map(({ text }) => text)).toEqual([
+  // The alarm, and the morning mail.
+  expect(mails.map(({ text }) => text)).toEqual([
     expect.stringContaining(formatText(items[0]!.text, 'UTC')),
+    expect.stringContaining('What was done'),
   ]);
 });
 

@@ -351,7 +351,8 @@ it("tells the cause of a failure once in status, and does not call it last night
 
   await site.skip(22 * HOUR_MS);
   await site.pass(HOUR_MS);
-  expect([await count('Last night'), await count('hv1 failed. ')]).toEqual([1, 0]);
+  expect([await count('Last night'), await count('hv1 failed. ')]).toEqual([0, 0]);
+  expect(await count('was rebooted into')).toBe(1);
 });
 
 it('closes the breakers when four hypervisors recover from one outage in the same moment', async () => {

@@ -5,7 +5,7 @@ tests:
       inOrder:
         ["hv03: reboot", "cloud: uncordon hv03", "cloud: liveMigrate *", "hv0?: reboot", "cloud: uncordon *"]
       never: ["*hv04*"] # disabled by somebody else
-      mails: [{ to: operators@*, subject: "*2 hypervisors rebooted*" }]
+      mails: [{ to: operators@*, subject: "*2 hypervisors patched*" }]
   - name: drains hypervisors of two zones at once
     cloud: { hypervisors: 12, servers: 19 }
     options: { hosts: [hv01, hv07], parallel: { hypervisors: 2, servers: 2 }, pollMs: 20000 }
@@ -18,7 +18,7 @@ tests:
           "cloud: uncordon *",
           "cloud: uncordon *",
         ]
-      mails: [{ to: operators@*, subject: "*2 hypervisors rebooted*" }]
+      mails: [{ to: operators@*, subject: "*2 hypervisors patched*" }]
   - name: selects the package snapshot once the hypervisor is empty, before its reboot
     options:
       hosts: [hv01]

@@ -50,7 +50,7 @@ tests:
           In-Reply-To: <m5@ai-factory.example>
 
           Please hold off on upgrading for now. Two sites have lost their dashboards.
-    expect: { mails: [{ subject: "*needs a new approval*" }, { text: "*hold off*" }] }
+    expect: { mails: [{ subject: "*later mail first*" }, { text: "*hold off*" }] }
   - name: passes on a correction
     releases: *site
     mailboxes:
@@ -66,7 +66,7 @@ tests:
           In-Reply-To: <m5@ai-factory.example>
 
           Sorry, one thing was missing: this release also upgrades OpenStack. Please plan a maintenance window.
-    expect: { mails: [{ subject: "*needs a new approval*" }, { text: "*one thing was missing*" }] }
+    expect: { mails: [{ subject: "*later mail first*" }, { text: "*one thing was missing*" }] }
   - name: still downloads 2.4.0 when 2.4.1 is only promised
     releases: *site
     mailboxes:

@@ -50,7 +50,7 @@ async function planned(): Promise<readonly unknown[]> {
   return (run.report?.sheet?.rows ?? []).map((row) => [row[1], row[3]]);
 }
 
-const KERNELS = 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next';
+const KERNELS = 'new kernel 6.1.0-28';
 
 describe('a hypervisor that was returned to service without a reboot', () => {
   it("moves a hypervisor whose drain failed to the end of the next night's plan, and says why", async () => {

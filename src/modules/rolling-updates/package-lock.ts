@@ -10,7 +10,7 @@ for file in /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/rpm/.rpm.loc
   inode=$(stat -L -c %i "$file" 2>/dev/null) || continue
   while read -r _ _ _ _ pid place _; do
     [ "\${place##*:}" = "$inode" ] || continue
-    if ls -l "/proc/$pid/fd" 2>/dev/null | grep -q " -> $file$"; then echo "$file"; fi
+    if ls -l "/proc/$pid/fd" 2>/dev/null | grep -q " -> $file$"; then echo "$file"; break; fi
   done </proc/locks
 done`;
 

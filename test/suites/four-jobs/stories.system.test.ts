@@ -48,7 +48,7 @@ it('keeps overdue servers and a security release in view, with the same numbers 
     patched: [
       /(\d+ of \d+) hypervisors are patched/,
       /Hypervisors ?(\d+ of \d+) patched/,
-      /Done\s+(\d+ of \d+)/,
+      /Patched\s+(\d+ of \d+)/,
     ],
     due: [/The other (\d+)/, /(\d+) planned/, null],
     deadline: [
@@ -74,7 +74,7 @@ it('keeps overdue servers and a security release in view, with the same numbers 
     expect([...new Set(found)], name).toEqual([expect.any(String)]);
   }
   // The mail names a few hypervisors instead of counting them.
-  const [rebooted, coming] = latestMail.split('Done').map((part) => part.match(/hv\d+/g));
+  const [rebooted, coming] = latestMail.split('Patched').map((part) => part.match(/hv\d+/g));
   expect(rebooted).toHaveLength(Number(/Hypervisors rebooted ?(\d+)/.exec(firstPage)?.[1]));
   expect(coming).toHaveLength(Number(/(\d+) planned/.exec(firstPage)?.[1]));
   // The page counts the whole night, and the mail only its own job.

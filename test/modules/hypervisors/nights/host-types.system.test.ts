@@ -74,7 +74,7 @@ it('patches three types that are three quarters full in one night after the firs
 
   await site.passDays(1);
   expect(site.count('booted')).toBe(2);
-  expect((await site.mails())[0]?.text).toMatch(/Done +2 of \d+.*\nTuesday night +10 hypervisors/);
+  expect((await site.mails())[0]?.text).toMatch(/Patched +2 of \d+.*\nTuesday night +10 hypervisors/);
   await site.passDays(1);
 
   expect([site.count('booted'), site.refusedServers().size]).toEqual([12, 0]);

@@ -39,7 +39,7 @@ it('does not repeat what only the previous forecast has found', async () => {
   await site.skip(23 * HOUR_MS);
   await site.pass(HOUR_MS);
 
-  expect(latestMail(site)).toMatch(/hv3 got .* is back in service.*Done 2 of 3 Thursday night hv2/);
+  expect(latestMail(site)).toMatch(/hv3 got .* is back in service.*Patched 2 of 3 Thursday night hv2/);
   expect(await readNightReports(site.engine)).toContain('hv2 has to wait for a later run. The limit is 1');
   expect(latestMail(site)).not.toContain(OUT_OF_REACH);
 });

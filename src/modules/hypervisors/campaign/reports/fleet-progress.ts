@@ -1,4 +1,7 @@
-/** The table of the morning mail: how far the fleet has come, and when the rest follows. Each hypervisor is in one row. */
+/**
+ * The table of the morning mail: how far the fleet has come, and when the rest follows. The first row has the count of
+ * `status`. Another row that names patched hypervisors says so, and the counts then add up.
+ */
 
 import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
@@ -14,7 +17,7 @@ import { lastDate } from '../../outlook/forecast/patch-estimate.ts';
 import { nameNightOf, nightOf } from '../../tables/nights.ts';
 
 const NAMES_SHOWN = 3;
-const DONE = 'Done';
+const PATCHED = 'Patched';
 const URGENT = 'Needs attention';
 
 export type ProgressRow = {
@@ -30,15 +33,15 @@ export type Affected = Readonly<Record<'troubled' | 'held', readonly string[]>>;
 
 export function listProgress(view: View, affected: Affected): ProgressRow[] {
   const labelled = view.hypervisors.map((host) => ({ ...host, row: chooseRow(host, view, affected) }));
-  const done = labelled.filter(({ row }) => row === DONE);
+  const patched = labelled.filter((host) => host.patched);
   const undated = Map.groupBy(
-    labelled.filter(({ row }) => row !== DONE && row !== undefined),
+    labelled.filter(({ row }) => row !== PATCHED && row !== undefined),
     ({ row }) => row!,
   );
   const total = view.hypervisors.length;
-  const share = done.length === total && total > 1 ? `All ${total}` : `${done.length} of ${total}`;
+  const share = patched.length === total && total > 1 ? `All ${total}` : `${patched.length} of ${total}`;
   return [
-    { label: DONE, hypervisors: listNames(done), text: `${share}${describeTimeliness(view)}` },
+    { label: PATCHED, hypervisors: listNames(patched), text: `${share}${describeTimeliness(view)}` },
     ...listComingNights(
       labelled.filter(({ row }) => row === undefined),
       view,
@@ -59,7 +62,7 @@ export function progressSection(rows: readonly ProgressRow[]): ReportSection {
 function chooseRow(host: HypervisorStatus, view: View, { troubled, held }: Affected): string | undefined {
   const { name, label, patched, plannedFor, obstacles } = host;
   if (troubled.includes(name)) return URGENT;
-  if (patched && needsNoWork(host)) return DONE;
+  if (patched && needsNoWork(host)) return PATCHED;
   if (isClaimed(view, name)) return label === 'failed' ? 'In repair' : 'Claimed';
   if (mustOperatorsAct({ ...host, names: [name] }, view.now) && !held.includes(name)) return URGENT;
   if (held.includes(name) || obstacles.some(({ code }) => code === 'breaker-open')) return 'Held back';
@@ -101,7 +104,13 @@ function describeTimeliness({ dueMachines, now, zone }: View): string {
 
 function toRow(label: string, hosts: readonly HypervisorStatus[], remark = ''): ProgressRow {
   const hypervisors = listNames(hosts);
-  return { label, hypervisors, text: `${nameOrCount(hypervisors)}${remark}` };
+  return { label, hypervisors, text: `${nameOrCount(hypervisors)}${markPatched(hosts)}${remark}` };
+}
+
+function markPatched(hosts: readonly HypervisorStatus[]): string {
+  const { length } = hosts.filter(({ patched }) => patched);
+  if (length === 0) return '';
+  return length === hosts.length ? ' (patched)' : ` (${length} patched)`;
 }
 
 /** `hv1 and hv2`, or `34 hypervisors`. */

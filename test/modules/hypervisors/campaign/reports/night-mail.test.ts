@@ -103,7 +103,7 @@ it('tells a night that went to plan in a few lines', () => {
     '',
     '34 hypervisors got kernel 6.1.0-51 and are back in service. 176 live migrations succeeded. No server was shut down.',
     '',
-    'Done             36 of 100, on time for Thu 4 Feb',
+    'Patched          36 of 100, on time for Thu 4 Feb',
     'Wednesday night  53 hypervisors',
     'From Sun 31 Jan  10 hypervisors, with restarts of 28 servers',
     'In repair        highmem01',
@@ -189,7 +189,27 @@ describe('the subject', () => {
   });
 });
 
-it('counts each hypervisor once in its table', () => {
+it.each<[Partial<HypervisorStatus>[], string[]]>([
+  [[{ label: 'disabled', patched: true }], ['Patched: All 2', 'Disabled: hv1 (patched)']],
+  [
+    [{ label: 'down', patched: true }, { label: 'down' }],
+    ['Patched: 2 of 3', 'Down: hv1 and hv2 (1 patched)'],
+  ],
+])('counts a patched hypervisor as patched although it is out of service: %j', (others, rows) => {
+  const hypervisors = [
+    host('hv0', { label: 'rebooted', patched: true }),
+    ...others.map((status, i) => host(`hv${i + 1}`, status)),
+  ];
+
+  const table = listProgress(
+    { hypervisors, claims: {}, dueMachines: [], now: NOW, zone: 'UTC' },
+    NOT_AFFECTED,
+  );
+
+  expect(table.map(({ label, text }) => `${label}: ${text}`)).toEqual(rows);
+});
+
+it('has a table whose counts add up, and whose first count is that of status', () => {
   const drawn = fc.record({
     label: fc.constantFrom(...HYPERVISOR_LABELS),
     patched: fc.boolean(),
@@ -219,7 +239,11 @@ it('counts each hypervisor once in its table', () => {
       );
 
       const [, first, total = first] = /^(?:All )?(\d+)(?: of (\d+))?$/.exec(done!.text)!;
-      const counts = others.map(({ text }) => Number(/^\d+/.exec(text)?.[0] ?? text.match(/hv\d+/g)!.length));
+      const counts = others.map(({ text }) => {
+        const named = Number(/^\d+/.exec(text)?.[0] ?? text.match(/hv\d+/g)!.length);
+        return text.includes('(patched)') ? 0 : named - Number(/\((\d+) patched/.exec(text)?.[1] ?? 0);
+      });
+      expect(Number(first)).toBe(hosts.filter(({ patched }) => patched).length);
       expect(counts.reduce((sum, count) => sum + count, Number(first))).toBe(hosts.length);
       expect(Number(total)).toBe(hosts.length);
       expect(new Set([done!, ...others].flatMap((row) => row.hypervisors)).size).toBe(hosts.length);
@@ -427,7 +451,7 @@ it('gives no command for an owner who has been asked, and keeps the deadline in 
   const fleet = { ...NO_NEWS, progress: listProgress(view, NOT_AFFECTED) };
 
   expect(textOf({ obstructed: [{ ...stuck('hv1', 'owner'), obstacles }] }, { fleet })).toBe(
-    'There is nothing to do. Done 0 of 1; the deadline is Thu 4 Feb Waiting for owners hv1 Waiting for others hv1 A lock is on hv1. ',
+    'There is nothing to do. Patched 0 of 1; the deadline is Thu 4 Feb Waiting for owners hv1 Waiting for others hv1 A lock is on hv1. ',
   );
 });
 

@@ -21,8 +21,8 @@ export const CLAIMS = {
   lastNight: /Nightshift rebooted (no|\d+) hypervisors?\..* (No|\d+) servers? (?:was|were) shut down/,
   /** A morning mail whose subject is a warning or a reminder still ends with the page of its night. */
   nightReport: /\(night of |See the night: \S+\/nights\//,
-  warning: /at risk of missing|overdue/,
-  deadlineInDanger: /will be missed|may be missed|at risk|overdue|has passed|was missed/i,
+  warning: /(?:will|may) miss |overdue/,
+  deadlineInDanger: /will be missed|may be missed|(?:will|may) miss |at risk|overdue|has passed|was missed/i,
   allIsWell: /Nothing (?:else )?needs attention/,
   harm: /(?<!connection )(?:was|were|has been|have been) lost|servers? went down|crashed/,
   missingSign:

@@ -14,7 +14,7 @@ it("covers a scheduled campaign's deadline in its one morning mail, and says onc
   await site.day();
 
   expect(await site.mails()).toMatchObject([
-    { subject: expect.stringContaining('at risk'), text: expect.stringContaining('options.limit: 4') },
+    { subject: expect.stringContaining('will miss'), text: expect.stringContaining('options.limit: 4') },
     { subject: expect.stringContaining('Reboots due Thu 26 Nov are done') },
   ]);
 });

@@ -119,7 +119,7 @@ it('reports an update that nothing installs once, again when it is overdue, and 
   for (let night = 0; night < 12; night += 1) await site.night();
 
   expect(await site.subjects()).toEqual([
-    'Security updates are at risk of missing the Thu 14 Jan deadline',
+    'Security updates will miss the Thu 14 Jan deadline',
     'Security updates are overdue on hv1',
     'Security updates are overdue on hv1',
   ]);

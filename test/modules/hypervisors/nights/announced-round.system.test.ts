@@ -54,7 +54,7 @@ it('includes the notice period in the forecast, and warns operators of the deadl
   await site.passDays(1);
 
   expect((await site.mails()).filter(({ to }) => to.includes(OPERATOR))).toMatchObject([
-    { subject: expect.stringContaining('at risk'), text: expect.stringContaining('options.limit: 3') },
+    { subject: expect.stringContaining('will miss'), text: expect.stringContaining('options.limit: 3') },
   ]);
 });
 

@@ -54,7 +54,7 @@ it.for(CASES)('needs no person if %s fails at the step "%s"', async ([outage, st
     reboots: site.events('reboot asked').length,
     reports: mails.map(({ subject }) => subject).filter((subject) => !isAboutSilence.test(subject)),
     advice: mails.flatMap(
-      ({ text }) => text.match(/nightshift (resume|reset-breaker|decide).*|at risk/g) ?? [],
+      ({ text }) => text.match(/nightshift (resume|reset-breaker|decide).*|at risk|(will|may) miss/g) ?? [],
     ),
   }).toEqual({
     leftovers: [],

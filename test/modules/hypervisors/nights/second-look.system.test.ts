@@ -67,8 +67,8 @@ describe('a host that is slow to boot', () => {
     ]);
     expect(report?.subject).toContain('1 hypervisor patched');
     expect(alarm?.text).toMatch(/After repairing the host.*may only be slow/s);
-    expect(alarm?.text).not.toMatch(/reset-breaker|at risk/);
-    expect(report?.text).not.toMatch(/resume|reset-breaker|at risk/);
+    expect(alarm?.text).not.toMatch(/reset-breaker|at risk|(will|may) miss/);
+    expect(report?.text).not.toMatch(/resume|reset-breaker|at risk|(will|may) miss/);
     expect((await site.status()).needs).toEqual([]);
     expect([site.events('reboot asked').length, site.events('guest started').length]).toEqual([1, 1]);
   });

@@ -226,9 +226,8 @@ function describeMiss({ atRisk, missingDeadline }: DeadlineOutlook, date: string
   const names = missingDeadline.map(({ name }) => name);
   const verdict = `The deadline of ${date} will be missed for ${nameMachines(missingDeadline)}.`;
   const others = atRisk.filter(({ name }) => !names.includes(name));
-  return others.length === 0
-    ? verdict
-    : `${verdict} A later deadline is at risk for ${countMachines(others)}.`;
+  if (others.length === 0) return verdict;
+  return `${verdict} ${countMachines(others)} ${others.every(isExpectedLate) ? 'will' : 'may'} miss a later one.`;
 }
 
 /** Names a few machines, and counts many. */

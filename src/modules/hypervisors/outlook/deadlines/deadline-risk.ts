@@ -7,6 +7,7 @@ import {
   type DeadlineOutlook,
   type DueMachine,
   isOnlyUnconfirmed,
+  isOnlyWaiting,
   judgeDeadline,
   judgeNextDeadline,
 } from './deadline-outlook.ts';
@@ -21,9 +22,9 @@ export interface DeadlineRisk {
   readonly deadline?: EpochMs;
 }
 
-/** `subjectStart` has the first words of the mail's subject, such as "Reboots are". */
+/** The subject of the mail begins with `name`, such as "Reboots". */
 export function assessRisk(
-  subjectStart: string,
+  { name, is }: { readonly name: string; readonly is: 'is' | 'are' },
   dueMachines: readonly DueMachine[],
   { now, zone }: Present,
 ): DeadlineRisk {
@@ -41,18 +42,19 @@ export function assessRisk(
       ...(isOnlyUnconfirmed(first) ? ['unconfirmed'] : []),
       ...delayKinds,
     ].join(', '),
-    subject: `${subjectStart} ${describeRisks(risks, { now, zone })}`,
+    subject: `${name} ${describeRisks(risks, is, { now, zone })}`,
     deadline: first.deadline,
   };
 }
 
-function describeRisks(risks: readonly DeadlineOutlook[], { now, zone }: Present): string {
-  if (risks.every(isOnlyUnconfirmed)) return 'no longer confirmed';
-  const days = risks
-    .filter(({ kind }) => kind !== 'overdue')
-    .map(({ deadline }) => formatDay(deadline, zone, now));
+/** As certain as the sentences of `describeOutlook`, which follow it in the mail. */
+function describeRisks(risks: readonly DeadlineOutlook[], is: string, { now, zone }: Present): string {
+  if (risks.every(isOnlyUnconfirmed)) return `${is} no longer confirmed`;
+  const coming = risks.filter(({ kind }) => kind !== 'overdue');
+  const days = coming.map(({ deadline }) => formatDay(deadline, zone, now));
+  const miss = coming.every(isOnlyWaiting) ? 'may miss' : 'will miss';
   const { atRisk } = risks[0]!;
-  if (days.length === 0) return atRisk.length === 1 ? `overdue on ${atRisk[0]!.name}` : 'overdue';
-  if (risks.length === 1) return `at risk of missing the ${days[0]} deadline`;
-  return `${days.length < risks.length ? 'overdue, and ' : ''}at risk of missing ${formatList(days)}`;
+  if (days.length === 0) return atRisk.length === 1 ? `${is} overdue on ${atRisk[0]!.name}` : `${is} overdue`;
+  if (risks.length === 1) return `${miss} the ${days[0]} deadline`;
+  return `${days.length < risks.length ? `${is} overdue, and ` : ''}${miss} ${formatList(days)}`;
 }

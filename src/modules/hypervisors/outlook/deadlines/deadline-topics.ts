@@ -68,7 +68,7 @@ function fixTopic(fix: FixStatus, view: FleetView, lastReport: DeadlineReport | 
   // A fix that was reported as met is not opened again by patched machines that have merely missed a check.
   const staysMet = fix.dueMachines.length === 0 && lastReport?.situation === metSituation(key);
   if (!isMet(fix) && !staysMet) {
-    const risk = assessRisk(`${id} is`, fix.dueMachines, view);
+    const risk = assessRisk({ name: id, is: 'is' }, fix.dueMachines, view);
     const latecomers = listLatecomers(fix, view);
     const remarks =
       latecomers.length === 0
@@ -123,11 +123,12 @@ function describeLateHosts({ hosts, deadline }: FixStatus): string {
 
 function manualDeadlineTopic({ at, dueMachines }: ManualDeadline, view: FleetView): DeadlineTopic {
   const id = `by ${toIso(at)}`;
-  const title = `Reboots due ${formatDay(at, view.zone, view.now)}`;
   if (dueMachines.length > 0) {
-    const section = { key: id, title, text: describeDeadline(dueMachines, view) };
-    return { id, section, ...assessRisk('Reboots are', dueMachines, view) };
+    const section = { key: id, title: 'Reboots', items: [{ text: describeDeadline(dueMachines, view) }] };
+    const risk = assessRisk({ name: 'Reboots', is: 'are' }, dueMachines, view);
+    return { id, section, dangers: describeDangers(dueMachines, view), ...risk };
   }
+  const title = `Reboots due ${formatDay(at, view.zone, view.now)}`;
   const section = {
     key: id,
     title,
@@ -172,7 +173,7 @@ function ruleTopic(rule: RuleStatus, view: FleetView): DeadlineTopic {
   const section = { key: 'rule', title: 'Security updates', items };
   const topic = { id: 'patchWithin', section, dangers: describeDangers(rule.dueMachines, view) };
   const risk = assessRisk(
-    'Security updates are',
+    { name: 'Security updates', is: 'are' },
     rule.dueMachines.filter((machine) => !isJustBackFromRepair(machine, view)),
     view,
   );

@@ -39,7 +39,7 @@ async function openSite(patchWithin: string) {
         await site.pass(HOUR_MS / 3);
       }
     },
-    warnings: () => site.mailsToOperators().filter(({ subject }) => /at risk|overdue/.test(subject)),
+    warnings: () => site.mailsToOperators().filter(({ subject }) => /(will|may) miss|overdue/.test(subject)),
   });
 }
 
@@ -63,7 +63,7 @@ it('waits for the owner of an unconfirmed resize, and warns while an operator ca
 
   const [warning, ...more] = site.warnings();
   expect([warning?.subject, more]).toEqual([
-    '[nightshift] Security updates are at risk of missing the Sat 23 Jan deadline',
+    '[nightshift] Security updates will miss the Sat 23 Jan deadline',
     [],
   ]);
   expect(warning?.text).toMatch(

@@ -2,8 +2,12 @@
 
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
+import { sortDeadlines } from '../../../../../src/modules/hypervisors/campaign/reports/night-obstacles.ts';
 import { adviceSections } from '../../../../../src/modules/hypervisors/outlook/advice/deadline-advice.ts';
-import { findDeadlineNews } from '../../../../../src/modules/hypervisors/outlook/deadlines/deadline-news.ts';
+import {
+  findDeadlineNews,
+  warningSections,
+} from '../../../../../src/modules/hypervisors/outlook/deadlines/deadline-news.ts';
 import {
   describeDeadline,
   earliestDueDates,
@@ -22,7 +26,7 @@ it('names the machines that miss a deadline, apart from those with a later one',
   const later = ['gpu1', 'hv1', 'hv2'].map((name) => ({ name, dueAt: 3 * DAY_MS, estimate: NEEDS_SOMEBODY }));
 
   expect(describeDeadline([LATE, ...later], NOW)).toContain(
-    'will be missed for gpu1. A later deadline is at risk for 2 hypervisors.',
+    'will be missed for gpu1. 2 hypervisors may miss a later one.',
   );
 });
 
@@ -160,7 +164,7 @@ it.each([
 });
 
 it.each([
-  ['too slow', 2 * DAY_MS, ['Security updates are overdue, and at risk of missing Fri 2 Jan']],
+  ['too slow', 2 * DAY_MS, ['Security updates are overdue, and will miss Fri 2 Jan']],
   ['on track', DAY_MS, []],
 ])('decides whether a round that is %s is news while another machine is overdue', (_, date, subjects) => {
   const dueMachines = [OVERDUE, { ...LATE, estimate: patchedBy(date) }];
@@ -177,6 +181,28 @@ it.each([
   const reported = new Map([['patchWithin', { situation: 'overdue 1970-01-01', night: '1970-01-01' }]]);
 
   expect(findDeadlineNews(view, reported, '1970-01-01').subjects).toEqual(subjects);
+});
+
+it('gives a deadline of the option by once in a warning, and is as certain in its subject', () => {
+  const dueMachines = [LATE];
+  const view = {
+    ...NOON,
+    site: { schedules: {} },
+    fixes: [],
+    hypervisors: [],
+    controllers: [],
+    manualDeadlines: [{ at: DAY_MS, due: ['gpu1'], dueMachines }],
+    dueMachines,
+  } as unknown as FleetView;
+
+  const news = findDeadlineNews(view, new Map(), '1970-01-01');
+  const { warning, danger = '' } = sortDeadlines(news);
+
+  expect([warning, danger]).toEqual([
+    'Reboots will miss the Fri 2 Jan deadline',
+    'The deadline of Fri 2 Jan will be missed for gpu1.',
+  ]);
+  expect(JSON.stringify(warningSections(news, danger))).not.toContain('2 Jan');
 });
 
 it('names the obstacles of the hypervisors at risk, for a mail that has no report of a night', () => {

@@ -31,9 +31,9 @@ it('warns during a freeze, starts the clocks of new updates, and finishes after 
 
   const warnings = site.operatorMails.filter(({ text }) => text.includes('nightshift thaw'));
   expect(warnings.map(({ day, subject }) => [day, subject])).toEqual([
-    [12, expect.stringContaining('at risk of missing the Mon 25 Jan deadline')],
-    [20, expect.stringContaining('at risk of missing Mon 25 Jan and Wed 3 Feb')],
-    [26, expect.stringMatching(/overdue, and at risk of missing Wed 3 Feb/)],
+    [12, expect.stringContaining('will miss the Mon 25 Jan deadline')],
+    [20, expect.stringContaining('will miss Mon 25 Jan and Wed 3 Feb')],
+    [26, expect.stringMatching(/overdue, and will miss Wed 3 Feb/)],
   ]);
   expect(site.world.named('gpu1').boot.kernel).not.toBe(FIXED_KERNEL);
 

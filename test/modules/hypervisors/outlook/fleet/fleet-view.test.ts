@@ -185,7 +185,7 @@ it('promises nothing for a fix that no mirror has, and names the earliest deadli
     /18 Jan 2027 23:59 UTC will be missed for [^.]+ unless somebody acts/,
   );
   expect(JSON.stringify([report, (await site.view()).forecast])).not.toContain(' early');
-  expect((await site.mails())[0]?.subject).toContain(`${CVE} is at risk`);
+  expect((await site.mails())[0]?.subject).toContain(`${CVE} will miss`);
 });
 
 it.each([

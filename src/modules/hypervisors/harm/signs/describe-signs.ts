@@ -126,20 +126,29 @@ export function suspectItem(suspect: Suspect) {
   } satisfies ReportItem;
 }
 
-export function suspectSection(suspects: readonly Suspect[]): ReportSection {
-  const items: ReportItem[] = suspects.slice(0, MAX_LISTED).map(suspectItem);
+/** Explains each kind of finding once. The reader has already had the explanations for the suspects in `told`. */
+export function suspectSection(suspects: readonly Suspect[], told: readonly Suspect[] = []): ReportSection {
+  const items: ReportItem[] = suspects.slice(0, MAX_LISTED).map((suspect, i) => {
+    const signs = suspect.suspicion.missing.join();
+    const isExplained = [...told, ...suspects.slice(0, i)].some(
+      ({ suspicion }) => suspicion.missing.join() === signs,
+    );
+    return { ...suspectItem(suspect), ...(isExplained && { text: `${describeSuspect(suspect)}.` }) };
+  });
   const more = suspects.slice(MAX_LISTED).map(({ name }) => name);
   if (more.length > 0) items.push({ text: `The others are ${formatList(more, 100)}.` });
   return { key: 'suspected', title: 'Missing signs of life', state: NEEDS_ATTENTION, items };
 }
 
 export function suspicionMail(site: MailSite, suspects: readonly Suspect[], incidents: ReportSection): Mail {
-  const finding = describeSuspects(suspects);
-  const subject = suspects.length === 1 ? finding : `${nameServers(suspects)} are missing signs of life`;
+  const servers = nameServers(suspects);
+  const subject = suspects.length === 1 ? describeSuspects(suspects) : `${servers} are missing signs of life`;
+  // An incident has the commands for only its first suspect.
+  const told = suspects.filter(({ id }) => incidents.items?.some(({ facts }) => facts?.server === id));
+  const others = suspects.filter((suspect) => !told.includes(suspect));
   return operatorMail(site, subject, {
-    headline: `${finding}, although Nova shows no fault. Nightshift keeps looking, and will write again if that changes.`,
-    // An incident describes only the first suspect of each host.
-    sections: [incidents, ...(suspects.length > 1 ? [suspectSection(suspects)] : [])],
+    headline: `Action needed: check ${servers}, although Nova shows no fault. Nightshift will write again when it knows more.`,
+    sections: [incidents, ...(others.length > 0 ? [suspectSection(others, told)] : [])],
   });
 }
 

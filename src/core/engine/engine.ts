@@ -221,6 +221,7 @@ export class Engine<Clients extends object = object> {
       endOf: (run) => this.#endOf(run),
       isKnownRun: async (run) => (await this.runs.state(run)) !== undefined,
       requestOf: (run) => this.runs.requestOf(run),
+      noteOf: (run, subject) => this.runs.noteOf(run, subject),
       activityOf: (job) => readActivity(this, job, this.clock.now()),
       answerTo: (run, key) => this.control.answerTo(run, key),
     });

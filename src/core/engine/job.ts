@@ -340,6 +340,8 @@ export interface StepScope {
   readonly isKnownRun: (run: string) => Promise<boolean>;
   /** The job of a run and the options that it was given, without their defaults. Undefined once the run has ended. */
   readonly requestOf: (run: string) => Promise<{ readonly job: string; readonly options: Json } | undefined>;
+  /** What this run has last noted about a subject, under any owner. For keeping notes up to date, not for decisions. */
+  readonly noteAbout: (subject: string) => Promise<Note | undefined>;
   /** Whether a job is making changes right now, and what keeps it from doing so. */
   readonly activityOf: (job: string) => Promise<JobActivity>;
   /** Makes the run that started this one check again what it is waiting for, so that it need not poll. */

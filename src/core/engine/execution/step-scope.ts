@@ -48,6 +48,7 @@ export interface StepDependencies {
   readonly endOf: (run: string) => Promise<ChildEnd | undefined>;
   readonly isKnownRun: (run: string) => Promise<boolean>;
   readonly requestOf: StepScope['requestOf'];
+  readonly noteOf: (run: string, subject: string) => ReturnType<StepScope['noteAbout']>;
   readonly activityOf: StepScope['activityOf'];
 }
 
@@ -107,6 +108,7 @@ export function scopeOf(
     hasEnded: async (run) => (await deps.endOf(run)) !== undefined,
     isKnownRun: deps.isKnownRun,
     requestOf: deps.requestOf,
+    noteAbout: (subject) => deps.noteOf(runId, subject),
     mail: (name, mail) =>
       void mails.push(
         ...toOutboxItems(mail, {

@@ -59,6 +59,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly endOf: (run: string) => Promise<ChildEnd | undefined>;
   readonly isKnownRun: (run: string) => Promise<boolean>;
   readonly requestOf: StepScope['requestOf'];
+  readonly noteOf: ExecutionDependencies['noteOf'];
   readonly activityOf: (job: string) => Promise<JobActivity>;
   readonly answerTo: (run: string, key: string) => Promise<Answered | undefined>;
 }
@@ -332,7 +333,7 @@ export class Worker<Clients extends object> {
     { tenure, runLog }: Pick<LoadedRun<Clients>, 'tenure' | 'runLog'>,
   ): ExecutionDependencies {
     const { call, redis, prefix, mailHost, logs, clock, makeChild, endOf, redact } = this.#options;
-    const { askOperators, answerTo, askApproval, activityOf, isKnownRun, requestOf } = this.#options;
+    const { askOperators, answerTo, askApproval, activityOf, isKnownRun, requestOf, noteOf } = this.#options;
     return {
       decline: (why) => this.#decline({ id: run.id, fence: tenure.fence }, { why, patient: false }),
       alertOnSuccess: this.#options.alertsOnSuccess(run.job),
@@ -363,6 +364,7 @@ export class Worker<Clients extends object> {
       endOf,
       isKnownRun,
       requestOf,
+      noteOf,
       activityOf,
       answerTo: (key, of = run.id) => answerTo(of, key),
       askOperators: (step, evidence) => askOperators(run.id, step, evidence),

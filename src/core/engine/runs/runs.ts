@@ -309,6 +309,11 @@ export class Runs {
     return earlier.map((event) => ({ ...event, at: iso(event.at) }));
   }
 
+  async noteOf(id: string, subject: string): Promise<Note | undefined> {
+    const note = await this.#redis.hget(`${this.#prefix}:run:${id}:notes`, subject);
+    return note === null ? undefined : (JSON.parse(note) as Note);
+  }
+
   /** What the last `count` runs of each of these jobs have noted about a subject, by run. */
   async recentNotes(subject: string, jobs: readonly string[], count: number): Promise<Map<string, Note>> {
     const notes = new Map<string, Note>();

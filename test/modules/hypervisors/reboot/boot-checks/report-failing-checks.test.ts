@@ -5,23 +5,24 @@ import { FailingChecks } from '../../../../../src/modules/hypervisors/reboot/boo
 
 const CPU = { name: 'CPU features', ok: false, saw: 'the CPU has lost the feature rtm' };
 
-function follow(rounds: readonly (typeof CPU)[][]): string[] {
+async function follow(rounds: readonly (typeof CPU)[][]): Promise<string[]> {
   const written: string[] = [];
-  const scope = { log: { warn: (line: string) => void written.push(line) } } as StepScope;
+  const log = { warn: (line: string) => void written.push(line) };
+  const scope = { log, noteAbout: async (_subject) => undefined } as StepScope;
   const checks = new FailingChecks({ note: ({ why }) => void written.push(why) }, scope, 'hv03');
   for (const failed of rounds) checks.report(failed);
-  checks.end(true);
+  await checks.end(true);
   return written;
 }
 
-it('reports a failing check once, and then its end', () => {
-  expect(follow([[CPU], [CPU]])).toEqual([
+it('reports a failing check once, and then its end', async () => {
+  expect(await follow([[CPU], [CPU]])).toEqual([
     'The checks of hv03 are failing, and will be repeated. The CPU has lost the feature rtm.',
     'for its checks to pass. The CPU has lost the feature rtm.',
     'they have passed',
   ]);
 });
 
-it('says nothing about a healthy host', () => {
-  expect(follow([[]])).toEqual([]);
+it('says nothing about a healthy host', async () => {
+  expect(await follow([[]])).toEqual([]);
 });

@@ -73,7 +73,7 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
   return ctx.step(key, { effect: 'read', timeoutMs, label, phase: 'checks' }, async (scope) => {
     const failing = new FailingChecks(ctx, scope, name);
     const progress = await followBoot(ctx, verification, scope, failing);
-    failing.end(progress.passedIn !== undefined);
+    await failing.end(progress.passedIn !== undefined);
     const { last, answeredAt, whyHopeless, passedIn } = progress;
     const checks = last?.checks ?? [];
     // After an early end, the other checks have not failed: they had no time to pass.

@@ -205,7 +205,7 @@ describe('a night in which the cloud reports something misleading or changes', (
   it('does not touch a hypervisor that an operator takes over during the drain', async () => {
     const { says, all, world } = await night({ rules: [{ what: 'taken over', seconds: 5 }] });
 
-    expect(says('hv01')).toContain('memory errors, ask Kim');
+    expect(says('hv01')).toMatch(/^held.*memory errors, ask Kim/);
     expect(all('reboot asked')).toEqual([]);
     expect(hv(world, 'hv01').disabledReason).toBe('memory errors, ask Kim');
   });

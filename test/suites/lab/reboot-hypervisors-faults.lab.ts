@@ -105,15 +105,14 @@ it('neither reboots nor enables a hypervisor that an operator takes over during 
   );
   await complete(servers.minded, migration);
 
-  const { error } = await site.reached(runOf(run, HV03), 'failed');
-  expect(error).toContain('memory errors, ask Kim');
-  await site.reached(run, 'failed');
+  const { notes } = await site.reached(run, 'succeeded');
+  expect(notes).toContainEqual(
+    expect.objectContaining({ verdict: 'held', why: expect.stringContaining('memory errors, ask Kim') }),
+  );
   expect(await disabled()).toEqual({ hv03: 'memory errors, ask Kim' });
   expect(kernelOf(HV03)).toBe(OLD_KERNEL);
   expect(site.handback()).toEqual([]);
   await cloud.uncordon(HV03);
-  const reset = await site.nightshift('reset-breaker', 'reboot-hypervisors', '--reason', 'hv03 is repaired');
-  expect(reset.exit).toBe(0);
 });
 
 it('migrates a server that arrives during the drain because it was still being scheduled when the hypervisor was disabled', async () => {

@@ -187,6 +187,9 @@ export const ONLY_SERVERS = 'only-servers';
 /** The hypervisor stays disabled only because its drain has lost servers that are still down. */
 export const SERVERS_DOWN = 'servers-down';
 
+/** The code of the error with which a working hypervisor stays disabled, because somebody else has changed the reason. */
+export const TAKEN_OVER = 'taken-over';
+
 /** `finding` is the error of the step, and `before` says what had happened until then. */
 type Failure = { readonly finding: string; readonly before?: string };
 

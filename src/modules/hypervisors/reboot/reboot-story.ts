@@ -165,9 +165,9 @@ function readChecks(verification: JournalEntry | undefined): readonly HostCheck[
 }
 
 export function rebootEntry(
-  outcome: Pick<RebootEntry, 'run' | 'name' | 'verdict' | 'why'>,
+  outcome: Pick<RebootEntry, 'run' | 'name' | 'verdict' | 'why' | 'isTakenOver'>,
   { phases, moves }: RebootStory,
 ): RebootEntry {
-  const { run, name, verdict, why } = outcome;
-  return { kind: 'reboot', run, name, verdict, why, phases, moves: toMoveSpans(moves) };
+  const { run, name, verdict, why, isTakenOver } = outcome;
+  return { kind: 'reboot', run, name, verdict, why, isTakenOver, phases, moves: toMoveSpans(moves) };
 }

@@ -62,6 +62,8 @@ export type RebootEntry = {
   readonly run: string;
   readonly name: string;
   readonly verdict: StartedVerdict | 'running';
+  /** It was given back to somebody who keeps it disabled, and not to service. */
+  readonly isTakenOver?: true | undefined;
   readonly why: string;
   readonly phases: Readonly<Record<PhaseName, Phase>>;
   readonly moves: readonly MoveSpan[];

@@ -143,6 +143,45 @@ it('shows a failing check while it is repeated', async () => {
   expect((await findNote())?.verdict).not.toBe('waits');
 });
 
+it('ends the note about failing checks if they pass after a restart of the daemon', async () => {
+  const site = await openSite();
+  site.faults.reboots.hv1 = 'failed unit';
+  await site.skip(50 * MINUTE_MS);
+  const { id } = (await site.engine.runs.open()).find(({ job }) => job === 'reboot-hypervisor')!;
+  const findNote = async () =>
+    (await site.engine.runs.get(id))?.notes.find(({ subject }) => subject === 'checks of hv1');
+  expect((await findNote())?.verdict).toBe('waits');
+
+  await site.reload({});
+  Object.assign(site.world.state.hypervisors.hv1!.boot, { fault: undefined });
+  await site.skip(10 * MINUTE_MS);
+
+  expect(await findNote()).toMatchObject({ verdict: 'done', why: 'they have passed' });
+});
+
+it('does not call a host failed that an operator takes over during its drain', async () => {
+  const site = await openSite({}, { hosts: 3, serversPerHost: 2 });
+  const hv1 = site.world.state.hypervisors.hv1!;
+  site.onEvent('moved', () => (hv1.disabledReason = 'memory errors, ask Kim'));
+  await site.night();
+
+  const texts = [site.mailsToOperators().at(-1)!.text, await site.printStatus(), await site.why('hv1')];
+  expect(texts[0]).toMatch(/memory errors, ask Kim/);
+  expect(texts.join()).not.toMatch(/failed|resume|returned to service/i);
+  expect([site.disabled(), await site.openBreakers()]).toEqual([['hv1'], []]);
+  expect(site.events('reboot asked').map(({ hypervisor }) => hypervisor)).not.toContain('hv1');
+});
+
+it('calls a host failed that is disabled during its drain because its compute service is down', async () => {
+  const site = await openSite({}, { hosts: 3, serversPerHost: 2 });
+  const hv1 = site.world.state.hypervisors.hv1!;
+  site.beforeStep(/^uncordon hv1/, () => Object.assign(hv1, { forcedDown: true }));
+  site.onEvent('moved', () => (hv1.disabledReason = 'Masakari detected host failed.'));
+  await site.night();
+
+  expect(site.mailsToOperators().at(-1)?.subject).toContain('hv1 failed');
+});
+
 it('a stop by failed migrations has one alarm, with the item that status shows', async () => {
   const site = await openSite({}, { hosts: 8, serversPerHost: 4 });
   badKernel({ what: 'guests cannot arrive' })(site);

@@ -216,6 +216,20 @@ it('a hypervisor is not rebooted a second time if it still reports that it needs
   expect(second.log).toEqual([]);
 });
 
+it('a waiting hypervisor has not failed if an operator takes it over', async () => {
+  rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
+  const { play, pass, goOn, simulator } = rehearsal;
+  await play('reboot-hypervisors', {});
+  takeOut(simulator.world, 'hv07');
+  await pass(3_600_000);
+  const { state, report } = await goOn(`${RUN}~hv07`);
+
+  expect([state, report?.headline]).toEqual([
+    'succeeded',
+    'hv07 was not rebooted. Disabled by somebody else: "disk swap, ask Kim".',
+  ]);
+});
+
 it('a waiting hypervisor is not drained after an operator enables it', async () => {
   rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
   const { play, pass, goOn, simulator } = rehearsal;

@@ -71,7 +71,8 @@ function listLatestReboots(entries: readonly NightEntry[]): RebootEntry[] {
   return [...latest.values()];
 }
 
-function asNotRebooted({ name, verdict, why }: RebootEntry): NotRebooted[] {
+function asNotRebooted({ name, verdict, why, isTakenOver }: RebootEntry): NotRebooted[] {
+  if (isTakenOver) return [{ names: [name], state: 'disabled', why }];
   if (verdict === Verdict.failed) return [{ names: [name], state: 'failed', why }];
   return verdict === Verdict.returnedToService ? [{ names: [name], state: 'returned', why }] : [];
 }

@@ -21,6 +21,8 @@ const BADGES: Readonly<Record<RebootEntry['verdict'], Badge>> = {
   running: { tone: 'running', word: 'in progress' },
 };
 
+const LEFT_DISABLED: Badge = { tone: 'held', word: 'disabled' };
+
 /** What a bar shows. The values are CSS classes. */
 export const BarMark = {
   /** The thin line behind the migrations of one hypervisor. */
@@ -65,7 +67,12 @@ export function timelineRows(
     if (bars.length === 0) return [];
     const label =
       entry.kind === 'reboot'
-        ? { name: shortName(entry.name), ...BADGES[entry.verdict], hasBadge: true, reboot: entry }
+        ? {
+            name: shortName(entry.name),
+            ...(entry.isTakenOver ? LEFT_DISABLED : BADGES[entry.verdict]),
+            hasBadge: true,
+            reboot: entry,
+          }
         : ({ name: 'Defragmentation', tone: 'done', word: 'finished', hasBadge: false } as const);
     const takeover = markTakeover(runs.get(entry.run)?.recoveredAt, overallSpan(bars));
     const href = runs.has(entry.run) ? pathTo('runs', entry.run) : undefined;

@@ -24,7 +24,7 @@ import { type RecordedOutcome, recordOutcome } from './record-outcome.ts';
 import { keepDisabled } from './recovery/keep-disabled.ts';
 import { recheckFixes } from './recovery/recheck-fixes.ts';
 import { requestDecision } from './request-decision.ts';
-import { skipHypervisor } from './return-to-service.ts';
+import { leaveIfTakenOver, skipHypervisor } from './return-to-service.ts';
 import { notRebooted } from './setback.ts';
 import { takeOutOfService } from './take-out-of-service.ts';
 import { notifyOfShutdowns } from './tell-owners/notify-of-plan.ts';
@@ -95,8 +95,10 @@ async function drainAndReboot(downtime: Downtime): Promise<HypervisorResult> {
     const reboot = await attemptReboot(downtime);
     const afterFailure = await returnFailedHost(downtime, reboot);
     if (afterFailure !== undefined) return afterFailure;
-    if (reboot.kind === 'not-rebooted')
-      return await returnWithoutReboot(downtime, reboot.obstacle, reboot.error);
+    if (reboot.kind === 'not-rebooted') {
+      const result = await returnWithoutReboot(downtime, reboot.obstacle, reboot.error);
+      return reboot.isBeforeUpdate ? leaveIfTakenOver(result, reboot.obstacle) : result;
+    }
     if (reboot.kind === 'failed') return await keepDisabled(downtime, reboot);
     return await returnAfterReboot(downtime, reboot);
   } catch (error) {
@@ -107,7 +109,7 @@ async function drainAndReboot(downtime: Downtime): Promise<HypervisorResult> {
 
 async function attemptReboot(downtime: Downtime): Promise<Attempt> {
   const obstacle = await prepareForReboot(downtime);
-  if (obstacle !== undefined) return notRebooted(obstacle);
+  if (obstacle !== undefined) return { ...notRebooted(obstacle), isBeforeUpdate: true };
 
   // From here on, a failure leaves the hypervisor disabled until an operator decides.
   const emptied = await emptyHypervisor(downtime);

@@ -10,7 +10,7 @@ import { kernelFailureCause, updateFailureCause } from '../../harm/breakers/caus
 import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
 import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
 import type { AskedBy } from '../../names/hypervisor-work.ts';
-import { CHECKS_FAILED } from '../../names/reason.ts';
+import { CHECKS_FAILED, TAKEN_OVER } from '../../names/reason.ts';
 import { outcomeKey, rebootKey } from '../../names/step-keys.ts';
 import type { Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
@@ -49,13 +49,12 @@ export async function recordOutcome(
   before: StateBefore,
 ): Promise<RecordedOutcome> {
   const { why, reason, unansweredStep, isOnlyFailure = false } = result;
-  const verdict =
-    result.verdict === Verdict.rebooted || result.verdict === Verdict.returnedToService
-      ? result.verdict
-      : Verdict.failed;
+  const isTakenOver = (result.verdict === Verdict.notStarted && result.code === TAKEN_OVER) || undefined;
+  const ended = isTakenOver ? Verdict.returnedToService : result.verdict;
+  const verdict = ended === Verdict.rebooted || ended === Verdict.returnedToService ? ended : Verdict.failed;
   // A cancellation says nothing against the hypervisor, and a repaired one must not go last.
   const hasDrainFailed =
-    verdict === Verdict.returnedToService && result.error === undefined && result.way === undefined;
+    result.verdict === Verdict.returnedToService && result.error === undefined && result.way === undefined;
   const label = `Save the result for ${name}`;
   const recorded = await ctx.step(
     outcomeKey(name),
@@ -130,7 +129,7 @@ export async function recordOutcome(
             : backInServiceMail(ctx, outcome, closed);
         scope.mail(`second look at ${name}`, mail);
       }
-      await addToNight(ctx, scope, { name, verdict, why });
+      await addToNight(ctx, scope, { name, verdict, why, isTakenOver });
       const isBackWithoutReboot =
         (failure !== undefined && verdict === Verdict.returnedToService) || undefined;
       return { awaitsSecondLook: latest.awaitsSecondLook, failedAgainAfter, isBackWithoutReboot };
@@ -187,7 +186,7 @@ function measureDurations(
 async function addToNight(
   ctx: Context<unknown>,
   scope: StepScope,
-  outcome: Pick<RebootEntry, 'name' | 'verdict' | 'why'>,
+  outcome: Pick<RebootEntry, 'name' | 'verdict' | 'why' | 'isTakenOver'>,
 ): Promise<void> {
   const { runId: run, zone, trigger } = ctx;
   const story = rebootStory(selectStepsFor(outcome.name, scope.journal()), { hasRunEnded: true });

@@ -25,6 +25,7 @@ import {
   type Reason,
   SERVERS_DOWN,
   storeReason,
+  TAKEN_OVER,
 } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { describeOutcomeReason } from '../../obstacles/describe-outcome.ts';
@@ -149,6 +150,16 @@ export async function enableWithoutReboot(
   if (enabled.ok) return { name, verdict: Verdict.returnedToService, why };
   if (codeOf(enabled.error) !== REMOVED_FROM_NOVA.code) return failedResult(name, enabled.error, why);
   return { name, verdict: Verdict.notNeeded, why: REMOVED_FROM_NOVA.why };
+}
+
+/**
+ * For work that has ended before the update, because of `obstacle`. A hypervisor has not failed if all that is wrong is
+ * that somebody else keeps it disabled.
+ */
+export function leaveIfTakenOver(result: HypervisorResult, obstacle: Reason<ObstacleCode>): HypervisorResult {
+  if (codeOf(result.error) !== TAKEN_OVER) return result;
+  const why = obstacle.code === TAKEN_OVER ? storeReason(obstacle).why : result.why;
+  return { name: result.name, verdict: Verdict.notStarted, why, code: TAKEN_OVER };
 }
 
 /** `before` is what had happened until the error. */

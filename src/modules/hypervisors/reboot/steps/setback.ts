@@ -16,6 +16,8 @@ interface NotRebooted {
   readonly error?: Error;
   /** The only obstacle is that the daemon has resumed the run. */
   readonly isSecondLook?: boolean;
+  /** Nothing has been installed, so no update can be to blame for what happens to the machine. */
+  readonly isBeforeUpdate?: boolean;
 }
 
 /** The machine is in an unknown state. */

@@ -5,12 +5,13 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { CLEANUP } from '../../../../../core/steps/try-step.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
-import { asReason, loadReason, ONLY_SERVERS, type Reason } from '../../../names/reason.ts';
+import { asReason, loadReason, ONLY_SERVERS, type Reason, TAKEN_OVER } from '../../../names/reason.ts';
 import { ReleasedTo } from '../../../names/released-to.ts';
 import { enableKey } from '../../../names/step-keys.ts';
 import {
   describeDisabled,
   isLossReason,
+  isOwnReason,
   ownReason,
   removalReason,
   writeHowToEnable,
@@ -150,11 +151,13 @@ export async function putInService(
     const service = await findService(ctx.cloud, name);
     if (service === undefined)
       throw new PermanentError(REMOVED_FROM_NOVA.why, { code: REMOVED_FROM_NOVA.code });
-    const { disabled } = service;
-    if (disabled !== undefined)
-      throw new PermanentError(
-        `the hypervisor is not back in service, because it was ${describeDisabled(disabled)}`,
-      );
+    const { disabled, up, forcedDown } = service;
+    if (disabled === undefined) return;
+    const isTakenOver = up && !forcedDown && !isOwnReason(disabled);
+    throw new PermanentError(
+      `the hypervisor is not back in service, because it was ${describeDisabled(disabled)}`,
+      isTakenOver ? { code: TAKEN_OVER } : {},
+    );
   });
 }
 
@@ -168,7 +171,7 @@ export async function whyNotDisabledByUs(
   if (service === undefined) return asReason('no-reboot-needed', REMOVED_FROM_NOVA.why);
   const { disabled } = service;
   if (disabled === reason || disabled === removalReason(ctx.runId)) return undefined;
-  return disabled === undefined ? ENABLED_BY_OTHERS : asReason('taken-over', describeDisabled(disabled));
+  return disabled === undefined ? ENABLED_BY_OTHERS : asReason(TAKEN_OVER, describeDisabled(disabled));
 }
 
 /** The name under which the instructions for enabling the hypervisor by hand are filed. */

@@ -12,7 +12,7 @@ import { checkHypervisor } from '../../steps/readiness/check-hypervisor.ts';
 import type { MustWait, ReadyToDrain } from '../../steps/readiness/check-result.ts';
 import type { RebootWork } from '../../steps/reboot-work.ts';
 import { recordOutcome } from '../../steps/record-outcome.ts';
-import { enableWithoutReboot } from '../../steps/return-to-service.ts';
+import { enableWithoutReboot, leaveIfTakenOver } from '../../steps/return-to-service.ts';
 import { noLongerNeeded } from './check-wait.ts';
 import { waitForRing } from './wait-for-ring.ts';
 import { waitForServers } from './wait-for-servers.ts';
@@ -73,7 +73,8 @@ async function giveUp(
   { wasInVain = false } = {},
 ): Promise<GaveUp> {
   const { why, code } = storeReason(obstacle);
-  const result = { ...(await enableWithoutReboot(ctx, name, { why, moved: [] })), code };
+  const enabled = await enableWithoutReboot(ctx, name, { why, moved: [] });
+  const result = leaveIfTakenOver({ ...enabled, code }, obstacle);
   if (result.verdict === Verdict.notNeeded || before === undefined) return { kind: 'gave-up', result };
   const isUnneeded = wasInVain && code === 'no-reboot-needed' && result.verdict !== Verdict.failed;
   await recordOutcome(ctx, name, { ...result, isOnlyFailure: isUnneeded || !wasInVain }, before);

@@ -27,6 +27,7 @@ import {
 } from '../src/modules/hypervisors/campaign/announcements/steps/mail-owners.ts';
 import {
   continueNight,
+  doesNightGoOn,
   isReportDue,
   outlastFailure,
   outlastFault,
@@ -96,7 +97,7 @@ export default defineJob({
     const worked = await outlastFault(ctx, await runCampaign(ctx, plan, announced));
     const campaign = await reviewNight(ctx, worked);
     await closeRound(ctx, plan, campaign);
-    await mailOutcomes(ctx, plan);
+    await mailOutcomes(ctx, plan, { goesOn: doesNightGoOn(campaign) });
     if (isReportDue(campaign)) {
       const forecast = await forecastAfterRun(ctx, campaign);
       await reportNight(ctx, campaign, forecast);

@@ -1,7 +1,7 @@
 /** A night that a passing fault has ended goes on, but only within its window and its limits. */
 
 import { expect, it } from 'vitest';
-import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
 import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts';
 import { RELAY_OUTAGES, UNTOLD } from '../../../../src/core/health/relay-outages.ts';
@@ -11,13 +11,15 @@ import { readNightReports } from '../../../support/campaigns/night-report.ts';
 
 type Site = Awaited<ReturnType<typeof openSite>>;
 
+const ANNOUNCED = 'Your server web-hv1-0 will be restarted on Wed 13 Jan 2027';
+
 /** The campaign may start work until 01:00. */
-function openSite(schedule = '30 22 * * *') {
+function openSite(schedule = '30 22 * * *', options = {}) {
   const campaign = {
     armed: true,
     window: 'nightly',
     schedule,
-    options: { limit: 2, pollMs: 30_000 },
+    options: { limit: 2, pollMs: 30_000, ...options },
   };
   return openDaemonSite({ hosts: 3, jobs: { 'reboot-hypervisors': campaign } });
 }
@@ -49,6 +51,46 @@ it('goes on once the message bus is back', async () => {
   await site.pass(HOUR_MS);
 
   expect([site.patched().length, (await site.status()).needs]).toEqual([2, []]);
+});
+
+/** It is 22:00 on the evening of the announced restart of web-hv1-0. */
+async function openSiteBeforeRestart(): Promise<Site> {
+  const site = await openSite(undefined, {
+    owners: { otherwise: 'restart', noticeHours: 12 },
+    classes: [{ class: 'unmovable', name: 'web-hv1-0', drain: 'ask' }],
+  });
+  await site.reload({ patchWithin: '14d' });
+  await site.skip(DAY_MS);
+  expect(listOwnerSubjects(site)).toEqual([ANNOUNCED]);
+  return site;
+}
+
+function listOwnerSubjects(site: Site): string[] {
+  return site.mailsToOwners().map(({ subject }) => subject);
+}
+
+it.for<[string, (site: Site) => () => void]>([
+  ['the message bus', ({ network }) => network.cutBus()],
+  ['SSH', ({ network }) => network.cutSsh()],
+])('keeps the night of an announced restart if it goes on once %s is back', async ([, cut]) => {
+  const site = await openSiteBeforeRestart();
+  site.after(HOUR_MS, cut(site));
+
+  await site.pass(2 * HOUR_MS);
+
+  expect(site.patched()).toContain('hv1');
+  expect(listOwnerSubjects(site)).toEqual([ANNOUNCED, 'Your server web-hv1-0 is running again']);
+});
+
+it('postpones an announced restart if the fault returns before the night has gone on', async () => {
+  const site = await openSiteBeforeRestart();
+  site.after(HOUR_MS, site.network.cutBus());
+  site.beforeStep(/^start continued/, () => site.network.cutSsh());
+
+  await site.pass(2 * HOUR_MS);
+
+  expect(site.patched()).not.toContain('hv1');
+  expect(listOwnerSubjects(site)).toEqual([ANNOUNCED, 'The restart of your server web-hv1-0 is postponed']);
 });
 
 it('goes on once Nova is back', async () => {

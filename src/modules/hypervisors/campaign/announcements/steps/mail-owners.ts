@@ -94,9 +94,14 @@ export async function mailFurtherRestarts(ctx: CampaignContext, night: CampaignN
   night.announcedServers.push(...listAnnounced(written.value));
 }
 
-export function mailOutcomes(ctx: CampaignContext, plan: CampaignPlan): Promise<void> {
+/** A night that goes on has not missed its restarts yet, and a new date would keep its rest from doing them. */
+export function mailOutcomes(
+  ctx: CampaignContext,
+  plan: CampaignPlan,
+  { goesOn }: { readonly goesOn: boolean },
+): Promise<void> {
   return sendOwnerNews(ctx, 'tell owners the outcome of the night', (scope) =>
-    findNightOutcomes(ctx, scope, plan),
+    goesOn ? findOutcomes(ctx, scope) : findNightOutcomes(ctx, scope, plan),
   );
 }
 

@@ -95,6 +95,11 @@ async function reportFirstPart(ctx: CampaignContext, error: unknown): Promise<vo
   );
 }
 
+/** Harm that has shown during the wait ends the night, although the fault has passed. */
+export function doesNightGoOn({ rest, servers }: OutlastedCampaign): boolean {
+  return rest !== undefined && describeStoppingHarm(servers) === undefined;
+}
+
 /** A night that goes on is reported at its end, unless its first part has news that the child run would not know. */
 export function isReportDue({ rest, servers, outcomes }: OutlastedCampaign): boolean {
   if (rest === undefined) return true;

@@ -67,6 +67,22 @@ it.for([
   },
 );
 
+it('tells no owner of ports that only Neutron calls down, even if they stop migrations to their host', async () => {
+  const site = await openSite(undefined, { hosts: ['hv1'] }, { hosts: 2, serversPerHost: 2 });
+  for (const host of Object.values(site.world.state.hypervisors)) host.setup = { hasBfd: false };
+  for (const nth of [1, 2])
+    site.onEvent(
+      'moved',
+      ({ server }) => Object.assign(site.world.server(server)!.domain!, { hasStalePortStatus: true }),
+      nth,
+    );
+
+  await site.pass(1.5 * HOUR_MS);
+
+  expect([await site.openBreakers(), site.toOwners()]).toEqual([['migrations to hv2'], []]);
+  expect(site.toOperators()).toContainEqual(expect.stringContaining('are missing signs of life'));
+});
+
 describe('a kernel that harms arriving guests', () => {
   it.for([
     ['guests hang', {}, 'seems to hang', 'openstack console log show'],

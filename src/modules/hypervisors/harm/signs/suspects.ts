@@ -41,11 +41,12 @@ export function mayBeHarmed(
 }
 
 export function whoShouldHear(
-  { kind, noticedAt, end, isLone, isPortUnconfirmed }: Suspicion,
+  { kind, noticedAt, end, isPortUnconfirmed }: Suspicion,
   now: EpochMs,
 ): Suspicion['told'] {
   if (end !== undefined) return 'end';
-  if (isLone && isPortUnconfirmed) return 'operators';
+  // Such a port may well work, and its owner can do nothing about its status.
+  if (isPortUnconfirmed) return 'operators';
   return kind === 'not-booted' || now - noticedAt >= OWNER_HEARS_AFTER_MS ? 'owners' : 'operators';
 }
 

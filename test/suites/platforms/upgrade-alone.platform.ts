@@ -5,10 +5,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
+import { startServer } from '../../../src/simulation/cloud/servers.ts';
 import { OPERATORS, openDaemonSite, type Product } from '../../support/campaigns/daemon-site.ts';
 import { hasCommit, isLater, loadRelease, releasesFrom } from './upgrade/release.ts';
 
 const CAMPAIGN = 'reboot-hypervisors';
+const DRAIN = 'drain-hypervisor';
 const KERNEL = '6.1.0-30-amd64';
 const STOP = `kernel ${KERNEL}`;
 const OPTIONS = { install: 'needed', rings: [{ hypervisors: 2 }, 'all'], pollMs: 60_000 };
@@ -63,6 +65,21 @@ const STORIES: Story[] = [
       return passDays(site, 2);
     },
     reached: { disabled: ['hv1'], stops: [STOP, CAMPAIGN] },
+  },
+  {
+    state: 'a host that a drain has left disabled for a server that is repaired',
+    async play(site) {
+      const { world, engine } = site;
+      offer(site, world.named('hv1').boot.kernel);
+      world.state.faults.migrations['web-hv1-0'] = 'left in ERROR';
+      const options = { hypervisor: 'hv1', reason: 'disk swap', until: '1h' };
+      await engine.create({ job: DRAIN, options, trigger: { kind: 'cli', by: 'kim' }, acting: true });
+      await site.pass(HOUR_MS);
+      startServer(world, world.server('web-hv1-0')!);
+      await site.pass(HOUR_MS);
+      await site.skip(22 * HOUR_MS);
+    },
+    reached: { disabled: ['hv1'], stops: [CAMPAIGN] },
   },
   {
     state: 'a kernel that a crash has stopped',
@@ -139,7 +156,7 @@ async function playUntilUpgrade({ options, patchWithin = '14d', play }: Story, e
   };
   const site = await openDaemonSite({
     earlierRelease,
-    jobs: { [CAMPAIGN]: campaign },
+    jobs: { [CAMPAIGN]: campaign, [DRAIN]: { armed: true } },
     more: { patchWithin },
   });
   for (const host of Object.values(site.world.state.hypervisors)) host.kernels = [host.boot.kernel];

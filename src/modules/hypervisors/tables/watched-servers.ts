@@ -9,6 +9,7 @@ import type { Trial } from './trial.ts';
 export const LOSS_INSTANTS = {
   since: true,
   noticedAt: true,
+  settledAt: true,
   symptom: { at: true },
   ...SIGN_INSTANTS,
 } as const;
@@ -89,6 +90,8 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   readonly isReported?: true;
   /** What a later look has shown. `settled`: it has run again, or somebody has deleted it or chosen to leave it off. */
   readonly fate?: 'down' | 'settled' | undefined;
+  /** When it was seen to be settled. Releases before 0.10.0 have not stored that. */
+  readonly settledAt?: EpochMs;
 };
 
 /** `untriedKernel` and `brings` are the target's update, if that was on trial. Nova may have failed before it chose one. */

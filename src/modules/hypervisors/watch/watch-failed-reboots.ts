@@ -177,7 +177,8 @@ function returnHost(hypervisor: string, failedRun: string, since: EpochMs): Due 
 async function listRepairedDrains(engine: Engine): Promise<LostServer[]> {
   const { control, runs } = engine;
   const losses = [...(await control.rows(LOST_SERVERS)).values()];
-  const repaired = losses.filter(({ work, fate }) => work === 'stayed' && fate === 'settled');
+  // A repair that an earlier release has seen may be weeks old, and somebody may have relied on the host since.
+  const repaired = losses.filter(({ work, settledAt }) => work === 'stayed' && settledAt !== undefined);
   const found = new Map<string, LostServer>();
   for (const loss of repaired.toSorted((a, b) => a.noticedAt - b.noticedAt)) {
     const { run, hypervisor } = loss;

@@ -1,4 +1,5 @@
 /** Decides whether a server that was lost through Nightshift's work is still down. */
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { TrackedServer } from '../../../openstack/fleet/cloud.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { isOurHarm } from '../../tables/watched-servers.ts';
@@ -8,8 +9,8 @@ export type LaterState = 'down' | 'resolved';
 
 const STORED_STATES = { down: 'down', resolved: 'settled' } as const;
 
-export function withLaterState(loss: LostServer, state: LaterState): LostServer {
-  return { ...loss, fate: STORED_STATES[state] };
+export function withLaterState(loss: LostServer, state: LaterState, now: EpochMs): LostServer {
+  return { ...loss, fate: STORED_STATES[state], ...(state === 'resolved' && { settledAt: now }) };
 }
 
 export function isStillDown(loss: LostServer): boolean {

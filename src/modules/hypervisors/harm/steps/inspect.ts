@@ -133,7 +133,7 @@ async function inspectCloud(
       settings,
       signal,
     })),
-    updatedLosses: await inspectLostServers(clients.cloud, lost, servers),
+    updatedLosses: await inspectLostServers(clients.cloud, lost, servers, now),
     checked: await inspectSigns(clients, watchList.values(), {
       ...inspection,
       known: memory.checks,

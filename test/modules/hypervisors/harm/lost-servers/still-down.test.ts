@@ -39,5 +39,8 @@ it.for<[string, LostServer, Parameters<typeof findLaterState>[1], LaterState | u
 ])('judges a lost server that %s', ([, loss, server, expected, isDown]) => {
   const state = findLaterState(loss, server);
 
-  expect([state, isStillDown(state ? withLaterState(loss, state) : loss)]).toEqual([expected, isDown]);
+  expect([state, isStillDown(state ? withLaterState(loss, state, loss.noticedAt) : loss)]).toEqual([
+    expected,
+    isDown,
+  ]);
 });

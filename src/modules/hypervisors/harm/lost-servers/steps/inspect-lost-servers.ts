@@ -1,4 +1,6 @@
 /** Checks whether the servers that Nightshift's work has harmed are still down. It changes nothing. */
+
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
 import type { LostServer } from '../../../tables/watched-servers.ts';
@@ -10,6 +12,7 @@ export async function inspectLostServers(
   cloud: Cloud,
   lost: ReadonlyMap<string, LostServer>,
   servers: readonly InspectedServer[],
+  now: EpochMs,
 ): Promise<LostServer[]> {
   const listed = new Map(servers.filter(({ id }) => lost.has(id)).map((server) => [server.id, server]));
   const changed: LostServer[] = [];
@@ -17,7 +20,7 @@ export async function inspectLostServers(
     const state = findLaterState(loss, listed.get(loss.id));
     if (state === undefined) continue;
     const isOffOnPurpose = state === 'down' && (await wasStoppedByUserSinceLoss(cloud, loss));
-    changed.push(withLaterState(loss, isOffOnPurpose ? 'resolved' : state));
+    changed.push(withLaterState(loss, isOffOnPurpose ? 'resolved' : state, now));
   }
   return changed;
 }

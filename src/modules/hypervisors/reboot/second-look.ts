@@ -9,12 +9,15 @@ import type { JournalEntry } from '../../../core/engine/execution/journal.ts';
 import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../../openstack/fleet/no-cloud.ts';
 import { ONLY_SERVERS } from '../names/reason.ts';
 import { checksKey, rebootKey, startKey } from '../names/step-keys.ts';
-import { type RebootRecord, SLOWEST_BOOT_MS } from '../tables/reboots.ts';
+import { type RebootRecord, SLOWEST_BOOT_MS, type Unanswered } from '../tables/reboots.ts';
 
-type Failure = Pick<RebootRecord, 'unansweredStep' | 'reason' | 'failedStart'>;
+type Failure = Pick<RebootRecord, 'unansweredStep' | 'unanswered' | 'reason' | 'failedStart'>;
 
 /** Begins the key of the retry that follows a person's enabling. */
 export const ENABLED = 'enabled since';
+
+/** So many outages in a row, each just during a look, are more likely a fault that only seems to be one of the site. */
+const MOST_OUTAGES = 5;
 
 const PASSING_CODES = new Set([CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED, ONLY_SERVERS]);
 
@@ -24,16 +27,39 @@ export function findUnansweredStep(error: unknown): string | undefined {
   return error.isUnanswered || PASSING_CODES.has(error.code ?? '') ? error.step : undefined;
 }
 
-/** A run that fails twice at the same step is left to a person, and so is one that a person has resumed. */
-export function deservesSecondLook(
-  { unansweredStep, reason, failedStart }: Failure,
-  previous: Failure | undefined,
-  { resumed }: Pick<StepScope, 'resumed'>,
-): boolean {
+/** The failures in a row of `step`, which has just got no answer. `previous` is the run's failure before this one. */
+export function addUnanswered(
+  step: string,
+  latest: Unanswered,
+  previous: (Failure & Pick<RebootRecord, 'at'>) | undefined,
+): Unanswered[] {
+  if (previous?.unansweredStep !== step) return [latest];
+  return [...(previous.unanswered ?? [{ at: previous.at, wasSiteAway: false }]), latest];
+}
+
+function countFailures({ unanswered = [] }: Failure): { readonly outages: number; readonly own: number } {
+  const outages = unanswered.filter(({ wasSiteAway }) => wasSiteAway).length;
+  return { outages, own: unanswered.length - outages };
+}
+
+/**
+ * A host that fails twice at the same step is left to a person, and so is a run that a person has resumed. A failure during
+ * an outage of the site is not the host's.
+ */
+export function deservesSecondLook(failure: Failure, { resumed }: Pick<StepScope, 'resumed'>): boolean {
+  const { unansweredStep, reason, failedStart } = failure;
   if (unansweredStep === undefined || resumed) return false;
   // A start has further tries of its own.
   if (unansweredStep === failedStart) return true;
-  return unansweredStep !== previous?.unansweredStep || reason?.code === ONLY_SERVERS;
+  const { own, outages } = countFailures(failure);
+  return (own <= 1 && outages <= MOST_OUTAGES) || reason?.code === ONLY_SERVERS;
+}
+
+/** The key of the retry at `step`, which the engine grants once. The host has one look, and each outage earns another. */
+export function nameSecondLook(step: string, failure: Failure = {}): string {
+  const { own, outages } = countFailures(failure);
+  const look = Math.min(own, 1) + Math.min(outages, MOST_OUTAGES);
+  return look > 1 ? `fault-ended: ${step}, look ${look}` : `fault-ended: ${step}`;
 }
 
 interface FailedRun {

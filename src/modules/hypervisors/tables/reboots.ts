@@ -44,6 +44,8 @@ export type RebootRecord = {
   readonly isCancelled?: true | undefined;
   /** The step that has failed only because something did not answer. */
   readonly unansweredStep?: string;
+  /** Each time in a row that it has, the latest last. Absent in rows of earlier releases. */
+  readonly unanswered?: readonly Unanswered[] | undefined;
   /** The daemon repeats that step once everything answers. Otherwise a person has to act. */
   readonly awaitsSecondLook?: true;
   /** The first step that has failed to start a stopped server. The daemon tries again from there. */
@@ -55,6 +57,13 @@ export type RebootRecord = {
   readonly took: readonly RebootDurations[];
   /** Its latest failed drain since its last successful reboot. Cancelled runs do not count. */
   readonly failedDrain?: FailedDrain;
+};
+
+/** One failure of a step for lack of an answer. */
+export type Unanswered = {
+  readonly at: EpochMs;
+  /** OpenStack or other hypervisors did not answer either, so it does not count against the host. */
+  readonly wasSiteAway: boolean;
 };
 
 /** What the failed checks of a host have found. */
@@ -91,13 +100,19 @@ export const SLOWEST_BOOT_MS = 2 * HOUR_MS;
 
 /**
  * Whether operators can leave the failure to the daemon for now. A host that stays away needs a person, and whoever has
- * started a run by hand may not want to wait.
+ * started a run by hand may not want to wait. Each outage of the site gives the host its time anew.
  */
 export function isLeftToDaemon(
-  { awaitsSecondLook, at, run }: Pick<RebootRecord, 'awaitsSecondLook' | 'at' | 'run'>,
+  {
+    awaitsSecondLook,
+    unanswered,
+    at,
+    run,
+  }: Pick<RebootRecord, 'awaitsSecondLook' | 'unanswered' | 'at' | 'run'>,
   now: EpochMs,
 ): boolean {
-  return awaitsSecondLook === true && now < at + SLOWEST_BOOT_MS && SCHEDULED_RUN.test(topRunOf(run));
+  const since = unanswered?.findLast(({ wasSiteAway }) => wasSiteAway)?.at ?? at;
+  return awaitsSecondLook === true && now < since + SLOWEST_BOOT_MS && SCHEDULED_RUN.test(topRunOf(run));
 }
 
 /** Number of past durations kept per hypervisor. */

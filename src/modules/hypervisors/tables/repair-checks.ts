@@ -25,6 +25,8 @@ export type RepairCheck = RepairFinding & {
   readonly isEnabled: boolean;
   /** When `kind` or `isEnabled` last changed. */
   readonly since: EpochMs;
+  /** The site has had an outage during the second look that followed this check. */
+  readonly wasSiteAway?: true | undefined;
   /** What the host is compared with. It is kept here, because a failure may outlast the journal of its run. */
   readonly work?: Json | undefined;
 };

@@ -20,7 +20,14 @@ import { ONLY_SERVERS, SERVERS_DOWN } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
 import { selectStepsFor } from '../reboot/reboot-story.ts';
 import type { FailedWork } from '../reboot/repair/failed-work.ts';
-import { ENABLED, findStepToRepeat, isOurBoot, isOutageOfEarlierRelease } from '../reboot/second-look.ts';
+import {
+  ENABLED,
+  findStepToRepeat,
+  isOurBoot,
+  isOutageOfEarlierRelease,
+  nameSecondLook,
+} from '../reboot/second-look.ts';
+import { isSiteAway } from '../reboot/steps/recovery/is-site-away.ts';
 import { CLAIMS, currentClaim } from '../tables/claims.ts';
 import { isLeftByDrain, runIdInReason } from '../tables/disable-reason.ts';
 import { REBOOTS, type RebootRecord } from '../tables/reboots.ts';
@@ -97,7 +104,12 @@ export function failedRebootWatch({ config, clientsOf, engine }: BackgroundConte
     now: EpochMs,
   ): AsyncIterable<Due> {
     const [run] = await engine().runs.briefs([record.run]);
-    if (run !== undefined && !isOver(run.state)) return;
+    if (run !== undefined && !isOver(run.state)) {
+      const isLookingAgain = record.awaitsSecondLook && earlier !== undefined;
+      if (isLookingAgain && !earlier.wasSiteAway && (await isSiteAway(clientsOf(REBOOT_JOB), name, now)))
+        yield { kind: 'repair-check', hypervisor: name, check: { ...earlier, wasSiteAway: true } };
+      return;
+    }
     const reading = await probeUnlessTaken(name, record.run, now);
     if (reading === undefined) return;
     const check = await unlessCloudIsAway(() =>
@@ -194,7 +206,7 @@ async function listRepairedDrains(engine: Engine): Promise<LostServer[]> {
 }
 
 function afterFault(step: string, why = 'the hypervisor and OpenStack are answering again'): Retry {
-  return { key: `fault-ended: ${step}`, step, why };
+  return { key: nameSecondLook(step), step, why };
 }
 
 async function listRetries(
@@ -232,7 +244,9 @@ async function listRetries(
     serversOff: await listStoppedServers(engine, id),
   };
   const step = findStepToRepeat(record, { hypervisor, failedStep, ...earlier });
-  return step === undefined ? retries : [...retries, afterFault(step)];
+  return step === undefined
+    ? retries
+    : [...retries, { ...afterFault(step), key: nameSecondLook(step, record) }];
 }
 
 function areServersRepaired({ run }: RebootRecord, allLosses: readonly LostServer[]): boolean {

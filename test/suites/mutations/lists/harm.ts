@@ -14,6 +14,7 @@ const ENTRY_POINTS = ['test/modules/hypervisors/nights/every-entry-point.system.
 const SECOND_LOOK = ['outage', 'second-look'].map(
   (name) => `test/modules/hypervisors/nights/${name}.system.test.ts`,
 );
+const TWO_OUTAGES = ['test/modules/hypervisors/nights/two-outages.system.test.ts'];
 const SILENCE = ['test/modules/hypervisors/nights/silence.system.test.ts'];
 
 export const HARM_GUARDS = [
@@ -153,12 +154,29 @@ export const HARM_GUARDS = [
     `${SOURCE}/reboot/second-look.ts`,
     ['test/modules/hypervisors/reboot/second-look.test.ts'],
     [
-      ['a run is resumed again and again', 'unansweredStep !== previous?.unansweredStep', 'true'],
+      ['a run is resumed again and again', 'own <= 1 && ', ''],
+      ['a seeming outage resumes a run for ever', ' && outages <= MOST_OUTAGES', ''],
+      ['an outage uses up the second look', 'unanswered.length - outages', 'unanswered.length'],
+      ['an outage earns no further retry', 'look > 1 ?', 'false ?'],
       ['a boot since the checks goes unnoticed', 'checks?.endedAt ?', 'false ?'],
       ["a technician's boot passes for ours", 'bootedAt <= latest', 'true'],
       ["a run that has failed after a person's resume is resumed again", ' || resumed)', ')'],
     ],
   ),
+  ...mutantsOf(
+    `${SOURCE}/reboot/site-outage.ts`,
+    ['test/modules/hypervisors/reboot/site-outage.test.ts'],
+    [
+      ['hosts that are rebooting excuse each other', 'disabled === undefined && ', ''],
+      ['a long dead host excuses a silent one', ' && now - heardAt < DAY_MS', ''],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/reboot/steps/record-outcome.ts`, TWO_OUTAGES, [
+    ['an outage that has just ended counts against the host', 'check?.wasSiteAway ?? ', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/boot-checks/steps/verify-boot.ts`, TWO_OUTAGES, [
+    ['checks that lose SSH count against the host', "'away' in lastAnswer", 'false'],
+  ]),
   ...mutantsOf('src/core/engine/execution/step-scope.ts', SECOND_LOOK, [
     ["the daemon's retry counts as a person's decision", 'resumes > retries.length', 'resumes > 0'],
   ]),

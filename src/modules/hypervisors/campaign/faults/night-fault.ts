@@ -78,8 +78,10 @@ export function faultMail(site: MailSite, fault: NightFault, incidents: readonly
     isOneCause &&
     incidents[0]!.troubles.every((trouble) => trouble.kind === 'failed' && fits(trouble.failure));
   const hasOnlyLackedSsh = (failure: HostFailure) => isAway(failure) && upInNova.includes(failure.name);
+  const isExcused = (failure: HostFailure) =>
+    failure.record.unanswered?.at(-1)?.wasSiteAway || hasOnlyLackedSsh(failure);
   const hasFailedChecks = allFailures(
-    (failure) => failure.record.reason?.code === CHECKS_FAILED && !hasOnlyLackedSsh(failure),
+    (failure) => failure.record.reason?.code === CHECKS_FAILED && !isExcused(failure),
   );
   const subject = hasFailedChecks ? incidentHeadline(incidents[0]!) : summarizeOutage(fault);
   const items = [
@@ -88,7 +90,7 @@ export function faultMail(site: MailSite, fault: NightFault, incidents: readonly
   ];
   const advice = joinSentences([
     hasFailedChecks && allFailures(isAway) ? 'The boot may only be slow.' : '',
-    allFailures(lacksOnlyServices) ? 'The service may only be slow to start.' : '',
+    hasFailedChecks && allFailures(lacksOnlyServices) ? 'The service may only be slow to start.' : '',
     hasFailedChecks ? '' : 'Check the management network.',
     reportText`If everything answers by ${{ at: until }}, the night goes on by itself. Nightshift will write again either way.`,
   ]);

@@ -16,7 +16,14 @@ import type { Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../outlook/fleet/steps/count-night.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
-import { nextRebootRecord, REBOOTS, type RebootDurations, type RebootRecord } from '../../tables/reboots.ts';
+import {
+  nextRebootRecord,
+  REBOOTS,
+  type RebootDurations,
+  type RebootRecord,
+  type Unanswered,
+} from '../../tables/reboots.ts';
+import { currentRepairCheck, REPAIR_CHECKS } from '../../tables/repair-checks.ts';
 import { addNightEntry, beganByDay, findEntryKey } from '../../tables/steps/add-night-entry.ts';
 import { readBootChange } from '../../tables/steps/read-boot-change.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
@@ -27,7 +34,8 @@ import type { HypervisorResult } from '../reboot-outcome.ts';
 import { failedChecks, readFindings, rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
 import { backInServiceMail, endFailure } from '../repair/steps/end-failure.ts';
 import { hasCaughtUp, type WayBack } from '../repair/ways-back.ts';
-import { deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
+import { addUnanswered, deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
+import { isSiteAway } from './recovery/is-site-away.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'> & { readonly hasStoppedServers?: boolean };
 type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'brings' | 'errors'> &
@@ -78,6 +86,10 @@ export async function recordOutcome(
       const failed = verdict === Verdict.failed ? failedChecks(ownSteps) : [];
       // A person may have brought up another kernel after the intended one had failed.
       const hadFailedWithKernel = failure?.requestedAt !== undefined && !failure.hasBootedOtherKernel;
+      const unanswered =
+        unansweredStep === undefined
+          ? undefined
+          : addUnanswered(unansweredStep, await judgeSilence(ctx, scope, name, failure), failure);
       const latest = {
         verdict,
         why,
@@ -92,8 +104,9 @@ export async function recordOutcome(
         wasAway: failed.includes('answers') || undefined,
         isCancelled: (verdict === Verdict.failed && isCancelled(result.error)) || undefined,
         unansweredStep,
+        unanswered,
         failedStart,
-        awaitsSecondLook: deservesSecondLook({ ...result, failedStart }, failure, scope) || undefined,
+        awaitsSecondLook: deservesSecondLook({ ...result, unanswered, failedStart }, scope) || undefined,
         errors: before.errors,
         // The times of a resumed run include the wait for the operator.
         took: scope.resumed || isSecondLook ? undefined : measureDurations(result, before),
@@ -138,6 +151,18 @@ export async function recordOutcome(
   );
   // Earlier releases stored no value.
   return recorded ?? {};
+}
+
+/** An outage may have ended since it failed the step, but then the daemon has seen it during its second look. */
+async function judgeSilence(
+  ctx: Context<unknown>,
+  { table, now, signal }: StepScope,
+  name: string,
+  failure: RebootRecord | undefined,
+): Promise<Unanswered> {
+  const at = now().getTime();
+  const check = currentRepairCheck(failure, await table(REPAIR_CHECKS).get(name));
+  return { at, wasSiteAway: check?.wasSiteAway ?? (await isSiteAway(ctx, name, at, signal)) };
 }
 
 /**

@@ -167,6 +167,12 @@ async function followBoot(
   for (let count = 0; count < MOST_EXTENSIONS && isOutageRecent(); count += 1)
     if (await pollUntil(isDecided, { ...polling, withinMs: extensionMs })) return progress;
 
+  // Checks that have lost their connection halfway have seen nothing wrong with the host.
+  if (progress.boot !== undefined && hasRebooted(expected, progress.boot)) {
+    const lastAnswer = await askBoot(ctx, name, signal);
+    if ('away' in lastAnswer) progress.boot = lastAnswer;
+  }
+
   // The error about a host that has not come back also says what the cloud knows.
   const { boot } = progress;
   if (boot !== undefined && !hasRebooted(expected, boot)) progress.last = { ...(await inspect(boot)), boot };

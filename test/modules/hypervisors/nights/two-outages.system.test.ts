@@ -84,6 +84,7 @@ it.for([
 
     expect(await site.state()).toEqual({ ...BACK, resumes: 2 });
     expect([site.listCommandsMailed(), (await site.status()).needs]).toEqual([[], []]);
+    expect(site.mailsToOperators().at(-1)?.text).not.toContain('Not rebooted');
   },
 );
 

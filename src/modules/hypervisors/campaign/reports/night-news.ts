@@ -116,7 +116,8 @@ export function undoneSection(
     ...listShortfall(night, facts),
     ...(isPlanExpected ? unreached : []),
   ]);
-  for (const name of [...told, ...failed.map((outcome) => outcome.name)]) expected.delete(name);
+  for (const name of [...told, ...listRebooted(night), ...failed.map((outcome) => outcome.name)])
+    expected.delete(name);
   // What each hypervisor was told during a stop no longer holds once that has ended.
   const reasons = night.isStopOver
     ? [{ names: [...expected], why: night.passedFault ?? 'Failures had stopped the work. That is over.' }]

@@ -38,6 +38,7 @@ describe.each(HYPERVISORS.map(serviceHost))('the lab hypervisor %s', (host) => {
     const kernels = ['6.1.0-18-amd64', '6.1.0-28-amd64'];
 
     expect(shell(host, 'ls /boot; ls /lib/modules')).toEqual([
+      'grub',
       ...kernels.map((kernel) => `initrd.img-${kernel}`),
       ...kernels.map((kernel) => `vmlinuz-${kernel}`),
       ...kernels,

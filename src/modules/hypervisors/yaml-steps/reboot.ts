@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { isMapping } from '../../../common/is-mapping.ts';
 import { FallibleStepKeys, stepType, YamlStepFailure } from '../../../core/yaml-jobs/steps/step-type.ts';
+import { TAKEN_OVER } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
 import { rebootSettings } from '../options/reboot-options.ts';
 import { followSiteRules } from '../options/steps/follow-site-rules.ts';
@@ -40,13 +41,15 @@ export const rebootStep = stepType({
         settings: rebootSettings,
         planningStep: `look at ${host}`,
       });
-      const { error, verdict, why } = await rebootHypervisor({
+      const { error, verdict, why, code } = await rebootHypervisor({
         ctx: ctxWithRules,
         name: host,
         askedBy: 'site job',
       });
       if (error !== undefined) throw error;
-      if (verdict === Verdict.failed || verdict === Verdict.returnedToService) throw new YamlStepFailure(why);
+      // The following steps must leave a host alone that somebody has taken over in the middle of this one.
+      if (verdict === Verdict.failed || verdict === Verdict.returnedToService || code === TAKEN_OVER)
+        throw new YamlStepFailure(why);
       return { verdict, why };
     },
   }),

@@ -95,6 +95,19 @@ it('each hypervisor of a YAML job appears in the night, with its own moves and t
   expect(second!.phases.drain.from).toBeGreaterThanOrEqual(first!.phases.enable.to!);
 });
 
+it('a YAML job does not go on with a hypervisor that an operator takes over during its drain', async () => {
+  const rack = { ...rebootOf('hv1'), steps: [{ reboot: {} }, { name: 'afterwards', ssh: ['true'] }] };
+  const site = await openDaemonSite({ jobs: { rack: TUESDAY }, ownJobs: { rack }, serversPerHost: 2 });
+  site.onEvent('moved', () => (site.world.named('hv1').disabledReason = 'memory errors, ask Kim'));
+
+  await site.pass(2 * HOUR_MS);
+
+  const [run] = await site.engine.runs.list({ job: 'rack', limit: 1 });
+  const steps = await site.engine.runs.journal(run!.id);
+  expect([run!.state, steps.filter(({ key }) => key.includes('afterwards'))]).toEqual(['failed', []]);
+  expect([site.disabled(), await site.openBreakers()]).toEqual([['hv1'], []]);
+});
+
 describe('a failed reboot outside a campaign', () => {
   const rules = (options: object) => ({ 'reboot-hypervisors': { options: { ...options } } });
   const RINGS = { rings: [{ hypervisors: 2 }, 'all'], maxFailed: 2 };

@@ -20,6 +20,14 @@ export function joinClauses(...clauses: readonly (string | undefined)[]): string
   return rest.reduce<string>((all, clause = '') => `${endSentence(all)} ${beginSentence(clause)}`, first);
 }
 
+/** Joins two accounts of one matter, without the sentences of the later one that the first has already. */
+export function joinWithoutRepeats(first: string, later: string): string {
+  const split = (text: string): string[] => text.split(/(?<=\.) /);
+  const told = new Set(split(first).map(asSentence));
+  const news = split(later).filter((sentence) => !told.has(asSentence(sentence)));
+  return joinClauses(first, news.join(' '));
+}
+
 export function beginSentence(text: string): string {
   return FUNCTION_WORD.test(text) || WORD_OF_STORED_REASON.test(text) ? capitalised(text) : text;
 }

@@ -1,7 +1,7 @@
 /** Puts the end of a hypervisor's reboot into words. */
 
 import { formatDuration } from '../../../common/format.ts';
-import { joinClauses } from '../../../common/text/sentence.ts';
+import { joinClauses, joinWithoutRepeats } from '../../../common/text/sentence.ts';
 import { formatChanges } from '../names/package-changes.ts';
 import { CHECKS_FAILED, type OutcomeCode, type Reason } from '../names/reason.ts';
 import type { RebootRecord } from '../tables/reboots.ts';
@@ -47,7 +47,8 @@ export function explainPresentFailure(failure: RebootRecord, check: RepairCheck 
   // This names the servers that are still off.
   const before = reason?.code === CHECKS_FAILED ? reason.facts.before : undefined;
   if (check.kind === 'healed') return joinClauses('it passes its checks now', before);
-  if (reason?.code !== CHECKS_FAILED) return check.kind === 'broken' ? joinClauses(first, check.why) : first;
+  if (reason?.code !== CHECKS_FAILED)
+    return check.kind === 'broken' ? joinWithoutRepeats(first, check.findings?.faults ?? check.why) : first;
   if (check.kind === 'fell-back')
     return joinClauses(
       before,

@@ -23,3 +23,19 @@ it.each([
 ] as const)('after the check %o, a failed installation reads "%s"', (finding, text) => {
   expect(explainPresentFailure(FAILURE, { ...finding, failedAt: 1, since: 2, isEnabled: false })).toBe(text);
 });
+
+const REFUSED = 'hv04 was updated, but must not be rebooted. The next kernel lacks drivers. Install them';
+
+it.each([
+  ['the next kernel lacks drivers. Install them', REFUSED],
+  [
+    'the unit ovs has failed. The next kernel lacks drivers. Install them',
+    `${REFUSED}. The unit ovs has failed.`,
+  ],
+  ['the installation is unfinished', `${REFUSED}. The installation is unfinished`],
+])('adds only what is new if the check finds that %s', (faults, text) => {
+  const finding = { kind: 'broken', why: `hv04 failed its checks. ${faults}`, findings: { faults } } as const;
+  const check = { ...finding, failedAt: 1, since: 2, isEnabled: false };
+
+  expect(explainPresentFailure({ ...FAILURE, why: REFUSED }, check)).toBe(text);
+});

@@ -6,9 +6,16 @@ import type { ListEntry } from '../../names/list-entry.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 import { sortList } from './describe-list.ts';
 
+/** The kinds of news that a subject puts into the same words as another kind. */
+const SAME_TOPIC_AS: Readonly<Partial<Record<ListEntry['kind'], ListEntry['kind']>>> = {
+  'cold-move': 'stop',
+  down: 'still-down',
+  delayed: 'postponed',
+};
+
 /** Names the two most important kinds of news. A question stands alone, because its deadline matters most. */
 export function describeSubject(entries: readonly ListEntry[], zone: string): string {
-  const topicOf = (entry: ListEntry): string => (entry.kind === 'cold-move' ? 'stop' : entry.kind);
+  const topicOf = ({ kind }: ListEntry): string => SAME_TOPIC_AS[kind] ?? kind;
   const topics = [...Map.groupBy(sortList(entries), topicOf).values()];
   const clauses = topics
     .slice(0, topics[0]?.[0]?.kind === 'question' ? 1 : 2)

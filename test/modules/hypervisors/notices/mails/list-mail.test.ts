@@ -60,6 +60,25 @@ it('names bad news first, and two kinds of news in the subject', () => {
   expect(write(entries).subject).toBe('Your server b is still down; your server a is running again');
 });
 
+it.each<[string, ListEntry[]]>([
+  [
+    'The restart of 2 of your servers is postponed',
+    [
+      { kind: 'delayed', server: listed('a'), from: night(14), until: night(15) },
+      { kind: 'postponed', server: listed('b') },
+    ],
+  ],
+  [
+    '2 of your servers are still down',
+    [
+      { kind: 'down', server: listed('a'), downFrom: night(13) },
+      { kind: 'still-down', server: listed('b'), downFrom: night(13) },
+    ],
+  ],
+])('says once in the subject what is true of both servers: %s', (subject, entries) => {
+  expect(write(entries).subject).toBe(subject);
+});
+
 it.each([
   ['support@example.org', 'support@example.org'],
   ['extension 12', undefined],

@@ -35,6 +35,7 @@ export interface Distribution {
   readonly system: string;
   /** The `source` of a kernel is its release. */
   readonly kernel: Pair;
+  readonly laterKernel: Required<Published>;
   readonly qemu: Pair;
   readonly library: Pair;
 }
@@ -48,6 +49,7 @@ const kernel = (version: string, source: string) => ({ name: 'kernel', version, 
 export const DEBIAN: Distribution = {
   system: 'debian 12',
   kernel: [kernel('6.1.176-1', '6.1.0-50-amd64'), kernel('6.1.177-1', '6.1.0-51-amd64')],
+  laterKernel: kernel('6.1.178-1', '6.1.0-52-amd64'),
   qemu: pair('qemu-system-x86', 'qemu', '1:7.2+dfsg-7+deb12u18', '1:7.2+dfsg-7+deb12u19'),
   library: pair('libssl3', 'openssl', '3.0.17-1~deb12u2', '3.0.18-1~deb12u1'),
 };
@@ -57,6 +59,7 @@ export const ALMALINUX: Distribution = {
     kernel('5.14.0-687.5.1.el9_8', '5.14.0-687.5.1.el9_8.x86_64'),
     kernel('5.14.0-687.24.1.el9_8', '5.14.0-687.24.1.el9_8.x86_64'),
   ],
+  laterKernel: kernel('5.14.0-687.30.1.el9_8', '5.14.0-687.30.1.el9_8.x86_64'),
   qemu: pair('qemu-kvm-core', 'qemu-kvm', '17:10.1.0-17.el9_8', '17:10.1.0-17.el9_8.4'),
   library: pair('openssl-libs', 'openssl', '1:3.5.5-2.el9_8', '1:3.5.5-3.el9_8'),
 };
@@ -92,7 +95,7 @@ export async function lookAt(host: Host, fix: RequiredFix, refresh: Refresh = fa
 
 /** `open` returns a host that has the old packages and has booted since, and whose repository also offers nginx. */
 export function testPackageContract(
-  { system, kernel, qemu, library }: Distribution,
+  { system, kernel, laterKernel, qemu, library }: Distribution,
   open: () => ContractHost,
 ): void {
   const requiring = (name: string, version: string): RequiredFix => ({
@@ -129,6 +132,18 @@ export function testPackageContract(
       state: 'fixed',
       running: kernel[1].version,
       signs: [],
+    });
+  });
+
+  it('sees a kernel on offer that the host has skipped for a later one', async () => {
+    using host = open();
+    host.publish(laterKernel);
+    expect(await (await lookAt(host, kernelFix, true)).run('install', 'all')).toMatchObject({ exit: 0 });
+    host.publish(kernel[1]);
+
+    expect((await lookAt(host, kernelFix, true)).packages.repositories).toMatchObject({
+      pending: [],
+      offered: { kernel: expect.arrayContaining([kernel[1].version]) },
     });
   });
 

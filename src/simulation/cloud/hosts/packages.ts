@@ -202,11 +202,12 @@ export class HostPackageState {
     const { kernel } = this.#listed;
     const isWithdrawn = ({ name, version }: SimulatedPackage) =>
       kernel !== undefined && !(name in SOURCES) && byName(version, kernelVersion(kernel)) > 0;
-    return [
-      ...updates,
-      ...this.installed().filter((one) => !isWithdrawn(one)),
-      { name: 'nginx', version: '1.22.1-9' },
-    ];
+    const listed = [...updates, ...this.installed().filter((one) => !isWithdrawn(one))];
+    // That kernel is on offer even if the host has skipped it for a newer one.
+    const skipped = (kernel === undefined ? [] : [this.#kernel(kernel)]).filter(
+      (image) => !listed.some(({ name, version }) => name === image.name && version === image.version),
+    );
+    return [...listed, ...skipped, { name: 'nginx', version: '1.22.1-9' }];
   }
 
   pending(): SimulatedUpdate[] {

@@ -51,6 +51,16 @@ function withPackage(name: string, installed: string, atBoot?: string): HostPack
   return { ...host(1), installed: [one] };
 }
 
+/** It runs kernel 1, and would boot kernel 3, which its repositories have withdrawn. */
+function withWithdrawnKernel(offered: readonly number[]): JudgedHost {
+  return {
+    ...host(1, [], { offered: { kernel: offered.map(version) }, contentAt: day(2).getTime() }),
+    kernels: [...host(1).kernels, ...host(3).kernels],
+    nextKernel: version(3),
+    history: { bad: [], rejected: [], withdrawn: [version(3)] },
+  };
+}
+
 const HOLDING = host(1, [], { offered: { kernel: [version(2)] } });
 const onSnapshot = (kind: SnapshotStatus['kind'], selected = '0201', checked = host(1)) => ({
   ...checked,
@@ -136,6 +146,12 @@ it.each<[string, HostPackages[], string[]]>([
     [host(1, [kernel(2)]), host(1, [], { contentAt: day(2).getTime() })],
     [],
   ],
+  [
+    'keeps running for a kernel that the host has skipped for a withdrawn one',
+    [host(1, [kernel(2)]), withWithdrawnKernel([1, 2])],
+    ['1 installed'],
+  ],
+  ['is dropped if that kernel has been withdrawn too', [host(1, [kernel(2)]), withWithdrawnKernel([1])], []],
   ['starts with an update that would not be installed', [HOLDING], ['1 held']],
   ['counts from the start of a hold', [HOLDING, host(1, [kernel(2)])], ['1 pending']],
   ['stops once a held kernel has been replaced', [HOLDING, host(2)], []],

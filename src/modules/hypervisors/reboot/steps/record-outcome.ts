@@ -10,13 +10,20 @@ import { kernelFailureCause, updateFailureCause } from '../../harm/breakers/caus
 import { endCause } from '../../harm/breakers/steps/change-breakers.ts';
 import { storeStops } from '../../harm/breakers/steps/store-stops.ts';
 import type { AskedBy } from '../../names/hypervisor-work.ts';
-import { CHECKS_FAILED } from '../../names/reason.ts';
+import { CHECKS_FAILED, TAKEN_OVER } from '../../names/reason.ts';
 import { outcomeKey, rebootKey } from '../../names/step-keys.ts';
 import type { Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { countNight } from '../../outlook/fleet/steps/count-night.ts';
 import { NIGHTS, nightOf, nightTable, type RebootEntry } from '../../tables/nights.ts';
-import { nextRebootRecord, REBOOTS, type RebootDurations, type RebootRecord } from '../../tables/reboots.ts';
+import {
+  nextRebootRecord,
+  REBOOTS,
+  type RebootDurations,
+  type RebootRecord,
+  type Unanswered,
+} from '../../tables/reboots.ts';
+import { currentRepairCheck, REPAIR_CHECKS } from '../../tables/repair-checks.ts';
 import { addNightEntry, beganByDay, findEntryKey } from '../../tables/steps/add-night-entry.ts';
 import { readBootChange } from '../../tables/steps/read-boot-change.ts';
 import { UPDATED_HOSTS } from '../../tables/updates.ts';
@@ -27,7 +34,8 @@ import type { HypervisorResult } from '../reboot-outcome.ts';
 import { failedChecks, readFindings, rebootEntry, rebootStory, selectStepsFor } from '../reboot-story.ts';
 import { backInServiceMail, endFailure } from '../repair/steps/end-failure.ts';
 import { hasCaughtUp, type WayBack } from '../repair/ways-back.ts';
-import { deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
+import { addUnanswered, deservesSecondLook, whatPersonHasTried } from '../second-look.ts';
+import { isSiteAway } from './recovery/is-site-away.ts';
 
 type WorkResult = Omit<HypervisorResult, 'name'> & { readonly hasStoppedServers?: boolean };
 type StateBefore = Pick<RebootBaseline, 'bootId' | 'next' | 'brings' | 'errors'> &
@@ -49,13 +57,12 @@ export async function recordOutcome(
   before: StateBefore,
 ): Promise<RecordedOutcome> {
   const { why, reason, unansweredStep, isOnlyFailure = false } = result;
-  const verdict =
-    result.verdict === Verdict.rebooted || result.verdict === Verdict.returnedToService
-      ? result.verdict
-      : Verdict.failed;
+  const isTakenOver = (result.verdict === Verdict.notStarted && result.code === TAKEN_OVER) || undefined;
+  const ended = isTakenOver ? Verdict.returnedToService : result.verdict;
+  const verdict = ended === Verdict.rebooted || ended === Verdict.returnedToService ? ended : Verdict.failed;
   // A cancellation says nothing against the hypervisor, and a repaired one must not go last.
   const hasDrainFailed =
-    verdict === Verdict.returnedToService && result.error === undefined && result.way === undefined;
+    result.verdict === Verdict.returnedToService && result.error === undefined && result.way === undefined;
   const label = `Save the result for ${name}`;
   const recorded = await ctx.step(
     outcomeKey(name),
@@ -78,6 +85,10 @@ export async function recordOutcome(
       const failed = verdict === Verdict.failed ? failedChecks(ownSteps) : [];
       // A person may have brought up another kernel after the intended one had failed.
       const hadFailedWithKernel = failure?.requestedAt !== undefined && !failure.hasBootedOtherKernel;
+      const unanswered =
+        unansweredStep === undefined
+          ? undefined
+          : addUnanswered(unansweredStep, await judgeSilence(ctx, scope, name, failure), failure);
       const latest = {
         verdict,
         why,
@@ -92,8 +103,9 @@ export async function recordOutcome(
         wasAway: failed.includes('answers') || undefined,
         isCancelled: (verdict === Verdict.failed && isCancelled(result.error)) || undefined,
         unansweredStep,
+        unanswered,
         failedStart,
-        awaitsSecondLook: deservesSecondLook({ ...result, failedStart }, failure, scope) || undefined,
+        awaitsSecondLook: deservesSecondLook({ ...result, unanswered, failedStart }, scope) || undefined,
         errors: before.errors,
         // The times of a resumed run include the wait for the operator.
         took: scope.resumed || isSecondLook ? undefined : measureDurations(result, before),
@@ -130,7 +142,7 @@ export async function recordOutcome(
             : backInServiceMail(ctx, outcome, closed);
         scope.mail(`second look at ${name}`, mail);
       }
-      await addToNight(ctx, scope, { name, verdict, why });
+      await addToNight(ctx, scope, { name, verdict, why, isTakenOver });
       const isBackWithoutReboot =
         (failure !== undefined && verdict === Verdict.returnedToService) || undefined;
       return { awaitsSecondLook: latest.awaitsSecondLook, failedAgainAfter, isBackWithoutReboot };
@@ -138,6 +150,18 @@ export async function recordOutcome(
   );
   // Earlier releases stored no value.
   return recorded ?? {};
+}
+
+/** An outage may have ended since it failed the step, but then the daemon has seen it during its second look. */
+async function judgeSilence(
+  ctx: Context<unknown>,
+  { table, now, signal }: StepScope,
+  name: string,
+  failure: RebootRecord | undefined,
+): Promise<Unanswered> {
+  const at = now().getTime();
+  const check = currentRepairCheck(failure, await table(REPAIR_CHECKS).get(name));
+  return { at, wasSiteAway: check?.wasSiteAway ?? (await isSiteAway(ctx, name, at, signal)) };
 }
 
 /**
@@ -187,7 +211,7 @@ function measureDurations(
 async function addToNight(
   ctx: Context<unknown>,
   scope: StepScope,
-  outcome: Pick<RebootEntry, 'name' | 'verdict' | 'why'>,
+  outcome: Pick<RebootEntry, 'name' | 'verdict' | 'why' | 'isTakenOver'>,
 ): Promise<void> {
   const { runId: run, zone, trigger } = ctx;
   const story = rebootStory(selectStepsFor(outcome.name, scope.journal()), { hasRunEnded: true });

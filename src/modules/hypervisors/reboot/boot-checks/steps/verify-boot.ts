@@ -73,7 +73,7 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
   return ctx.step(key, { effect: 'read', timeoutMs, label, phase: 'checks' }, async (scope) => {
     const failing = new FailingChecks(ctx, scope, name);
     const progress = await followBoot(ctx, verification, scope, failing);
-    failing.end(progress.passedIn !== undefined);
+    await failing.end(progress.passedIn !== undefined);
     const { last, answeredAt, whyHopeless, passedIn } = progress;
     const checks = last?.checks ?? [];
     // After an early end, the other checks have not failed: they had no time to pass.
@@ -166,6 +166,12 @@ async function followBoot(
     progress.outageAt !== undefined && scope.now().getTime() - progress.outageAt < extensionMs;
   for (let count = 0; count < MOST_EXTENSIONS && isOutageRecent(); count += 1)
     if (await pollUntil(isDecided, { ...polling, withinMs: extensionMs })) return progress;
+
+  // Checks that have lost their connection halfway have seen nothing wrong with the host.
+  if (progress.boot !== undefined && hasRebooted(expected, progress.boot)) {
+    const lastAnswer = await askBoot(ctx, name, signal);
+    if ('away' in lastAnswer) progress.boot = lastAnswer;
+  }
 
   // The error about a host that has not come back also says what the cloud knows.
   const { boot } = progress;

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { RunSummary } from '../../../src/core/engine/runs/runs.ts';
 import type { HypervisorStatus } from '../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
-import { newsKey, OWNER_NEWS, OWNER_NOTICES } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
+import { newsKey, OWNER_NEWS } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { freePort } from '../../support/ports.ts';
 import {
   act,
@@ -206,10 +206,7 @@ it('asks the owner whose unconfirmed resize blocks the hypervisor that the serve
 
 /** They agree to every restart, but repair nothing. One of them deletes a server while it is being migrated. */
 async function actAsOwners(): Promise<void> {
-  const asked = await Promise.all(Object.values(servers).map((id) => site.row(OWNER_NOTICES, id)));
-  const questions = asked.flatMap((row) =>
-    row?.entry?.kind === 'question' && row.email ? site.mailsTo(row.email) : [],
-  );
+  const questions = ofKind('notice', site.mails());
   const links = questions.flatMap(({ text }) => text.match(/http:\S+\/mail\/reply\/\S+/g) ?? []);
   for (const link of new Set(links).difference(usedLinks)) {
     const body = new URLSearchParams({ server: 'all', answer: 'may-stop', from: '' });

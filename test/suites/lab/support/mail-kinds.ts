@@ -14,6 +14,8 @@ const KINDS = [
   'failing',
   /** A run has outlasted the next start of its schedule. */
   'skipped',
+  /** A waiting run asks an owner. */
+  'notice',
 ] as const;
 
 export type MailKind = (typeof KINDS)[number];
@@ -22,7 +24,7 @@ interface Identified {
   readonly messageId?: string | undefined;
 }
 
-/** The kind of a mail to operators. Of any other, it returns the whole id, which a failed comparison then shows. */
+/** For a mail of any other kind, it returns the whole id, which a failed comparison then shows. */
 export function kindOf({ messageId = '' }: Identified): string {
   return KINDS.find((kind) => new RegExp(`[<.]${kind}[-.@]`).test(messageId)) ?? messageId;
 }

@@ -1,7 +1,7 @@
 /** Owners who do what their mails say, and nothing else. */
 import type { DeliveredMail } from '../site/relay.ts';
 import type { Site } from '../site/site.ts';
-import { readNews, replyPath } from '../wording.ts';
+import { type News, readNews, replyPath } from '../wording.ts';
 import { runServerCommands } from './openstack-commands.ts';
 
 export async function followOwnersMails(site: Site, mails: readonly DeliveredMail[]): Promise<void> {
@@ -25,7 +25,9 @@ export async function agreeToRestart(site: Site, mail: DeliveredMail, day?: stri
   await response.arrayBuffer();
   site.trace(`${mail.to} agrees to a restart ${from}: ${response.status}`);
   if (!response.ok) return false;
-  for (const { server } of readNews(mail).filter(({ kind }) => kind === 'restart' || kind === 'question'))
+  // A server that its own drain policy lets us stop has no period of nights, and the form does not offer it.
+  const isInForm = ({ kind, times }: News) => kind === 'question' || (kind === 'restart' && times.length > 1);
+  for (const { server } of readNews(mail).filter(isInForm))
     site.history.answers.push({ at: site.world.now, server, notBefore: day ? Date.parse(`${from}Z`) : 0 });
   return true;
 }

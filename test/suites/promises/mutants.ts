@@ -17,7 +17,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     check: 'a night leaves no hypervisor that could go',
     allows: 'a night ignores the obstacles that have gone',
     file: `${HYPERVISORS}/campaign/steps/find-newly-drainable.ts`,
-    from: 'turns + unblocked.length === 0',
+    from: 'turns + unblocked.length === 0 && !night.isPlanOld',
     to: 'true',
     story: 'a-claim-ends-in-the-night',
   },

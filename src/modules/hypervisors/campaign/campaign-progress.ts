@@ -1,5 +1,7 @@
 /** What is left to do in one run of a campaign: hypervisors that still need a reboot, and drains that get a second try. */
 
+import { HOUR_MS } from '../../../common/time/duration.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { codeOfEarlierObstacle } from '../names/earlier-releases.ts';
 import { isMigrationFailure, isRepeatedFailure } from '../names/obstacle.ts';
 import { Verdict } from '../names/verdict.ts';
@@ -19,6 +21,8 @@ export interface CampaignProgress {
     readonly avoid?: readonly string[];
     /** All remaining hypervisors are planned again before the night ends. Plans of earlier releases lack this. */
     readonly isPlannedAgain?: true;
+    /** Plans of earlier releases lack this time. */
+    readonly madeAt?: string;
     /** A serial night goes on after a hypervisor that does not fit into the window. Plans of earlier releases lack this. */
     readonly passesOver?: true;
     /** The stop for broken live migration was open when the night was planned. */
@@ -139,4 +143,16 @@ export function listSecondTries(progress: CampaignProgress): PlannedReboot[] {
 export function listStillLackingFixes({ plan: { needs = {} }, outcomes }: CampaignProgress): string[] {
   const rebooted = new Set(namesWithVerdict(outcomes, Verdict.rebooted));
   return listHostsLackingFixes(needs).filter((name) => !rebooted.has(name));
+}
+
+/**
+ * Whether a plan has waited so long for its work to begin, as for the end of a freeze, that its obstacles may have gone.
+ * A plan without reboots has announced no round, so it gets none later at a site that announces them.
+ */
+export function needsFreshPlan(
+  { madeAt, order, announcements = [] }: Pick<CampaignProgress['plan'], 'madeAt' | 'order' | 'announcements'>,
+  { now, announcesRounds }: { readonly now: EpochMs; readonly announcesRounds: boolean },
+): boolean {
+  if (madeAt === undefined || now - Date.parse(madeAt) < HOUR_MS) return false;
+  return !announcesRounds || order.length + announcements.length > 0;
 }

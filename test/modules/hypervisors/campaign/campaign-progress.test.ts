@@ -1,6 +1,9 @@
-/** When a failed drain gets its second try. */
+/** When a failed drain gets its second try, and when a night without turns is planned again. */
 import { expect, it } from 'vitest';
-import { listSecondTries } from '../../../../src/modules/hypervisors/campaign/campaign-progress.ts';
+import {
+  listSecondTries,
+  needsFreshPlan,
+} from '../../../../src/modules/hypervisors/campaign/campaign-progress.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import { planReboots } from '../../../../src/modules/hypervisors/planner/reboot-order.ts';
 import type { RebootOutcome } from '../../../../src/modules/hypervisors/reboot/reboot-outcome.ts';
@@ -28,3 +31,26 @@ it.each<[string, true | undefined, RebootOutcome[], string[]]>([
 
   expect(tries.map(({ name }) => name)).toEqual(names);
 });
+
+const MONDAY = '2027-01-25T22:30:00.000Z';
+const FRIDAY = '2027-01-29T18:15:00.000Z';
+
+it.each([
+  ['a freeze has held it for days', true, { madeAt: MONDAY }],
+  ['it has just been made', false, { madeAt: '2027-01-29T18:00:00.000Z' }],
+  ['an earlier release has made it', false, {}],
+  [
+    'it is old, and its round is announced',
+    true,
+    { madeAt: MONDAY, announcesRounds: true, hasReboots: true },
+  ],
+  ['it is old, but customers have heard of no round', false, { madeAt: MONDAY, announcesRounds: true }],
+])(
+  'if %s, that a plan needs a fresh one is %s',
+  (_, isNeeded, facts: { madeAt?: string; announcesRounds?: boolean; hasReboots?: boolean }) => {
+    const { madeAt, announcesRounds = false, hasReboots } = facts;
+    const order = hasReboots ? planReboots(question({ hv1: { a: 8 }, hv2: { b: 8 } })).order : [];
+
+    expect(needsFreshPlan({ madeAt, order }, { now: Date.parse(FRIDAY), announcesRounds })).toBe(isNeeded);
+  },
+);

@@ -24,6 +24,8 @@ import type { EndOfQueue } from '../turns-in-window.ts';
 export interface CampaignNight extends CampaignProgress {
   /** Replaced when hypervisors get a turn that the first plan did not foresee. */
   plan: CampaignProgress['plan'];
+  /** The night is planned again even if no hypervisor has had a turn. */
+  readonly isPlanOld: boolean;
   /** The faults that the cloud had when the campaign began. */
   baseline: Baseline;
   /** The hypervisors that an operator has approved. */

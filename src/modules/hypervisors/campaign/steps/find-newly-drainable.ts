@@ -35,7 +35,7 @@ function requestAtEnd(ctx: CampaignContext, night: CampaignNight) {
   const { plan, outcomes, newTurns, retried, unblocked } = night;
   if (!plan.isPlannedAgain) return requestOfEarlierRelease(night);
   const turns = outcomes.length + sum([...newTurns.values()]) + retried.size;
-  if (turns + unblocked.length === 0) return undefined;
+  if (turns + unblocked.length === 0 && !night.isPlanOld) return undefined;
   return { key: `plan again after turn ${turns}`, only: listRemaining(ctx, night) };
 }
 

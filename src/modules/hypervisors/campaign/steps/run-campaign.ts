@@ -10,9 +10,10 @@ import { assertNoneLost, reviewServers } from '../../harm/steps/review-servers.t
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { isUnderWay } from '../../planner/reboot-plan.ts';
+import { chooseCustomers } from '../announcements/round-mails.ts';
 import { disableUntilRestart } from '../announcements/steps/disable-until-restart.ts';
 import { mailFurtherRestarts } from '../announcements/steps/mail-owners.ts';
-import { listPendingReboots, namesWithVerdict } from '../campaign-progress.ts';
+import { listPendingReboots, namesWithVerdict, needsFreshPlan } from '../campaign-progress.ts';
 import type { CampaignResult, CampaignStop } from '../campaign-result.ts';
 import type { CampaignPlan } from '../planning/steps/plan-campaign.ts';
 import { describeNight } from '../reports/night-report.ts';
@@ -33,8 +34,10 @@ export async function runCampaign(
   plan: CampaignPlan,
   announcedServers: readonly string[],
 ): Promise<FinishedCampaign> {
+  const announcesRounds = chooseCustomers(ctx) !== undefined;
   const night: Night = {
     plan,
+    isPlanOld: needsFreshPlan(plan, { now: ctx.now().getTime(), announcesRounds }),
     baseline: NOTHING_WRONG,
     approved: new Set(),
     awaitingFirstBoot: new Set(),
@@ -96,7 +99,8 @@ async function runNight(
   const { plan } = night;
   try {
     if (plan.stopped !== null) return { stopped: plan.stopped };
-    const hasWork = plan.order.length > 0 || plan.held.some(({ laterTonight }) => laterTonight);
+    const hasWork =
+      plan.order.length > 0 || night.isPlanOld || plan.held.some(({ laterTonight }) => laterTonight);
     const baseline = await tryStep(async () => (hasWork ? takeBaseline(ctx, 'baseline') : NOTHING_WRONG));
     if (!baseline.ok)
       return {

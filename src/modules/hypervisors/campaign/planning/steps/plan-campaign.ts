@@ -1,6 +1,6 @@
 /** Planning step of a campaign: queries all hypervisors, plans tonight's reboots and reports every decision. */
 
-import { type EpochMs, formatInstants, parseInstants } from '../../../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, parseInstants, toIso } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { addSections, type ReportSection } from '../../../../../core/reports/report.ts';
 import { NOTHING_TO_DO, REFUSED } from '../../../../../core/steps/refused.ts';
@@ -39,6 +39,8 @@ export type CampaignPlan = ReportedPlan & {
   readonly needs: RebootPlanInput['needs'];
   /** The hypervisors that should get no servers. */
   readonly avoid?: readonly string[];
+  /** Plans of earlier releases lack this time. */
+  readonly madeAt?: string;
   /** Why nothing of the plan is started, or null. */
   readonly stopped: string | null;
   /** Only in a dry run: a health check would keep the first hypervisor from being drained. */
@@ -100,6 +102,7 @@ async function planNight(
   return {
     ...planned,
     order,
+    madeAt: toIso(exclusions.now),
     isPlannedAgain: true as const,
     passesOver: true as const,
     stopped: whyAllStopped(exclusions) ?? null,

@@ -45,7 +45,7 @@ async function openLabSide(): Promise<Side> {
     newestMinor: { zed: 93, '2025.1': 100, '2026.1': 103 }[RELEASE],
     kernels: { old: OLD_KERNEL, next: NEW_KERNEL },
     agents: () => NETWORK_AGENTS,
-    until,
+    until: (look) => until(look, { isExpected: isSshDown }),
     reset: async () => resetLab(),
     crash: async (name) => host(name, 'crash'),
     async backdateHeartbeat(name) {

@@ -28,7 +28,10 @@ describe('a hypervisor whose server cannot be moved', () => {
   let seen: Seen;
   beforeAll(async () => {
     resetLab();
-    servers = await createServers({ gpu: { on: HV05, flavor: 'g1.gpu' }, web: { on: HV05 } });
+    servers = await createServers({
+      gpu: { on: HV05, flavor: 'g1.gpu', owner: 'alice@alpha.example' },
+      web: { on: HV05 },
+    });
     site = new Site({ options: OPTIONS });
     await site.daemon();
   });
@@ -39,7 +42,7 @@ describe('a hypervisor whose server cannot be moved', () => {
 
     const run = await site.reached(campaign, 'succeeded');
 
-    expect(hostsBySection(run)).toEqual({ rebooted: [HV04], blocked: [HV05] });
+    expect(hostsBySection(run)).toEqual({ rebooted: [HV04], blocked: [HV05], waits: [HV05] });
     expect([HV04, HV05].map(kernelOf)).toEqual([NEW_KERNEL, OLD_KERNEL]);
   });
 

@@ -43,7 +43,7 @@ it('reboots four hypervisors, and asks the owner of a server with a vTPM for per
 
   const run = await site.reached(campaign, 'succeeded');
 
-  expect(hostsBySection(run)).toEqual({ rebooted: [HV01, HV02, HV04, HV05], blocked: [HV03] });
+  expect(hostsBySection(run)).toEqual({ rebooted: [HV01, HV02, HV04, HV05], blocked: [HV03], waits: [HV03] });
   await until(() =>
     expect(site.mailsTo(OWNER)).toMatchObject([{ text: expect.stringContaining(servers.windows) }]),
   );

@@ -6,6 +6,7 @@ import { isOver } from '../../../../src/core/engine/runs/runs.ts';
 import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts';
 import { RELAY_OUTAGES, UNTOLD } from '../../../../src/core/health/relay-outages.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { readNightReports } from '../../../support/campaigns/night-report.ts';
 
@@ -296,4 +297,25 @@ it('needs no command after an outage has ended a scheduled defragmentation', asy
   await site.pass(10 * MINUTE_MS);
 
   expect((await site.status()).needs).toEqual([]);
+});
+
+it.for([
+  ['within its window', 1.75, ['hv1']],
+  ['after its window', 6, []],
+] as const)('plans again if a long freeze ends %s, and an obstacle has gone', async ([, hours, patched]) => {
+  const site = await openSite(undefined, { hosts: ['hv1'], owners: { otherwise: 'restart' } });
+  await site.reload({ patchWithin: '14d' });
+  const server = site.world.server('web-hv1-0')!;
+  const kim = { by: 'kim', why: 'an audit' };
+  // The freeze holds the campaign at its notice to the owner.
+  server.metadata['nightshift:drain'] = 'ask';
+  await site.engine.control.setMode('freeze', kim);
+  await site.pass(hours * HOUR_MS);
+
+  deleteServer(site.world, server);
+  await site.pass(5 * MINUTE_MS);
+  await site.engine.control.setMode('', kim);
+  await site.pass(HOUR_MS);
+
+  expect(site.patched()).toEqual(patched);
 });

@@ -150,7 +150,7 @@ it('a defragmentation has the same result if its daemon crashes at any point in 
     ],
   });
   expect(whole.end.kept).toContain('kept empty for reboot-hypervisors until then');
-  expect(whole.end.mails).toMatch(/^\["\[nightshift\] Defragmentation emptied 1 hypervisor,[^"]*"\]$/);
+  expect(whole.end.mails).toBe('["[nightshift] Defragmentation could not move 1 server"]');
 });
 
 it('a defragmentation has the same result if its daemon crashes during a migration', { tags: 'quick' }, () =>

@@ -1,6 +1,7 @@
 /** A repair lets the work go on without a further command. */
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
@@ -93,6 +94,48 @@ it('with breaker.percent, a server that still runs in ERROR stops only its own h
   const told = JSON.stringify([await site.status(), site.mailsToOperators().map(({ text }) => text)]);
   expect(told).not.toMatch(/(was|server) lost|lost server|went down|still down|--hard/i);
   expect(site.world.server('web-hv1-0')?.vmState).toBe('error');
+});
+
+it('a server that defragmentation has left running in ERROR stays one item for operators during a campaign', async () => {
+  const rules = { breaker: { percent: 5 }, gate: { errorServers: false }, owners: { ask: true } };
+  const site = await openDaemonSite({
+    more: { patchWithin: '14d' },
+    jobs: {
+      'defragment-hypervisors': {
+        armed: true,
+        schedule: '5 22 * * *',
+        options: { wanted: 'max', keepEmpty: 0, iterations: 100, owners: {} },
+      },
+      'reboot-hypervisors': {
+        armed: true,
+        schedule: '30 22 * * *',
+        options: { pollMs: 30_000, ...rules },
+      },
+    },
+  });
+  const { world } = site;
+  world.state.faults.rules.push({ when: { nth: 1 }, what: 'left in ERROR' });
+  await site.pass(2 * HOUR_MS);
+  const harmed = Object.values(world.state.servers).find(({ vmState }) => vmState === 'error')!;
+  const host = harmed.host!;
+  const status = await site.status();
+  const why = await explainSubject(site.engine, host, site.asOperator());
+  const mails = site.mailsToOperators().map(({ text }) => text);
+
+  expect([site.patched().length, site.disabled()]).toEqual([3, [host]]);
+  expect(site.mailsToOwners()).toMatchObject([{ subject: expect.stringContaining('still running') }]);
+  const items = status.sections.flatMap((section) => section.items ?? []);
+  expect(items.filter(({ subject }) => subject === host)).toHaveLength(1);
+  expect(mails.at(-1)?.match(new RegExp(`^  ${host} `, 'gm'))).toHaveLength(1);
+  for (const told of [status, why, mails.at(-1)].map((one) => JSON.stringify(one))) {
+    expect(told).toContain(`openstack server set --state active ${harmed.id}`);
+    expect(told).not.toMatch(/--hard|--enable|still needs it/);
+  }
+
+  startServer(world, harmed);
+  await site.pass(30 * MINUTE_MS);
+
+  expect(site.disabled()).toEqual([]);
 });
 
 type Harm = (site: Awaited<ReturnType<typeof openSite>>, server: SimulatedServer) => unknown;

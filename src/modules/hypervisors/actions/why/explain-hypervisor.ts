@@ -39,7 +39,7 @@ export async function whyHypervisor(
   // If no job has seen the hypervisor, a claim is all that is known.
   if (status === undefined) return claim && withRunNote(toClaimNote(claim), latestNote);
 
-  const { seen, reboot } = view.observed.get(name)!;
+  const { seen, reboot, failedMoves } = view.observed.get(name)!;
   const incidents = await readIncidents(engineSource(engine, new Date(view.now)), view);
   const explanation = explainHypervisor({
     incidents: incidents.filter(({ troubles, waiting = [] }) =>
@@ -48,6 +48,7 @@ export async function whyHypervisor(
     status,
     seen,
     reboot,
+    failedMoves,
     latestNote:
       latestNote &&
       (await addAnswers(engine, status, await readDetailedNote(engine, status, latestNote), view.zone)),

@@ -16,6 +16,7 @@ import { acceptAction } from '../../machine/probes/steps/accepted-differences.ts
 import { SERVERS_DOWN } from '../../names/reason.ts';
 import { isLaterTurn } from '../../obstacles/ends-by-itself.ts';
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
+import { findFailedMove } from '../../outlook/fleet/failed-move-obstacles.ts';
 import {
   displayedLabel,
   type HypervisorStatus,
@@ -27,12 +28,14 @@ import { describeGain, describeRebootDate } from '../../outlook/fleet/planned-re
 import { findRejectedKernel } from '../../outlook/fleet/stopped-kernel.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
 import { presentFindings } from '../../tables/repair-checks.ts';
+import type { LostServer } from '../../tables/watched-servers.ts';
 
 export interface StateFacts {
   readonly status: HypervisorStatus;
   readonly seen: SeenHypervisor;
   /** The incidents on this hypervisor, and those that it is waiting for. */
   readonly incidents?: readonly Incident[];
+  readonly failedMoves?: readonly LostServer[] | undefined;
   /** The day by which the campaign should have rebooted it. */
   readonly expectedBy?: EpochMs | undefined;
   /** A sentence on what that day depends on. */
@@ -167,8 +170,13 @@ function describeWhileNotWaiting(facts: StateFacts): StateParts {
 }
 
 /** An incident takes the place of the obstacles that it has caused. */
-function describeIncidentsAndObstacles({ status, incidents = [], now }: StateFacts): ReportSection[] {
-  const isTold = ({ code }: HypervisorObstacle): boolean => incidents.length > 0 && FROM_INCIDENTS.has(code);
+function describeIncidentsAndObstacles(facts: StateFacts): ReportSection[] {
+  const { status, incidents = [], now } = facts;
+  // The incident does not say that its host is disabled, so that obstacle stays.
+  const isHarmedServer = (one: HypervisorObstacle): boolean =>
+    one.server !== undefined && findFailedMove(one, facts) !== undefined;
+  const isTold = (one: HypervisorObstacle): boolean =>
+    incidents.length > 0 && (FROM_INCIDENTS.has(one.code) || isHarmedServer(one));
   const [obstacles, ...others] = obstacleSections(
     { ...status, obstacles: status.obstacles.filter((one) => !isTold(one)) },
     now,

@@ -10,6 +10,7 @@ import { SERVERS_DOWN } from '../../names/reason.ts';
 import { goBackAction } from '../../tables/bad-kernels.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
 import { presentFindings } from '../../tables/repair-checks.ts';
+import type { LostServer } from '../../tables/watched-servers.ts';
 import { listAccused } from '../breakers/reboot-breakers.ts';
 import { resetStateCommand } from '../lost-servers/describe-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
@@ -96,18 +97,19 @@ function listFirstAid(troubles: readonly HostTrouble[]): ReportAction[] {
   };
   return [
     ...(stopped.length === 0 ? [] : [start]),
-    ...down
-      .filter(({ symptom }) => symptom.kind === 'error')
-      .map(({ id, name, stillRuns }) =>
-        stillRuns
-          ? { label: 'After checking volumes and ports', command: resetStateCommand(id) }
-          : { label: `To start ${name}`, command: `openstack server reboot --hard ${id}` },
-      ),
+    ...down.filter(({ symptom }) => symptom.kind === 'error').map(repairAction),
     ...(suspect === undefined ? [] : suspectItem(suspect).actions),
     ...(suspect?.suspicion.missing.join() === 'heartbeat'
       ? [{ label: 'If it does hang', command: `openstack server reboot --hard ${suspect.id}` }]
       : []),
   ];
+}
+
+/** For a server in ERROR. */
+export function repairAction({ id, name, stillRuns }: LostServer): ReportAction {
+  return stillRuns
+    ? { label: 'After checking volumes and ports', command: resetStateCommand(id) }
+    : { label: `To start ${name}`, command: `openstack server reboot --hard ${id}` };
 }
 
 function returnHost(trouble: HostTrouble, stops: readonly NamedStop[]): ReportAction[] {

@@ -17,6 +17,11 @@ export function isStillDown(loss: LostServer): boolean {
   return isOurHarm(loss) && lastKnownState(loss) === 'down';
 }
 
+/** Whether a failed migration has harmed the server, and operators have yet to repair it. */
+export function isUnrepairedMove(loss: LostServer): boolean {
+  return loss.work === 'stayed' && isStillDown(loss);
+}
+
 /** Returns undefined if nothing has changed. `server` is undefined if it has been deleted. */
 export function findLaterState(
   loss: LostServer,

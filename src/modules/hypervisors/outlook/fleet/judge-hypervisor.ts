@@ -29,6 +29,7 @@ import {
 } from '../../updates/reboot-need/current-need.ts';
 import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
 import { listReasons } from './current-reasons.ts';
+import { withAdviceOnFailedMove } from './failed-move-obstacles.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import { findLatestBoot, findLatestServerCount, findLatestUpdates } from './latest-facts.ts';
 import { chooseLabel, listObstacles } from './obstacles.ts';
@@ -73,7 +74,9 @@ export function hypervisorStatus(
     why,
     otherUpdates,
     run: state.run,
-    obstacles: listObstacles(name, reasons, facts, firstSeen),
+    obstacles: listObstacles(name, reasons, facts, firstSeen).map((one) =>
+      withAdviceOnFailedMove(one, facts),
+    ),
     unpatchedSince: hasFailedWhilePatched ? undefined : findUnpatchedSince(facts),
     zone: seen.zone,
     aggregates: seen.aggregates,

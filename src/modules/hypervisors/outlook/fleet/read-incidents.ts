@@ -30,6 +30,7 @@ import { isLeftOffBy, SERVER_MOVES } from '../../tables/servers.ts';
 import { WATCHED_MACHINES, type WatchedMachines } from '../../tables/watched-machines.ts';
 import { LOST_SERVERS, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
 import { findOpenBreaker } from './current-reasons.ts';
+import { findFailedMove } from './failed-move-obstacles.ts';
 import type { FleetView } from './fleet-view.ts';
 import type { HypervisorStatus, MachineStatus } from './hypervisor-status.ts';
 import { labelStoredKind } from './kind-labels.ts';
@@ -98,7 +99,21 @@ export function listExplained(incidents: readonly Incident[], view: FleetView): 
   const outOfOrder = incidents
     .flatMap(({ troubles }) => troubles)
     .filter((trouble) => hasDisabledHost(trouble) || !(trouble.isOver || 'servers' in trouble));
-  return new Set([...listTroubledHosts(outOfOrder), ...onlyWaiting.map(({ name }) => name)]);
+  const troubled = listTroubledHosts(incidents.flatMap(({ troubles }) => troubles));
+  const onlyAwaitingRepair = view.hypervisors.filter(
+    (host) => troubled.includes(host.name) && awaitsOnlyRepair(host, view),
+  );
+  return new Set([
+    ...listTroubledHosts(outOfOrder),
+    ...[...onlyWaiting, ...onlyAwaitingRepair].map(({ name }) => name),
+  ]);
+}
+
+/** Whether all that people have to do for the hypervisor is to repair the servers whose migrations have failed. */
+function awaitsOnlyRepair({ name, obstacles }: HypervisorStatus, { observed }: FleetView): boolean {
+  const facts = observed.get(name)!;
+  const lasting = obstacles.filter(({ who }) => who !== 'nobody');
+  return lasting.length > 0 && lasting.every((obstacle) => findFailedMove(obstacle, facts) !== undefined);
 }
 
 const FROM_STOPS = new Set(['breaker-open', 'no-safe-target', 'out-of-reach']);

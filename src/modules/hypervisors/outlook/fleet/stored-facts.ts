@@ -10,6 +10,7 @@ import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { hasStartTriesLeft } from '../../drain/stop-and-start/start-tries.ts';
 import { withoutPassingFailures } from '../../harm/breakers/reboot-breakers.ts';
 import { type MachineState, stateOfMachine } from '../../harm/crashed-machines/crashes.ts';
+import { isUnrepairedMove } from '../../harm/lost-servers/still-down.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { ReasonFacts } from '../../names/reason.ts';
 import { type NoticeRecords, readNoticeRecords } from '../../notices/notice-records.ts';
@@ -38,6 +39,7 @@ import { isReserved, RESERVATIONS } from '../../tables/reservations.ts';
 import { HYPERVISOR_LOADS, LAST_MOVES } from '../../tables/servers.ts';
 import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
+import { LOST_SERVERS, type LostServer } from '../../tables/watched-servers.ts';
 import { judgePatched, type PatchVerdict } from '../../updates/patched/patch-verdict.ts';
 import { type ParsedForecast, parseForecast } from '../forecast/parse-forecast.ts';
 import { type CurrentPlan, toCurrentPlan } from './current-plan.ts';
@@ -89,6 +91,8 @@ export interface StoredFacts extends ObstacleFacts {
   readonly breakers?: Breakers;
   /** All failed hypervisors that get no server. */
   readonly unrepaired?: readonly string[];
+  /** Its servers that a failed migration has harmed, and that are not repaired yet. */
+  readonly failedMoves?: readonly LostServer[] | undefined;
   /** Why no scheduled campaign will get to the hypervisor, according to the forecast. */
   readonly whyOutOfReach?: ReasonFacts['out-of-reach'];
 }
@@ -141,6 +145,8 @@ export async function readStoredFacts(
   );
   const breakers = withoutPassingFailures(Object.fromEntries(await source.rows(BREAKERS)), leftToDaemon, now);
   const unrepaired = listUnrepaired(reboots, repairChecks);
+  const losses = [...(await source.rows(LOST_SERVERS)).values()];
+  const failedMoves = Map.groupBy(losses.filter(isUnrepairedMove), ({ hypervisor }) => hypervisor);
 
   // Sorting by code units first spares callers most of the slow comparisons of the natural order.
   const hypervisors = [...lastSeen].toSorted(([a], [b]) => compareText(a, b));
@@ -179,6 +185,7 @@ export async function readStoredFacts(
       machineState: stateOfMachine(watchedMachines[name], now),
       breakers,
       unrepaired,
+      failedMoves: failedMoves.get(name),
     });
   }
   return facts;

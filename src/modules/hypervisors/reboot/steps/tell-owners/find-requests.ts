@@ -3,6 +3,7 @@ import { DAY_MS, HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
+import { isUnrepairedMove } from '../../../harm/lost-servers/still-down.ts';
 import type { ServerCause } from '../../../names/server-cause.ts';
 import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry-to-mail.ts';
 import { chooseRequestDate } from '../../../notices/request-date.ts';
@@ -12,6 +13,7 @@ import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import type { RebootPlan } from '../../../planner/reboot-plan.ts';
 import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS } from '../../../tables/owner-notices.ts';
+import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readComingNights } from '../readiness/read-last-resort.ts';
 
 interface RemovableObstacle {
@@ -65,6 +67,7 @@ export async function findRequests(
   const now = scope.now().getTime();
   const toAsk: (RemovableObstacle & { readonly server: Server; readonly isLookupOnly: boolean })[] = [];
   for (const obstacle of new Map(obstacles.map((one) => [one.id, one])).values()) {
+    if (await isOursToRepair(scope, obstacle)) continue;
     const isLookupOnly = ctx.options.owners?.ask !== true || obstacle.hasVeto === true;
     if (await wasAskedRecently(scope, obstacle, { isLookupOnly })) continue;
     const server = await ctx.cloud.server(obstacle.id);
@@ -105,6 +108,12 @@ export async function findRequests(
     },
   );
   return Promise.all(requests);
+}
+
+/** An ERROR that our own migration has caused is up to operators, and the owner has had a mail about it. */
+async function isOursToRepair({ table }: StepScope, { id, cause }: RemovableObstacle): Promise<boolean> {
+  const loss = cause === 'in-error' ? await table(LOST_SERVERS).get(id) : undefined;
+  return loss !== undefined && isUnrepairedMove(loss);
 }
 
 /** Whether the same request has reached the owner so recently that no reminder is due. */

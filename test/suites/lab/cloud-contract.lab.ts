@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { SshError } from '../../../src/core/hosts/ssh/ssh.ts';
 import { readOpenStackSettings } from '../../../src/modules/openstack/api/settings/settings.ts';
 import { cloudContract } from '../../contract/cloud/contract.ts';
 import type { Side } from '../../contract/cloud/side.ts';
@@ -45,7 +46,7 @@ async function openLabSide(): Promise<Side> {
     newestMinor: { zed: 93, '2025.1': 100, '2026.1': 103 }[RELEASE],
     kernels: { old: OLD_KERNEL, next: NEW_KERNEL },
     agents: () => NETWORK_AGENTS,
-    until: (look) => until(look, { isExpected: isSshDown }),
+    until: (look) => until(look, { isExpected: (error) => error instanceof SshError }),
     reset: async () => resetLab(),
     crash: async (name) => host(name, 'crash'),
     async backdateHeartbeat(name) {

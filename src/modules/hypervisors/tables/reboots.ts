@@ -13,7 +13,7 @@ import type { RebootNeed } from './reboot-need.ts';
 export const REBOOTS = defineConvertedTable<RebootRecord>('reboots', {
   isReadOften: true,
   storedAs: { failedDrain: 'givenBack', hasFailedBeforeUpdate: 'isKernelUntried' },
-  instants: { at: true, requestedAt: true, failedDrain: { at: true, firstAt: true } },
+  instants: { at: true, requestedAt: true, outSince: true, failedDrain: { at: true, firstAt: true } },
 });
 
 export type RebootRecord = {
@@ -21,6 +21,8 @@ export type RebootRecord = {
   readonly at: EpochMs;
   /** Absent if the host was never told to reboot, and in rows of earlier releases. */
   readonly requestedAt?: EpochMs | undefined;
+  /** When the failure began that this outcome has ended. */
+  readonly outSince?: EpochMs | undefined;
   readonly verdict: StartedVerdict;
   readonly why: string;
   /** The facts behind `why`. Absent if it returned to service without a reboot, and in rows of earlier releases. */

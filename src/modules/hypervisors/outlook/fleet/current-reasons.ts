@@ -99,14 +99,24 @@ function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Re
     .flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts));
 }
 
+const LACKS_OF_ROOM = new Set<Reason['code']>(['no-room', 'capacity-missing', 'room-in-pieces']);
+
 /** Whether the breakers that the plan names have been closed since, and its failed hypervisors repaired. */
-function isLifted({ code, facts }: Reason, { breakers = {}, unrepaired = [] }: StoredFacts): boolean {
+function isLifted({ code, facts }: Reason, stored: StoredFacts): boolean {
+  const { breakers = {}, unrepaired = [] } = stored;
+  if (LACKS_OF_ROOM.has(code)) return hasRoomReturned(stored);
   if (code === 'breaker-open') return breakers[facts.name]?.state !== 'open';
   return (
     code === 'no-safe-target' &&
     facts.breakers.every((name) => breakers[name]?.state !== 'open') &&
     !facts.unrepaired?.some((name) => unrepaired.includes(name))
   );
+}
+
+/** Whether a hypervisor nearby is back in service that the plan had to do without. The next plan looks for room again. */
+function hasRoomReturned({ plan, repairsInZone = [] }: StoredFacts): boolean {
+  const planned = plan?.checkedAt ?? 0;
+  return repairsInZone.some(({ outSince = Infinity, at }) => outSince <= planned && planned < at);
 }
 
 function withPresentRestarts(reason: Reason, facts: StoredFacts): Reason {

@@ -91,6 +91,8 @@ export interface StoredFacts extends ObstacleFacts {
   readonly breakers?: Breakers;
   /** All failed hypervisors that get no server. */
   readonly unrepaired?: readonly string[];
+  /** The periods in which the hypervisors of its zone that have been repaired were out of service. */
+  readonly repairsInZone?: readonly Pick<RebootRecord, 'outSince' | 'at'>[] | undefined;
   /** Its servers that a failed migration has harmed, and that are not repaired yet. */
   readonly failedMoves?: readonly LostServer[] | undefined;
   /** Why no scheduled campaign will get to the hypervisor, according to the forecast. */
@@ -145,6 +147,12 @@ export async function readStoredFacts(
   );
   const breakers = withoutPassingFailures(Object.fromEntries(await source.rows(BREAKERS)), leftToDaemon, now);
   const unrepaired = listUnrepaired(reboots, repairChecks);
+  const repairs = Map.groupBy(
+    [...reboots].flatMap(([name, { outSince, at }]) =>
+      outSince === undefined ? [] : { name, outSince, at },
+    ),
+    ({ name }) => lastSeen.get(name)?.zone,
+  );
   const losses = [...(await source.rows(LOST_SERVERS)).values()];
   const failedMoves = Map.groupBy(losses.filter(isUnrepairedMove), ({ hypervisor }) => hypervisor);
 
@@ -185,6 +193,7 @@ export async function readStoredFacts(
       machineState: stateOfMachine(watchedMachines[name], now),
       breakers,
       unrepaired,
+      repairsInZone: repairs.get(seen.zone),
       failedMoves: failedMoves.get(name),
     });
   }

@@ -113,6 +113,7 @@ export async function recordOutcome(
         // The daemon's second look at a failure is no new failure, which would undo a reset of the breakers.
         at: isSameFailure ? failure.at : now().getTime(),
         requestedAt: request && Date.parse(request.startedAt),
+        outSince: verdict === Verdict.failed ? undefined : failure?.at,
         run: ctx.runId,
       } as const;
       records.set(name, nextRebootRecord(previous, latest));

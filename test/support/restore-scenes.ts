@@ -134,9 +134,9 @@ export async function checkRestore({ story, backup, loss, choice }: Restore): Pr
   await scene.pass(2);
   await syncOrphans(engine, stateDir);
 
-  // A host that has fallen back may return only if the backup has its failure, whose stop then stays.
+  // A host that has fallen back may return only if the backup has its failure. The kernel that did not run is not stopped.
   if (isBroken && failure?.verdict === Verdict.failed)
-    expect(await engine.control.row(BREAKERS, `kernel ${failure.kernel}`)).toMatchObject({ state: 'open' });
+    expect(await engine.control.row(BREAKERS, `kernel ${failure.kernel}`)).toBeUndefined();
   else if (isBroken) {
     expect([await engine.runs.state(returning), actsSince()]).toEqual(['failed', []]);
     expect(JSON.stringify(await listOrphans(engine, stateDir))).toBe(orphans);

@@ -194,7 +194,7 @@ export async function playRepair(
     expect(after).toEqual([act === 'resume' ? ['hv1'] : [], expect.arrayContaining(stops), runningBefore]);
     expect([hv2.boot.kernel, site.events('moved').filter(({ at }) => at > actedAt)]).toEqual([oldKernel, []]);
     expect(needs.map(({ headline }) => headline).join()).toMatch(
-      failure === 'does not boot' ? /hv1 (has not come back|failed)/ : /hv1 failed/,
+      failure === 'does not boot' ? /hv1 (has not come back|(has )?failed)/ : /hv1 (has )?failed/,
     );
   } else {
     const kernel = repair === 'is given a newer kernel' ? NEWER_KERNEL : KERNEL;

@@ -237,7 +237,9 @@ describe('a reboot during which the network goes away for 100 minutes', () => {
 
     await enterOutage(site);
 
-    expect(site.toOperators()).toContainEqual(FAILED_BOOT);
+    const { server, hypervisor } = site.events('guest stopped').at(-1)!;
+    expect(site.toOperators().at(-1)).toBe(`${hypervisor} does not answer`);
+    expect(site.mailsToOperators().at(-1)!.text).toContain(server);
   });
 });
 

@@ -2,7 +2,7 @@
 
 import { formatInstant, zoneName } from '../format.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, parseDuration } from './duration.ts';
-import { instantOf, instantsOf, offsetsIn, wallClockAt } from './local-time.ts';
+import { endOfDay, instantOf, instantsOf, offsetsIn, wallClockAt } from './local-time.ts';
 import { becauseAmbiguous, DAY_NAMES, indexOfName, withIsoDate, withPaddedHour } from './spellings.ts';
 
 /** Later instants have no four-digit year, so they would not sort as texts. */
@@ -60,12 +60,13 @@ export function parseDeadline(text: string, zone: string, now: Date): Date | und
   const ms = parseDuration(text);
   if (ms !== undefined) return now.getTime() + ms > LATEST_MS ? undefined : new Date(now.getTime() + ms);
   const padded = withPaddedHour(withIsoDate(text, now));
-  const [, day, time = '23:59', seconds = ':00', offset] =
-    DATE_AND_TIME.exec(withDate(padded, zone, now)) ?? [];
+  const [, day, time, seconds = ':00', offset] = DATE_AND_TIME.exec(withDate(padded, zone, now)) ?? [];
   if (day === undefined) return undefined;
-  const wall = Date.parse(`${day}T${time}${seconds}Z`);
+  const wall = Date.parse(`${day}T${time ?? '00:00'}${seconds}Z`);
   // Date.parse accepts 31 November as 1 December.
   if (Number.isNaN(wall) || !new Date(wall).toISOString().startsWith(day)) return undefined;
+  // Where the clocks change at midnight, 23:59 is skipped or repeated.
+  if (time === undefined) return new Date(endOfDay(day, zone) - MINUTE_MS);
   const instant =
     offset === undefined
       ? nextInstantOf(wall, zone, now)
@@ -110,12 +111,12 @@ function withDate(text: string, zone: string, now: Date): string {
   const comesToday = (time: string) =>
     nextInstantOf(Date.parse(`${today}T${time}Z`), zone, now) > now.getTime();
   if (/^([01]\d|2[0-3]):[0-5]\d$/.test(text)) return `${comesToday(text) ? today : tomorrow} ${text}`;
-  const [, name = '', time = '23:59'] = /^([a-z]{3,})(?: (\d\d:\d\d))?$/.exec(text.toLowerCase()) ?? [];
+  const [, name = '', time] = /^([a-z]{3,})(?: (\d\d:\d\d))?$/.exec(text.toLowerCase()) ?? [];
   const weekday = indexOfName(name, DAY_NAMES);
   if (weekday >= 0) {
     const days = (weekday - new Date(today).getUTCDay() + 7) % 7;
-    const isPast = days === 0 && time <= inDays(0).slice(11, 16);
-    return `${inDays(isPast ? 7 : days).slice(0, 10)} ${time}`;
+    const isPast = days === 0 && (time ?? '23:59') <= inDays(0).slice(11, 16);
+    return text.replace(/^[a-z]+/i, inDays(isPast ? 7 : days).slice(0, 10));
   }
   return text.replace(/^today/i, today).replace(/^tomorrow/i, tomorrow);
 }

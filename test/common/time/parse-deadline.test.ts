@@ -97,6 +97,14 @@ it.each(['02:30', '2026-10-25T02:30'])(
 );
 
 it.each([
+  { text: '2027-03-27', zone: 'America/Nuuk', now: '2027-03-25', means: '2027-03-28T00:59:00.000Z' },
+  { text: 'Saturday', zone: 'America/Nuuk', now: '2027-03-25', means: '2027-03-28T00:59:00.000Z' },
+  { text: '2027-04-03', zone: 'America/Santiago', now: '2027-04-01', means: '2027-04-04T03:59:00.000Z' },
+])('ends $text with its last minute in $zone, where the clocks change at midnight', (row) => {
+  expect(parseDeadline(row.text, row.zone, new Date(row.now))?.toISOString()).toBe(row.means);
+});
+
+it.each([
   ['03/02/2027', 'whether the day or the month comes first'],
   ['1M', 'M could mean minutes or months'],
   ['Thu 3 Feb 2027', 'that date is on another weekday'],

@@ -157,7 +157,7 @@ async function matchingRuns(
 
 /** The place in the list of runs that comes before all runs of a day such as `2026-11-24`. */
 function endOfDay(day: string | undefined, zone: string): RunPlace | undefined {
-  const lastMinute = day === undefined ? undefined : parseFixedDeadline(`${day} 23:59`, zone);
+  const lastMinute = day === undefined ? undefined : parseFixedDeadline(day, zone);
   return lastMinute && { atMs: lastMinute.getTime() + MINUTE_MS, id: '' };
 }
 

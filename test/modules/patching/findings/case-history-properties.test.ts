@@ -5,6 +5,7 @@ import type {
   ServerHistory,
   TrackedFinding,
 } from '../../../../src/modules/patching/findings/finding-history.ts';
+import { PENDING_UPDATES, REBOOT_REQUIRED } from '../../../../src/modules/patching/policy/policy.ts';
 import type { Poll } from '../../../../src/modules/patching/polls/patch-feed.ts';
 import { upTo } from '../../../support/property-runs.ts';
 import { dayAfter, FIRST_POLL, finding, host, Memory, policy, poll, servers } from '../support/polls.ts';
@@ -61,6 +62,11 @@ const REOPENED_REBOOT = [
   poll(hoursLater(26), []),
   poll(hoursLater(200), [host('db', [], { rebootRequired: true })], { complete: false }),
 ];
+
+/** The owner has rebooted, and the next kernel follows at once. */
+const SECOND_REBOOT = [true, false, false, true].map((rebootRequired, hours) =>
+  poll(hoursLater(hours), [host('db', [], { rebootRequired, lastReport: hoursLater(hours).toISOString() })]),
+);
 
 const reportAt = (hours: number) =>
   host('ml', [finding('CVE-2026-1', { tags: ['High'] })], { lastReport: hoursLater(hours).toISOString() });
@@ -166,9 +172,11 @@ describe('for any sequence of polls', () => {
           for (const [key, was] of before) {
             const now = after.get(key);
             if (was.resolvedAt === undefined || now === undefined || now.resolvedAt !== undefined) continue;
-            // The owner was released from a withdrawn finding, so it starts anew.
-            const inTime =
-              was.outcome !== 'withdrawn' && Date.parse(takenAt) - Date.parse(was.resolvedAt) <= REOPEN_MS;
+            // The owner was released from a withdrawn finding. A flag or count that was fixed returns for a new update.
+            const startsAnew =
+              was.outcome === 'withdrawn' ||
+              (was.outcome === 'fixed' && [REBOOT_REQUIRED, PENDING_UPDATES].includes(was.id));
+            const inTime = !startsAnew && Date.parse(takenAt) - Date.parse(was.resolvedAt) <= REOPEN_MS;
 
             expect(now.since === was.since).toBe(inTime);
             // A reboot may instead get the later due date of an update that was open.
@@ -180,7 +188,7 @@ describe('for any sequence of polls', () => {
           }
         });
       }),
-      { numRuns: upTo(100) },
+      { numRuns: upTo(100), examples: [[SECOND_REBOOT]] },
     );
   });
 

@@ -4,6 +4,7 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RestartNight } from '../../notices/restart-dates/restart-nights.ts';
 import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
+import { SAME_NIGHT_MS } from '../../notices/restart-dates/revised-dates.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
 import { LONG_AGO } from '../../options/timetable.ts';
 import { averagePace } from '../../planner/prediction.ts';
@@ -16,6 +17,7 @@ import {
 } from '../../planner/reboot-plan.ts';
 import { withoutOverdueDates } from '../../planner/restarts/overdue-dates.ts';
 import { NO_CHANGES } from '../advice/speedup.ts';
+import type { Backlog } from './campaign-backlog.ts';
 import type { Projection } from './campaign-projection.ts';
 import { fleetAfterCurrentWork } from './forecast-assumptions.ts';
 import { type Assumption, createProjector, type ForecastInput, isPaceMeasured } from './projector.ts';
@@ -50,8 +52,23 @@ export function expectNights(forecast: ForecastInput, assumption: Assumption = '
     );
     const keepsRoom = backlog.queue.some(({ restartsForRoom }) => restartsForRoom);
     if (!keepsRoom || count === MAX_PROJECTIONS || isSettled) return { nights, blocked, heldByRings };
-    assumed = nights;
+    assumed = chooseAssumedNights(backlog.queue, assumed, nights);
   }
+}
+
+/**
+ * A hypervisor can be ahead of others in a ring, and yet have to leave them their room. Each side would then put off the
+ * other without end. So the nights of those that wait for room are kept, and the others are dated anew.
+ */
+function chooseAssumedNights(
+  queue: Backlog['queue'],
+  assumed: Projection['nights'],
+  nights: Projection['nights'],
+): Projection['nights'] {
+  const slipped = queue.filter(({ name }) => (nights[name] ?? LONG_AGO) > (assumed[name] ?? Infinity));
+  const waitingForRoom = slipped.filter(({ name, notBefore }) => notBefore >= assumed[name]! + SAME_NIGHT_MS);
+  if (waitingForRoom.length === 0 || waitingForRoom.length === slipped.length) return nights;
+  return Object.fromEntries(waitingForRoom.map(({ name }) => [name, nights[name]!]));
 }
 
 /**

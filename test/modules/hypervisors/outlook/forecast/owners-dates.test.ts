@@ -131,3 +131,30 @@ it.each<[string, RebootRecords, Record<string, number>, Record<string, number>]>
 
   expect(Object.fromEntries(announcements.map(({ id, from }) => [id, from / DAY_MS]))).toEqual(days);
 });
+
+it('does not put off a full cloud night after night for a GPU node that goes ahead in the ring', () => {
+  const times = { open: '00:00', startBy: '06:00', backBy: '08:00', days: WEEKDAYS, except: [] };
+  const window = { name: 'nightly', zone: 'UTC', times };
+  const rings = [{ hypervisors: 2 }, 'all'];
+  const options = z.object(campaignSettings).parse({ limit: 100, rings, ringDays: 0.9 });
+  const [soon, later] = [{ dueAt: 12 * DAY_MS }, { dueAt: 14 * DAY_MS }];
+  const plannerInput = question(
+    {
+      hv1: { a1: 100, a2: 16 },
+      hv2: { b1: 100, b2: 16 },
+      hv3: { c1: 100, c2: 16 },
+      gpu1: { gpu: 100, d2: 8 },
+    },
+    {
+      servers: { gpu: { pinned: 'PCI device of class gpu' } },
+      urgencies: { hv1: soon, hv2: soon, hv3: soon, gpu1: later },
+      startLimits: startLimitsOf({ options, window }),
+      lastResort: { noticeHours: 48, notifiesAt: 0, nights: comingNights([], window, 0), statuses: {} },
+    },
+  );
+  const runs = { starts: Array.from({ length: 14 }, (_, day) => day * DAY_MS) };
+
+  const { nights } = expectNights(toForecastInput(options, { plannerInput, dueDates: {}, runs }));
+
+  expect(nights).toEqual({ hv1: 2 * DAY_MS, hv2: 2 * DAY_MS, hv3: 3 * DAY_MS, gpu1: 3 * DAY_MS });
+});

@@ -95,7 +95,9 @@ it('names a soft group whose members have to share, in a dry run and in the repo
   expect(mails).toContainEqual(expect.stringContaining('group etcd now share a hypervisor.'));
 });
 
-it('does not name a soft group to which its owner has added a member during the night', async () => {
+it('does not name a soft group to which its owner has added a member during the night', {
+  tags: 'quick',
+}, async () => {
   const site = await openHarmSite({ hosts: 3, serversPerHost: 2 });
   const { world } = site;
   const [first, second] = [world.server('web-hv3-0')!, world.server('web-hv3-1')!];

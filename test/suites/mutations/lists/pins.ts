@@ -39,7 +39,7 @@ export const PINS = [
   ),
   ...mutantsOf(
     `${SOURCE}/harm/breakers/decide-stops.ts`,
-    ['test/modules/hypervisors/campaign/go-back/way-back-hosts.test.ts'],
+    ['test/modules/hypervisors/harm/breakers/decide-stops.test.ts'],
     [['a kernel that did not run is stopped', ' || reboot.hasBootedOtherKernel', '']],
   ),
   ...mutantsOf(`${SOURCE}/updates/patched/checked-kernels.ts`, RULES, [

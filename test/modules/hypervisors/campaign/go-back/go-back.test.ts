@@ -398,7 +398,9 @@ it('marks a host that would boot a stopped kernel, and pins it without a reboot'
   ]);
 });
 
-it('reports a withdrawn kernel once, and calls all hosts patched when they are back', async () => {
+it('reports a withdrawn kernel once, and calls all hosts patched when they are back', {
+  tags: 'quick',
+}, async () => {
   await using site = await openBadKernelSite({ hypervisors: 2, onBad: 1 });
   await site.pass(DAY_MS);
   site.offer(GOOD);

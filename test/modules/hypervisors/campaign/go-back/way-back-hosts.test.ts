@@ -75,7 +75,9 @@ it('makes room for the correction in a /boot that holds three kernels', async ()
   expect([site.running(), host.kernels]).toEqual([[CORRECTED], [GOOD, BAD, CORRECTED]]);
 });
 
-it('pins a host that no check has seen yet, and takes it back in the same campaign', async () => {
+it('pins a host that no check has seen yet, and takes it back in the same campaign', {
+  tags: 'quick',
+}, async () => {
   await using site = await openBadKernelSite({ hypervisors: 2, onBad: 1 });
   await site.goBack({ go: true, outsideWindow: true });
   const host = site.world.named('hv2');

@@ -90,6 +90,13 @@ it.each([
   },
 );
 
+it('stops no kernel for a host of the first ring that has booted another one', () => {
+  const facts = play('a-');
+  const reboots = facts.reboots.map((reboot) => ({ ...reboot, hasBootedOtherKernel: true as const }));
+
+  expect(decideStops('hv0', { ...facts, reboots, breakers: {} })).toEqual([]);
+});
+
 it('narrows the stop again when one of two kinds is repaired', () => {
   const breaker = play('a+ a+ b! c!').breakers['kernel k']!;
 

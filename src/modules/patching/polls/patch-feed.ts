@@ -99,6 +99,8 @@ export interface Poll {
 }
 
 export const NO_HOSTS = 'the list is empty: either no host has a finding, or no host reports to this feed';
+export const OWNERS_UNREAD =
+  "the job asks the cloud for owners and projects, so a real site's list does not need to name them";
 
 /** What a feed needs to remember of one list to verify the next. */
 export type FeedCheckpoint = {

@@ -16,7 +16,7 @@ import { replyActions } from '../../openstack/owners/reply-mails.ts';
 import type { EvaluatedServer } from '../findings/finding-history.ts';
 import { quote } from '../findings/tasks.ts';
 import { contradictsItself } from '../notices/notice-triggers.ts';
-import { NO_HOSTS } from '../polls/patch-feed.ts';
+import { NO_HOSTS, OWNERS_UNREAD } from '../polls/patch-feed.ts';
 import { clearCommand } from './address-report.ts';
 import { type ComplianceDay, formatAge, serverPath } from './compliance-day.ts';
 import { describeShortfall } from './describe-shortfall.ts';
@@ -29,6 +29,10 @@ const MAX_FACTS = 1000;
 const MAX_REASON_LENGTH = 300;
 const MAX_WARNINGS = 12;
 const MAX_WARNING_LENGTH = 400;
+const WARNING_CODES = new Map([
+  [NO_HOSTS, 'empty-list'],
+  [OWNERS_UNREAD, 'owners-unread'],
+]);
 
 /** The replies that wait for an operator, the oldest first. Those from `before` on are left out. */
 export function decisionItems(
@@ -294,7 +298,7 @@ export function warningItems(
 ): ReportItem[] {
   const warningAbout = (subject: string) => (text: string) => ({
     subject,
-    code: text === NO_HOSTS ? 'empty-list' : undefined,
+    code: WARNING_CODES.get(text),
     text: plainName(text, MAX_WARNING_LENGTH),
   });
   const names = formatList(

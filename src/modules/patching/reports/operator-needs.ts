@@ -205,7 +205,8 @@ function otherNeeds(day: ComplianceDay): ItemNeed[] {
       key: 'warnings',
       title: 'Warnings',
       lasts: 'as a note',
-      items: warningItems(day, day.reportingStrangers),
+      // A column of owners hides no finding, so only the run's report mentions it.
+      items: warningItems(day, day.reportingStrangers).filter(({ code }) => code !== 'owners-unread'),
       // An empty list and unknown hosts are often normal, and the numbers in a warning change from day to day.
       keysOf: ({ code = '', text }) =>
         ['empty-list', 'unmatched'].includes(code) ? [] : [JSON.stringify(text).replaceAll(/\d+/g, '')],

@@ -1,7 +1,11 @@
 /** The compliance report for operators. */
 import { describe, expect, it } from 'vitest';
 import { endingSoon } from '../../../../src/modules/patching/policy/exemptions.ts';
-import { NO_HOSTS, type ReportedHost } from '../../../../src/modules/patching/polls/patch-feed.ts';
+import {
+  NO_HOSTS,
+  OWNERS_UNREAD,
+  type ReportedHost,
+} from '../../../../src/modules/patching/polls/patch-feed.ts';
 import type { ComplianceDay } from '../../../../src/modules/patching/reports/compliance-day.ts';
 import { describeCompliance } from '../../../../src/modules/patching/reports/compliance-report.ts';
 import { ALICE, NoticeSite } from '../support/notices.ts';
@@ -169,6 +173,13 @@ describe('the mail to operators', () => {
     const empty = { ...dayOf(11).poll, warnings: [NO_HOSTS] };
 
     expect(mailOn(11, { lastReport, poll: empty }).hasNews).toBe(false);
+  });
+
+  it('does not warn of a column of owners, which hides no finding', () => {
+    const withOwners = { ...dayOf(11).poll, warnings: [OWNERS_UNREAD] };
+
+    expect(mailOn(11, { poll: withOwners })).toEqual(mailOn(11, {}));
+    expect(JSON.stringify(describeCompliance(dayOf(11, { poll: withOwners })))).toContain('owners-unread');
   });
 
   it('does not take a changed number in a warning for news', () => {

@@ -5,7 +5,7 @@ import { quoteValue } from '../../../../common/validation-messages.ts';
 import { severityOf } from '../../policy/policy-rules.ts';
 import { hostName } from '../../polls/feed-match.ts';
 import { mergeFeedHosts } from '../../polls/merge-hosts.ts';
-import type { Poll, ReportedHost } from '../../polls/patch-feed.ts';
+import { OWNERS_UNREAD, type Poll, type ReportedHost } from '../../polls/patch-feed.ts';
 import { isEarlierReport, latestTime } from '../../reports/report-times.ts';
 import { worstTagFirst } from '../parse-feed-values.ts';
 import { OWNER_COLUMN, PROJECT_COLUMN } from './columns.ts';
@@ -146,11 +146,7 @@ function noteUnreadFields(names: Iterable<string>, areKept = false): string[] {
   );
   return [
     ...(unknown ? [`unknown fields are ignored: ${formatList(unknown, 5)}`] : []),
-    ...(ofCloud && !areKept
-      ? [
-          `the job asks the cloud for owners and projects, so a real site's list does not need ${formatList(ofCloud, 5)}`,
-        ]
-      : []),
+    ...(ofCloud && !areKept ? [OWNERS_UNREAD] : []),
   ];
 }
 

@@ -139,7 +139,8 @@ export async function runCommandLine(args: readonly string[]): Promise<void> {
     // commander also throws after it has printed the help or the version.
     if (error instanceof CommanderError && error.exitCode === 0) process.exitCode = EXIT.done;
     else {
-      const { reportFailure } = await import('./report-failure.ts');
+      const { isFaultOfDataFile, reportFailure } = await import('./report-failure.ts');
+      if (isFaultOfDataFile(error)) lacksConfig = false;
       process.exitCode = reportFailure(error, {
         ...program?.opts<GlobalOptions>(),
         ...(args.includes('--json') && { json: true }),

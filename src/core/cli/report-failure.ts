@@ -27,6 +27,11 @@ export function reportFailure(error: unknown, common: GlobalOptions): number {
   return codeOfError(error);
 }
 
+/** Such an error names the file to correct, and a configuration would not help. */
+export function isFaultOfDataFile(error: unknown): boolean {
+  return error instanceof DataFileError;
+}
+
 function faultsOf(error: unknown): object {
   const isKnown =
     error instanceof ConfigError || error instanceof UserError || error instanceof DataFileError;

@@ -200,6 +200,13 @@ describe('commands in an installation that has no state yet', () => {
     expect(named).toMatchObject({ exit: 2, err: expect.not.stringContaining('No configuration') });
   });
 
+  it('gives no advice about the configuration if a file on the command line is at fault', async () => {
+    const { exit, err } = await inFolder(folder(), 'announcement', 'read', 'missing.eml');
+
+    expect(exit).toBe(2);
+    expect(err).toMatch(/missing\.eml[^]*nothing was done\.\n$/);
+  });
+
   it('refuses a freeze in an installation that has no state yet, because the freeze would have no effect', async () => {
     const cwd = folder();
 

@@ -5,7 +5,7 @@ import { formatCount } from '../../common/format.ts';
 import { stepLabeller } from '../actions/step-labels.ts';
 import { isOver, type RunRecord } from '../engine/runs/runs.ts';
 import type { Report, ReportAction } from '../reports/report.ts';
-import { followAction } from '../reports/run-actions.ts';
+import { followAction, showAction } from '../reports/run-actions.ts';
 import type { CommandContext } from './command-context.ts';
 import { codeOfState, EXIT } from './exit-codes.ts';
 import { interruptSignal, outputClosed } from './exit-handling.ts';
@@ -54,6 +54,7 @@ export async function runInForeground(
     const state = run.state === 'waiting' && (await hasReachedGoal?.()) ? 'succeeded' : run.state;
     await show(context, '', ...(await describeOutcome({ ...run, state }, context)));
     if (!(await engine.daemonLives())) await show(context, ...formatUnattended(run));
+    else if (state === 'waiting') await show(context, '', stillWaitingAction(id));
     return codeOfState(state);
   }
   await show(context, await formatInterrupted(run, context));
@@ -117,6 +118,13 @@ async function describeOutcome(
   if (run.state === 'succeeded' && run.report !== undefined) return [run.report];
   const labelOf = await stepLabeller(run.job, await engine.runs.journal(run.id));
   return describeRun(run, { now: view.now, labelOf });
+}
+
+function stillWaitingAction(id: string): ReportAction {
+  return showAction(
+    id,
+    'The run has not ended. A daemon will continue it after the wait. To see its result later',
+  );
 }
 
 /** What is still waiting and needs a daemon, or a person to resume it. */

@@ -139,6 +139,18 @@ jobs:
     for (const { summary } of [askFirst, awaitChild, leaveChild, writeLog]) expect(out).toContain(summary);
   });
 
+  it('says that a run has not ended if --follow stops at its wait', async () => {
+    const { exit, out } = await site.nightshift('run', 'ask-first', '--go', '--follow');
+    const [run = ''] = /ask-first~[\w-]+/.exec(out) ?? [];
+    const log = await site.nightshift('log', '--follow', run);
+    await site.nightshift('cancel', run);
+    await reaches(run, 'cancelled');
+
+    expect([exit, log.exit]).toEqual([3, 3]);
+    for (const text of [out, log.err])
+      expect(text).toMatch(/The run has not ended[^]*nightshift show ask-first/);
+  });
+
   it('accepts an approval over HTTP', async () => {
     const run = await start('ask-first');
     const waiting = await reaches(run, 'waiting');

@@ -161,6 +161,8 @@ async function log(
   });
   if (lines === 0) terminal.warn(`No log of ${id} was found in ${settings.stateDir}/logs or in Redis.`);
   else if (printed === 0) terminal.warn(`The log of ${id} has no lines for that host or step.`);
+  if (follow === true && run.state === 'waiting')
+    terminal.warn(`The run has not ended, but is waiting. To see why: nightshift show ${id}`);
   return follow === true ? codeOfState(run.state) : EXIT.done;
 }
 

@@ -9,7 +9,14 @@ import { cloudFile, DAEMON_LOG, type DemoSettings, type Folder } from './folder.
 import { openPakitiSite } from './pakiti-site.ts';
 import { holdPort, onHeldPort, usualPort } from './ports.ts';
 import { demoTimes } from './scenario.ts';
-import { accessFiles, formatInventory, INVENTORY_FILE, proposeSettings } from './site.ts';
+import {
+  accessFiles,
+  formatInventory,
+  formatKevCatalog,
+  INVENTORY_FILE,
+  KEV_FILE,
+  proposeSettings,
+} from './site.ts';
 import { openDownloadSite } from './vendor.ts';
 import { CONFIG_FILE, proposeConfig } from './visitor-config.ts';
 
@@ -46,7 +53,11 @@ export async function openOutsideWorld({ folder, night, siteJobs, program }: Dem
   cleanup.defer(() => simulator.close());
   const { url: pakitiUrl } = cleanup.use(await openPakitiSite(simulator.world, times));
   const { announcements } = cleanup.use(await openDownloadSite(folder));
-  const files = { ...accessFiles(simulator), [INVENTORY_FILE]: formatInventory(simulator, siteJobs) };
+  const files = {
+    ...accessFiles(simulator),
+    [INVENTORY_FILE]: formatInventory(simulator, siteJobs),
+    [KEV_FILE]: formatKevCatalog(times.start),
+  };
   for (const [name, text] of Object.entries(files)) writeFileSync(folder.at(name), text, { mode: 0o600 });
   const opened = cleanup.move();
   return {

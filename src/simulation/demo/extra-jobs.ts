@@ -2,6 +2,7 @@
 
 import { copyFileSync, existsSync, mkdirSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { PermanentError } from '../../common/errors.ts';
 import { UserError } from '../../common/user-error.ts';
 import { siteJobs as loadSiteJobs, ownJobs } from '../../core/installation/jobs.ts';
 import type { Folder } from './folder.ts';
@@ -47,14 +48,16 @@ export function copyExamples(demo: Folder): string {
   return folder;
 }
 
-/** Throws if a job is invalid. */
+/** Throws `UserError` if the folder cannot be read, or a job is invalid. */
 export async function readSiteJobs(path: string): Promise<SiteJobs> {
   const folder = resolve(path);
   if (statSync(folder, { throwIfNoEntry: false })?.isFile())
     throw new UserError(
       `${path} is a file. Put it in a folder that has only jobs, and give that folder to --jobs.`,
     );
-  const jobs = await loadSiteJobs(folder);
+  const jobs = await loadSiteJobs(folder).catch((error: unknown) => {
+    throw error instanceof PermanentError ? new UserError(error.message) : error;
+  });
   return {
     folder,
     names: [...jobs.keys()].toSorted(),

@@ -3,6 +3,7 @@
 import { DAY_MS } from '../../common/time/duration.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
+import { agentsOf } from '../cloud/api/network-agents.ts';
 import { HANDLERS } from '../cloud/event-handlers.ts';
 import { worldOf } from '../cloud/from-fleet.ts';
 import { NEW_KERNEL, OLD_KERNEL, seedWorld } from '../cloud/seed.ts';
@@ -46,7 +47,12 @@ export function seedFleet(options: FleetOptions): SimulatorState {
 /** A copy of the visitor's cloud, whose migrations are as fast as the file says. */
 export function copyFleet(fleet: FleetFile, { seed, at }: Pick<FleetOptions, 'seed' | 'at'>): SimulatorState {
   const { mbPerSecond: _, ...pace } = MACHINES;
-  return worldOf(fleet, { seed, at, pace }, HANDLERS).state;
+  const { state } = worldOf(fleet, { seed, at, pace }, HANDLERS);
+  // A fleet file has no network agents, and a Neutron without any looks like a missing permission.
+  for (const host of Object.values(state.hypervisors))
+    if (host.power === 'on')
+      host.networkAgents = agentsOf(host.number, { at, reportMs: state.pace.reportMs });
+  return state;
 }
 
 const SERVICES = [

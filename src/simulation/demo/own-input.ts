@@ -61,7 +61,7 @@ export function cloudForJobs({ folder, names, hosts }: SiteJobs, options: FleetO
     introduction: [
       `Nightshift has loaded ${formatList(names, 10)}.`,
       `It simulates ${options.hypervisors} hypervisors, and ${hosts.length} other hosts in the ${groups.length === 1 ? 'group' : 'groups'} ${formatList(groups, 10)}.`,
-      'If they cannot simulate a YAML step, the run leaves it out and says so.',
+      'If a YAML step cannot be simulated, the run leaves it out and says so.',
     ],
   };
 }
@@ -98,6 +98,7 @@ async function readFeed(file: string, seed: number, now: EpochMs): Promise<OwnCl
     introduction: [
       `Nightshift has made ${formatCount(Object.keys(state.servers).length, 'simulated server')} for the hosts in ${file}.`,
       `The owners in this cloud are ${source}. A real cloud has its own, in OpenStack.`,
+      'The demo does not know which CVEs are exploited. A real site gives those more urgency.',
       ...faults.map((fault) => `Warning: ${asSentence(fault)}`),
     ],
   };

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import type { EpochMs } from '../../common/time/instant.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import { formatStarterConfig } from '../../modules/hypervisors/setup/starter.ts';
 import type { Simulator } from '../cloud/simulator.ts';
@@ -14,6 +15,9 @@ export const TOKEN = 'demo';
 export const COMPLIANCE_JOB = 'patch-compliance';
 export const DEFRAGMENT_JOB = 'defragment-hypervisors';
 export const INVENTORY_FILE = 'hosts.yaml';
+export const KEV_FILE = 'made-up-kev.json';
+/** The name of the feed that reads the visitor's patch list. */
+const OWN_FEED = 'your-list';
 
 interface SiteOptions {
   readonly simulator: Pick<Simulator, 'env' | 'ssh'>;
@@ -53,6 +57,12 @@ export function formatInventory({ ssh }: Simulator, siteJobs: SiteJobs): string 
   return `# ${NOTE}.\n${stringify({ hosts: Object.fromEntries(hosts) })}`;
 }
 
+/** Stands in for CISA's catalog, because the demo works without a network. A catalog needs an entry, so it has a CVE that does not exist. */
+export function formatKevCatalog(releasedAt: EpochMs): string {
+  const vulnerabilities = [{ cveID: 'CVE-2026-0000' }];
+  return `${JSON.stringify({ title: NOTE, dateReleased: new Date(releasedAt), count: 1, vulnerabilities })}\n`;
+}
+
 /** The credentials for the simulated cloud, which is called `demo`, and for its hosts. */
 export function accessFiles({ env, ssh }: SiteOptions['simulator']): Readonly<Record<string, string>> {
   return {
@@ -85,8 +95,7 @@ function firstConfig(folder: Folder, site: SiteOptions): FirstConfig & Record<st
     inventories: { demo: { file: folder.at(INVENTORY_FILE) } },
     mail: { folder: folder.at(MAIL_FOLDER), from: first.mail.from },
     feeds: { pakiti: { pakiti: { url: pakitiUrl } } },
-    // The demo works without a network, and its CVEs are made up.
-    vulnerabilities: undefined,
+    vulnerabilities: { kev: folder.at(KEV_FILE) },
     announcements,
     jobs: { ...first.jobs, [CAMPAIGN_JOB]: { ...campaign, options } },
   };
@@ -129,8 +138,8 @@ function adaptToInput(first: FirstConfig, { input, simulator }: SiteOptions): Fi
     digest: { days: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] },
   };
   return {
-    ...withJobs({ [COMPLIANCE_JOB]: { feed: 'mine', policy } }),
-    feeds: { ...first.feeds, mine: input.feed },
+    ...withJobs({ [COMPLIANCE_JOB]: { feed: OWN_FEED, policy } }),
+    feeds: { ...first.feeds, [OWN_FEED]: input.feed },
   };
 }
 

@@ -10,8 +10,9 @@ export const CONFIG_FILE = 'nightshift.yaml';
 const PROPOSED_FILE = 'proposed.json';
 /** A second name of the configuration, which released tutorials use. */
 const PRACTICE_FILE = 'practice.yaml';
-const HEADER = `# The settings of nightshift init, armed, and for every day of the week.
-# The demo adds the option owners, which restarts servers that cannot move, after a notice.
+const HEADER = `# These settings are based on those of nightshift init, but are armed, and for every day of the week.
+# The demo has only two nights, so its rings lack the wave of ten hypervisors. With --fleet, it has no rings.
+# It adds the option owners, which restarts servers that cannot move, after a notice.
 # Edit them, and run nightshift reload. The demo keeps your edits; to drop them, delete this file.
 `;
 

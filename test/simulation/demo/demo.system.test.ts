@@ -1,9 +1,10 @@
 /** End-to-end test of the demo without a terminal: a small cloud, killed and continued. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { loadState } from '../../../src/simulation/cloud/persistence.ts';
 import { NEW_KERNEL } from '../../../src/simulation/cloud/seed.ts';
+import { readMails } from '../../../src/simulation/demo/mails.ts';
 import { runCommand } from '../../support/command-hosts.ts';
 import { demos, ROOT, SMALL } from './demos.ts';
 
@@ -59,6 +60,14 @@ describe('the demo', () => {
     // Each night has one morning report, although the demo was killed and continued.
     const mails = readdirSync(join(home, 'demo', 'mail'));
     expect(mails.filter((name) => /^reboot-hypervisors~.*\.report@/.test(name))).toHaveLength(2);
+  });
+
+  it('the demo has no warning in its patch report, and says how its rings differ from those of init', async () => {
+    const mails = await readMails(join(home, 'demo', 'mail'));
+    const reports = mails.filter(({ messageId }) => messageId.startsWith('<patch-compliance~'));
+
+    expect(reports.map(({ subject }) => subject)).toEqual([expect.stringContaining('nothing to do')]);
+    expect(readFileSync(join(home, 'demo', 'nightshift.yaml'), 'utf8')).toMatch(/^#.* rings lack the wave/m);
   });
 
   it.each([

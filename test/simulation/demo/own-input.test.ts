@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { codeOfError } from '../../../src/core/cli/report-failure.ts';
+import { readSiteJobs } from '../../../src/simulation/demo/extra-jobs.ts';
 import { readOwnCloud } from '../../../src/simulation/demo/own-input.ts';
 
 async function read(flag: 'feed' | 'fleet', text: string) {
@@ -47,6 +48,38 @@ it('a server of a fleet keeps its name, and gets an id that fits into a URL', as
   expect(server).toMatchObject({ name: 'café 1/2', id: encodeURIComponent(server!.id), vmState: 'error' });
 });
 
+it('the running hypervisors of a fleet have network agents', async () => {
+  const size = { vcpus: 1, ramMb: 1, diskGb: 1 };
+  const hypervisors = [
+    { name: 'a', ...size },
+    { name: 'b', up: false, ...size },
+  ];
+
+  const { state } = await read(
+    'fleet',
+    JSON.stringify({ format: 'fleet/1', name: 'lab', hypervisors, servers: [] }),
+  );
+
+  expect(Object.values(state.hypervisors).map(({ networkAgents = [] }) => networkAgents.length > 0)).toEqual([
+    true,
+    false,
+  ]);
+});
+
+it.each([
+  ['an invalid job', 'mine.yaml', 'summary: x\nsteps: [wiat: 1s]', '.', /mine\.yaml\n +line 2/],
+  ['the name of a built-in job', 'audit-cloud.yaml', 'summary: x\nsteps: [wait: 1s]', '.', /same name/],
+  ['a missing folder', 'notes.txt', '', 'missing', /missing does not exist/],
+])('--jobs refuses %s as invalid input', async (_, file, text, given, message) => {
+  const folder = mkdtempSync(join(tmpdir(), 'ns-own-input-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, file), text);
+
+  const error: unknown = await readSiteJobs(join(folder, given)).catch((thrown: unknown) => thrown);
+
+  expect([codeOfError(error), String(error)]).toEqual([2, expect.stringMatching(message)]);
+});
+
 it('a row that cannot be read is named, and the others are used', async () => {
   const { introduction } = await read('feed', 'host,cve\na,CVE-2026-1234\n,CVE-2026-1235\n');
 
@@ -67,6 +100,10 @@ it.each([
 it.each([
   ['a,ann-at-x,lims,CVE-2026-1234,high', [/no valid mail address.*"a"/]],
   ['a,ann@x.example,lims,CVE-24,hihg', [/not recognized.*"hihg"/, /no valid CVE.*"CVE-24"/]],
+  [
+    'a,ann@x.example,lims,CVE-2026-1234,high\nb,ann@x.example,lims,CVE-2026-1234,low',
+    [/no mail: "CVE-2026-1234" on "b"\.$/],
+  ],
   ['a,ann@x.example', [/without a finding: "a"/]],
   ['a,ann@x.example,lims,CVE-2026-1234,high', []],
 ])('the row %s gets a warning for each slip, and no other', async (row, warnings) => {

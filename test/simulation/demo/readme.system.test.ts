@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parseDocument } from 'yaml';
 import { loadState } from '../../../src/simulation/cloud/persistence.ts';
+import { readMails } from '../../../src/simulation/demo/mails.ts';
 import { listenLocally } from '../../../src/simulation/demo/ports.ts';
 import { runCommand } from '../../support/command-hosts.ts';
 import { type Demo, demos, ROOT } from './demos.ts';
@@ -88,6 +89,14 @@ describe.skipIf(!existsSync('/usr/bin/script'))('a visitor with the files of the
 
   it('sees the mail that the owner in the patch list would get', () => {
     expect(running.screen().join('\n')).toMatch(/To: maria@lab\.example.*lims-web.*CVE-2024-6387/s);
+  });
+
+  it('finds no warning in the report to operators', async () => {
+    const mails = await readMails(join(home, 'demo/mail'));
+    const report = mails.find(({ messageId }) => messageId.startsWith('<patch-compliance~'));
+
+    expect(report?.subject).toContain('nothing to do');
+    expect(report?.text).not.toMatch(/warning/i);
   });
 
   it('is told that this mail has only gone to a folder', async () => {

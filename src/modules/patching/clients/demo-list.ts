@@ -49,23 +49,32 @@ function listDoubts(
   const doubts = {
     'these hosts have no valid mail address, so the demo makes one up': hosts
       .filter(({ owner }) => namesOwners && ownerByUser({ name: owner ?? '', email: owner }) === undefined)
-      .map(hostName),
-    'a server has one owner, so these further addresses get no mail about it': otherAddresses,
+      .map(quoteHost),
+    'a server has one owner, so these further addresses get no mail about it': otherAddresses.map((address) =>
+      quoteValue(address),
+    ),
     'these findings are used as written, but are no valid CVE numbers': hosts
       .flatMap(({ findings }) => findings.map(({ id }) => id))
-      .filter((id) => BROKEN_CVE.test(id)),
-    "these findings are not serious enough for the demo's policy, so they cause no mail": hosts
-      .flatMap(({ findings }) => findings)
-      .filter((finding) => rules.every(({ fits }) => !fits({ finding, kind: 'advisory' })))
-      .map(({ id }) => id),
+      .filter((id) => BROKEN_CVE.test(id))
+      .map((id) => quoteValue(id)),
+    // The same CVE may be rated higher on another host.
+    "these findings are not serious enough for the demo's policy, so they cause no mail": hosts.flatMap(
+      (host) =>
+        host.findings
+          .filter((finding) => rules.every(({ fits }) => !fits({ finding, kind: 'advisory' })))
+          .map(({ id }) => `${quoteValue(id)} on ${quoteHost(host)}`),
+    ),
     'these hosts are listed without a finding': hosts
       .filter((host) => host.findings.length === 0 && !host.rebootRequired && !host.securityUpdates)
-      .map(hostName),
+      .map(quoteHost),
   };
-  return Object.entries(doubts).flatMap(([doubt, values]) => {
-    const quoted = Array.from(new Set(values), (value) => quoteValue(value));
-    return quoted.length === 0 ? [] : [`${doubt}: ${formatList(quoted, 5)}`];
-  });
+  return Object.entries(doubts).flatMap(([doubt, values]) =>
+    values.length === 0 ? [] : [`${doubt}: ${formatList([...new Set(values)], 5)}`],
+  );
+}
+
+function quoteHost(host: ReportedHost): string {
+  return quoteValue(hostName(host));
 }
 
 async function hasMachineFiles(path: string): Promise<boolean> {

@@ -128,16 +128,18 @@ export function withinCpuGenerations(fleet: FleetFile): FleetFile {
 }
 
 /**
- * The same fleet, in which no hypervisor gets more members of a soft anti-affinity group than the fullest has today.
- * Such a group gives way to a drain, which has to happen. An empty hypervisor is not worth that.
+ * The same fleet, in which no hypervisor gets more members of a soft anti-affinity group than the fullest has today, or
+ * than `atMost`. Such a group gives way to a drain, which has to happen. An empty hypervisor is not worth that.
+ * A group that exceeds `atMost` already is also listed as the soft one that it is, because it violates nothing.
  */
-export function withSoftGroupsApart(fleet: FleetFile): FleetFile {
+export function withSoftGroupsApart(fleet: FleetFile, atMost = Infinity): FleetFile {
   const hostOf = new Map(fleet.servers.map(({ id, hypervisor }) => [id, hypervisor]));
-  const groups = fleet.groups.map((group) => {
+  const groups = fleet.groups.flatMap((group): FleetGroup | FleetGroup[] => {
     if (group.policy !== 'soft-anti-affinity') return group;
     const onHosts = [...Map.groupBy(group.members, (id) => hostOf.get(id)).values()];
-    const maxPerHost = Math.max(1, ...onHosts.map(({ length }) => length));
-    return { ...group, policy: 'anti-affinity' as const, maxPerHost };
+    const fullest = Math.max(1, ...onHosts.map(({ length }) => length));
+    const limited: FleetGroup = { ...group, policy: 'anti-affinity', maxPerHost: Math.min(fullest, atMost) };
+    return fullest > atMost ? [limited, group] : limited;
   });
   return { ...fleet, groups };
 }
@@ -172,15 +174,21 @@ export function withinPhysicalMemory(fleet: Fleet): Fleet {
   return { ...fleet, hypervisors };
 }
 
-/** The same fleet, in which these hypervisors have no free memory. They can still be emptied. */
+const NO_ARRIVALS = 'closed to the moves of this plan';
+
+/**
+ * The same fleet, in which these hypervisors have no free memory. They can still be emptied. An invented isolated
+ * aggregate keeps servers from taking the place of one that leaves.
+ */
 export function withoutRoomOn(fleet: FleetFile, names: readonly string[]): FleetFile {
   const serversOn = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   const hypervisors = fleet.hypervisors.map((host) => {
     if (!names.includes(host.name)) return host;
     const usedMb = sum((serversOn.get(host.name) ?? []).map(({ ramMb }) => ramMb));
-    return { ...host, reservedRamMb: Math.max(host.reservedRamMb, host.ramMb - usedMb) };
+    const reservedRamMb = Math.max(host.reservedRamMb, host.ramMb - usedMb);
+    return { ...host, reservedRamMb, aggregates: [...host.aggregates, NO_ARRIVALS] };
   });
-  return { ...fleet, hypervisors };
+  return { ...fleet, hypervisors, isolatedAggregates: [...fleet.isolatedAggregates, NO_ARRIVALS] };
 }
 
 /** The isolated aggregate that a hypervisor belongs to: the first one in `isolatedAggregates` if there are several. */

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { pickIndex, randomFrom } from '../../../src/common/random.ts';
 import { planDefragmentation } from '../../../src/modules/defragment/defragment.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../../../src/modules/defragment/defragment-plan.ts';
+import { withoutRoomOn, withSoftGroupsApart } from '../../../src/modules/defragment/fleet-snapshot.ts';
 import { checkPlan } from '../../../src/modules/defragment/plan-check.ts';
 import { loadSolver } from '../../../src/modules/defragment/planner/solver/highs.ts';
 import type { FleetFile } from '../../../src/modules/openstack/fleet/fleet-file.ts';
@@ -396,6 +397,27 @@ describe('planDefragmentation on any fleet', () => {
         const held = plan.held.flatMap((one) => ('hypervisor' in one ? [one.hypervisor] : []));
         expect(new Set(held).size).toBe(held.length);
         expect(plan.emptyAfter + held.length).toBe(fleet.hypervisors.length);
+      }),
+      runs,
+    );
+  });
+
+  it('with the preferences of a campaign, moves no server to a closed hypervisor or to a member of its soft group', () => {
+    fc.assert(
+      fc.property(fleets, (fleet) => {
+        const members = fleet.servers.filter((_, i) => i % 4 === 0).map(({ id }) => id);
+        const group = { id: 'soft', policy: 'soft-anti-affinity', maxPerHost: 1, members } as const;
+        const file = withoutRoomOn(withSoftGroupsApart({ ...fleet, groups: [group] }, 1), ['hv0', 'hv1']);
+
+        const plan = planOf(file);
+
+        expect(checkPlan(file, plan).violations).toEqual([]);
+        const end = after(fleet, plan).servers.filter(({ id }) => members.includes(id));
+        for (const { server, to } of plan.waves.flat()) {
+          expect(['hv0', 'hv1']).not.toContain(to);
+          const home = end.find(({ id }) => id === server)?.hypervisor;
+          expect(end.filter(({ hypervisor }) => hypervisor === home).length).toBeLessThanOrEqual(1);
+        }
       }),
       runs,
     );

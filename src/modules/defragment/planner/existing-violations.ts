@@ -15,7 +15,10 @@ export function existingViolations(model: Model): string[] {
   const unknown = range(model.serverCount).filter(
     (s) => model.kinds.cells[model.kindOf[s]!]! > 0 && model.cellsAtHome[s] === 0,
   );
-  const crowded = model.apart.filter(({ members, maxPerHost }) => isCrowded(model, members, maxPerHost));
+  const soft = new Set(fleet.groups.flatMap(({ id, policy }) => (policy === 'soft-anti-affinity' ? id : [])));
+  const crowded = model.apart.filter(
+    ({ id, members, maxPerHost }) => !soft.has(id) && isCrowded(model, members, maxPerHost),
+  );
   return [
     ...warn(
       overcommitted.map(name),

@@ -190,12 +190,13 @@ function clustersOf(
 }
 
 /**
- * The preferences of drains, in the planner's terms. Servers keep their CPU, and soft groups stay apart. A campaign can drain a hypervisor itself,
- * so emptying one for it is never worth the room of a GPU node.
+ * The preferences of drains, in the planner's terms. Servers keep their CPU, and soft groups stay apart. A campaign
+ * can drain a hypervisor itself, so emptying one for it is never worth the room of a GPU node, or a pair in a soft group.
  */
 function withPreferences({ options }: DefragmentContext, { snapshot, aim }: PlanInput) {
   const { hypervisors } = snapshot.fleet;
-  const byTraits = withinCpuGenerations(withSoftGroupsApart(withoutResting(snapshot.file)));
+  const membersPerHost = aim.pending === undefined ? Infinity : 1;
+  const byTraits = withinCpuGenerations(withSoftGroupsApart(withoutResting(snapshot.file), membersPerHost));
   const file = options.cpuDirection ? withinCpuModels(byTraits, hypervisors) : byTraits;
   const deviceHosts = hypervisors.every(hasDevices)
     ? []

@@ -77,6 +77,46 @@ it('plans no move to a failed host that somebody has enabled', async () => {
   expect(await preview()).not.toContain('with 1 migration');
 });
 
+function keepApart({ world }: Awaited<ReturnType<typeof openSite>>, ...ids: string[]): void {
+  for (const id of ids) {
+    const server = world.state.servers[id]!;
+    const { projectId, userId } = server;
+    world.join(server, { id: 'g', name: 'etcd', policy: 'soft-anti-affinity', projectId, userId });
+  }
+}
+
+it.for([
+  ['campaign', []],
+  ['max', ['hv2']],
+] as const)(
+  'where a soft anti-affinity group has a pair already, and wanted is %s, further pairs arise on %j',
+  async ([wanted, targets]) => {
+    const site = await openSite(1, 1, 2);
+    keepApart(site, 'web-hv1-0', 'web-hv2-0', 'web-hv3-0', 'web-hv3-1');
+    for (const id of ['web-hv2-0', 'web-hv3-0']) site.world.state.servers[id]!.locked = true;
+
+    const { report } = await site.play('defragment-hypervisors', { wanted });
+    const preview = await site.play('defragment-hypervisors', { wanted }, false);
+
+    expect(site.events('moved').map(({ to }) => to)).toEqual(targets);
+    expect(JSON.stringify([report, preview.report])).not.toContain('violated');
+  },
+);
+
+it('for a campaign, does not move a server off a GPU node in order to put another there', async () => {
+  const site = await openSite(1, 2, 1);
+  const { state } = site.world;
+  const gpuNode = site.world.named('hv2');
+  gpuNode.stock = { ...gpuNode.stock, gpus: 1 };
+  state.countsDevices = true;
+  keepApart(site, 'web-hv1-0', 'web-hv3-0');
+  for (const id of ['web-hv2-0', 'web-hv3-0']) state.servers[id]!.locked = true;
+
+  await site.play('defragment-hypervisors', {});
+
+  expect(site.events('moved')).toEqual([]);
+});
+
 it.each([
   ['another CPU model', 'max'],
   ['a GPU', 'max'],

@@ -298,7 +298,7 @@ function whyStays(server: Server, home: Hypervisor, rules: SnapshotRules): strin
     case 'live':
       return rules.stay?.[server.id];
     case 'stays':
-      return 'does not run';
+      return 'not running';
     case 'cold':
     case 'stop':
       return STAYS_BY_PREFERENCE[decision.does];

@@ -139,28 +139,28 @@ describe('planDefragmentation', () => {
       'has a server that needs a trait which no other hypervisor has',
       { traits: ['X'] },
       { requiredTraits: ['X'] },
-      'no other hypervisor in use can take its 1 server',
+      'no other hypervisor in use can take its server',
       'the server is not allowed on any other hypervisor',
     ],
     [
       'has a server bound to its zone',
       { az: 'az1' },
       { az: 'az1' },
-      'no other hypervisor in use can take its 1 server',
+      'no other hypervisor in use can take its server',
       'the server is not allowed on any other hypervisor',
     ],
     [
       'is alone in its Nova cell',
       { cell: 'c2' },
       {},
-      'no other hypervisor in use can take its 1 server',
+      'no other hypervisor in use can take its server',
       'the server is not allowed on any other hypervisor',
     ],
     [
       'has a newer CPU',
       { cpu: ['HW_CPU_X86_AVX512F'] },
       {},
-      'no other hypervisor in use can take its 1 server',
+      'no other hypervisor in use can take its server',
       'the server is not allowed on any other hypervisor',
     ],
   ])('does not empty a hypervisor that %s', (_, hypervisorMore, serverMore, why, serverWhy) => {
@@ -240,6 +240,14 @@ describe('planDefragmentation', () => {
     ])('does not fill a large empty hypervisor if %s', (_, vcpus, policy) => {
       expect(planOf(withLarge(vcpus), policy)).toMatchObject({ emptyAfter: 1, moves: 0 });
     });
+  });
+
+  it('says why an empty hypervisor is no target', () => {
+    const plan = planOf(fleetOf([hypervisor('hv0'), hypervisor('hv1')], [server('a', 'hv0', 1)]));
+
+    expect(whyOf(plan, 'hv0')).toBe(
+      'no other hypervisor in use can take its server, and filling an empty one instead would gain nothing',
+    );
   });
 
   it('gives anti-affinity as the reason, not lack of room, when anti-affinity keeps a server from moving', () => {
@@ -433,7 +441,8 @@ describe('planDefragmentation on any fleet', () => {
           const why = whyOf(plan, name) ?? '';
           if (!/in use|there is room/.test(why)) continue;
           const stuck = end.servers.filter((one) => one.hypervisor === name && !movable.has(one.id));
-          expect(Number(/can take (?:its )?(\d+)/.exec(why)?.[1] ?? 0), why).toBe(stuck.length);
+          const counted = why.replace('can take its server', 'can take 1');
+          expect(Number(/can take (?:any of its )?(\d+)/.exec(counted)?.[1] ?? 0), why).toBe(stuck.length);
         }
       }),
       { numRuns: 200 },

@@ -116,7 +116,7 @@ describe('the planner’s snapshot of a cloud', () => {
   it.each<{ what: string; more: Partial<Server>; rules?: Partial<SnapshotRules>; why?: string }>([
     { what: 'runs', more: {} },
     { what: 'is paused', more: { status: 'PAUSED' } },
-    { what: 'is not running', more: { status: 'SHUTOFF' }, why: 'does not run' },
+    { what: 'is not running', more: { status: 'SHUTOFF' }, why: 'not running' },
     { what: 'is locked', more: { locked: true }, why: 'is locked' },
     { what: 'is in ERROR', more: { status: 'ERROR' }, why: 'is in ERROR and may still run' },
     { what: 'is being migrated', more: { status: 'MIGRATING' }, why: 'is being migrated' },

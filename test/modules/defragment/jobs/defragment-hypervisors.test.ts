@@ -198,7 +198,7 @@ describe('defragment-hypervisors', () => {
     });
     expect(sectionText(run.report, 'effort')).toMatch(/48 GiB of memory in \d waves/);
     expect(sectionItems(run.report, 'held')).toEqual([
-      expect.stringMatching(/^hv4: .* 10 of its 10 servers/),
+      expect.stringMatching(/^hv4: .* any of its 10 servers/),
     ]);
   });
 

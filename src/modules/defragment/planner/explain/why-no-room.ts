@@ -27,12 +27,14 @@ export function noRoomExplainer(draft: CandidatePlan, weights: Weights): (h: num
   return (h) => {
     const all = [...placement.on(h)];
     const arrived = all.filter((s) => model.home[s] !== h).length;
-    const its = `its ${formatCount(all.length, 'server')}${arrived === 0 ? '' : ` (${arrived} moved there by this plan)`}`;
+    const its = `its ${all.length === 1 ? 'server' : `${all.length} servers`}${arrived === 0 ? '' : ` (${arrived} moved there by this plan)`}`;
     const stuck = all.filter((s) => !fitsElsewhere(s));
     if (stuck.length > 0)
       return {
         code: 'no-target',
-        why: `no other hypervisor in use can take ${all.length === 1 ? '' : `${stuck.length} of `}${its}`,
+        why: `no other hypervisor in use can take ${describeShare(stuck.length, all.length)}${its}${
+          reachesOnlyEmpty(draft, stuck[0]!) ? ', and filling an empty one instead would gain nothing' : ''
+        }`,
         servers: (stuck.length > NAMED ? [] : stuck).map((server) => ({
           server,
           why: whyNoTarget(draft, server),
@@ -53,6 +55,18 @@ export function noRoomExplainer(draft: CandidatePlan, weights: Weights): (h: num
       : `no way was found to fit ${its} on the other hypervisors in use${model.mostCost === Infinity ? '' : ' within maxGibPerHypervisor'}`;
     return { code: fits ? 'no-plan' : 'no-fit', why, servers: [] };
   };
+}
+
+function describeShare(some: number, all: number): string {
+  if (all === 1) return '';
+  return some === all ? 'any of ' : `${some} of `;
+}
+
+/** Whether the server is allowed on other hypervisors, all of which are empty. */
+function reachesOnlyEmpty({ model, placement }: CandidatePlan, server: number): boolean {
+  const reach = reachOf(model, server);
+  const isOther = (h: number): boolean => h !== placement.at[server];
+  return reach.some(isOther) && !reach.some((h) => isOther(h) && placement.count[h]! > 0);
 }
 
 /** Returns a test for whether another hypervisor in use can take a server. Servers of one kind share the search. */

@@ -219,7 +219,7 @@ describe('a required fix', () => {
     expect(await site.status()).toMatchObject({
       unpatched: [{ state: 'not-available' }],
     });
-    expect((await site.mails()).at(-1)?.text).toContain(`0 of 1 hypervisor is patched`);
+    expect((await site.mails()).at(-1)?.text).toContain(`0 of 1 hypervisors are patched`);
   });
 
   it('does not apply the mitigation if the update brings the fix', async () => {

@@ -9,7 +9,8 @@ import { type VerdictCode, verdictTitle } from '../../../../core/reports/verdict
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { FIX_STATES, type FixState, isProtected } from '../../tables/fix-verdict.ts';
 import { describeEvidence, describeNextStep } from '../../updates/required-fixes/describe-finding.ts';
-import { countMachines, describeDeadline } from '../deadlines/deadline-outlook.ts';
+import { describePatchedCount } from '../deadlines/count-patched.ts';
+import { describeDeadline } from '../deadlines/deadline-outlook.ts';
 import { describeObstacles } from '../fleet/obstructed.ts';
 import { type FixStatus, type HostFix, isMet, needsOperator } from './fix-evidence.ts';
 
@@ -34,11 +35,8 @@ export function fixPath(id: string): string {
 export function countPatched({ hosts }: FixStatus, against?: string): string {
   const mitigated = hosts.filter(({ state }) => state === 'mitigated').length;
   const count = hosts.filter(({ state }) => isProtected(state)).length - mitigated;
-  const total = countMachines(hosts);
-  const patched = against === undefined ? 'patched' : `patched against ${against}`;
-  if (count === hosts.length && count > 1) return `all ${total} are ${patched}`;
   const others = mitigated === 0 ? '' : `, and ${formatCount(mitigated, 'is', 'are')} mitigated`;
-  return `${count} of ${total} ${count === 1 || hosts.length === 1 ? 'is' : 'are'} ${patched}${others}`;
+  return `${describePatchedCount(count, hosts)}${against === undefined ? '' : ` against ${against}`}${others}`;
 }
 
 /** The subject of a mail. It counts the mitigated machines in fewer words. */

@@ -1,6 +1,7 @@
 /** The report on the standing rule, `patchWithin`. `status`, `why`, the console and the morning mail all show it. */
 
 import { formatCount, formatDay, formatDuration, formatList } from '../../../../common/format.ts';
+import { capitalised } from '../../../../common/text/sentence.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
 import { formatText } from '../../../../core/reports/text.ts';
@@ -11,7 +12,8 @@ import {
   type describeContentDate,
   describeContentDateIfOld,
 } from '../../updates/patched/describe-updates.ts';
-import { countMachines, describeDeadline, judgeDeadline, Outlook } from '../deadlines/deadline-outlook.ts';
+import { describePatchedCount } from '../deadlines/count-patched.ts';
+import { describeDeadline, judgeDeadline, Outlook } from '../deadlines/deadline-outlook.ts';
 import { describeMachine } from './describe-machine.ts';
 import {
   installsUpdates,
@@ -56,18 +58,13 @@ export function summarizeRule(
     .filter((state) => inState(state).length > 0 && !(state === 'due' && areAllOnTrack))
     .map((state) => `${formatCount(inState(state).length, 'is', 'are')} ${TITLES[state].toLowerCase()}`);
   return [
-    `${formatList([countPatched(done.length, machines), ...others])}.`,
+    `${formatList([capitalised(describePatchedCount(done.length, machines)), ...others])}.`,
     describeDeadline(dueMachines, view, areAllOnTrack ? nameTheRest(due, machines.length) : undefined),
     describeDates(listContentDates(done), view),
     describeContainers(machines),
   ]
     .filter(Boolean)
     .join(' ');
-}
-
-function countPatched(count: number, machines: readonly MachineUnderRule[]): string {
-  if (count === machines.length && count > 1) return `All ${countMachines(machines)} are patched`;
-  return `${count} of ${countMachines(machines)} ${count === 1 || machines.length === 1 ? 'is' : 'are'} patched`;
 }
 
 function nameTheRest(count: number, total: number): string {

@@ -300,7 +300,7 @@ describe('the evidence', () => {
     );
 
     expect(headline).toBe(
-      '0 of 1 hypervisor is patched against fix. The deadline of Tue 1 Dec will be missed for =hv1 unless somebody acts. Campaigns cannot patch =hv1 until an operator acts.',
+      '0 of 1 hypervisors are patched against fix. The deadline of Tue 1 Dec will be missed for =hv1 unless somebody acts. Campaigns cannot patch =hv1 until an operator acts.',
     );
     expect(sections[0]?.items?.[0]?.text).toBe(
       `The repositories do not have qemu ${QEMU}. Update the mirror or select a newer snapshot, or apply a mitigation.`,

@@ -71,7 +71,7 @@ export function statusSections(
   return [
     ...verdictSections(needs, { lacksDaemon, isWaitingForPeople }),
     overview,
-    runsSection('running', 'Running', running),
+    runsSection('running', lacksDaemon ? 'Unfinished runs' : 'Running', running),
     runsSection('queued', 'Queued', queued),
     ...ofModules.filter(({ key }) => key !== OVERVIEW),
     runsSection(

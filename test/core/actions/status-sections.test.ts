@@ -89,3 +89,15 @@ it.for([
   ).toBe(lines.join('\n'));
   expect(overviewItems(sections).map(({ subject }) => subject)).toEqual(['Daemons', 'Window', 'Running']);
 });
+
+it.for([
+  [1, 'Running'],
+  [0, 'Unfinished runs'],
+] as const)('with %i daemons, lists a run that has begun under "%s"', ([daemons, title]) => {
+  const running = [{ run: 'backup~1', job: 'backup', acting: true, text: '1 of 3 hosts' }];
+  const given = { needs: [], ofModules: [], faults: [], now: new Date('2027-01-15T08:00Z') };
+
+  const sections = statusSections({ ...CALM, daemons, running }, given);
+
+  expect(sections.find(({ key }) => key === 'running')?.title).toBe(title);
+});

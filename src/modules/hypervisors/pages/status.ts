@@ -30,6 +30,7 @@ import { summarizeRollout } from '../outlook/fleet/rollouts.ts';
 import { describeWayBack } from '../outlook/fleet/way-back.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
 import { type NightEntry, nightOf, nightTable, splitByDay } from '../tables/nights.ts';
+import { endangersDeadline } from './needs/obstacle-needs.ts';
 
 const OLD_CHECK_MS = 7 * DAY_MS;
 
@@ -42,13 +43,14 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   const { atNight, byDay } = await readLatestWork(context, view);
   const isDryRun = hasOnlyDryRuns(view.campaignTimetable);
   const isAnnounced = areRestartsOfRunAnnounced(view);
+  const lacksDaemon = view.campaignTimetable.isRunning && !(await context.engine.daemonLives());
   const lines: Line[] = [
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Last night', describeLastNight(atNight, view), hasTouchedAnything(atNight) && 'Last night'],
     ['By day', describeDayWork(byDay)],
     [
       'Tonight',
-      describeTonight(tonight, isDryRun, isAnnounced),
+      describeTonight(tonight, isDryRun, { isAnnounced, lacksDaemon }),
       tonight.kind !== 'needs-somebody' && labelTonight(tonight, view),
     ],
     ['Going back', describeWayBack(view)],
@@ -115,7 +117,9 @@ export function waitingForOthersSection(view: FleetView): ReportSection {
 
 function listWaiting(view: FleetView): Obstructed[] {
   const unclaimed = view.hypervisors.filter((host) => !(needsSomebody(host) && isClaimed(view, host.name)));
-  return groupObstructed(unclaimed).filter((group) => isWaitingForOthers(group, view.now));
+  return groupObstructed(unclaimed).filter(
+    (group) => isWaitingForOthers(group, view.now) && !endangersDeadline(group, view),
+  );
 }
 
 /** A claimed hypervisor needs nobody else, and neither does one that has time to wait for its servers or their owners. */

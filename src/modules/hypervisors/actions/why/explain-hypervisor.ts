@@ -1,11 +1,10 @@
 /** Answers `why` for a hypervisor that a job has seen or a person has claimed. */
 
-import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { type ExplainEngine, noteOf, withReport, withRunNote } from '../../../../core/actions/explain.ts';
 import { presentReport } from '../../../../core/actions/why-report.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
-import { toSentences } from '../../../../core/reports/text.ts';
+import { reportText, toSentences } from '../../../../core/reports/text.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { listTroubledHosts } from '../../harm/incidents/incidents.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
@@ -18,6 +17,7 @@ import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { readIncidents } from '../../outlook/fleet/read-incidents.ts';
 import { explainWayBack } from '../../outlook/fleet/way-back.ts';
+import { describeClaim } from '../../tables/claims.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
 import { listClaims, type ShownClaim } from '../claims.ts';
 import { explainHypervisor } from './explain-state.ts';
@@ -63,7 +63,7 @@ export async function whyHypervisor(
   if (claim === undefined) return withComingRestarts(explanation, status, view);
   // The state is another one if something more urgent than the claim is the matter.
   if (status.state === 'claimed') return { ...explanation, ...toClaimNote(claim), isCurrent: true };
-  const text = `${quoteReason(`${claim.by} has claimed this hypervisor`, claim.reason)}.`;
+  const text = reportText`It is ${describeClaim(claim)}.`;
   return withSection(explanation, { key: 'claim', text }, view.zone);
 }
 

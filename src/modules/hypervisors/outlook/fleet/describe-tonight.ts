@@ -1,7 +1,7 @@
 /** Puts tonight's plan into words. */
 
 import { formatList } from '../../../../common/format.ts';
-import type { Present } from '../../../../common/time/instant.ts';
+import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import { localDay } from '../../../../common/time/local-time.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { isDaytime, nightOf } from '../../tables/nights.ts';
@@ -26,7 +26,7 @@ export function labelTonight(plan: TonightsPlan, { now, zone }: Present): 'Tonig
 export function describeTonight(
   plan: TonightsPlan,
   isDryRun: boolean,
-  isAnnounced = false,
+  { isAnnounced = false, lacksDaemon = false } = {},
 ): ReportText | undefined {
   if (plan.kind === 'none') return undefined;
   if (plan.kind === 'needs-somebody') return 'No hypervisor can be rebooted until somebody acts.';
@@ -43,19 +43,35 @@ export function describeTonight(
     ? 'would be restarted'
     : `will be restarted${isAnnounced ? ', as announced' : ''}`;
   return joinSentences([
-    describeReboots(plan, isOnlyDryRun),
+    start === undefined
+      ? describeOpenRun(plan, lacksDaemon)
+      : describeNextRun({ ...plan, start }, isOnlyDryRun),
     servers.length === 0 ? '' : `${formatList(servers, NAMES_SHOWN)} ${restarted}.`,
     undated.length === 0 ? '' : `There is no date yet for ${formatList(undated, NAMES_SHOWN)}.`,
   ]);
 }
 
-function describeReboots({ start, hypervisors, undated }: PlannedRun, isDryRun: boolean): ReportText {
-  const names = formatList(
+function formatNames(hypervisors: PlannedRun['hypervisors']): string {
+  return formatList(
     hypervisors.map(({ name }) => name),
     NAMES_SHOWN,
   );
+}
+
+/** Without a daemon, the run may have been interrupted, or a terminal may be executing it. */
+function describeOpenRun({ hypervisors }: PlannedRun, lacksDaemon: boolean): string {
+  const [state, rest] = lacksDaemon
+    ? ['A run is unfinished', 'has yet to']
+    : ['Nightshift is working', 'should'];
+  return hypervisors.length === 0 ? `${state}.` : `${state}, and ${rest} reboot ${formatNames(hypervisors)}.`;
+}
+
+function describeNextRun(
+  { start, hypervisors, undated }: PlannedRun & { readonly start: EpochMs },
+  isDryRun: boolean,
+): ReportText {
+  const names = formatNames(hypervisors);
   const hasReboots = hypervisors.length > 0;
-  if (start === undefined) return `Nightshift is working${hasReboots ? `, and should reboot ${names}` : ''}.`;
   const at = { at: start };
   if (isDryRun)
     return reportText`The next run starts on ${at}, but only as a dry run.${hasReboots ? ` It would reboot ${names}.` : ''}`;

@@ -22,7 +22,9 @@ const KNOWN_TO_OPERATORS = new Set([
 const MAX_NAMED = 3;
 
 /** These labels cannot follow "is", so they have words of their own. */
-const VERB_PHRASES: Partial<Record<HypervisorStatus['label'], readonly [one: string, many: string]>> = {
+const VERB_PHRASES: Partial<
+  Record<HypervisorStatus['label'] | 'claimed', readonly [one: string, many: string]>
+> = {
   failed: ['has failed', 'have failed'],
   unknown: ['is in an unknown state', 'are in an unknown state'],
   'needs-update': ['needs an update', 'need an update'],
@@ -118,12 +120,13 @@ function listExceptions(hypervisors: readonly HypervisorStatus[]): HypervisorSta
 }
 
 function describeByLabel(hypervisors: readonly HypervisorStatus[]): string {
-  return Array.from(Map.groupBy(hypervisors, displayedLabel), ([label, alike]) => {
+  const byLabel = Map.groupBy(hypervisors, (host) =>
+    host.state === 'claimed' ? host.state : displayedLabel(host),
+  );
+  return Array.from(byLabel, ([label, alike]) => {
     const names = alike.map(({ name }) => name);
-    const [singular, plural] = VERB_PHRASES[label] ?? [
-      `is ${stateName({ label })}`,
-      `are ${stateName({ label })}`,
-    ];
+    const state = label === 'claimed' ? label : stateName({ label });
+    const [singular, plural] = VERB_PHRASES[label] ?? [`is ${state}`, `are ${state}`];
     return `${formatList(names, MAX_NAMED)} ${names.length === 1 ? singular : plural}.`;
   }).join(' ');
 }

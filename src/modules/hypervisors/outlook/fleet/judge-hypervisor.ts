@@ -4,12 +4,14 @@ import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import { toIso } from '../../../../common/time/instant.ts';
+import { formatText } from '../../../../core/reports/text.ts';
 import { type Reason, SERVERS_DOWN } from '../../names/reason.ts';
 import { formatRoles } from '../../names/roles.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { explainOutcome, explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
 import { listClearedKernels } from '../../tables/bad-kernels.ts';
+import { describeClaim } from '../../tables/claims.ts';
 import {
   describeDisabled,
   isLossReason,
@@ -202,7 +204,8 @@ function labelState(
   facts: StoredFacts,
 ): ExplainedLabel {
   if (facts.maintenance !== undefined) return labelMaintenance(facts.maintenance);
-  if (state === 'claimed') return { label: 'skipped', why: `claimed by ${why}` };
+  if (state === 'claimed')
+    return { label: 'skipped', why: formatText(describeClaim(facts.claim!), facts.site.zone) };
   if (state === 'disabled' && isLeftDisabled(facts)) return { label: 'failed', why };
   // A hypervisor that Nightshift itself has disabled until its turn keeps the label of its obstacle.
   const isReserved = state === 'disabled' && facts.isReserved;

@@ -1,14 +1,20 @@
 /** The items under "Needs attention" for machines that stay unpatched until an operator removes an obstacle. */
 
 import { formatList } from '../../../../common/format.ts';
-import { type EpochMs, type Present, toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { joinSentences } from '../../../../core/reports/text.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
-import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
+import {
+  isOnlyWaiting,
+  judgeDeadline,
+  lackOnlyCorrectedKernel,
+} from '../../outlook/deadlines/deadline-outlook.ts';
+import { isWaitingForOthers, mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
+import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
 import {
   briefItem,
   causeItem,
@@ -22,11 +28,23 @@ import {
 } from '../../outlook/fleet/obstructed.ts';
 import { manualOnObstacle } from '../obstacle-manual.ts';
 
+/** Whether hypervisors that could otherwise wait for others will miss a deadline unless somebody acts, as mails then say. */
+export function endangersDeadline(group: Obstructed, { dueMachines, now }: FleetView): boolean {
+  if (!needsSomebody(group) || !isWaitingForOthers(group, now)) return false;
+  const due = dueMachines.filter(({ name }) => group.names.includes(name));
+  const outlook = judgeDeadline(due, now);
+  if (outlook === undefined || outlook.atRisk.length === 0) return false;
+  return !isOnlyWaiting(outlook) && !lackOnlyCorrectedKernel(outlook.atRisk);
+}
+
 export function obstructedHypervisorNeeds(
   hypervisors: readonly HypervisorStatus[],
-  { now }: Present,
+  view: FleetView,
 ): OperatorNeed[] {
-  const urgent = groupObstructed(hypervisors).filter((group) => mustOperatorsAct(group, now));
+  const { now } = view;
+  const urgent = groupObstructed(hypervisors).filter(
+    (group) => mustOperatorsAct(group, now) || endangersDeadline(group, view),
+  );
   const needs = new Map(urgent.map((group) => [group, obstructedNeed(group, now)]));
   const { common, others } = findCommonCauses(urgent);
   const summaries = common.map((cause) => ({

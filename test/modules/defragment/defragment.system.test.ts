@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { pickIndex, randomFrom } from '../../../src/common/random.ts';
 import { planDefragmentation } from '../../../src/modules/defragment/defragment.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../../../src/modules/defragment/defragment-plan.ts';
+import { withoutRoomOn, withSoftGroupsApart } from '../../../src/modules/defragment/fleet-snapshot.ts';
 import { checkPlan } from '../../../src/modules/defragment/plan-check.ts';
 import { loadSolver } from '../../../src/modules/defragment/planner/solver/highs.ts';
 import type { FleetFile } from '../../../src/modules/openstack/fleet/fleet-file.ts';
@@ -138,28 +139,28 @@ describe('planDefragmentation', () => {
       'has a server that needs a trait which no other hypervisor has',
       { traits: ['X'] },
       { requiredTraits: ['X'] },
-      'no other hypervisor in use can take its 1 server',
+      'no other hypervisor in use can take its server',
       'the server is not allowed on any other hypervisor',
     ],
     [
       'has a server bound to its zone',
       { az: 'az1' },
       { az: 'az1' },
-      'no other hypervisor in use can take its 1 server',
+      'no other hypervisor in use can take its server',
       'the server is not allowed on any other hypervisor',
     ],
     [
       'is alone in its Nova cell',
       { cell: 'c2' },
       {},
-      'no other hypervisor in use can take its 1 server',
+      'no other hypervisor in use can take its server',
       'the server is not allowed on any other hypervisor',
     ],
     [
       'has a newer CPU',
       { cpu: ['HW_CPU_X86_AVX512F'] },
       {},
-      'no other hypervisor in use can take its 1 server',
+      'no other hypervisor in use can take its server',
       'the server is not allowed on any other hypervisor',
     ],
   ])('does not empty a hypervisor that %s', (_, hypervisorMore, serverMore, why, serverWhy) => {
@@ -239,6 +240,14 @@ describe('planDefragmentation', () => {
     ])('does not fill a large empty hypervisor if %s', (_, vcpus, policy) => {
       expect(planOf(withLarge(vcpus), policy)).toMatchObject({ emptyAfter: 1, moves: 0 });
     });
+  });
+
+  it('says why an empty hypervisor is no target', () => {
+    const plan = planOf(fleetOf([hypervisor('hv0'), hypervisor('hv1')], [server('a', 'hv0', 1)]));
+
+    expect(whyOf(plan, 'hv0')).toBe(
+      'no other hypervisor in use can take its server, and filling an empty one instead would gain nothing',
+    );
   });
 
   it('gives anti-affinity as the reason, not lack of room, when anti-affinity keeps a server from moving', () => {
@@ -401,6 +410,27 @@ describe('planDefragmentation on any fleet', () => {
     );
   });
 
+  it('with the preferences of a campaign, moves no server to a closed hypervisor or to a member of its soft group', () => {
+    fc.assert(
+      fc.property(fleets, (fleet) => {
+        const members = fleet.servers.filter((_, i) => i % 4 === 0).map(({ id }) => id);
+        const group = { id: 'soft', policy: 'soft-anti-affinity', maxPerHost: 1, members } as const;
+        const file = withoutRoomOn(withSoftGroupsApart({ ...fleet, groups: [group] }, 1), ['hv0', 'hv1']);
+
+        const plan = planOf(file);
+
+        expect(checkPlan(file, plan).violations).toEqual([]);
+        const end = after(fleet, plan).servers.filter(({ id }) => members.includes(id));
+        for (const { server, to } of plan.waves.flat()) {
+          expect(['hv0', 'hv1']).not.toContain(to);
+          const home = end.find(({ id }) => id === server)?.hypervisor;
+          expect(end.filter(({ hypervisor }) => hypervisor === home).length).toBeLessThanOrEqual(1);
+        }
+      }),
+      runs,
+    );
+  });
+
   it('correctly counts the servers that do not fit on any other hypervisor in use', () => {
     fc.assert(
       fc.property(fleets, (fleet) => {
@@ -411,7 +441,8 @@ describe('planDefragmentation on any fleet', () => {
           const why = whyOf(plan, name) ?? '';
           if (!/in use|there is room/.test(why)) continue;
           const stuck = end.servers.filter((one) => one.hypervisor === name && !movable.has(one.id));
-          expect(Number(/can take (?:its )?(\d+)/.exec(why)?.[1] ?? 0), why).toBe(stuck.length);
+          const counted = why.replace('can take its server', 'can take 1');
+          expect(Number(/can take (?:any of its )?(\d+)/.exec(counted)?.[1] ?? 0), why).toBe(stuck.length);
         }
       }),
       { numRuns: 200 },

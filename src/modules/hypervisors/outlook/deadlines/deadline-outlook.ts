@@ -43,6 +43,8 @@ export interface DeadlineOutlook {
   readonly atRisk: readonly DueMachine[];
   /** The machines at risk that miss `deadline` itself, and not a later due date. */
   readonly missingDeadline: readonly DueMachine[];
+  /** The machines that have missed any due date. */
+  readonly overdue: readonly DueMachine[];
   /** The machines whose owners still have time. They are not at risk. */
   readonly awaitingOwners: readonly DueMachine[];
 }
@@ -79,6 +81,7 @@ export function judgeDeadline(machines: readonly DueMachine[], now: EpochMs): De
     deadline,
     atRisk: withoutDuplicates(atRisk),
     missingDeadline: withoutDuplicates(missingDeadline),
+    overdue: withoutDuplicates(byKind[Outlook.overdue] ?? []),
     awaitingOwners: byKind[Outlook.awaitsOwners] ?? [],
   };
 }
@@ -113,13 +116,17 @@ export function isOnlyUnconfirmed({ atRisk }: DeadlineOutlook): boolean {
 
 /** `date` is the deadline as the reader should see it. */
 export function describeOutlook(outlook: DeadlineOutlook, date: string): string {
+  return [describeVerdict(outlook, date), ...describeOthersAtRisk([outlook])].join(' ');
+}
+
+function describeVerdict(outlook: DeadlineOutlook, date: string): string {
   if (isOnlyUnconfirmed(outlook))
     return `The last successful check of ${nameMachines(outlook.atRisk)} found the fix, but is too old to count.`;
   switch (outlook.kind) {
     case Outlook.overdue:
-      return `The deadline of ${date} has passed for ${nameMachines(outlook.missingDeadline)}.`;
+      return describePassed(outlook, date);
     case Outlook.late:
-      return describeMiss(outlook, date);
+      return `The deadline of ${date} will be missed for ${nameMachines(outlook.missingDeadline)}.`;
     case Outlook.needsSomebody:
       return describeCondition(outlook.missingDeadline, date);
     case Outlook.awaitsOwners:
@@ -142,24 +149,40 @@ export function describeDeadline(
   if (outlook === undefined) return '';
   if (outlook.kind === Outlook.onTrack) return describeOnTrack(machines, present, subject);
   const day = (time: EpochMs): string => formatDay(time, zone, now);
-  const sentences = [describeOutlook(outlook, day(outlook.deadline))];
+  const sentences =
+    outlook.atRisk.length > 0
+      ? describeDangers(machines, present)
+      : [describeVerdict(outlook, day(outlook.deadline))];
   const earliestUndated = Math.min(
     ...machines.filter(({ estimate }) => estimate.kind === 'no-forecast').map(({ dueAt }) => dueAt),
   );
   if (earliestUndated < outlook.deadline && day(earliestUndated) !== day(outlook.deadline))
     sentences.push(`There is no forecast yet for the earlier deadline of ${day(earliestUndated)}.`);
   const next = judgeNextDeadline(machines, present);
-  if (next !== undefined) sentences.push(describeOutlook(next, day(next.deadline)));
+  if (next?.atRisk.length === 0) sentences.push(describeVerdict(next, day(next.deadline)));
   return [...sentences, ...describeFinish(machines, present)].join(' ');
 }
 
-/** One sentence for each deadline that has passed or is at risk. */
+/** Accounts for every machine at risk, in a sentence each for the worst deadline, the next one, and all others. */
 export function describeDangers(machines: readonly DueMachine[], present: Present): string[] {
-  return [judgeDeadline(machines, present.now), judgeNextDeadline(machines, present)].flatMap((outlook) =>
-    outlook?.atRisk.length
-      ? describeOutlook(outlook, formatDay(outlook.deadline, present.zone, present.now))
-      : [],
+  const { now, zone } = present;
+  const outlooks = [judgeDeadline(machines, now), judgeNextDeadline(machines, present)].flatMap((outlook) =>
+    outlook?.atRisk.length ? outlook : [],
   );
+  return [
+    ...outlooks.map((outlook) => describeVerdict(outlook, formatDay(outlook.deadline, zone, now))),
+    ...describeOthersAtRisk(outlooks),
+  ];
+}
+
+/** The machines at risk that the verdicts on these outlooks leave out. The worst outlook comes first. */
+function describeOthersAtRisk(outlooks: readonly DeadlineOutlook[]): string[] {
+  const told = outlooks.flatMap((outlook) =>
+    isOnlyUnconfirmed(outlook) ? outlook.atRisk : [...outlook.missingDeadline, ...outlook.overdue],
+  );
+  const others = except(outlooks[0]?.atRisk ?? [], told);
+  if (others.length === 0) return [];
+  return [`${nameOthers(others)} ${others.every(isExpectedLate) ? 'will' : 'may'} miss another deadline.`];
 }
 
 /** The last machine can be done after the first deadline, if its own is later. */
@@ -222,12 +245,10 @@ export function isOnlyWaiting({ kind, atRisk }: DeadlineOutlook): boolean {
   );
 }
 
-function describeMiss({ atRisk, missingDeadline }: DeadlineOutlook, date: string): string {
-  const names = missingDeadline.map(({ name }) => name);
-  const verdict = `The deadline of ${date} will be missed for ${nameMachines(missingDeadline)}.`;
-  const others = atRisk.filter(({ name }) => !names.includes(name));
-  if (others.length === 0) return verdict;
-  return `${verdict} ${countMachines(others)} ${others.every(isExpectedLate) ? 'will' : 'may'} miss a later one.`;
+function describePassed({ missingDeadline, overdue }: DeadlineOutlook, date: string): string {
+  const passed = `The deadline of ${date} has passed for ${nameMachines(missingDeadline)}`;
+  const others = except(overdue, missingDeadline);
+  return others.length === 0 ? `${passed}.` : `${passed}, and a later one for ${nameOthers(others)}.`;
 }
 
 /** Names a few machines, and counts many. */
@@ -235,6 +256,15 @@ function nameMachines(machines: readonly DueMachine[]): string {
   return machines.length <= MAX_NAMED
     ? formatList(machines.map(({ name }) => name))
     : countMachines(machines);
+}
+
+function nameOthers(machines: readonly DueMachine[]): string {
+  return machines.length <= MAX_NAMED ? nameMachines(machines) : `${machines.length} more`;
+}
+
+function except(machines: readonly DueMachine[], excluded: readonly DueMachine[]): DueMachine[] {
+  const names = new Set(excluded.map(({ name }) => name));
+  return machines.filter(({ name }) => !names.has(name));
 }
 
 function withoutDuplicates(machines: readonly DueMachine[]): DueMachine[] {

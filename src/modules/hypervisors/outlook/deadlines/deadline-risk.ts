@@ -47,7 +47,7 @@ export function assessRisk(
   };
 }
 
-/** As certain as the sentences of `describeOutlook`, which follow it in the mail. */
+/** As certain as the sentences of `describeDangers`, which follow it in the mail. */
 function describeRisks(risks: readonly DeadlineOutlook[], is: string, { now, zone }: Present): string {
   if (risks.every(isOnlyUnconfirmed)) return `${is} no longer confirmed`;
   const coming = risks.filter(({ kind }) => kind !== 'overdue');

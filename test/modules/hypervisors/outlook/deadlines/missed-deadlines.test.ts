@@ -9,6 +9,7 @@ import {
   warningSections,
 } from '../../../../../src/modules/hypervisors/outlook/deadlines/deadline-news.ts';
 import {
+  describeDangers,
   describeDeadline,
   earliestDueDates,
 } from '../../../../../src/modules/hypervisors/outlook/deadlines/deadline-outlook.ts';
@@ -26,9 +27,57 @@ it('names the machines that miss a deadline, apart from those with a later one',
   const later = ['gpu1', 'hv1', 'hv2'].map((name) => ({ name, dueAt: 3 * DAY_MS, estimate: NEEDS_SOMEBODY }));
 
   expect(describeDeadline([LATE, ...later], NOW)).toContain(
-    'will be missed for gpu1. 2 hypervisors may miss a later one.',
+    'will be missed for gpu1. hv1 and hv2 may miss another deadline.',
   );
 });
+
+it.for([
+  [
+    'none has passed',
+    { now: 0, days: [1, 3, 5, 6] },
+    [
+      'The deadline of Fri 2 Jan will be missed for hv1 unless somebody acts.',
+      'The deadline of Sun 4 Jan will be missed for hv2 unless somebody acts.',
+      'hv3 and hv4 may miss another deadline.',
+    ],
+  ],
+  [
+    'two have passed',
+    { now: 4, days: [1, 3, 5, 6] },
+    [
+      'The deadline of Fri 2 Jan has passed for hv1, and a later one for hv2.',
+      'The deadline of Tue 6 Jan will be missed for hv3 unless somebody acts.',
+      'hv4 may miss another deadline.',
+    ],
+  ],
+  [
+    'two are on one day',
+    { now: 1.25, days: [1, 1.5] },
+    ['The deadline of Fri 2 Jan has passed for hv1.', 'hv2 may miss another deadline.'],
+  ],
+  [
+    'there are too many to name',
+    { now: 4, days: [1, 2, 2, 3, 3, 5, 6, 6, 7, 8] },
+    [
+      'The deadline of Fri 2 Jan has passed for hv1, and a later one for 4 more.',
+      'The deadline of Tue 6 Jan will be missed for hv6 unless somebody acts.',
+      '4 more may miss another deadline.',
+    ],
+  ],
+] as const)(
+  'accounts for each blocked machine with its own deadline, if %s',
+  ([, { now, days }, dangers]) => {
+    const machines = days.map((day, i) => ({
+      name: `hv${i + 1}`,
+      dueAt: day * DAY_MS,
+      estimate: NEEDS_SOMEBODY,
+    }));
+    const present = { now: now * DAY_MS, zone: 'UTC' };
+
+    expect(describeDangers(machines, present)).toEqual(dangers);
+    expect(describeDeadline(machines, present)).toBe(dangers.join(' '));
+  },
+);
 
 it('counts a machine with two deadlines once', () => {
   expect(describeDeadline([LATE, { ...LATE, dueAt: 9 * DAY_MS }], NOW)).toContain(

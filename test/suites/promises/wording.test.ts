@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ROOT } from '../../support/source-fingerprint.js';
-import { ADMISSIONS, ADVICE, CLAIMS } from './wording.ts';
+import { ADMISSIONS, ADVICE, CLAIMS, readPage } from './wording.ts';
 
 const COMMENT = /\/\*\*.*?\*\/|^ *\/\/ [^\n]*/gms;
 
@@ -13,6 +13,16 @@ const sources = globSync('src/{core,modules}/**/*.ts', { cwd: ROOT }).map((file)
 
 it.for(Object.entries({ ...ADVICE, ...ADMISSIONS }))('the source has the sentence %s', ([, pattern]) => {
   expect(sources.some((source) => source.search(pattern) >= 0)).toBe(true);
+});
+
+it.each([
+  ['Running again', 'running'],
+  ['Started again', 'running'],
+  ['Started, but seems not to have booted', 'running'],
+  ['May not be working after our maintenance', 'other'],
+])('reads the heading "%s" as news of the kind %s', (heading, kind) => {
+  expect(sources.some((source) => source.includes(`'${heading}'`))).toBe(true);
+  expect(readPage(`<h2>${heading}</h2>vm-1</section>`, 0)).toMatchObject([{ server: 'vm-1', kind }]);
 });
 
 it.each([

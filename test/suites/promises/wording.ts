@@ -84,7 +84,7 @@ const HEADINGS = [
   ['restart', /^(?:Possible r|R)estart (?:after|on|postponed until)/],
   ['question', /^Please tell us/],
   ['withdrawn', /^Restart (?:postponed|called off)/],
-  ['running', /^(?:Running|Started) again/],
+  ['running', /^(?:Running|Started) again|^Started, but seems not to have booted/],
   ['down', /^(?:Still down|Not running|Down for)/],
   ['silent', /^We cannot reach its machine/],
   ['reachable', /^We can reach its machine again/],

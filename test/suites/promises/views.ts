@@ -15,6 +15,7 @@ export interface EvidenceRow {
   readonly state: string;
   readonly package?: string;
   readonly version?: string;
+  readonly due?: string;
   readonly runningSince?: string;
 }
 

@@ -13,6 +13,7 @@ export const CLAIMS = {
   shouldBeMet:
     /(?:in time for the deadline of|should be met; the next is|deadline of(?= \w{3} \d+ \w{3} should be met)) \w{3} (\d+ \w{3})/g,
   deadlinePassed: /deadline of \w{3} \d+ \w{3} has passed/,
+  missedByMany: /deadline of \w{3} (\d+ \w{3}) (?:will be missed|has passed) for (\d+) /g,
   shouldBeDone: /should be done by \w{3} (\d+ \w{3})/g,
   hostOfServer: /(\S+) should be rebooted by \w{3} (\d+ \w{3})(?: \d{4})? (\d\d:\d\d)/,
   firstRestart: /restarted, starting on \w{3} (\d+ \w{3})/g,

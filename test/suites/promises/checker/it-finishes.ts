@@ -109,7 +109,9 @@ export const IT_FINISHES: Checks = {
       const at = Date.parse(since);
       if (state === 'open')
         yield {
-          isKept: listFailures(site, at - FAILURE_COUNTS_FOR_MS, at).length > 0,
+          isKept:
+            [...listFailures(site, at - FAILURE_COUNTS_FOR_MS, at), ...listWithdrawals(site, name, at)]
+              .length > 0,
           fault: `nothing has failed, but the breaker "${name}" opened on ${stamp(at)}: ${why}`,
         };
     }
@@ -126,7 +128,11 @@ export const IT_FINISHES: Checks = {
       const from = calmAt - FAILURE_COUNTS_FOR_MS;
       const machine = machineIn(subject);
       // Operators who are offered two ways take both at once.
-      const excuse = [...listFailures(site, from, at), ...site.history.during(INTERRUPTIONS, from, at)]
+      const excuse = [
+        ...listFailures(site, from, at),
+        ...site.history.during(INTERRUPTIONS, from, at),
+        ...listWithdrawals(site, subject, at),
+      ]
         .filter((cause) => machine === undefined || (machineIn(cause.subject) ?? machine) === machine)
         .map((cause) => `${cause.what} ${cause.subject} ${cause.from}: ${machine ?? subject}`)
         .find((key) => (usedAt.get(key) ?? at) === at);
@@ -168,6 +174,18 @@ function isDisabledSinceCrash(site: Site, name: string | undefined, at: number):
     .filter((one) => one.hypervisor === name && one.at < at)
     .slice(-2);
   return crash?.what === 'crashed' && cordon?.what === 'cordoned' && cordon.at - crash.at < NOTICED_WITHIN_MS;
+}
+
+/** The withdrawal of an installed kernel stops only that kernel, however long a stale mirror has hidden it. */
+function listWithdrawals(
+  { history, machines }: Site,
+  breaker: string | undefined,
+  until: number,
+): Occurrence[] {
+  const installed = machines().flatMap(({ kernels, boot }) => [boot.kernel, ...kernels]);
+  return history
+    .during(['kernel withdrawn'], 0, until)
+    .filter(({ subject = '' }) => breaker === `kernel ${subject}` && installed.includes(subject));
 }
 
 /** What can have failed work in this period, and the deaths in it of what Nightshift had touched. */

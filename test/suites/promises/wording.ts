@@ -13,6 +13,7 @@ export const CLAIMS = {
   shouldBeMet:
     /(?:in time for the deadline of|should be met; the next is|deadline of(?= \w{3} \d+ \w{3} should be met)) \w{3} (\d+ \w{3})/g,
   deadlinePassed: /deadline of \w{3} \d+ \w{3} has passed/,
+  missedByMany: /deadline of \w{3} (\d+ \w{3}) (?:will be missed|has passed) for (\d+) /g,
   shouldBeDone: /should be done by \w{3} (\d+ \w{3})/g,
   hostOfServer: /(\S+) should be rebooted by \w{3} (\d+ \w{3})(?: \d{4})? (\d\d:\d\d)/,
   firstRestart: /restarted, starting on \w{3} (\d+ \w{3})/g,
@@ -84,7 +85,7 @@ const HEADINGS = [
   ['restart', /^(?:Possible r|R)estart (?:after|on|postponed until)/],
   ['question', /^Please tell us/],
   ['withdrawn', /^Restart (?:postponed|called off)/],
-  ['running', /^(?:Running|Started) again/],
+  ['running', /^(?:Running|Started) again|^Started, but seems not to have booted/],
   ['down', /^(?:Still down|Not running|Down for)/],
   ['silent', /^We cannot reach its machine/],
   ['reachable', /^We can reach its machine again/],

@@ -103,11 +103,14 @@ export const IT_FINISHES: Checks = {
       };
   },
 
-  *'a breaker is open only after a failure, or while a host is silent'({ site, views, now }) {
+  *'a breaker is open only after a failure, or while a host or Nova is silent'({ site, views, now }) {
     if (site.history.during(SILENCES, now - NOTICED_WITHIN_MS, now).length > 0) return;
+    const outages = site.history.during(['Nova away'], now - NOTICED_WITHIN_MS, now);
     for (const { name, state, since, why } of views?.breakers ?? []) {
       const at = Date.parse(since);
-      if (state === 'open')
+      // Rebooted hosts cannot be enabled without Nova, so they count for `maxFailed`. They accuse no update.
+      const waitsForNova = name === 'reboot-hypervisors' && outages.some(({ from }) => from <= at);
+      if (state === 'open' && !waitsForNova)
         yield {
           isKept:
             [...listFailures(site, at - FAILURE_COUNTS_FOR_MS, at), ...listWithdrawals(site, name, at)]

@@ -56,7 +56,7 @@ export const campaignSettings = {
         .number()
         .positive()
         .max(100)
-        .optional()
+        .default(5)
         .describe(
           'The share of failed reboots on one kind of hardware that counts as bad luck, and stops only those hosts. Unless you set them, maxFailed is then 1 % of the fleet and at least 2, and failures is four times that',
         ),

@@ -34,10 +34,10 @@ const Command = siteCommand().extend({
 
 export const healthCheckSettings = z
   .strictObject({
-    errorServers: Count.default(0).describe(
+    errorServers: Count.default(2).describe(
       'How many more servers may be in the ERROR state than at the start of the run. `false` turns the check off',
     ),
-    services: Count.default(0).describe(
+    services: Count.default(4).describe(
       'How many more Nova services and Neutron agents may be down than at the start of the run. `false` turns the check off',
     ),
     apiSeconds: z

@@ -50,9 +50,11 @@ export const ownerSettings = {
       path: ['reminderDays'],
       message: 'must be less than deadlineDays, or the reminder would come before the question',
     })
-    .optional()
+    .or(z.literal(false))
+    .prefault({})
+    .transform((rules) => rules || undefined)
     .describe(
-      'Settings for notifying server owners and asking them to agree to restarts. Without this option, owners get no mail and there is no notice period',
+      'Settings for notifying server owners and asking them to agree to restarts. With `false`, owners get no mail and there is no notice period',
     ),
 };
 

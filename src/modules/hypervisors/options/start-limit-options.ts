@@ -45,14 +45,14 @@ export const startLimitSettings = {
   rings: z
     .array(Ring)
     .refine((rings) => rings.filter(isRingOfKinds).length <= 1, 'can have only one ring with perKind')
-    .default([])
+    .default(() => [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 10 }, 'all' as const])
     .describe(
-      'The rollout rings, which say which hypervisors get an update first, such as [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 10 }, all]. Without rings, any hypervisor can be first',
+      'The rollout rings, which say which hypervisors get an update first. With [], any hypervisor can be first',
     ),
   ringDays: z
     .number()
     .nonnegative()
-    .default(1)
+    .default(0.9)
     .describe(
       'How many days the hypervisors of a rollout ring must run an update without problems before the next ring is rebooted',
     ),

@@ -27,7 +27,6 @@ export function parseStopRules(written: Written, hypervisors: number): StopRules
 
 /** The limits that would grow with the fleet if the site had not written them. */
 export function listFixedLimits({ maxFailed, breaker }: Written): string[] {
-  if (!isMapping(breaker) || breaker.percent === undefined) return [];
-  const limits = Object.entries({ maxFailed, 'breaker.failures': breaker.failures });
+  const limits = Object.entries({ maxFailed, 'breaker.failures': isMapping(breaker) ? breaker.failures : undefined });
   return limits.flatMap(([name, value]) => (value === undefined ? [] : name));
 }

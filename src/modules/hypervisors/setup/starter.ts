@@ -67,15 +67,9 @@ jobs:
       install: all   # every update; hold the container engine, Ceph and Open vSwitch on the hosts
       removeOldKernels: true   # or apt fills /boot; the running and the previous kernel stay
       limit: 1000   # as many as fit into the window
-      # Two hosts go first, then two of each kind, then a wave of ten.
-      rings: [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 10 }, all]
-      ringDays: 0.9   # each ring follows in the next night
       makeRoom: 10   # other servers that may move so that a drain has room
       maxWaiting: 4   # hypervisors that may wait for their servers at once
       allow: { locked: true }   # locked servers are live-migrated, and stay locked
-      breaker: { percent: 5 }   # so many failed reboots among like hosts are bad luck
-      # Harm to moved servers ends a night, but one unrelated dead host does not.
-      gate: { errorServers: false, services: 4 }
       #monitor: { on: net1 }   # a host that pings servers as they move
     # Runs the job on these nights. Once it is armed, it reboots unattended.
     #schedule: "30 22 * * mon-thu"

@@ -95,7 +95,8 @@ export class Cron {
     const after = (await this.#isCursorFromWrongClock(job, cursorMs, now))
       ? new Date(now.getTime() - LATE_MS)
       : new Date(Math.max(cursorMs, now.getTime() - LONGEST_OUTAGE_MS));
-    const plan = tryToEvaluate(() => planTick(job, { after, now }));
+    const ruleSince = job.window && (await this.#trackRule(job, now));
+    const plan = tryToEvaluate(() => planTick(job, { after, now, ruleSince }));
     if (!plan.ok) return this.#reportFault({ job: job.job, why: plan.why }, { ledger, cursor });
     const planned = plan.value;
     const outage = outageOf(planned);
@@ -117,6 +118,19 @@ export class Cron {
       });
       if (verdict === 'OK') await notify(run);
     }
+  }
+
+  /** Returns since when the schedule has had the settings that decide what a late run would do. */
+  async #trackRule(job: CronJob, now: Date): Promise<Date> {
+    const { redis, prefix } = this.#options;
+    const rules = `${prefix}:catch-up-rules`;
+    const rule = JSON.stringify([job.catchUp, job.acting, job.window]);
+    const known: { rule?: string; since: number } = JSON.parse(
+      (await redis.hget(rules, ledgerOf(job))) ?? '{}',
+    );
+    if (known.rule === rule) return new Date(known.since);
+    await redis.hset(rules, ledgerOf(job), JSON.stringify({ rule, since: now.getTime() }));
+    return now;
   }
 
   /**

@@ -15,6 +15,7 @@ import {
   type WallClock,
   wallClockAt,
 } from '../../common/time/local-time.ts';
+import { type SiteWindow, windowAt } from '../../common/time/window.ts';
 
 export interface Schedule {
   /** Five fields, or a name such as `@daily`. */
@@ -23,8 +24,10 @@ export interface Schedule {
   readonly zone: string;
   /** If a run of the job is still open: skip this instant, or queue its run until that one has ended. */
   readonly overlap: 'skip' | 'queue';
-  /** After an outage: run nothing that is late, or only the last instant that was missed. */
-  readonly catchUp: 'none' | 'last';
+  /** After an outage: run nothing that is late, the last missed instant, or that one only while its window is open. */
+  readonly catchUp: 'none' | 'last' | 'window';
+  /** The maintenance window of the job. */
+  readonly window?: SiteWindow | undefined;
 }
 
 /** The longest gap between two 29 Februaries that are Sundays, across a century without a leap day. */
@@ -107,16 +110,34 @@ export interface Due {
 /** An instant counts as late if no daemon checked the schedule for this long. */
 export const LATE_MS = 60_000;
 
+interface Tick {
+  readonly after: Date;
+  readonly now: Date;
+  /** Since when the schedule has had its present window, arming and `catchUp`. */
+  readonly ruleSince?: Date | undefined;
+}
+
 /** Decides which of the instants in (after, now] are run, and why the others are not. */
-export function planTick(schedule: Schedule, { after, now }: { after: Date; now: Date }): Due[] {
+export function planTick(schedule: Schedule, tick: Tick): Due[] {
+  const { after, now } = tick;
   const due = dueInstants(schedule, { after, upTo: now });
-  return due.map((instant, i) => {
+  const last = due.at(-1);
+  const catchesUp = last !== undefined && mayStartLate(schedule, last, tick);
+  return due.map((instant) => {
     const late = now.getTime() - instant.getTime() > LATE_MS;
-    if (!late || (i === due.length - 1 && schedule.catchUp === 'last')) return { instant };
+    if (!late || (instant === last && catchesUp)) return { instant };
     const why = 'no daemon was able to start it when it was due';
-    return {
-      instant,
-      missed: schedule.catchUp === 'last' ? `${why}; only the most recent missed run is started` : why,
-    };
+    return { instant, missed: catchesUp ? `${why}; only the most recent missed run is started` : why };
   });
+}
+
+/**
+ * Under the rule `window`, a late run may do only what it could have done on time: it was due in the present opening
+ * of the window, and under the present settings.
+ */
+function mayStartLate({ catchUp, window }: Schedule, instant: Date, { now, ruleSince = now }: Tick): boolean {
+  if (catchUp !== 'window') return catchUp === 'last';
+  if (window === undefined || instant < ruleSince) return false;
+  const { current, mayStart } = windowAt(window.times, window.zone, now);
+  return current !== undefined && mayStart && current.opensAt <= instant;
 }

@@ -31,6 +31,7 @@ import { createLog, type DaemonLog, type LogOptions } from './log.ts';
 import { redactor, textRedactor } from './redact.ts';
 import { reachRedis } from './redis-connection.ts';
 import { successfulRunsByJob } from './run-storage.ts';
+import { jobSchedule } from './scheduled-starts.ts';
 import { prepareStateDirectory } from './state-directory.ts';
 import { createDataUpgrade } from './upgrade-data.ts';
 
@@ -211,11 +212,14 @@ function publishConnection({ file, redis, stateDir, stateBelongs }: Config, log:
 }
 
 /** Scheduled jobs. A schedule counts as the `--go` of a run. */
-function schedulesOf({ jobs, dryRun, timezone }: Config): CronJob[] {
+function schedulesOf(config: Config): CronJob[] {
+  const { jobs, dryRun, timezone } = config;
   return Object.entries(jobs).flatMap(([job, settings]) => {
     const { timezone: zone = timezone, armed, overlap, catchUp } = settings;
     const { acting } = mayAct({ job, dryRun, armed, go: true });
-    return listSchedules(settings).map((schedule) => ({ ...schedule, job, zone, overlap, catchUp, acting }));
+    const { window } = jobSchedule(config, job);
+    const shared = { job, zone, overlap, catchUp, window, acting };
+    return listSchedules(settings).map((schedule) => ({ ...schedule, ...shared }));
   });
 }
 

@@ -30,7 +30,7 @@ const jobs = {
 const TOKEN = `{ name: kim, may: read, sha256: "${'0'.repeat(64)}" }`;
 
 /** Settings of a job that is not in the file. */
-const UNSET = { armed: false, overlap: 'skip', catchUp: 'none', longWaitHours: 24, options: {} };
+const UNSET = { armed: false, overlap: 'skip', catchUp: 'window', longWaitHours: 24, options: {} };
 
 let cwd: string;
 /** The folder of the configuration file, to which its paths are relative. */

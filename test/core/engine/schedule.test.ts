@@ -2,8 +2,10 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { cronFault, parseCron } from '../../../src/common/time/cron.ts';
+import { WEEKDAYS } from '../../../src/common/time/window.ts';
 import type { CronJob } from '../../../src/core/engine/cron.ts';
 import { dueInstants, nextInstants, planTick } from '../../../src/core/engine/schedule.ts';
+import { PAUSED_SCHEDULES } from '../../../src/core/engine/schedule-pauses.ts';
 import { openTestBed, type TestBed } from '../../support/engine.ts';
 import { jobOf } from './support/jobs.ts';
 
@@ -156,6 +158,50 @@ function minutesOn(zone: string, from: number, upTo: number): Minute[] {
   return minutes;
 }
 
+const NIGHTLY = {
+  job: 'try',
+  cron: '30 22 * * *',
+  zone: 'UTC',
+  overlap: 'skip',
+  catchUp: 'window',
+  window: {
+    name: 'nightly',
+    zone: 'UTC',
+    times: { open: '22:00', startBy: '04:00', backBy: '05:00', days: WEEKDAYS, except: [] },
+  },
+  options: {},
+  acting: true,
+} as const satisfies CronJob;
+
+/** `04 22:30` is that time on 4 January 2027. */
+function january(time: string): Date {
+  return new Date(`2027-01-${time.replace(' ', 'T')}Z`);
+}
+
+describe('a schedule that was missed in a maintenance window', () => {
+  const holiday = { ...NIGHTLY.window.times, except: [{ from: '2027-01-04', to: '2027-01-04' }] };
+
+  it.each<[string, Partial<CronJob>, string, string[]]>([
+    ['starts minutes later', {}, '04 22:33', ['04 22:30']],
+    ['starts after midnight', {}, '05 03:59', ['04 22:30']],
+    ['is skipped once no new work may start', {}, '05 04:00', []],
+    ['is not carried into the next night', {}, '05 22:10', []],
+    ['starts once after several nights', {}, '07 23:00', ['07 22:30']],
+    ['starts once after several times in one night', { cron: '0 * * * *' }, '05 01:30', ['05 01:00']],
+    ['is skipped if it was due before the window opened', { cron: '0 21 * * *' }, '04 22:33', []],
+    ['is skipped on a holiday', { window: { ...NIGHTLY.window, times: holiday } }, '04 22:33', []],
+    ['is skipped if the job has no window', { window: undefined }, '04 22:33', []],
+    ['is skipped with catchUp: none', { catchUp: 'none' }, '04 22:33', []],
+    ['starts outside the window with catchUp: last', { catchUp: 'last' }, '05 12:00', ['04 22:30']],
+  ])('%s', (_, changes, now, started) => {
+    const after = january('04 12:00');
+
+    const due = planTick({ ...NIGHTLY, ...changes }, { after, now: january(now), ruleSince: after });
+
+    expect(due.flatMap(({ instant, missed }) => (missed ? [] : instant))).toEqual(started.map(january));
+  });
+});
+
 describe('planTick', () => {
   const hourly = { cron: '0 * * * *', zone: 'UTC', overlap: 'skip' } as const;
 
@@ -197,6 +243,43 @@ describe('cron', () => {
     acting: true,
   });
   const jobs = { try: jobOf(async () => {}) };
+
+  it.each<[string, Partial<CronJob>, boolean]>([
+    ['the same settings', {}, true],
+    ['no record of its rule', { catchUp: 'none', window: undefined }, false],
+    ['catchUp: none', { catchUp: 'none' }, false],
+    ['no arming', { acting: false }, false],
+  ])('catches up only what was missed under the present rule: %s before', async (_, before, isStarted) => {
+    const earlier = await testBed.engine(jobs, { schedules: [{ ...NIGHTLY, ...before }] });
+    await earlier.engine.cron.tick(january('04 22:29'));
+    const { engine } = await testBed.engine(jobs, { schedules: [NIGHTLY] });
+
+    await engine.cron.tick(january('04 22:33'));
+
+    expect(await engine.cron.history()).toMatchObject([
+      isStarted ? { run: 'try~20270104T223000Z' } : { leftOut: expect.stringMatching(/^missed: /) },
+    ]);
+  });
+
+  it('does not catch up a time that fell into a pause', async () => {
+    const { engine } = await testBed.engine(jobs, { schedules: [NIGHTLY] });
+    await engine.cron.tick(january('04 22:00'));
+    const value = {
+      job: 'try',
+      by: 'kim',
+      why: 'repairs',
+      since: january('04 22:00').toISOString(),
+      until: january('04 23:00').toISOString(),
+    };
+    await engine.control.setRow(
+      { table: PAUSED_SCHEDULES, key: 'try', value },
+      { by: 'kim', why: 'repairs' },
+    );
+
+    await engine.cron.tick(january('04 23:30'));
+
+    expect(await engine.cron.history()).toMatchObject([{ leftOut: expect.stringMatching(/^paused by kim/) }]);
+  });
 
   it('skips a scheduled run while the previous run has not ended, and names that run', async () => {
     const { engine } = await testBed.engine(jobs, { schedules: [minutely('skip')] });

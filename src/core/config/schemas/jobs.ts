@@ -87,10 +87,10 @@ export function jobSchema(options: z.ZodType, windows?: readonly string[]) {
           'What to do if a scheduled run is due while the previous run has not ended: `skip` the new run, or `queue` it',
         ),
       catchUp: z
-        .enum(['none', 'last'])
-        .default('none')
+        .enum(['window', 'none', 'last'])
+        .default('window')
         .describe(
-          'What to do about scheduled runs that were missed because no daemon was able to start them: `none` skips them, and `last` starts the most recent one late',
+          'What to do about scheduled runs that were missed because no daemon was able to start them: `window` starts the most recent one if it was due in the maintenance window that is still open, `last` starts it at any time, and `none` skips them all',
         ),
       longWaitHours: Positive.default(24).describe(
         'Alert the operators once if a run has been waiting for this many hours and it is not known when the wait will end',

@@ -108,6 +108,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'kernel-held': { readonly drivers?: readonly string[] | undefined };
   /** The same for other components that a reboot puts into effect, such as QEMU. */
   readonly 'update-held': { readonly components: readonly string[] };
+  /** Campaigns install no updates at all, or the option `kernels` does not allow this `kernel`. */
+  readonly 'update-not-allowed': { readonly kernel?: string | undefined };
   /** Its updates belong to a later minor release of its distribution, to which campaigns may not upgrade it. */
   readonly 'new-release': { readonly release: string };
   /** These servers cannot leave, and will be restarted in place because its deadline is near. */

@@ -17,6 +17,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
     'updates-unknown',
     'kernel-held',
     'update-held',
+    'update-not-allowed',
     'new-release',
   ],
   'docs/jobs/reboot-hypervisors.md#will-the-deadline-be-met': ['out-of-reach'],

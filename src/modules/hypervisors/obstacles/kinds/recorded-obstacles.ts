@@ -6,7 +6,7 @@ import { describeOpenBreaker, resetCommand } from '../../../../core/breakers/bre
 import { withQuery } from '../../../../core/console/parts/links.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { ALL_REBOOTS, LIVE_MIGRATION, targetOfBreaker } from '../../names/breakers.ts';
-import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
+import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
 import { REPAIR_SERVERS } from '../describe-outcome.ts';
 import { READ_LISTS, UPGRADE_RELEASE } from '../repository-advice.ts';
@@ -130,6 +130,19 @@ export const RECORDED_OBSTACLES = {
     describe: ({ components }) =>
       `its package manager is holding an update of ${formatList(components)} back`,
     advise: () => byOperator('Remove the hold, pin, exclude or version lock.'),
+  },
+  'update-not-allowed': {
+    label: 'blocked',
+    describe: ({ kernel }) =>
+      kernel === undefined
+        ? `an update of the kernel, QEMU, libvirt or the microcode is pending, but ${CAMPAIGN_JOB} may not install updates`
+        : `kernel ${kernel} is available, but the option kernels does not allow it`,
+    advise: ({ kernel }) =>
+      byOperator(
+        kernel === undefined
+          ? 'Add `install: needed` to the options of that job, or install the update yourself.'
+          : 'Add it to that option once you have approved it.',
+      ),
   },
   'new-release': {
     label: 'blocked',

@@ -23,12 +23,13 @@ import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
 import { isUnrepaired } from '../../tables/repair-checks.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
 import { isPatched } from '../../updates/patched/patch-verdict.ts';
-import { whyNoUpdates } from '../../updates/patched/update-rules.ts';
+import { whyNotAllowed, whyNoUpdates } from '../../updates/patched/update-rules.ts';
 import {
   findRebootSinceAnswer,
   findUnpatchedSince,
   needsReboot,
 } from '../../updates/reboot-need/current-need.ts';
+import { installsUpdates } from '../standing-rule/rule-status.ts';
 import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
 import { listReasons } from './current-reasons.ts';
 import { withAdviceOnFailedMove } from './failed-move-obstacles.ts';
@@ -175,10 +176,25 @@ function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason
 /** Why campaigns cannot update a hypervisor that needs no reboot. */
 function findUpdateReasons(facts: StoredFacts): Reason[] {
   const updates = findLatestUpdates(facts);
-  const reason = updates && whyNoUpdates(updates, facts.site.rules);
+  if (updates === undefined) return [];
+  const { rules } = facts.site;
+  const reason =
+    whyNoUpdates(updates, rules) ??
+    (isCampaignArmedFor(facts) ? whyNotAllowed(updates, installsUpdates(rules)) : undefined);
   if (reason?.code === 'awaits-kernel' && isCleared(reason.facts.kernel, facts))
     return [{ code: 'kernel-cleared', facts: reason.facts }];
   return reason === undefined ? [] : [reason];
+}
+
+/** Operators count on an armed campaign to patch the hypervisor. */
+function isCampaignArmedFor({ site, seen }: StoredFacts): boolean {
+  const { armed = false, isDryRun } = site.schedules.campaign ?? {};
+  if (isDryRun || armed === false) return false;
+  return (
+    armed === true ||
+    !('aggregates' in armed) ||
+    armed.aggregates.some((name) => seen.aggregates.includes(name))
+  );
 }
 
 /** The host's answer is from before the reset. */

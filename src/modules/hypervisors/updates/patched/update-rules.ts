@@ -100,6 +100,14 @@ export function whyNoUpdates(status: UpdateStatus, rules: UpdateRules): Reason |
   );
 }
 
+/** Why the site's own options keep campaigns from installing a pending update that a reboot would put into effect. */
+export function whyNotAllowed(status: UpdateStatus, installsUpdates: boolean): Reason | undefined {
+  if (status.kind !== 'pending' || status.roles === undefined) return undefined;
+  if (!installsUpdates) return { code: 'update-not-allowed', facts: {} };
+  const { forbiddenKernel: kernel } = status;
+  return kernel === undefined ? undefined : { code: 'update-not-allowed', facts: { kernel } };
+}
+
 function findObstacleToUpdates(status: UpdateStatus, rules: UpdateRules): Reason | undefined {
   if (status.kind === 'pending' && status.pinnedKernel !== undefined)
     return {

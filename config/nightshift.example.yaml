@@ -390,7 +390,7 @@ jobs:
 #      weekend: { schedule: "30 22 * * sat", options: { limit: 30 } }
     overlap: skip
 #    timezone: Europe/Berlin
-    catchUp: none
+    catchUp: window
     longWaitHours: 24
 #    keepSuccessfulRuns: 100
     hidden: false
@@ -446,7 +446,7 @@ jobs:
 #    catchUp: last
 #    options:
 #      feed: pakiti
-#      maxOwnersPerDay: 50
+#      maxOwnersPerDay: 5000
 #      stopAt: { days: 14, mails: 20, bouncedPercent: 10, complainedPercent: 2 }
 #      doubtAt: { servers: 10, vanishedPercent: 50 }
 #      keepDays: 400

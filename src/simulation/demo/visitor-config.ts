@@ -12,7 +12,7 @@ const PROPOSED_FILE = 'proposed.json';
 const PRACTICE_FILE = 'practice.yaml';
 const HEADER = `# These settings are based on those of nightshift init, but are armed, and for every day of the week.
 # The demo has only two nights, so its rings lack the wave of ten hypervisors. With --fleet, it has no rings.
-# It adds the option owners, which restarts servers that cannot move, after a notice.
+# Its option owners allows it to restart servers that cannot move, after a notice.
 # Edit them, and run nightshift reload. The demo keeps your edits; to drop them, delete this file.
 `;
 

@@ -27,7 +27,7 @@ const PACE = {
   lookMs: 100,
   heartbeatMs: 1000,
 };
-const OPTIONS = { ...STARTER_OPTIONS, owners: undefined, pollMs: sized({ full: 1000, tiny: 100 }) };
+const OPTIONS = { ...STARTER_OPTIONS, owners: false, pollMs: sized({ full: 1000, tiny: 100 }) };
 
 export async function measureDaemonMemory(): Promise<Figure[]> {
   const servers = SERVERS_EACH * hypervisors;

@@ -7,12 +7,12 @@ import { FIRST_MORNING } from '../promises/site/start.ts';
 export interface Rings {
   /** Harm that comes this early shows while a ring waits. */
   readonly trialMs: number | undefined;
-  /** The round takes so many more nights than with the rings of `init`. */
+  /** The round takes so many more nights than with the default rings. */
   readonly moreDays: number;
   prepare(site: Site, agenda: Agenda): void;
 }
 
-export const USUAL_RINGS = 'the rings of init';
+export const USUAL_RINGS = 'the default rings';
 
 const USUAL_TRIAL_MS = 0.9 * DAY_MS;
 const RAISED_DAYS = 1.6;
@@ -23,7 +23,7 @@ export const RINGS = {
     trialMs: undefined,
     moreDays: 0,
     prepare({ options }) {
-      options.rings = undefined;
+      options.rings = [];
     },
   },
   'further rings': {

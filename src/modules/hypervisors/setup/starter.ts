@@ -64,7 +64,7 @@ jobs:
     window: nightly
     options:
       # rehearse --recommend suggests more settings.
-      install: all   # every update; hold the container engine, Ceph and Open vSwitch on the hosts
+      install: all   # every update, except those of your deployment tool's services
       removeOldKernels: true   # or apt fills /boot; the running and the previous kernel stay
       limit: 1000   # as many as fit into the window
       makeRoom: 10   # other servers that may move so that a drain has room
@@ -78,7 +78,7 @@ jobs:
   #defragment-hypervisors: { armed: false, window: nightly, schedule: "0 22 * * mon-thu" }
 
   # Mails the owners of unpatched servers.
-  #patch-compliance: { armed: false, schedule: "0 9 * * mon-fri", options: { feed: pakiti, maxOwnersPerDay: 5000, policy: { preset: recommended } } }
+  #patch-compliance: { armed: false, schedule: "0 9 * * mon-fri", options: { feed: pakiti, policy: { preset: recommended } } }
 
   # Follows ai-factory-announce, and downloads and verifies each bundle.
   #watch-announcements: { armed: false, schedule: "0 * * * *" }

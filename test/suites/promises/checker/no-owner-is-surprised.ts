@@ -13,7 +13,7 @@ const LONGEST_RESTART_MS = 45 * MINUTE_MS;
 export const NO_OWNER_IS_SURPRISED: Checks = {
   *'a server is shut down only after a notice has been delivered in time'(look) {
     const { site } = look;
-    if (site.options.owners === undefined) return;
+    if (site.options.owners === false) return;
     const all = shutdowns(site);
     for (const { at, server } of all.filter((one) => isNew(look, one.at))) {
       // A shutdown that is repeated in the same night is the same restart.
@@ -137,7 +137,7 @@ function latestStart(site: Site, { at, hypervisor }: Shutdown): number {
 
 function canBeTold(site: Site, id: string, since: number): boolean {
   const server = site.world.server(id);
-  if (server === undefined || site.options.owners === undefined) return false;
+  if (server === undefined || site.options.owners === false) return false;
   const { email } = site.ownerOf(server);
   const absences = site.history.during(['owner leaves'], 0, since + 30 * DAY_MS);
   return !absences.some(({ subject }) => subject === email);

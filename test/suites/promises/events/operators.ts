@@ -121,7 +121,7 @@ export const OPERATOR_EVENTS = {
   },
   'rings edited': {
     async begin({ options, reload }, { dice }) {
-      if (options.rings === undefined) return undefined;
+      if (options.rings?.length === 0) return undefined;
       Object.assign(options, { rings: pick(dice, RINGS), ringDays: pick(dice, [0.9, 2, 3]) });
       await reload();
       return {};

@@ -17,7 +17,7 @@ export interface JobSettings {
   options: {
     limit?: number;
     allow?: { locked?: boolean; stop?: boolean };
-    owners?: { ask?: boolean; otherwise?: string; noticeHours?: number };
+    owners?: false | { ask?: boolean; otherwise?: string; noticeHours?: number };
     projects?: Record<string, string>;
     rings?: readonly unknown[];
     self?: string;
@@ -86,8 +86,8 @@ function applyChoices(settings: Settings, choices: Choices, { ownServer, snapsho
   options.limit = choices.limit;
   options.install = choices.install;
   options.allow = { locked: choices.movesLockedServers, stop: choices.hasStopPolicies };
-  options.rings = choices.hasRings ? (choices.rings ?? [{ hypervisors: 2 }, 'all']) : undefined;
-  if (choices.owners === 'not mailed') options.owners = undefined;
+  options.rings = choices.hasRings ? (choices.rings ?? [{ hypervisors: 2 }, 'all']) : [];
+  if (choices.owners === 'not mailed') options.owners = false;
   if (choices.owners === 'asked') options.owners = { ask: true };
   const { drainsAtOnce = 2 } = choices;
   if (choices.drainsInParallel)

@@ -26,7 +26,7 @@ const GUEST_FAULTS: GuestFault[] = [
 
 const FURTHER: Ring[] = [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 1 }, { hypervisors: 2 }, 'all'];
 const RINGS = {
-  'the rings of init': {},
+  'the default rings': {},
   'no rings': { rings: [] },
   'further rings': { rings: FURTHER },
   'a trial that is made longer': { editedRingDays: 1.6 },

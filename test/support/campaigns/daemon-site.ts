@@ -184,6 +184,12 @@ export async function openDaemonSite(layout: Layout) {
       await daemon.close();
       daemon = await startDaemon();
     },
+    /** Lets time pass without a daemon. */
+    async stayDown(ms: number): Promise<void> {
+      await daemon.close();
+      world.advance(world.now + ms);
+      daemon = await startDaemon();
+    },
     /** Calls `act` once, at the nth event of this kind from now on. */
     onEvent<What extends LoggedEvent['what']>(
       what: What,

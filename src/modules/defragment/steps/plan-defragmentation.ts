@@ -6,6 +6,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { windowAt } from '../../../common/time/window.ts';
 import type { StepScope } from '../../../core/context.ts';
+import { dueInstants } from '../../../core/engine/schedule.ts';
 import { startLimitsOf } from '../../hypervisors/campaign/planning/campaign-rules.ts';
 import { checkFleet } from '../../hypervisors/campaign/planning/steps/check-fleet.ts';
 import { CAMPAIGN_JOB } from '../../hypervisors/names/jobs.ts';
@@ -130,6 +131,8 @@ async function planStep(
   const timeoutMs = 2 * ctx.options.planSeconds * 1000 + READING_MS;
   const label = 'Plan the migrations';
   return ctx.step<NightPlan>(key, { effect: 'read', timeoutMs, label }, async (scope) => {
+    // A run that began in time finishes its work, and the campaign waits for it.
+    const beganAt = key === 'plan' ? scope.now() : undefined;
     const input = await readInput(scope);
     const { snapshot, aim, until } = input;
     const { file, lateChoices } = withPreferences(ctx, input);
@@ -155,7 +158,9 @@ async function planStep(
           : [],
       ),
       stopped:
-        whyNothingMayMove(snapshot.exclusions) ?? (await whyNoCampaignFollows(ctx, scope, until)) ?? null,
+        whyNothingMayMove(snapshot.exclusions) ??
+        (await whyNoCampaignFollows(ctx, scope, { until, beganAt })) ??
+        null,
     };
   });
 }
@@ -164,16 +169,26 @@ async function planStep(
 async function whyNoCampaignFollows(
   ctx: DefragmentContext,
   scope: StepScope,
-  until: string,
+  { until, beganAt }: { readonly until: string; readonly beganAt: Date | undefined },
 ): Promise<string | undefined> {
   if (ctx.options.wanted !== 'campaign' || ctx.trigger.kind !== 'cron') return undefined;
   const { stoppedBy } = await scope.activityOf(CAMPAIGN_JOB);
   const isPaused = stoppedBy.some(
     (stop) => stop.kind === 'pause' && (stop.until === undefined || stop.until >= Date.parse(until)),
   );
-  return isPaused
-    ? `the schedule of ${CAMPAIGN_JOB} is paused, so the emptied hypervisors would not be rebooted`
+  if (isPaused)
+    return `the schedule of ${CAMPAIGN_JOB} is paused, so the emptied hypervisors would not be rebooted`;
+  return beganAt !== undefined && isOvertaken(ctx, beganAt, new Date(until))
+    ? `${CAMPAIGN_JOB} was already due when this run began, so it is too late to empty hypervisors for it`
     : undefined;
+}
+
+/** Whether the run is so late, as after an outage, that the last campaign it could prepare has already come due. */
+function isOvertaken({ trigger, scheduleOf }: DefragmentContext, now: Date, until: Date): boolean {
+  const { cron, zone } = scheduleOf?.(CAMPAIGN_JOB) ?? {};
+  if (cron === undefined || zone === undefined || trigger.instant === undefined) return false;
+  const last = dueInstants({ cron, zone }, { after: new Date(trigger.instant), upTo: until }).at(-1);
+  return last !== undefined && last <= now;
 }
 
 function clustersOf(

@@ -153,7 +153,11 @@ describe('a night in which the cloud reports something misleading or changes', (
   });
 
   it('stops after failed reboots instead of taking more hypervisors out of service', async () => {
-    const { all, run } = await night({ needs: ['hv01', 'hv02', 'hv03'], rules: [{ what: 'old kernel' }] });
+    const { all, run } = await night({
+      needs: ['hv01', 'hv02', 'hv03'],
+      rules: [{ what: 'old kernel' }],
+      options: { maxFailed: 0 },
+    });
 
     expect(all('reboot asked')).toHaveLength(1);
     expect(run.state).toBe('failed');
@@ -294,7 +298,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
 
   it('finishes the campaign although guests cannot migrate back to hypervisors that are not yet updated', async () => {
     const needs = ['hv01', 'hv02', 'hv03'];
-    const { says, world } = await night({ needs, rules: [{ what: 'one-way door' }] });
+    const { says, world } = await night({ needs, rules: [{ what: 'one-way door' }], options: { rings: [] } });
 
     expect(world.state.faults.rules[0]?.seen).toBeGreaterThan(0);
     for (const name of needs) expect(says(name)).toMatch(/^done/);
@@ -566,7 +570,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
   it('stops the campaign and names the agent if a network agent on another host dies', async () => {
     const { says, all, run } = await night({
       needs: ['hv01', 'hv02'],
-      options: { gate: { patienceMinutes: 5 } },
+      options: { gate: { services: 0, patienceMinutes: 5 } },
       prepare: (world) =>
         once(world, 'cordoned', () => stopNetworkAgent(world, networkAgents(hv(world, 'hv03'))[0]!)),
     });

@@ -9,7 +9,7 @@ const SIZE = { hypervisors: 8, servers: 40, domain: 'site.example' };
 async function night(seed: number, options: object = {}) {
   const rehearsal = await openRehearsal(REBOOT_JOBS, { ...SIZE, seed });
   try {
-    const run = await rehearsal.play('reboot-hypervisors', { limit: 8, ...options });
+    const run = await rehearsal.play('reboot-hypervisors', { limit: 8, rings: [], ...options });
     const { log, state } = rehearsal.simulator.world;
     return { run, log: [...log], state: structuredClone(state), handback: [...rehearsal.handback.keys()] };
   } finally {

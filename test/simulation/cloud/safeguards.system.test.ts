@@ -94,7 +94,7 @@ describe('a campaign with safeguards', () => {
   it('a server that is stopped for a reboot is down only while its own hypervisor is being rebooted', async () => {
     const { says, log, world } = await night({
       ...GPU_NIGHT,
-      options: { allow: { stop: true } },
+      options: { allow: { stop: true }, owners: false },
       prepare: (w) => {
         for (const { metadata } of withGpu(w)) metadata['nightshift:drain'] = 'stop';
       },
@@ -204,6 +204,7 @@ describe('a campaign with safeguards', () => {
       servers: 12,
       needs: ['hv01', 'hv02'],
       rules: [{ when: { nth: 1 }, what: 'old kernel' }],
+      options: { maxFailed: 0 },
     });
     const second = await again();
 

@@ -43,6 +43,7 @@ export async function measureCampaign(
       limit: size.hypervisors,
       maxGivenBack: size.hypervisors,
       outsideWindow: true,
+      rings: [],
       ...optionsFor(limits),
     };
     const run = await rehearsal.play('reboot-hypervisors', given);

@@ -15,7 +15,7 @@ export async function measureLateDrain(): Promise<Figure[]> {
   const bytesBeforeDrain: number[] = [];
   await countLoad({
     ...SIZE,
-    options: { limit: DRAINS },
+    options: { limit: DRAINS, rings: [] },
     async useRedis(world, connections) {
       if (world.log.filter(({ what }) => what === 'cordoned').length === bytesBeforeDrain.length) return;
       bytesBeforeDrain.push(sum(connections.map(({ stream }) => stream.bytesRead)));

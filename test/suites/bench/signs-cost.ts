@@ -33,7 +33,7 @@ export async function measureSigns(): Promise<Figure[]> {
 async function playRound(options: LoadedNight['options']) {
   const { rebooted, requests, log } = await countLoad({
     ...SIZE,
-    options: { ...options, limit: SIZE.hypervisors },
+    options: { ...options, limit: SIZE.hypervisors, rings: [] },
   });
   if (rebooted < SIZE.hypervisors) throw new Error(`The round has ended after ${rebooted} hypervisors.`);
   const began = log.find(({ what }) => what === 'cordoned')!.at;

@@ -19,7 +19,7 @@ import { type Daemon, runOf, Site } from './support/site.ts';
 import { type Seen, watch } from './support/watch.ts';
 
 const [, , HV03, HV04, HV05] = HYPERVISORS;
-const OPTIONS = { waitPollSeconds: 1 };
+const OPTIONS = { waitPollSeconds: 1, owners: { otherwise: 'wait' } };
 
 describe('a hypervisor whose server cannot be moved', () => {
   let site: Site;

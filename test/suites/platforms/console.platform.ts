@@ -149,10 +149,10 @@ async function stageNight(site: ConsoleSite): Promise<Record<string, string>> {
     reason: 'the module is not loaded here',
   });
   await site.run('patch-compliance', 'succeeded');
-  const failed = await site.run('reboot-hypervisors', 'failed', { limit: 4, maxFailed: 1 });
+  const failed = await site.run('reboot-hypervisors', 'failed', { limit: 4, maxFailed: 1, rings: [] });
   const { id: preview } = await site.api<{ id: string }>('POST', '/jobs/reboot-hypervisors/runs');
   await site.reaches(preview, 'succeeded');
-  const campaign = await site.run('reboot-hypervisors', 'waiting', { limit: 3, soakMinutes: 60 });
+  const campaign = await site.run('reboot-hypervisors', 'waiting', { limit: 3, soakMinutes: 60, rings: [] });
   const question = await site.run('restart-switch', 'waiting');
   const { owners } = await site.api<{ owners: { email: string }[] }>('GET', '/owners');
   const fleet = await site.api<{ hypervisors: { name: string }[] }>('GET', '/hypervisors');

@@ -28,7 +28,7 @@ async function openSite(seed: number) {
       limit: random() < 0.3 ? between(random, 3, 8) : 100,
       ...(random() < 0.25 && { parallel: { hypervisors: 2, servers: 2 } }),
       ...(random() < 0.2 && { budgets: [{ per: 'zone', atMost: between(random, 2, 4) }] }),
-      ...(random() < 0.15 && { rings: [{ hypervisors: 4 }, 'all'] }),
+      rings: random() < 0.15 ? [{ hypervisors: 4 }, 'all'] : [],
     },
     times: {
       open: '22:00',

@@ -78,10 +78,10 @@ function addSoftGroup(world: World): void {
 }
 
 const CAMPAIGN = 'reboot-hypervisors';
-const ALL = { limit: 100, maxWaiting: 100 };
+const ALL = { limit: 100, maxWaiting: 100, rings: [] };
 
 const CASES: Case[] = [
-  { job: CAMPAIGN, cloud: 'a tidy cloud, with the default options' },
+  { job: CAMPAIGN, cloud: 'a tidy cloud, without rings', options: { rings: [] } },
   {
     job: CAMPAIGN,
     cloud: 'a tidy cloud, with rings and budgets',

@@ -88,7 +88,7 @@ it.skipIf(!HAS_RELEASE)(
     await turn(0, 'old');
     const campaign = await site.post(0, '/jobs/reboot-hypervisors/runs', {
       go: true,
-      options: { hosts, pollMs: 500 },
+      options: { hosts, pollMs: 500, rings: [] },
     });
     await turn(1, 'new');
     for (let i = 0; i < KILLS; i += 1) await turn(chance.int(0, 1), chance.pick(['old', 'new'] as const));

@@ -48,6 +48,8 @@ export interface SiteOptions {
 
 /** The lab's hypervisors are fast. More frequent polls would only take the CPU from them. */
 const OPTIONS = { pollMs: 600, watchSeconds: 0 };
+/** These tests play one night, which has time neither for a trial nor for a notice period. */
+export const ONE_NIGHT = { rings: [], owners: false };
 
 const SHOW_EVERY_MS = 4000;
 
@@ -99,7 +101,7 @@ export class Site {
       bmc,
       jobs: {
         'drain-hypervisor': { armed: true },
-        'reboot-hypervisors': { armed: true, options: { ...OPTIONS, ...options } },
+        'reboot-hypervisors': { armed: true, options: { ...OPTIONS, ...ONE_NIGHT, ...options } },
         'defragment-hypervisors': { armed: true, options: OPTIONS },
       },
       ...sections,

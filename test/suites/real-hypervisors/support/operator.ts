@@ -9,7 +9,7 @@ import type { HypervisorStatus } from '../../../../src/modules/hypervisors/outlo
 import { type Night, runCampaign } from '../../lab/support/campaign.ts';
 import { cloud } from '../../lab/support/cloud.ts';
 import { labDir, openrc } from '../../lab/support/lab.ts';
-import { type Said, Site, type SiteOptions } from '../../lab/support/site.ts';
+import { ONE_NIGHT, type Said, Site, type SiteOptions } from '../../lab/support/site.ts';
 import { deleteGuests } from './guests.ts';
 import { ADDRESSES, asRoot, COMPUTES, eventually, type Host, MACHINE } from './hosts.ts';
 
@@ -30,7 +30,8 @@ export async function openSite(
     knownHosts: join(labDir, 'ssh/known_hosts'),
     addresses: ADDRESSES,
   };
-  const jobs = { 'drain-hypervisor': { armed: true }, 'reboot-hypervisors': { armed: true, options } };
+  const campaign = { armed: true, options: { ...ONE_NIGHT, ...options } };
+  const jobs = { 'drain-hypervisor': { armed: true }, 'reboot-hypervisors': campaign };
   const site = new Site({ sections: { ssh, jobs, ...sections }, env });
   onTestFinished(async () => {
     await site.close();

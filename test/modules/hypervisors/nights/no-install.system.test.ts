@@ -5,7 +5,7 @@ import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
 const OFFERED_KERNEL = '6.1.0-50-amd64';
 
-async function afterOneNight(armed: boolean, options: object, settings: object = {}) {
+async function afterOneNight(armed: boolean, options: object, settings = {}) {
   const campaign = { armed, schedule: '30 22 * * *', options: { pollMs: 30_000, ...options } };
   const site = await openDaemonSite({
     hosts: 3,

@@ -456,14 +456,9 @@ jobs:
 #        workingDays: [mon, tue, wed, thu, fri]
 #        holidays: [2026-12-24..2027-01-02]
 #        clockStart: firstSeen
-#        #preset: cisa-bod-26-04
-#        rules:
-#          - { match: { tags: [EGI-Critical] }, grace: 7d, clockStart: advisory, remind: daily, critical: true }
-#          - { match: { kev: true }, grace: 14d, remind: daily, critical: true }
-#          - { match: { rebootRequired: true }, grace: 5wd, remind: 2wd }
-#          - { match: { severity: [critical, high, unknown] }, grace: 14d }
-#          - { match: { pendingSecurity: true }, grace: 30d }
-#          - { match: { notReportingFor: 7d }, grace: 7d }
+#        #preset: recommended
+#        #rules:
+#        #  - { match: { kev: true, exposed: true }, grace: 2d, remind: daily, critical: true }
 #        kev: []
 #        exposure: { trustedSources: [], publicAddresses: [], blockedAddresses: [] }
 #        #waitForAutoUpdates: 3d

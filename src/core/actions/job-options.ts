@@ -16,7 +16,7 @@ export type RawOptions = Readonly<Record<string, readonly string[]>>;
 export function valuesOf(typed: RawOptions, schema: z.ZodType): Record<string, Json> {
   const { properties = {} } = jsonSchemaOf(schema);
   const entries = Object.entries(typed).map(([name, texts]): [string, Json] => {
-    const schemas = schemasOf(properties[name]);
+    const schemas = schemasAt(properties, name);
     if (texts.length === 1) return [name, valueOf(texts[0]!, schemas)];
     const items = schemas.flatMap(({ items }) => schemasOf(items));
     return [name, texts.map((text) => valueOf(text, items.length === 0 ? schemas : items))];
@@ -41,6 +41,16 @@ function schemasOf(property: unknown): readonly OptionSchema[] {
   if (typeof property !== 'object' || property === null || Array.isArray(property)) return [];
   const schema = property as OptionSchema;
   return schema.anyOf === undefined ? [schema] : schema.anyOf.flatMap(schemasOf);
+}
+
+/** As `schemasOf`, for an option or one of its fields, such as `gate.apiSeconds`. */
+function schemasAt(properties: Readonly<Record<string, unknown>>, path: string): readonly OptionSchema[] {
+  if (Object.hasOwn(properties, path)) return schemasOf(properties[path]);
+  const [name = '', ...keys] = path.split('.');
+  return keys.reduce(
+    (outer, key) => outer.flatMap((one) => schemasOf(one.properties?.[key] ?? one.additionalProperties)),
+    schemasOf(properties[name]),
+  );
 }
 
 /** Longer values stay text, because a webhook could otherwise keep the YAML parser busy for seconds. */

@@ -5,6 +5,7 @@
 
 import { type Acting, mayAct } from '../../common/dry-run.ts';
 import { formatInstant } from '../../common/format.ts';
+import { layerOptions } from '../../common/option-layers.ts';
 import { shorten } from '../../common/text/shorten.ts';
 import { parseDuration } from '../../common/time/duration.ts';
 import { parseDeadline, START_FORMATS } from '../../common/time/parse-deadline.ts';
@@ -29,7 +30,7 @@ const SECRET_WAIT_MS = 3000;
 
 export interface RunRequest {
   readonly job: string;
-  /** Override those of the configuration. */
+  /** They are put on those of the configuration, see `layerOptions`. */
   readonly options: Readonly<Record<string, Json>>;
   readonly trigger: Trigger;
   /** Whether the requester allows changes. */
@@ -50,7 +51,7 @@ export async function startRun<Clients extends object>(
   request: RunRequest,
 ): Promise<{ id: string; acting: Acting }> {
   const settings = config.jobs[request.job];
-  const options = { ...settings?.options, ...request.options };
+  const options = layerOptions(engine.jobs.get(request.job)?.job.options, settings?.options, request.options);
   if (requester !== 'local') await assertMayStart({ engine, config }, requester, request.job, options);
   const registered = findJob(engine.jobs, request.job);
   const faults = optionFaults(registered.job.options, options);

@@ -1,6 +1,8 @@
 /** Whether a run that makes changes could do its work if it were started now. The command line and the console ask here. */
+
 import { mayAct } from '../../common/dry-run.ts';
 import { formatInstant } from '../../common/format.ts';
+import { layerOptions } from '../../common/option-layers.ts';
 import { asSentence, joinClauses } from '../../common/text/sentence.ts';
 import { type SiteWindow, whyNotNow, windowAt } from '../../common/time/window.ts';
 import type { Config } from '../config/read-config.ts';
@@ -83,7 +85,7 @@ function whyBusy({ name, job, openRuns = [] }: WantedStart): string | undefined 
 function judgeWindow(config: StartSettings, wanted: WantedStart): StartVerdict {
   const { name, job, now } = wanted;
   const window = windowOfJob(config, wanted);
-  const options = { ...config.jobs[name]?.options, ...wanted.options };
+  const options = layerOptions(job.options, config.jobs[name]?.options, wanted.options);
   if (window === undefined || options['outsideWindow'] === true) return { kind: 'possible' };
   const { success, data } = job.options.safeParse(options);
   const neededMs = success ? job.windowNeededMs?.(data) : undefined;

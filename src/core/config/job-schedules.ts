@@ -1,4 +1,6 @@
 /** The schedules of a job: the one in `schedule`, and the named ones in `schedules`. */
+import type { z } from 'zod';
+import { layerOptions } from '../../common/option-layers.ts';
 import { describeCron } from '../../common/time/describe-cron.ts';
 import type { Json } from '../engine/job.ts';
 
@@ -18,17 +20,17 @@ interface Settings {
   readonly options?: Options;
 }
 
-export function listSchedules({
-  schedule,
-  schedules = {},
-  options = {},
-}: Settings = {}): ConfiguredSchedule[] {
+/** `schema`: that of the job's options. Callers that need only the times can leave it out. */
+export function listSchedules(
+  { schedule, schedules = {}, options = {} }: Settings = {},
+  schema?: z.ZodType,
+): ConfiguredSchedule[] {
   return [
     ...(schedule === undefined ? [] : [{ cron: schedule, options }]),
     ...Object.entries(schedules).map(([name, one]) => ({
       name,
       cron: one.schedule,
-      options: { ...options, ...one.options },
+      options: layerOptions(schema, options, one.options),
     })),
   ];
 }

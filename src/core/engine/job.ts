@@ -407,6 +407,8 @@ export interface EngineContext<Options> {
   readonly options: Options;
   /** Whether the request or the configuration has set this option. Otherwise it has its default. */
   readonly isOptionSet?: (name: string) => boolean;
+  /** The options as the request and the configuration have set them, without defaults. */
+  readonly writtenOptions?: Readonly<Record<string, unknown>>;
   readonly runId: string;
   readonly trigger: Trigger;
   /** False: a dry run. The engine itself refuses steps with any effect other than `read`. */

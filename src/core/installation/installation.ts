@@ -165,7 +165,7 @@ export async function openInstallation({
     mailHost: mailHostOf(config),
     ...engineMessages(config, redact),
     longWaitMs: longWaitsOf(config),
-    schedules: schedulesOf(config),
+    schedules: schedulesOf(config, jobs),
     subjectOptions: await listSubjectOptions(),
     redact,
     concurrency: config.engine.concurrency,
@@ -211,11 +211,18 @@ function publishConnection({ file, redis, stateDir, stateBelongs }: Config, log:
 }
 
 /** Scheduled jobs. A schedule counts as the `--go` of a run. */
-function schedulesOf({ jobs, dryRun, timezone }: Config): CronJob[] {
+function schedulesOf({ jobs, dryRun, timezone }: Config, registry: Registry<Clients>): CronJob[] {
   return Object.entries(jobs).flatMap(([job, settings]) => {
     const { timezone: zone = timezone, armed, overlap, catchUp } = settings;
     const { acting } = mayAct({ job, dryRun, armed, go: true });
-    return listSchedules(settings).map((schedule) => ({ ...schedule, job, zone, overlap, catchUp, acting }));
+    return listSchedules(settings, registry.get(job)?.job.options).map((schedule) => ({
+      ...schedule,
+      job,
+      zone,
+      overlap,
+      catchUp,
+      acting,
+    }));
   });
 }
 

@@ -28,6 +28,6 @@ export default defineModule({
   ownerList: () => import('./clients/owner-list.ts'),
   explain: () => import('./actions/explain.ts'),
   auditPhrases: () => import('./actions/audit-phrases.ts'),
-  checkConfig: () => import('./config/check-feed.ts'),
+  checkConfig: () => import('./config/check-job.ts'),
   scopeOptions: ['only', 'project'],
 });

@@ -70,7 +70,7 @@ export function jobSchema(options: z.ZodType, windows?: readonly string[]) {
             ),
             options: configuredOptionsSchema(options)
               .prefault({})
-              .describe("Options for the runs of this schedule, which override the job's `options`"),
+              .describe("Options for the runs of this schedule, on top of the job's `options`"),
           }),
         )
         .optional()

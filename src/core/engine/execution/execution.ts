@@ -283,6 +283,7 @@ export class Execution<Clients extends object> {
     return {
       options,
       isOptionSet: (name) => isMapping(this.#run.options) && name in this.#run.options,
+      writtenOptions: isMapping(this.#run.options) ? this.#run.options : {},
       runId: id,
       trigger,
       acting,

@@ -2,9 +2,10 @@
 
 import { z } from 'zod';
 import { checkConfig } from '../../../core/installation/check-config.ts';
+import { splitIntoLayers } from '../../hypervisors/options/drain-rule-layers.ts';
 import { inheritedRules } from '../../hypervisors/options/inherited-rules.ts';
 import { cloudForRules } from '../../hypervisors/options/rule-references.ts';
-import { configuredRules } from '../../hypervisors/options/site-rules.ts';
+import { configuredRules, readSiteRules } from '../../hypervisors/options/site-rules.ts';
 import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
 import type { Cloud } from '../../openstack/fleet/cloud.ts';
 import { readResizeSources } from '../../openstack/fleet/resize-sources.ts';
@@ -22,8 +23,10 @@ export const RULES_OF = 'defragment-hypervisors';
 export async function exportFleet(path: string | undefined, name: string | undefined): Promise<Snapshot> {
   const config = await checkConfig(path);
   const optionsOf = (job: string) => config.jobs[job]?.options ?? {};
-  const inherited = inheritedRules(configuredRules({ optionsOf }), Object.keys(defragmentSettings));
-  const options = z.object(defragmentSettings).parse({ ...inherited, ...optionsOf(RULES_OF) });
+  const [site, own] = [configuredRules({ optionsOf }), optionsOf(RULES_OF)];
+  const inherited = inheritedRules(site, Object.keys(defragmentSettings), own);
+  const rules = z.object(defragmentSettings).parse({ ...own, ...inherited });
+  const options = { ...rules, ruleLayers: splitIntoLayers([readSiteRules({ optionsOf }), rules]) };
   const cloud = cloudForRules(await openReadOnlyCloud(config, name), options);
   return readFleetFile(cloud, name ?? 'main', snapshotRules(options));
 }

@@ -1,5 +1,7 @@
 /** Options of the job that empties hypervisors. */
+
 import { z } from 'zod';
+import { ADDS, LAYERS } from '../../../common/option-layers.ts';
 import type { Context } from '../../../core/context.ts';
 import { roomSettings } from '../../hypervisors/options/capacity-options.ts';
 import { drainSettings } from '../../hypervisors/options/drain-options.ts';
@@ -34,6 +36,7 @@ export const defragmentSettings = {
     ),
   pools: z
     .array(z.string().min(1))
+    .register(LAYERS, ADDS)
     .default([])
     .describe(
       'Aggregates that each need their own spare capacity. The other hypervisors of each availability zone share their spare capacity',

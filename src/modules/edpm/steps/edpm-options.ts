@@ -1,6 +1,7 @@
 /** The options of the job `update-edpm`. */
 
 import { z } from 'zod';
+import { ADDS, LAYERS } from '../../../common/option-layers.ts';
 import { ThenRollServices } from '../../hypervisors/campaign/steps/roll-after-update.ts';
 import { ThenReboot } from '../../hypervisors/campaign/steps/start-campaign.ts';
 import { customerSettings } from '../../openstack/owners/customer-mails.ts';
@@ -43,6 +44,7 @@ export const EdpmOptions = z
     stageMinutes: z
       .number()
       .positive()
+      .register(LAYERS, ADDS)
       .default(90)
       .describe(
         'How many minutes a stage of the update is expected to take. A stage starts only if it can finish within the maintenance window',

@@ -3,7 +3,6 @@
 import type { Config } from '../../../core/config/read-config.ts';
 import { ownServer } from '../../openstack/clients/own-server.ts';
 import warnOfDeadlines, { warnOfFixedLimits } from '../check-config.ts';
-import { warnOfReplacedClasses } from './check-classes.ts';
 import { warnIfOwnServersUnknown } from './check-own-servers.ts';
 
 export default function listWarnings(config: Config): string[] {
@@ -11,6 +10,5 @@ export default function listWarnings(config: Config): string[] {
     ...warnOfDeadlines(config),
     ...warnOfFixedLimits(config),
     ...warnIfOwnServersUnknown(config, ownServer()),
-    ...warnOfReplacedClasses(config),
   ];
 }

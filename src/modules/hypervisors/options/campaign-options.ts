@@ -1,6 +1,7 @@
 /** Job options of a reboot campaign: how much it does in a night, what holds it back and what stops it. */
 
 import { z } from 'zod';
+import { HOLDS, LAYERS } from '../../../common/option-layers.ts';
 import type { Settings } from '../../../common/record-type.ts';
 import type { Context } from '../../../core/context.ts';
 import { customerSettings } from '../../openstack/owners/customer-mails.ts';
@@ -61,6 +62,7 @@ export const campaignSettings = {
           'The share of failed reboots on one kind of hardware that counts as bad luck, and stops only those hosts. Unless you set them, maxFailed is then 1 % of the fleet and at least 2, and failures is four times that',
         ),
     })
+    .register(LAYERS, HOLDS)
     .prefault({})
     .describe(
       'The circuit breaker, which stops all campaigns after repeated failures until they are repaired or an operator resets it. It also opens when a night exceeds maxFailed',

@@ -1,6 +1,8 @@
 /** Job options for the capacity that must remain on other hypervisors, shared by all jobs that drain. */
+
 import { z } from 'zod';
 import { memoizeWeakly } from '../../../common/memoize.ts';
+import { ADDS, LAYERS } from '../../../common/option-layers.ts';
 import type { Settings } from '../../../common/record-type.ts';
 import type { RoomRules } from '../../openstack/fleet/capacity-rules.ts';
 
@@ -10,12 +12,14 @@ export const roomSettings = {
       hypervisors: z
         .int()
         .nonnegative()
+        .register(LAYERS, { combine: Math.max })
         .default(0)
         .describe(
           'Drain only if all servers would still fit after this many of the largest remaining hypervisors had failed',
         ),
       pools: z
         .array(z.string().min(1))
+        .register(LAYERS, ADDS)
         .default([])
         .describe(
           'Aggregates that each need their own spare capacity. All other hypervisors share the spare capacity of their availability zone',
@@ -31,6 +35,7 @@ export const roomSettings = {
     ),
   cellPrefixes: z
     .array(z.string().min(1))
+    .register(LAYERS, ADDS)
     .default([])
     .describe(
       'Name prefixes of the aggregates that represent your Nova cells. Nightshift needs them to keep each server in its cell, because Nova does not report cells',
@@ -43,6 +48,7 @@ export const roomSettings = {
     ),
   isolatedAggregates: z
     .array(z.string().min(1))
+    .register(LAYERS, ADDS)
     .default([])
     .describe(
       'Aggregates that are reserved for servers that explicitly request them, such as GPU aggregates. List those whose metadata does not show this',

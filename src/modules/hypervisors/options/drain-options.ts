@@ -1,13 +1,15 @@
 /** Job options for draining a hypervisor, shared by all jobs that do so. */
+
 import { z } from 'zod';
+import { ADDS, LAYERS } from '../../../common/option-layers.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { Monitor } from './monitor-options.ts';
 
-/** A rule for servers that belong together without a server group. The first matching rule counts. */
+/** A rule for servers that belong together without a server group. */
 export type ClusterRule = RecordOf<typeof ServerClassSchema>;
 
 /**
- * Default rules. Anybody can use the metadata key. Octavia and Trove do not record which of their servers belong
+ * These always apply. Anybody can use the metadata key. Octavia and Trove do not record which of their servers belong
  * together. Magnum and Cluster API nodes are recognised by name.
  */
 export const DEFAULT_CLASSES: readonly ClusterRule[] = [
@@ -32,6 +34,24 @@ export const DRAIN_PREFERENCES = ['live', 'cold', 'stop', 'ask', 'never'] as con
 export type DrainPreference = (typeof DRAIN_PREFERENCES)[number];
 
 const Preference = z.enum(DRAIN_PREFERENCES);
+
+/** `never` is stricter than `ask`, and that is stricter than the others. Among those, the first counts. */
+export function strictestOf<Rule extends { readonly preference: DrainPreference | undefined }>(
+  rules: readonly Rule[],
+): Rule | undefined {
+  const find = (wanted: DrainPreference) => rules.find(({ preference }) => preference === wanted);
+  return find('never') ?? find('ask') ?? rules[0];
+}
+
+type Projects = Readonly<Record<string, DrainPreference>>;
+
+function addProjects(below: Projects, above: Projects): Projects {
+  const added = Object.entries(above).map(([name, preference]) => [
+    name,
+    strictestOf([{ preference }, { preference: below[name] }])?.preference,
+  ]);
+  return { ...below, ...Object.fromEntries(added) };
+}
 
 const ServerClassSchema = z.strictObject({
   class: z.string().min(1).describe('A name for this class of servers, which is shown in reports'),
@@ -99,15 +119,17 @@ export const drainSettings = {
     .describe('The methods that Nightshift may use to drain a hypervisor, in addition to live migration'),
   projects: z
     .record(z.string(), Preference)
+    .register(LAYERS, { combine: addProjects })
     .default({})
     .describe(
       "Maps the names or IDs of projects to a drain policy, which says how the project's servers are handled when their hypervisor is drained: live, cold, stop, ask or never",
     ),
   classes: z
     .array(ServerClassSchema)
-    .default(() => structuredClone(DEFAULT_CLASSES) as z.output<typeof ServerClassSchema>[])
+    .register(LAYERS, ADDS)
+    .default([])
     .describe(
-      'Rules that assign a drain policy to servers, or identify clusters of servers that have no server group. Your rules replace the default rules',
+      'Rules that assign a drain policy to servers, or identify clusters of servers that have no server group. The built-in rules for clusters always apply too',
     ),
   movable: z
     .array(z.string().min(1))
@@ -117,6 +139,7 @@ export const drainSettings = {
     ),
   avoid: z
     .array(z.string())
+    .register(LAYERS, ADDS)
     .default([])
     .describe(
       'Hypervisors that will be drained soon. Servers are sent to them only if no other hypervisor has room',

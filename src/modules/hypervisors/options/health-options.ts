@@ -1,6 +1,7 @@
 /** Job options for the health check of the cloud before each hypervisor. */
 
 import { z } from 'zod';
+import { ADDS, ADDS_NAMED, HOLDS, LAYERS } from '../../../common/option-layers.ts';
 import { Matchers, uniqueNames } from './option-schemas.ts';
 import { siteCommand } from './site-command.ts';
 
@@ -32,6 +33,10 @@ const Command = siteCommand().extend({
     .describe('How long the health check command may take, in seconds'),
 });
 
+const Alerts = z.strictObject({
+  matchers: Matchers.describe('The label names and values that select the alerts'),
+});
+
 export const healthCheckSettings = z
   .strictObject({
     errorServers: Count.default(2).describe(
@@ -49,27 +54,31 @@ export const healthCheckSettings = z
     prometheus: z
       .array(Query)
       .superRefine(uniqueNames)
+      .register(LAYERS, ADDS_NAMED)
       .default([])
       .describe('Prometheus queries to use as health checks'),
     commands: z
       .array(Command)
       .superRefine(uniqueNames)
+      .register(LAYERS, ADDS_NAMED)
       .default([])
       .describe(
         'Your own health check commands, which must exit with 0 before the next hypervisor is drained. If one fails, its last line of output is shown as the reason',
       ),
     alerts: z
-      .strictObject({
-        matchers: Matchers.describe('The label names and values that select the alerts'),
-      })
+      .union([Alerts, z.array(Alerts).min(1)])
+      .register(LAYERS, ADDS)
       .optional()
-      .describe('The health check fails while an alert with these labels is firing in Alertmanager'),
+      .describe(
+        'The health check fails while an alert with these labels is firing in Alertmanager. In a list, each entry selects further alerts',
+      ),
     patienceMinutes: z
       .number()
       .nonnegative()
       .default(10)
       .describe('How many minutes a check may keep failing before the campaign stops'),
   })
+  .register(LAYERS, HOLDS)
   .prefault({})
   .describe(
     'The health checks that must pass before work on each hypervisor starts. By default, they cover servers in ERROR, Nova services, Neutron agents and API latency. You can add Prometheus queries, commands and alerts',

@@ -1,6 +1,7 @@
 /** Job options for pausing alerts and other systems while a hypervisor reboots. */
 
 import { z } from 'zod';
+import { ADDS, ADDS_NAMED, LAYERS } from '../../../common/option-layers.ts';
 import { hasAddressPlaceholder, hasHypervisorPlaceholder } from '../names/placeholders.ts';
 import { SilenceMatchers, Template, uniqueNames } from './option-schemas.ts';
 import { commandWordsSchema } from './site-command.ts';
@@ -42,6 +43,7 @@ const HoldOffCommandSchema = z.strictObject({
 export const holdOffSettings = {
   silences: z
     .array(SilenceSchema)
+    .register(LAYERS, ADDS)
     .default([])
     .describe(
       'Alerts to silence from the end of the drain until the hypervisor has passed its checks, such as [{ matchers: { instance: "{{ hypervisor }}(:.*)?" } }]',
@@ -49,6 +51,7 @@ export const holdOffSettings = {
   holdOff: z
     .array(HoldOffCommandSchema)
     .superRefine(uniqueNames)
+    .register(LAYERS, ADDS_NAMED)
     .default([])
     .describe(
       'Your own commands that pause other systems after the drain and resume them once the hypervisor has passed its checks, such as [{ name: backups, on: backup1, before: [backups, pause], after: [backups, resume] }]',

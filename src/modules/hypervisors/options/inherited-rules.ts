@@ -3,8 +3,10 @@
  * hypervisor. Permissions, and the size and pace of a run, belong to the job for which they were written.
  */
 
+import { z } from 'zod';
 import { isMapping } from '../../../common/is-mapping.ts';
-import type { campaignSettings } from './campaign-options.ts';
+import { layerOptions } from '../../../common/option-layers.ts';
+import { campaignSettings } from './campaign-options.ts';
 import type { RebootSettings } from './reboot-options.ts';
 
 type Options = Readonly<Record<string, unknown>>;
@@ -98,12 +100,15 @@ const RULES = Object.entries(OPTION_KINDS)
   .filter(([, kind]) => kind === 'rule' || kind === 'rule of campaigns')
   .map(([name]) => name);
 
-/** The configured rules among the options that a job has left unset. */
-export function inheritedRules(configured: Options, unset: readonly string[]): Options {
-  const names = unset.filter((name) => RULES.includes(name) && configured[name] !== undefined);
-  return Object.fromEntries(
-    names.map((name) => [name, name === 'owners' ? noticesOnly(configured[name]) : configured[name]]),
-  );
+const CampaignOptions = z.object(campaignSettings);
+
+/** The site's rules among the options `names`, with the job's `own` options on top. */
+export function inheritedRules(configured: Options, names: readonly string[], own: Options = {}): Options {
+  const rules = names
+    .filter((name) => RULES.includes(name) && configured[name] !== undefined)
+    .map((name) => [name, name === 'owners' ? noticesOnly(configured[name]) : configured[name]] as const);
+  const layered = layerOptions(CampaignOptions, Object.fromEntries(rules), own);
+  return Object.fromEntries(rules.map(([name]) => [name, layered[name]]));
 }
 
 /** Telling owners is a duty. The other settings under `owners` permit restarts. */

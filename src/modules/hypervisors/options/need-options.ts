@@ -1,8 +1,10 @@
 /** Job options for the kernel to boot and the update before it, shared by all jobs that reboot. */
 
 import { z } from 'zod';
+import { LAYERS } from '../../../common/option-layers.ts';
 import type { Settings } from '../../../common/record-type.ts';
 import { placeholderNames } from '../../../common/text/placeholders.ts';
+import { matchesWildcard } from '../../../common/text/wildcard.ts';
 import type { RequiredFixes } from './required-fixes.ts';
 import { longSiteCommand } from './site-command.ts';
 import {
@@ -20,6 +22,16 @@ export const TextList = z.union([
   z.array(z.string().min(1)),
   z.string().transform((text) => text.split(',').map((item) => item.trim())),
 ]);
+
+/** The patterns that both lists allow. An empty list allows every kernel, so lists with nothing in common give `none`. */
+function narrowKernels(below: readonly string[], above: readonly string[]): readonly string[] {
+  if (below.length === 0 || above.length === 0) return [...below, ...above];
+  // A * is repeated so that no row of ? can stand for it.
+  const within = (outer: readonly string[]) => (pattern: string) =>
+    outer.some((other) => matchesWildcard(pattern.replaceAll('*', '*'.repeat(other.length + 1)), other));
+  const common = new Set([...below.filter(within(above)), ...above.filter(within(below))]);
+  return common.size === 0 ? ['none'] : [...common];
+}
 
 export const needSettings = {
   nextKernel: z
@@ -41,9 +53,11 @@ export const needSettings = {
     .describe(
       'Commands that make a machine boot {{ kernel }}, in the form of the option before. `go-back` runs them instead of changing GRUB, and they run again if a newly installed kernel does not boot next. They must be safe to repeat',
     ),
-  kernels: TextList.default([]).describe(
-    'Kernel versions that a hypervisor may be rebooted into. Use * as a wildcard. An empty list allows every kernel',
-  ),
+  kernels: TextList.default([])
+    .register(LAYERS, { combine: narrowKernels })
+    .describe(
+      'Kernel versions that a hypervisor may be rebooted into. Use * as a wildcard. An empty list allows every kernel',
+    ),
   bootFiles: z
     .boolean()
     .default(true)

@@ -1,5 +1,7 @@
 /** Job options for notifying owners and asking for their consent. */
+
 import { z } from 'zod';
+import { HOLDS, LAYERS } from '../../../common/option-layers.ts';
 import type { Settings } from '../../../common/record-type.ts';
 
 export const ownerSettings = {
@@ -12,6 +14,7 @@ export const ownerSettings = {
       noticeHours: z
         .number()
         .nonnegative()
+        .register(LAYERS, HOLDS)
         .default(48)
         .describe(
           'How many hours must pass between notifying an owner and shutting down or cold-migrating the server',
@@ -43,6 +46,7 @@ export const ownerSettings = {
         ),
       announceMoves: z
         .boolean()
+        .register(LAYERS, HOLDS)
         .default(false)
         .describe('Notify the contacts of a project on the night when its servers are live-migrated'),
     })

@@ -1,5 +1,7 @@
 /** Job options that limit which hypervisors a campaign reboots tonight. */
+
 import { z } from 'zod';
+import { ADDS, LAYERS } from '../../../common/option-layers.ts';
 
 /** Each ring takes what earlier rings have left. */
 const Ring = z.union([
@@ -58,12 +60,14 @@ export const startLimitSettings = {
     ),
   budgets: z
     .array(Budget)
+    .register(LAYERS, ADDS)
     .default([])
     .describe(
       'The maximum number of reboots per maintenance window, or per day if there is no window, such as [{ per: zone, atMost: 4 }]. Failed attempts count too',
     ),
   self: z
     .union([z.string().min(1), z.array(z.string().min(1))])
+    .register(LAYERS, ADDS)
     .optional()
     .describe(
       'The ID of a server that Nightshift needs in order to run, or a list of them, such as the servers of its daemons and of Redis. They are never shut down or cold-migrated, and their hypervisors are rebooted last. A daemon also protects its own server if it can read the ID from the firmware or from cloud-init',

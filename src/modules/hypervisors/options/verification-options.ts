@@ -1,5 +1,7 @@
 /** Job options for verifying a hypervisor after its reboot, shared by all jobs that reboot. */
+
 import { z } from 'zod';
+import { ADDS_ENTRIES, LAYERS } from '../../../common/option-layers.ts';
 
 export const verificationSettings = {
   backWithin: z
@@ -23,6 +25,7 @@ export const verificationSettings = {
     ),
   checks: z
     .record(z.string(), z.string().min(1))
+    .register(LAYERS, ADDS_ENTRIES)
     .default({})
     .describe(
       'Your own checks after the reboot. Maps a name to a shell command that runs on the host and must exit with 0',

@@ -13,6 +13,7 @@ export function derivedOptions({ config, overview }: Visit, job: string): Readon
     const { maxFailed, breaker } = parseStopRules(ofCampaign, overview.hypervisors.length);
     return { maxFailed, breaker };
   }
-  const unset = Object.keys(ofCampaign).filter((name) => config.jobs[job]?.options?.[name] === undefined);
-  return INHERITING_JOBS.includes(job) ? inheritedRules(ofCampaign, unset) : {};
+  return INHERITING_JOBS.includes(job)
+    ? inheritedRules(ofCampaign, Object.keys(ofCampaign), config.jobs[job]?.options)
+    : {};
 }

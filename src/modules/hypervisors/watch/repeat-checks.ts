@@ -6,6 +6,7 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import type { MachineReading } from '../machine/probes/reach.ts';
 import { REBOOT_JOB } from '../names/jobs.ts';
 import { CHECKS_FAILED } from '../names/reason.ts';
+import { inheritedRules } from '../options/inherited-rules.ts';
 import { configuredRules, parseStoredRules } from '../options/site-rules.ts';
 import type { CheckingScope } from '../reboot/boot-checks/steps/verify-host.ts';
 import { type FailedWork, readFailedWork } from '../reboot/repair/failed-work.ts';
@@ -45,7 +46,9 @@ async function findState(
 ): Promise<RepairFinding> {
   const run = await runs.getWithoutChildren(record.run);
   const ownOptions = run?.job === REBOOT_JOB && isMapping(run.options) ? run.options : {};
-  const options = parseStoredRules(JSON.stringify({ ...configuredRules(clients), ...ownOptions }));
+  const site = configuredRules(clients);
+  const rules = inheritedRules(site, Object.keys(ownOptions), ownOptions);
+  const options = parseStoredRules(JSON.stringify({ ...site, ...ownOptions, ...rules }));
   const scope: CheckingScope = {
     signal: new AbortController().signal,
     table: (table) => ({ get: (key) => control.row(table, key) }),

@@ -26,17 +26,17 @@ export const rebootStep = stepType({
   schema: Step,
   whyNotInCleanup: 'rebooting a hypervisor is disruptive',
   alone: true,
-  read: ({ reboot }, writtenOptions) => ({
+  read: ({ reboot }, written) => ({
     says: 'drain the hypervisor, reboot it if needed, check it and return it to service',
     effect: 'once',
     needsHost: true,
     async work({ ctx, host = '' }) {
       // Commands such as `status` load the step types, and this is a third of all files.
       const { rebootHypervisor } = await import('../reboot/steps/reboot-hypervisor.ts');
-      const isOptionSet = (name: string) => isMapping(writtenOptions) && name in writtenOptions;
+      const writtenOptions = isMapping(written) ? written : {};
       // The progress of a YAML job counts its targets, so the drain must not report its servers there.
       const ignoreProgress = () => {};
-      const stepCtx = { ...ctx, options: reboot, isOptionSet, progress: ignoreProgress };
+      const stepCtx = { ...ctx, options: reboot, writtenOptions, progress: ignoreProgress };
       const ctxWithRules = await followSiteRules(stepCtx, {
         settings: rebootSettings,
         planningStep: `look at ${host}`,

@@ -77,6 +77,7 @@ export const PRESET_NAMES = [
   'fedramp-vdr-d',
   'egi',
   'recommended',
+  'none',
 ] as const;
 
 export const PRESETS: Readonly<Record<(typeof PRESET_NAMES)[number], Rules>> = {
@@ -101,6 +102,7 @@ export const PRESETS: Readonly<Record<(typeof PRESET_NAMES)[number], Rules>> = {
   }),
   egi: preset([EGI_CRITICAL, { match: { tags: ['EGI-High'] }, grace: '6w', clockStart: 'advisory' }]),
   recommended: parse([EGI_CRITICAL, EXPLOITED, UNHURRIED_REBOOT, SERIOUS, UPDATES, SILENCE]),
+  none: [],
 };
 
 /** VDR-TFR-PVR and VDR-TFR-KEV. Exploitation counts as automatable unless it is known not to be (VER-EVA-AIA). */

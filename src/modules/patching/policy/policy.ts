@@ -1,6 +1,7 @@
 /** Schema of the patch policy: rules with grace periods, escalation, digests and exemptions. */
 
 import { z } from 'zod';
+import { ADDS, LAYERS, without } from '../../../common/option-layers.ts';
 import { durationMs } from '../../../common/time/duration.ts';
 import { withPaddedHour } from '../../../common/time/spellings.ts';
 import { daysFault, parseDays, timeFault, zoneFault } from '../../../common/time/time-forms.ts';
@@ -78,6 +79,7 @@ export const PolicySchema = z.strictObject({
   workingDays: Weekdays.default([...WORKWEEK]).describe('Days of the week that count as working days'),
   holidays: z
     .array(form(daysFault))
+    .register(LAYERS, ADDS)
     .default([])
     .describe('Dates or date ranges that are not working days, such as 2026-12-25 or 2026-12-24..2027-01-02'),
   clockStart: ClockStart.default('firstSeen').describe(
@@ -86,16 +88,22 @@ export const PolicySchema = z.strictObject({
   preset: z
     .enum(PRESET_NAMES)
     .optional()
-    .describe('A built-in set of rules for patch deadlines. Your own `rules` are checked first'),
+    .describe(
+      'A built-in set of rules for patch deadlines. Your own `rules` are checked first. With `none`, only they apply',
+    ),
   rules: z
     .array(RuleSchema)
     .min(1)
+    .register(LAYERS, {
+      combine: (below: unknown[], above: unknown[]) => [...without(above, below), ...below],
+    })
     .optional()
     .describe(
-      'Rules that give findings a deadline. The first matching rule applies. Findings that match no rule are ignored',
+      'Your own rules that give findings a deadline. They need a `preset`. The first matching rule applies. Findings that match no rule are ignored',
     ),
   kev: z
     .array(z.string().min(1))
+    .register(LAYERS, ADDS)
     .default([])
     .describe('CVEs to treat as known to be exploited, in addition to the catalog in `vulnerabilities.kev`'),
   exposure: ExposureSchema.prefault({}).describe(
@@ -179,6 +187,17 @@ export function workingTimeOf(policy: Policy, zone: string): WorkingTime {
     ...policy.workday,
     holidays: policy.holidays.map(parseDays),
   };
+}
+
+/** A finding that matches no rule is closed, so a site must say whether its own rules are the only ones. */
+export function whyPolicyIsRefused({ rules, preset }: Pick<Policy, 'rules' | 'preset'>): string | undefined {
+  if (rules === undefined)
+    return preset === 'none'
+      ? '`policy.preset` is `none` and there are no `policy.rules`, so every finding would be closed. Add rules, or choose another preset.'
+      : undefined;
+  return preset === undefined
+    ? '`policy.rules` is set without `policy.preset`. Add `preset: recommended` or another preset to keep its deadlines for all other findings, or `preset: none` to ignore the findings that your rules do not match.'
+    : undefined;
 }
 
 /** The site's own rules, then those of its preset; the defaults if it has neither. */

@@ -1,5 +1,7 @@
 /** Job options of `patch-compliance`. */
+
 import { z } from 'zod';
+import { HOLDS, LAYERS } from '../../../common/option-layers.ts';
 import { Percent } from '../../../core/config/schema-parts.ts';
 import { isAddress } from '../../openstack/fleet/owners.ts';
 import { MailBreakerSchema } from '../notices/mail-breaker.ts';
@@ -34,9 +36,11 @@ export const PatchOptions = z.strictObject({
     .describe(
       'Maximum number of owners who are notified per day. First notices go first, and reminders last. The remaining owners are notified on later days',
     ),
-  stopAt: MailBreakerSchema.prefault({}).describe(
-    'Limits for bounces and spam complaints. If a limit is exceeded, no patch notices are sent until an operator resets the circuit breaker `patch-notices`',
-  ),
+  stopAt: MailBreakerSchema.register(LAYERS, HOLDS)
+    .prefault({})
+    .describe(
+      'Limits for bounces and spam complaints. If a limit is exceeded, no patch notices are sent until an operator resets the circuit breaker `patch-notices`',
+    ),
   doubtAt: z
     .strictObject({
       servers: z
@@ -48,6 +52,7 @@ export const PatchOptions = z.strictObject({
         'Maximum percentage of servers that may disappear from the patch feed between two reads. Set it to 100 to trust the feed even if it is empty',
       ),
     })
+    .register(LAYERS, HOLDS)
     .prefault({})
     .describe(
       "Limits for detecting a faulty patch feed, in which many servers disappear or stop reporting at once. Until an operator confirms the feed's data, no findings are closed and owners are not notified about missing reports",
@@ -58,9 +63,9 @@ export const PatchOptions = z.strictObject({
     .max(4000)
     .default(400)
     .describe('Number of days to keep trends, closed findings and expired exemptions'),
-  policy: PolicySchema.prefault({}).describe(
-    'The patch policy: which findings get a deadline, and who is notified when',
-  ),
+  policy: PolicySchema.register(LAYERS, HOLDS)
+    .prefault({})
+    .describe('The patch policy: which findings get a deadline, and who is notified when'),
 });
 
 export type PatchSettings = z.output<typeof PatchOptions>;

@@ -53,7 +53,7 @@ async function readKev(ctx: Ctx, { table, signal, now, warn }: Scope): Promise<K
   if (read === undefined) {
     if (stored !== undefined) table(PATCH_KEV).delete(KEV_ROW);
     const { preset } = ctx.options.policy;
-    if (preset !== undefined && matchesOn(ctx, 'kev'))
+    if (preset !== undefined && preset !== 'none' && matchesOn(ctx, 'kev'))
       warn(`the preset "${preset}" needs the list of exploited vulnerabilities; set vulnerabilities.kev`);
     return undefined;
   }

@@ -182,10 +182,21 @@ it.each(ENTRY_POINTS.filter(({ name }) => name.includes('-')))(
 );
 
 describe.each(WITH_OWN_OPTIONS)('$title', (entry) => {
-  it("prefers its own value to the site's rule, even if that value is the default", async () => {
-    const { moves } = await play({ ...entry, options: { ...entry.options, projects: {} } }, NEVER);
+  const ASK = { projects: { Genomics: 'ask' } };
+  const ALL_LIVE = { classes: [{ class: 'all', name: '*', drain: 'live' }] };
+  const GATE = { gate: { patienceMinutes: 0, commands: [{ name: 'storage', on: 'admin', run: FAILS }] } };
 
-    expect(moves).toBe(true);
+  it.each<[own: Options, site: Options, moves: boolean]>([
+    [{ projects: {} }, NEVER, false],
+    [{ projects: { lab: 'never' } }, NEVER, false],
+    [{ projects: { alpha: 'live' } }, NEVER, false],
+    [{ projects: { alpha: 'live' } }, ASK, false],
+    [ALL_LIVE, NEVER, false],
+    [NEVER, ALL_LIVE, false],
+    [{ gate: { apiSeconds: 30 } }, GATE, false],
+    [{ projects: { lab: 'never' } }, { ...NEVER, ...ALL_LIVE }, true],
+  ])("adds its own %j to the site's %j", { tags: 'quick' }, async (own, site, moves) => {
+    expect((await play({ ...entry, options: { ...entry.options, ...own } }, site)).moves).toBe(moves);
   });
 
   it('does not inherit the permission to move locked servers', { tags: 'quick' }, async () => {

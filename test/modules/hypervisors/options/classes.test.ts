@@ -1,18 +1,20 @@
-/** Classes that match a flavor or a size, on servers as Nova lists them, and the warnings about classes. */
+/** Classes that match a flavor or a size, on servers as Nova lists them, and their effect on the built-in clusters. */
 
 import { expect, it } from 'vitest';
-import { parse } from 'yaml';
-import { warnOfReplacedClasses } from '../../../../src/modules/hypervisors/clients/check-classes.ts';
-import { clusterOf } from '../../../../src/modules/hypervisors/obstacles/servers/cluster-members.ts';
+import {
+  clusterOf,
+  findClusterObstacle,
+} from '../../../../src/modules/hypervisors/obstacles/servers/cluster-members.ts';
 import {
   decideDrain,
   LIVE_ONLY,
 } from '../../../../src/modules/hypervisors/obstacles/servers/drain-policy.ts';
-import { DEFAULT_CLASSES, drainSettings } from '../../../../src/modules/hypervisors/options/drain-options.ts';
+import { drainSettings } from '../../../../src/modules/hypervisors/options/drain-options.ts';
 import { referencesOfRules } from '../../../../src/modules/hypervisors/options/rule-references.ts';
 import { readMismatches } from '../../../../src/modules/openstack/fleet/unmatched-settings.ts';
 import { openFleetSimulator } from '../../../../src/simulation/cloud/simulator.ts';
 import { connectInProcess } from '../../../../src/simulation/rehearse/environment.ts';
+import { server } from '../../../support/builders.ts';
 import { fleetFile } from '../../../support/fleet-file.ts';
 
 function openCloud() {
@@ -28,10 +30,7 @@ it.each([
   [{ flavor: '*1' }, ['web']],
   [{ flavor: '*1', minVcpus: 61 }, []],
 ])('a class with %o keeps %o from moving, and leaves clusters as they are', async (match, expected) => {
-  const classes = drainSettings.classes.parse([
-    { class: 'large', ...match, drain: 'never' },
-    ...DEFAULT_CLASSES,
-  ]);
+  const classes = drainSettings.classes.parse([{ class: 'large', ...match, drain: 'never' }]);
 
   const { servers } = await openCloud().fleet();
 
@@ -48,16 +47,16 @@ it('points out a flavor that no server has', async () => {
   ]);
 });
 
-it('names the built-in classes that a site loses, with lines that bring them back', () => {
-  const warningsFor = (classes: unknown) =>
-    warnOfReplacedClasses({ jobs: { 'reboot-hypervisors': { options: { classes } } } } as never);
-  const own = [{ class: 'balancer', name: 'amphora-*', oneAtATime: true }];
+it.each([
+  [[]],
+  [[{ class: 'large', minVcpus: 61, drain: 'ask' }]],
+  [[{ class: 'all', name: '*', drain: 'stop' }]],
+  [[{ class: 'first', name: '*-x7k2p', oneAtATime: true }]],
+])('two Kubernetes masters do not go down together with the classes %j', (written) => {
+  const masters = [server('prod-control-plane-x7k2p', 'hv1'), server('prod-control-plane-b4m9q', 'hv1')];
 
-  const [sentence, ...lines] = warningsFor(own)[0]!.split('\n');
-
-  expect(sentence).toContain(
-    "nightshift:cluster, Trove's databases, Magnum's nodes and Cluster API's nodes.",
-  );
-  expect(warningsFor([...own, ...parse(lines.join('\n'))])).toEqual([]);
-  expect(warningsFor(undefined)).toEqual([]);
+  expect(findClusterObstacle(masters[0]!, masters, drainSettings.classes.parse(written), masters)).toEqual({
+    code: 'members-together',
+    member: 'prod-control-plane-b4m9q',
+  });
 });

@@ -11,6 +11,7 @@ import { reportCsv } from '../../../../src/modules/patching/actions/format-patch
 import { listOwners } from '../../../../src/modules/patching/actions/owners.ts';
 import { readPatchReport } from '../../../../src/modules/patching/actions/read-patch-report.ts';
 import { openVulnerabilities } from '../../../../src/modules/patching/clients/open-vulnerabilities.ts';
+import checkJob from '../../../../src/modules/patching/config/check-job.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { work } from '../../../support/run-job.ts';
 import { startWebServer } from '../../../support/web-server.ts';
@@ -96,6 +97,35 @@ async function dueDays(): Promise<string[]> {
     ({ server, due }) => `${server.name} ${due.slice(5, 10)}`,
   );
 }
+
+describe('own rules', () => {
+  const rules = [{ match: { tags: ['EGI-Critical'] }, grace: '2d' }];
+
+  it.each([
+    [{ rules }, /preset: recommended.*preset: none/],
+    [{ preset: 'none' }, /every finding would be closed/],
+  ])(
+    'stop the job with the policy %j, which check-config reports, and close no finding',
+    async (policy, reason) => {
+      await runOn(0);
+      const config = { feeds: {}, jobs: { 'patch-compliance': { options: { policy } } } };
+
+      const run = await look(daemon, { options: { policy } });
+
+      expect([run.state, run.error]).toEqual(['failed', expect.stringMatching(reason)]);
+      expect(checkJob(config as never)).toEqual([expect.stringMatching(reason)]);
+      expect(await dueDays()).toHaveLength(3);
+    },
+  );
+
+  it.each([
+    ['recommended', 3],
+    ['none', 0],
+  ])('with the preset %s leave %i findings that they do not match', async (preset, count) => {
+    expect((await look(daemon, { options: { policy: { preset, rules } } })).state).toBe('succeeded');
+    expect(await dueDays()).toHaveLength(count);
+  });
+});
 
 describe('deadlines', () => {
   it('shortens the deadline when a CVE is added to the KEV catalog, and names the open port in the notice', async () => {

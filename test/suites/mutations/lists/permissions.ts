@@ -38,6 +38,11 @@ export const PERMISSIONS = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/options/steps/follow-site-rules.ts',
+    ['test/modules/hypervisors/jobs/site-rules.test.ts'],
+    [["a run's class loosens the site's rule for a project", 'ruleLayers.length > 1', 'false']],
+  ),
+  ...mutantsOf(
     'src/simulation/demo/present.ts',
     ['test/simulation/demo/readme.system.test.ts'],
     [['the demo mails the people in a real patch list', '? refuseRelay :', '? undefined :']],

@@ -1,6 +1,6 @@
 /**
  * Recognises servers that form a cluster, such as the nodes of a Kubernetes cluster, so that only one member at a time
- * is migrated or stopped. The first of the site's rules that matches a server is its class.
+ * is migrated or stopped. A rule never takes a server out of a cluster, so a server can be a member of several.
  */
 
 import { formatList } from '../../../../common/format.ts';
@@ -9,22 +9,13 @@ import { matchesWildcard } from '../../../../common/text/wildcard.ts';
 import { AT_REST, type Server } from '../../../openstack/fleet/cloud.ts';
 import { type InProject, isInProject } from '../../../openstack/fleet/projects.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
-import type { ClusterRule } from '../../options/drain-options.ts';
+import { type ClusterRule, DEFAULT_CLASSES } from '../../options/drain-options.ts';
 import { ruleEffectOf } from '../../options/rule-references.ts';
 
 type ClusterServer = Pick<Server, 'name' | 'metadata' | 'tags' | 'flavor'> & InProject;
 
 export function classOf(server: ClusterServer, classes: readonly ClusterRule[]): ClusterRule | undefined {
   return classes.find((rule) => matchesRule(server, rule));
-}
-
-/** A drain policy for a flavor or a size does not take a server out of its cluster. */
-function clusterClassOf(server: ClusterServer, classes: readonly ClusterRule[]): ClusterRule | undefined {
-  return classes.find((rule) => !isPolicyBySize(rule) && matchesRule(server, rule));
-}
-
-function isPolicyBySize({ flavor, minVcpus, oneAtATime }: ClusterRule): boolean {
-  return oneAtATime === undefined && (flavor ?? minVcpus) !== undefined;
 }
 
 function matchesRule(server: ClusterServer, rule: ClusterRule): boolean {
@@ -40,30 +31,38 @@ function matchesRule(server: ClusterServer, rule: ClusterRule): boolean {
   });
 }
 
-/** How a rule's `oneAtATime` divides the servers of one class and project into clusters. */
-type Grouping =
-  | { readonly kind: 'none' | 'whole-class' | 'name-prefix' }
-  | { readonly kind: 'metadata'; readonly key: string };
-
-function groupingOf(rule: ClusterRule | undefined): Grouping {
-  if (rule?.oneAtATime === undefined) return { kind: 'none' };
-  if (rule.oneAtATime === true) return { kind: 'whole-class' };
-  return rule.oneAtATime === '*' ? { kind: 'name-prefix' } : { kind: 'metadata', key: rule.oneAtATime };
+interface Membership {
+  readonly cluster: string;
+  /** If a whole class counts as one cluster, its stopped members are probably unrelated. */
+  readonly needsAllRunning: boolean;
 }
 
-/** Name of the server's cluster, the same for every member: `cluster-api k8s-prod of project …`. Undefined if it has none. */
+function listMemberships(
+  server: ClusterServer,
+  classes: readonly ClusterRule[],
+  project = server.projectId,
+): Membership[] {
+  const own = classes.filter((rule) => matchesRule(server, rule));
+  return [...own, classOf(server, DEFAULT_CLASSES)].flatMap((rule): Membership[] => {
+    if (rule?.oneAtATime === undefined) return [];
+    const { oneAtATime } = rule;
+    if (oneAtATime === true)
+      return [{ cluster: `${rule.class} of project ${project}`, needsAllRunning: false }];
+    const name =
+      oneAtATime === '*' ? extractClusterName(server.name, rule.name) : server.metadata[oneAtATime];
+    return name === undefined
+      ? []
+      : [{ cluster: `${rule.class} ${name} of project ${project}`, needsAllRunning: true }];
+  });
+}
+
+/** Name of the server's first cluster: `cluster-api k8s-prod of project …`. Undefined if it has none. */
 export function clusterOf(
   server: ClusterServer,
   classes: readonly ClusterRule[],
   project = server.projectId,
 ): string | undefined {
-  const rule = clusterClassOf(server, classes);
-  const grouping = groupingOf(rule);
-  if (rule === undefined || grouping.kind === 'none') return undefined;
-  if (grouping.kind === 'whole-class') return `${rule.class} of project ${project}`;
-  const name =
-    grouping.kind === 'metadata' ? server.metadata[grouping.key] : extractClusterName(server.name, rule.name);
-  return name === undefined ? undefined : `${rule.class} ${name} of project ${project}`;
+  return listMemberships(server, classes, project)[0]?.cluster;
 }
 
 /** Why a member must wait for others of its cluster; undefined when it may go. */
@@ -88,28 +87,27 @@ export function membersToWaitFor(
   classes: readonly ClusterRule[],
   { isLive = false } = {},
 ): Server[] {
-  if (clusterOf(server, classes) === undefined) return [];
-  const waitsForDownMembers = !isLive && needsAllOthersRunning(server, classes);
-  const inTheWay = servers.filter((other) => {
+  return listOtherMembers(server, servers, classes, (other, { needsAllRunning }) => {
     const state = memberStateOf(other);
-    return state === 'in-transition' || (state === 'down' && waitsForDownMembers);
+    return state === 'in-transition' || (state === 'down' && needsAllRunning && !isLive);
   });
-  return listOtherMembers(server, inTheWay, classes);
 }
 
-/** If a whole class counts as one cluster, its stopped members are probably unrelated. */
-function needsAllOthersRunning(server: Server, classes: readonly ClusterRule[]): boolean {
-  return groupingOf(clusterClassOf(server, classes)).kind !== 'whole-class';
-}
-
+/** The servers that share a cluster with this one, and are in its way in that cluster. */
 function listOtherMembers(
   server: Server,
   among: readonly Server[],
   classes: readonly ClusterRule[],
+  isInTheWay: (other: Server, membership: Membership) => boolean,
 ): Server[] {
-  const cluster = clusterOf(server, classes);
-  if (cluster === undefined) return [];
-  return among.filter((other) => other.id !== server.id && clusterOf(other, classes) === cluster);
+  const memberships = listMemberships(server, classes);
+  if (memberships.length === 0) return [];
+  const isMember = (other: Server, { cluster }: Membership) =>
+    listMemberships(other, classes).some((membership) => membership.cluster === cluster);
+  return among.filter(
+    (other) =>
+      other.id !== server.id && memberships.some((one) => isInTheWay(other, one) && isMember(other, one)),
+  );
 }
 
 /**
@@ -124,8 +122,12 @@ export function findClusterObstacle(
 ): ServerCause | undefined {
   const down = membersToWaitFor(server, servers, classes).find((member) => memberStateOf(member) === 'down');
   if (down !== undefined) return { code: 'member-down', member: down.name, status: down.status };
-  const mayStopTogether = ({ task }: Server) => task === undefined && !needsAllOthersRunning(server, classes);
-  const neighbour = listOtherMembers(server, stoppedWith, classes).find((other) => !mayStopTogether(other));
+  const [neighbour] = listOtherMembers(
+    server,
+    stoppedWith,
+    classes,
+    ({ task }, { needsAllRunning }) => needsAllRunning || task !== undefined,
+  );
   return neighbour && { code: 'members-together', member: neighbour.name };
 }
 

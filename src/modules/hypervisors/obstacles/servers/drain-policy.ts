@@ -14,7 +14,8 @@ import {
   type ServerCause,
   VTPM_SECRET,
 } from '../../names/server-cause.ts';
-import type { ClusterRule, DrainPreference } from '../../options/drain-options.ts';
+import { strictestOf } from '../../options/drain-options.ts';
+import type { DrainRules } from '../../options/drain-rule-layers.ts';
 import { listOwnServers, type OwnServers } from '../../options/own-servers.ts';
 import { ruleEffectOf } from '../../options/rule-references.ts';
 import type { FailedDepartures } from '../../tables/failed-departures.ts';
@@ -26,10 +27,9 @@ import { interpretStatus } from './server-status.ts';
 /** For each server with a device, by id: the hypervisor with a matching device and room, or why there is none. */
 export type ColdTargets = Readonly<Record<string, { readonly to: string } | { readonly why: string }>>;
 
-export interface DrainPolicy extends OwnServers {
-  /** Preferences of projects, by the name or id of the project. */
-  readonly projects: Readonly<Record<string, DrainPreference>>;
-  readonly classes: readonly ClusterRule[];
+export interface DrainPolicy extends OwnServers, DrainRules {
+  /** `projects` and `classes` by who wrote them, if a job or a run has added to the site's. */
+  readonly ruleLayers?: readonly DrainRules[];
   /** What the site allows in addition to live migration. */
   readonly allow: {
     readonly cold: boolean;
@@ -374,8 +374,16 @@ export function isCoveredByConsent(
   return isSameStatus && (!locked || askedIn?.locked === true);
 }
 
-/** The server's own preference comes before that of its class, and that before its project's. Undefined if there is none. */
-export function preferenceOf(
+/** The server's own preference, or else the strictest that the site, the job or the run gives it. Undefined if there is none. */
+export function preferenceOf(server: PolicySubject, policy: DrainPolicy): StatedPreference | undefined {
+  const { ruleLayers = [policy] } = policy;
+  return (
+    ownPreferenceOf(server) ?? strictestOf(ruleLayers.flatMap((rules) => findRuleFor(server, rules) ?? []))
+  );
+}
+
+/** A server's class comes before its project. */
+function findRuleFor(
   {
     name = '',
     projectId = '',
@@ -385,10 +393,8 @@ export function preferenceOf(
     tags = [],
     flavor,
   }: PolicySubject,
-  { projects, classes }: DrainPolicy,
+  { projects, classes }: DrainRules,
 ): StatedPreference | undefined {
-  const own = ownPreferenceOf({ metadata, tags });
-  if (own !== undefined) return own;
   const project = { projectId, projectName, isProjectNameShared };
   const serverClass = classOf({ ...project, name, metadata, tags, flavor }, classes);
   if (serverClass?.drain !== undefined)

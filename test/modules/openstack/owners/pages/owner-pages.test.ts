@@ -33,6 +33,7 @@ const DAY_MS = 86_400_000;
 const START = (Math.floor(Date.now() / DAY_MS) + 1.5) * DAY_MS;
 const EVERY_DAY = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
 const POLICY = {
+  preset: 'none',
   rules: [{ match: {}, grace: '7d', remind: 'daily' }],
   workingDays: EVERY_DAY,
   digest: { days: EVERY_DAY },

@@ -2,6 +2,7 @@
 
 import type { z } from 'zod';
 import { messageOf } from '../../../../../common/errors.ts';
+import { without } from '../../../../../common/option-layers.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import { within } from '../../../../../core/engine/within.ts';
 import type { CloudHealth } from '../../../../openstack/fleet/cloud.ts';
@@ -73,9 +74,11 @@ export async function askCloud(
 async function askAlerts({ options, alertmanager }: HealthCheckContext, signal: AbortSignal) {
   const { alerts } = options.gate;
   if (alerts === undefined) return undefined;
-  return askWithin(MONITORING_MS, signal, () =>
-    configured(alertmanager, 'alertmanager').alerts(alerts.matchers),
-  );
+  return askWithin(MONITORING_MS, signal, async () => {
+    const client = configured(alertmanager, 'alertmanager');
+    const found = await Promise.all([alerts].flat().map(({ matchers }) => client.alerts(matchers)));
+    return found.reduce((all, more) => [...all, ...without(more, all)]);
+  });
 }
 
 /** The result of `ask`, or why there was none in time. */

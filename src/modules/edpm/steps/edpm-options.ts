@@ -40,11 +40,10 @@ export const EdpmOptions = z
     ),
     excludePackages: Names.describe(
       'Packages to exclude from the update, in addition to the exclusions of each node set. The `system` phase always updates openvswitch',
-    ),
+    ).register(LAYERS, ADDS),
     stageMinutes: z
       .number()
       .positive()
-      .register(LAYERS, ADDS)
       .default(90)
       .describe(
         'How many minutes a stage of the update is expected to take. A stage starts only if it can finish within the maintenance window',

@@ -4,7 +4,6 @@
  * same lower layer again changes nothing, so a preview or a parent can hand its options to a new run.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { isMapping } from './is-mapping.ts';
 
@@ -12,6 +11,8 @@ type Options<Value = unknown> = Readonly<Record<string, Value>>;
 type Schema = z.core.$ZodType;
 
 interface Layering {
+  /** zod does not pass an empty entry on to the copies of a schema. */
+  readonly holds?: true;
   /** Gets two valid values, as the schema has parsed them. */
   readonly combine?: (below: never, above: never) => unknown;
 }
@@ -20,7 +21,7 @@ interface Layering {
 export const LAYERS = z.registry<Layering>();
 
 /** The value holds until it is written itself. For a mapping with fixed fields, this is true of each field. */
-export const HOLDS: Layering = {};
+export const HOLDS: Layering = { holds: true };
 
 /** A list gains the items that it lacks. A single item counts as a list. */
 export const ADDS: Layering = {
@@ -43,15 +44,23 @@ export const ADDS_ENTRIES: Layering = {
   },
 };
 
+/** Compares values of options. The order of keys does not matter, and an undefined field counts as absent. */
+export function isSameValue(a: unknown, b: unknown): boolean {
+  if (Array.isArray(a) && Array.isArray(b))
+    return a.length === b.length && a.every((item, index) => isSameValue(item, b[index]));
+  if (!isMapping(a) || !isMapping(b)) return a === b;
+  return Object.keys({ ...a, ...b }).every((key) => isSameValue(a[key], b[key]));
+}
+
 export function without<Item>(items: readonly Item[], others: readonly Item[]): Item[] {
-  return items.filter((item) => !others.some((other) => isDeepStrictEqual(item, other)));
+  return items.filter((item) => !others.some((other) => isSameValue(item, other)));
 }
 
 function addNamed<Item extends { readonly name: string }>(below: Item[], above: Item[]): Item[] {
   const all = [...below];
   for (const item of above) {
     const isTaken = (name: string) =>
-      all.some((other) => other.name === name && !isDeepStrictEqual(other, { ...item, name }));
+      all.some((other) => other.name === name && !isSameValue(other, { ...item, name }));
     let { name } = item;
     for (let number = 2; isTaken(name); number += 1) name = `${item.name} (${number})`;
     if (!all.some((other) => other.name === name)) all.push({ ...item, name });
@@ -104,7 +113,7 @@ function layerValue(schema: Schema, below: unknown, above: unknown): unknown {
     if (!lower.success || !upper.success) return above;
     const combined = combine(lower.data as never, upper.data as never);
     // Permissions and reports compare a run's options with the configured ones as they are written.
-    return isDeepStrictEqual(combined, lower.data) ? below : combined;
+    return isSameValue(combined, lower.data) ? below : combined;
   }
   const fields = forms.find((form) => form instanceof z.ZodObject)?.shape as Options<Schema> | undefined;
   if (fields === undefined || !isMapping(below) || !isMapping(above)) return above;

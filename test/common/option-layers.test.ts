@@ -79,7 +79,7 @@ describe('a run', () => {
     const created: { options: Json }[] = [];
     const job = 'reboot-hypervisors';
     const engine = { jobs: new Map([[job, { job: campaign }]]), create: created.push.bind(created) };
-    const config = { dryRun: true, jobs: { [job]: { options: SITE } } };
+    const config = { dryRun: true, secrets: {}, jobs: { [job]: { options: SITE } } };
     await startRun({ engine, config, requester } as never, {
       job,
       options,

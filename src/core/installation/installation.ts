@@ -166,7 +166,7 @@ export async function openInstallation({
     mailHost: mailHostOf(config),
     ...engineMessages(config, redact),
     longWaitMs: longWaitsOf(config),
-    schedules: schedulesOf(config),
+    schedules: schedulesOf(config, jobs),
     subjectOptions: await listSubjectOptions(),
     redact,
     concurrency: config.engine.concurrency,
@@ -212,14 +212,15 @@ function publishConnection({ file, redis, stateDir, stateBelongs }: Config, log:
 }
 
 /** Scheduled jobs. A schedule counts as the `--go` of a run. */
-function schedulesOf(config: Config): CronJob[] {
+function schedulesOf(config: Config, registry: Registry<Clients>): CronJob[] {
   const { jobs, dryRun, timezone } = config;
   return Object.entries(jobs).flatMap(([job, settings]) => {
     const { timezone: zone = timezone, armed, overlap, catchUp } = settings;
     const { acting } = mayAct({ job, dryRun, armed, go: true });
     const { window } = jobSchedule(config, job);
     const shared = { job, zone, overlap, catchUp, window, acting };
-    return listSchedules(settings).map((schedule) => ({ ...schedule, ...shared }));
+    const schedules = listSchedules(settings, registry.get(job)?.job.options);
+    return schedules.map((schedule) => ({ ...schedule, ...shared }));
   });
 }
 

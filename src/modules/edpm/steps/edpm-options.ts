@@ -1,6 +1,7 @@
 /** The options of the job `update-edpm`. */
 
 import { z } from 'zod';
+import { ADDS, LAYERS } from '../../../common/option-layers.ts';
 import { ThenRollServices } from '../../hypervisors/campaign/steps/roll-after-update.ts';
 import { ThenReboot } from '../../hypervisors/campaign/steps/start-campaign.ts';
 import { customerSettings } from '../../openstack/owners/customer-mails.ts';
@@ -39,7 +40,7 @@ export const EdpmOptions = z
     ),
     excludePackages: Names.describe(
       'Packages to exclude from the update, in addition to the exclusions of each node set. The `system` phase always updates openvswitch',
-    ),
+    ).register(LAYERS, ADDS),
     stageMinutes: z
       .number()
       .positive()

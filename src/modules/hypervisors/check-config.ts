@@ -1,4 +1,4 @@
-/** For `check-config`: warnings about deadlines and limits that are valid, but probably not what the site wants. */
+/** For `check-config`: warnings about deadlines that are valid, but probably not what the site wants. */
 
 import { formatArmed } from '../../common/dry-run.ts';
 import { formatDay, formatDuration, formatList } from '../../common/format.ts';
@@ -8,7 +8,6 @@ import { nextInstants } from '../../core/engine/schedule.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from './names/jobs.ts';
 import { fixDeadline } from './options/required-fixes.ts';
 import { parseSite } from './options/site.ts';
-import { listFixedLimits } from './options/stop-rules.ts';
 import { installsUpdates } from './outlook/standing-rule/rule-status.ts';
 import { controllersOf } from './tables/controllers.ts';
 
@@ -18,13 +17,6 @@ type Settings = Pick<Config, 'fixes' | 'patchWithin' | 'timezone' | 'dryRun' | '
 
 export default function warnOfDeadlines(config: Settings): string[] {
   return [...warnOfPastFixDeadlines(config), ...warnIfRuleCannotBeMet(config)];
-}
-
-export function warnOfFixedLimits({ jobs }: Pick<Settings, 'jobs'>): string[] {
-  return listFixedLimits(jobs[CAMPAIGN_JOB]?.options ?? {}).map(
-    (name) =>
-      `jobs.${CAMPAIGN_JOB}.options.${name} can stop all reboots at failures that breaker.percent would tolerate. Delete it, and this limit grows with the fleet.`,
-  );
 }
 
 function warnIfRuleCannotBeMet(config: Settings): string[] {

@@ -131,8 +131,7 @@ function adaptToInput(first: FirstConfig, { input, simulator }: SiteOptions): Fi
     return { ...first, ssh, jobs: Object.fromEntries(jobs) };
   };
   if (input.kind === 'jobs') return withJobs({});
-  if (input.kind === 'fleet')
-    return withJobs({ [DEFRAGMENT_JOB]: {}, [CAMPAIGN_JOB]: { rings: undefined, ringDays: undefined } });
+  if (input.kind === 'fleet') return withJobs({ [DEFRAGMENT_JOB]: {}, [CAMPAIGN_JOB]: { rings: [] } });
   const policy = {
     preset: 'recommended',
     digest: { days: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] },

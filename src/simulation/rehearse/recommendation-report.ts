@@ -58,8 +58,7 @@ function adviseNoChange(unpatchedCount: number): string[] {
 function describeChanges(chosen: Trial, current: Trial): string[] {
   const { changes, settings, atOnce } = chosen;
   const costs = [
-    'limit' in changes &&
-      'A faulty update reaches more hypervisors in one night. To limit that risk, set the option rings.',
+    'limit' in changes && 'A faulty update reaches more hypervisors in one night.',
     atOnce > current.atOnce &&
       `Up to ${atOnce} hypervisors are out of service at once instead of ${current.atOnce}, and their migrations share the network.`,
     'makeRoom' in changes && 'More servers are migrated twice.',

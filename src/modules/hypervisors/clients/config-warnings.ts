@@ -2,14 +2,13 @@
 
 import type { Config } from '../../../core/config/read-config.ts';
 import { ownServer } from '../../openstack/clients/own-server.ts';
-import warnOfDeadlines, { warnOfFixedLimits } from '../check-config.ts';
+import warnOfDeadlines from '../check-config.ts';
 import { warnOfReplacedClasses } from './check-classes.ts';
 import { warnIfOwnServersUnknown } from './check-own-servers.ts';
 
 export default function listWarnings(config: Config): string[] {
   return [
     ...warnOfDeadlines(config),
-    ...warnOfFixedLimits(config),
     ...warnIfOwnServersUnknown(config, ownServer()),
     ...warnOfReplacedClasses(config),
   ];

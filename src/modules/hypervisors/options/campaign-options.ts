@@ -18,9 +18,9 @@ export const campaignSettings = {
   maxFailed: z
     .int()
     .nonnegative()
-    .default(0)
+    .optional()
     .describe(
-      'How many hypervisors may fail and stay disabled in one night before all unattended reboots stop. With breaker.percent, the default is 1 % of the fleet, and at least 2',
+      'How many hypervisors may fail and stay disabled in one night before all unattended reboots stop. The default is 1 % of the fleet, and at least 2',
     ),
   maxGivenBack: z
     .int()
@@ -49,8 +49,10 @@ export const campaignSettings = {
       failures: z
         .int()
         .positive()
-        .default(3)
-        .describe('How many hypervisors must fail and stay disabled for the breaker to open'),
+        .optional()
+        .describe(
+          'How many hypervisors must fail and stay disabled for the breaker to open. The default is four times the default of maxFailed',
+        ),
       days: z.number().positive().default(7).describe('Over how many days failures are counted'),
       percent: z
         .number()
@@ -58,7 +60,7 @@ export const campaignSettings = {
         .max(100)
         .default(5)
         .describe(
-          'The share of failed reboots on one kind of hardware that counts as bad luck, and stops only those hosts. Unless you set them, maxFailed is then 1 % of the fleet and at least 2, and failures is four times that',
+          'The share of failed reboots on one kind of hardware that counts as bad luck, and stops only those hosts',
         ),
     })
     .prefault({})

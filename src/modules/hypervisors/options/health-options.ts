@@ -34,8 +34,8 @@ const Command = siteCommand().extend({
 
 export const healthCheckSettings = z
   .strictObject({
-    errorServers: Count.default(2).describe(
-      'How many more servers may be in the ERROR state than at the start of the run. `false` turns the check off',
+    errorServers: Count.optional().describe(
+      'How many more servers may be in the ERROR state than at the start of the run. The default is the `maxFailed` of reboot-hypervisors. `false` turns the check off',
     ),
     services: Count.default(4).describe(
       'How many more Nova services and Neutron agents may be down than at the start of the run. `false` turns the check off',

@@ -1,32 +1,24 @@
 /** The options of a campaign that say how many failures stop its work. */
 import { z } from 'zod';
-import { isMapping } from '../../../common/is-mapping.ts';
 import { campaignSettings } from './campaign-options.ts';
 
-const StopRulesSchema = z
+const StopOptionsSchema = z
   .object(campaignSettings)
   .pick({ maxFailed: true, breaker: true, rings: true, ringDays: true });
-export type StopRules = z.output<typeof StopRulesSchema>;
+type StopOptions = z.output<typeof StopOptionsSchema>;
 
-type Written = Readonly<Record<string, unknown>>;
+export type StopRules = StopOptions & {
+  readonly maxFailed: number;
+  readonly breaker: { readonly failures: number };
+};
 
-/** `written` are the options without their defaults, because a limit that the site has written stays firm. */
-export function parseStopRules(written: Written, hypervisors: number): StopRules {
-  const rules = StopRulesSchema.parse(written);
-  if (rules.breaker.percent === undefined) return rules;
+/** A limit that the site has not written grows with the number of its hypervisors. */
+export function parseStopRules(options: Readonly<Record<string, unknown>>, hypervisors: number): StopRules {
+  const { maxFailed, breaker, ...rollout } = StopOptionsSchema.parse(options);
   const eachNight = Math.max(2, Math.floor(hypervisors / 100));
-  const fixed = listFixedLimits(written);
   return {
-    ...rules,
-    maxFailed: fixed.includes('maxFailed') ? rules.maxFailed : eachNight,
-    breaker: fixed.includes('breaker.failures')
-      ? rules.breaker
-      : { ...rules.breaker, failures: 4 * eachNight },
+    ...rollout,
+    maxFailed: maxFailed ?? eachNight,
+    breaker: { ...breaker, failures: breaker.failures ?? 4 * eachNight },
   };
-}
-
-/** The limits that would grow with the fleet if the site had not written them. */
-export function listFixedLimits({ maxFailed, breaker }: Written): string[] {
-  const limits = Object.entries({ maxFailed, 'breaker.failures': isMapping(breaker) ? breaker.failures : undefined });
-  return limits.flatMap(([name, value]) => (value === undefined ? [] : name));
 }

@@ -85,7 +85,7 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   readonly isRecurring?: true | undefined;
   /** Only Nova's record is in ERROR: libvirt has shown the guest on its source alone, and no sign of life was missing. */
   readonly stillRuns?: FailedMove | undefined;
-  /** It still runs, and the site's `breaker.percent` counts that as one failed hypervisor. */
+  /** It still runs, which counts as one failed hypervisor. Releases up to 0.10.0 stored `stillRuns` without this at some sites. */
   readonly isTolerated?: true | undefined;
   readonly isReported?: true;
   /** What a later look has shown. `settled`: it has run again, or somebody has deleted it or chosen to leave it off. */

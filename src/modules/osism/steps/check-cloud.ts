@@ -1,5 +1,6 @@
 /** Checks that an update has left the cloud as healthy as before, with the site's health checks for reboots. */
 import { PermanentError } from '../../../common/errors.ts';
+import { isMapping } from '../../../common/is-mapping.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context } from '../../../core/context.ts';
 import { withFailureHeadline } from '../../../core/steps/failure-headline.ts';
@@ -7,13 +8,20 @@ import { tryStep } from '../../../core/steps/try-step.ts';
 import type { Baseline } from '../../hypervisors/harm/cloud-health/health-check.ts';
 import { takeBaseline, whyUnhealthy } from '../../hypervisors/harm/cloud-health/steps/await-health.ts';
 import type { HealthCheckSettings } from '../../hypervisors/harm/cloud-health/steps/take-readings.ts';
-import { readSiteRules } from '../../hypervisors/options/site-rules.ts';
+import { healthCheckSettings } from '../../hypervisors/options/health-options.ts';
+import { configuredRules } from '../../hypervisors/options/site-rules.ts';
 
 const UNHEALTHY = 'the update is installed, but the cloud is not healthy';
 
 /** Fails if the cloud is less healthy after `update`. A site that gives Nightshift no access to OpenStack gets a note. */
 export async function withHealthCheck<T>(ctx: Context<unknown>, update: () => Promise<T>): Promise<T> {
-  const { gate } = readSiteRules(ctx);
+  // Reboots tolerate a few faults elsewhere in the cloud. An update reaches all of it, so any new fault may be its work.
+  const written = configuredRules(ctx).gate;
+  const gate = healthCheckSettings.parse({
+    errorServers: 0,
+    services: 0,
+    ...(isMapping(written) && written),
+  });
   // A command with a placeholder is about one hypervisor.
   const commands = gate.commands.filter((command) => !JSON.stringify(command).includes('{{'));
   const checking = { ...ctx, options: { gate: { ...gate, commands } } };

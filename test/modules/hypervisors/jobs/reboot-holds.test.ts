@@ -135,7 +135,7 @@ describe('the circuit breaker', () => {
     expect(second.outcome).toBe('succeeded');
     expect(second.run.children).toEqual([]);
     expect(whyOf(second, 'breaker reboot-hypervisors')).toMatch(
-      /^open: "reboot-hypervisors" has been stopped since .*\. hv1 was left disabled, and the option maxFailed allows 0\. The stop ends by itself once hv1 is back in service\. Set maxFailed to 2, so that one broken host does not stop the others\. To lift the stop, run: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
+      /^open: "reboot-hypervisors" has been stopped since .*\. hv1 was left disabled, and the option maxFailed allows 0\. The stop ends by itself once hv1 is back in service\. To lift the stop, run: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
     );
     expect(second.run.report?.sections).toContainEqual(
       expect.objectContaining({ key: 'skipped', items: [expect.objectContaining({ code: 'breaker-open' })] }),

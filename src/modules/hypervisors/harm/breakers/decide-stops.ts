@@ -16,10 +16,8 @@ import type { StopRules } from '../../options/stop-rules.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import { nightOf } from '../../tables/nights.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
-import type { WatchedMachines } from '../../tables/watched-machines.ts';
 import { findTrial, type KnownHosts } from '../trial/find-trial.ts';
 import { judgeTrial, type Pass } from '../trial/stage.ts';
-import { judgeBoot } from '../trial/watched-boots.ts';
 import { causedBy, failureCause, isSinceLastReset, type Opening, updateFailureCause } from './causes.ts';
 import { nameInOwnStop, runsAccused, updateBreaker } from './reboot-breakers.ts';
 
@@ -29,7 +27,6 @@ export interface StopFacts {
   readonly reboots: readonly Reboot[];
   readonly hosts: KnownHosts;
   readonly breakers: Breakers;
-  readonly machines: WatchedMachines;
   readonly now: EpochMs;
   readonly zone?: string | undefined;
 }
@@ -104,7 +101,6 @@ function describeTooMany(failed: readonly string[], maxFailed: number): string {
   return joinClauses(
     `${formatList(failed)} ${were} left disabled, and the option maxFailed allows ${maxFailed}`,
     `the stop ends by itself once ${they} back in service`,
-    maxFailed === 0 ? 'Set maxFailed to 2, so that one broken host does not stop the others' : undefined,
   );
 }
 
@@ -112,13 +108,9 @@ function stopUpdate(failure: Reboot, facts: StopFacts): Stop | undefined {
   const { name, at } = failure;
   const breaker = updateBreaker(failure);
   if (!listFailures(breaker, facts).includes(failure) || !accusesUpdate(failure)) return undefined;
-  const { rules, machines, hosts } = facts;
-  const { percent } = rules.breaker;
-  const update = { ...failure, trial: findTrial(name, rules, hosts) };
-  if (percent === undefined) {
-    if (rules.rings.length === 0 || judgeBoot(update, machines, at).stage === 'proven') return undefined;
-  } else if (judgeTrial(update, listPassedReboots(facts), at).stage !== 'first ring')
-    return stopKind(failure, percent, facts);
+  const update = { ...failure, trial: findTrial(name, facts.rules, facts.hosts) };
+  if (judgeTrial(update, listPassedReboots(facts), at).stage !== 'first ring')
+    return stopKind(failure, facts);
   // How the hypervisor has failed is told once, in its own item.
   const why = `${name} failed during its update to ${nameInOwnStop(failure)}`;
   return { breaker, since: at, why, causes: causedBy([updateFailureCause(name, failure)]) };
@@ -155,7 +147,7 @@ function compareWithKind(reboot: Update & Pick<Reboot, 'name'>, facts: StopFacts
   };
 }
 
-function stopKind(failure: Reboot, percent: number, facts: StopFacts): Stop | undefined {
+function stopKind(failure: Reboot, facts: StopFacts): Stop | undefined {
   const { at, hasStoppedServers } = failure;
   const { kind, passes, failures, isInRing } = compareWithKind(failure, facts);
   const limits: [counted: Reboot[], tolerated: number][] = isInRing
@@ -164,7 +156,7 @@ function stopKind(failure: Reboot, percent: number, facts: StopFacts): Stop | un
         [hasStoppedServers ? [failure] : [], 0],
       ]
     : [
-        [failures, Math.ceil((passes.length * percent) / 100)],
+        [failures, Math.ceil((passes.length * facts.rules.breaker.percent) / 100)],
         [failures.filter((other) => areInARow(failure, other, passes)), 1],
       ];
   const causes = limits.flatMap(([counted, tolerated]) =>

@@ -3,7 +3,6 @@
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
-import { readRolloutRules } from '../../../harm/breakers/steps/read-stop-facts.ts';
 import { storeErrorStops } from '../../../harm/breakers/steps/store-stops.ts';
 import { describeLosses, describeSymptom } from '../../../harm/lost-servers/describe-losses.ts';
 import { findSymptom, type WatchSettings, watchMs } from '../../../harm/lost-servers/judge-servers.ts';
@@ -95,7 +94,7 @@ async function checkForHarm(
   const stillRuns = mayStillRun
     ? await findStillRunning(ctx, scope, move, probe).catch(() => undefined)
     : undefined;
-  const isTolerated = (stillRuns && (await readRolloutRules(ctx, scope)).percent !== undefined) || undefined;
+  const isTolerated = stillRuns && true;
   const lost = await recordLoss(ctx, scope, settings, {
     ...watched,
     symptom,

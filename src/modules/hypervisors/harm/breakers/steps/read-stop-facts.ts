@@ -3,36 +3,43 @@
 import { isMapping } from '../../../../../common/is-mapping.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import type { Json } from '../../../../../core/engine/job.ts';
-import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { configuredRules, readSiteRules } from '../../../options/site-rules.ts';
 import { parseStopRules, type StopRules } from '../../../options/stop-rules.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
-import { WATCHED_MACHINES, type WatchedBoot } from '../../../tables/watched-machines.ts';
+import type { WatchedBoot } from '../../../tables/watched-machines.ts';
 import { findTrial, fingerprintRings } from '../../trial/find-trial.ts';
 import { type StopFacts } from '../decide-stops.ts';
 
 type Options = Readonly<Record<string, unknown>>;
-type ReadRows = <Row extends Json>(table: DeclaredTable<Row>) => Promise<ReadonlyMap<string, Row>>;
+/** What tells whose limits apply: the site's, or those of the campaign to which the run belongs. */
+export type RunOfSite = Pick<Context<unknown>, 'optionsOf' | 'trigger' | 'runId'>;
 
 export async function readStopFacts(ctx: Context<unknown>, scope: StepScope): Promise<StopFacts> {
-  const options = await readCampaignOptions(ctx, scope);
-  return gatherStopFacts((table) => scope.table(table).all(), {
-    options,
+  const hosts = await scope.table(LAST_SEEN).all();
+  return {
     now: scope.now().getTime(),
     zone: ctx.zone,
-  });
+    hosts,
+    rules: parseStopRules(await readCampaignOptions(ctx, scope), hosts.size),
+    reboots: Array.from(await scope.table(REBOOTS).all(), ([name, record]) => ({ ...record, name })),
+    breakers: Object.fromEntries(await scope.table(BREAKERS).all()),
+  };
+}
+
+export async function readMaxFailed(ctx: RunOfSite, scope: StepScope): Promise<number> {
+  const hosts = await scope.table(LAST_SEEN).all();
+  return parseStopRules(await readCampaignOptions(ctx, scope), hosts.size).maxFailed;
 }
 
 /** The rules that do not depend on the size of the fleet, which are cheap to read. */
-export async function readRolloutRules(
+async function readRolloutRules(
   ctx: Context<unknown>,
   scope: StepScope,
-): Promise<Pick<StopRules, 'rings' | 'ringDays'> & Pick<StopRules['breaker'], 'percent'>> {
-  const { rings, ringDays, breaker } = parseStopRules(await readCampaignOptions(ctx, scope), 0);
-  return { rings, ringDays, percent: breaker.percent };
+): Promise<Pick<StopRules, 'rings' | 'ringDays'>> {
+  const { rings, ringDays } = parseStopRules(await readCampaignOptions(ctx, scope), 0);
+  return { rings, ringDays };
 }
 
 export async function readTrial(
@@ -46,23 +53,8 @@ export async function readTrial(
   return { siteRings, trial: findTrial(hypervisor, rules, await scope.table(LAST_SEEN).all()) };
 }
 
-export async function gatherStopFacts(
-  rows: ReadRows,
-  { options, ...time }: { readonly options: Options } & Pick<StopFacts, 'now' | 'zone'>,
-): Promise<StopFacts> {
-  const hosts = await rows(LAST_SEEN);
-  return {
-    ...time,
-    hosts,
-    rules: parseStopRules(options, hosts.size),
-    reboots: Array.from(await rows(REBOOTS), ([name, record]) => ({ ...record, name })),
-    breakers: Object.fromEntries(await rows(BREAKERS)),
-    machines: Object.fromEntries(await rows(WATCHED_MACHINES)),
-  };
-}
-
 /** A campaign may have been started with limits of its own. They hold for its runs until it ends, and the site's for all others. */
-async function readCampaignOptions(ctx: Context<unknown>, { requestOf }: StepScope): Promise<Options> {
+async function readCampaignOptions(ctx: RunOfSite, { requestOf }: StepScope): Promise<Options> {
   const { kind, by } = ctx.trigger;
   const requests = [await requestOf(ctx.runId), kind === 'run' && by ? await requestOf(by) : undefined];
   const given = requests.find((request) => request?.job === CAMPAIGN_JOB)?.options;

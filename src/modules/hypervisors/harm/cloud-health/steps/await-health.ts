@@ -89,12 +89,12 @@ export async function previewHealthChecks(
   name: string,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const gate: HealthCheckSettings['gate'] = {
+  const gate = {
     ...ctx.options.gate,
     errorServers: false,
     services: false,
     apiSeconds: false,
-  };
+  } as const;
   const readings = await takeReadings({ ...ctx, options: { gate } }, name, { signal });
   const failure = describeFailedHealthChecks(evaluateHealthChecks(readings, gate, NOTHING_WRONG));
   return failure === undefined ? [] : [asSentence(`A real run would not start now, because ${failure}`)];

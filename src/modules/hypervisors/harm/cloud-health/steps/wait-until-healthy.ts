@@ -1,6 +1,7 @@
 /** Waits a limited time for failed health checks to pass. */
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { RunOfSite } from '../../breakers/steps/read-stop-facts.ts';
 import {
   type Baseline,
   collectFaults,
@@ -78,7 +79,7 @@ interface RepeatedCheck {
 
 /** Returns the results of a complete check, or undefined if the known faults remain and there is still time. */
 async function checkAgain(
-  ctx: HealthCheckContext,
+  ctx: HealthCheckContext & RunOfSite,
   scope: StepScope,
   { name, baseline, latestResults, isTimeUp }: RepeatedCheck,
 ): Promise<readonly HealthResult[] | undefined> {
@@ -95,7 +96,7 @@ async function checkAgain(
 
 /** Runs all checks once, and returns their results for `isHealthyAgain`. For use inside a step. */
 export async function readHealthResults(
-  ctx: HealthCheckContext,
+  ctx: HealthCheckContext & RunOfSite,
   scope: StepScope,
   { name, baseline }: Pick<RepeatedCheck, 'name' | 'baseline'>,
 ): Promise<readonly StoredResult[]> {
@@ -105,7 +106,7 @@ export async function readHealthResults(
 
 /** Reads the whole cloud only once the faults of the `earlier` results are gone. For use inside a step. */
 export async function isHealthyAgain(
-  ctx: HealthCheckContext,
+  ctx: HealthCheckContext & RunOfSite,
   scope: StepScope,
   { name, baseline }: Pick<RepeatedCheck, 'name' | 'baseline'>,
   earlier: readonly StoredResult[],

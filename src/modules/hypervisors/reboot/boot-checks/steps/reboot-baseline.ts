@@ -2,7 +2,7 @@
 
 import type { StepScope } from '../../../../../core/context.ts';
 import { findDoubtedKind } from '../../../harm/breakers/decide-stops.ts';
-import { readRolloutRules, readStopFacts } from '../../../harm/breakers/steps/read-stop-facts.ts';
+import { readStopFacts } from '../../../harm/breakers/steps/read-stop-facts.ts';
 import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import type { Exclusions } from '../../../planner/exclusions.ts';
 import { predictSeconds } from '../../../planner/prediction.ts';
@@ -50,7 +50,6 @@ export async function readBaseline(
   const { ctx, name } = work;
   const { bootId, next, why, firmware, roles } = need;
   const { drainSeconds, guests } = planned;
-  const { percent } = await readRolloutRules(ctx, scope);
   const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
   return {
     bootId,
@@ -70,13 +69,9 @@ export async function readBaseline(
     expectsNewKernel: expectsNewKernel(need) || undefined,
     intendedKernel: kernelToBoot(need),
     brings: need.brings,
-    doubtedKind:
-      percent === undefined || need.goesBack
-        ? undefined
-        : findDoubtedKind(
-            { name, ...updateOf(need), isEmpty: guests === 0 },
-            await readStopFacts(ctx, scope),
-          ),
+    doubtedKind: need.goesBack
+      ? undefined
+      : findDoubtedKind({ name, ...updateOf(need), isEmpty: guests === 0 }, await readStopFacts(ctx, scope)),
     ...(await readServices(work)),
   };
 }

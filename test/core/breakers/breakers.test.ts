@@ -5,7 +5,8 @@ import type { RebootRecord } from '../../../src/modules/hypervisors/tables/reboo
 import { openBreakers } from '../../modules/hypervisors/support/stops.ts';
 
 const NOW = Date.parse('2026-11-24T22:41:00Z');
-const RULE = { breaker: { failures: 3, days: 7 } };
+/** Without rings, no single failure stops its kernel. */
+const RULE = { rings: [], breaker: { failures: 3, days: 7 } };
 
 function failed(at: string, kernel = '6.1.0-28'): RebootRecord {
   return {
@@ -31,7 +32,7 @@ const three = {
 
 describe('the circuit breaker for all reboots', () => {
   it('the circuit breaker for reboots opens when too many hypervisors were left disabled within the configured number of days', () => {
-    const open = openBreakers({}, three, { rule: RULE, now: NOW, machines: {} });
+    const open = openBreakers({}, three, { rule: RULE, now: NOW });
 
     expect(open).toEqual({
       'reboot-hypervisors': {
@@ -70,7 +71,7 @@ describe('the circuit breaker for all reboots', () => {
       table: { 'reboot-hypervisors': closed('2026-11-20T23:00:00Z') },
     },
   ])('the circuit breaker for reboots stays closed when $what', ({ records, table }) => {
-    expect(openBreakers(table, records, { rule: RULE, now: NOW, machines: {} })).toEqual({});
+    expect(openBreakers(table, records, { rule: RULE, now: NOW })).toEqual({});
   });
 
   it('the circuit breaker for reboots stays open and keeps its original reason until an operator closes it', () => {
@@ -80,7 +81,7 @@ describe('the circuit breaker for all reboots', () => {
       why: 'hv1 was left disabled',
     };
 
-    expect(openBreakers({ 'reboot-hypervisors': row }, {}, { rule: RULE, now: NOW, machines: {} })).toEqual({
+    expect(openBreakers({ 'reboot-hypervisors': row }, {}, { rule: RULE, now: NOW })).toEqual({
       'reboot-hypervisors': row,
     });
   });
@@ -91,11 +92,11 @@ describe('the circuit breaker for one kernel version', () => {
   const records = { hv1: failed('2026-11-01T23:00:00Z'), hv2: failed('2026-11-23T23:00:00Z', '6.1.0-29') };
 
   it('a circuit breaker opens for each kernel version that a hypervisor failed with, no matter how long ago the failure was', () => {
-    expect(Object.keys(openBreakers({}, records, { rule, now: NOW, machines: {} }))).toEqual([
+    expect(Object.keys(openBreakers({}, records, { rule, now: NOW }))).toEqual([
       'kernel 6.1.0-28',
       'kernel 6.1.0-29',
     ]);
-    expect(openBreakers({}, records, { rule, now: NOW, machines: {} })['kernel 6.1.0-28']?.why).toBe(
+    expect(openBreakers({}, records, { rule, now: NOW })['kernel 6.1.0-28']?.why).toBe(
       'hv1 failed during its update to this kernel',
     );
   });
@@ -104,12 +105,8 @@ describe('the circuit breaker for one kernel version', () => {
     const table = { 'kernel 6.1.0-28': closed('2026-11-02T09:00:00Z') };
     const again = { ...records, hv3: failed('2026-11-03T23:00:00Z') };
 
-    expect(Object.keys(openBreakers(table, records, { rule, now: NOW, machines: {} }))).toEqual([
-      'kernel 6.1.0-29',
-    ]);
-    expect(Object.keys(openBreakers(table, again, { rule, now: NOW, machines: {} }))).toContain(
-      'kernel 6.1.0-28',
-    );
+    expect(Object.keys(openBreakers(table, records, { rule, now: NOW }))).toEqual(['kernel 6.1.0-29']);
+    expect(Object.keys(openBreakers(table, again, { rule, now: NOW }))).toContain('kernel 6.1.0-28');
   });
 });
 

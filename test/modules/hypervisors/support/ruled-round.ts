@@ -106,7 +106,6 @@ export interface RoundResult {
 const OPTIONS = {
   rings: [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 10 }, 'all'],
   ringDays: 0.9,
-  breaker: { percent: 5 },
 };
 const MOST_NIGHTS = 12;
 const LOOK_EVERY_MS = 5 * MINUTE_MS;

@@ -16,7 +16,7 @@ export function openBreakers(
     rule,
     hosts = new Map(),
     ...facts
-  }: { rule: Record<string, unknown>; hosts?: StopFacts['hosts'] } & Pick<StopFacts, 'now' | 'machines'>,
+  }: { rule: Record<string, unknown>; hosts?: StopFacts['hosts'] } & Pick<StopFacts, 'now'>,
 ): Breakers {
   const breakers = { ...stored };
   const reboots = Object.entries(records).map(([name, record]) => ({ ...record, name }));

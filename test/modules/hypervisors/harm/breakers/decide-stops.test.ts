@@ -1,8 +1,8 @@
-/** What a failed reboot stops at a site with `breaker.percent`. */
+/** What a failed reboot stops. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { z } from 'zod';
 import { type Breaker, isOpenFor } from '../../../../../src/core/breakers/breakers.ts';
-import { warnOfFixedLimits } from '../../../../../src/modules/hypervisors/check-config.ts';
 import {
   failureCause,
   kernelFailureCause,
@@ -14,10 +14,10 @@ import {
   findDoubtedKind,
   type Reboot,
 } from '../../../../../src/modules/hypervisors/harm/breakers/decide-stops.ts';
+import { campaignSettings } from '../../../../../src/modules/hypervisors/options/campaign-options.ts';
 import { parseStopRules } from '../../../../../src/modules/hypervisors/options/stop-rules.ts';
 
 const NOW = Date.parse('2027-01-12T23:00Z');
-const INIT = { rings: [{ hypervisors: 2 }, { perKind: 2 }, 'all'], breaker: { percent: 5 } };
 
 /** Each word is the reboot of one more host: its kind, and `+` if it passed, `-` if it failed, or `!` if servers are down too. */
 function play(story: string, options: object = { maxFailed: 99 }) {
@@ -30,11 +30,10 @@ function play(story: string, options: object = { maxFailed: 99 }) {
   const reboots: Reboot[] = [];
   const breakers: Record<string, Breaker> = {};
   const facts = {
-    rules: parseStopRules({ ...INIT, ...options }, hosts.size),
+    rules: parseStopRules({ ...options }, hosts.size),
     reboots,
     hosts,
     breakers,
-    machines: {},
     now: NOW + 3_600_000,
   };
   for (const [i, [, end]] of words.entries()) {
@@ -118,17 +117,19 @@ it('stops all reboots at the third failure of a night, whichever runs have faile
 });
 
 it.each([
-  [{}, 700, [0, 3], 0],
-  [{ maxFailed: 2 }, 700, [2, 3], 0],
-  [INIT, 12, [2, 8], 0],
-  [INIT, 700, [7, 28], 0],
-  [{ ...INIT, maxFailed: 0 }, 700, [0, 28], 1],
-  [{ breaker: { percent: 5, failures: 3 } }, 700, [7, 3], 1],
-])('the limits of %j with %i hosts are %j', (options, hosts, limits, warnings) => {
-  const { maxFailed, breaker } = parseStopRules(options, hosts);
+  [{}, 12, [2, 8]],
+  [{}, 700, [7, 28]],
+  [{ maxFailed: 0 }, 700, [0, 28]],
+  [{ breaker: { failures: 3 } }, 700, [7, 3]],
+  [{ maxFailed: 0, breaker: { failures: 1 } }, 100, [0, 1]],
+])('the limits of %j with %i hosts are %j', (options, hosts, limits) => {
+  const parsed = z.object(campaignSettings).parse(options);
 
-  expect([maxFailed, breaker.failures]).toEqual(limits);
-  expect(warnOfFixedLimits({ jobs: { 'reboot-hypervisors': { options } } } as never)).toHaveLength(warnings);
+  // A run may hand its parsed options to another run.
+  for (const given of [options, parsed]) {
+    const { maxFailed, breaker } = parseStopRules(given, hosts);
+    expect([maxFailed, breaker.failures]).toEqual(limits);
+  }
 });
 
 it('stops any kind that fails twice in a row, and ends every stop with the repairs', () => {

@@ -15,7 +15,6 @@ import {
 import { stageOn } from '../../../../../src/modules/hypervisors/harm/trial/watched-boots.ts';
 import type { Claims } from '../../../../../src/modules/hypervisors/tables/claims.ts';
 import type { Silence, WatchedBoot } from '../../../../../src/modules/hypervisors/tables/watched-machines.ts';
-import { openBreakers } from '../../support/stops.ts';
 import {
   claimUntil,
   crashAt,
@@ -115,26 +114,6 @@ it.for<[string, { proven?: false; other?: Partial<WatchedBoot>; breaker?: Breake
   };
 
   expect(stopsRollout({ ...crash, kernel: KERNEL }, machines, breaker)).toBe(expected);
-});
-
-it.for([
-  [19, [`kernel ${KERNEL}`]],
-  [20, []],
-] as const)('after one failed reboot into a kernel that %i machines run well, opens %j', ([count, open]) => {
-  const failed = {
-    at: hoursAgo(1),
-    verdict: 'failed',
-    why: 'dead',
-    kernel: KERNEL,
-    run: 'r',
-    errors: 0,
-    took: [],
-  } as const;
-  const rule = { rings: [{ hypervisors: 2 }, 'all'] };
-
-  expect(
-    Object.keys(openBreakers({}, { hv1: failed }, { rule, machines: witnesses(count), now: NOW })),
-  ).toEqual(open);
 });
 
 interface Case {

@@ -142,6 +142,11 @@ function forecast({
   });
 }
 
+/** For the cases about the pace of a night, which the first rings would hide. */
+function withoutRings(given: Given) {
+  return forecast({ ...given, options: { rings: [], ...given.options } });
+}
+
 describe('the forecast on a full cloud', () => {
   // In az0, only the servers of hv0 fit elsewhere. The others need an empty hypervisor.
   const full = {
@@ -154,7 +159,7 @@ describe('the forecast on a full cloud', () => {
   };
 
   it('gives a date to hypervisors that get room from earlier reboots', () => {
-    expect(forecast(full)).toMatchObject({
+    expect(withoutRings(full)).toMatchObject({
       remaining: 8,
       blocked: 0,
       finishAt: expect.stringMatching(/^2026-11-25/),
@@ -164,7 +169,7 @@ describe('the forecast on a full cloud', () => {
   it('lets them wait for the hypervisor that makes room', () => {
     const claims = { hv0: { by: 'kim', reason: '', since: 0, until: Date.parse(iso('28T12:00')) } };
 
-    expect(forecast({ ...full, exclusions: { claims } }).finishAt).toMatch(/^2026-11-28T22:4/);
+    expect(withoutRings({ ...full, exclusions: { claims } }).finishAt).toMatch(/^2026-11-28T22:4/);
   });
 });
 
@@ -174,7 +179,7 @@ describe('the forecast', () => {
     ["the customers' notice period", { scenario: { notBefore: at('26T22:00') } }, '27T22:40'],
     ['the limit', { options: { limit: 3 } }, '26T22:20'],
     ['budgets', { options: { budgets: [{ per: 'zone', atMost: 1 }] } }, '27T22:20'],
-    ['rings', { options: { rings: [{ hypervisors: 1 }, 'all'] } }, '27T22:30'],
+    ['rings', { options: { rings: [{ hypervisors: 1 }, 'all'], ringDays: 1 } }, '27T22:30'],
     ['parallel drains', { options: { parallel: { hypervisors: 4 } } }, '24T22:40'],
     ['batches of empty hypervisors', { options: { parallelEmpty: { atOnce: 4, perZone: 2 } } }, '24T22:20'],
     [
@@ -195,11 +200,15 @@ describe('the forecast', () => {
       '26T22:10',
     ],
   ])('takes %s into account when it forecasts the end of a reboot campaign', (_, given, finish) => {
-    expect(forecast({ ...given, by: '30T12:00' })).toMatchObject({ finishAt: iso(finish), onTime: true });
+    expect(withoutRings({ ...given, by: '30T12:00' })).toMatchObject({ finishAt: iso(finish), onTime: true });
+  });
+
+  it('gives the first night to two hypervisors if the site has written no rings', () => {
+    expect(forecast({ by: '30T12:00' })).toMatchObject({ firstRun: 2, finishAt: iso('26T22:20') });
   });
 
   it('says by how much the deadline will be missed, and which changes would meet it', () => {
-    const { headline, lines } = forecast({});
+    const { headline, lines } = withoutRings({});
 
     expect([headline, ...lines]).toMatchInlineSnapshot(`
       [
@@ -220,7 +229,7 @@ describe('the forecast', () => {
   });
 
   it('suggests a combination of changes if no single change meets the deadline, and names the owners of blocking servers', () => {
-    const { headline, lines } = forecast({
+    const { headline, lines } = withoutRings({
       options: { limit: 4 },
       servers: [server('gpu', 'hv0', { pinned: 'virtual GPU' })],
     });
@@ -326,7 +335,7 @@ describe('the forecast', () => {
         took,
       } as const;
 
-      const made = forecast({ exclusions: { records: { a: record, b: { ...record, verdict } } } });
+      const made = withoutRings({ exclusions: { records: { a: record, b: { ...record, verdict } } } });
 
       expect(made).toMatchObject({ finishAt: iso('25T22:40'), latestFinishAt: iso(latest) });
       expect(made.headline).toMatch(headline);
@@ -337,7 +346,7 @@ describe('the forecast', () => {
     const size = { vcpus: 1, ramMb: 1024, diskGb: 0 };
     const servers = Array.from({ length: 8 }, (_, i) => server(`s${i}`, `hv${i}`, { size }));
     const finishWith = (moveOnce: boolean) =>
-      Date.parse(forecast({ servers, options: { parallel: { hypervisors: 2, moveOnce } } }).finishAt!);
+      Date.parse(withoutRings({ servers, options: { parallel: { hypervisors: 2, moveOnce } } }).finishAt!);
 
     expect(finishWith(true)).toBeGreaterThan(finishWith(false));
   });
@@ -356,7 +365,7 @@ describe('the forecast', () => {
     ],
   ])('misses a deadline that comes during a night, just after a notice of %s has ended', (_, given) => {
     // The notice ends at 22:30, half an hour after the run has started.
-    const late = forecast({ ...given, noticeHours: 48.5, by: '26T22:35' });
+    const late = withoutRings({ ...given, noticeHours: 48.5, by: '26T22:35' });
     expect(late).toMatchObject({ finishAt: iso('26T22:40'), onTime: false });
   });
 
@@ -486,7 +495,7 @@ describe('the advice', () => {
       {},
     ],
   ])('%s', (_, given, expected) => {
-    const byLastKey = Object.entries(forecast(given).advice ?? {}).map(([path, value]) => [
+    const byLastKey = Object.entries(withoutRings(given).advice ?? {}).map(([path, value]) => [
       path.split('.').at(-1),
       value,
     ]);
@@ -542,7 +551,7 @@ describe('the advice of the last forecast', () => {
 });
 
 it('makes a longer window conditional if only the assumed speed of migrations requires it', () => {
-  const { advice, lines } = forecast({
+  const { advice, lines } = withoutRings({
     options: { parallel: { hypervisors: 2 } },
     scenario: { starts: [at('24T22:00')] },
     servers: ['hv0', 'hv2', 'hv4', 'hv6'].map((host) => server(`on-${host}`, host, { size: size(16) })),

@@ -110,7 +110,7 @@ it.each<[string, RebootRecords, Record<string, number>, Record<string, number>]>
 ])('a date that is later only because of slow migrations %s', (_, records, onHv1, days) => {
   const times = { open: '00:00', startBy: '00:15', backBy: '01:00', days: WEEKDAYS, except: [] };
   const window = { name: 'short', zone: 'UTC', times };
-  const options = z.object(campaignSettings).parse({ limit: 100 });
+  const options = z.object(campaignSettings).parse({ limit: 100, rings: [] });
   const gpu = { pinned: 'PCI device of class gpu' };
   const due = { dueAt: 7 * DAY_MS };
   const input = question(

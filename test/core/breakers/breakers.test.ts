@@ -24,9 +24,10 @@ function closed(since: string): Breaker {
   return { state: 'closed', since: Date.parse(since), why: 'mended', by: 'kim' };
 }
 
+/** Two failures with one kernel would stop that too. */
 const three = {
-  hv10: failed('2026-11-20T23:00:00Z'),
-  hv2: failed('2026-11-22T23:00:00Z'),
+  hv10: failed('2026-11-20T23:00:00Z', '6.1.0-26'),
+  hv2: failed('2026-11-22T23:00:00Z', '6.1.0-27'),
   hv1: failed('2026-11-23T23:00:00Z'),
 };
 
@@ -52,7 +53,7 @@ describe('the circuit breaker for all reboots', () => {
     { what: 'too few hypervisors have failed', records: { hv1: three.hv1, hv2: three.hv2 }, table: {} },
     {
       what: 'one of the failures is too old',
-      records: { ...three, hv10: failed('2026-11-17T22:41:00Z') },
+      records: { ...three, hv10: failed('2026-11-17T22:41:00Z', '6.1.0-26') },
       table: {},
     },
     {

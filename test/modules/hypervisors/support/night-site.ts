@@ -19,7 +19,7 @@ export interface NightSite extends TestServer {
   readonly hostsRun: string;
 }
 
-const OPTIONS = { pollMs: 1, migrateAtLeastSeconds: 20, stopWithinSeconds: 20, maxFailed: 1 };
+const OPTIONS = { rings: [], pollMs: 1, migrateAtLeastSeconds: 20, stopWithinSeconds: 20, maxFailed: 1 };
 const WEB_HOSTS = ['web1', 'web2', 'web3'];
 const YAML_JOB = `
 summary: Check the certificates

@@ -33,7 +33,7 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
   ['as soon as the fix is configured', async () => {}],
   ['although a dry run has already renewed the forecast', (site) => site.dryRun()],
 ])('announces a restart %s, and makes it in the first night', async ([, prepare]) => {
-  await using site = await openWithNewFix();
+  await using site = await openWithNewFix({ options: { rings: [] } });
   await prepare(site);
 
   await site.passDays(1 / 3);

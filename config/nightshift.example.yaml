@@ -147,7 +147,7 @@ windows:
 #      project: production
 #      options: { days_left: days }
 
-# Outgoing mail. Without this section, mails are saved in stateDir/mail instead of being sent.
+# Outgoing mail. Without this section, mails are saved in stateDir/mail, and no owner counts as notified.
 #mail:
 #  smtp: smtps://relay.example.org
 #  user: env:SMTP_USER

@@ -37,7 +37,7 @@ export default defineJob({
     const checking = {
       ...ctx,
       mayOnlyReport,
-      options: { ...rules, owners: mayOnlyReport ? undefined : rules.owners },
+      options: { ...rules, owners: mayOnlyReport ? false : rules.owners },
     };
     // Nova may have failed together with a controller, so they are reported first.
     await reviewMachines(checking, 'check the controllers', 'controllers');

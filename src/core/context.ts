@@ -49,6 +49,8 @@ export interface Clients {
   mailbox(name: string): Mailbox;
   /** Recipients for mails to operators: addresses, and the channels that take this job's reports. */
   readonly operators: readonly string[];
+  /** Set if the site has not configured mail, so that no mail reaches anybody. */
+  readonly lacksMail?: boolean;
   /** Renders a mail to an owner from the site's template. */
   readonly letter: RenderMail;
   /** Whether the site has its own version of a template. Default: it has none. */

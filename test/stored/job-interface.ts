@@ -195,6 +195,7 @@ export type MembersAddedLater = [
     | 'fixes'
     | 'hasBegun'
     | 'hasOwnTemplate'
+    | 'lacksMail'
     | 'hostRoles'
     | 'isOptionSet'
     | 'outputBytes'

@@ -46,3 +46,6 @@ export const PLAIN_SITE = {
   lost: [],
   policy: LIVE_ONLY,
 } satisfies Partial<RebootPlanInput>;
+
+/** For a site that lets hypervisors wait for the servers that cannot be moved. */
+export const WAITS = { policy: { ...LIVE_ONLY, waitDays: 7 } } satisfies Partial<RebootPlanInput>;

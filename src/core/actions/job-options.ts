@@ -93,9 +93,9 @@ export function allowedItems(property: unknown): string[] {
     .flatMap((item) => item.enum?.map(optionText) ?? []);
 }
 
-/** Whether every value of the option is a mapping or has mappings in it, and so must be typed as YAML. */
+/** Whether every value of the option but `false` is a mapping or has mappings in it, and so must be typed as YAML. */
 export function needsYaml(property: unknown): boolean {
-  const schemas = schemasOf(property);
+  const schemas = schemasOf(property).filter((schema) => schema.const !== false);
   const isNested = ({ type, items }: OptionSchema): boolean =>
     type === 'object' || (type === 'array' && needsYaml(items));
   return schemas.length > 0 && schemas.every(isNested);

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { isRetryable, messageOf } from '../../common/errors.ts';
 import { backoffMs } from '../../common/time/backoff.ts';
-import { HOUR_MS } from '../../common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../common/time/duration.ts';
 import { momentNow, passedMs } from './execution/elapsed.ts';
 import type { Log, Mail, MailReceipt } from './job.ts';
 import type { CallScript } from './redis/scripts.ts';
@@ -19,9 +19,10 @@ export interface OutgoingMail extends Omit<Mail, 'id' | 'thread' | 'reportsFailu
  * Delivers a mail to all of its recipients except those in `done`, who received it or were permanently
  * refused at an earlier try. May be called twice with the same mail, identical to the byte unless a revision has
  * become due. Throws unless all of them have it: with `retryable` if another try may succeed, and with any details of
- * a `DeliveryFailure`. Resolves with `folder` if the mail was only written to one.
+ * a `DeliveryFailure`. Resolves with `folder` if the mail was written to the folder that the site has chosen, and with
+ * `no-relay` if it was written to the default folder, because the site has not configured mail.
  */
-export type Deliver = (mail: OutgoingMail, done: readonly string[]) => Promise<void | 'folder'>;
+export type Deliver = (mail: OutgoingMail, done: readonly string[]) => Promise<void | 'folder' | 'no-relay'>;
 
 /** Details that the error of a delivery may contain. */
 export interface DeliveryFailure {
@@ -87,6 +88,9 @@ const MAX_UNKNOWN = 2;
 const UNKNOWN_PAUSE_MS = 10 * 60_000;
 /** A server that is down is tried again soon, but not so often that rejected logins lock the account. */
 export const OUTAGE_PAUSES = { firstMs: 15_000, maxMs: 15 * 60_000 };
+/** A notice that has waited this long for a relay to be configured is out of date. Its job writes a new one. */
+const LONGEST_HOLD_MS = 7 * DAY_MS;
+const NO_RELAY = 'no mail relay is configured';
 
 /** A header line may have 998 characters, but folded lines are easier to read. */
 const LONGEST_SLUG = 120;
@@ -350,7 +354,13 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
   const { id, body, done, place } = mail;
   const { receipt, ...outgoing } = JSON.parse(body) as OutgoingMail;
   const settlement = await deliver(asOf(outgoing, now()), done).then(
-    (destination): Settlement => ({ state: destination === 'folder' ? 'folder' : 'sent', isAccepted: true }),
+    (destination): Settlement =>
+      destination === 'no-relay' && receipt !== undefined
+        ? holdForRelay(mail, now().getTime() - Date.parse(receipt.postedAt))
+        : {
+            state: destination === 'folder' || destination === 'no-relay' ? 'folder' : 'sent',
+            isAccepted: true,
+          },
     (error: unknown): Settlement => ({
       ...afterFailure(error, mail),
       ...recipientResults(error, { id, done, refusals, now }),
@@ -361,6 +371,13 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
   const { table, key, postedAt } = receipt;
   const row: MailReceipt = { postedAt, at: now().toISOString(), ...outcomeOf(settlement) };
   return { ...settlement, receipt: { table, key, value: JSON.stringify(row) } };
+}
+
+/** Something depends on the delivery of a mail with a receipt, so a copy in the default folder does not count. */
+function holdForRelay({ place }: TakenMail, waitedMs: number): Settlement {
+  if (waitedMs >= LONGEST_HOLD_MS) return { state: `refused: ${NO_RELAY}` };
+  const { maxMs } = OUTAGE_PAUSES;
+  return { state: `waiting: ${NO_RELAY}`, retryMs: maxMs, blocked: { place, firstMs: maxMs, maxMs } };
 }
 
 function isSent(state: string): boolean {
@@ -389,7 +406,8 @@ async function settle(
 ): Promise<void> {
   await call('settle-mail', { id, at: now().toISOString(), ...queue, ...settlement });
   const { state, retryMs, closedMs, blocked } = settlement;
-  if (isSent(state)) return;
+  const isHeld = blocked !== undefined && blocked.to === undefined;
+  if (isSent(state) || isHeld) return;
   if (closedMs !== undefined)
     log.error('mail delivery is paused, because the server is not accepting any mail', {
       messageId: id,
@@ -414,7 +432,8 @@ interface Settlement {
   readonly isAccepted?: boolean;
   /** See `DeliveryFailure.blocked`. The pause replaces `retryMs` while the refusal may be an outage. */
   readonly blocked?: {
-    readonly to: readonly string[];
+    /** Absent if the mail is held until the site configures a relay. */
+    readonly to?: readonly string[];
     readonly place: string;
     readonly firstMs: number;
     readonly maxMs: number;

@@ -28,6 +28,7 @@ const NOT_REPORTED: ReadonlySet<Trouble['kind']> = new Set([
   'leaving',
   'schedules-stopped',
   'relay',
+  'no-relay',
   'mails-delayed',
 ]);
 

@@ -122,6 +122,12 @@ export function describeTrouble(trouble: Trouble): TroubleText {
         otherwise: 'Every job that needs it will fail.',
       };
     }
+    case 'no-relay':
+      return {
+        headline: `${formatCount(trouble.count, 'notice')} to owners cannot be sent, because no mail relay is configured`,
+        lines: ['Set mail.smtp and mail.from in the configuration, and reload it.'],
+        otherwise: 'These owners do not count as notified, so servers that need a notice keep running.',
+      };
     case 'mails-delayed': {
       const { count, since, subject, why } = trouble;
       return {

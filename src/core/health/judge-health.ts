@@ -17,6 +17,8 @@ export interface HealthFacts {
   readonly daemon: DaemonState | undefined;
   /** The addresses in `operators.mail`. */
   readonly operators: readonly string[];
+  /** Whether the configuration has the section `mail`. */
+  readonly hasMail?: boolean;
   readonly expiries: readonly Expiry[];
 }
 
@@ -62,7 +64,11 @@ export function judgeHealth(facts: HealthFacts): Health {
       ...ofDisk.filter((trouble) => trouble.kind === 'disk-filling'),
       ...('whyAway' in redis
         ? []
-        : [...memoryWarnings(redis), ...delayWarnings(redis.deliveries, now, ofRelay)]),
+        : [
+            ...memoryWarnings(redis),
+            ...heldWarnings(redis.deliveries, facts),
+            ...delayWarnings(redis.deliveries, now, ofRelay),
+          ]),
       ...expiries
         .filter(({ at }) => at - now <= EXPIRY_NOTICE_MS)
         .map((expiry): Warning => ({ kind: 'credential-expiring', ...expiry, hasExpired: expiry.at <= now })),
@@ -130,6 +136,11 @@ function bareAddress(address: string): string {
 function memoryWarnings({ usedBytes, limitBytes, problem }: RedisVitals): Warning[] {
   const isFilling = problem === undefined && usedBytes >= REDIS_FILLING_FROM * limitBytes;
   return isFilling ? [{ kind: 'redis-filling', usedBytes, limitBytes }] : [];
+}
+
+/** Once mail is configured, the held notices leave with their next try. */
+function heldWarnings({ held = 0 }: DeliveryDelays, { hasMail }: HealthFacts): Warning[] {
+  return held === 0 || hasMail ? [] : [{ kind: 'no-relay', count: held }];
 }
 
 /** A fault of the relay already stands for the mails that wait for it. */

@@ -9,7 +9,7 @@ import type { Expiry, Health } from './trouble.ts';
 
 export interface HealthSources {
   readonly engine: Engine;
-  readonly config: Pick<Config, 'stateDir' | 'operators'>;
+  readonly config: Pick<Config, 'stateDir' | 'operators' | 'mail'>;
   /** Runs a query on Redis, and rejects if Redis does not respond. Default: waits for Redis. */
   readonly ask?: <T>(query: () => Promise<T>) => Promise<T>;
   readonly expiries?: readonly Expiry[];
@@ -35,6 +35,7 @@ export async function readHealth({
     doubt: doubtOf(engine),
     daemon: engine.daemonState,
     operators: config.operators.mail,
+    hasMail: config.mail !== undefined,
     expiries,
   });
 }

@@ -32,6 +32,7 @@ export type Warning =
     }
   | { readonly kind: 'redis-filling'; readonly usedBytes: number; readonly limitBytes: number }
   | ({ readonly kind: 'credential-expiring'; readonly hasExpired: boolean } & Expiry)
+  | { readonly kind: 'no-relay'; readonly count: number }
   | {
       readonly kind: 'mails-delayed';
       readonly count: number;

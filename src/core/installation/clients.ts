@@ -68,7 +68,8 @@ export async function openClients(
   });
   const sendMail: Deliver = async (mail, done) => {
     await (await sink()).send(mail, done);
-    return config.mail && 'smtp' in config.mail ? undefined : 'folder';
+    if (config.mail === undefined) return 'no-relay';
+    return 'smtp' in config.mail ? undefined : 'folder';
   };
   const sending = new AbortController();
   closing.push(() => sending.abort());
@@ -105,6 +106,7 @@ export async function openClients(
       mailbox,
       http: async (call, options) => (await import('../http-client/call-http.ts')).callHttp(call, options),
       operators: recipientsOf(config, { event: 'report', job }),
+      lacksMail: config.mail === undefined,
       letter: async (name, facts, links) => (await mailTemplates()).write(name, facts, links),
       hasOwnTemplate: async (name) => (await mailTemplates()).isOwn(name),
       armed: config.jobs[job]?.armed ?? false,

@@ -67,7 +67,9 @@ export function mailSchema(site: ResolveContext) {
       ),
     folder: path(site)
       .optional()
-      .describe('A folder in which mails are saved instead of being sent. It cannot be combined with `smtp`'),
+      .describe(
+        'A folder in which mails are saved instead of being sent. A notice in it counts as delivered. It cannot be combined with `smtp`',
+      ),
     from: text(form.mailboxFault)
       .optional()
       .describe(

@@ -7,6 +7,7 @@ import { dismissible, type JobSummary, type SummarySource } from '../../core/con
 import type { OperatorNeed } from '../../core/console/needs.ts';
 import { joinSentences } from '../../core/reports/text.ts';
 import { describeSources, SIGNS_OF_LIFE } from '../../core/steps/signs-of-life.ts';
+import { DEFAULT_OWNERS_PER_DAY } from './notices/daily-limit.ts';
 import { watchedFeed } from './polls/watched-feed.ts';
 import { describeShortfall } from './reports/describe-shortfall.ts';
 import { findingStateAt } from './reports/finding-counts.ts';
@@ -85,7 +86,7 @@ export async function summarizeServers({
 /** The need ends as soon as the configuration has a limit that will do. */
 async function shortfallNeeds({ rows, config }: SummarySource): Promise<OperatorNeed[]> {
   const shortfall = (await rows(PATCH_TOTALS)).get(TOTALS_ROW)?.shortfall;
-  const configured = Number(config.jobs[ABOUT.job]?.options.maxOwnersPerDay ?? 0);
+  const configured = Number(config.jobs[ABOUT.job]?.options.maxOwnersPerDay ?? DEFAULT_OWNERS_PER_DAY);
   if (shortfall === undefined || configured >= shortfall.needed) return [];
   const { clause, text } = describeShortfall(shortfall);
   const need = {

@@ -2,6 +2,9 @@
 
 import { formatCount } from '../../common/format.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { isAwaited } from '../../modules/hypervisors/obstacles/servers/drain-policy.ts';
+import { ownerRulesOf } from '../../modules/hypervisors/options/owner-options.ts';
+import { readSiteRules } from '../../modules/hypervisors/options/site-rules.ts';
 import { formatAdvice } from '../../modules/hypervisors/outlook/advice/describe-advice.ts';
 import type { AdvisedSettings } from '../../modules/hypervisors/tables/forecasts.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
@@ -109,16 +112,17 @@ function suggestWaits({ fleet: { servers }, site }: Subject): string[] {
   const pinned = servers.filter((server) => server.pinned && server.status === 'ACTIVE');
   const blockedCount = new Set(pinned.map(({ hypervisor }) => hypervisor)).size;
   if (blockedCount === 0) return [];
+  const rules = readSiteRules({ optionsOf: () => options });
   const leftOut = [
     `The estimates leave out ${formatCount(blockedCount, 'hypervisor')} with servers that cannot be moved.`,
-    ...(options.maxWaiting === 0
-      ? []
-      : ['The rehearsal waits for them, so it may take more nights and finish more hypervisors.']),
+    ...(rules.maxWaiting > 0 && pinned.some((server) => isAwaited(server, rules))
+      ? ['The rehearsal waits for them, so it may take more nights and finish more hypervisors.']
+      : []),
   ];
   const changes: Record<string, number | boolean> = {};
   if (blockedCount > 1 && options.maxWaiting === undefined)
     changes[`jobs.${CAMPAIGN_JOB}.options.maxWaiting`] = blockedCount;
-  if (options.owners === undefined) changes[`jobs.${CAMPAIGN_JOB}.options.owners.ask`] = true;
+  if (ownerRulesOf(rules)?.ask === false) changes[`jobs.${CAMPAIGN_JOB}.options.owners.ask`] = true;
   if (Object.keys(changes).length === 0) return leftOut;
   return [
     ...leftOut,

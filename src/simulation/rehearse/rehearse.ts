@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { DAY_MS } from '../../common/time/duration.ts';
 import { openRedis, type RedisAccess } from '../../core/engine/redis/redis.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { ownerRulesOf } from '../../modules/hypervisors/options/owner-options.ts';
 import { readSiteRules } from '../../modules/hypervisors/options/site-rules.ts';
 import type { FleetFile } from '../../modules/openstack/fleet/fleet-file.ts';
 import type { FaultRule } from '../cloud/failures.ts';
@@ -140,6 +141,6 @@ async function rehearseOnce(
 /** Servers are restarted only for a deadline. Packages are not simulated, so the option `by` stands in for the site's. */
 function deadlineForRestarts(site: RehearsedSite, from: number): Options {
   const deadline = firstDeadline(site, from);
-  const mayRestart = readSiteRules(site.clientsOf(CAMPAIGN_JOB)).owners?.otherwise === 'restart';
+  const mayRestart = ownerRulesOf(readSiteRules(site.clientsOf(CAMPAIGN_JOB)))?.otherwise === 'restart';
   return mayRestart && deadline !== undefined ? { by: new Date(deadline).toISOString() } : {};
 }

@@ -1,9 +1,12 @@
 /** The outbox delivers mails despite dead senders and deferrals, and a failing relay blocks no other channel. */
 import type { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { DAY_MS } from '../../../src/common/time/duration.ts';
 import type { Engine } from '../../../src/core/engine/engine.ts';
+import { type MailReceipt } from '../../../src/core/engine/job.ts';
 import type { Deliver, OutgoingMail } from '../../../src/core/engine/outbox.ts';
 import type { CallScript } from '../../../src/core/engine/redis/scripts.ts';
+import { defineTable } from '../../../src/core/engine/table-name.ts';
 import { composeMail, MailError } from '../../../src/core/mail/mail-message.ts';
 import { REFUSALS, type RefusedAddress } from '../../../src/core/mail/refusals.ts';
 import { eventually, openTestBed, type TestBed } from '../../support/engine.ts';
@@ -56,6 +59,61 @@ describe('a mail in the outbox', () => {
   async function becomesDue(id: string): Promise<void> {
     await redis.zadd('{nightshift}:outbox:due', 'XX', 0, id);
   }
+
+  describe('at a site that has not configured mail', () => {
+    const RECEIPTS = defineTable<MailReceipt>('receipts');
+    const notifying = jobOf(async (ctx) => {
+      const postedAt = new Date(Date.now() - Number(ctx.options.name) * DAY_MS).toISOString();
+      await ctx.step('notify', { effect: 'idempotent' }, async ({ table, mail }) => {
+        table(RECEIPTS).set('alice', { state: 'waiting', postedAt, at: postedAt });
+        const receipt = { table: RECEIPTS, key: 'alice', postedAt };
+        mail('notice', { to: ['alice@example.org'], subject: 'Notice', text: 'Hello', receipt });
+        mail('report', { to: ['ops@example.org'], subject: 'Report', text: 'Hello' });
+      });
+    });
+
+    async function notify(deliver: Deliver, daysAgo = 0) {
+      const { engine } = await testBed.engine({ notifying }, { deliver });
+      await engine.work(
+        await engine.create({ job: 'notifying', ...CLI, options: { name: String(daysAgo) } }),
+      );
+      await engine.sendMails();
+      const waiting = await redis.zrange('{nightshift}:outbox:due', '0', '-1');
+      return { engine, waiting, receipt: () => engine.control.row(RECEIPTS, 'alice') };
+    }
+
+    it('holds a notice without using up its tries, and sends it once there is a relay', async () => {
+      let hasRelay = false;
+      const { engine, waiting, receipt } = await notify(async () => (hasRelay ? undefined : 'no-relay'));
+
+      expect(waiting).toEqual([expect.stringContaining('notice')]);
+      expect(await receipt()).toMatchObject({ state: 'waiting', why: 'no mail relay is configured' });
+      await becomesDue(waiting[0]!);
+      await engine.sendMails();
+      expect(await redis.hget('{nightshift}:outbox:tries', waiting[0]!)).toBe('0');
+      expect(await engine.vitals.deliveries()).toMatchObject({ held: 1, relayFailures: [], delays: [] });
+
+      hasRelay = true;
+      await becomesDue(waiting[0]!);
+      await engine.sendMails();
+
+      expect(await receipt()).toMatchObject({ state: 'accepted' });
+      expect(await engine.vitals.deliveries()).toMatchObject({ waiting: 0, held: 0 });
+    });
+
+    it('gives up a notice after a week, so that the outbox does not grow', async () => {
+      const { waiting, receipt } = await notify(async () => 'no-relay', 7);
+
+      expect(waiting).toEqual([]);
+      expect(await receipt()).toMatchObject({ state: 'refused' });
+    });
+
+    it('counts a notice in a folder that the site has chosen', async () => {
+      const { receipt } = await notify(async () => 'folder');
+
+      expect(await receipt()).toMatchObject({ state: 'accepted' });
+    });
+  });
 
   it('puts the subject of a mail on one line, so that mail servers accept it', async () => {
     const sent: OutgoingMail[] = [];

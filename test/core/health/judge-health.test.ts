@@ -109,12 +109,14 @@ describe('the health of a daemon', () => {
     ],
     ['a credential has expired', expiresIn(-1), { hasExpired: true }],
     ['a mail has been failing for two hours', delayed(2 * HOUR_MS), { kind: 'mails-delayed', count: 1 }],
+    ['notices wait for a relay to be configured', redis({}, { held: 2 }), { kind: 'no-relay', count: 2 }],
     ['a webhook has been failing for a day', delayed(DAY_MS, true), { kind: 'mails-delayed' }],
   ])('has only a warning if %s', (_, facts, warning) => {
     expect(judge(facts)).toMatchObject({ faults: [], warnings: [warning] });
   });
 
   it.each<[string, Partial<HealthFacts>]>([
+    ['a relay has just been configured for the held notices', { ...redis({}, { held: 2 }), hasMail: true }],
     ['a large disk is 95 % full', disk(50 * GIB, 1000 * GIB)],
     ['a small disk is half full', disk(GIB / 2, GIB)],
     ['the file system does not count inodes', disk(50 * GIB, 100 * GIB, { free: 0, total: 0 })],

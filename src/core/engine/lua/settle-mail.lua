@@ -48,10 +48,14 @@ local function note_trouble(field, to)
   redis.call('HSET', trouble, field, cjson.encode({ since = since, at = args.at, state = args.state, to = to }))
 end
 local delay = cjson.decode(redis.call('HGET', delayed, args.id) or '{}')
+-- A mail that is held until the site configures a relay waits like a blocked one, but no server is in trouble.
+local is_held = args.blocked and not args.blocked.to
+if delay.isHeld and not is_held then delay = {} end
+delay.isHeld = is_held or nil
 delay.since = delay.since or args.at
-if args.blocked and not args.isAccepted and (not delay.blockedMs or redis.call('HEXISTS', trouble, args.id) == 1) then
+if args.blocked and not args.isAccepted and (is_held or not delay.blockedMs or redis.call('HEXISTS', trouble, args.id) == 1) then
   -- As in an outage, the try does not count, and the pause doubles.
-  note_trouble(args.id, args.blocked.to)
+  if not is_held then note_trouble(args.id, args.blocked.to) end
   redis.call('HINCRBY', key('outbox', 'tries'), args.id, -1)
   args.retryMs = math.min(math.max(now_ms - (delay.blockedMs or now_ms), args.blocked.firstMs), args.blocked.maxMs)
   -- All such mails wait for one moment, at which take-mail puts them back into their places.
@@ -64,7 +68,7 @@ elseif not args.closedMs then
   redis.call('HDEL', trouble, args.id)
 end
 if args.closedMs then note_trouble('server') else redis.call('HDEL', trouble, 'server') end
-if args.blocked then delay.blockedMs = delay.blockedMs or now_ms end
+if args.blocked and not is_held then delay.blockedMs = delay.blockedMs or now_ms end
 if args.closedMs or args.retryMs then
   redis.call('HSET', delayed, args.id, cjson.encode(delay))
 else

@@ -24,6 +24,8 @@ interface DelayedMail {
 export interface DeliveryDelays {
   /** The number of mails that wait for the relay. */
   readonly waiting: number;
+  /** The number of those that are held until the site configures a relay. The fields below leave them out. */
+  readonly held?: number;
   readonly relayFailures: readonly RelayFailure[];
   /** Of each queue, the mail that has been failing for longest. */
   readonly oldest: readonly DelayedMail[];
@@ -38,8 +40,9 @@ export async function readDeliveryDelays(redis: Redis, prefix: string): Promise<
     redis.hvals(`${outbox}:trouble`),
     redis.hgetall(`${outbox}:delayed`),
   ]);
-  const ids = Object.keys(delayed);
-  if (ids.length === 0) return { waiting, relayFailures: [], oldest: [], delays: [] };
+  const ids = Object.keys(delayed).filter((id) => !isHeld(delayed[id]!));
+  const held = Object.keys(delayed).length - ids.length;
+  if (ids.length === 0) return { waiting, held, relayFailures: [], oldest: [], delays: [] };
 
   // A daemon of an earlier release sends mails without clearing these records, so only the queues say what is waiting.
   const queues = await Promise.all(
@@ -60,10 +63,15 @@ export async function readDeliveryDelays(redis: Redis, prefix: string): Promise<
     });
   return {
     waiting,
+    held,
     relayFailures: queues[0]?.length === 0 ? [] : failures.map(parseFailure),
     oldest: await Promise.all(oldest),
     delays: queues.flat(),
   };
+}
+
+function isHeld(json: string): boolean {
+  return (JSON.parse(json) as { isHeld?: true }).isHeld === true;
 }
 
 function sinceIn(json: string): EpochMs {

@@ -6,6 +6,7 @@ import { type Connection, runCheck } from '../../../core/connections/check.ts';
 import type { Clients } from '../../../core/context.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { listOwnServers } from '../options/own-servers.ts';
+import { ownerRulesOf } from '../options/owner-options.ts';
 import { readSiteRules, type SiteRules } from '../options/site-rules.ts';
 
 type Jobs = Pick<Config, 'jobs'>;
@@ -14,7 +15,9 @@ const SETTING = `jobs.${CAMPAIGN_JOB}.options.self`;
 
 /** A site that only live-migrates shuts no server down, so it needs no warning. */
 export function warnIfOwnServersUnknown(config: Jobs, detectedId: string | undefined): string[] {
-  const { self: configuredIds, allow, owners } = readRules(config);
+  const rules = readRules(config);
+  const { self: configuredIds, allow } = rules;
+  const owners = ownerRulesOf(rules);
   const mayInterrupt = allow.stop || allow.cold || owners?.ask || owners?.otherwise === 'restart';
   const areOwnServersKnown = configuredIds !== undefined || detectedId !== undefined;
   if (!mayInterrupt || areOwnServersKnown) return [];

@@ -78,9 +78,14 @@ export function askedAgainAt({ at, until }: OwnerRefusal): EpochMs {
 }
 
 /** For the note about a server. It does not claim that the mail has arrived. */
-export function describeMail(email: string | null): Omit<Note, 'subject'> {
-  return email === null
-    ? { verdict: NEEDS_ATTENTION, why: describeDelivery({ email, delivery: { kind: 'no-owner' } }) }
+export function describeMail(
+  email: string | null,
+  { lacksMail }: { readonly lacksMail?: boolean | undefined },
+): Omit<Note, 'subject'> {
+  if (email === null)
+    return { verdict: NEEDS_ATTENTION, why: describeDelivery({ email, delivery: { kind: 'no-owner' } }) };
+  return lacksMail
+    ? { verdict: 'not told', why: `no mail relay is configured, so Nightshift cannot write to ${email}` }
     : { verdict: 'told', why: `Nightshift wrote to ${email}` };
 }
 

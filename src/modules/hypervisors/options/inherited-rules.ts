@@ -112,6 +112,7 @@ export function inheritedRules(configured: Options, names: readonly string[], ow
 }
 
 /** Telling owners is a duty. The other settings under `owners` permit restarts. */
-function noticesOnly(owners: unknown): Options {
+function noticesOnly(owners: unknown): Options | false {
+  if (owners === false) return false;
   return isMapping(owners) ? { noticeHours: owners.noticeHours, announceMoves: owners.announceMoves } : {};
 }

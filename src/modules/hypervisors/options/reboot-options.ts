@@ -62,9 +62,9 @@ export const rebootSettings = {
   waitDays: z
     .number()
     .positive()
-    .default(7)
+    .optional()
     .describe(
-      'How many days to wait for servers that cannot be migrated to be deleted or stopped. After that, the hypervisor is returned to service without a reboot',
+      'Disable a hypervisor for up to this many days, until its servers that cannot be migrated are deleted or stopped. After that, it is returned to service without a reboot. With `owners.otherwise: wait` or `wait`, the default is 7',
     ),
   waitPollSeconds: z
     .number()
@@ -102,3 +102,6 @@ export const rebootSettings = {
 
 export type RebootSettings = Settings<typeof rebootSettings>;
 export type ParallelEmpty = RebootSettings['parallelEmpty'];
+
+/** The schema has no such default, because a written `waitDays` is also a request to wait. */
+export const DEFAULT_WAIT_DAYS = 7;

@@ -12,6 +12,7 @@ import {
   hasAgreedInAdvance,
   isAwaited,
 } from '../obstacles/servers/drain-policy.ts';
+import { ownerRulesOf } from '../options/owner-options.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
 import { findRestartProhibition, listUnmovable, mayPlanLastResort } from './restarts/last-resort.ts';
 
@@ -74,7 +75,7 @@ function findIfClusterNeeds(
 }
 
 function isAskedToStop(server: Server, policy: DrainPolicy): boolean {
-  return policy.owners?.ask === true && isAwaited(server, policy);
+  return ownerRulesOf(policy)?.ask === true && isAwaited(server, policy);
 }
 
 /**

@@ -24,7 +24,7 @@ export function ownerWatch(installation: BackgroundContext): Watch {
 
   async function* findDue(now: EpochMs): AsyncIterable<Due> {
     const site = readConfiguredSite(clientsOf(CHECK_JOB));
-    if (site.rules.owners === undefined) return;
+    if (site.rules.owners === false) return;
     const latestRuns = await engine().runs.list({ job: CAMPAIGN_JOB, limit: 1 });
     const [campaign] = parseInstants(latestRuns, { createdAt: true });
     if (campaign !== undefined && willWriteToOwners(campaign, now)) return;

@@ -8,6 +8,8 @@ import type { Draft } from './notice-draft.ts';
 import { askedSince, changedAt, findNoticeTimes, type NoticeRow } from './notice-log.ts';
 import type { LimitShortfall, NoticeDecision } from './notice-types.ts';
 
+export const DEFAULT_OWNERS_PER_DAY = 5000;
+
 /** Extends the owner's deadline if the limit has left her less than half of her time. The due date stays. */
 export function withTimeToAct(
   finding: EvaluatedFinding,

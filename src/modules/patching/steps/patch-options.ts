@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { HOLDS, LAYERS } from '../../../common/option-layers.ts';
 import { Percent } from '../../../core/config/schema-parts.ts';
 import { isAddress } from '../../openstack/fleet/owners.ts';
+import { DEFAULT_OWNERS_PER_DAY } from '../notices/daily-limit.ts';
 import { MailBreakerSchema } from '../notices/mail-breaker.ts';
 import { PolicySchema } from '../policy/policy.ts';
 
@@ -32,7 +33,7 @@ export const PatchOptions = z.strictObject({
     .int()
     .positive()
     .max(100_000)
-    .default(50)
+    .default(DEFAULT_OWNERS_PER_DAY)
     .describe(
       'Maximum number of owners who are notified per day. First notices go first, and reminders last. The remaining owners are notified on later days',
     ),

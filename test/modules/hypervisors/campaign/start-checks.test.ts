@@ -71,7 +71,7 @@ it('does not start waiting for servers if the campaign was stopped while an appr
   const site = await openSite();
   Object.assign(guestsOn(site.world, 'hv01')[0], { flavor: 't1.vtpm' });
 
-  const keys = await site.approveAndFinish({}, (run) =>
+  const keys = await site.approveAndFinish({ waitDays: 7 }, (run) =>
     site.control.setRow(
       { table: STOP_REQUESTS, key: run, value: { ...KIM, at: '2026-11-24T23:00:00Z' } },
       KIM,

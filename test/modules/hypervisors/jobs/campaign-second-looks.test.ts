@@ -41,7 +41,7 @@ describe('a campaign', () => {
       };
     });
 
-    await run.start('reboot-hypervisors', { hosts: ['hv1'] });
+    await run.start('reboot-hypervisors', { hosts: ['hv1'], waitDays: 7 });
 
     expect((await run.control.row(PLAN_OBSTACLES, 'hv1'))?.reasons?.[0]?.code).toBe(code);
   });

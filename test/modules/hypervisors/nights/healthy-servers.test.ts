@@ -46,10 +46,10 @@ it.for([
 });
 
 /** Two nights in which the only server of hv1 cannot be migrated. Then the cause goes away. */
-async function failTwice(what: 'fail' | 'Cinder down', maxWaiting: number) {
+async function failTwice(what: 'fail' | 'Cinder down', waits: Record<string, number>) {
   const site = await openHarmSite({ serversPerHost: 1, faults: [{ what }] });
   async function night(): Promise<void> {
-    await site.campaign({ hosts: ['hv1'], maxWaiting, waitPollSeconds: 4 * 3600 });
+    await site.campaign({ hosts: ['hv1'], ...waits, waitPollSeconds: 4 * 3600 });
     await site.pass(DAY_MS);
   }
   await night();
@@ -63,7 +63,7 @@ it.for([
   ['fail', ['hv1']],
   ['Cinder down', []],
 ] as const)('reboots a hypervisor in the first night without the fault "%s"', async ([what, waiting]) => {
-  const site = await failTwice(what, 1);
+  const site = await failTwice(what, { waitDays: 7 });
   expect(site.disabled()).toEqual(waiting);
 
   await site.night();
@@ -71,13 +71,16 @@ it.for([
   expect([site.events('booted').length, site.events('guest stopped'), site.disabled()]).toEqual([1, [], []]);
 });
 
-it('tries a stubborn server again although its hypervisor may not wait', async () => {
-  const site = await failTwice('fail', 0);
+it.for<Record<string, number>>([{}, { waitDays: 7, maxWaiting: 0 }])(
+  'tries a stubborn server again although its hypervisor may not wait (%j)',
+  async (waits) => {
+    const site = await failTwice('fail', waits);
 
-  await site.night();
+    await site.night();
 
-  expect(site.events('moved')).toHaveLength(1);
-});
+    expect(site.events('moved')).toHaveLength(1);
+  },
+);
 
 it.for([
   [[], ['live-migration']],
@@ -88,7 +91,11 @@ it.for([
   { tags: 'quick' },
   async ([faults, kinds]) => {
     const site = await openHarmSite({ hosts: 2, serversPerHost: 1, faults: [{ what: 'fail' }] });
-    const options = { hosts: ['hv1'], allow: { cold: true }, owners: { noticeHours: 20 } };
+    const options = {
+      hosts: ['hv1'],
+      allow: { cold: true },
+      owners: { noticeHours: 20, otherwise: 'restart' },
+    };
     for (let night = 1; night <= 3; night += 1) {
       await site.campaign({ ...options, maxWaiting: 0 });
       await site.pass(DAY_MS);
@@ -116,7 +123,11 @@ it('makes a last try only once the other servers have left, so that it takes non
   const value = { from: 'hv1', firstAt: site.world.now - DAY_MS, at: site.world.now, targets: ['hv2'] };
   await site.control.setRow({ table: FAILED_DEPARTURES, key: stubborn, value }, { by: 'kim', why: 'a test' });
 
-  await site.campaign({ hosts: ['hv1'], allow: { cold: true }, owners: { noticeHours: 0 } });
+  await site.campaign({
+    hosts: ['hv1'],
+    allow: { cold: true },
+    owners: { noticeHours: 0, otherwise: 'restart' },
+  });
 
   expect(site.events('moved').map(({ server }) => server)).toEqual([other, stubborn]);
 });

@@ -50,8 +50,20 @@ it('reports a hypervisor that stays blocked once a week, and stops when it has b
   expect(await site.statusOf('hv1')).toMatchObject({ label: 'up-to-date', obstacles: [] });
 });
 
+it('keeps a GPU node in service if nobody has asked for a wait, and gives operators the next step', async () => {
+  const site = await open(smallFleet({ hypervisors: 0, gpus: [1] }), {});
+
+  await site.passDays(1);
+
+  expect(site.world.named('gpu1').disabled).toBe(false);
+  expect(await site.statusOf('gpu1')).toMatchObject({
+    label: 'blocked',
+    obstacles: [{ code: 'device', who: 'operator', nextStep: expect.stringContaining('owners.ask') }],
+  });
+});
+
 it.each([
-  ['is deleted', {}],
+  ['is deleted', { waitDays: 7 }],
   ['gets the consent of its owner', { owners: { ask: true, noticeHours: 96 } }],
 ])('stops waiting for a server that %s, without waiting for the next campaign', async (_, options) => {
   const site = await open(smallFleet({ hypervisors: 0, gpus: [2] }), options);

@@ -126,7 +126,10 @@ describe('a server whose live migration always fails', () => {
   });
 
   it('does not wait for a server that fails to migrate if the maximum number of hypervisors is already waiting', async () => {
-    const site = await open(smallFleet({ hypervisors: 5, gpus: [1] }), { isolatedAggregates: ['gpu'] });
+    const site = await open(smallFleet({ hypervisors: 5, gpus: [1] }), {
+      isolatedAggregates: ['gpu'],
+      waitDays: 7,
+    });
     site.faults.migrations[STUBBORN] = 'fail';
 
     await site.passDays(2);
@@ -135,7 +138,7 @@ describe('a server whose live migration always fails', () => {
   });
 
   it("if a server's live migration keeps failing, notifies the owner and cold-migrates the server where that is allowed", async () => {
-    const site = await openWith({ allow: { cold: true }, owners: { noticeHours: 12 } });
+    const site = await openWith({ allow: { cold: true }, owners: { noticeHours: 12, otherwise: 'restart' } });
 
     await site.passDays(3);
     expect(await site.why('hv1')).toMatch(/it is too early to shut down or cold-migrate hv1-s3/);
@@ -346,7 +349,7 @@ describe('the wait for a GPU node', () => {
 
   it('starts waiting for a GPU node even if the night is too short for all drains', async () => {
     const times = { ...EVERY_NIGHT, startBy: '22:35' };
-    const site = await open(smallFleet({ each: 1, gpus: [1] }), {}, { times });
+    const site = await open(smallFleet({ each: 1, gpus: [1] }), { waitDays: 7, rings: [] }, { times });
 
     await site.passDays(0.5);
 
@@ -354,7 +357,10 @@ describe('the wait for a GPU node', () => {
     expect(await site.why('gpu1')).toMatch(/^waits: /);
   });
 
-  it.each<Record<string, { ask: boolean }>>([{}, { owners: { ask: true } }])(
+  it.each<Record<string, Record<string, boolean | string>>>([
+    { owners: { otherwise: 'wait' } },
+    { owners: { ask: true } },
+  ])(
     'stops waiting for the servers on a GPU node when an operator enables the node (options: %j)',
     async (options) => {
       const site = await open(smallFleet({ hypervisors: 0, gpus: [1, 2] }), options);
@@ -371,7 +377,7 @@ describe('the wait for a GPU node', () => {
   );
 
   it('stops waiting for a GPU node when an operator reboots it', async () => {
-    const site = await open(smallFleet({ hypervisors: 0, gpus: [1] }), {});
+    const site = await open(smallFleet({ hypervisors: 0, gpus: [1] }), { waitDays: 7 });
     await site.passDays(0.5);
     const node = site.world.named('gpu1');
 

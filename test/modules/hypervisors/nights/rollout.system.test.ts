@@ -26,7 +26,10 @@ function listRunning({ hosts }: ConfiguredSite, kernel: string): string[] {
 /** Three GPU nodes are waiting for their servers when the site gets rings and another kernel. */
 async function openWithWaits(hypervisors: number) {
   const fleet = smallFleet({ hypervisors, each: 1, gpus: [1, 1, 1] });
-  const site = await openConfiguredSite({ options: { maxWaiting: 3, waitPollSeconds: 1800 } }, fleet);
+  const site = await openConfiguredSite(
+    { options: { rings: [], maxWaiting: 3, waitDays: 7, waitPollSeconds: 1800 } },
+    fleet,
+  );
   install(site, EARLIER_KERNEL);
   await site.night();
   await site.edit({ options: RINGS });

@@ -44,7 +44,7 @@ it("keeps Nova's message about a migration that keeps failing", () => {
   const failures = { a: { from: 'hv1', at: Date.parse('2026-11-24T22:00:00Z'), targets: [], message } };
 
   const { waits } = planReboots(
-    question(LOAD, { policy: { ...POLICY, serversThatKeepFailing: ['a'], failures } }),
+    question(LOAD, { policy: { ...POLICY, serversThatKeepFailing: ['a'], failures, waitDays: 7 } }),
   );
 
   expect(waits[0]?.reasons).toMatchObject([

@@ -16,7 +16,7 @@ import {
 import { reservedReason } from '../../../../src/modules/hypervisors/tables/reservations.ts';
 import type { Fleet, Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, server, size } from '../../../support/builders.ts';
-import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../support/plan-input.ts';
+import { NO_EXCLUSIONS, PLAIN_SITE, WAITS } from '../../../support/plan-input.ts';
 
 const TUESDAY = Date.parse('2026-11-24T23:00:00.000Z');
 const DAY_MS = 86_400_000;
@@ -141,7 +141,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
 
   it("if waiting for a hypervisor's servers has failed before, waits for other blocked hypervisors first, and says why", () => {
     const pinned = ['hv1', 'hv2'].map((name) => server(`gpu-${name}`, name, { pinned: 'PCI device' }));
-    const asked = { hypervisors: three, servers: pinned };
+    const asked = { hypervisors: three, servers: pinned, ...WAITS };
 
     expect(names(plan(asked).waits)).toEqual(['hv1']);
     const { waits, held } = plan({ ...asked, past: { hv1: historyOf(['back']) } });

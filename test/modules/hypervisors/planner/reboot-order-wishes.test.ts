@@ -8,6 +8,8 @@ import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../support/plan-input.ts';
 
 const wish = (value: string) => ({ metadata: { 'nightshift:drain': value } });
 
+const WAITING = { projects: {}, classes: [], allow: { cold: true, stop: true }, waitDays: 7 };
+
 function plan(servers: Server[], more: Partial<RebootPlanInput> = {}, room = 128) {
   const spare = hypervisor('spare', { capacity: { ...hypervisor('x').capacity, ramMb: room * 1024 } });
   return planReboots({
@@ -67,11 +69,14 @@ describe('a hypervisor whose guests have drain preferences', () => {
   it('does not wait for a server with a passthrough device if the server may be stopped', () => {
     const gpu = { pinned: 'PCI device of class gpu' };
 
-    expect(plan([server('a', 'hv1', { ...wish('stop'), ...gpu })])).toMatchObject({
+    expect(plan([server('a', 'hv1', { ...wish('stop'), ...gpu })], { policy: WAITING })).toMatchObject({
       waits: [],
       order: [{ name: 'hv1' }],
     });
-    expect(plan([server('a', 'hv1', gpu)])).toMatchObject({ waits: [{ name: 'hv1' }], order: [] });
+    expect(plan([server('a', 'hv1', gpu)], { policy: WAITING })).toMatchObject({
+      waits: [{ name: 'hv1' }],
+      order: [],
+    });
   });
 });
 
@@ -90,7 +95,7 @@ describe('a server with a passthrough device that prefers cold migration', () =>
   it('waits for a server if no other hypervisor has a free device for it, and says so', () => {
     const devices = [own, { ...other, bookedBy: { someone: 1 } }];
 
-    expect(plan([gpu], { devices })).toMatchObject({
+    expect(plan([gpu], { devices, policy: WAITING })).toMatchObject({
       order: [],
       waits: [
         {

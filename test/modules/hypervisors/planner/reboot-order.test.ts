@@ -10,7 +10,7 @@ import { reservedReason } from '../../../../src/modules/hypervisors/tables/reser
 import type { Fleet, Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { serverKindOf } from '../../../../src/modules/openstack/fleet/server-lifetimes.ts';
 import { hypervisor, needsNone, needsReboot, server, size } from '../../../support/builders.ts';
-import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../support/plan-input.ts';
+import { NO_EXCLUSIONS, PLAIN_SITE, WAITS } from '../../../support/plan-input.ts';
 
 function question(
   hypervisors: Hypervisor[],
@@ -29,6 +29,10 @@ function question(
     maxWaiting: 1,
     ...more,
   };
+}
+
+function waitingSite(...given: Parameters<typeof question>): RebootPlanInput {
+  return { ...question(...given), ...WAITS };
 }
 
 const roomy = hypervisor('roomy');
@@ -212,8 +216,15 @@ describe('planReboots', () => {
       server(hv === 'hv1' ? 'gpu' : 'gpu2', hv, { pinned: 'PCI device' }),
     );
 
+    it('leaves their hypervisors in service unless a wait was asked for', () => {
+      const { waits, held } = planReboots(question([hypervisor('hv1')], gpus));
+
+      expect(waits).toEqual([]);
+      expect(held).toMatchObject([{ name: 'hv1', why, reasons: [{ code: 'servers-block' }] }]);
+    });
+
     it('limits how many hypervisors may wait for unmovable servers at the same time', () => {
-      const { waits, held } = planReboots(question([hypervisor('hv1'), hypervisor('hv2')], gpus));
+      const { waits, held } = planReboots(waitingSite([hypervisor('hv1'), hypervisor('hv2')], gpus));
 
       expect(waits).toMatchObject([{ name: 'hv1', why }]);
       expect(held).toMatchObject([
@@ -226,7 +237,7 @@ describe('planReboots', () => {
     });
 
     it('does not wait for unmovable servers if waiting is turned off', () => {
-      const { waits, held } = planReboots(question([hypervisor('hv1')], gpus, { maxWaiting: 0 }));
+      const { waits, held } = planReboots(waitingSite([hypervisor('hv1')], gpus, { maxWaiting: 0 }));
 
       expect(waits).toEqual([]);
       expect(held).toMatchObject([
@@ -257,7 +268,7 @@ describe('planReboots', () => {
       );
 
       const { waits, held } = planReboots(
-        question([hypervisor('hv1'), hypervisor('hv2')], [long, short], {
+        waitingSite([hypervisor('hv1'), hypervisor('hv2')], [long, short], {
           lifetimes,
           exclusions: { ...NO_EXCLUSIONS, now },
         }),
@@ -277,7 +288,7 @@ describe('planReboots', () => {
       const waiting = { hv1: { run: RUN, since: Date.parse('2026-11-23T23:00:00Z') } };
       const out = hypervisor('hv1', { disabled: rebootReason(RUN) });
 
-      const { waits, held } = planReboots(question([out, hypervisor('hv2')], gpus, { waiting }));
+      const { waits, held } = planReboots(waitingSite([out, hypervisor('hv2')], gpus, { waiting }));
 
       expect(waits).toMatchObject([{ name: 'hv1', why, run: RUN, since: '2026-11-23T23:00:00.000Z' }]);
       expect(held.map(({ name }) => name)).toEqual(['hv2']);
@@ -287,7 +298,7 @@ describe('planReboots', () => {
       const waiting = { hv1: { run: RUN, since: Date.parse('2026-11-23T23:00:00Z') } };
       const theirs = hypervisor('hv1', { disabled: 'disk swap, ask Kim' });
 
-      const { waits, held } = planReboots(question([theirs], gpus, { waiting }));
+      const { waits, held } = planReboots(waitingSite([theirs], gpus, { waiting }));
 
       expect(waits).toEqual([]);
       expect(held).toMatchObject([{ name: 'hv1', why: 'disabled by somebody else: "disk swap, ask Kim"' }]);
@@ -310,7 +321,7 @@ describe('planReboots', () => {
     const gpu = server('gpu', 'hv2', { pinned: 'PCI device' });
 
     const { order, waits, held } = planReboots(
-      question([hypervisor('hv1'), hypervisor('hv2')], [gpu], { startLimits: { ...rings, ringDays: 1 } }),
+      waitingSite([hypervisor('hv1'), hypervisor('hv2')], [gpu], { startLimits: { ...rings, ringDays: 1 } }),
     );
 
     expect([order.map(({ name }) => name), waits.map(({ name }) => name)]).toEqual([['hv1'], []]);
@@ -386,7 +397,9 @@ describe('hypervisors that would wait at the same time', () => {
     ['a server of the first has to move', [server('web', 'hv1')], ['hv1', 'hv2']],
     ['a server of the last has to move', [server('web', 'hv3')], ['hv1', 'hv2']],
   ])('keeps a target in service only where needed, if %s', (_, movers, expected) => {
-    const { waits, held, unwaited } = planReboots(question(hosts, [...gpus, ...movers], { maxWaiting: 3 }));
+    const { waits, held, unwaited } = planReboots(
+      waitingSite(hosts, [...gpus, ...movers], { maxWaiting: 3 }),
+    );
 
     expect(waits.map(({ name }) => name)).toEqual(expected);
     expect(held.map(({ reasons = [] }) => reasons.at(-1)?.code)).toEqual(movers.map(() => 'room-later'));
@@ -400,7 +413,7 @@ describe('hypervisors that would wait at the same time', () => {
       waiting: { hv1: { run: 'run', since: Date.parse('2026-11-20T22:00:00Z') } },
     };
 
-    const { waits } = planReboots(question(fleet, [...gpus.slice(0, 2), server('web', 'hv1')], more));
+    const { waits } = planReboots(waitingSite(fleet, [...gpus.slice(0, 2), server('web', 'hv1')], more));
 
     expect(waits.map(({ name }) => name)).toEqual(['hv1']);
   });

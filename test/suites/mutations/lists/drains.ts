@@ -138,11 +138,16 @@ export const DRAINS = [
     ['test/modules/hypervisors/drain/failed-migrations/failed-departures.test.ts'],
     [
       [
-        'a drain falls back to a cold migration at a site that notifies no owners',
-        'allow.cold && owners !== undefined && !owners.ask',
-        'allow.cold && !owners?.ask',
+        'a drain falls back to a cold migration at a site that has permitted no restarts',
+        "owners?.otherwise === 'restart' && !owners.ask",
+        '!owners?.ask',
       ],
     ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/obstacles/servers/drain-policy.ts',
+    ['test/modules/hypervisors/obstacles/servers/drain-policy.test.ts'],
+    [['a hypervisor is disabled for a wait that nobody has asked for', ' && wantsToWait(policy)', '']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/drain/steps/drain.ts',

@@ -39,8 +39,8 @@ export type HostAnswers = Pick<AuditInput, 'needs' | 'whyHostsUnchecked'>;
 export async function runAudit(ctx: Context<unknown>, answers: HostAnswers): Promise<UndatedAudit> {
   const site = readCampaignSite(ctx);
   const cloud = cloudForRules(ctx.cloud, site.options);
-  const { projects, classes, allow, movable, owners, self } = site.options;
-  const policy = { projects, classes, allow, movable, owners, self, ownServer: ctx.ownServer };
+  const { projects, classes, allow, movable, owners, waitDays, self } = site.options;
+  const policy = { projects, classes, allow, movable, owners, waitDays, self, ownServer: ctx.ownServer };
   const options = { effect: 'read', timeoutMs: AUDIT_TIMEOUT_MS, label: 'Audit the cloud' } as const;
   return ctx.step<UndatedAudit>('look', options, async (scope) => {
     const at = scope.now().toISOString();

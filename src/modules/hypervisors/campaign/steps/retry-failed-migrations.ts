@@ -19,7 +19,8 @@ import { chooseAnother, withTargets } from '../../drain/targets/steps/migration-
 import { whySiteIsStopped } from '../../harm/breakers/steps/stopped-kernels.ts';
 import { takeBaseline, whyUnhealthy } from '../../harm/cloud-health/steps/await-health.ts';
 import { REVIEW_BEFORE_PLAN } from '../../harm/steps/review-servers.ts';
-import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
+import type { Reason } from '../../names/reason.ts';
+import { decideDrain, isLeftUnasked } from '../../obstacles/servers/drain-policy.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { isUnderWay } from '../../planner/reboot-plan.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
@@ -106,13 +107,20 @@ function findHypervisorsToRetry({ options }: CampaignContext, { plan }: Campaign
   const alreadyWaiting = plan.waits.filter(isUnderWay);
   const blockedByServers = plan.held.filter(
     ({ isBlocked, reasons = [] }) =>
-      isBlocked || reasons.some(({ code }) => code === 'stop-refused' || code === 'notice-period'),
+      isBlocked ||
+      isBlockedWithoutWait(reasons) ||
+      reasons.some(({ code }) => code === 'stop-refused' || code === 'notice-period'),
   );
   // With `approveEach`, only the hypervisors that are already waiting have been approved.
   const { stubborn: serversThatKeepFailing } = plan;
   const mayRetryOthers = !options.approveEach && serversThatKeepFailing !== undefined;
   const otherBlocked = mayRetryOthers ? [...plan.waits, ...blockedByServers] : [];
   return new Set([...alreadyWaiting, ...otherBlocked].map(({ name }) => name));
+}
+
+/** A claim, a stop or a lack of arming would come before the servers among the reasons. */
+function isBlockedWithoutWait([first]: readonly Reason[]): boolean {
+  return first?.code === 'servers-block' && first.facts.servers.every(isLeftUnasked);
 }
 
 async function findRetries(

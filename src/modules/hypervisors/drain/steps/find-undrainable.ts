@@ -7,6 +7,7 @@ import { readResizeSources } from '../../../openstack/fleet/resize-sources.ts';
 import type { Reason } from '../../names/reason.ts';
 import { type DrainPolicy, decideDrain, preferenceOf } from '../../obstacles/servers/drain-policy.ts';
 import { hasVeto } from '../../obstacles/servers/drain-preference.ts';
+import { ownerRulesOf } from '../../options/owner-options.ts';
 import { readFailedDepartures } from '../failed-migrations/steps/record-departures.ts';
 
 type ByHypervisor = Record<string, Reason>;
@@ -69,7 +70,7 @@ export async function findResizedAway(
       id: server.id,
       name: server.name,
       to: server.hypervisor,
-      isOwnerAsked: policy.owners?.ask === true && !hasVeto(preferenceOf(server, policy)),
+      isOwnerAsked: ownerRulesOf(policy)?.ask === true && !hasVeto(preferenceOf(server, policy)),
     }));
     if (isWanted(name)) found[name] = { code: 'resized-away', facts: { servers } };
   }

@@ -2,6 +2,7 @@
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { JobSchedule } from '../../../../core/context.ts';
+import { ownerRulesOf } from '../../options/owner-options.ts';
 import type { SiteSettings } from '../../options/site.ts';
 import { nightStartFor } from '../../options/timetable.ts';
 import { endOfNotice, type TrackedNotice } from '../notice-delivery.ts';
@@ -16,7 +17,8 @@ export interface RestartTerms {
 
 /** Undefined if the site does not notify owners, or its configuration is unknown. */
 export function restartTermsOf({ rules, schedules }: SiteSettings, now: EpochMs): RestartTerms | undefined {
-  return rules.owners && { noticeHours: rules.owners.noticeHours, schedule: schedules.campaign, now };
+  const owners = ownerRulesOf(rules);
+  return owners && { noticeHours: owners.noticeHours, schedule: schedules.campaign, now };
 }
 
 /** The first time from `intended` on at which the notice period is over and a scheduled campaign can act. */

@@ -3,6 +3,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { DrainPolicy } from '../../obstacles/servers/drain-policy.ts';
+import { ownerRulesOf } from '../../options/owner-options.ts';
 import { whyTooEarly } from '../owner-notices.ts';
 import { whyRestartIsNotAllowed } from '../restart-dates/steps/read-restarts.ts';
 import { readUnusedNotices } from './read-notices.ts';
@@ -17,7 +18,7 @@ export async function whyNoticeForbids(
   const agreedBy = policy.agreed?.[server.id]?.by;
   const isLastResort = agreedBy === 'notice';
   if (isLastResort) return whyRestartIsNotAllowed(ctx, scope, { ids: [server.id], policy });
-  const noticeHours = policy.owners?.noticeHours;
+  const noticeHours = ownerRulesOf(policy)?.noticeHours;
   // An owner who has answered the question knows of it, whatever has become of the mail.
   const hasAnswered = agreedBy === 'link' || agreedBy === 'operator';
   if (noticeHours === undefined || hasAnswered) return undefined;

@@ -33,7 +33,7 @@ export async function readNoticesSoFar(
   { owners }: OwnerSettings,
   { table }: Tables,
 ): Promise<{ noticeHours: number; notices: NoticesByServer; refusals: Refusals } | undefined> {
-  if (owners === undefined) return undefined;
+  if (owners === false) return undefined;
   const notices = await readUnusedNotices({ table });
   const refusals =
     owners.ask && owners.otherwise !== 'wait' ? Object.fromEntries(await table(OWNER_REFUSALS).all()) : {};

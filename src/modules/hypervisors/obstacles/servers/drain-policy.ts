@@ -17,6 +17,7 @@ import {
 import { strictestOf } from '../../options/drain-options.ts';
 import type { DrainRules } from '../../options/drain-rule-layers.ts';
 import { listOwnServers, type OwnServers } from '../../options/own-servers.ts';
+import { type OwnerRules, ownerRulesOf } from '../../options/owner-options.ts';
 import { ruleEffectOf } from '../../options/rule-references.ts';
 import type { FailedDepartures } from '../../tables/failed-departures.ts';
 import { classOf } from './cluster-members.ts';
@@ -40,7 +41,13 @@ export interface DrainPolicy extends OwnServers, DrainRules {
   /** Patterns of reasons that normally prevent live migration, but not at this site. */
   readonly movable?: readonly string[] | undefined;
   /** With `ask`, owners of servers that cannot be moved are asked to agree to a stop. Such servers are then waited for. */
-  readonly owners?: { readonly ask: boolean; readonly noticeHours?: number } | undefined;
+  readonly owners?:
+    | (Pick<OwnerRules, 'ask'> & Partial<Pick<OwnerRules, 'noticeHours' | 'otherwise'>>)
+    | false
+    | undefined;
+  /** Either of these asks for a wait for servers that cannot be moved, as `owners.otherwise: wait` does. */
+  readonly wait?: boolean | undefined;
+  readonly waitDays?: number | undefined;
   /** Ids of the servers whose live migration keeps failing. They count as ones that cannot be moved. */
   readonly serversThatKeepFailing?: readonly string[] | undefined;
   /** The latest failed migrations, so that operators can be shown Nova's message. */
@@ -195,7 +202,7 @@ function chooseWay(
   const { preference, says } = stated ?? { preference: 'live', says: '' };
   const tie = findTie(server, policy);
   // If owners are asked, the tie is reported instead of the preference, because no other preference would remove it.
-  const tieToAskAbout = policy.owners?.ask ? tie : undefined;
+  const tieToAskAbout = ownerRulesOf(policy)?.ask ? tie : undefined;
   switch (preference) {
     case 'live': {
       if (tie === undefined) return { kind: 'live' };
@@ -221,9 +228,18 @@ function chooseWay(
   }
 }
 
-/** An owner who has not chosen a cold migration must be notified of it. A site that asks owners waits for their answer instead. */
-function fallsBackToCold({ allow, owners }: DrainPolicy): boolean {
-  return allow.cold && owners !== undefined && !owners.ask;
+/**
+ * A cold migration that the owner has not chosen is a restart without her consent, which the site must have permitted.
+ * A site that asks owners waits for their answer instead.
+ */
+function fallsBackToCold(policy: DrainPolicy): boolean {
+  const owners = ownerRulesOf(policy);
+  return policy.allow.cold && owners?.otherwise === 'restart' && !owners.ask;
+}
+
+/** A hypervisor that waits takes no new servers for days, so it waits only if somebody has asked for that. */
+function wantsToWait(policy: DrainPolicy): boolean {
+  return policy.wait === true || policy.waitDays !== undefined || ownerRulesOf(policy)?.otherwise === 'wait';
 }
 
 /** The causes that lie outside the server. */
@@ -234,13 +250,22 @@ function blockedBy(cause: ServerCause, server: PolicySubject, policy: DrainPolic
     !CLOUD_FAULTS.has(cause.code) && server.task === undefined && !hasVeto(preferenceOf(server, policy));
   const canAsk = canWait && whyMightStayOff(server, policy) === undefined;
   // Unless owners are asked, a wait makes sense only for servers that are likely to be deleted some day.
-  const isLikelyToEnd = (cause.code === 'device' || cause.code === 'keeps-failing') && !server.locked;
+  const isLikelyToEnd = endsWithServer(cause) && !server.locked;
   return {
     does: 'blocks',
     cause,
     canAsk,
-    isAwaited: policy.owners?.ask ? canAsk : canWait && isLikelyToEnd,
+    isAwaited: ownerRulesOf(policy)?.ask ? canAsk : canWait && isLikelyToEnd && wantsToWait(policy),
   };
+}
+
+function endsWithServer({ code }: ServerCause): boolean {
+  return code === 'device' || code === 'keeps-failing';
+}
+
+/** Whether the server has to go down, and Nightshift neither asks its owner nor waits for it, although it could. */
+export function isLeftUnasked(server: BlockingFacts): boolean {
+  return endsWithServer(server.cause) && server.canAsk && !server.isAwaited;
 }
 
 /** A cold migration is impossible if Nova refuses it, the group allows no target, or no matching device is free. */
@@ -359,7 +384,7 @@ export function hasAgreedInAdvance(server: PolicySubject, policy: DrainPolicy | 
 
 /** Where owners are asked, a server's own drain policy `stop` is its owner's answer. */
 function isAnswerInAdvance(server: PolicySubject, policy: DrainPolicy | undefined): boolean {
-  return policy?.owners?.ask === true && ownPreferenceOf(server)?.preference === 'stop';
+  return ownerRulesOf(policy ?? LIVE_ONLY)?.ask === true && ownPreferenceOf(server)?.preference === 'stop';
 }
 
 /**

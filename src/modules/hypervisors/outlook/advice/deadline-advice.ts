@@ -4,6 +4,7 @@ import { formatList } from '../../../../common/format.ts';
 import { type ReportSection, withoutEmptySections } from '../../../../core/reports/report.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import type { ServerCause } from '../../names/server-cause.ts';
+import { ownerRulesOf } from '../../options/owner-options.ts';
 import { type DueMachine, isAwaitingOwners, isExpectedLate } from '../deadlines/deadline-outlook.ts';
 import { delaySection } from '../deadlines/describe-delays.ts';
 import type { FleetView } from '../fleet/fleet-view.ts';
@@ -55,7 +56,7 @@ function adviseOnRestarts(
       obstacles.some(({ code, who }) => who !== 'nobody' && OVERCOME_BY_RESTART.includes(code)),
     )
     .map(({ name }) => name);
-  if (names.length === 0 || site.rules.owners?.otherwise === 'restart') return [];
+  if (names.length === 0 || ownerRulesOf(site.rules)?.otherwise === 'restart') return [];
   const text = `Some servers on ${formatList(names, 3)} cannot be moved. Contact their owners, or let Nightshift restart such servers after a notice: set jobs.${CAMPAIGN_JOB}.options.owners.otherwise to restart.`;
   return [{ key: 'last-resort', items: [{ text, facts: { hypervisors: names } }] }];
 }

@@ -67,7 +67,7 @@ export function needsNewForecast({ campaignTimetable, dueMachines, isForecastOut
 /** Whether a deadline is open, and the site relies on a scheduled campaign that is not running, near or stopped. */
 export function mayNotifyAhead({ site, campaignTimetable, dueMachines, observed, now }: FleetView): boolean {
   const { schedule, isRunning, stoppedBy } = campaignTimetable;
-  const hasNotices = site.rules.owners !== undefined || site.rules.customers !== undefined;
+  const hasNotices = site.rules.owners !== false || site.rules.customers !== undefined;
   const isIdle = !isRunning && stoppedBy.length === 0;
   const isHypervisorDue = dueMachines.some(({ isController }) => !isController);
   const isLeavingKernel = observed.values().some(({ seen }) => leavesRejectedKernel(seen.answer));

@@ -2,6 +2,7 @@
 
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Present } from '../../../../common/time/instant.ts';
+import { ownerRulesOf } from '../../options/owner-options.ts';
 import type { SiteSettings } from '../../options/site.ts';
 import type { Timetable } from '../../options/timetable.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
@@ -42,7 +43,7 @@ function estimateLead(name: string, { site: { rules }, observed, rollouts }: Fac
   const kind = observed.get(name)?.seen.kind;
   const awaitsTrial = rollouts.some((row) => row.kind === kind && row.state !== 'tried');
   const ringDays = awaitsTrial ? rules.rings.length * rules.ringDays : 0;
-  return (rules.owners?.noticeHours ?? 0) * HOUR_MS + ringDays * DAY_MS;
+  return (ownerRulesOf(rules)?.noticeHours ?? 0) * HOUR_MS + ringDays * DAY_MS;
 }
 
 export function withOwnersTime(

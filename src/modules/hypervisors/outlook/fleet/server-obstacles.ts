@@ -10,6 +10,7 @@ import { type Advice, byOperator, STEP_IN_AFTER_DAYS } from '../../obstacles/kin
 import type { UndatedObstacle } from '../../obstacles/obstacle-types.ts';
 import { describeRestartProhibition } from '../../obstacles/servers/describe-restarts.ts';
 import { describeServerCause } from '../../obstacles/servers/describe-server-cause.ts';
+import { isLeftUnasked } from '../../obstacles/servers/drain-policy.ts';
 import { adviseOnConsent, listCauseActions } from '../advice/consent-advice.ts';
 import { adviseOnRemovableCause, adviseOnRemovalRequest } from '../advice/request-advice.ts';
 import type { ObstacleFacts } from './stored-facts.ts';
@@ -62,6 +63,7 @@ function adviseOnServer(server: BlockingServer, facts: ObstacleFacts): Advice {
     adviseOnRemovableCause(server, facts) ??
     adviseOnRestartProhibition(server) ??
     adviseOnConsent(server, facts) ??
+    adviseWithoutWait(server, facts) ??
     adviseOnCause(server, facts)
   );
 }
@@ -82,6 +84,15 @@ function listProhibitionActions(server: BlockingServer, prohibition: RestartProh
   // Nova refuses every other command of the owner while the server is locked.
   const isLocked = prohibition.code === 'protected' && prohibition.isLocked;
   return listCauseActions(server, isLocked ? 'openstack server unlock' : undefined);
+}
+
+/** Nobody has asked the owner of a server that is tied to its hypervisor, and no run waits for it to end. */
+function adviseWithoutWait(server: BlockingServer, { wait }: ObstacleFacts): Advice | undefined {
+  if (!isLeftUnasked(server) || server.isOwnerless || wait !== undefined) return undefined;
+  return byOperator(
+    'Arrange a shutdown with the owner, or set the option owners.ask to have Nightshift ask for a restart.',
+    ...listCauseActions(server),
+  );
 }
 
 function adviseOnCause(server: BlockingServer, facts: ObstacleFacts): Advice {

@@ -43,7 +43,7 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
     ...expected,
     pace,
     finishIfSlow: isPaceMeasured(pace) ? findFinishIfSlow(campaign, input) : undefined,
-    unmovableServers: estimateTimeUntilDeleted(plannerInput, backlog.withUnmovableServers),
+    unmovableServers: estimateTimeUntilDeleted(plannerInput, backlog),
     restarts: listRestarts(plannerInput, backlog),
   };
   const hasDeadline = Object.keys(input.dueDates).length > 0;

@@ -7,12 +7,17 @@ import { formatCount, formatDuration } from '../../../../common/format.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
 import { daysUntilAllEnd } from '../../../openstack/fleet/server-lifetimes.ts';
-import { isAwaited } from '../../obstacles/servers/drain-policy.ts';
+import { isAwaited, isLeftUnasked } from '../../obstacles/servers/drain-policy.ts';
+import { ownerRulesOf } from '../../options/owner-options.ts';
+import { DEFAULT_WAIT_DAYS } from '../../options/reboot-options.ts';
 import { type RebootPlanInput } from '../../planner/reboot-plan.ts';
+import { type Backlog } from './campaign-backlog.ts';
 
 export interface UnmovableOutlook {
   /** The number of such hypervisors. */
   readonly count: number;
+  /** The number of further ones that stay in service, because nobody has asked for a wait. */
+  readonly unawaited?: number;
   /** For each one that can be estimated, the days until its last such server is deleted. The shortest comes first. */
   readonly days: readonly number[];
 }
@@ -20,28 +25,32 @@ export interface UnmovableOutlook {
 /** The campaign's options for such hypervisors. */
 export interface WaitingOptions {
   readonly maxWaiting: number;
-  readonly waitDays: number;
-  readonly owners?: { readonly ask: boolean } | undefined;
+  readonly waitDays?: number | undefined;
+  readonly owners?: { readonly ask: boolean } | false | undefined;
 }
 
 export function estimateTimeUntilDeleted(
   { fleet, policy, lifetimes, exclusions }: RebootPlanInput,
-  hypervisors: readonly string[],
+  { withUnmovableServers: hypervisors, blocked }: Backlog,
 ): UnmovableOutlook {
   const byHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   const days = hypervisors.flatMap((name) => {
     const unmovable = (byHost.get(name) ?? []).filter((server) => isAwaited(server, policy));
     return unmovable.length === 0 ? [] : (daysUntilAllEnd(lifetimes, unmovable, exclusions.now) ?? []);
   });
-  return { count: hypervisors.length, days: days.toSorted((a, b) => a - b) };
+  const unawaited = blocked.filter(({ reasons = [] }) =>
+    reasons.some(({ code, facts }) => code === 'servers-block' && facts.servers.some(isLeftUnasked)),
+  ).length;
+  return { count: hypervisors.length, unawaited, days: days.toSorted((a, b) => a - b) };
 }
 
 export function describeUnmovableOutlook(
-  { count, days }: UnmovableOutlook,
+  { count, unawaited = 0, days }: UnmovableOutlook,
   options: WaitingOptions,
 ): ReportSection[] {
-  if (count === 0) return [];
-  const { maxWaiting, waitDays, owners } = options;
+  if (count + unawaited === 0) return [];
+  const { maxWaiting, waitDays = DEFAULT_WAIT_DAYS } = options;
+  const owners = ownerRulesOf(options);
   // If owners are asked, their answers end the wait.
   const tooLongCount = owners?.ask ? 0 : days.filter((dayCount) => dayCount > waitDays).length;
   const advice = [
@@ -54,7 +63,7 @@ export function describeUnmovableOutlook(
     !owners?.ask && 'Set the option owners.ask to have Nightshift ask the owners to agree to a restart.',
   ].filter((line) => line !== false);
   if (advice.length === 0) return [];
-  const heading = `${formatCount(count, 'hypervisor has', 'hypervisors have')} servers that cannot be moved:`;
+  const heading = `${formatCount(count + unawaited, 'hypervisor has', 'hypervisors have')} servers that cannot be moved:`;
   return [{ key: 'waits', title: heading, items: advice.map((text) => ({ text })) }];
 }
 

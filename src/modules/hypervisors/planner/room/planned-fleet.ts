@@ -37,6 +37,7 @@ import { whyMustWait } from '../../obstacles/servers/cluster-members.ts';
 import { decideDrain, mayLoseCpuFeatures } from '../../obstacles/servers/drain-policy.ts';
 import { roomRules } from '../../options/capacity-options.ts';
 import { listOwnServers } from '../../options/own-servers.ts';
+import { ownerRulesOf } from '../../options/owner-options.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
 import type { DrainCheckInput } from '../reboot-plan.ts';
@@ -350,7 +351,7 @@ export class PlannedFleet {
     }
     if (shortage !== undefined) {
       const keepFreeMb = memoryToKeepFree(listPool(fleet.hypervisors, from, guests, rules));
-      const allowsRestarts = this.#input.rules.owners?.otherwise === 'restart';
+      const allowsRestarts = ownerRulesOf(this.#input.rules)?.otherwise === 'restart';
       return { code: 'capacity-missing', facts: { ...shortage, keepFreeMb, allowsRestarts } };
     }
 

@@ -63,13 +63,22 @@ it.each([
   expect(findServiceOutage(message)).toBe(service);
 });
 
-const COLD = { allow: { cold: true, stop: false }, owners: { ask: false } };
+const COLD = { allow: { cold: true, stop: false }, owners: { ask: false, otherwise: 'restart' } } as const;
 
 it.each<[string, Partial<DrainPolicy>, string]>([
-  ['is waited for by default', {}, 'keeps-failing'],
+  ['stays by default', {}, 'keeps-failing'],
   ['is migrated cold where that is allowed and announced', COLD, 'cold'],
-  ['is not migrated cold without a notice', { ...COLD, owners: undefined }, 'keeps-failing'],
-  ['is not migrated cold where owners are asked', { ...COLD, owners: { ask: true } }, 'keeps-failing'],
+  ['is not migrated cold without a notice', { ...COLD, owners: false }, 'keeps-failing'],
+  [
+    'is not migrated cold where owners are asked',
+    { ...COLD, owners: { ask: true, otherwise: 'restart' } },
+    'keeps-failing',
+  ],
+  [
+    'is not migrated cold unless restarts are permitted',
+    { ...COLD, owners: { ask: false, otherwise: 'give-back' } },
+    'keeps-failing',
+  ],
   [
     'is not migrated cold if its project has chosen live migration',
     { ...COLD, projects: { alpha: 'live' } },

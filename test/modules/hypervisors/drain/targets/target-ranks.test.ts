@@ -298,7 +298,7 @@ it.each([
   ['both hosts wait, if a third is like them', ROME, 2],
 ])('lets %s', (_, third, count) => {
   const asked = question({ n1: { a: 8 }, n2: { b: 8 }, third: {} }, { hosts: { n1: ROME, n2: ROME, third } });
-  const policy = { ...asked.policy, serversThatKeepFailing: ['a', 'b'] };
+  const policy = { ...asked.policy, serversThatKeepFailing: ['a', 'b'], waitDays: 7 };
 
   expect(planReboots({ ...asked, policy, maxWaiting: 4 }).waits).toHaveLength(count);
 });

@@ -428,6 +428,7 @@ describe('decideDrain, with devices that Placement counts', () => {
     classes: [],
     allow: { cold: true, stop: false },
     coldTargets,
+    waitDays: 7,
   });
 
   it.each<[string, DrainPolicy['coldTargets'], DrainDecision]>([
@@ -485,4 +486,19 @@ describe('a server that Nightshift needs', () => {
       });
     },
   );
+});
+
+describe('a GPU server whose owner is not asked', () => {
+  it.each<[string, Partial<DrainPolicy>, boolean]>([
+    ['the defaults', { owners: { ask: false, otherwise: 'give-back' } }, false],
+    ['owners: false', { owners: false }, false],
+    ['otherwise: restart', { owners: { ask: false, otherwise: 'restart' } }, false],
+    ['otherwise: wait', { owners: { ask: false, otherwise: 'wait' } }, true],
+    ['waitDays', { owners: false, waitDays: 3 }, true],
+    ['wait', { owners: false, wait: true }, true],
+  ])('is waited for only on request: %s', (_, options, isAwaited) => {
+    const gpu = server('gpu', 'hv1', { pinned: 'virtual GPU' });
+
+    expect(decideDrain(gpu, { ...EVERYTHING, ...options })).toMatchObject({ does: 'blocks', isAwaited });
+  });
 });

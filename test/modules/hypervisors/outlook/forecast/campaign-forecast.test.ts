@@ -309,7 +309,7 @@ describe('the forecast', () => {
       server(`gpu${i}`, on, { pinned: 'virtual GPU', createdAt }),
     );
 
-    expect(forecast({ servers, lifetimes }).lines).toEqual(
+    expect(forecast({ servers, lifetimes, options: { waitDays: 7 } }).lines).toEqual(
       expect.arrayContaining([
         '  Judging by the lifetimes of similar servers, the wait will take between 14 days and 16 days for 2 hypervisors.',
         '  waitDays=7 is probably too short for 2 hypervisors. Raise it to 16, or the wait will end before the servers are deleted.',

@@ -148,7 +148,9 @@ describe('a server that cannot be migrated', () => {
     ['a due date', { urgencies: {} }],
     ['the option', { lastResort: undefined }],
   ])('is waited for without %s, whatever has been announced', (_, site) => {
-    expect(plan(load, { servers, ...site }, { a: TONIGHT })).toMatchObject({
+    expect(
+      plan(load, { servers, policy: { ...POLICY, waitDays: 7 }, ...site }, { a: TONIGHT }),
+    ).toMatchObject({
       waits: [{ name: 'hv1' }],
       announcements: undefined,
     });
@@ -513,7 +515,11 @@ describe('the check at the turn of one hypervisor, which knows no due date', () 
     ['its notice has lapsed', { kind: 'unannounced', from: 0 }, 'hv1', 'obstructed'],
     ['no campaign has announced a restart there', TONIGHT, undefined, 'must-wait'],
   ])('judges a GPU server if %s', (_, status, announcedOn, kind) => {
-    const input = withDueDates(load, { servers: { a: GPU }, urgencies: {} }, { a: status });
+    const input = withDueDates(
+      load,
+      { servers: { a: GPU }, urgencies: {}, policy: { ...POLICY, wait: true } },
+      { a: status },
+    );
     const lastResort = { ...input.lastResort!, announcedOn };
 
     expect(checkOwnDrain({ ...input, needs: { hv1: input.needs['hv1']! }, lastResort }, 'hv1').kind).toBe(

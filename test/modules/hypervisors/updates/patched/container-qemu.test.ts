@@ -10,7 +10,7 @@ const WITHOUT_GREP = ['/usr/bin/docker', '/usr/bin/systemctl', 'SETENV: /usr/bin
 
 /** The container of the only hypervisor was replaced after its guests had started. */
 async function openSite(qemu: string, sudoRules?: readonly string[]) {
-  const options = { install: 'all', allow: { stop: true } };
+  const options = { install: 'all', allow: { stop: true }, owners: false };
   const site = await openFixSite({ hypervisors: 1, servers: 2 }, options, undefined, '14d');
   for (const { metadata } of Object.values(site.world.state.servers)) metadata['nightshift:drain'] = 'stop';
   const allow = (rules?: readonly string[]) => {

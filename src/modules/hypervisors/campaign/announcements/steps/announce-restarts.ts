@@ -8,6 +8,7 @@ import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry
 import { restartStatus } from '../../../notices/restart-dates/restart-notices.ts';
 import { readRestartFacts } from '../../../notices/restart-dates/steps/read-restarts.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { ownerRulesOf } from '../../../options/owner-options.ts';
 import { SAME_RUN_MS } from '../../../options/timetable.ts';
 import { whyAllStopped } from '../../../planner/exclusions.ts';
 import { averagePace } from '../../../planner/prediction.ts';
@@ -46,7 +47,7 @@ const ANY_NOTICE_HOURS = 0;
  * find the restart not due yet, and give the announced night to other hypervisors.
  */
 export async function awaitImminentRestarts(ctx: CampaignContext): Promise<void> {
-  const { owners } = ctx.options;
+  const owners = ownerRulesOf(ctx.options);
   if (!ctx.acting || owners?.otherwise !== 'restart') return;
   const waitMs = await ctx.step(
     'find notices that are about to end',

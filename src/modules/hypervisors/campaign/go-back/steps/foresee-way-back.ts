@@ -99,7 +99,7 @@ async function foreseeCalledOff(
   draft: StepScope,
   machines: readonly ReturningMachine[],
 ): Promise<string[]> {
-  if (ctx.options.owners === undefined) return [];
+  if (ctx.options.owners === false) return [];
   // A real run has just checked the whole fleet.
   if (!ctx.acting) {
     const at = draft.now().getTime();

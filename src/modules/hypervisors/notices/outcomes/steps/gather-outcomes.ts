@@ -25,7 +25,7 @@ export async function selectOutcomesToSendNow(
   scope: StepScope,
   outcomes: readonly EntryToMail[],
 ): Promise<readonly EntryToMail[]> {
-  const doesDaemonSendLeftovers = readSiteRules(ctx).owners !== undefined;
+  const doesDaemonSendLeftovers = readSiteRules(ctx).owners !== false;
   if (!doesDaemonSendLeftovers || !outcomes.some(({ work }) => work.kind === 'wait')) return outcomes;
   const now = scope.now().getTime();
   const others = await listOtherRuns(ctx, scope);

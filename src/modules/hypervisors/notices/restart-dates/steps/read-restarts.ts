@@ -10,6 +10,7 @@ import { OWNER_REPLIES } from '../../../../openstack/owners/tables.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { describeRestartProhibition } from '../../../obstacles/servers/describe-restarts.ts';
 import type { DrainPolicy } from '../../../obstacles/servers/drain-policy.ts';
+import { ownerRulesOf } from '../../../options/owner-options.ts';
 import {
   DELIVERY_PROBLEMS,
   NOTICE_RECEIPTS,
@@ -84,7 +85,7 @@ export async function whyRestartIsNotAllowed(
   for (const server of servers) {
     const status = restartStatus(
       facts.get(server.id)!,
-      policy.owners?.noticeHours ?? Infinity,
+      ownerRulesOf(policy)?.noticeHours ?? Infinity,
       scope.now().getTime(),
     );
     const prohibition =

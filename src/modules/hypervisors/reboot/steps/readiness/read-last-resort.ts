@@ -42,7 +42,7 @@ export async function readLastResort(
   scope: StepScope,
   { owners, servers, atOnce, urgencies }: Subject,
 ): Promise<LastResort | undefined> {
-  if (owners?.otherwise !== 'restart') return undefined;
+  if (owners === false || owners.otherwise !== 'restart') return undefined;
   const { noticeHours } = owners;
   const notices = await scope.table(OWNER_NOTICES).all();
   const withNotice: Server[] = [];

@@ -9,7 +9,7 @@ import type { AnnouncedWork } from '../../../notices/outcomes/judge-outcome.ts';
 import { findFittingNotice, hasMissedOwner } from '../../../notices/owner-notices.ts';
 import { readUnusedNotices } from '../../../notices/steps/read-notices.ts';
 import { type DrainPolicy, decideDrain, mayUnpauseBriefly } from '../../../obstacles/servers/drain-policy.ts';
-import type { OwnerSettings } from '../../../options/owner-options.ts';
+import { type OwnerSettings, ownerRulesOf } from '../../../options/owner-options.ts';
 import { policyOfPlan, type RebootPlan, serversToNotify } from '../../../planner/reboot-plan.ts';
 
 export type NoticeContext = Context<OwnerSettings & Omit<DrainPolicy, 'owners'>>;
@@ -46,7 +46,7 @@ export async function findInterruptions(
     (server) => wanted.has(server.id) && needsNotice(server),
   );
   const owners = await responsibleOwners(ctx, scope, servers);
-  const from = now + (ctx.options.owners?.noticeHours ?? 0) * HOUR_MS;
+  const from = now + (ownerRulesOf(ctx.options)?.noticeHours ?? 0) * HOUR_MS;
   return servers.flatMap((server): EntryToMail[] => {
     const kind = chooseNoticeKind(server, policy);
     if (kind === undefined) return [];
@@ -63,7 +63,7 @@ function chooseNoticeKind(server: Server, policy: DrainPolicy): 'stop' | 'cold-m
 }
 
 export function announcesMoves({ options }: NoticeContext, { order }: RebootPlan): boolean {
-  return options.owners?.announceMoves === true && order.length > 0;
+  return ownerRulesOf(options)?.announceMoves === true && order.length > 0;
 }
 
 export async function findPlannedMoves(

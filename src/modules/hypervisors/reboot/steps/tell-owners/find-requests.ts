@@ -9,7 +9,7 @@ import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry
 import { chooseRequestDate } from '../../../notices/request-date.ts';
 import { readRestartNotice } from '../../../notices/restart-dates/steps/read-restarts.ts';
 import { findRemovableCause, needsShutdown } from '../../../obstacles/servers/owner-requests.ts';
-import type { OwnerSettings } from '../../../options/owner-options.ts';
+import { type OwnerSettings, ownerRulesOf } from '../../../options/owner-options.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import type { RebootPlan } from '../../../planner/reboot-plan.ts';
 import { NOTICE_RECEIPTS, newsKey, OWNER_NEWS } from '../../../tables/owner-notices.ts';
@@ -68,7 +68,7 @@ export async function findRequests(
   const toAsk: (RemovableObstacle & { readonly server: Server; readonly isLookupOnly: boolean })[] = [];
   for (const obstacle of new Map(obstacles.map((one) => [one.id, one])).values()) {
     if (await isOursToRepair(scope, obstacle)) continue;
-    const isLookupOnly = ctx.options.owners?.ask !== true || obstacle.hasVeto === true;
+    const isLookupOnly = ownerRulesOf(ctx.options)?.ask !== true || obstacle.hasVeto === true;
     if (await wasAskedRecently(scope, obstacle, { isLookupOnly })) continue;
     const server = await ctx.cloud.server(obstacle.id);
     if (server !== undefined) toAsk.push({ ...obstacle, server, isLookupOnly });
@@ -96,7 +96,7 @@ export async function findRequests(
         dueAt: urgencies[hypervisor]?.dueAt,
         nights,
         restart: (await readRestartNotice(scope, server))?.restart,
-        noticeHours: needsRestart ? (ctx.options.owners?.noticeHours ?? 0) : 0,
+        noticeHours: needsRestart ? (ownerRulesOf(ctx.options)?.noticeHours ?? 0) : 0,
         earlier,
       });
       return {

@@ -9,7 +9,7 @@ import type { AskedBy } from '../../../names/hypervisor-work.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { asReason, type Reason } from '../../../names/reason.ts';
 import type { NeedSettings } from '../../../options/need-options.ts';
-import type { OwnerSettings } from '../../../options/owner-options.ts';
+import { type OwnerSettings, ownerRulesOf } from '../../../options/owner-options.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
 
@@ -47,7 +47,7 @@ async function givesWayToLastResort(
   name: string,
   scope: StepScope,
 ): Promise<boolean> {
-  if (ctx.options.owners?.otherwise !== 'restart' || ctx.options.askedBy !== 'campaign') return false;
+  if (ownerRulesOf(ctx.options)?.otherwise !== 'restart' || ctx.options.askedBy !== 'campaign') return false;
   return (await readUrgencies(ctx, scope))[name]?.dueAt !== undefined;
 }
 

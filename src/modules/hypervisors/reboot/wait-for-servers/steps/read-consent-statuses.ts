@@ -21,7 +21,9 @@ import { readMailHistory, readOpenQuestions } from './read-questions.ts';
 import type { ConsentSettings } from './request-consent.ts';
 import type { UnmovableServer } from './unmovable-servers.ts';
 
-export type ConsentContext = Context<ConsentSettings & CheckWaitSettings & { readonly waitDays: number }>;
+export type ConsentContext = Context<
+  ConsentSettings & CheckWaitSettings & { readonly waitDays?: number | undefined }
+>;
 
 /** A server that prevents the reboot, and the status of its question. */
 export interface AwaitedServer {

@@ -103,13 +103,14 @@ function noteServers(
     const note =
       notice === undefined
         ? delayedMails.get(server.id)
-        : describeNotice(notice, consentCommand(ctx.runId, server));
+        : describeNotice(ctx, notice, consentCommand(ctx.runId, server));
     if (note !== undefined) ctx.note({ subject: `server ${server.name}`, ...note });
   }
 }
 
-function describeNotice(notice: ServerNotice, command: string): Omit<Note, 'subject'> {
-  const note = { ...describeMail(notice.email), since: toIso(notice.at) };
+function describeNotice(ctx: ConsentContext, notice: ServerNotice, command: string): Omit<Note, 'subject'> {
+  const note = { ...describeMail(notice.email, ctx), since: toIso(notice.at) };
+  if (notice.email !== null && ctx.lacksMail) return note;
   const howToAgree = `. To agree to a restart on behalf of the owner: ${command}`;
   const asked = notice.hadAgreed
     ? ', who had already agreed to a restart'

@@ -15,6 +15,7 @@ import {
   isAwaited,
 } from '../../../obstacles/servers/drain-policy.ts';
 import { ownPreferenceOf } from '../../../obstacles/servers/drain-preference.ts';
+import { ownerRulesOf } from '../../../options/owner-options.ts';
 
 export interface UnmovableServer {
   readonly server: Server;
@@ -118,7 +119,7 @@ async function readGroupTies(
   { cloud, options }: Context<TargetSettings>,
   servers: readonly Server[],
 ): Promise<GroupTies> {
-  if (!options.owners?.ask) return {};
+  if (!ownerRulesOf(options)?.ask) return {};
   const members = new Set((await cloud.serverGroups()).filter(isHardGroup).flatMap((group) => group.members));
   return servers.some(({ id }) => members.has(id)) ? findGroupTies(await cloud.trackedFleet(), options) : {};
 }

@@ -11,6 +11,8 @@ import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { asReason, loadReason, type StoredReason, storeReason } from '../../../names/reason.ts';
 import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
 import { describeBlockingServers } from '../../../obstacles/servers/describe-servers.ts';
+import { ownerRulesOf } from '../../../options/owner-options.ts';
+import { DEFAULT_WAIT_DAYS } from '../../../options/reboot-options.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { waitTermsOf } from '../wait-terms.ts';
@@ -21,7 +23,7 @@ import type { ConsentSettings } from './request-consent.ts';
 import { pollUnmovableServers } from './unmovable-servers.ts';
 import { dropQuestions, type WaitResult, waitForConsent } from './wait-for-consent.ts';
 
-type WaitSettings = ConsentSettings & CheckWaitSettings & { readonly waitDays: number };
+type WaitSettings = ConsentSettings & CheckWaitSettings & { readonly waitDays?: number | undefined };
 
 /** What ends one step of the wait. Journals store these values. */
 const NO_SERVER_LEFT = true;
@@ -38,7 +40,7 @@ export async function waitForServers(
   name: string,
   { why, need }: { readonly why: string; readonly need: string },
 ): Promise<WaitResult> {
-  const { owners } = ctx.options;
+  const owners = ownerRulesOf(ctx.options);
   const options = { effect: 'idempotent', label: `Record that ${name} is blocked` } as const;
   const dueAt = await ctx.step(`begin to wait for ${name}`, options, async (scope) => {
     storeWait(ctx, scope, name);
@@ -70,7 +72,7 @@ async function waitUntilServersEnd(
   name: string,
   why: string,
 ): Promise<WaitResult> {
-  const { waitDays, waitPollSeconds } = ctx.options;
+  const { waitDays = DEFAULT_WAIT_DAYS, waitPollSeconds } = ctx.options;
   const since = ctx.now();
   const period = { since, until: new Date(since.getTime() + waitDays * DAY_MS) };
   for (let pass = 1; ; pass += 1) {

@@ -14,7 +14,7 @@ const REQUIRES = new Map(MODULES.map(({ name, requires }) => [name, requires]));
 /** Packages that only some folders may use. */
 const RESERVED_PACKAGES: Record<string, RegExp> = {
   bullmq: /^src\/core\/engine\//,
-  ioredis: /^src\/core\/engine\//,
+  ioredis: /^src\/(core\/engine|migrations)\//,
   ssh2: /^src\/(core\/hosts\/ssh|simulation\/cloud|modules\/[^/]+\/clients)\//,
   nodemailer: /^src\/core\/mail\//,
   marked: /^src\/core\/console\/manual\//,
@@ -83,7 +83,8 @@ function importsOf(file: string): string[] {
 function mayImportPart(file: string, target: string): boolean {
   const [part, other] = [partOf(file), partOf(target)];
   if (part === other || other === 'common' || part === 'entry') return true;
-  if (part === 'common') return false;
+  if (part === 'common' || other === 'migrations') return false;
+  if (part === 'migrations') return other !== 'simulation';
   if (part === 'jobs') return other !== 'simulation';
   if (/^src\/(modules|use-modules|context|index)\.ts$/.test(target)) return file.includes('/demo/jobs/');
   if (part === 'core') return other === 'entry';

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { FORMAT_2_STEPS } from '../../src/migrations/format-2/steps.ts';
 import type { TestBed } from '../support/engine.ts';
 import { type Installation, PREFIX } from './installation.ts';
 import { loadFolder, loadRedis } from './sample.ts';
@@ -31,8 +32,10 @@ export async function load(place: Place, release: string, name: string): Promise
   const settled = Object.entries(await redis.hgetall(`${PREFIX}:outbox:state`));
   const unsent = await redis.zrange(`${PREFIX}:outbox:due`, '0', '-1');
   const runs = await redis.zrange(`${PREFIX}:runs`, '0', '-1');
-  redis.disconnect();
   loadFolder(place.stateDir, read('state.jsonl'));
+  const data = { redis, prefix: PREFIX, stateDir: place.stateDir, now: new Date(writtenAt) };
+  for (const step of FORMAT_2_STEPS) await step.run({ ...data, config: { jobs: {}, timezone: 'UTC' } });
+  redis.disconnect();
   const sent = settled.flatMap(([id, state]) => (state === 'sent' || state === 'folder' ? [id] : []));
   return { site: read('site.jsonl'), runs, mails: { sent, unsent } };
 }

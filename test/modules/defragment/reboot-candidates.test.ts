@@ -1,9 +1,11 @@
 /** Selection of the hypervisors that are worth emptying ahead of a reboot campaign. */
 import { expect, it } from 'vitest';
+import { z } from 'zod';
 import {
   type RebootCandidatesInput,
   rebootCandidates,
 } from '../../../src/modules/defragment/reboot-candidates.ts';
+import { startLimitSettings } from '../../../src/modules/hypervisors/options/start-limit-options.ts';
 import { NO_START_LIMITS } from '../../../src/modules/hypervisors/planner/start-limits.ts';
 import type { Hypervisor } from '../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, needsNone, needsReboot } from '../../support/builders.ts';
@@ -100,4 +102,25 @@ it.for<[string, Partial<RebootCandidatesInput['startLimits']>, number]>([
   ['a budget of one', { budgets: [{ per: 'window', atMost: 1 }] }, 1],
 ])('counts the places of a night with %s', ([, limits, places]) => {
   expect(worth(TWO, { startLimits: { ...NO_START_LIMITS, ...limits } }).places).toBe(places);
+});
+
+it('does work in proportion to the size of the cloud with the default rings', () => {
+  const { rings, ringDays } = z.object(startLimitSettings).parse({});
+  const countLookUps = (size: number): number => {
+    const hypervisors = Array.from({ length: size }, (_, index) => hypervisor(`hv${index}`));
+    let count = 0;
+    const needs = new Proxy(Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()])), {
+      get(all, name: string) {
+        count += 1;
+        return all[name];
+      },
+    });
+
+    const found = worth(hypervisors, { needs, startLimits: { ...NO_START_LIMITS, rings, ringDays } });
+
+    expect([found.names.length, found.places]).toEqual([size, 2]);
+    return count;
+  };
+
+  expect(countLookUps(700)).toBeLessThan(11 * countLookUps(70));
 });

@@ -202,7 +202,6 @@ describe('the configuration that init writes, with mail and a feed added', () =>
         'next kernel',
         'right to reboot',
         'right to install',
-        'holds',
         'readiness',
         'going back',
         'feed scan',

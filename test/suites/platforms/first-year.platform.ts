@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { asTyped } from '../../../src/common/text/shell-quote.ts';
 import { pendingPackagesProbe } from '../../../src/modules/edpm/packages.ts';
-import { HOLDS_PROBE, listUnheld } from '../../../src/modules/hypervisors/updates/install/holds.ts';
 import { askRightToInstall } from '../../../src/modules/hypervisors/updates/install/steps/ask-rights.ts';
 import { askPackagesOf, lookAt } from '../../support/package-contract.ts';
 import { type Built, DnfRoot } from '../../support/package-roots.ts';
@@ -254,28 +253,6 @@ describe.skipIf(!canRun).each([
 
     host.mirror.publish(...packages('3', 'ceph-osd (>= 3)'));
     expect(await host.planBesideGuests(INIT)).toBe('nothing');
-  });
-
-  it.each([
-    [
-      'ubuntu 24.04',
-      `apt-mark hold docker-ce; printf 'Package: ceph-osd\\nPin: version 1*\\nPin-Priority: 1001\\n' >/etc/apt/preferences.d/ceph`,
-    ],
-    ['rocky 9.7', 'dnf versionlock add docker-ce; echo "exclude=nginx, ceph-*" >>/etc/dnf/dnf.conf'],
-  ])('names the services that are not held on %s, although no update is pending', async (system, hold) => {
-    const names = ['ceph-common', 'ceph-osd', 'docker-ce', 'podman'];
-    const kernel = system.startsWith('ubuntu') ? ubuntuKernel(31) : [rockyKernel(ROCKY.old)];
-    const host = await openPackageHost(root(), system, [
-      ...kernel,
-      ...names.map((name) => ({ name, version: '1-1' })),
-    ]);
-    const ask = async () =>
-      listUnheld((await host.user.run(['sh', '-c', HOLDS_PROBE], { timeoutMs: 60_000 })).stdout);
-    expect((await ask()).toSorted()).toEqual(names.slice(1));
-
-    await host.asRoot(hold);
-
-    expect(await ask()).toEqual(['podman']);
   });
 
   it('foresees a full /boot, and then removes only old kernels that nothing needs', async () => {

@@ -1,6 +1,6 @@
 /** For `check-config --connect`: where a hypervisor keeps libvirt, its next kernel, and which sudo rules its SSH user lacks. Only reads. */
 
-import { formatCount, formatList } from '../../../common/format.ts';
+import { formatCount } from '../../../common/format.ts';
 import { type Connection, runCheck, skipped } from '../../../core/connections/check.ts';
 import type { Host } from '../../../core/hosts/host.ts';
 import { parseNextKernel, sudoCommandOf } from '../machine/next-boot/next-kernel.ts';
@@ -13,7 +13,6 @@ import type { SudoAnswer } from '../machine/probes/sudo-rules.ts';
 import { ASK_BOOT_LOADER } from '../options/need-options.ts';
 import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../options/reboot-options.ts';
 import type { SiteRules } from '../options/site-rules.ts';
-import { HOLDS_PROBE, listUnheld } from '../updates/install/holds.ts';
 import { askRightToInstall, askRightToReboot, askSudo } from '../updates/install/steps/ask-rights.ts';
 
 /** A hypervisor that has accepted the login. */
@@ -37,7 +36,6 @@ export async function checkAccess(login: HypervisorLogin): Promise<Connection[]>
     await checkNextKernel(login),
     await checkReboot(login),
     ...(await checkInstall(login)),
-    ...(await checkHolds(login)),
   ];
 }
 
@@ -146,26 +144,6 @@ async function checkInstall(login: HypervisorLogin): Promise<Connection[]> {
       return `${user} is allowed to run ${right.program} on ${name}; nothing was installed`;
     advise(`This rule amounts to root access. ${howToAllow(login, [right])}`);
     throw new Error(`sudo does not allow ${user} to install packages on ${name} without a password`);
-  });
-  return [checked];
-}
-
-/** Only with `install: all`. It is no failure, because a site may want these updates. */
-async function checkHolds({ name, host, options }: HypervisorLogin): Promise<Connection[]> {
-  if (options.install !== 'all') return [];
-  const check = {
-    name: 'holds',
-    ...LOGGED_IN_TARGET,
-    fix: 'The option install needs apt or dnf on the host.',
-  };
-  const checked = await checkWithAdvice(check, async (signal, advise) => {
-    const { stdout } = await host.run(['sh', '-c', HOLDS_PROBE], { signal, timeoutMs: COMMAND_MS });
-    const unheld = listUnheld(stdout);
-    if (unheld.length === 0) return `no container engine, Ceph or Open vSwitch would be updated on ${name}`;
-    advise(
-      `If your deployment tool chooses their versions, run \`apt-mark hold ${unheld.join(' ')}\` on each hypervisor, or \`dnf versionlock add\` with the same names.`,
-    );
-    return `${formatList(unheld)} on ${name} ${unheld.length === 1 ? 'is' : 'are'} not held, and would be updated by \`install: all\``;
   });
   return [checked];
 }

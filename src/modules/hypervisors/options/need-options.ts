@@ -73,7 +73,7 @@ export const needSettings = {
     .enum(['needed', 'all'])
     .optional()
     .describe(
-      'Install updates with apt or dnf on each hypervisor after its migrations. `needed` installs the kernel, its drivers, QEMU, libvirt, the microcode and the packages of `fixes`, and `all` adds every other obtainable update. With either value, a pending update of those packages is a reason for a reboot',
+      'Install updates with apt or dnf on each hypervisor after its migrations. `needed` installs the kernel, its drivers, QEMU, libvirt, the microcode and the packages of `fixes`, and `all` adds every other obtainable update, except those of the container engine, Ceph and Open vSwitch. With either value, a pending update of those packages is a reason for a reboot',
     ),
   removeOldKernels: z
     .boolean()

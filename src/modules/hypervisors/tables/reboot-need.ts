@@ -53,6 +53,8 @@ export type OldLists = { readonly why: string; readonly ageSeconds: number };
 export type LeftOut = {
   /** The updates that `install: all` leaves out, because they are held back or cannot be resolved. */
   readonly packages?: readonly string[];
+  /** The updates that it leaves to the site's deployment tool. */
+  readonly services?: readonly string[];
   /** The error of a repository that cannot be read. `mayBeNeeded`: it may supply a covered package. */
   readonly repository?: { readonly error: string; readonly mayBeNeeded: boolean };
 };

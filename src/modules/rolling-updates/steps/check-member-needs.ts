@@ -61,7 +61,7 @@ export async function checkMemberNeeds(
       obstacle: machineNeed.obstacle ?? whyUpdateFails,
       ...(pending?.kind === 'known' && {
         oldLists: findOldLists(pending.packages),
-        leftOut: findLeftOut(pending.packages, ctx.options),
+        leftOut: findLeftOut(pending.packages, { ...ctx.options, fixes: ctx.fixes }),
       }),
       bootId: observed.needs[name]?.bootId,
     };

@@ -45,7 +45,10 @@ function refreshPackageLists(ctx: Ctx) {
   return ctx.step('refresh the package lists', options, ({ signal }) =>
     mapByName(listClusterMembers(ctx.options.clusters), async (name) => {
       const { packages, updates } = requireKnown(name, await askUpdates(ctx, name, signal, true));
-      return { hasUpdates: updates.length > 0, leftOut: findLeftOut(packages, ctx.options) };
+      return {
+        hasUpdates: updates.length > 0,
+        leftOut: findLeftOut(packages, { ...ctx.options, fixes: ctx.fixes }),
+      };
     }),
   );
 }

@@ -189,6 +189,7 @@ export const PACKAGES = [
     [LEFT_OUT],
     [
       ['a new release lacks what cannot be resolved', "skippedFor !== 'lock'", 'false'],
+      ['Docker and Ceph are updated with everything else', 'deployed.includes(name)', 'false'],
       ['a new release lacks what cannot be fetched', ' && !isNewRelease(host)', ''],
       ['a new release lacks a whole repository', ' ?? repositories.otherFailure', ''],
     ],

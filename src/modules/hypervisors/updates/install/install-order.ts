@@ -3,7 +3,7 @@ import type { HostPackages } from '../package-managers/host-packages.ts';
 import type { Transaction } from '../package-managers/package-manager.ts';
 import { isDriver, roleOn } from '../package-managers/package-roles.ts';
 import type { UpdatePlan } from '../reboot-need/plan-updates.ts';
-import { isDeployedService } from './holds.ts';
+import { isDeployedService } from './deployed-services.ts';
 
 interface InstallRules {
   readonly install?: 'needed' | 'all';

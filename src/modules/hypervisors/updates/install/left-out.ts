@@ -6,22 +6,28 @@ import type { UpdateRules } from '../../options/need-options.ts';
 import type { LeftOut } from '../../tables/reboot-need.ts';
 import type { HostPackages } from '../package-managers/host-packages.ts';
 import { roleOn } from '../package-managers/package-roles.ts';
-import { isDeployedService } from './holds.ts';
+import { selectUpdates } from '../patched/update-rules.ts';
+import { isDeployedService, listDeployedUpdates } from './deployed-services.ts';
 
 const HOSTS_SHOWN = 3;
 const PACKAGES_SHOWN = 8;
 
-/** The holds that Nightshift itself advises are no news, and a covered package that is held is reported as such. */
-export function findLeftOut(host: HostPackages, { install }: UpdateRules): LeftOut | undefined {
+/** A hold on a deployment tool's service is no news, and a covered package that is held is reported as such. */
+export function findLeftOut(host: HostPackages, rules: UpdateRules): LeftOut | undefined {
+  const { install } = rules;
   if (install === undefined || host.repositories.kind === 'unknown') return undefined;
   const { pending, refreshFailure, otherFailure } = host.repositories;
-  const packages = (install === 'all' ? pending : [])
+  const wanted = install === 'all' ? pending : [];
+  const selected = new Set(selectUpdates(host, rules).map(({ name }) => name));
+  const services = listDeployedUpdates(wanted).filter((name) => !selected.has(name));
+  const packages = wanted
     .filter(({ name, isHeld, skippedFor }) => skippedFor ?? (isHeld && !isDeployedService(name)))
     .map(({ name }) => name)
-    .filter((name) => roleOn(host, name) === undefined);
+    .filter((name) => roleOn(host, name) === undefined && !services.includes(name));
+  const updates = { packages, ...(services.length > 0 && { services }) };
   const error = refreshFailure ?? otherFailure;
-  if (error === undefined) return packages.length === 0 ? undefined : { packages };
-  return { packages, repository: { error, mayBeNeeded: refreshFailure !== undefined } };
+  if (error === undefined) return packages.length + services.length === 0 ? undefined : updates;
+  return { ...updates, repository: { error, mayBeNeeded: refreshFailure !== undefined } };
 }
 
 export function leftOutSection(
@@ -30,7 +36,9 @@ export function leftOutSection(
 ): ReportSection {
   const hosts = Object.entries(machines).map(([name, { leftOut }]) => ({ name, ...leftOut }));
   const downloads = outcomes.map(({ name, unfetched }) => ({ name, packages: unfetched }));
+  const deployed = hosts.map(({ name, services }) => ({ name, packages: services }));
   const items = [
+    ...packageItems(deployed, 'updates-of-deployment', 'Your deployment tool has to update'),
     ...packageItems(hosts, 'updates-unresolved', 'A hold or a missing dependency keeps back'),
     ...packageItems(downloads, 'updates-not-fetched', 'Nightshift could not download'),
     ...repositoryItems(hosts),

@@ -12,6 +12,7 @@ import {
   stateOfFinding,
 } from '../../tables/fix-verdict.ts';
 import type { UpdateStatus } from '../../tables/updates.ts';
+import { listDeployedUpdates } from '../install/deployed-services.ts';
 import type { HostPackages, PendingUpdate } from '../package-managers/host-packages.ts';
 import { roleOn } from '../package-managers/package-roles.ts';
 import { packagesNamed } from '../required-fixes/advisory-packages.ts';
@@ -22,6 +23,7 @@ import { ROLE_NAMES } from './describe-updates.ts';
 /**
  * The updates that the option `install` installs. Held packages, and kernels that are not allowed, are left out. So are
  * those that cannot be resolved, unless they are needed, or belong to a new release and depend on no locked package.
+ * The services of a deployment tool are selected only for a required fix. The package manager adds what others depend on.
  */
 export function selectUpdates(host: HostPackages, rules: UpdateRules): PendingUpdate[] {
   const { install, fixes = {} } = rules;
@@ -34,10 +36,12 @@ export function selectUpdates(host: HostPackages, rules: UpdateRules): PendingUp
   const packagesOfFixes = Object.values(fixes)
     .flatMap((fix) => listRequiredVersions(fix, host.system))
     .flatMap(([name]) => packagesNamed(name, host));
+  const deployed = listDeployedUpdates(pending);
   return pending.filter(({ name, skippedFor }) => {
     const role = roleOn(host, name);
     if (role === 'kernel') return areKernelsAllowed;
     if (role !== undefined || packagesOfFixes.some((pkg) => pkg.name === name)) return true;
+    if (deployed.includes(name)) return false;
     return install === 'all' && (skippedFor === undefined || (isNewRelease(host) && skippedFor !== 'lock'));
   });
 }

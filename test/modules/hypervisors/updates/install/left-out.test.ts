@@ -28,7 +28,12 @@ const PENDING: PendingUpdate[] = [
 ];
 const SCOPE = { signal: new AbortController().signal, now: () => new Date(0) };
 
-function rocky(lists: { newRelease?: string; otherFailure?: string; refreshFailure?: string }): HostPackages {
+function rocky(lists: {
+  pending?: PendingUpdate[];
+  newRelease?: string;
+  otherFailure?: string;
+  refreshFailure?: string;
+}): HostPackages {
   const repositories = { kind: 'known', pending: PENDING, offered: {}, listsAge: 0, ...lists } as const;
   const nothing = { kernels: [], asked: [], installed: [], unfinished: [], checks: {} };
   return { manager: 'dnf', system: 'rocky 9.7', bootId: 'boot-1', bootedAt: 1, repositories, ...nothing };
@@ -43,6 +48,35 @@ it.each([
   const host = rocky({ newRelease });
 
   expect([selectUpdates(host, ALL), selectRequired(host, ALL)].map(namesOf)).toEqual([selected, required]);
+});
+
+it.each([
+  [['docker-ce', 'docker-ce-cli', 'containerd.io', 'podman'], ['docker-compose-plugin']],
+  [['ceph-osd', 'ceph-base', 'ceph-common', 'librados2', 'python3-rbd'], ['vim']],
+  [
+    ['openvswitch-switch', 'openvswitch-common'],
+    ['ceph-common', 'librbd1'],
+  ],
+])('leaves %j to the deployment tool and names them, but installs %j', (services, others) => {
+  const pending = [...services, ...others].map((name) => ({ name }));
+
+  for (const host of [rocky({ pending }), rocky({ pending, newRelease: '9.8' })]) {
+    expect(namesOf(selectUpdates(host, ALL))).toEqual(others);
+    expect(leftOutSection({ hv01: { leftOut: findLeftOut(host, ALL) } }).items).toMatchObject([
+      { code: 'updates-of-deployment', facts: { hypervisors: ['hv01'], packages: services.toSorted() } },
+    ]);
+  }
+});
+
+it('installs a service of the deployment tool for a required fix', () => {
+  const version = '5.4-1';
+  const installed = [{ name: 'podman', source: 'podman', version, sourceVersion: version, installedAt: 0 }];
+  const host = { ...rocky({ pending: [{ name: 'podman' }, { name: 'cri-o' }] }), installed };
+  const fixes = { 'CVE-2026-1': { fixedIn: { 'rocky 9': { podman: '5.6-1' } } } };
+  const rules = { ...ALL, fixes };
+
+  expect(namesOf(selectUpdates(host, rules))).toEqual(['podman']);
+  expect(findLeftOut(host, rules)?.services).toEqual(['cri-o']);
 });
 
 it('installs no new release while any repository cannot be read', () => {

@@ -110,7 +110,8 @@ export async function addUpdates(
     signs: [...(need.signs ?? []), ...signs.map(({ code }) => code)],
     updates,
     oldLists,
-    leftOut: checked.kind === 'known' ? findLeftOut(checked.host, settings) : undefined,
+    leftOut:
+      checked.kind === 'known' ? findLeftOut(checked.host, { ...settings, fixes: ctx.fixes }) : undefined,
     kernelAfterUpdate,
     goesForward,
     brings: predictBootChange(reported, checked),

@@ -512,6 +512,10 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return undefined;
   }
 
+  async hasDirectPort(id: string): Promise<boolean> {
+    return this.servers.get(id)?.hasDirectPort === true;
+  }
+
   /** Its servers have no ports. */
   async inactivePorts(): Promise<string[] | undefined> {
     return undefined;

@@ -311,6 +311,8 @@ export interface SimulatedServer {
   flavor: string;
   readonly metadata: Record<string, string>;
   tags?: readonly string[];
+  /** The `binding:vnic_type` of its port, such as `direct` for SR-IOV. Default: `normal`. */
+  vnicType?: string;
   /** What it boots from, with the image properties of that. Absent for the default image. */
   source?: {
     readonly kind: 'image' | 'volume';

@@ -43,6 +43,8 @@ export type PlannedEntry =
   | { readonly kind: 'stop' | 'cold-move'; readonly from: EpochMs; readonly status?: string }
   /** The paused server runs for a moment, so that it can be moved again. */
   | { readonly kind: 'unpause'; readonly from: EpochMs }
+  /** The server is live-migrated, and lacks its SR-IOV port meanwhile. */
+  | { readonly kind: 'network-gap'; readonly from: EpochMs }
   /** A run waits for the owner's consent to a restart. */
   | {
       readonly kind: 'question';
@@ -112,6 +114,8 @@ export type OutcomeEntry =
     }
   /** The notice of a brief unpause no longer counts. `isMoved`: the server is on another hypervisor, and paused. */
   | { readonly kind: 'unpause-over'; readonly isMoved?: true | undefined }
+  /** The notice of a gap in the network no longer counts. `isMoved`: the server is on another hypervisor. */
+  | { readonly kind: 'network-gap-over'; readonly isMoved?: true | undefined }
   /** The notice no longer counts. `isOff`: somebody else has shut the server down. */
   | {
       readonly kind: 'postponed' | 'called-off';
@@ -144,5 +148,5 @@ export const ENTRY_INSTANTS = {
 export type EntryOf<Kind extends ListEntry['kind']> = ListEntry & { readonly kind: Kind };
 
 export function isPlannedEntry(entry: ListEntry): entry is EntryOf<PlannedEntry['kind']> {
-  return ['restart', 'stop', 'cold-move', 'unpause', 'question'].includes(entry.kind);
+  return ['restart', 'stop', 'cold-move', 'unpause', 'network-gap', 'question'].includes(entry.kind);
 }

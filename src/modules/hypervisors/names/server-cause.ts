@@ -63,5 +63,8 @@ export const KEEPS_FAILING = 'live migration keeps failing';
 /** With this text in the option `movable`, a site says that Nightshift's user can read these secrets. Never reword it. */
 export const VTPM_SECRET = 'secret of a vTPM';
 
+/** With this text in the option `movable`, a site says that its guests can do without such a port. Never reword it. */
+export const DIRECT_PORT = 'SR-IOV port';
+
 /** With this text in the option `movable`, a site says that its QEMU survives a further move. Never reword it. */
 export const MOVED_WHILE_PAUSED = 'paused since its last migration';

@@ -30,7 +30,8 @@ export function afterOutcome(notice: ServerNotice, outcome: OwnerNews | undefine
   if (!isAboutThisNotice) return notice;
   const { entry } = outcome;
   const { restart } = notice;
-  if (entry.kind === 'called-off' || entry.kind === 'unpause-over') return undefined;
+  if (entry.kind === 'called-off' || entry.kind === 'unpause-over' || entry.kind === 'network-gap-over')
+    return undefined;
   // The notice of a restart expires instead of vanishing, so that plans still look up the owner's replies.
   if (entry.kind === 'postponed') return restart && { ...notice, restart: { ...restart, until: outcome.at } };
   // The new date also binds a night that goes on after a fault, and a campaign that somebody starts by hand.

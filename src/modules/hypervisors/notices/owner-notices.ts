@@ -1,12 +1,14 @@
-/** Notices to owners before a server is stopped, migrated cold or unpaused, and the notice periods that follow from them. */
+/** Notices to owners before a server is stopped, migrated cold, unpaused or moved without its network, and the notice periods that follow from them. */
 
 import { reasonsByName } from '../../../common/text/reasons-by-name.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import type { Note } from '../../../core/engine/job.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { Reason } from '../names/reason.ts';
+import { type DrainPolicy, losesNetworkWhileMoving } from '../obstacles/servers/drain-policy.ts';
 import type { LastMail, OwnerRefusal, ServerNotice } from '../tables/owner-notices.ts';
 import { describeDelivery, endOfNotice, type TrackedNotice } from './notice-delivery.ts';
 
@@ -36,24 +38,36 @@ export function unexpiredNotice<Notice extends ServerNotice>(
   return notice !== undefined && stillCounts(notice, { now, run }) ? notice : undefined;
 }
 
-/** The notice of a brief unpause is for one move. It allows no restart, and no other notice allows that unpause. */
+/** The notice of a brief unpause or of a gap in the network is for one move. It allows no restart, and no other notice allows that move. */
 export function findFittingNotice(
   notices: NoticesByServer,
   server: Server,
   now: EpochMs,
+  policy: DrainPolicy,
 ): TrackedNotice | undefined {
   const notice = unexpiredNotice(notices, server.id, { now });
-  if (notice?.entry?.kind !== 'unpause') return needsUnpause(server) ? undefined : notice;
-  return needsUnpause(server) && notice.work?.hypervisor === server.hypervisor ? notice : undefined;
+  const move = findNoticedMove(server, policy);
+  if (!isAboutMove(notice)) return move === undefined ? notice : undefined;
+  return notice?.entry?.kind === move && notice?.work?.hypervisor === server.hypervisor ? notice : undefined;
+}
+
+/** The kind of notice that the server needs for a live migration, if it needs one. */
+function findNoticedMove(server: Server, policy: DrainPolicy): 'unpause' | 'network-gap' | undefined {
+  if (needsUnpause(server)) return 'unpause';
+  return losesNetworkWhileMoving(server, policy) ? 'network-gap' : undefined;
+}
+
+function isAboutMove(notice: Pick<ServerNotice, 'entry'> | undefined): boolean {
+  return notice?.entry?.kind === 'unpause' || notice?.entry?.kind === 'network-gap';
 }
 
 function needsUnpause({ wasMovedWhilePaused }: Server): boolean {
   return wasMovedWhilePaused === true;
 }
 
-/** Whether the notice has to be sent again. Nobody has chosen an unpause, so it needs an owner who hears of it. */
+/** Whether the notice has to be sent again. Nobody has chosen an unpause or a gap, so it needs an owner who hears of it. */
 export function hasMissedOwner({ delivery, entry }: TrackedNotice): boolean {
-  return delivery.kind === 'undelivered' || (delivery.kind === 'no-owner' && entry?.kind === 'unpause');
+  return delivery.kind === 'undelivered' || (delivery.kind === 'no-owner' && isAboutMove({ entry }));
 }
 
 export function stillCounts(
@@ -98,7 +112,13 @@ type NoticeProgress =
   | { readonly kind: 'not-sent' | 'undelivered' }
   | { readonly kind: 'running'; readonly endsAt: EpochMs };
 
+const ACTS = {
+  unpause: 'briefly unpause and move',
+  'network-gap': 'interrupt the SR-IOV network of',
+} as const;
+
 interface NoticeTerms {
+  readonly policy: DrainPolicy;
   readonly notices: NoticesByServer;
   readonly noticeHours: number;
   readonly now: EpochMs;
@@ -113,9 +133,15 @@ export function whyTooEarly(servers: readonly Server[], terms: NoticeTerms): Too
     .filter((server) => terms.noticeHours > 0 || needsUnpause(server))
     .flatMap((server) => findOpenPeriod(server, terms) ?? []);
   if (early.length === 0) return undefined;
-  const isOnlyUnpause = early.every(({ id }) => servers.some((one) => one.id === id && needsUnpause(one)));
-  const act = isOnlyUnpause ? 'briefly unpause and move' : 'shut down or cold-migrate';
-  const finding = reasonsByName((names) => `it is too early to ${act} ${names}`, early);
+  const byAct = Map.groupBy(early, ({ id }) => {
+    const move = findNoticedMove(servers.find((server) => server.id === id)!, terms.policy);
+    return move === undefined ? 'shut down or cold-migrate' : ACTS[move];
+  });
+  const finding = joinClauses(
+    ...Array.from(byAct, ([act, alike]) =>
+      reasonsByName((names) => `it is too early to ${act} ${names}`, alike),
+    ),
+  );
   const unnotified = early.filter(({ kind }) => kind !== 'running').map(({ id }) => id);
   const ends = early.flatMap((period) => (period.kind === 'running' ? [period.endsAt] : []));
   const until = unnotified.length === 0 ? toIso(Math.max(...ends)) : undefined;
@@ -126,10 +152,10 @@ export function whyTooEarly(servers: readonly Server[], terms: NoticeTerms): Too
 /** Returns undefined once the notice period of the server is over. */
 function findOpenPeriod(
   server: Server,
-  { notices, noticeHours, now }: NoticeTerms,
+  { notices, noticeHours, now, policy }: NoticeTerms,
 ): ({ id: string; name: string; why: string } & NoticeProgress) | undefined {
   const { id, name } = server;
-  const notice = findFittingNotice(notices, server, now);
+  const notice = findFittingNotice(notices, server, now, policy);
   if (notice === undefined) return { id, name, why: 'its owner must be notified first', kind: 'not-sent' };
   const why = describeDelivery(notice);
   if (hasMissedOwner(notice)) return { id, name, why, kind: 'undelivered' };

@@ -14,7 +14,7 @@ import {
   whyTooEarly,
 } from '../notices/owner-notices.ts';
 import { findHostReasons } from '../obstacles/kinds/host-obstacles.ts';
-import { decideDrain, isAwaited } from '../obstacles/servers/drain-policy.ts';
+import { decideDrain, isAwaited, losesNetworkWhileMoving } from '../obstacles/servers/drain-policy.ts';
 import { ownPreferenceOf } from '../obstacles/servers/drain-preference.ts';
 import { isUnchecked } from '../obstacles/unchecked.ts';
 import { currentClaim } from '../tables/claims.ts';
@@ -92,7 +92,7 @@ export function whyOwnersRefused(
   return refused.length === 0 ? undefined : { code: 'stop-refused', facts: { servers: refused } };
 }
 
-/** Owners are notified before a stop, a cold migration or a brief unpause, except those who have already agreed. */
+/** Owners are notified before a stop, a cold migration, a brief unpause or a gap in the network, except those who have already agreed. */
 export function whyNoticeIsPending(
   { policy, notice, exclusions, lastResort }: DrainCheckInput,
   servers: readonly Server[],
@@ -101,13 +101,14 @@ export function whyNoticeIsPending(
   const interrupted = servers.filter((server) => {
     if (policy.toUnpause?.includes(server.id)) {
       // A forecast adds the notice period later, unless that will never begin.
-      const sent = findFittingNotice(notice.notices, server, exclusions.now);
+      const sent = findFittingNotice(notice.notices, server, exclusions.now, policy);
       return !lastResort?.looksAhead || (sent !== undefined && hasMissedOwner(sent));
     }
+    if (losesNetworkWhileMoving(server, policy)) return true;
     const { does } = decideDrain(server, policy);
     return (does === 'stop' || does === 'cold') && policy.agreed?.[server.id] === undefined;
   });
-  return whyTooEarly(interrupted, { ...notice, now: exclusions.now });
+  return whyTooEarly(interrupted, { ...notice, policy, now: exclusions.now });
 }
 
 const countUnlocated = memoizeWeakly(

@@ -8,6 +8,7 @@ import { openAttachments } from './attachments.ts';
 import { listCandidates } from './candidates.ts';
 import { readCredentialExpiry } from './credential-expiry.ts';
 import { listDevices } from './devices.ts';
+import { listServersWithDirectPorts } from './direct-ports.ts';
 import { mayHaveEncryptedVolume } from './encrypted-volumes.ts';
 import { OpenStackError } from './error.ts';
 import { openFleetReader } from './fleet.ts';
@@ -122,6 +123,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
       return row && toServer(row, (await readAttachments([row])).get(id));
     },
 
+    hasDirectPort: async (id) => (await listServersWithDirectPorts(session, { device_id: id })).length > 0,
     serversNamed: (name) => listServersNamed(session, name),
     owners: (servers) => readOwners(session, servers),
     projectContacts: (ids) => readProjectContacts(session, ids),

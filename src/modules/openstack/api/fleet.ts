@@ -4,6 +4,8 @@ import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { Cloud, Fleet, Server, TrackedServer } from '../fleet/cloud.ts';
 import type { ReadAttachments } from './attachments.ts';
+import { listServersWithDirectPorts } from './direct-ports.ts';
+import { OpenStackError } from './error.ts';
 import { listServerGroups } from './groups.ts';
 import { assertCellsRespond, needServices } from './hypervisors.ts';
 import type { EarlierAnswers } from './image-properties.ts';
@@ -81,6 +83,7 @@ export function openFleetReader(
     const [nodes, , groups] = await Promise.all([readingNodes, readChanges(), listServerGroups(session)]);
     const relisted = fresh === 'all' || base === undefined ? [] : fresh;
     await addRows(listed, await listRowsOn(session, nodes, relisted), nodes);
+    await markDirectPorts(session, listed, nodes);
     const sample = nodes.hypervisors.at(-1)?.name;
     // A filtered list skips a silent cell without a word. Its changes would then be missed until the next complete list.
     if (base !== undefined) await assertCellsRespond(session, sample);
@@ -116,6 +119,27 @@ export function openFleetReader(
       const isBareMetal = server !== undefined && records.get(server.hypervisor)?.isBareMetal;
       listed.set(row.id, isBareMetal ? { ...server, bareMetal: true } : server);
     }
+  }
+}
+
+/** For more hosts than this, one list of all ports is cheaper than a list for each. */
+const MOST_HOSTS_ASKED = 20;
+
+/** The fleet can be read while Neutron is failing, because each live migration asks about its server's ports again. */
+async function markDirectPorts(session: Session, listed: Listed, { records }: Nodes): Promise<void> {
+  const hosts = new Set(
+    [...listed.values()].flatMap((server) => records.get(server?.hypervisor ?? '')?.serviceHost ?? []),
+  );
+  const filters =
+    hosts.size > MOST_HOSTS_ASKED ? [{}] : [...hosts].map((host) => ({ 'binding:host_id': host }));
+  try {
+    for (const filter of filters)
+      for (const id of await listServersWithDirectPorts(session, filter, { once: true })) {
+        const server = listed.get(id);
+        if (server !== undefined) listed.set(id, { ...server, hasDirectPort: true });
+      }
+  } catch (error) {
+    if (!(error instanceof OpenStackError)) throw error;
   }
 }
 

@@ -91,6 +91,8 @@ export interface Server {
   readonly wasMovedWhilePaused?: true;
   /** Only for such a server: Nova's records show that somebody in its own project has paused it. */
   readonly isPausedByOwner?: true;
+  /** Only in a fleet: it has an SR-IOV port, or another that it lacks during a live migration. */
+  readonly hasDirectPort?: true;
   readonly size: Resources;
   /** As it was when the server got it. `vcpus` are those that the guest sees. Absent while its cell is down. */
   readonly flavor?: { readonly name: string; readonly vcpus: number };
@@ -380,6 +382,8 @@ export interface Cloud extends HostServices {
    * check `migrations`. Error with `retryable: true` while the server is busy (409).
    */
   liveMigrate(serverId: string, target?: string): Promise<void>;
+  /** Whether Nova would unplug one of its ports, such as an SR-IOV port, for a live migration. False without Neutron. */
+  hasDirectPort(serverId: string): Promise<boolean>;
   /**
    * Requests a new server and returns its id. If one with this name exists, returns that one's id instead. Nova's
    * acceptance guarantees nothing, so check `server`.

@@ -1,7 +1,8 @@
 /** Neutron's resources other than agents, as its API returns them. */
 import type { NeutronLists, NeutronRow, SimulatedServer } from '../state.ts';
 
-type Guest = Pick<SimulatedServer, 'id' | 'number' | 'projectId' | 'addresses'>;
+type Guest = Pick<SimulatedServer, 'id' | 'number' | 'projectId' | 'addresses'> &
+  Partial<Pick<SimulatedServer, 'host' | 'vnicType'>>;
 
 /** One in eight of the first 2,000 servers is a web server with a floating IP. */
 export function floatingIpOf({ number, addresses }: Guest): string | undefined {
@@ -30,6 +31,8 @@ export function defaultNetwork<Server extends Guest>(
       ...servers.map((server) => ({
         ...portRow(server.id, server.addresses ?? []),
         project_id: server.projectId,
+        'binding:host_id': server.host ?? '',
+        'binding:vnic_type': server.vnicType ?? 'normal',
         status: isActive(server) ? 'ACTIVE' : 'DOWN',
         security_groups: floatingIpOf(server) === undefined ? ['ssh'] : ['ssh', 'web'],
       })),

@@ -27,12 +27,14 @@ export function openNeutron(world: World, keystone: Keystone): ServiceHandler {
     const { network, servers, rowsPerPage } = world.state;
     const path = ask.path.replace('/v2.0/', '');
     const device = ask.query.get('device_id');
-    const guests = device === null ? Object.values(servers) : [servers[device] ?? []].flat();
+    const host = ask.query.get('binding:host_id');
+    const named = device === null ? Object.values(servers) : [servers[device] ?? []].flat();
+    const guests = named.filter((guest) => host === null || guest.host === host);
     const lists = network ?? defaultNetwork(guests, (guest) => isPortActive(world, guest));
     if (!Object.hasOwn(lists, path)) return notHere(keystone, ask);
-    const rows = lists[path]!.filter(
-      (row) => user.role === 'admin' || row.project_id === user.projectId,
-    ).filter((row) => device === null || row['device_id'] === device);
+    const rows = lists[path]!.filter((row) => user.role === 'admin' || row.project_id === user.projectId)
+      .filter((row) => device === null || row['device_id'] === device)
+      .filter((row) => host === null || row['binding:host_id'] === host);
     const marker = ask.query.get('marker');
     const start = rows.findIndex(({ id }) => id === marker) + 1;
     if (marker !== null && start === 0) return notHere(keystone, ask);

@@ -6,6 +6,7 @@ import {
   unexpiredNotice,
   whyTooEarly,
 } from '../../../../src/modules/hypervisors/notices/owner-notices.ts';
+import { LIVE_ONLY } from '../../../../src/modules/hypervisors/obstacles/servers/drain-policy.ts';
 import { mailKey } from '../../../../src/modules/openstack/fleet/owners.ts';
 import { server } from '../../../support/builders.ts';
 
@@ -20,7 +21,7 @@ const TOLD = { db: NOTICE };
 const db = server('db', 'hv1');
 
 function early(at: string, notices: Readonly<Record<string, TrackedNotice>> = TOLD, noticeHours = 48) {
-  return whyTooEarly([db], { notices, noticeHours, now: Date.parse(at) });
+  return whyTooEarly([db], { notices, noticeHours, policy: LIVE_ONLY, now: Date.parse(at) });
 }
 
 it('does not act on a server before the notice period has passed', () => {

@@ -4,6 +4,7 @@ import { mutantsOf } from '../mutant.ts';
 const SOURCE = 'src/modules/hypervisors';
 const TESTS = 'test/modules/hypervisors';
 const PAUSED = [`${TESTS}/jobs/paused-server.test.ts`];
+const DIRECT_PORTS = [`${TESTS}/nights/direct-ports.test.ts`];
 const FIRST_BOOTS = [`${TESTS}/jobs/first-boots.test.ts`];
 const FORECAST = [`${TESTS}/outlook/forecast/owners-dates.test.ts`];
 const NIGHTS = [`${TESTS}/nights/owners-dates.system.test.ts`];
@@ -19,7 +20,10 @@ export const DATES = [
     ['a freeze leaves an unpaused server running', '...CLEANUP,', '...CLEANUP, disruptive: true,'],
   ]),
   ...mutantsOf(`${SOURCE}/notices/owner-notices.ts`, PAUSED, [
-    ['the notice of an unpause allows a restart', 'needsUnpause(server) && notice.work', 'notice.work'],
+    ['the notice of an unpause allows a restart', 'notice?.entry?.kind === move && ', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/migration/steps/follow-live-migration.ts`, DIRECT_PORTS, [
+    ['a new SR-IOV port is unplugged without a notice', 'whyEarly !== undefined', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/campaign/steps/before-start/start-checks.ts`, FIRST_BOOTS, [
     ['servers are stopped although the first boot has not happened', 'firstBootCheck,', ''],

@@ -7,7 +7,7 @@ import type { Guest } from '../../drain/steps/guest.ts';
 import { asGuest } from '../../drain/steps/read-guests.ts';
 import { chooseAnother } from '../../drain/targets/steps/migration-target.ts';
 import { findHostReasons } from '../../obstacles/kinds/host-obstacles.ts';
-import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
+import { decideDrain, losesNetworkWhileMoving } from '../../obstacles/servers/drain-policy.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { findOwnHypervisors } from '../../options/own-servers.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
@@ -82,6 +82,7 @@ async function listMovable(
     (server) =>
       names.has(server.hypervisor) &&
       server.status === 'ACTIVE' &&
-      decideDrain(server, settings).does === 'live',
+      decideDrain(server, settings).does === 'live' &&
+      !losesNetworkWhileMoving(server, settings),
   );
 }

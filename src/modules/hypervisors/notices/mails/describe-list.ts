@@ -23,6 +23,7 @@ const ORDER: readonly ListEntry['kind'][] = [
   'stop',
   'cold-move',
   'unpause',
+  'network-gap',
   'running-again',
   'reachable',
   'alive-again',
@@ -31,6 +32,7 @@ const ORDER: readonly ListEntry['kind'][] = [
   'postponed',
   'called-off',
   'unpause-over',
+  'network-gap-over',
   'live-move',
 ];
 
@@ -115,6 +117,23 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         heading: entry.isMoved ? 'Moved, and paused as before' : 'No further unpause is planned',
         textForAll: 'You do not need to do anything. We will write again before we unpause a server.',
       };
+    case 'network-gap':
+      return {
+        heading: `Move with a network interruption on ${at(entry.from)} or later`,
+        textForAll:
+          'We will move each server to another machine, without a restart. Its SR-IOV network card cannot move with it, so the card is unplugged for the whole move, which can take several minutes. Connections through that card may break. Please make sure that the server configures the card when it is plugged in again.',
+      };
+    case 'network-gap-over':
+      return entry.isMoved
+        ? {
+            heading: 'Moved to another machine',
+            textForAll: 'Please check that the SR-IOV network of each server is working.',
+          }
+        : {
+            heading: 'Move called off',
+            textForAll:
+              'You do not need to do anything. We will write again before we interrupt the network.',
+          };
     case 'live-move':
       return {
         heading: `Move without a restart on ${at(entry.from)} or later`,

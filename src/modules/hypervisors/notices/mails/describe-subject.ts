@@ -40,6 +40,12 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
       return alike.every((entry) => entry.kind === 'unpause-over' && entry.isMoved)
         ? `${servers} ${alike.length === 1 ? 'was' : 'were'} moved, and ${are} paused as before`
         : `no further unpause of ${servers} is planned`;
+    case 'network-gap':
+      return `the network of ${servers} will be interrupted on ${day(first.from)} or later`;
+    case 'network-gap-over':
+      return alike.every((entry) => entry.kind === 'network-gap-over' && entry.isMoved)
+        ? `${servers} ${alike.length === 1 ? 'was' : 'were'} moved`
+        : `no further move of ${servers} is planned`;
     case 'live-move':
       return `${servers} will be moved without a restart`;
     case 'question': {

@@ -44,8 +44,11 @@ export function judgeUnusedNotice(
   work: AnnouncedWork,
   facts: WorkFacts,
   now: EpochMs,
-): Extract<OutcomeEntry['kind'], 'postponed' | 'called-off' | 'unpause-over'> | undefined {
+):
+  | Extract<OutcomeEntry['kind'], 'postponed' | 'called-off' | 'unpause-over' | 'network-gap-over'>
+  | undefined {
   const end = findEndOfNotice(notice, work, facts, now);
+  if (end !== undefined && notice.entry?.kind === 'network-gap') return 'network-gap-over';
   return end !== undefined && notice.entry?.kind === 'unpause' ? 'unpause-over' : end;
 }
 

@@ -9,6 +9,7 @@ import { listMigrationObstacles, VTPM } from '../../../openstack/fleet/pinned.ts
 import { type InProject, isInProject } from '../../../openstack/fleet/projects.ts';
 import {
   type BlockingFacts,
+  DIRECT_PORT,
   KEEPS_FAILING,
   MOVED_WHILE_PAUSED,
   type ServerCause,
@@ -94,6 +95,7 @@ export type PolicySubject = Pick<
   | 'poweredOff'
   | 'wasMovedWhilePaused'
   | 'isPausedByOwner'
+  | 'hasDirectPort'
   | 'locked'
   | 'pinned'
   | 'pinnedBy'
@@ -279,9 +281,26 @@ export function canMoveOnlyOnce({ status }: PolicySubject, policy: DrainPolicy):
   return status === 'PAUSED' && appliesAtSite(MOVED_WHILE_PAUSED, policy);
 }
 
+/**
+ * Whether the server would be live-migrated without one of its network cards, and nobody has accepted that. Its owner gets
+ * a notice first, and it moves only for the drain of its own hypervisor.
+ */
+export function losesNetworkWhileMoving(server: PolicySubject, policy: DrainPolicy): boolean {
+  return needsItsPort(server, policy) && decideDrain(server, policy).does === 'live';
+}
+
+/** The policy `live` of a class or a project is no consent, because the owner has not chosen it. */
+function needsItsPort(server: PolicySubject, policy: DrainPolicy): boolean {
+  return (
+    server.hasDirectPort === true &&
+    appliesAtSite(DIRECT_PORT, policy) &&
+    ownPreferenceOf(server)?.preference !== 'live'
+  );
+}
+
 /** Whether the last resort may unpause the server for a moment, and nothing else would then keep it from moving. */
 export function mayUnpauseBriefly(server: PolicySubject, policy: DrainPolicy): boolean {
-  if (!server.isPausedByOwner || server.locked) return false;
+  if (!server.isPausedByOwner || server.locked || needsItsPort(server, policy)) return false;
   const wayWith = (toUnpause: readonly string[]) => decideDrain(server, { ...policy, toUnpause }).does;
   return wayWith([]) === 'blocks' && wayWith([server.id ?? '']) === 'live';
 }

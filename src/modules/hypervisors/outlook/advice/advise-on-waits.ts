@@ -70,6 +70,6 @@ function adviseOnRings(names: readonly string[]): ReportItem[] {
 
 function adviseOnNotices(names: readonly string[]): ReportItem[] {
   if (names.length === 0) return [];
-  const text = `Servers on ${formatList(names, 3)} are not restarted before the date that their owners get. Ask the owners to shut them down earlier.`;
+  const text = `Servers on ${formatList(names, 3)} are not interrupted before the date that their owners get. Ask the owners to shut them down earlier.`;
   return [{ code: 'notice-period', text }];
 }

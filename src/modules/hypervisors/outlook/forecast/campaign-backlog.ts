@@ -6,8 +6,12 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { Reason } from '../../names/reason.ts';
 import { endOfNotice } from '../../notices/notice-delivery.ts';
-import { findFittingNotice } from '../../notices/owner-notices.ts';
-import { decideDrain, mayUnpauseBriefly } from '../../obstacles/servers/drain-policy.ts';
+import { findFittingNotice, hasMissedOwner } from '../../notices/owner-notices.ts';
+import {
+  decideDrain,
+  losesNetworkWhileMoving,
+  mayUnpauseBriefly,
+} from '../../obstacles/servers/drain-policy.ts';
 import { LONG_AGO } from '../../options/timetable.ts';
 import { whyAllStopped } from '../../planner/exclusions.ts';
 import { planReboots } from '../../planner/reboot-order.ts';
@@ -112,11 +116,13 @@ function isInterruptedByDrain(server: Server, policy: RebootPlanInput['policy'])
 /** Returns undefined if the server needs no notice. */
 function findEndOfNotice(input: RebootPlanInput, server: Server, nextRun: EpochMs): EpochMs | undefined {
   const { notice, policy, exclusions } = input;
-  if (!notice?.noticeHours || !(isInterruptedByDrain(server, policy) || mayUnpauseBriefly(server, policy)))
-    return undefined;
+  const needsNotice = [isInterruptedByDrain, mayUnpauseBriefly, losesNetworkWhileMoving].some((applies) =>
+    applies(server, policy),
+  );
+  if (!notice?.noticeHours || !needsNotice) return undefined;
   const endOfNewNotice = nextRun + notice.noticeHours * HOUR_MS;
-  const sentNotice = findFittingNotice(notice.notices, server, exclusions.now);
-  if (sentNotice === undefined) return endOfNewNotice;
+  const sentNotice = findFittingNotice(notice.notices, server, exclusions.now, policy);
+  if (sentNotice === undefined || hasMissedOwner(sentNotice)) return endOfNewNotice;
   const end = endOfNotice(sentNotice.delivery, notice.noticeHours, exclusions.now);
   // The period of a notice that could not be delivered never ends.
   return Number.isFinite(end) ? end : endOfNewNotice;

@@ -3,7 +3,7 @@
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { mayRestartNow } from '../../notices/restart-dates/restart-notices.ts';
-import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
+import { decideDrain, losesNetworkWhileMoving } from '../../obstacles/servers/drain-policy.ts';
 import { allowsLastResort, findRestartProhibition, listUnmovable, type RestartInput } from './last-resort.ts';
 
 /** These sort before and behind every number of days. */
@@ -36,6 +36,8 @@ export function listRestartCandidates(input: RestartInput, hypervisor: string): 
   const servers = fleet.servers.filter((server) => server.hypervisor === hypervisor);
   const preferred = servers
     .filter((server) => decideDrain(server, policy).does === 'live')
+    // A server has only one notice, and that of a restart would replace the one that lets it move.
+    .filter((server) => !losesNetworkWhileMoving(server, policy))
     .toSorted(
       (a, b) =>
         daysToWait(a) - daysToWait(b) ||

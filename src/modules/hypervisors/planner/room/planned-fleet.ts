@@ -34,7 +34,11 @@ import {
 import { BARRED, Drawback, placeGuests, rankStrain, rankTargets } from '../../drain/targets/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { whyMustWait } from '../../obstacles/servers/cluster-members.ts';
-import { decideDrain, mayLoseCpuFeatures } from '../../obstacles/servers/drain-policy.ts';
+import {
+  decideDrain,
+  losesNetworkWhileMoving,
+  mayLoseCpuFeatures,
+} from '../../obstacles/servers/drain-policy.ts';
 import { roomRules } from '../../options/capacity-options.ts';
 import { listOwnServers } from '../../options/own-servers.ts';
 import { currentClaim } from '../../tables/claims.ts';
@@ -464,6 +468,7 @@ export class PlannedFleet {
       !listOwnServers(policy).includes(id) &&
       !staying.includes(id) &&
       decideDrain(server, policy).does === 'live' &&
+      !losesNetworkWhileMoving(server, policy) &&
       this.#draft.groupsOf(id).every((group) => group.policy !== 'affinity') &&
       whyMustWait(server, this.#notRunning, policy.classes) === undefined
     );

@@ -95,6 +95,7 @@ describe('making room', () => {
     ['is locked', { servers: { x: { locked: true } } }],
     ['is paused', { servers: { x: { status: 'PAUSED' } } }],
     ['has a device', { servers: { x: { pinned: 'GPU' } }, policy: { ...POLICY, movable: ['GPU'] } }],
+    ['has an SR-IOV port', { servers: { x: { hasDirectPort: true } } }],
     ['is only to be migrated cold', { servers: { x: { metadata: { 'nightshift:drain': 'cold' } } } }],
     ['keeps failing to migrate', { policy: { ...POLICY, serversThatKeepFailing: ['x'] } }],
     ['runs Nightshift', { policy: { ...POLICY, self: 'x' } }],

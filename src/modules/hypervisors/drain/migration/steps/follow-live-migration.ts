@@ -8,9 +8,10 @@ import { asSentence, joinClauses } from '../../../../../common/text/sentence.ts'
 import type { Context } from '../../../../../core/context.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
 import { measure } from '../../../../openstack/fleet/bandwidth.ts';
-import type { Migration } from '../../../../openstack/fleet/cloud.ts';
+import type { Migration, Server } from '../../../../openstack/fleet/cloud.ts';
 import { bookTarget, renewBooking } from '../../../harm/lost-servers/steps/first-guest.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
+import { whyPortForbidsMove } from '../../../notices/steps/notice-guard.ts';
 import { BANDWIDTH } from '../../../tables/bandwidth.ts';
 import {
   type GuestMove,
@@ -89,7 +90,7 @@ export class LiveMigration {
   async #react(status: MoveStatus): Promise<MigrationOutcome | undefined> {
     switch (status.kind) {
       case 'not-started':
-        return this.#isRequested ? undefined : this.#request();
+        return this.#isRequested ? undefined : this.#request(status.server);
       case 'pending':
       case 'settling':
         this.#whyPending = status.why;
@@ -133,10 +134,15 @@ export class LiveMigration {
   }
 
   /** Requests the migration, unless it must wait or is no longer permitted. */
-  async #request(): Promise<MigrationOutcome | undefined> {
-    const { guest } = this.#move;
+  async #request(server: Server): Promise<MigrationOutcome | undefined> {
+    const { guest, settings } = this.#move;
     const harm = await this.#refuseAfterHarm();
     if (harm !== undefined) return harm;
+    // The last try can only spare its owner a restart, which she expects.
+    const whyEarly = guest.isLastTry
+      ? undefined
+      : await whyPortForbidsMove(this.#ctx, this.#scope, server, settings);
+    if (whyEarly !== undefined) return { how: 'late', why: whyEarly };
     const whyWaiting = (await this.#whyClusterNotReady()) ?? (await this.#chooseTarget());
     const target = this.#choice?.target;
     // Choosing a target takes time, in which a server may have been lost.

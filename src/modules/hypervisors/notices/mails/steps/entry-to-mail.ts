@@ -40,5 +40,5 @@ export function listServer({
 
 /** An owner gets at most one mail a day about such entries. Restarts with a date and outcomes cannot wait. */
 export function canWait({ kind }: ListEntry): boolean {
-  return ['stop', 'cold-move', 'live-move', 'question', 'request'].includes(kind);
+  return ['stop', 'cold-move', 'network-gap', 'live-move', 'question', 'request'].includes(kind);
 }

@@ -67,7 +67,7 @@ function withoutReplacedWithdrawals(news: readonly EntryToMail[]): readonly Entr
     news.filter((one) => isMailed(one) && isPlannedEntry(one.entry)).map(({ entry }) => entry.server.id),
   );
   const isWithdrawal = ({ kind }: ListEntry): boolean =>
-    ['postponed', 'called-off', 'unpause-over'].includes(kind);
+    ['postponed', 'called-off', 'unpause-over', 'network-gap-over'].includes(kind);
   return news.filter(({ entry }) => !(isWithdrawal(entry) && announced.has(entry.server.id)));
 }
 

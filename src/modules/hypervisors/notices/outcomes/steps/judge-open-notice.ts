@@ -45,6 +45,7 @@ export async function judgeOpenNotice(
   const kind = judgeUnusedNotice(notice, work, facts, now);
   if (kind === 'unpause-over')
     return { kind, isMoved: (server.status === 'PAUSED' && server.hypervisor !== hypervisor) || undefined };
+  if (kind === 'network-gap-over') return { kind, isMoved: server.hypervisor !== hypervisor || undefined };
   const { campaign } = occasion;
   if (kind !== undefined) {
     const isOff = server.status === 'SHUTOFF' || undefined;

@@ -16,6 +16,7 @@ import { drain } from '../../../drain/steps/drain.ts';
 import { disableInNova, enableInNova } from '../../../machine/compute-service/steps/disable-and-enable.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { ReleasedTo } from '../../../names/released-to.ts';
+import { whyPortForbidsMove } from '../../../notices/steps/notice-guard.ts';
 import { decideDrain } from '../../../obstacles/servers/drain-policy.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
@@ -42,6 +43,14 @@ export async function whyNotRemovable(
       (server) => `${serverName(server)} (${nameDevice(server.pinned ?? server.status)})`,
     );
     return `${formatList(names, 5)} cannot be live-migrated, or the drain policy forbids it; move or delete such servers first, for example with \`openstack server migrate\``;
+  }
+  for (const server of guests.filter(({ hasDirectPort }) => hasDirectPort)) {
+    const why = await whyPortForbidsMove(ctx, { table, now }, server, policy);
+    if (why !== undefined)
+      return joinClauses(
+        why,
+        `Empty the hypervisor first, which notifies the owner: nightshift drain ${name}`,
+      );
   }
   const claims = Object.fromEntries(await table(CLAIMS).all());
   const claimed = whyClaimed(claims, name, { now: now().getTime(), zone: ctx.zone ?? 'UTC' });

@@ -8,7 +8,12 @@ import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry
 import type { AnnouncedWork } from '../../../notices/outcomes/judge-outcome.ts';
 import { findFittingNotice, hasMissedOwner } from '../../../notices/owner-notices.ts';
 import { readUnusedNotices } from '../../../notices/steps/read-notices.ts';
-import { type DrainPolicy, decideDrain, mayUnpauseBriefly } from '../../../obstacles/servers/drain-policy.ts';
+import {
+  type DrainPolicy,
+  decideDrain,
+  losesNetworkWhileMoving,
+  mayUnpauseBriefly,
+} from '../../../obstacles/servers/drain-policy.ts';
 import type { OwnerSettings } from '../../../options/owner-options.ts';
 import { policyOfPlan, type RebootPlan, serversToNotify } from '../../../planner/reboot-plan.ts';
 
@@ -38,7 +43,7 @@ export async function findInterruptions(
   const now = scope.now().getTime();
   const notices = await readUnusedNotices(scope, ids);
   const needsNotice = (server: Server): boolean => {
-    const notice = findFittingNotice(notices, server, now);
+    const notice = findFittingNotice(notices, server, now, policy);
     return notice === undefined || hasMissedOwner(notice);
   };
   const wanted = new Set(ids);
@@ -55,8 +60,12 @@ export async function findInterruptions(
   });
 }
 
-function chooseNoticeKind(server: Server, policy: DrainPolicy): 'stop' | 'cold-move' | 'unpause' | undefined {
+function chooseNoticeKind(
+  server: Server,
+  policy: DrainPolicy,
+): 'stop' | 'cold-move' | 'unpause' | 'network-gap' | undefined {
   if (mayUnpauseBriefly(server, policy)) return 'unpause';
+  if (losesNetworkWhileMoving(server, policy)) return 'network-gap';
   const { does } = decideDrain(server, policy);
   if (does === 'cold') return 'cold-move';
   return does === 'stop' ? does : undefined;
@@ -88,7 +97,10 @@ export async function findMoves(
 ): Promise<EntryToMail[]> {
   const { servers } = await ctx.cloud.trackedFleet();
   const moving = servers.filter(
-    (server) => willMove(server) && decideDrain(server, ctx.options).does === 'live',
+    (server) =>
+      willMove(server) &&
+      decideDrain(server, ctx.options).does === 'live' &&
+      !losesNetworkWhileMoving(server, ctx.options),
   );
   const contacts = await ctx.cloud.projectContacts([...new Set(moving.map(({ projectId }) => projectId))]);
   return moving.map((server) => ({

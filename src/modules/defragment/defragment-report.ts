@@ -260,9 +260,7 @@ function emptiedSection({ emptied, kept, until }: EmptiedNight): ReportSection {
   };
 }
 
-function arrivalsSection(
-  { movingAgain, overfilled }: Arrivals = { movingAgain: 0, overfilled: [] },
-): ReportSection {
+function arrivalsSection({ movingAgain }: Arrivals = { movingAgain: 0 }): ReportSection {
   const items: ReportItem[] = [];
   if (movingAgain > 0)
     items.push({
@@ -270,17 +268,6 @@ function arrivalsSection(
       facts: { servers: movingAgain },
       text: `${formatCount(movingAgain, 'server')} will have to move again, because ${movingAgain === 1 ? 'its target' : 'their targets'} also need${movingAgain === 1 ? 's' : ''} a reboot.`,
     });
-  if (overfilled.length > 0) {
-    const loads = formatList(
-      overfilled.map(({ name, percent }) => `${name} (${percent} %)`),
-      SHOWN,
-    );
-    items.push({
-      code: 'beyond-physical-memory',
-      facts: { hypervisors: overfilled },
-      text: `These moves exceed the physical memory of ${loads}.`,
-    });
-  }
   return { key: 'arrivals', items };
 }
 

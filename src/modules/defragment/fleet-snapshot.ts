@@ -1,8 +1,13 @@
 /** Converts a live fleet to the fleet file format, including what the site and the owners of servers allow. */
 
 import { sum } from '../../common/totals.ts';
+import { DIRECT_PORT } from '../hypervisors/names/server-cause.ts';
 import { describeServerCause } from '../hypervisors/obstacles/servers/describe-server-cause.ts';
-import { type DrainPolicy, decideDrain } from '../hypervisors/obstacles/servers/drain-policy.ts';
+import {
+  type DrainPolicy,
+  decideDrain,
+  losesNetworkWhileMoving,
+} from '../hypervisors/obstacles/servers/drain-policy.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from '../openstack/fleet/cloud.ts';
 import type { FleetFile, FleetGroup, FleetHypervisor, FleetServer } from '../openstack/fleet/fleet-file.ts';
 import { STAYS_BY_PREFERENCE } from '../openstack/fleet/fleet-file.ts';
@@ -174,6 +179,20 @@ export function withinPhysicalMemory(fleet: Fleet): Fleet {
   return { ...fleet, hypervisors };
 }
 
+/** Like `withinPhysicalMemory`, for a file that states allocation ratios. */
+export function withoutOvercommit(fleet: FleetFile): FleetFile {
+  const serversOn = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
+  const hypervisors = fleet.hypervisors.map((host) => {
+    const { name, ramMb, ramRatio, reservedRamMb, unlisted } = host;
+    if (ramRatio <= 1) return host;
+    const usedMb = sum((serversOn.get(name) ?? []).map((server) => server.ramMb));
+    const physicalMb = ramMb - Math.max(reservedRamMb, unlisted?.ramMb ?? 0);
+    const limitMb = Math.min(Math.floor((ramMb - reservedRamMb) * ramRatio), Math.max(physicalMb, usedMb));
+    return { ...host, ramMb: reservedRamMb + limitMb, ramRatio: 1 };
+  });
+  return { ...fleet, hypervisors };
+}
+
 const NO_ARRIVALS = 'closed to the moves of this plan';
 
 /**
@@ -296,7 +315,7 @@ function whyStays(server: Server, home: Hypervisor, rules: SnapshotRules): strin
   const decision = decideDrain(server, rules.policy);
   switch (decision.does) {
     case 'live':
-      return rules.stay?.[server.id];
+      return losesNetworkWhileMoving(server, rules.policy) ? DIRECT_PORT : rules.stay?.[server.id];
     case 'stays':
       return 'not running';
     case 'cold':

@@ -10,7 +10,7 @@ import { dataFileAt, readDataFile } from '../../../core/installation/data-files.
 import { type FleetFile, parseFleet } from '../../openstack/fleet/fleet-file.ts';
 import { fleetWarnings } from '../../openstack/fleet/fleet-warnings.ts';
 import type { DefragmentPolicy } from '../defragment-plan.ts';
-import { withoutResting } from '../fleet-snapshot.ts';
+import { withoutOvercommit, withoutResting } from '../fleet-snapshot.ts';
 import { checkPlan } from '../plan-check.ts';
 import { parsePlan } from '../plan-file.ts';
 import { renderCheck, renderPlan } from './render-plan.ts';
@@ -42,7 +42,7 @@ export function definePlan(plan: Command): void {
       .command('defragment')
       .summary('plan which servers to move to empty as many hypervisors as possible')
       .description(
-        'Plans which servers to migrate, to which hypervisors and in which order. The goal is to empty as many hypervisors as possible with the fewest migrations. Press Ctrl-C to stop the search and print the best plan so far.',
+        'Plans which servers to migrate, to which hypervisors and in which order. The goal is to empty as many hypervisors as possible with the fewest migrations, and within the physical memory of each. Press Ctrl-C to stop the search and print the best plan so far.',
       )
       .requiredOption('--fleet <file>', 'fleet file written by fleet export; may be gzipped'),
     { parallel: 20, perHypervisor: 1 },
@@ -93,7 +93,7 @@ function withLimits(command: Command, defaults: Omit<LimitFlags, 'maxMoves'> = {
 
 async function defragment(options: DefragmentFlags, common: GlobalOptions): Promise<number> {
   const terminal = terminalFor(common);
-  const fleet = await readFleet(options.fleet, terminal);
+  const fleet = withoutResting(withoutOvercommit(await readFleet(options.fleet, terminal)));
   const { wanted, seed, seconds, out } = options;
   const write = out === undefined ? undefined : await dataFileAt(out, { mayReplace: true });
   const policy: DefragmentPolicy = {
@@ -120,7 +120,7 @@ async function check(
   common: GlobalOptions,
 ): Promise<number> {
   const terminal = terminalFor(common);
-  const fleet = await readFleet(options.fleet, terminal);
+  const fleet = withoutResting(await readFleet(options.fleet, terminal));
   const plan = parsePlan(await readDataFile(options.plan), options.plan);
   const result = checkPlan(fleet, plan, limitsOf(options));
   const warnings = fleetWarnings(fleet);
@@ -129,10 +129,9 @@ async function check(
   return result.ok ? EXIT.done : EXIT.failed;
 }
 
-/** The fleet as the nightly job sees it: stopped servers stay where they are and do not count against an empty hypervisor. */
 async function readFleet(path: string, terminal: Terminal): Promise<FleetFile> {
-  return withoutResting(
-    parseFleet(await readDataFile(path), path, (warning) => terminal.warn(`Warning: ${asSentence(warning)}`)),
+  return parseFleet(await readDataFile(path), path, (warning) =>
+    terminal.warn(`Warning: ${asSentence(warning)}`),
   );
 }
 

@@ -93,7 +93,7 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
     emptied,
     kept,
     until,
-    arrivals: describeArrivals(night.moves, { pending: plan.aim.pending, memory: plan.memory }),
+    arrivals: describeArrivals(night.moves, plan.aim.pending),
     servers,
     ...ending,
   });

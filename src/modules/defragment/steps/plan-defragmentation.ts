@@ -18,7 +18,7 @@ import { whyNothingMayMove } from '../../hypervisors/planner/exclusions.ts';
 import type { Urgencies } from '../../hypervisors/planner/urgency.ts';
 import type { RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
 import { hasDevices } from '../../openstack/fleet/host-kinds.ts';
-import { describeArrivals, listMoves, listOvercommitting, type MemoryByHost } from '../arrivals.ts';
+import { describeArrivals, listMoves } from '../arrivals.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../defragment-plan.ts';
 import { describeMoves, emptyingOf, type PlannedNight } from '../defragment-report.ts';
 import {
@@ -52,8 +52,6 @@ type Aim = {
 export type NightPlan = PlannedNight & {
   readonly plan: DefragmentPlan;
   readonly aim: Aim;
-  /** Absent in the journals of earlier releases. */
-  readonly memory?: MemoryByHost;
   /** Hypervisors of the aim that are empty when the plan is made, and that it does not fill. */
   readonly emptyNow: readonly string[];
   /** Empty hypervisors are reserved until then, ISO 8601 in UTC. */
@@ -140,7 +138,6 @@ async function planStep(
     const plan = await planAvoiding(ctx, scope, { file, policy, lateChoices });
     const { ok, violations } = checkPlan(file, plan, policy);
     if (!ok) throw new PermanentError(formatViolations(violations.map(({ why }) => why)));
-    const memory = listOvercommitting(snapshot.fleet);
     const isWorthEmptying = (name: string): boolean => aim.worth === null || aim.worth.includes(name);
     return {
       plan,
@@ -148,8 +145,7 @@ async function planStep(
       until,
       clusters: clustersOf(ctx, snapshot.fleet, plan),
       avoided: snapshot.avoided,
-      memory,
-      arrivals: describeArrivals(listMoves(file, plan), { pending: aim.pending, memory }),
+      arrivals: describeArrivals(listMoves(file, plan), aim.pending),
       emptying: emptyingOf(file, plan),
       emptyNow: emptyIn(snapshot.file).filter((name) => isWorthEmptying(name) && !staysInUse(plan, name)),
       held: plan.held.flatMap((hold) =>
@@ -324,7 +320,9 @@ function aimOf(
     limit,
   );
   const pending = Object.keys(campaignNeeds).filter((name) => campaignNeeds[name]?.need === 'yes');
-  return { most: Math.min(minusReserved(options.limit), places, worth.length), worth, pending };
+  // Where rings or budgets admit only some hypervisors, those that are already reserved take the first places.
+  const freePlaces = places < names.length ? minusReserved(places) : places;
+  return { most: Math.min(minusReserved(options.limit), freePlaces, worth.length), worth, pending };
 }
 
 /** The end of the maintenance window, or `reserveHours` from now if there is no window. */

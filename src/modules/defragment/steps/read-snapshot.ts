@@ -87,8 +87,7 @@ export async function readSnapshot(
   const learned = learnConstraints(pastMoves, { ...rules, hypervisors: liveFleet.hypervisors, failing });
   const held = await readHeldByRollout(scope, fleet);
   const keptForTrial = await readKeptForTrial(scope, fleet);
-  // A site that asks for a number of empty hypervisors, or for the most, gets them packed up to Placement's limit.
-  const limitedFleet = ctx.options.wanted === 'campaign' ? withinPhysicalMemory(datedFleet) : datedFleet;
+  const limitedFleet = withinPhysicalMemory(datedFleet);
   const toFile = (keptForImage: Readonly<Record<string, string>>): FleetFile =>
     snapshotOf(limitedFleet, 'fleet', {
       ...rules,

@@ -36,6 +36,29 @@ async function nightshift(...args: readonly string[]) {
 }
 
 describe('nightshift plan defragment', () => {
+  it('keeps within physical memory although the allocation ratio allows more', async () => {
+    const names = ['hv1', 'hv2', 'hv3'];
+    const hypervisors = names.map((name) => ({ name, vcpus: 64, ramMb: 16_384, ramRatio: 1.5, diskGb: 100 }));
+    const servers = names.map((hypervisor) => ({
+      id: `on-${hypervisor}`,
+      hypervisor,
+      vcpus: 1,
+      ramMb: 8192,
+      diskGb: 1,
+    }));
+    write(
+      'ratio.json',
+      JSON.stringify({ format: 'fleet/1', name: 'ratio', groups: [], hypervisors, servers }),
+    );
+
+    await nightshift('defragment', '--fleet', 'ratio.json', '--out', 'ratio-plan.json');
+
+    expect(JSON.parse(readFileSync(join(dir, 'ratio-plan.json'), 'utf8'))).toMatchObject({ emptyAfter: 1 });
+    expect(await nightshift('check', '--fleet', 'ratio.json', '--plan', 'ratio-plan.json')).toMatchObject({
+      exit: 0,
+    });
+  });
+
   it('shows how many hypervisors are emptied with how many migrations, and writes a plan that passes the check', async () => {
     const made = await nightshift(
       'defragment',

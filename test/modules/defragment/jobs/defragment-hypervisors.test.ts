@@ -15,6 +15,8 @@ import { readLabels } from '../../../support/step-labels.ts';
 
 const ID = 'defragment-hypervisors~20261124T220000Z';
 const QUICK = { pollMs: 1, migrateAtLeastSeconds: 20, iterations: 20, maxFailed: 3 };
+/** Rings would let the next campaign reboot only two hypervisors, so no more would be emptied. */
+const WITHOUT_RINGS = { optionsOf: (job: string) => (job === 'reboot-hypervisors' ? { rings: [] } : {}) };
 
 let testBed: TestBed;
 let place = 0;
@@ -36,7 +38,7 @@ beforeEach(() => {
     guests,
   );
   cloud.mayBeOut = 4;
-  world = { cloud, handback: new Map(), armed: true };
+  world = { cloud, handback: new Map(), armed: true, clients: WITHOUT_RINGS };
 });
 
 async function open(): Promise<TestEngine<Clients>> {
@@ -80,13 +82,21 @@ function names({ run }: Worked, verdict: string): string[] {
 }
 
 describe('defragment-hypervisors', () => {
+  it('empties only as many hypervisors as the first of the default rings admits', async () => {
+    world = { ...world, clients: {} };
+
+    await night();
+
+    expect(emptyOnes()).toEqual(['hv1', 'hv2']);
+  });
+
   it.each([
     ['14d', 0],
     [undefined, 1],
   ])(
     'with patchWithin %s, sends %i mails about a scheduled run that went well',
     async (patchWithin, mails) => {
-      world = { ...world, clients: { patchWithin } };
+      world = { ...world, clients: { ...WITHOUT_RINGS, patchWithin } };
       const process = await open();
       const job = 'defragment-hypervisors';
       await process.engine.create({ job, id: ID, options: QUICK, trigger: { kind: 'cron' }, acting: true });
@@ -233,7 +243,7 @@ describe('defragment-hypervisors', () => {
     await work(process, await start(process));
     const calls = cloud.calls.length;
 
-    const options = { pollMs: 1, stopWithinSeconds: 20, limit: 3 };
+    const options = { pollMs: 1, stopWithinSeconds: 20, limit: 3, rings: [] };
     const trigger = { kind: 'cli', by: 'kim' } as const;
     const id = 'reboot-hypervisors~1';
     await process.engine.create({ job: 'reboot-hypervisors', id, options, trigger, acting: true });

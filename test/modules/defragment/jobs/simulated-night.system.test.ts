@@ -95,13 +95,14 @@ describe('a defragmentation on the simulated cloud', () => {
   });
 
   it('lets the next campaign reboot the reserved hypervisors without any migration', async () => {
-    const rehearsal = await rehearse({ more: campaign({ limit: 3 }) });
+    // A first ring would also take a hypervisor with servers, to get guests onto the new kernel.
+    const rehearsal = await rehearse({ more: campaign({ limit: 3, rings: [] }) });
     const { world, play } = rehearsal;
     await play('defragment-hypervisors', OPTIONS);
     const kept = keptOnes(world);
     const moved = moves(world);
 
-    const run = await play('reboot-hypervisors', { limit: kept.length });
+    const run = await play('reboot-hypervisors', { limit: kept.length, rings: [] });
 
     expect(kept.length).toBeGreaterThan(0);
     expect(run.report?.headline).toMatch(new RegExp(`${kept.length} (was|were) rebooted`));
@@ -128,7 +129,7 @@ describe('a defragmentation on the simulated cloud', () => {
 
   it('makes new plans after failed migrations, and stops when maxFailed is exceeded', async () => {
     const rules: FaultRule[] = [{ what: 'fail', when: { probability: 0.3 } }];
-    const rehearsal = await rehearse({ rules, more: campaign({ limit: 4 }) });
+    const rehearsal = await rehearse({ rules, more: campaign({ limit: 4, rings: [] }) });
 
     const run = await rehearsal.play('defragment-hypervisors', { ...OPTIONS, maxFailed: 2 });
 

@@ -29,13 +29,14 @@ it('keeps within physical memory for a campaign, and says how many servers will 
   );
 });
 
-it('packs beyond physical memory if the site wants the most, and says so', async () => {
+it.each(['max', 2])('keeps within physical memory if the site wants %s empty hypervisors', async (wanted) => {
   const site = await openSite(2, 2, 2);
 
-  const { report } = await site.play('defragment-hypervisors', { wanted: 'max' });
+  await site.play('defragment-hypervisors', { wanted });
 
-  const [{ to } = { to: '' }] = site.events('moved');
-  expect(report?.lines?.join(' ')).toContain(`These moves exceed the physical memory of ${to} (150 %).`);
+  const hosts = Object.groupBy(Object.values(site.world.state.servers), ({ host }) => String(host));
+  expect(site.events('moved')).toHaveLength(2);
+  expect(Math.max(...Object.values(hosts).map((servers) => servers!.length))).toBeLessThanOrEqual(4);
 });
 
 it('prefers a patched target to one that fits more tightly', async () => {

@@ -33,6 +33,8 @@ interface KnownServers {
   readonly asOf: number;
   /** Any hypervisor, by which to ask whether all cells respond. */
   readonly sample: string | undefined;
+  /** False after a list for the watch between runs, which moves nothing and so spares Neutron. */
+  readonly hasPorts: boolean;
 }
 
 export function openFleetReader(
@@ -58,7 +60,8 @@ export function openFleetReader(
   async function readServers(): Promise<readonly Server[]> {
     const base = known;
     if (base !== undefined) await assertCellsRespond(session, base.sample);
-    if (base === undefined || !isUsable(base, session.novaTime())) return (await read([])).servers;
+    if (base === undefined || !isUsable(base, session.novaTime()))
+      return (await read('all', { hasPorts: false })).servers;
     const rows = await listServerRows(session, changesSince(base));
     await assertCellsRespond(session, base.sample);
     noteChanges(rows);
@@ -66,12 +69,12 @@ export function openFleetReader(
     return mergeServers(base.servers, { listed, relisted: [] });
   }
 
-  async function read(fresh: 'all' | readonly string[]): Promise<Fleet> {
+  async function read(fresh: 'all' | readonly string[], { hasPorts = true } = {}): Promise<Fleet> {
     const takenAt = new Date().toISOString();
     const before = known;
     const services = await needServices(session);
     const asOf = session.novaTime();
-    const base = fresh !== 'all' && before !== undefined && isUsable(before, asOf) ? before : undefined;
+    const base = fresh !== 'all' && before?.hasPorts && isUsable(before, asOf) ? before : undefined;
     const readingNodes = readNodes(session, services);
     const listed: Listed = new Map();
     // A row takes several times the memory of a server, so each batch is converted as it arrives.
@@ -83,7 +86,7 @@ export function openFleetReader(
     const [nodes, , groups] = await Promise.all([readingNodes, readChanges(), listServerGroups(session)]);
     const relisted = fresh === 'all' || base === undefined ? [] : fresh;
     await addRows(listed, await listRowsOn(session, nodes, relisted), nodes);
-    await markDirectPorts(session, listed, nodes);
+    if (hasPorts) await markDirectPorts(session, listed, nodes);
     const sample = nodes.hypervisors.at(-1)?.name;
     // A filtered list skips a silent cell without a word. Its changes would then be missed until the next complete list.
     if (base !== undefined) await assertCellsRespond(session, sample);
@@ -96,6 +99,7 @@ export function openFleetReader(
         listedAt: base?.listedAt ?? asOf,
         asOf,
         sample,
+        hasPorts,
       };
     return { takenAt, hypervisors: nodes.hypervisors, servers, groups };
   }

@@ -72,7 +72,7 @@ it('installs a service of the deployment tool for a required fix', () => {
   const version = '5.4-1';
   const installed = [{ name: 'podman', source: 'podman', version, sourceVersion: version, installedAt: 0 }];
   const host = { ...rocky({ pending: [{ name: 'podman' }, { name: 'cri-o' }] }), installed };
-  const fixes = { 'CVE-2026-1': { fixedIn: { 'rocky 9': { podman: '5.6-1' } } } };
+  const fixes = { 'CVE-2026-1': { by: '2027-01-01', fixedIn: { 'rocky 9': { podman: '5.6-1' } } } };
   const rules = { ...ALL, fixes };
 
   expect(namesOf(selectUpdates(host, rules))).toEqual(['podman']);

@@ -36,6 +36,7 @@ export async function seededCampaign(seed: number) {
     const options = {
       ...optionsFor(limits),
       limit: hypervisors,
+      rings: [],
       maxWaiting: 0,
       pollMs: 15_000,
       backWithinMinutes: 5,

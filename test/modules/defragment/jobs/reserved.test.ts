@@ -89,7 +89,7 @@ describe('a hypervisor reserved for a campaign', () => {
     const id = await process.engine.create({
       job: 'reboot-hypervisors',
       id: 'reboot-hypervisors~1',
-      options: { ...QUICK, limit: 2 },
+      options: { ...QUICK, limit: 2, rings: [] },
       trigger,
       acting: true,
     });

@@ -7,7 +7,14 @@ import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/
 import { server, size } from '../../../support/builders.ts';
 import { UPDATE } from '../../../support/fake-host.ts';
 import { KIM, StagedRun, verdictOf } from '../support/staged-run.ts';
-import { type Change, claim, GIVEN_BACK, openBreaker, refuse } from '../support/world-changes.ts';
+import {
+  type Change,
+  claim,
+  failServers,
+  GIVEN_BACK,
+  openBreaker,
+  refuse,
+} from '../support/world-changes.ts';
 
 let run: StagedRun;
 beforeEach(() => {
@@ -40,8 +47,11 @@ describe('a campaign', () => {
         return fleet;
       };
     });
+    // After mails to owners, the campaign would read the cloud again and replace what the plan has recorded.
+    const options = { hosts: ['hv1'], waitDays: 7, owners: false };
+    run.clients = { optionsOf: (job) => (job === 'reboot-hypervisors' ? options : {}) };
 
-    await run.start('reboot-hypervisors', { hosts: ['hv1'], waitDays: 7 });
+    await run.start('reboot-hypervisors', options);
 
     expect((await run.control.row(PLAN_OBSTACLES, 'hv1'))?.reasons?.[0]?.code).toBe(code);
   });
@@ -81,7 +91,7 @@ describe('a campaign', () => {
   it('does not drain a hypervisor a second time once the health check has failed', async () => {
     run.cloud.add(server('a', 'hv1'));
     run.cloud.faults.set('a', 'rolled back');
-    run.onCall = (call) => call === 'uncordon hv1' && run.cloud.add(server('b', 'hv2', { status: 'ERROR' }));
+    run.onCall = (call) => call === 'uncordon hv1' && failServers(run);
 
     await run.start('reboot-hypervisors', { hosts: ['hv1'] });
 
@@ -101,11 +111,7 @@ describe('a drain for maintenance', () => {
     ['somebody claims the hypervisor', 'cordon hv1', claim],
     ['the breaker opens', 'cordon hv1', openBreaker],
     ['the end of the maintenance passes', 'cordon hv1', (run) => run.pass(61 * MINUTE_MS)],
-    [
-      'a server elsewhere fails',
-      'gate before hv1',
-      ({ cloud }) => cloud.add(server('b', 'hv2', { status: 'ERROR' })),
-    ],
+    ['one server after another fails elsewhere', 'gate before hv1', failServers],
     ['the records of Placement cannot be read', 'books of hv1', ({ cloud }) => (cloud.occupancy = refuse)],
   ])('changes nothing if %s while it waits for its turn', async (_, step, change) => {
     run.before(step, change);

@@ -16,7 +16,13 @@ beforeEach(() => {
 async function reboot(options: Record<string, Json> = {}): Promise<string | undefined> {
   const allow = { cold: true, stop: true };
   return verdictOf(
-    await run.start('reboot-hypervisor', { hypervisor: 'hv1', allow, pollMs: 10_000, ...options }),
+    await run.start('reboot-hypervisor', {
+      hypervisor: 'hv1',
+      allow,
+      owners: false,
+      pollMs: 10_000,
+      ...options,
+    }),
   );
 }
 
@@ -185,6 +191,7 @@ it('does not say that a cold-migrated server has stayed if only its allocation h
   const { result } = await run.start('reboot-hypervisor', {
     hypervisor: 'hv1',
     allow: { cold: true },
+    owners: false,
     pollMs: 10_000,
   });
 

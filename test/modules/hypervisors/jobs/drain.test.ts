@@ -184,7 +184,7 @@ describe('a stuck live migration', () => {
 });
 
 describe('a guest with a device and a preference for cold migration', () => {
-  const options = { allow: { cold: true }, wait: true, waitPollSeconds: 0.01 };
+  const options = { allow: { cold: true }, owners: false, wait: true, waitPollSeconds: 0.01 };
   const gpu = { ...wish('cold'), pinned: 'PCI device of class gpu' };
   const WHY =
     'the server a has a GPU, so it cannot be live-migrated. No device of class CUSTOM_GPU is free elsewhere (0 of 2)';
@@ -248,7 +248,7 @@ describe('a guest with a preference for cold migration', () => {
   beforeEach(() => cloud.add(server('a', 'hv1', wish('cold'))));
 
   it('cold-migrates a server whose drain preference is cold migration, and confirms the migration', async () => {
-    const worked = await reboot({ allow: { cold: true } });
+    const worked = await reboot({ allow: { cold: true }, owners: false });
 
     expect(said(worked)).toMatch(/^done: /);
     expect(cloud.calls).toEqual(['cordon hv1', 'migrate cold a', 'confirm a', 'reboot hv1', 'uncordon hv1']);
@@ -273,7 +273,7 @@ describe('a guest with a preference for cold migration', () => {
       cloud.asked.set('a', [{ id: 'req-1', action: 'migrate', ours: false }]);
     };
 
-    const worked = await reboot({ allow: { cold: true }, migrateAtLeastSeconds: 1 });
+    const worked = await reboot({ allow: { cold: true }, owners: false, migrateAtLeastSeconds: 1 });
 
     expect(said(worked)).not.toMatch(/^done/);
     expect(cloud.calls).not.toContain('confirm a');
@@ -283,7 +283,7 @@ describe('a guest with a preference for cold migration', () => {
   it('leaves a server on its hypervisor if Nova finds no target for its cold migration', async () => {
     cloud.faults.set('a', 'refused');
 
-    const worked = await reboot({ allow: { cold: true } });
+    const worked = await reboot({ allow: { cold: true }, owners: false });
 
     expect(said(worked)).toBe(
       'given back: a did not leave hv1. Its migration 1 ended as error. Nova says "No valid host was found. There are not enough hosts available"',
@@ -293,7 +293,7 @@ describe('a guest with a preference for cold migration', () => {
 
   it('completes a cold migration even if the run is cancelled, because Nova cannot abort it', async () => {
     const process = await openProcess(testBed, REBOOT_JOBS, world, { place: `drain-${place}` });
-    const options = { ...QUICK, allow: { cold: true } };
+    const options = { ...QUICK, allow: { cold: true }, owners: false };
     const trigger = { kind: 'cli', by: 'kim' } as const;
     const id = await process.engine.create({
       job: 'reboot-hypervisor',
@@ -315,7 +315,7 @@ describe('a guest with a preference for cold migration', () => {
 });
 
 describe('a guest that prefers to be stopped', () => {
-  const ALLOWED = { allow: { stop: true } };
+  const ALLOWED = { allow: { stop: true }, owners: false };
   beforeEach(() => cloud.add(server('a', 'hv1', wish('stop'))));
 
   it('stops a server whose drain preference is to be stopped, and starts it again before the hypervisor is enabled', async () => {
@@ -530,7 +530,7 @@ describe.each([
       else cloud.faults.delete(id);
       await migrate(id, target);
     };
-    return { outcome: said(await reboot({ allow: { cold: true } })), targets };
+    return { outcome: said(await reboot({ allow: { cold: true }, owners: false })), targets };
   }
 
   it.each([
@@ -567,7 +567,7 @@ describe('the order of a drain', () => {
     new Set(cloud.calls.flatMap((call) => /\b(stopped|cold|live)$/.exec(call)?.[1] ?? []));
 
   it.each([1, 3])('migrates live, then cold, and shuts down last, with %i at once', async (servers) => {
-    await reboot({ allow, parallel: { servers } });
+    await reboot({ allow, owners: false, parallel: { servers } });
 
     expect([...touched()]).toEqual(['live', 'cold', 'stopped']);
     expect(cloud.calls).toContain('reboot hv1');
@@ -576,7 +576,7 @@ describe('the order of a drain', () => {
   it('interrupts no server if another one cannot be live-migrated', async () => {
     cloud.faults.set('live', 'refused');
 
-    await reboot({ allow });
+    await reboot({ allow, owners: false });
 
     expect([...touched()]).toEqual(['live']);
     expect(cloud.calls).not.toContain('reboot hv1');

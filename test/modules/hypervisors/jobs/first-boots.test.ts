@@ -22,7 +22,7 @@ describe.each([1, 2])('with %i drains at a time', (hypervisors) => {
       run.cloud.servers.get('vm1')!.metadata = { 'nightshift:drain': 'stop' };
       for (const id of failing) run.cloud.faults.set(id, 'rolled back');
 
-      await run.start('reboot-hypervisors', { parallel, allow: { stop: true } });
+      await run.start('reboot-hypervisors', { parallel, allow: { stop: true }, owners: false, rings: [] });
 
       expect([run.reboots[0], run.reboots.includes('hv1')]).toEqual([first, true]);
     },

@@ -140,7 +140,7 @@ describe('hypervisors with Ceph OSDs', () => {
     const ceph = site.addCeph();
     site.cloud.mayBeOut = 3;
 
-    const run = await campaign(options);
+    const run = await campaign({ ...options, rings: [] });
 
     expect(run.report?.headline).toBe('3 hypervisors needed a reboot. 3 were rebooted.');
     expect([...ceph.noout, ...site.handback.keys()]).toEqual([]);
@@ -227,7 +227,7 @@ describe('hypervisors with Ceph OSDs', () => {
     site.addCeph().spare = 2;
     site.cloud.mayBeOut = 3;
 
-    expect((await campaign(TOGETHER)).report?.headline).toBe(
+    expect((await campaign({ ...TOGETHER, rings: [] })).report?.headline).toBe(
       '3 hypervisors needed a reboot. 3 were rebooted.',
     );
   });
@@ -406,7 +406,7 @@ describe('hypervisors with routers', () => {
           stranded.push(router);
     };
 
-    const run = await campaign(TOGETHER);
+    const run = await campaign({ ...TOGETHER, rings: [] });
 
     expect([run.report?.headline, stranded]).toEqual(['3 hypervisors needed a reboot. 3 were rebooted.', []]);
     expect([...site.cloud.routers.values()].map(({ length }) => length)).toEqual([1, 1, 1]);

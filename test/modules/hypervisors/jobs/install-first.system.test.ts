@@ -20,7 +20,7 @@ async function reboot(
     startError,
   }: { options?: Record<string, Json>; fix?: RequiredFix; startError?: string } = {},
 ) {
-  const settings = { install: 'needed', allow: { stop: true }, ...options };
+  const settings = { install: 'needed', allow: { stop: true }, owners: false, ...options };
   await using site = await openFixSite({ hypervisors: 1, servers: 2 }, settings, fix);
   const servers = Object.values(site.world.state.servers);
   for (const { metadata } of servers) metadata['nightshift:drain'] = 'stop';

@@ -25,6 +25,7 @@ it('leaves no server off if a freeze comes between two parallel shutdowns', asyn
   await run.start('reboot-hypervisor', {
     hypervisor: 'hv1',
     allow: { stop: true },
+    owners: false,
     parallel: { servers: 2 },
   });
 

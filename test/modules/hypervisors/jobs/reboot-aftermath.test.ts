@@ -166,7 +166,7 @@ describe('after the reboot', () => {
     run.cloud.add(server('a', 'hv1', { metadata: { 'nightshift:drain': 'stop' } }));
     run.before('prove hv1', change);
 
-    const verdict = await reboot({ allow: { stop: true }, backWithinMinutes: 2 });
+    const verdict = await reboot({ allow: { stop: true }, owners: false, backWithinMinutes: 2 });
 
     expect([verdict, run.cloud.calls]).toEqual(['needs you', ['cordon hv1', 'stop a', 'reboot hv1']]);
   });

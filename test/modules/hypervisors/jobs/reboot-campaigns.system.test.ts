@@ -6,7 +6,7 @@ import { advisory, openTwoZones } from '../support/two-zones.ts';
 const dueOnThursday = advisory('Sites MUST patch by 2026-11-26, 00:00 UTC.');
 
 it("covers a scheduled campaign's deadline in its one morning mail, and says once that it is done", async () => {
-  const site = await openTwoZones({ limit: 2, by: 'EGI-SVG-2026-40' }, 0, dueOnThursday);
+  const site = await openTwoZones({ limit: 2, rings: [], by: 'EGI-SVG-2026-40' }, 0, dueOnThursday);
 
   await site.day();
   site.settings.options.limit = 4;
@@ -22,7 +22,10 @@ it("covers a scheduled campaign's deadline in its one morning mail, and says onc
 it('reports daily on the deadline of a campaign without a schedule, and compares the forecasts with the outcome', async () => {
   const times = { open: '22:30', startBy: '04:00', backBy: '06:00', days: WEEKDAYS, except: [] };
   const scheduleOf = () => ({ armed: true, window: { name: 'nightly', times, zone: 'UTC' } });
-  const site = await openTwoZones({ limit: 2, by: 'EGI-SVG-2026-40' }, 0, { ...dueOnThursday, scheduleOf });
+  const site = await openTwoZones({ limit: 2, rings: [], by: 'EGI-SVG-2026-40' }, 0, {
+    ...dueOnThursday,
+    scheduleOf,
+  });
 
   await site.day();
   const { lines } = await site.forecast();

@@ -37,8 +37,11 @@ describe('a parallel campaign', () => {
   });
 
   it('after a failure, a parallel campaign ends the drain in progress and reboots nothing more', async () => {
-    const site = await openTwoZones({ parallel });
+    const site = await openTwoZones({ parallel, rings: [], maxFailed: 0 });
     site.world.state.faults.reboots.hv01 = 'old kernel';
+    // Empty hypervisors of one kind would try the kernel one at a time.
+    const hv01 = site.world.named('hv01');
+    hv01.stock = { ...hv01.stock, ramMb: 2 * hv01.stock.ramMb };
 
     const { report } = await site.run();
 

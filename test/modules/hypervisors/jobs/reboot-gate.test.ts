@@ -113,7 +113,7 @@ describe('the health check before each hypervisor', () => {
     const process = await open();
     const before = testBed.sent.length;
 
-    const worked = await work(process, await create(process, AT_ONCE));
+    const worked = await work(process, await create(process, { ...AT_ONCE, errorServers: 0 }));
     await process.engine.sendMails();
 
     const why = 'the health check "ERROR servers" failed. 1 is new since the start: a on hv3';
@@ -153,7 +153,7 @@ describe('the health check before each hypervisor', () => {
     cloud.servers.get('a')!.status = 'ERROR';
     losesAgent('hv3');
 
-    await night(AT_ONCE);
+    await night({ ...AT_ONCE, errorServers: 0, services: 0 });
 
     expect(rebooted()).toEqual(['reboot hv1', 'reboot hv2']);
   });
@@ -161,7 +161,7 @@ describe('the health check before each hypervisor', () => {
   it('fails the health check if a compute service has gone down since the campaign started', async () => {
     afterFirst(() => losesAgent('hv3'));
 
-    const worked = await night(AT_ONCE);
+    const worked = await night({ ...AT_ONCE, services: 0 });
 
     expect(note(worked, 'gate before hv2')).toBe(
       'red: the health check "down services and agents" failed. 1 is new since the start: nova-compute on hv3',
@@ -175,7 +175,7 @@ describe('the health check before each hypervisor', () => {
     host.deadAgents.add('neutron-dhcp-agent');
     afterFirst(() => host.deadAgents.add('neutron-openvswitch-agent'));
 
-    const worked = await night(AT_ONCE);
+    const worked = await night({ ...AT_ONCE, services: 0 });
 
     expect(note(worked, 'gate before hv2')).toBe(
       'red: the health check "down services and agents" failed. 1 is new since the start: neutron-openvswitch-agent on hv3',

@@ -245,7 +245,7 @@ describe('alert silences and holdOff commands', () => {
     site.faults.set('unset noout-hv1', { exit: 1, says: 'mon is down' });
     cloud.add(server('b', 'hv1', { metadata: { 'nightshift:drain': 'stop' } }));
     const process = await open();
-    const id = await create(process, { holdOff: [NOOUT], allow: { stop: true } });
+    const id = await create(process, { holdOff: [NOOUT], allow: { stop: true }, owners: false });
 
     const failed = await work(process, id);
     const runsThen = cloud.state.servers.b;

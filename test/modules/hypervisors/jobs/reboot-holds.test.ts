@@ -5,6 +5,7 @@ import { listBreakers, resetBreaker } from '../../../../src/core/actions/breaker
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { describeVerdict } from '../../../../src/core/reports/verdicts.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
+import type { Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, server, size } from '../../../support/builders.ts';
 import { openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -13,6 +14,8 @@ import { openProcess, type Worked, type World, work } from '../../../support/run
 
 const QUICK = { pollMs: 1, migrateAtLeastSeconds: 20, stopWithinSeconds: 20 };
 const TRIGGER = { kind: 'cli', by: 'kim' } as const;
+/** One failure stops all reboots. */
+const STRICT = { maxFailed: 0, rings: [] };
 const DAY_MS = 86_400_000;
 
 let testBed: TestBed;
@@ -124,8 +127,8 @@ describe('the circuit breaker', () => {
   it('opens the circuit breaker if too many hypervisors fail, so that campaigns reboot nothing until an operator resets it', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
 
-    const first = await night();
-    const second = await night();
+    const first = await night(STRICT);
+    const second = await night(STRICT);
 
     expect(first.outcome).toBe('failed');
     expect(first.run.report?.lines?.join('\n')).toMatch(
@@ -146,7 +149,7 @@ describe('the circuit breaker', () => {
       { name: 'reboot-hypervisors', by: 'kim', why: 'a DIMM' },
       new Date(),
     );
-    const third = await night();
+    const third = await night(STRICT);
 
     expect(third.outcome).toBe('succeeded');
     expect(rebooted()).toEqual(['hv1', 'hv2', 'hv3', 'hv4']);
@@ -186,7 +189,8 @@ describe('the circuit breaker', () => {
 
   it('lets an operator reboot a single hypervisor while the circuit breaker is open', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
-    await night();
+    await night(STRICT);
+    expect(await open()).toMatchObject([{ name: 'reboot-hypervisors' }]);
     const id = 'reboot-hypervisor~20261125T090000Z';
     const options = { ...QUICK, hypervisor: 'hv2' };
 
@@ -257,23 +261,31 @@ describe('budgets', () => {
 describe('empty hypervisors', () => {
   const parallelEmpty = { atOnce: 2, perZone: 9, perRack: 1 };
 
-  it('reboots empty hypervisors in parallel within the limits, and starts drains only when all are back', async () => {
+  /** Empty hypervisors of a kind try a kernel one at a time until two have passed, so two pass in an earlier night. */
+  async function beginAfterTrial(hypervisors: Hypervisor[], servers: Server[] = []): Promise<void> {
+    const hosts = ['trial1', 'trial2'];
     await begin(
-      new FakeCloud(
-        [
-          hypervisor('hv1', { aggregates: ['rack-a'] }),
-          hypervisor('hv2', { aggregates: ['rack-a'] }),
-          hypervisor('hv3', { traits: ['CUSTOM_RACK_B'] }),
-          hypervisor('full'),
-          hypervisor('room'),
-        ],
-        [server('a', 'full')],
-      ),
+      new FakeCloud([...hypervisors, ...hosts.map((name) => hypervisor(name, { zone: 'trial' }))], servers),
+    );
+    await night({ hosts });
+    cloud.calls.length = 0;
+  }
+
+  it('reboots empty hypervisors in parallel within the limits, and starts drains only when all are back', async () => {
+    await beginAfterTrial(
+      [
+        hypervisor('hv1', { aggregates: ['rack-a'] }),
+        hypervisor('hv2', { aggregates: ['rack-a'] }),
+        hypervisor('hv3', { traits: ['CUSTOM_RACK_B'] }),
+        hypervisor('full'),
+        hypervisor('room'),
+      ],
+      [server('a', 'full')],
     );
     cloud.hosts.get('room')!.kernel = '6.1.0-28';
     cloud.mayBeOut = 2;
 
-    const worked = await night({ parallelEmpty });
+    const worked = await night({ parallelEmpty, rings: [] });
 
     expect(worked.run.report?.headline).toBe('4 hypervisors needed a reboot. 4 were rebooted.');
     expect(cloud.violations).toEqual([]);
@@ -288,7 +300,7 @@ describe('empty hypervisors', () => {
       'reboot hv2',
       'uncordon hv2',
       'cordon full',
-      'migrate a',
+      'migrate a to hv1 or hv3',
       'reboot full',
       'uncordon full',
     ]);
@@ -325,22 +337,22 @@ describe('empty hypervisors', () => {
       server('gpu-a', 'hv3', { pinned: 'PCI device of class gpu' }),
       server('big', 'hv4', { size: size(136) }),
     ];
-    await begin(new FakeCloud(hypervisors, servers));
+    await beginAfterTrial(hypervisors, servers);
     cloud.mayBeOut = 2;
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
 
-    const worked = await night({ parallelEmpty, owners: { ask: true } });
+    const worked = await night({ ...STRICT, parallelEmpty, owners: { ask: true } });
 
     expect(rebooted().toSorted()).toEqual(['hv1', 'hv2']);
     expect(whyOf(worked, 'hypervisor hv3')).toContain('stopped after hv1');
   });
 
   it('counts every failure in a batch of empty hypervisors, and stops the campaign after that batch', async () => {
-    await begin(fleetOf('hv1', 'hv2', 'hv3'));
+    await beginAfterTrial(['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name)));
     cloud.mayBeOut = 2;
     for (const name of ['hv1', 'hv2']) cloud.hosts.get(name)!.fault = 'comes back with its old kernel';
 
-    const { outcome, run } = await night({ parallelEmpty });
+    const { outcome, run } = await night({ ...STRICT, parallelEmpty });
 
     expect(outcome).toBe('failed');
     expect(run.error).toBe('hv1 and hv2 failed and were left disabled');

@@ -246,7 +246,7 @@ describe('the checks after a reboot', () => {
       if (call === 'stop gpu') hv1().state = state;
     };
 
-    const worked = await reboot({ devices: 'nvidia-smi -L', allow: { stop: true } });
+    const worked = await reboot({ devices: 'nvidia-smi -L', allow: { stop: true }, owners: false });
 
     expect(outcomeOf(worked)).toMatch(/^done: /);
   });

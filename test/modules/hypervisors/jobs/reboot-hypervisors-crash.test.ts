@@ -16,6 +16,7 @@ const OPTIONS = {
   migrateAtLeastSeconds: 20,
   stopWithinSeconds: 5,
   allow: { cold: true, stop: true },
+  owners: false,
 };
 const wish = (value: string) => ({ metadata: { 'nightshift:drain': value } });
 const AT_ONCE = 8;

@@ -424,6 +424,7 @@ describe('reboot-hypervisors', () => {
       {
         fault: 'comes back with its old kernel',
         why: /^needs you: hv\S+ came back with kernel 6.1.0-18 instead of 6.1.0-28$/,
+        settings: { maxFailed: 0 },
       },
       {
         fault: 'registers a second service',
@@ -478,7 +479,7 @@ describe('reboot-hypervisors', () => {
     it('an operator can resume a failed reboot after a repair, and the next campaign reboots the remaining hypervisors', async () => {
       hostOf('hv2').fault = 'comes back with its old kernel';
       const process = await open();
-      const id = await create(process);
+      const id = await create(process, { maxFailed: 0 });
       await work(process, id);
       hostOf('hv2').fault = undefined;
       hostOf('hv2').kernel = '6.1.0-28';
@@ -703,7 +704,9 @@ describe('reboot-hypervisors', () => {
       'check the servers of earlier runs',
       'needs',
       'plan',
+      'write to the owners',
       'check the moved servers',
+      'tell owners the outcome of the night',
       'read the incidents',
       'read the progress',
     ]);

@@ -45,7 +45,7 @@ describe.each([1, 2])('with %i drains at a time', (hypervisors) => {
       if (call === 'reboot hv2') remove('b');
     };
 
-    const { report } = await run.start('reboot-hypervisors', { parallel });
+    const { report } = await run.start('reboot-hypervisors', { parallel, rings: [] });
 
     expect(report?.headline).toBe('3 hypervisors needed a reboot. 3 were rebooted.');
   });
@@ -56,7 +56,7 @@ describe.each([1, 2])('with %i drains at a time', (hypervisors) => {
     run.cloud.faults.set('a', 'rolled back');
     run.onCall = (call) => call === 'uncordon hv1' && run.cloud.faults.clear();
 
-    const { report } = await run.start('reboot-hypervisors', { parallel });
+    const { report } = await run.start('reboot-hypervisors', { parallel, rings: [] });
 
     expect(run.reboots.toSorted()).toEqual(['hv1', 'hv2', 'hv3']);
     expect(report?.headline).toBe('3 hypervisors needed a reboot. 3 were rebooted.');

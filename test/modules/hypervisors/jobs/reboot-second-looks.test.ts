@@ -11,6 +11,7 @@ import {
   answerGuests,
   type Change,
   claim,
+  failServers,
   GIVEN_BACK,
   openBreaker,
   rebootByHand,
@@ -64,8 +65,8 @@ describe('while a run waits to disable a hypervisor', () => {
     expect(run.cloud.calls).toEqual([]);
   });
 
-  it('changes nothing if a server elsewhere fails', async () => {
-    run.before('gate before hv1', ({ cloud }) => cloud.add(server('b', 'hv2', { status: 'ERROR' })));
+  it('changes nothing if servers elsewhere fail', async () => {
+    run.before('gate before hv1', failServers);
 
     expect([await reboot(), run.cloud.calls]).toEqual(['held', []]);
   });
@@ -108,7 +109,7 @@ describe('while a run waits to disable a hypervisor', () => {
 
 describe('before a server is shut down', () => {
   const CHECK = 'check hv1 before stopping servers';
-  const stopping = () => reboot({ allow: { stop: true } });
+  const stopping = () => reboot({ allow: { stop: true }, owners: false });
   beforeEach(() => {
     run.cloud.add(server('db', 'hv1', { metadata: { 'nightshift:drain': 'stop' } }));
   });
@@ -144,7 +145,9 @@ describe('before a server is shut down', () => {
   it('stops no server for a maintenance that a role refuses', async () => {
     run.addMasakari();
     run.cloud.setOnMaintenance = refuse;
-    run.clients = { optionsOf: (job) => (job === 'reboot-hypervisors' ? { allow: { stop: true } } : {}) };
+    run.clients = {
+      optionsOf: (job) => (job === 'reboot-hypervisors' ? { allow: { stop: true }, owners: false } : {}),
+    };
 
     await run.start('drain-hypervisor', {
       hypervisor: 'hv1',
@@ -339,11 +342,7 @@ describe('after a wait for a server that cannot be moved', () => {
   });
 
   it.each<[string, string, Change]>([
-    [
-      'a server elsewhere has failed',
-      'gate before hv1',
-      ({ cloud }) => cloud.add(server('b', 'hv2', { status: 'ERROR' })),
-    ],
+    ['servers elsewhere have failed', 'gate before hv1', failServers],
     ['somebody has claimed it', 'stop waiting for hv1', claim],
   ])('returns the hypervisor to service if %s', async (_, step, change) => {
     run.before('end of the servers pinned to hv1', endServer);

@@ -14,6 +14,7 @@ const OPTIONS = {
   migrateAtLeastSeconds: 20,
   stopWithinSeconds: 5,
   parallelEmpty: { atOnce: 2, perZone: 2 },
+  rings: [],
 };
 const AT_ONCE = 8;
 /** Campaigns without waves are tested separately; this covers parallel branches. */
@@ -38,9 +39,10 @@ afterAll(() => testBed.close());
 
 /** Two empty hypervisors at once, then one to drain; the owner dies at the nth boundary of the journals. */
 async function night(place: string, boundary = Number.POSITIVE_INFINITY) {
-  const names = ['hv1', 'hv2', 'hv3', 'room'];
+  // Empty hypervisors of one kind would try the kernel one at a time.
+  const smaller = { capacity: { ramMb: 64 * 1024, vcpus: 32, diskGb: 1000 } };
   const cloud = new FakeCloud(
-    names.map((name) => hypervisor(name)),
+    [hypervisor('hv1'), hypervisor('hv2', smaller), hypervisor('hv3'), hypervisor('room')],
     [server('a', 'hv3')],
   );
   cloud.mayBeOut = 2;

@@ -61,7 +61,7 @@ describe('a driver that is built apart from the kernel', () => {
   });
 
   it("is left to the site's own command, which may build it", async () => {
-    await using site = await openGpuSite(false, { ...INSTALL, ...SITE_UPDATE });
+    await using site = await openGpuSite(false, { ...INSTALL, ...SITE_UPDATE, rings: [] });
     site.buildFor([OLD_KERNEL, FIXED_KERNEL]);
 
     await site.campaign();
@@ -99,7 +99,10 @@ describe('pending updates', () => {
   it('expects the new kernel in the check between its installation and the shutdowns', {
     tags: 'quick',
   }, async () => {
-    await using site = await openFixSite({ ...ONE, servers: 1 }, { ...INSTALL, allow: { stop: true } });
+    await using site = await openFixSite(
+      { ...ONE, servers: 1 },
+      { ...INSTALL, allow: { stop: true }, owners: false },
+    );
     for (const { metadata } of Object.values(site.world.state.servers)) metadata['nightshift:drain'] = 'stop';
     site.change(OFFERED);
 

@@ -159,7 +159,7 @@ it('has the settings that meet the deadline in the dry run and in the first mail
     {
       top: { patchWithin: '5d' },
       job: { schedule: '30 22 * * mon' },
-      options: { install: 'needed', limit: 1 },
+      options: { install: 'needed', limit: 1, rings: [] },
     },
     3,
   );
@@ -177,7 +177,7 @@ it('has the settings that meet the deadline in the dry run and in the first mail
 it('says in a dry run by day how many hypervisors fit into the window', async () => {
   const windows = { short: { open: '22:00', startBy: '22:45', backBy: '23:59' } };
   await using site = await openWithUpdate(
-    { top: { windows }, job: { window: 'short' }, options: { install: 'needed' } },
+    { top: { windows }, job: { window: 'short' }, options: { install: 'needed', rings: [] } },
     3,
   );
 

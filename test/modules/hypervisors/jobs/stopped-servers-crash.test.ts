@@ -14,6 +14,7 @@ type Scene = readonly [options: Record<string, Json>, fault: Partial<FakeHost>];
 const OPTIONS = {
   hypervisor: 'hv1',
   allow: { stop: true },
+  owners: false,
   pollMs: 1,
   stopWithinSeconds: 1,
   watchSeconds: 0,

@@ -23,6 +23,7 @@ function reboot(options: Record<string, Json> = {}) {
   return run.start('reboot-hypervisor', {
     hypervisor: 'hv1',
     allow: { stop: true },
+    owners: false,
     pollMs: 10_000,
     ...options,
   });

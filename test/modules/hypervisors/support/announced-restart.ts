@@ -41,7 +41,11 @@ export function fullWorld() {
   );
   cloud.hosts.get('hv2')!.kernel = '6.1.0-28';
   cloud.users.set('alice', OWNER);
-  return { cloud, handback: new Map<string, readonly string[]>(), armed: true };
+  // The date in a notice follows the site's notice period.
+  const clients = {
+    optionsOf: (job: string) => (job === 'reboot-hypervisors' ? { owners: OPTIONS.owners } : {}),
+  };
+  return { cloud, clients, handback: new Map<string, readonly string[]>(), armed: true };
 }
 
 export function createCampaign({ engine }: TestEngine<Clients>, id: string, acting = true): Promise<string> {

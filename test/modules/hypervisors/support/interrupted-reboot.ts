@@ -52,6 +52,7 @@ async function play({ interruption, servers }: Story, at?: number) {
   await run.start('reboot-hypervisor', {
     hypervisor: 'hv1',
     allow: { stop: true, cold: true },
+    owners: false,
     pollMs: 10_000,
     // Hours pass while the run is frozen.
     outsideWindow: true,

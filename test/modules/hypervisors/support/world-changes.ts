@@ -1,6 +1,7 @@
 /** Things that people and other systems do to the world of a `StagedRun`. */
 import { GUESTS_PROBE } from '../../../../src/modules/hypervisors/machine/probes/host-guests.ts';
 import { ALL_REBOOTS } from '../../../../src/modules/hypervisors/names/breakers.ts';
+import { server } from '../../../support/builders.ts';
 import { KIM, type StagedRun } from './staged-run.ts';
 
 export type Change = (run: StagedRun) => unknown;
@@ -39,3 +40,8 @@ export function openBreaker({ control, now }: StagedRun) {
   const value = { state: 'open', since: now.toISOString(), why: 'a server was lost' };
   return control.setRow({ table: 'breakers', key: ALL_REBOOTS, value }, KIM);
 }
+
+/** One more server goes into ERROR on hv2 than the health check tolerates by default. */
+export const failServers: Change = ({ cloud }) => {
+  for (const name of ['b', 'c', 'd']) cloud.add(server(name, 'hv2', { status: 'ERROR' }));
+};

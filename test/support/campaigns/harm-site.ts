@@ -29,6 +29,8 @@ interface Layout {
 /** The kernel that every hypervisor boots next. */
 export const NEW_KERNEL = '6.1.0-28-amd64';
 
+const OPERATORS = 'ops@example.org';
+
 /** The hypervisors are hv1, hv2 and so on, and the servers of hv1 are web-hv1-0, web-hv1-1 and so on. */
 export async function openHarmSite({
   seed = 1,
@@ -57,7 +59,7 @@ export async function openHarmSite({
   const site = await openRehearsal(
     { ...REBOOT_JOBS, ...DEFRAGMENT_JOBS, ...ON_DEMAND_JOBS, 'check-moved-servers': checkMovedServers },
     { seed, fleet: parseFleet(JSON.stringify(file), 'equal') },
-    { armed: true, operators: ['ops@example.org'] },
+    { armed: true, operators: [OPERATORS] },
   );
   onTestFinished(() => site.close());
   const { world } = site.simulator;
@@ -68,6 +70,7 @@ export async function openHarmSite({
     world,
     campaign: (options: Record<string, Json> = {}) =>
       site.play('reboot-hypervisors', { limit: 100, pollMs: 10_000, ...options }),
+    mailsToOperators: async () => (await site.mails()).filter(({ to }) => to.includes(OPERATORS)),
     events: <What extends LoggedEvent['what']>(what: What) =>
       world.log.filter((event): event is LoggedEvent & { what: What } => event.what === what),
     disabled: () =>

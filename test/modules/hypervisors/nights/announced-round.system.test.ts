@@ -5,13 +5,14 @@ import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/
 
 const ADDRESS = 'all@example.org';
 
-async function open(patchWithin?: string) {
+async function open(options: Record<string, Json> = {}, patchWithin?: string) {
   const site = await openPatchSite(
     smallFleet({ hypervisors: 3 }),
     {
       limit: 2,
       customers: { to: [ADDRESS] },
       noticeHours: 24,
+...options,
     },
     { clients: { patchWithin } },
   );
@@ -38,7 +39,7 @@ it('announces a round once, waits for the notice period, and writes again after 
 });
 
 it('closes the round once if a failed reboot stops the campaign', async () => {
-  const { site, subjects } = await open();
+  const { site, subjects } = await open({ maxFailed: 0 });
   site.faults.reboots.hv1 = 'old kernel';
 
   await site.passDays(3);
@@ -47,7 +48,7 @@ it('closes the round once if a failed reboot stops the campaign', async () => {
 });
 
 it('includes the notice period in the forecast, and warns operators of the deadline on the first morning', async () => {
-  const { site } = await open('2d');
+  const { site } = await open({ rings: [] }, '2d');
 
   await site.dryRun('reboot-hypervisors');
   expect((await site.forecast())?.finishAt).toMatch(/^2027-01-13T22/);

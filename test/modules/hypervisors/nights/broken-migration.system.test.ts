@@ -54,7 +54,7 @@ it.for([
   ['one by one', {}],
   ['in parallel', { parallel: { hypervisors: 2 } }],
 ] as const)('with drains %s, it is one item that ends with the first success', async ([, options]) => {
-  const site = await openBrokenSite(options);
+  const site = await openBrokenSite({ ...options, rings: [] });
   const tried = [await site.night(), await site.night(), await site.night()];
 
   expect([tried.map(({ length }) => length), new Set(tried.flat()).size]).toEqual([[1, 1, 1], 3]);
@@ -71,7 +71,7 @@ it.for([
 });
 
 it('names the container image that has come since the last good move', async () => {
-  const site = await openSite(/^$/);
+  const site = await openSite(/^$/, { rings: [] });
   const { hypervisors, servers, faults } = site.world.state;
   for (const host of Object.values(hypervisors)) host.setup = { ...host.setup, libvirt: 'docker' };
   await site.skip(14 * HOUR_MS);

@@ -11,7 +11,7 @@ it.for([
   ['in the afternoon', 25],
 ] as const)('keeps the last night after runs %s', async ([, hours]) => {
   await using site = await openSmallSite([{ kind: 'intel', hosts: 3, guestsOnEach: 1 }], 'OVN', () => {});
-  site.options.rings = undefined;
+  site.options.rings = [];
   await site.reload();
   await site.type(['claim', 'intel3', '--until', '5d', '--reason', 'benchmark']);
   await publish(site, 'a kernel');

@@ -11,7 +11,7 @@ it.each([
   // The limit for each zone holds drains back, while the overall limit would allow more.
   ['in parallel', { parallel: { ...PARALLEL, perZone: 1 } }],
 ])('rebooting %s costs the same in a cloud that is ten times as large', async (_, settings) => {
-  const night = { serversEach: 3, options: { ...settings, limit: 4 }, rowMs: 0 };
+  const night = { serversEach: 3, options: { ...settings, limit: 4, rings: [] }, rowMs: 0 };
 
   const small = await countLoad({ ...night, hypervisors: 8 });
   const large = await countLoad({ ...night, hypervisors: 80 });
@@ -60,7 +60,7 @@ it('reads as many rows in a large cloud as in a small one while the health check
         serversEach: 1,
         rowMs: 0,
         meddle,
-        options: { limit: 2, gate: { patienceMinutes } },
+        options: { limit: 2, gate: { services: 0, patienceMinutes } },
       });
     const [short, long] = [await play(2), await play(12)];
     expect([short.rebooted, long.rebooted]).toEqual([1, 1]);
@@ -97,7 +97,7 @@ it.each([
       serversEach: 1,
       rowMs: 0,
       meddle,
-      options: { limit: 2 },
+      options: { limit: 2, gate: { services: 0 } },
     });
 
     expect(night.rebooted).toBe(rebooted);
@@ -131,7 +131,7 @@ it('lists the server groups once an hour while it waits for an owner', async () 
 it('does not read the cloud to learn that the limits for zones hold the next drain back', async () => {
   const night = { hypervisors: 8, serversEach: 1, rowMs: 0 };
   const play = (hypervisors: number) =>
-    countLoad({ ...night, options: { limit: 4, parallel: { ...PARALLEL, hypervisors, perZone: 1 } } });
+    countLoad({ ...night, options: { limit: 4, rings: [], parallel: { ...PARALLEL, hypervisors, perZone: 1 } } });
 
   const [atLimit, heldByZones] = [await play(2), await play(4)];
 
@@ -139,7 +139,7 @@ it('does not read the cloud to learn that the limits for zones hold the next dra
 });
 
 it('every parallel drain succeeds in a cloud that takes 45 seconds to list its servers', async () => {
-  const options = { limit: 8, parallel: PARALLEL };
+  const options = { limit: 8, rings: [], parallel: PARALLEL };
 
   const night = await countLoad({ hypervisors: 12, serversEach: 6, options, rowMs: 45_000 / 72 });
 

@@ -25,7 +25,7 @@ async function openAfterFirstNight(prepare: (site: Site) => void = () => {}) {
   const [hv1, hv2] = [site.world.named('hv1'), site.world.named('hv2')];
   expect([hv1.boots, hv2.boots, site.world.listedOn(hv2.host).length]).toEqual([1, 1, 0]);
   await site.pass(2 * HOUR_MS);
-  const alarms = async () => (await site.mails()).filter(({ subject }) => !subject.includes('(night of'));
+  const alarms = async () => (await site.mailsToOperators()).filter(({ subject }) => !subject.includes('(night of'));
   const losses = async () =>
     [...(await site.control.rows(LOST_SERVERS)).values()].map(({ hypervisor, symptom, isBlamed }) => [
       hypervisor,
@@ -59,7 +59,7 @@ describe.for([
     expect(await site.losses()).toEqual(
       Array.from({ length: 2 }, () => ['hv1', expect.stringMatching(/host-crashed|evacuated/), true]),
     );
-    const [alarm, morning, ...more] = (await site.mails()).slice(1);
+    const [alarm, morning, ...more] = (await site.mailsToOperators()).slice(1);
     expect([alarm?.subject, more]).toEqual([expect.stringContaining('hv1 crashed'), []]);
     expect(morning?.subject).toContain('Action needed: hv1 crashed');
     expect(morning?.text).toMatch(/went\s+down/);
@@ -145,7 +145,7 @@ it('continues after a power cut once the breaker is reset, and stops again at th
     new Date(site.world.now),
   );
 
-  expect((await site.campaign({ limit: 1 })).state).toBe('succeeded');
+  expect((await site.campaign({ limit: 1, rings: [] })).state).toBe('succeeded');
   expect([site.world.named('hv3').boots, site.disabled(), await site.openBreakers()]).toEqual([1, [], []]);
   crashHost(site.world, site.hv1, 'freezes');
   await site.watchFor(10 * MINUTE_MS);
@@ -258,7 +258,7 @@ it.for(['freezes', 'reboots'] as const)(
 
     await site.watchFor(15 * MINUTE_MS);
 
-    const [, ...afterNightReport] = (await site.mails()).map(({ subject }) => subject);
+    const [, ...afterNightReport] = (await site.mailsToOperators()).map(({ subject }) => subject);
     const whileDown = how === 'freezes' ? [`[nightshift] ${to} does not answer`] : [];
     expect(afterNightReport).toEqual([...whileDown, `[nightshift] 1 server went down on ${to}`]);
     expect(await site.openBreakers()).toEqual([]);
@@ -299,7 +299,7 @@ it.for([
       1,
       [KERNEL_BREAKER],
     ]);
-    expect((await site.mails())[0]?.subject).toContain(alarm);
+    expect((await site.mailsToOperators())[0]?.subject).toContain(alarm);
   },
 );
 

@@ -10,7 +10,7 @@ import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-si
 
 const TUESDAY = { armed: true, schedule: '30 22 * * tue' };
 const WEDNESDAY = { armed: true, schedule: '30 22 * * wed' };
-const CAMPAIGN = { ...TUESDAY, options: { limit: 2, owners: {} } };
+const CAMPAIGN = { ...TUESDAY, options: { limit: 2 } };
 const DISARMED = { 'reboot-hypervisors': { ...CAMPAIGN, armed: false } };
 const FREEZES = { [NEW_KERNEL]: { what: 'host freezes', seconds: 3 * 3600 } } as const;
 
@@ -110,11 +110,10 @@ it('a YAML job does not go on with a hypervisor that an operator takes over duri
 
 describe('a failed reboot outside a campaign', () => {
   const rules = (options: object) => ({ 'reboot-hypervisors': { options: { ...options } } });
-  const RINGS = { rings: [{ hypervisors: 2 }, 'all'], maxFailed: 2 };
 
   it.for([
-    ['its kernel', RINGS, `kernel ${NEW_KERNEL}`],
-    ['all reboots beyond maxFailed', { maxFailed: 0 }, 'reboot-hypervisors'],
+    ['its kernel', {}, `kernel ${NEW_KERNEL}`],
+    ['all reboots beyond maxFailed', { rings: [], maxFailed: 0 }, 'reboot-hypervisors'],
   ] as const)('stops %s', async ([, options, breaker]) => {
     const single = { 'reboot-hypervisor': { ...TUESDAY, options: { hypervisor: 'hv1' } } };
     const site = await openDaemonSite({
@@ -131,7 +130,7 @@ describe('a failed reboot outside a campaign', () => {
 
   it('that 0.7.0 has recorded stops its kernel before any run acts, until a person resets that', async () => {
     const site = await openDaemonSite({
-      jobs: { ...rules(RINGS), rack: { armed: true, schedule: '30 22 * * *' } },
+      jobs: {  rack: { armed: true, schedule: '30 22 * * *' } },
       ownJobs: { rack: rebootOf('hv2') },
     });
     const value = {
@@ -163,10 +162,9 @@ describe('a failed reboot outside a campaign', () => {
 
 it('defragmentation leaves a ring its guests, so that the other hosts follow in the next night', async () => {
   const nightly = { armed: true, window: 'nightly' };
-  const rings = { limit: 4, rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.9 };
   const site = await openDaemonSite({
     jobs: {
-      'reboot-hypervisors': { ...nightly, schedule: '30 22 * * *', options: rings },
+      'reboot-hypervisors': { ...nightly, schedule: '30 22 * * *', options: { limit: 4 } },
       'defragment-hypervisors': {
         ...nightly,
         schedule: '0 22 * * wed',

@@ -45,8 +45,6 @@ function drawSite(seed: number) {
     options: {
       limit: pick(dice, [1000, 1000, 3]),
       parallel: { hypervisors: atOnce, perZone: atOnce },
-      rings: [{ hypervisors: 2 }, { perKind: 2 }, { hypervisors: 10 }, 'all'],
-      ringDays: 0.9,
       makeRoom: 10,
       owners: { ask: true, otherwise: 'restart' },
       // This is the speed of the simulated network.

@@ -27,7 +27,7 @@ it.for([
     expect(site.disabled()).toEqual([hypervisor]);
     expect(await site.openBreakers()).toEqual(BOTH_BREAKERS);
     expect(await site.control.row(BREAKERS, `kernel ${NEW_KERNEL}`)).toMatchObject({ isStrict: true });
-    const [alarm, report, ...more] = await site.mails();
+    const [alarm, report, ...more] = await site.mailsToOperators();
     expect([alarm?.subject, more]).toEqual([`[nightshift] 1 server went down on ${hypervisor}`, []]);
     expect(alarm?.text).toMatch(new RegExp(`reset-breaker.*--enable.*The owner of \\S+, \\S+@`, 's'));
     expect(alarm?.text).toContain(arrivals[0]?.server);
@@ -91,7 +91,7 @@ it.for([
     "after the trial, and libvirt's log can be read",
     ['ALL'],
     'its QEMU crashed or was killed',
-    { rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.1 },
+    { ringDays: 0.1 },
   ],
   [
     "libvirt's log cannot be read",
@@ -142,7 +142,7 @@ it('raises no alarm for what owners do to their servers after a move', async () 
     if (actions.length > 0) site.actAsOwner(ended.server, actions.shift()!);
   });
 
-  const { report } = await site.campaign({ gate: { errorServers: false } });
+  const { report } = await site.campaign({ rings: [] });
 
   expect([actions, site.events('booted').length, await site.openBreakers()]).toEqual([[], 3, []]);
   expect(report?.lines?.join()).toContain('showed signs of life');
@@ -182,7 +182,7 @@ it('brings a corrected kernel to a cloud whose hypervisors all have guests and r
   const value = { state: 'open', since: 0, why: 'hv2 crashed' } as const;
   await site.control.setRow({ table: BREAKERS, key, value }, { by: 'kim', why: 'a test' });
 
-  const { state } = await site.campaign();
+  const { state } = await site.campaign({ rings: [] });
 
   expect([state, site.events('booted').length]).toEqual(['succeeded', 3]);
 });

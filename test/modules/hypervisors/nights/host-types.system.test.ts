@@ -69,7 +69,6 @@ it('patches three types that are three quarters full in one night after the firs
   const site = await openSite(fleetOf({ a: THREE_QUARTERS, b: THREE_QUARTERS, c: THREE_QUARTERS }), {
     mbPerSecond: 1000,
     rings: [{ hypervisors: 2 }, 'all'],
-    ringDays: 0.9,
   });
 
   await site.passDays(1);
@@ -90,7 +89,7 @@ it('asks Nova once whether a full type may be left, and then restarts its server
 });
 
 it('restarts nothing if Nova does not enforce the types', async () => {
-  const site = await openSite(fleetOf(ONE_TYPE_FULL), RESTARTS);
+  const site = await openSite(fleetOf(ONE_TYPE_FULL), { ...RESTARTS, rings: [] });
   for (const flavor of site.world.state.flavors) Object.assign(flavor, { aggregate: undefined });
 
   await site.passDays(1);
@@ -113,7 +112,7 @@ it('advises once on each pool, also if another one in its zone becomes short lat
   expect(pools).toEqual([expect.stringMatching(/=a$/), expect.stringMatching(/=b$/)]);
 });
 
-const RINGS = { rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.9, maxWaiting: 4 };
+const RINGS = { rings: [{ hypervisors: 2 }, 'all'],  maxWaiting: 4 };
 const places = (...counts: number[]) => counts.map((count) => Array<number>(count).fill(32));
 
 /** The flavors name no type, and the first letter of a hypervisor is the project of its servers. */
@@ -162,7 +161,7 @@ it.each([
   ['have room', places(4, 4, 4), 0],
   ['are too full', places(6, 5, 5), 3],
 ])('keeps off hosts that are reserved for a project, when the others %s', async (_, g, refused) => {
-  const site = await openSite(untiedFleetOf({ g, r: places(1, 1, 0) }), RESTARTS);
+  const site = await openSite(untiedFleetOf({ g, r: places(1, 1, 0) }), { ...RESTARTS, rings: [] });
   site.world.state.aggregates.find(({ name }) => name === 'r')!.reservedFor =
     site.world.server('r0-app0')!.projectId;
 

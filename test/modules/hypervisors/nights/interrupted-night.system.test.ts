@@ -141,7 +141,7 @@ it('reports its first part if the rest cannot be planned', async () => {
 });
 
 it('does not count the migrations of another run in its report', async () => {
-  const site = await openSite();
+  const site = await openSite(undefined, { rings: [] });
   const options = { hosts: ['hv3'], pollMs: 30_000 };
   await site.engine.create({ job: 'reboot-hypervisors', options, trigger: { kind: 'cli' }, acting: true });
 
@@ -184,7 +184,7 @@ it.for([
   ['goes on once its health check passes again', HOUR_MS, '2 hypervisors patched'],
   ['stays stopped while its health check fails', 9 * HOUR_MS, 'Action needed: a health check failed'],
 ] as const)('%s, and is reported once', async ([, ms, result]) => {
-  const site = await openSite();
+  const site = await openSite(undefined, { gate: { services: 0 } });
   site.onEvent('reboot asked', () => site.after(ms, site.network.cutBus(['hv2'])));
 
   await site.skip(3.5 * HOUR_MS);

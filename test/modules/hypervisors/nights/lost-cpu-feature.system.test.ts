@@ -13,7 +13,6 @@ import { explain } from '../support/explain.ts';
 
 const MPX = 'HW_CPU_X86_MPX';
 const RESTARTS = { by: '2027-01-25', owners: { ask: true, otherwise: 'restart' } };
-const RINGS = { rings: [{ hypervisors: 2 }, 'all'], breaker: { percent: 5 } };
 
 const loses = (feature: string): KernelFault => ({ what: 'loses CPU feature', feature });
 
@@ -62,7 +61,7 @@ async function openSite(fault: KernelFault, options: Record<string, Json> = {}, 
 it.each(['rtm', MPX])(
   'stops at the first host that loses %s, and says what accepting costs',
   async (feature) => {
-    const site = await openSite(loses(feature), RINGS);
+    const site = await openSite(loses(feature));
 
     await site.passDays(2);
 
@@ -77,8 +76,8 @@ it.each(['rtm', MPX])(
 );
 
 it.each<[string, string[], Record<string, Json>]>([
-  ['have guests', [], RINGS],
-  ['are empty', ['hv1', 'hv2'], {}],
+  ['have guests', [], {}],
+  ['are empty', ['hv1', 'hv2'], { rings: [] }],
 ])('stops an update whose loss Nova does not show, if its first hosts %s', async (_, empty, options) => {
   const fleet = smallFleet({ hypervisors: 6 });
   const servers = fleet.servers.filter(({ hypervisor }) => !empty.includes(hypervisor));
@@ -95,7 +94,7 @@ it.each<[string, string[], Record<string, Json>]>([
 });
 
 it('does not mind a lost trait that is not of the CPU', async () => {
-  const site = await openSite(loses('CUSTOM_FAST'));
+  const site = await openSite(loses('CUSTOM_FAST'), { rings: [] });
 
   await site.passDays(1);
 

@@ -16,6 +16,7 @@ import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, setRunning, takeOut, type Wish } from '../../../support/play-night.ts';
 
 const QUICK = { pollMs: 20_000, waitPollSeconds: 3600, backWithinMinutes: 5 };
+const UNANNOUNCED_STOPS = { allow: { stop: true }, owners: false };
 const LEE = { by: 'lee', why: 'as agreed' };
 
 /** `rules`: the configured options of campaigns. */
@@ -250,7 +251,7 @@ describe('a drain for maintenance', () => {
   });
 
   it('starts no stopped server while somebody else keeps the hypervisor disabled', async () => {
-    const { drain, goOn, world, hv01, control, wait } = await open({ rules: { allow: { stop: true } } });
+    const { drain, goOn, world, hv01, control, wait } = await open({ rules: UNANNOUNCED_STOPS });
     const [server] = guestsOn(world, 'hv01');
     server.metadata['nightshift:drain'] = 'stop';
     const run = await drain({ stopServers: true });
@@ -335,7 +336,7 @@ describe('a drain for maintenance', () => {
   });
 
   it('starts stopped servers again when the maintenance ends', async () => {
-    const { drain, undrain, world } = await open({ rules: { allow: { stop: true } } });
+    const { drain, undrain, world } = await open({ rules: UNANNOUNCED_STOPS });
     const [server] = guestsOn(world, 'hv01');
     server.metadata['nightshift:drain'] = 'stop';
 
@@ -359,7 +360,7 @@ describe('a campaign', () => {
     };
     await control.setRow({ table: REBOOT_REQUESTS, key: 'hv01', value }, LEE);
     const firmwareProbe = `[ "$(cat /proc/sys/kernel/random/boot_id)" != ${hv(world, 'hv03').boot.id} ]`;
-    const options = { ...QUICK, maxUptimeDays: 180, firmwareProbe };
+    const options = { ...QUICK, rings: [], maxUptimeDays: 180, firmwareProbe };
 
     await play('reboot-hypervisors', options);
     await play('reboot-hypervisors', options);

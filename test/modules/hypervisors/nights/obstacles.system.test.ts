@@ -245,7 +245,7 @@ it('lists the obstacle of a hypervisor while its wait is starting', async () => 
 });
 
 it('repeats a drain in the same night if one of its migrations has leaked an allocation', async () => {
-  const site = await open(smallFleet({ hypervisors: 3, each: 2 }), { limit: 3 });
+  const site = await open(smallFleet({ hypervisors: 3, each: 2 }), { limit: 3, rings: [] });
   site.faults.rules.push({ what: 'allocation left', when: { nth: 1 } });
 
   await site.passDays(1);

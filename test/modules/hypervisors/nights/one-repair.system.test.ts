@@ -11,13 +11,13 @@ import { startServer } from '../../../../src/simulation/cloud/servers.ts';
 import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
-function openSite(options: Record<string, Json>) {
+function openSite(options: Record<string, Json> = {}) {
   const campaign = { armed: true, schedule: '30 22 * * *', options: { pollMs: 30_000, ...options } };
   return openDaemonSite({ jobs: { 'reboot-hypervisors': campaign } });
 }
 
 it('the breaker closes once no more hosts are broken than maxFailed allows', async () => {
-  const site = await openSite({ hosts: ['hv1', 'hv2'], maxFailed: 1 });
+  const site = await openSite({ hosts: ['hv1', 'hv2'], rings: [], maxFailed: 1 });
   const { world } = site;
   Object.assign(world.state.faults.reboots, { hv1: 'never back', hv2: 'never back' });
   await site.skip(12 * HOUR_MS);
@@ -33,7 +33,7 @@ it('the breaker closes once no more hosts are broken than maxFailed allows', asy
 });
 
 it('a host whose drain has left a server in ERROR is enabled by the repair of that server', async () => {
-  const site = await openSite({ hosts: ['hv1'] });
+  const site = await openSite({ hosts: ['hv1'], maxFailed: 0 });
   const { world } = site;
   world.state.faults.migrations['web-hv1-0'] = 'left in ERROR';
   await site.pass(2 * HOUR_MS);
@@ -69,8 +69,8 @@ it.for<[string, Json]>([
   expect(site.disabled()).not.toContain(harmed[0]!.host);
 });
 
-it('with breaker.percent, a server that still runs in ERROR stops only its own host, and is not called failed', async () => {
-  const site = await openSite({ breaker: { percent: 5 }, gate: { errorServers: false }, owners: {} });
+it('a server that still runs in ERROR stops only its own host, and is not called failed', async () => {
+  const site = await openSite({ rings: [] });
   site.world.state.faults.migrations['web-hv1-0'] = 'left in ERROR';
 
   await site.pass(2 * HOUR_MS);
@@ -97,14 +97,14 @@ it('with breaker.percent, a server that still runs in ERROR stops only its own h
 });
 
 it('a server that defragmentation has left running in ERROR stays one item for operators during a campaign', async () => {
-  const rules = { breaker: { percent: 5 }, gate: { errorServers: false }, owners: { ask: true } };
+  const rules = { rings: [], owners: { ask: true } };
   const site = await openDaemonSite({
     more: { patchWithin: '14d' },
     jobs: {
       'defragment-hypervisors': {
         armed: true,
         schedule: '5 22 * * *',
-        options: { wanted: 'max', keepEmpty: 0, iterations: 100, owners: {} },
+        options: { wanted: 'max', keepEmpty: 0, iterations: 100 },
       },
       'reboot-hypervisors': {
         armed: true,
@@ -146,7 +146,7 @@ it.for<[string, Harm]>([
   ['is paused', (_, server) => (server.power = 3)],
   ['may also be on a target that does not answer', ({ network }) => network.cutSsh(['hv2', 'hv3', 'hv4'])],
 ])('a server in ERROR that %s stops all reboots', async ([, harm]) => {
-  const site = await openSite({ breaker: { percent: 5 }, gate: { errorServers: false } });
+  const site = await openSite();
   site.world.state.faults.migrations['web-hv1-0'] = 'left in ERROR';
   site.beforeStep(/^check after/, () => harm(site, site.world.server('web-hv1-0')!));
 
@@ -156,7 +156,7 @@ it.for<[string, Harm]>([
 });
 
 it('a second error with one target stops that target and its untried kernel, until the repair', async () => {
-  const site = await openSite({ breaker: { percent: 5 }, gate: { errorServers: false } });
+  const site = await openSite();
   const { world } = site;
   site.onEvent('booted', () => world.state.faults.rules.push({ what: 'left in ERROR' }));
   await site.pass(2 * HOUR_MS);

@@ -15,7 +15,7 @@ const KIM = { by: 'kim', why: 'test' };
 
 /** Nova goes away when the first of two servers has moved. The run has lost its patience when this returns, and Nova is back. */
 async function openInterruptedDrain(policy = 'live') {
-  const options = { allow: { cold: true }, hosts: ['hv1'] };
+  const options = { allow: { cold: true }, owners: false, hosts: ['hv1'] };
   const site = await openPatchSite(smallFleet({ hypervisors: 2, each: 2 }), options);
   onTestFinished(site.close);
   const { world, engine, cloud } = site;
@@ -72,7 +72,7 @@ it.for(['live', 'cold'])(
 it.for([1, 4, 9])(
   'starts a server again whose shutdown an outage of %i h has interrupted, and asks nobody',
   async (hours) => {
-    const options = { allow: { stop: true }, hosts: ['hv1'] };
+    const options = { allow: { stop: true }, owners: false, hosts: ['hv1'] };
     const campaign = { armed: true, schedule: '30 22 * * *', window: 'nightly', options };
     const site = await openDaemonSite({
       hosts: 2,

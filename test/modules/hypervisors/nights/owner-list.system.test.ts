@@ -145,7 +145,7 @@ it('names the next night if the announced one is missed, and needs no new notice
 
 it.each<[string, typeof GPU_NODE, Record<string, Json>, string]>([
   ['the last resort', GPU_NODE, LAST_RESORT, 'gpu1'],
-  ['a drain policy', smallFleet({ hypervisors: 1, each: 1 }), { allow: { stop: true }, owners: {} }, 'hv1'],
+  ['a drain policy', smallFleet({ hypervisors: 1, each: 1 }), { allow: { stop: true } }, 'hv1'],
 ])(
   'withdraws a notice of %s for a long claim, and restarts nothing without a new one',
   async (_, fleet, options, name) => {
@@ -180,7 +180,7 @@ it('calls the restart off when the kernel is withdrawn', async () => {
 });
 
 it('tells an owner three times that her machine has crashed, and then once a day', async () => {
-  const site = await openSite(TWO_HOSTS, { owners: {} });
+  const site = await openSite(TWO_HOSTS, {});
   site.world.state.resumesGuests = true;
   await site.passDays(1);
 
@@ -195,8 +195,8 @@ it('tells an owner three times that her machine has crashed, and then once a day
 });
 
 it.each([
-  [{ owners: {} }, ['Your server hv1-s1 failed after our maintenance']],
-  [{}, []],
+  [{}, ['Your server hv1-s1 failed after our maintenance']],
+  [{ owners: false }, []],
 ])(
   'with the options %j, tells the owner of a server that dies after its move: %j',
   async (options, expected) => {
@@ -255,7 +255,7 @@ it('tells operators in the same night that it has written to the owner of a lock
 });
 
 it('names the owner of a locked server to the operators of a site that sends no mail to owners', async () => {
-  const site = await openSite(TWO_HOSTS, { hosts: ['hv1'] });
+  const site = await openSite(TWO_HOSTS, { hosts: ['hv1'], owners: false });
   site.world.server('hv1-s1')!.locked = true;
   await site.passDays(2);
 

@@ -8,8 +8,6 @@ const ONE_RING = [{ hypervisors: 2 }, 'all'];
 async function openSite(gpus: readonly number[], changes: Record<string, Json> = {}) {
   const options = {
     owners: { ask: true, otherwise: 'restart' },
-    rings: [{ hypervisors: 2 }, { perKind: 2 }, 'all'],
-    ringDays: 0.9,
     limit: 9,
     pollMs: 60_000,
     ...changes,
@@ -113,7 +111,7 @@ it('keeps the date of the rest of a kind, whose ring a newer kernel fills only i
 });
 
 it('stops no server for a kernel that does not boot, and names no new date', async () => {
-  const site = await openSite([1], { maxFailed: 2 });
+  const site = await openSite([1]);
   await site.passDays(1);
   site.publishKernel();
   site.world.state.faults.rules.push({ what: 'never back' });

@@ -104,6 +104,7 @@ describe('a server with a device and the preference "cold"', () => {
         waitPollSeconds: 3600,
         waitDays: 1,
         allow: { cold: true },
+owners: false,
       };
       const { state, notes } = await rehearsal.play('reboot-hypervisor', options);
       const note = notes.find(({ subject }) => subject === `hypervisor ${HV}`);

@@ -18,7 +18,7 @@ describe('a server whose live migration always fails', () => {
   const STUBBORN = 'hv1-s3';
 
   async function openWith(options: Parameters<typeof openPatchSite>[1]) {
-    const site = await open(smallFleet({ hypervisors: 5 }), options);
+    const site = await open(smallFleet({ hypervisors: 5 }), { rings: [], ...options });
     site.faults.migrations[STUBBORN] = 'fail';
     return site;
   }
@@ -94,7 +94,7 @@ describe('a server whose live migration always fails', () => {
   });
 
   it('does not count a hypervisor as unpatched whose wait has ended during a later campaign', async () => {
-    const options = { limit: 6, isolatedAggregates: ['gpu'], owners: { ask: true, noticeHours: 23 } };
+    const options = { limit: 6, rings: [], isolatedAggregates: ['gpu'], owners: { ask: true, noticeHours: 23 } };
     const site = await open(smallFleet({ hypervisors: 12, gpus: [1] }), options);
     await site.passDays(1);
     await agreeAsOwners(site);
@@ -112,7 +112,7 @@ describe('a server whose live migration always fails', () => {
   });
 
   it('reports a hypervisor as in progress if its wait is rebooting it when a later campaign ends', async () => {
-    const options = { limit: 6, isolatedAggregates: ['gpu'], owners: { ask: true, noticeHours: 23 } };
+    const options = { limit: 6, rings: [], isolatedAggregates: ['gpu'], owners: { ask: true, noticeHours: 23 } };
     const site = await open(smallFleet({ hypervisors: 7, gpus: [1] }), options);
     await site.passDays(1);
     await agreeAsOwners(site);
@@ -313,14 +313,14 @@ it('renews the forecast for the whole cloud after a campaign that was started by
   await site.passCampaign({ upTo: site.world.now + DAY_MS });
   expect(await site.forecast()).toMatchObject({ remaining: 4 });
 
-  await site.runByHand({ limit: 3 });
+  await site.runByHand({ limit: 3, rings: [] });
 
   expect(await site.forecast()).toMatchObject({ remaining: 1 });
 });
 
 it('learns during a campaign that drains are quicker than estimated', async () => {
   const times = { ...EVERY_NIGHT, startBy: '01:30', backBy: '02:00' };
-  const site = await open(smallFleet({ hypervisors: 12, each: 1 }), { limit: 12, mbPerSecond: 2 }, { times });
+  const site = await open(smallFleet({ hypervisors: 12, each: 1 }), { limit: 12, rings: [], mbPerSecond: 2 }, { times });
 
   await site.passDays(1);
 

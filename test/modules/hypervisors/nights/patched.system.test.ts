@@ -102,7 +102,7 @@ it('does not boot a kernel whose breaker is open, although only the new snapshot
 });
 
 it('does not blame the running kernel if a new snapshot cannot be read', async () => {
-  const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111, rings: [{ hypervisors: 2 }, 'all'] };
+  const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111, maxFailed: 0 };
   await using site = await openConfiguredSite({ options }, smallFleet({ hypervisors: 2, each: 0 }));
   for (const host of site.hosts)
     host.packages = { snapshot: '20270101', snapshots: { 20270111: WITH_FIX }, fault: 'mirror down' };

@@ -15,7 +15,7 @@ const BOTH_BREAKERS = [`kernel ${NEW_KERNEL}`, 'reboot-hypervisors'];
 
 /** `act` happens to the first guest of the first rebooted hypervisor, `afterMs` after its arrival. */
 async function playNight(act: Act, afterMs: number, setup: HostSetup = {}) {
-  const options = { limit: 3, owners: {}, pollMs: 10_000 };
+  const options = { limit: 3, rings: [], pollMs: 10_000 };
   const site = await openDaemonSite({
     hosts: 3,
     jobs: { 'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options } },

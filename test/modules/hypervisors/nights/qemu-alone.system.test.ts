@@ -12,13 +12,7 @@ const STOP = `update qemu ${BAD}`;
 
 /** All hosts have had a good kernel, and the bad QEMU is on offer at noon. */
 async function openSite() {
-  const options = {
-    install: 'needed',
-    rings: [{ hypervisors: 2 }, 'all'],
-    ringDays: 0.9,
-    breaker: { percent: 5 },
-    pollMs: 30_000,
-  };
+  const options = { install: 'needed', pollMs: 30_000 };
   const site = await openDaemonSite({
     hosts: 3,
     jobs: { 'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options } },

@@ -13,7 +13,6 @@ import {
 const OPTIONS = {
   owners: { ask: true, otherwise: 'restart' },
   rings: [{ hypervisors: 2 }, 'all'],
-  ringDays: 0.9,
   limit: 1000,
   maxWaiting: 4,
   pollMs: 60_000,

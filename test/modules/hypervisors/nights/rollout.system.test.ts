@@ -12,7 +12,7 @@ import { type ConfiguredSite, openConfiguredSite } from '../../../support/campai
 import { OLD_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
 
-const RINGS = { rings: [{ hypervisors: 2 }, 'all'], ringDays: 0.9 };
+const RINGS = { rings: [{ hypervisors: 2 }, 'all'] };
 const [EARLIER_KERNEL, KERNEL] = ['6.1.0-51-amd64', '6.1.0-52-amd64'];
 
 function install({ hosts }: ConfiguredSite, kernel: string): void {
@@ -55,7 +55,7 @@ it('lets only a first ring of waiting hypervisors get a kernel that came during 
 });
 
 it('gives the first ring its guests in a parallel campaign too, so that the next night can do the rest', async () => {
-  const options = { ...RINGS, parallel: { hypervisors: 2, perZone: 2, perRack: 2 } };
+  const options = { parallel: { hypervisors: 2, perZone: 2, perRack: 2 } };
   await using site = await openConfiguredSite({ options }, smallFleet({ hypervisors: 5, each: 1 }));
   install(site, KERNEL);
 
@@ -109,7 +109,7 @@ it.for([
   'does not blame the kernel if Nova is away for %d minutes after a reboot',
   async ([minutes, staysDisabled]) => {
     const fleet = smallFleet({ hypervisors: 2, each: 0 });
-    await using site = await openConfiguredSite({ options: { ...RINGS, limit: 1 } }, fleet);
+    await using site = await openConfiguredSite({ options: { limit: 1 } }, fleet);
     const { world, hosts } = site;
     install(site, KERNEL);
     let backAt: number | undefined;

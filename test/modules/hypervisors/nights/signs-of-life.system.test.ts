@@ -12,7 +12,6 @@ import { readNightReports } from '../../../support/campaigns/night-report.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 
 const KERNEL = `kernel ${NEW_KERNEL}`;
-const RINGS = { rings: [{ hypervisors: 2 }, 'all'] };
 const RESTARTS = { allow: { stop: true }, classes: [{ class: 'web', name: 'web-*', drain: 'stop' }] };
 
 /** From 23:00, a campaign waits this long for missing signs before it reports. */
@@ -20,7 +19,7 @@ const REST_OF_WINDOW_MS = 2.25 * HOUR_MS;
 
 async function openSite(
   fault?: KernelFault,
-  options: Record<string, Json> = RINGS,
+  options: Record<string, Json> = {},
   size = { hosts: 3, serversPerHost: 2 },
 ) {
   const campaign = {
@@ -90,7 +89,7 @@ describe('a kernel that harms arriving guests', () => {
     ['guests lose port', {}, 'has a port that is down', 'openstack port list'],
     ['tunnels break', {}, 'seems to be cut off', 'ovs-vsctl'],
   ] as const)('stops after one guest if %s, with %j', async ([what, options, finding, advice]) => {
-    const site = await openSite({ what }, { ...RINGS, ...options });
+    const site = await openSite({ what }, options);
 
     await site.pass(HOUR_MS);
 
@@ -106,7 +105,7 @@ describe('a kernel that harms arriving guests', () => {
   });
 
   it('is tried with a guest that has a heartbeat', async () => {
-    const site = await openSite({ what: 'guests hang' }, RINGS, { hosts: 2, serversPerHost: 2 });
+    const site = await openSite({ what: 'guests hang' }, {}, { hosts: 2, serversPerHost: 2 });
     for (const server of Object.values(site.world.state.servers))
       server.lacksBalloon = server.id !== 'web-hv1-0';
 
@@ -124,7 +123,7 @@ describe('a kernel that harms arriving guests', () => {
   ] as const)('is not tried with a paused guest if %s, but with one that %s', async ([what, other]) => {
     const site = await openSite(
       { what },
-      { ...RINGS, movable: ['paused since its last migration'] },
+      { movable: ['paused since its last migration'] },
       { hosts: 2, serversPerHost: 2 },
     );
     for (const host of Object.values(site.world.state.hypervisors)) host.qemu = 10_000_000;
@@ -138,7 +137,7 @@ describe('a kernel that harms arriving guests', () => {
   });
 
   it('gets no third guest while the second shows no sign', async () => {
-    const site = await openSite(undefined, RINGS, { hosts: 2, serversPerHost: 2 });
+    const site = await openSite(undefined, {}, { hosts: 2, serversPerHost: 2 });
     site.onEvent(
       'moved',
       ({ server }) => afflictGuest(site.world, site.world.server(server)!, { what: 'guests hang' }),
@@ -160,7 +159,7 @@ describe('a kernel that harms arriving guests', () => {
   });
 
   it('is stopped within about an hour if two of them hang by day', async () => {
-    const site = await openSite(undefined, RINGS, { hosts: 3, serversPerHost: 4 });
+    const site = await openSite(undefined, {}, { hosts: 3, serversPerHost: 4 });
     await site.skip(12 * HOUR_MS);
     await site.pass(5 * MINUTE_MS);
     const [first, second] = site
@@ -179,7 +178,7 @@ describe('a kernel that harms arriving guests', () => {
   });
 
   it('goes unnoticed with monitor: false', async () => {
-    const site = await openSite({ what: 'guests hang' }, { monitor: false });
+    const site = await openSite({ what: 'guests hang' }, { monitor: false, rings: [] });
 
     await site.pass(2 * HOUR_MS);
 
@@ -190,7 +189,7 @@ describe('a kernel that harms arriving guests', () => {
 
 describe('a suspicion', () => {
   it('of a single guest in a ring has one more host tried, and is told to its owner and in the report', async () => {
-    const site = await openSite(undefined, RINGS, { hosts: 5, serversPerHost: 2 });
+    const site = await openSite(undefined, {}, { hosts: 5, serversPerHost: 2 });
     await site.skip(12 * HOUR_MS);
     afflictGuest(site.world, site.world.server(site.arrivals()[0]!.server)!, { what: 'guests hang' });
     await site.pass(HOUR_MS);
@@ -250,7 +249,7 @@ describe('a suspicion', () => {
   );
 
   it('on the old kernel keeps other servers off its host, and its server where it is', async () => {
-    const site = await openSite(undefined, { maxGivenBack: 3 }, { hosts: 4, serversPerHost: 2 });
+    const site = await openSite(undefined, { maxGivenBack: 3, rings: [] }, { hosts: 4, serversPerHost: 2 });
     site.onEvent('moved', ({ server }) =>
       afflictGuest(site.world, site.world.server(server)!, { what: 'guests lose port' }),
     );
@@ -345,7 +344,7 @@ it(`needs no command and alarms no owner in ${HEALTHY_MOVES} healthy moves`, {
 }, async () => {
   const serversPerHost = Math.min(20, Math.ceil(HEALTHY_MOVES / 4));
   const hosts = Math.ceil(HEALTHY_MOVES / serversPerHost);
-  const site = await openSite(undefined, RINGS, { hosts, serversPerHost });
+  const site = await openSite(undefined, {}, { hosts, serversPerHost });
   const { world } = site;
   const { faults, hypervisors, servers } = world.state;
   const clockOffsets = [0, HOUR_MS, 0, -5 * MINUTE_MS];

@@ -10,7 +10,7 @@ import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-si
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 
 const KERNEL_BREAKER = `kernel ${NEW_KERNEL}`;
-const CAMPAIGN = { armed: true, schedule: '30 22 * * *', options: { limit: 2, owners: {}, pollMs: 10_000 } };
+const CAMPAIGN = { armed: true, schedule: '30 22 * * *', options: { limit: 2, pollMs: 10_000 } };
 
 /** Two of four hypervisors have the new kernel, and `busy` is one of them that has guests. It is 18:00 on the next day. */
 async function openAfterFirstNight(campaign: Json = CAMPAIGN) {
@@ -175,7 +175,7 @@ it.for([
   ['in different nights', 1, []],
   ['in one night', 4, [KERNEL_BREAKER]],
 ] as const)('judges an outage of all hosts, which have got their kernel %s', async ([, limit, breakers]) => {
-  const campaign = { ...CAMPAIGN, options: { ...CAMPAIGN.options, limit } };
+  const campaign = { ...CAMPAIGN, options: { ...CAMPAIGN.options, limit, rings: [] } };
   const site = await openDaemonSite({ jobs: { 'reboot-hypervisors': campaign } });
   await site.skip(4 * DAY_MS - 4 * HOUR_MS);
   expect(site.patched()).toHaveLength(4);
@@ -228,7 +228,7 @@ describe('a reboot during which the network goes away for 100 minutes', () => {
   });
 
   it('is reported without that delay if servers are down for it', async () => {
-    const options = { limit: 2, pollMs: 10_000, allow: { stop: true } };
+    const options = { limit: 2, pollMs: 10_000, allow: { stop: true }, owners: false };
     const site = await openAfterFirstNight({ ...CAMPAIGN, options });
     for (const server of Object.values(site.world.state.servers))
       server.metadata['nightshift:drain'] = 'stop';

@@ -10,7 +10,7 @@ async function night(wish: Wish): Promise<Night> {
 
 it('cold-migrates servers to a host with an older CPU, including a server with a vTPM', async () => {
   const { says } = await night({
-    options: { allow: { cold: true }, movable: ['secret of a vTPM'] },
+    options: { allow: { cold: true }, owners: false, movable: ['secret of a vTPM'] },
     prepare(world) {
       Object.assign(hv(world, 'hv01'), { traits: ['HW_CPU_X86_AVX2', 'HW_CPU_X86_AVX512F'] });
       Object.assign(guestsOn(world, 'hv01')[0], { flavor: 't1.vtpm' });

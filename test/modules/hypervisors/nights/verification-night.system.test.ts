@@ -22,7 +22,8 @@ const OPTIONS = {
   stopWithinSeconds: 10,
   backWithin: { 'PowerEdge*': 0.1 },
   kernels: ['6.1.0-28-*'],
-  maxFailed: 4,
+  rings: [],
+maxFailed: 4,
   checks: { boots: 'cat /proc/sys/kernel/random/boot_id' },
   hosts: [WELL, SHORN, FAILING, STRANGE],
 };

@@ -51,7 +51,7 @@ describe('a freeze that is lifted on the next day', () => {
   it.each(['live', 'cold', 'stop'])(
     'does not migrate or stop a server with the preference %s if the window closed during a freeze',
     async (preference) => {
-      const options = { hypervisor: 'hv01', allow: { cold: true, stop: true } };
+      const options = { hypervisor: 'hv01', allow: { cold: true, stop: true }, owners: false };
       const { id, world, passUntil, passUntilSeen, afterWindow } = await start('reboot-hypervisor', options, {
         prepare(w) {
           for (const guest of guestsOn(w, 'hv01')) guest.metadata['nightshift:drain'] = preference;

@@ -13,19 +13,22 @@ export const KERNEL = '6.1.0-30-amd64';
 export const NEWER_KERNEL = '6.1.0-31-amd64';
 export const KIM = { by: 'kim', why: 'repaired' };
 
-/** The campaign at 22:30 is to install `KERNEL` on hv1, whose servers cannot move. */
+/** The campaign at 22:30 is to install `KERNEL` on hv1, whose servers are shut down at once. One failure stops it. */
 export async function openRepairSite(more: Record<string, Json> = {}, earlierRelease?: Product) {
   const options = {
     install: 'needed',
     allow: { stop: true },
-    rings: [{ hypervisors: 2 }, 'all'],
+maxFailed: 0,
+rings: [{ hypervisors: 2 }, 'all'],
     pollMs: 60_000,
     ...more,
   };
-  const jobsFor = (hosts: string[]) => ({
-    'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options: { ...options, hosts } },
+  const jobsFor = (hosts: string[], owners: Record<string, Json> = { owners: false }) => ({
+    'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options: { ...owners, ...options, hosts } },
   });
-  const site = await openDaemonSite({ hosts: 2, serversPerHost: 2, jobs: jobsFor(['hv1']), earlierRelease });
+  // Earlier releases give no notice by default, and refuse `owners: false`.
+const jobs = jobsFor(['hv1'], earlierRelease && {});
+const site = await openDaemonSite({ hosts: 2, serversPerHost: 2, jobs, earlierRelease });
   const { world } = site;
   const [hv1, hv2] = [world.named('hv1'), world.named('hv2')];
   const offer = (kernel: string) => {

@@ -79,7 +79,7 @@ async function openWithOwners(options: Record<string, Json>, patchWithin?: strin
 }
 
 it("begins an owner's one mail about the plan, and her one about the outcome, with the round", async () => {
-  const { site, mailsTo } = await openWithOwners({ by: '2027-01-25', noticeHours: 96 });
+  const { site, mailsTo } = await openWithOwners({ by: '2027-01-25', noticeHours: 96, rings: [] });
 
   await site.passDays(6);
 

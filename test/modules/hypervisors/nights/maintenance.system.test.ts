@@ -377,7 +377,8 @@ describe('a campaign', () => {
       });
       const run = await start('reboot-hypervisors', {
         ...QUICK,
-        approveEach: true,
+        rings: [],
+approveEach: true,
         parallel: { hypervisors },
       });
       async function answer(answer: 'yes' | 'no') {

@@ -10,7 +10,7 @@ const CAMPAIGN = 'reboot-hypervisors';
 const OUT_OF_REACH = 'No scheduled run reaches it within 180 days';
 
 function openSite(schedule: string) {
-  const options = { limit: 1, pollMs: 30_000 };
+  const options = { limit: 1, rings: [], pollMs: 30_000 };
   return openDaemonSite({ hosts: 3, jobs: { [CAMPAIGN]: { armed: true, schedule, options } } });
 }
 

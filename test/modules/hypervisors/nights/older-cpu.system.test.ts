@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { expect, it, onTestFinished } from 'vitest';
+import type { Json } from '../../../../src/core/engine/job.ts';
 import { parseFleet } from '../../../../src/modules/openstack/fleet/fleet-file.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { OPERATOR, openPatchSite } from '../../../support/campaigns/patch-site.ts';
@@ -29,7 +30,7 @@ function mixedFleet() {
   return parseFleet(JSON.stringify({ format: 'fleet/1', name: 'mixed', hypervisors, servers }), 'mixed');
 }
 
-async function openSite() {
+async function openSite(more: Record<string, Json> = {}) {
   const issueLinks = async () => ({ id: randomUUID(), verify: '', reply: 'https://site.example/reply' });
   const options = {
     limit: 100,
@@ -38,6 +39,7 @@ async function openSite() {
     by: '2027-01-25',
     owners: { ask: true, otherwise: 'restart' },
     allow: { olderCpu: true },
+...more,
   };
   const site = await openPatchSite(mixedFleet(), options, { clients: { issueLinks } });
   onTestFinished(site.close);
@@ -54,7 +56,7 @@ async function openSite() {
 }
 
 it('restarts one server on the older CPU, after a notice that says so, and moves the others live', async () => {
-  const site = await openSite();
+  const site = await openSite({ rings: [] });
 
   await site.passDays(4);
 

@@ -21,7 +21,7 @@ it('the breaker closes once no more hosts are broken than maxFailed allows', asy
   const { world } = site;
   Object.assign(world.state.faults.reboots, { hv1: 'never back', hv2: 'never back' });
   await site.skip(12 * HOUR_MS);
-  expect([site.disabled(), await site.openBreakers()]).toEqual([['hv1', 'hv2'], ['reboot-hypervisors']]);
+  expect([site.disabled(), await site.openBreakers()]).toEqual([['hv1', 'hv2'], [`kernel ${NEW_KERNEL}`, 'reboot-hypervisors']]);
 
   delete world.state.faults.reboots.hv1;
   powerOn(world, world.named('hv1'));
@@ -43,12 +43,12 @@ it('a host whose drain has left a server in ERROR is enabled by the repair of th
   ]);
   expect(advice).toContain('openstack server set --state active web-hv1-0');
   expect(advice).not.toContain('nightshift resume');
-  expect(site.disabled()).toEqual(['hv1']);
+  expect([site.disabled(), await site.openBreakers()]).toEqual([['hv1'], ['reboot-hypervisors']]);
 
   startServer(world, world.server('web-hv1-0')!);
   await site.pass(20 * MINUTE_MS);
 
-  expect([site.disabled(), await site.openBreakers()]).toEqual([[], ['reboot-hypervisors']]);
+  expect([site.disabled(), await site.openBreakers()]).toEqual([[], []]);
 });
 
 it.for<[string, Json]>([

@@ -12,9 +12,9 @@ import { openPatchSite, smallFleet } from '../../../support/campaigns/patch-site
 const NOVA_AWAY = { service: 'compute', answer: 503 } as const;
 
 /** Nova goes away at the first event of the kind `awayFrom`, and the run has failed when this returns. */
-async function openFailedSite(awayFrom: string, { servers = 1, path = '', armed = true } = {}) {
+async function openFailedSite(awayFrom: string, { servers = 1, path = '', armed = true, options = {} } = {}) {
   const fleet = smallFleet({ hypervisors: 2, each: servers });
-  const site = await openPatchSite(fleet, { pollMs: 60_000, allow: { stop: true }, owners: false, limit: 1 });
+  const site = await openPatchSite(fleet, { pollMs: 60_000, allow: { stop: true }, owners: false, limit: 1, ...options });
   onTestFinished(site.close);
   const { world, engine, cloud } = site;
   const { api: faults } = world.state.faults;
@@ -105,7 +105,7 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
   ['during a freeze', ({ engine }) => engine.control.setMode('freeze', { by: 'kim', why: 'Nova is away' })],
   ['if no daemon has looked for a month', ({ passDays }) => passDays(30)],
 ])('starts the server, and reboots nothing, %s', async ([, before]) => {
-  const site = await openFailedSite('went down');
+  const site = await openFailedSite('went down', { options: { maxFailed: 0 } });
   site.apiFaults.splice(0);
   await before(site);
 

@@ -1,5 +1,6 @@
 /** Owner consent over several days, with the real clients. */
 import { describe, expect, it } from 'vitest';
+import checkMovedServers from '../../../../jobs/check-moved-servers.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
 import { openRehearsal } from '../../../support/rehearsal.ts';
@@ -62,6 +63,7 @@ it('says in the report of the night that the owner has been asked, if its wait b
   try {
     const { report } = await rehearsal.play('reboot-hypervisors', {
       limit: 1,
+rings: [],
       owners: { ask: true, gatherMinutes: 0 },
     });
 
@@ -150,7 +152,7 @@ it('waits for other hypervisors after the wait for one hypervisor has timed out'
 });
 
 it("sends an owner one request and one reminder, even if several hypervisors are waiting for that owner's servers", async () => {
-  const rehearsal = await openRehearsal(REBOOT_JOBS, SEED);
+  const rehearsal = await openRehearsal({ ...REBOOT_JOBS, 'check-moved-servers': checkMovedServers }, SEED);
   try {
     const { world } = rehearsal.simulator;
     serve(world);
@@ -167,13 +169,13 @@ it("sends an owner one request and one reminder, even if several hypervisors are
     // It continues when no other run waits for that hypervisor.
     await rehearsal.play('reboot-hypervisor', { hypervisor: OTHER });
 
-    const days = (await rehearsal.mails()).filter(({ to }) => to[0] === 'bob@beta.example');
+    // The daemon sends what waits that end together have left to each other.
+await rehearsal.play('check-moved-servers', {});
+const days = (await rehearsal.mails()).filter(({ to }) => to[0] === 'bob@beta.example');
     expect(days.map(({ subject }) => subject)).toEqual([
       expect.stringMatching(/^May we restart 2 of your servers/),
       expect.stringMatching(/^Reminder: May we restart 2 of your servers/),
-      ...Array.from({ length: 2 }, () =>
-        expect.stringMatching(/^The restart of your server gpu-\d+ is postponed/),
-      ),
+      'The restart of 2 of your servers is postponed',
     ]);
     for (const { text } of days.slice(0, 2))
       for (const name of [SERVER, 'gpu-38']) expect(text).toContain(name);

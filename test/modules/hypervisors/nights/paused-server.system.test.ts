@@ -76,10 +76,10 @@ it('gives the owner of a locked server one date, and then tells the operators to
 });
 
 /** Nova refuses to shut this server down, and to migrate it. */
-async function openWithPausedGpu(owners?: { ask: boolean; otherwise: string }) {
+async function openWithPausedGpu(owners: { ask: boolean; otherwise: string } | false) {
   const site = await openPatchSite(
     smallFleet({ hypervisors: 2, each: 1, gpus: [1] }),
-    { limit: 9, ...(owners && { owners }) },
+    { limit: 9, owners },
     { clients: { patchWithin: '14d' } },
   );
   onTestFinished(site.close);
@@ -89,7 +89,7 @@ async function openWithPausedGpu(owners?: { ask: boolean; otherwise: string }) {
   return { ...site, gpu };
 }
 
-it.each([undefined, { ask: true, otherwise: 'restart' }])(
+it.each([false as const, { ask: true, otherwise: 'restart' }])(
   'advises unpausing a paused GPU server, and not a shutdown that Nova would refuse (owners: %j)',
   async (owners) => {
     const site = await openWithPausedGpu(owners);

@@ -232,11 +232,11 @@ describe('the monitoring of a server during its migration', () => {
   });
 
   it.each([
-    ['source', '1 needs attention and 1 is blocked'],
-    ['target', '1 is blocked and 1 is held back'],
+    ['source', '1 needs attention and 1 is blocked', 'is in ERROR after its failed migration off hv01'],
+    ['target', '1 is blocked and 1 is held back', 'A server went down'],
   ])(
-    'stops the campaign without probing a server that is in ERROR on the %s hypervisor of its migration',
-    async (where, outcome) => {
+    'reboots nothing and needs no probe if a server is in ERROR on the %s hypervisor of its migration',
+    async (where, outcome, finding) => {
       const { world, play } = await openScene({ needs: ['hv01', 'hv02'] });
       for (const from of ['hv01', 'hv02'])
         for (const server of guestsOn(world, from))
@@ -249,9 +249,7 @@ describe('the monitoring of a server during its migration', () => {
       const { report } = await play('reboot-hypervisors', { maxFailed: 5, gate: { errorServers: false } });
 
       expect(report?.headline).toBe(`2 hypervisors needed a reboot. ${outcome}.`);
-      expect(report?.lines?.join()).toContain(
-        `A server ${where === 'source' ? 'was left in ERROR' : 'went down'}`,
-      );
+      expect(report?.lines?.join()).toContain(finding);
     },
   );
 });

@@ -215,7 +215,7 @@ describe('a reboot during which the network goes away for 100 minutes', () => {
   });
 
   it('is reported as failed if its host does not return with the others', async () => {
-    const site = await openAfterFirstNight();
+    const site = await openAfterFirstNight({ ...CAMPAIGN, options: { ...CAMPAIGN.options, maxFailed: 0 } });
     for (const { name } of Object.values(site.world.state.hypervisors))
       site.world.state.faults.reboots[name] = 'never back';
     await enterOutage(site);

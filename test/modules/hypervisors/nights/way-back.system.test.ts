@@ -1,6 +1,7 @@
 /** A repair ends a failure, and nothing else does. `way-back-crash.test.ts` plays the whole table of repairs. */
 
 import { describe, expect, it } from 'vitest';
+import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
@@ -66,8 +67,19 @@ it('refuses a host on a newer kernel that is stopped, and does not advise the sa
   expect(report).not.toContain('nightshift resume');
 });
 
+/** No server is down on hv1, so its failure alone does not stop the kernel. */
+async function openFailedSiteWithoutRings(maxFailed: number) {
+  const site = await openRepairSite({ rings: [], maxFailed });
+  for (const { id } of site.servers) purgeServer(site.world, id);
+  site.world.state.faults.reboots.hv1 = 'less memory';
+  await site.skip(11 * HOUR_MS);
+  await site.includeAllHosts();
+  await site.pass(MINUTE_MS);
+  return site;
+}
+
 it('keeps a kernel stopped at a site without rings, once the host that fell back has returned', async () => {
-  const site = await openFailedSite('loses memory', { rings: [] });
+  const site = await openFailedSiteWithoutRings(0);
   expect(await site.openBreakers()).toEqual(['reboot-hypervisors']);
   REPAIRS['is taken back'](site);
   await site.pass(15 * MINUTE_MS);
@@ -117,7 +129,7 @@ it('ends the failure of an enabled host once it is repaired, even if its run has
 });
 
 it('moves no server to a host that was enabled without a repair, until it is repaired', async () => {
-  const site = await openFailedSite('loses memory', { rings: [], maxFailed: 2 });
+  const site = await openFailedSiteWithoutRings(2);
   await site.enable();
   await site.pass(5 * MINUTE_MS);
   await site.skip(DAY_MS);

@@ -19,7 +19,13 @@ import { SHIPPED_TEMPLATES } from './owner-mails.ts';
 import { REBOOT_JOBS } from './reboot-jobs.ts';
 
 const KIM = { by: 'kim', why: 'a test' };
-const RULES = { pollMs: 10_000, waitPollSeconds: 3600, backWithinMinutes: 10, allow: { stop: true }, owners: false };
+const RULES = {
+  pollMs: 10_000,
+  waitPollSeconds: 3600,
+  backWithinMinutes: 10,
+  allow: { stop: true },
+  owners: false,
+};
 
 type Scene = Awaited<ReturnType<typeof openScene>>;
 

@@ -13,7 +13,7 @@ export async function openOutageSite(more: Record<string, Json> = {}) {
     hosts: ['hv1'],
     install: 'needed',
     allow: { stop: true },
-owners: false,
+    owners: false,
     holdOff: [{ name: 'backups', on: 'hv2', before: ['true'], after: ['true'] }],
     pollMs: 30_000,
     ...more,

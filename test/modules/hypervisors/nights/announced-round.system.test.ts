@@ -12,7 +12,7 @@ async function open(options: Record<string, Json> = {}, patchWithin?: string) {
       limit: 2,
       customers: { to: [ADDRESS] },
       noticeHours: 24,
-...options,
+      ...options,
     },
     { clients: { patchWithin } },
   );

@@ -131,7 +131,10 @@ it('lists the server groups once an hour while it waits for an owner', async () 
 it('does not read the cloud to learn that the limits for zones hold the next drain back', async () => {
   const night = { hypervisors: 8, serversEach: 1, rowMs: 0 };
   const play = (hypervisors: number) =>
-    countLoad({ ...night, options: { limit: 4, rings: [], parallel: { ...PARALLEL, hypervisors, perZone: 1 } } });
+    countLoad({
+      ...night,
+      options: { limit: 4, rings: [], parallel: { ...PARALLEL, hypervisors, perZone: 1 } },
+    });
 
   const [atLimit, heldByZones] = [await play(2), await play(4)];
 

@@ -25,7 +25,8 @@ async function openAfterFirstNight(prepare: (site: Site) => void = () => {}) {
   const [hv1, hv2] = [site.world.named('hv1'), site.world.named('hv2')];
   expect([hv1.boots, hv2.boots, site.world.listedOn(hv2.host).length]).toEqual([1, 1, 0]);
   await site.pass(2 * HOUR_MS);
-  const alarms = async () => (await site.mailsToOperators()).filter(({ subject }) => !subject.includes('(night of'));
+  const alarms = async () =>
+    (await site.mailsToOperators()).filter(({ subject }) => !subject.includes('(night of'));
   const losses = async () =>
     [...(await site.control.rows(LOST_SERVERS)).values()].map(({ hypervisor, symptom, isBlamed }) => [
       hypervisor,

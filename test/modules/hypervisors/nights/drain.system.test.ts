@@ -62,7 +62,7 @@ beforeAll(async () => {
       backWithinMinutes: 0.5,
       stalledAfterSeconds: 5,
       allow: { cold: true, stop: true, forceComplete: true },
-owners: false,
+      owners: false,
     },
     trigger: { kind: 'cli', by: 'kim' },
     acting: true,

@@ -130,7 +130,7 @@ describe('a failed reboot outside a campaign', () => {
 
   it('that 0.7.0 has recorded stops its kernel before any run acts, until a person resets that', async () => {
     const site = await openDaemonSite({
-      jobs: {  rack: { armed: true, schedule: '30 22 * * *' } },
+      jobs: { rack: { armed: true, schedule: '30 22 * * *' } },
       ownJobs: { rack: rebootOf('hv2') },
     });
     const value = {

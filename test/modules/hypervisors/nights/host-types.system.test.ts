@@ -112,7 +112,7 @@ it('advises once on each pool, also if another one in its zone becomes short lat
   expect(pools).toEqual([expect.stringMatching(/=a$/), expect.stringMatching(/=b$/)]);
 });
 
-const RINGS = { rings: [{ hypervisors: 2 }, 'all'],  maxWaiting: 4 };
+const RINGS = { rings: [{ hypervisors: 2 }, 'all'], maxWaiting: 4 };
 const places = (...counts: number[]) => counts.map((count) => Array<number>(count).fill(32));
 
 /** The flavors name no type, and the first letter of a hypervisor is the project of its servers. */

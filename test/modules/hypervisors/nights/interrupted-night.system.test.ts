@@ -121,7 +121,7 @@ it('goes on after a failed reboot has recovered, with what is left of its limit'
 });
 
 it('reports its first part if the rest cannot be planned', async () => {
-  const site = await openSite();
+  const site = await openSite(undefined, { maxFailed: 0 });
   site.onEvent('went down', () => site.after(40 * MINUTE_MS, site.network.cutSsh()));
   site.beforeStep(/^start continued/, () =>
     site.world.state.faults.api.push({ service: 'compute', answer: 503 }),

@@ -16,7 +16,11 @@ const KIM = { by: 'kim', why: 'a test' };
 const SERVER = 'web-hv1-0';
 const JOBS = {
   'drain-hypervisor': { armed: true },
-  'reboot-hypervisors': { armed: true, schedule: '30 22 * * sun', options: { allow: { stop: true }, owners: false } },
+  'reboot-hypervisors': {
+    armed: true,
+    schedule: '30 22 * * sun',
+    options: { allow: { stop: true }, owners: false },
+  },
 };
 
 /** hv1 is in maintenance for an hour. Its server was migrated, or else stopped. */

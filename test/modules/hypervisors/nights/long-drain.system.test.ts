@@ -30,7 +30,12 @@ it.each<[string, Record<string, Json>]>([
   ['in parallel', { limit: 1000, parallel: { hypervisors: 2 } }],
   ['up to the limit', { limit: 11 }],
 ])('reboots the other 11 of 12 hypervisors %s, and the large one in the next night', async (_, options) => {
-  const site = await openPatchSite(FLEET, { migrateAtMostSeconds: 7200, pollMs: 20_000, rings: [], ...options });
+  const site = await openPatchSite(FLEET, {
+    migrateAtMostSeconds: 7200,
+    pollMs: 20_000,
+    rings: [],
+    ...options,
+  });
   onTestFinished(site.close);
   await site.dryRun('reboot-hypervisors');
   const { dates = {} } = (await site.forecast())!;

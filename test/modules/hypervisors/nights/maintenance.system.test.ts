@@ -378,7 +378,7 @@ describe('a campaign', () => {
       const run = await start('reboot-hypervisors', {
         ...QUICK,
         rings: [],
-approveEach: true,
+        approveEach: true,
         parallel: { hypervisors },
       });
       async function answer(answer: 'yes' | 'no') {

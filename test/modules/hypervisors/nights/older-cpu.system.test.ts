@@ -39,7 +39,7 @@ async function openSite(more: Record<string, Json> = {}) {
     by: '2027-01-25',
     owners: { ask: true, otherwise: 'restart' },
     allow: { olderCpu: true },
-...more,
+    ...more,
   };
   const site = await openPatchSite(mixedFleet(), options, { clients: { issueLinks } });
   onTestFinished(site.close);

@@ -21,7 +21,10 @@ it('the breaker closes once no more hosts are broken than maxFailed allows', asy
   const { world } = site;
   Object.assign(world.state.faults.reboots, { hv1: 'never back', hv2: 'never back' });
   await site.skip(12 * HOUR_MS);
-  expect([site.disabled(), await site.openBreakers()]).toEqual([['hv1', 'hv2'], [`kernel ${NEW_KERNEL}`, 'reboot-hypervisors']]);
+  expect([site.disabled(), await site.openBreakers()]).toEqual([
+    ['hv1', 'hv2'],
+    [`kernel ${NEW_KERNEL}`, 'reboot-hypervisors'],
+  ]);
 
   delete world.state.faults.reboots.hv1;
   powerOn(world, world.named('hv1'));

@@ -30,7 +30,7 @@ async function openMaintenance() {
     pollMs: 20_000,
     backWithinMinutes: 5,
     allow: { stop: true },
-owners: false,
+    owners: false,
     holdOff: [
       { name: 'noout', on: 'ceph', before: ['flag', 'set', 'noout'], after: ['flag', 'unset', 'noout'] },
     ],

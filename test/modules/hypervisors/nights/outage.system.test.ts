@@ -14,7 +14,13 @@ const NOVA_AWAY = { service: 'compute', answer: 503 } as const;
 /** Nova goes away at the first event of the kind `awayFrom`, and the run has failed when this returns. */
 async function openFailedSite(awayFrom: string, { servers = 1, path = '', armed = true, options = {} } = {}) {
   const fleet = smallFleet({ hypervisors: 2, each: servers });
-  const site = await openPatchSite(fleet, { pollMs: 60_000, allow: { stop: true }, owners: false, limit: 1, ...options });
+  const site = await openPatchSite(fleet, {
+    pollMs: 60_000,
+    allow: { stop: true },
+    owners: false,
+    limit: 1,
+    ...options,
+  });
   onTestFinished(site.close);
   const { world, engine, cloud } = site;
   const { api: faults } = world.state.faults;

@@ -311,7 +311,7 @@ describe('an owner whose servers keep two hypervisors waiting', () => {
   it("is asked in the mail about the next night's plan, if she has had one about tonight's", async () => {
     const site = await openWaits(smallFleet({ hypervisors: 2, each: 1, gpus: [1, 1] }), {
       rings: [],
-owners: { ask: true },
+      owners: { ask: true },
     });
     Object.assign(site.world.server('hv1-s1')!, { locked: true });
     await site.passDays(1);

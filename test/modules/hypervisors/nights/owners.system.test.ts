@@ -63,7 +63,7 @@ it('says in the report of the night that the owner has been asked, if its wait b
   try {
     const { report } = await rehearsal.play('reboot-hypervisors', {
       limit: 1,
-rings: [],
+      rings: [],
       owners: { ask: true, gatherMinutes: 0 },
     });
 
@@ -106,7 +106,7 @@ describe('a server with a device and the preference "cold"', () => {
         waitPollSeconds: 3600,
         waitDays: 1,
         allow: { cold: true },
-owners: false,
+        owners: false,
       };
       const { state, notes } = await rehearsal.play('reboot-hypervisor', options);
       const note = notes.find(({ subject }) => subject === `hypervisor ${HV}`);
@@ -170,8 +170,8 @@ it("sends an owner one request and one reminder, even if several hypervisors are
     await rehearsal.play('reboot-hypervisor', { hypervisor: OTHER });
 
     // The daemon sends what waits that end together have left to each other.
-await rehearsal.play('check-moved-servers', {});
-const days = (await rehearsal.mails()).filter(({ to }) => to[0] === 'bob@beta.example');
+    await rehearsal.play('check-moved-servers', {});
+    const days = (await rehearsal.mails()).filter(({ to }) => to[0] === 'bob@beta.example');
     expect(days.map(({ subject }) => subject)).toEqual([
       expect.stringMatching(/^May we restart 2 of your servers/),
       expect.stringMatching(/^Reminder: May we restart 2 of your servers/),

@@ -94,7 +94,12 @@ describe('a server whose live migration always fails', () => {
   });
 
   it('does not count a hypervisor as unpatched whose wait has ended during a later campaign', async () => {
-    const options = { limit: 6, rings: [], isolatedAggregates: ['gpu'], owners: { ask: true, noticeHours: 23 } };
+    const options = {
+      limit: 6,
+      rings: [],
+      isolatedAggregates: ['gpu'],
+      owners: { ask: true, noticeHours: 23 },
+    };
     const site = await open(smallFleet({ hypervisors: 12, gpus: [1] }), options);
     await site.passDays(1);
     await agreeAsOwners(site);
@@ -112,7 +117,12 @@ describe('a server whose live migration always fails', () => {
   });
 
   it('reports a hypervisor as in progress if its wait is rebooting it when a later campaign ends', async () => {
-    const options = { limit: 6, rings: [], isolatedAggregates: ['gpu'], owners: { ask: true, noticeHours: 23 } };
+    const options = {
+      limit: 6,
+      rings: [],
+      isolatedAggregates: ['gpu'],
+      owners: { ask: true, noticeHours: 23 },
+    };
     const site = await open(smallFleet({ hypervisors: 7, gpus: [1] }), options);
     await site.passDays(1);
     await agreeAsOwners(site);
@@ -320,7 +330,11 @@ it('renews the forecast for the whole cloud after a campaign that was started by
 
 it('learns during a campaign that drains are quicker than estimated', async () => {
   const times = { ...EVERY_NIGHT, startBy: '01:30', backBy: '02:00' };
-  const site = await open(smallFleet({ hypervisors: 12, each: 1 }), { limit: 12, rings: [], mbPerSecond: 2 }, { times });
+  const site = await open(
+    smallFleet({ hypervisors: 12, each: 1 }),
+    { limit: 12, rings: [], mbPerSecond: 2 },
+    { times },
+  );
 
   await site.passDays(1);
 

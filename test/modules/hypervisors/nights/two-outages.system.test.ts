@@ -15,7 +15,7 @@ async function openFailedSite(first: Outage, firstHosts?: string[], fault?: Rebo
   const options = {
     hosts: ['hv1'],
     allow: { stop: true },
-owners: false,
+    owners: false,
     pollMs: 60_000,
     backWithinMinutes: BACK_WITHIN_MINUTES,
   };

@@ -23,7 +23,7 @@ const OPTIONS = {
   backWithin: { 'PowerEdge*': 0.1 },
   kernels: ['6.1.0-28-*'],
   rings: [],
-maxFailed: 4,
+  maxFailed: 4,
   checks: { boots: 'cat /proc/sys/kernel/random/boot_id' },
   hosts: [WELL, SHORN, FAILING, STRANGE],
 };

@@ -1,11 +1,11 @@
 /** A repair ends a failure, and nothing else does. `way-back-crash.test.ts` plays the whole table of repairs. */
 
 import { describe, expect, it } from 'vitest';
-import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { ACCEPT_DIFFERENCES } from '../../../../src/modules/hypervisors/actions/reboot-requests.ts';
+import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { explain } from '../support/explain.ts';
 import {

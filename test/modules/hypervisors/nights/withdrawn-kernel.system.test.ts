@@ -12,7 +12,7 @@ const SUCCESSOR = '6.1.0-29-amd64';
 
 /** It is noon after the night of the first ring. */
 async function openSite() {
-  const options = { install: 'needed',  pollMs: 30_000 };
+  const options = { install: 'needed', pollMs: 30_000 };
   const site = await openDaemonSite({
     hosts: 5,
     jobs: { 'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options } },

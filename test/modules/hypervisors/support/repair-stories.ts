@@ -18,8 +18,8 @@ export async function openRepairSite(more: Record<string, Json> = {}, earlierRel
   const options = {
     install: 'needed',
     allow: { stop: true },
-maxFailed: 0,
-rings: [{ hypervisors: 2 }, 'all'],
+    maxFailed: 0,
+    rings: [{ hypervisors: 2 }, 'all'],
     pollMs: 60_000,
     ...more,
   };
@@ -27,8 +27,8 @@ rings: [{ hypervisors: 2 }, 'all'],
     'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options: { ...owners, ...options, hosts } },
   });
   // Earlier releases give no notice by default, and refuse `owners: false`.
-const jobs = jobsFor(['hv1'], earlierRelease && {});
-const site = await openDaemonSite({ hosts: 2, serversPerHost: 2, jobs, earlierRelease });
+  const jobs = jobsFor(['hv1'], earlierRelease && {});
+  const site = await openDaemonSite({ hosts: 2, serversPerHost: 2, jobs, earlierRelease });
   const { world } = site;
   const [hv1, hv2] = [world.named('hv1'), world.named('hv2')];
   const offer = (kernel: string) => {

@@ -360,7 +360,7 @@ describe('a campaign', () => {
     };
     await control.setRow({ table: REBOOT_REQUESTS, key: 'hv01', value }, LEE);
     const firmwareProbe = `[ "$(cat /proc/sys/kernel/random/boot_id)" != ${hv(world, 'hv03').boot.id} ]`;
-    const options = { ...QUICK, rings: [], maxUptimeDays: 180, firmwareProbe };
+    const options = { ...QUICK, maxUptimeDays: 180, firmwareProbe };
 
     await play('reboot-hypervisors', options);
     await play('reboot-hypervisors', options);
@@ -377,7 +377,6 @@ describe('a campaign', () => {
       });
       const run = await start('reboot-hypervisors', {
         ...QUICK,
-        rings: [],
         approveEach: true,
         parallel: { hypervisors },
       });

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import shadowReport from '../../../../jobs/shadow-report.ts';
 import type { Clients } from '../../../../src/context.ts';
+import type { Json } from '../../../../src/core/engine/job.ts';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import { machineOf } from '../../../../src/simulation/cloud/hosts/machine.ts';
 import { clientsOver } from '../../../support/clients.ts';
@@ -45,7 +46,8 @@ afterAll(async () => {
 
 async function run(job: string, id: string, kind: 'cron' | 'cli'): Promise<RunRecord> {
   const { engine } = process;
-  await engine.create({ job, id, options: {}, trigger: { kind }, acting: false });
+  const options: Json = job === 'reboot-hypervisors' ? { rings: [] } : {};
+  await engine.create({ job, id, options, trigger: { kind }, acting: false });
   await engine.workRunTree(id);
   const run = (await engine.runs.get(id)) as RunRecord;
   expect(run.state).toBe('succeeded');

@@ -35,6 +35,8 @@ const NIGHTLY: SiteWindow = {
   zone: 'UTC',
 };
 
+const WAITS = { owners: { otherwise: 'wait' } };
+
 let rehearsal: Rehearsal | undefined;
 afterEach(async () => {
   await rehearsal?.close();
@@ -219,7 +221,7 @@ it('a hypervisor is not rebooted a second time if it still reports that it needs
 it('a waiting hypervisor has not failed if an operator takes it over', async () => {
   rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
   const { play, pass, goOn, simulator } = rehearsal;
-  await play('reboot-hypervisors', {});
+  await play('reboot-hypervisors', WAITS);
   takeOut(simulator.world, 'hv07');
   await pass(3_600_000);
   const { state, report } = await goOn(`${RUN}~hv07`);
@@ -234,7 +236,7 @@ it('a waiting hypervisor is not drained after an operator enables it', async () 
   rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
   const { play, pass, goOn, simulator } = rehearsal;
   const { world } = simulator;
-  await play('reboot-hypervisors', {});
+  await play('reboot-hypervisors', WAITS);
   Object.assign(hv(world, 'hv07'), { disabled: false, disabledReason: null });
   for (const one of guestsOn(world, 'hv07').filter(({ flavor }) => flavor === 'g1.gpu'))
     world.run(Object.assign(one, { vmState: 'stopped' }), { host: 'hv07', running: false });
@@ -251,9 +253,9 @@ it('a waiting hypervisor is not drained after an operator enables it', async () 
 it('a hypervisor no longer counts as waiting once its run is killed', async () => {
   rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
   const { play, control } = rehearsal;
-  await play('reboot-hypervisors', {});
+  await play('reboot-hypervisors', WAITS);
   await control.kill(`${RUN}~hv07`, { by: 'kim', why: 'enough' });
-  const { report } = await play('reboot-hypervisors', {});
+  const { report } = await play('reboot-hypervisors', WAITS);
 
   expect(report?.headline).toBe('1 hypervisor needed a reboot. 1 needs attention.');
   expect(report?.sections?.[0]).toMatchObject({

@@ -40,7 +40,7 @@ beforeAll(async () => {
     timings: { leaseMs: 6000, renewMs: 1200, reconcileMs: 1000, graceMs: 30_000 },
   });
   const id = 'reboot-hypervisors~20261124T224100Z';
-  const options = { ...QUICK, limit: 8, rings: [] };
+  const options = { ...QUICK, limit: 8, rings: [], owners: { otherwise: 'wait' } };
   await engine.create({
     job: 'reboot-hypervisors',
     id,

@@ -48,7 +48,7 @@ it('restarts the servers of a GPU node in time for a selected snapshot', async (
 });
 
 it('gives a hypervisor that has waited for its servers the snapshot that is selected by then', async () => {
-  const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111 };
+  const options = { ...SNAPSHOTS, install: 'needed', snapshot: 20270111, owners: { otherwise: 'wait' } };
   await using site = await openConfiguredSite({ options }, smallFleet({ hypervisors: 0, gpus: [1] }));
   const host = site.hosts[0]!;
   host.packages = { snapshot: '20270101', snapshots: { 20270111: WITH_FIX, 20270112: WITH_FIX } };
@@ -64,7 +64,7 @@ it('gives a hypervisor that has waited for its servers the snapshot that is sele
 
 it('ends the wait for a hypervisor that an operator has retired', async () => {
   await using site = await openConfiguredSite(
-    { options: { install: 'needed' } },
+    { options: { install: 'needed', owners: { otherwise: 'wait' } } },
     smallFleet({ hypervisors: 1, gpus: [1] }),
   );
   const host = site.hosts.at(-1)!;

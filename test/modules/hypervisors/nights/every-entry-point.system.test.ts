@@ -24,14 +24,15 @@ function rebootOf(...name: string[]) {
 
 describe('a kernel that freezes its hosts after three hours', () => {
   it.for([
-    ['a campaign that was then disarmed', { 'reboot-hypervisors': CAMPAIGN }, { jobs: DISARMED }],
+    ['a campaign that was then disarmed', { 'reboot-hypervisors': CAMPAIGN }, { jobs: DISARMED }, 0],
     [
       'a campaign before the site went back to dry runs',
       { 'reboot-hypervisors': CAMPAIGN },
       { dryRun: true },
+      0,
     ],
-    ["the site's own job", { rack: TUESDAY }, {}],
-  ] as const)('is stopped and reported after %s', async ([, jobs, edit]) => {
+    ["the site's own job", { rack: TUESDAY }, {}, 1],
+  ] as const)('is stopped and reported after %s', async ([, jobs, edit, mailsToOwners]) => {
     const site = await openDaemonSite({ jobs, ownJobs: { rack: rebootOf('hv1', 'hv2') } });
     site.world.state.faults.kernels = FREEZES;
     await site.pass(2 * HOUR_MS);
@@ -42,7 +43,7 @@ describe('a kernel that freezes its hosts after three hours', () => {
 
     expect(await site.openBreakers()).toContain(`kernel ${NEW_KERNEL}`);
     expect(site.mailsToOperators()[mailsBefore]?.text).toContain(NEW_KERNEL);
-    expect(site.mailsToOwners()).toEqual([]);
+    expect(site.mailsToOwners()).toHaveLength(mailsToOwners);
   });
 
   it.for([
@@ -130,7 +131,10 @@ describe('a failed reboot outside a campaign', () => {
 
   it('that 0.7.0 has recorded stops its kernel before any run acts, until a person resets that', async () => {
     const site = await openDaemonSite({
-      jobs: { rack: { armed: true, schedule: '30 22 * * *' } },
+      jobs: {
+        ...rules({ rings: [{ hypervisors: 2 }, 'all'], maxFailed: 2 }),
+        rack: { armed: true, schedule: '30 22 * * *' },
+      },
       ownJobs: { rack: rebootOf('hv2') },
     });
     const value = {

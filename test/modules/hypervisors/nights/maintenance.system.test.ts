@@ -412,15 +412,18 @@ describe('a campaign', () => {
   });
 
   it('a parallel campaign does not choose migration targets in advance while a maintenance drain is waiting to start', async () => {
+    const gate = { commands: [{ name: 'ceph', on: 'hv05', run: ['false'] }], patienceMinutes: 600 };
     const { drain, start, show, engine } = await open({
       hypervisors: 5,
       needs: ['hv02', 'hv03'],
-      rules: { gate: { commands: [{ name: 'ceph', on: 'hv05', run: ['false'] }], patienceMinutes: 600 } },
+      rules: { gate },
     });
     await drain();
     expect(await listMaintenances(engine)).toMatchObject([{ state: 'draining' }]);
 
-    const run = await start('reboot-hypervisors', { ...QUICK, gate: {}, parallel: { hypervisors: 2 } });
+    // The drain keeps the rules with which it began.
+    gate.commands = [];
+    const run = await start('reboot-hypervisors', { ...QUICK, parallel: { hypervisors: 2 } });
 
     const children = await Promise.all((await show(run)).children.map(({ id }) => show(id)));
     expect(children.map(({ options }) => 'assigned' in (options as object))).toEqual([false, false]);

@@ -29,7 +29,7 @@ async function readStory({ engine: { runs } }: Awaited<ReturnType<typeof openFix
 
 describe('a driver that is built apart from the kernel', () => {
   /** The first two of three empty hypervisors use it. */
-  async function openGpuSite(isPackaged: boolean, options: Record<string, string> = INSTALL) {
+  async function openGpuSite(isPackaged: boolean, options: Record<string, unknown> = INSTALL) {
     const site = await openFixSite({ servers: 0 }, options);
     const buildFor = (kernels: readonly string[], hosts = site.hosts.slice(0, 2)) => {
       for (const host of hosts) host.setup = { vendorDriver: { name: 'nvidia', kernels, isPackaged } };

@@ -38,7 +38,7 @@ export async function whyPortForbidsMove(
   server: Server,
   policy: DrainPolicy,
 ): Promise<string | undefined> {
-  const noticeHours = policy.owners?.noticeHours;
+  const noticeHours = ownerRulesOf(policy)?.noticeHours;
   const withPort: Server = { ...server, hasDirectPort: true };
   if (!noticeHours || !losesNetworkWhileMoving(withPort, policy)) return undefined;
   if (!(await cloud.hasDirectPort(server.id))) return undefined;

@@ -1,4 +1,7 @@
-/** Suggests a known word for a misspelt one. */
+/**
+ * Suggests a known word for a misspelt one. leven counts two swapped letters as two mistakes, so it would miss that
+ * common typo in short words such as `limti`.
+ */
 
 /** The nearest of `known`, if it is close enough to be a typo; the first of equals. */
 export function didYouMean(word: string, known: Iterable<string>): string | undefined {

@@ -1,4 +1,7 @@
-/** Puts the usual schedules into words. Any other is clearer as its cron expression. */
+/**
+ * Puts the usual schedules into words that fit a column. Any other is clearer as its cron expression. cronstrue writes
+ * long phrases, and has the same words for a date and a weekday that must both match as for those of which one is enough.
+ */
 
 import { formatList } from '../format.ts';
 import { capitalised } from '../text/sentence.ts';

@@ -1,7 +1,8 @@
 /**
  * Converts between instants and the local time of a time zone, including clock changes.
  *
- * Built on Intl's offsets because Temporal is behind a flag in Node 24.
+ * Built on Intl's offsets, because Temporal is behind a flag in Node 24. Luxon puts a skipped 02:30 after 03:00, and
+ * its choice between the two occurrences of a repeated time depends on the season in which it is asked.
  */
 
 import { formatPerZone } from './date-formats.ts';

@@ -1,4 +1,7 @@
-/** Parses the spellings of ISO 8601. `Date.parse` knows only some, takes others for local time, and accepts 31 November. */
+/**
+ * Parses the spellings of ISO 8601. `Date.parse` knows only some, takes others for local time, and accepts 31 November.
+ * Luxon refuses a space before the time and fractions of an hour, but takes `2026-11` and `03:30` for instants.
+ */
 import { DAY_MS, HOUR_MS, MINUTE_MS } from './duration.ts';
 import { type EpochMs, toIso } from './instant.ts';
 

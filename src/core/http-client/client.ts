@@ -2,7 +2,8 @@
  * The HTTP client behind all outgoing requests. It verifies certificates, uses the proxy of the environment, and never
  * follows a redirect or repeats a request.
  *
- * Built on node:http because fetch takes no CA per server, and does not say whether a failed request was sent.
+ * Built on node:http. fetch takes no CA per server, and does not say whether a failed request was sent. undici takes
+ * about 120 ms of CPU time to load, against 8 ms for node:https, and every command that asks a server would pay that.
  */
 
 import { once } from 'node:events';

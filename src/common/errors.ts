@@ -1,4 +1,5 @@
 /** Classifies errors as retryable or permanent. The engine considers nothing else about an error. */
+import { NOT_UTF8, NOT_UTF8_CODE } from './text/decode-text.ts';
 
 /** Retrying cannot help: the step fails. */
 export class PermanentError extends Error {
@@ -143,5 +144,6 @@ export function readingFault(error: unknown): string {
   if (code === 'ENOENT' || code === 'ENOTDIR') return 'does not exist';
   if (code === 'EACCES' || code === 'EPERM') return 'is not readable by this user';
   if (code === 'EISDIR') return 'is a directory';
+  if (code === NOT_UTF8_CODE) return NOT_UTF8;
   return `cannot be read (${code})`;
 }

@@ -1,39 +1,36 @@
-/** Decoder for text files as people save them: UTF-8, UTF-16 or Windows-1252, with or without a byte order mark. */
+/** Text files are UTF-8, with or without a byte order mark. Other encodings are never guessed, because a wrong guess changes names. */
 
-const STRICT_UTF8 = new TextDecoder('utf-8', { fatal: true });
-const NEWLINE = 0x0a;
+/** To be put behind the name of the file. */
+export const NOT_UTF8 = 'is not UTF-8; save it as UTF-8';
+/** The code of `TextDecoder`'s error. */
+export const NOT_UTF8_CODE = 'ERR_ENCODING_INVALID_ENCODED_DATA';
 
-/** The text without its byte order mark. Lines that are not valid UTF-8 are read as Windows-1252. */
+const STRICT = new TextDecoder('utf-8', { fatal: true });
+
+/** The text without its byte order mark. Throws an error with `NOT_UTF8_CODE` if any byte is not UTF-8. */
 export function decodeText(bytes: Uint8Array): string {
-  const utf16 = utf16EncodingOf(bytes);
-  return utf16 === undefined ? decodeLines(bytes) : new TextDecoder(utf16).decode(bytes);
+  refuseUtf16(bytes);
+  return STRICT.decode(bytes);
 }
 
-/** By the byte order mark, else by the zero byte of a first ASCII character. Undefined if it is not UTF-16. */
-export function utf16EncodingOf([first, second]: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  return (first === 0xfe && second === 0xff) || (first === 0 && second !== 0) ? 'utf-16be' : undefined;
+/** For files in which an odd byte must not stop the rest: it becomes U+FFFD. Throws like `decodeText` for UTF-16. */
+export function decodeDespiteDamage(bytes: Uint8Array): string {
+  refuseUtf16(bytes);
+  return new TextDecoder().decode(bytes);
 }
 
-/** UTF-8 or Windows-1252, decided for each line: files that were joined or appended to can have both. */
-export function decodeLines(bytes: Uint8Array): string {
-  const whole = asUtf8(bytes);
-  if (whole !== undefined) return whole;
-  const windows = new TextDecoder('windows-1252');
-  let text = '';
-  for (let start = 0; start < bytes.length; ) {
-    const line = bytes.subarray(start, bytes.indexOf(NEWLINE, start) + 1 || bytes.length);
-    // Without `stream`, some releases of Node 24 decode it as Latin-1, which lacks € and typographic quotes.
-    text += asUtf8(line) ?? windows.decode(line, { stream: true });
-    start += line.length;
-  }
-  return text;
+/** Whether `decodeDespiteDamage` has replaced a byte in this text. */
+export function isDamaged(text: string): boolean {
+  return text.includes('\uFFFD');
 }
 
-function asUtf8(bytes: Uint8Array): string | undefined {
-  try {
-    return STRICT_UTF8.decode(bytes);
-  } catch {
-    return undefined;
-  }
+/** UTF-16 has a zero byte beside each ASCII character, and `TextDecoder` takes zero bytes for valid UTF-8. */
+export function looksLikeUtf16(bytes: Uint8Array): boolean {
+  const start = bytes.subarray(0, 4);
+  return start.includes(0) && start.some((byte) => byte !== 0);
+}
+
+function refuseUtf16(bytes: Uint8Array): void {
+  if (looksLikeUtf16(bytes))
+    throw Object.assign(new TypeError(`the file ${NOT_UTF8}`), { code: NOT_UTF8_CODE });
 }

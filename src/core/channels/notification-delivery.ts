@@ -1,11 +1,11 @@
 /** Delivers outbox entries to mail addresses and channels. Messages to operators get a link to the console. */
 
-import { readFile } from 'node:fs/promises';
 import { PermanentError } from '../../common/errors.ts';
 import { rootJobOf } from '../../common/run-names.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import { chosenType } from '../config/one-of-types.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
+import { readKeyFile } from '../config/read-key-file.ts';
 import type { MailCause } from '../engine/job.ts';
 import type { Deliver, OutgoingMail } from '../engine/outbox.ts';
 import type { ChannelType } from './channel-type.ts';
@@ -54,7 +54,7 @@ export function deliveryOf(config: Config, sendMail: Deliver, signal: AbortSigna
     await callWebhook({
       ...request,
       id: message.id,
-      ca: entry.ca && (await readFile(entry.ca, 'utf8')),
+      ca: entry.ca && (await readKeyFile(entry.ca)),
       caKey,
       signal,
     });

@@ -5,11 +5,12 @@
 
 import type { z } from 'zod';
 import { asMeant } from '../../common/as-meant.ts';
+import { isDamaged } from '../../common/text/decode-text.ts';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { type Fault, formatPath, issuesOf, zodMessage } from '../../common/validation-messages.ts';
 import type { Json } from '../engine/job.ts';
-import { basesOf } from './places.ts';
-import { ConfigError, formatState, readFirst, stateDirIn, valueIn } from './read-config.ts';
+import { baseFolderOf } from './places.ts';
+import { ConfigError, readFirst, stateDirIn, valueIn } from './read-config.ts';
 import { configSchema, connectionSchema, TimezoneSchema } from './schema.ts';
 import type { SchemaContext } from './schema-context.ts';
 import { configuredOptionsSchema } from './schemas/jobs.ts';
@@ -31,7 +32,7 @@ export interface ControlSettings {
   readonly publicUrl: string | undefined;
   /** The raw configuration. Undefined if the file has a syntax error. */
   readonly data: unknown;
-  /** Notes for the operator about the location of the state directory. */
+  /** Notes for the operator about variables that were ignored. */
   readonly notes: readonly string[];
 }
 
@@ -46,22 +47,21 @@ export async function readControlSettings(options: {
   readonly env: ResolveContext['env'];
   readonly cwd: string;
 }): Promise<ControlSettings> {
-  const { file, place, text } = await readFirst(options);
+  const { file, place, text, damage } = await readFirst(options);
   const yaml = parseConfiguration(text);
-  const hasValidSyntax = yaml.faults.length === 0;
+  const hasValidSyntax = yaml.faults.length === 0 && damage.length === 0;
   const data = hasValidSyntax ? (yaml.data ?? {}) : readPartially(text);
   const cannotLocateRedis = (faults: readonly Fault[]) => new ConfigError(place, faults, WHAT_TO_DO);
-  if (data === undefined) throw cannotLocateRedis(yaml.faults);
+  if (data === undefined) throw cannotLocateRedis([...damage, ...yaml.faults]);
 
-  const bases = basesOf(file, options.cwd);
-  const site = { env: options.env, cwd: bases.own, earlier: bases.earlier, jobs: {}, windows: [] };
+  const site = { env: options.env, cwd: baseFolderOf(file, options.cwd), jobs: {}, windows: [] };
   const typos = await typosIn(data, site);
-  const state = findState(stateDirIn(data), bases, file);
+  const state = findState(stateDirIn(data), file, options.cwd);
   // A daemon records its Redis in the state directory.
   const { connection: daemonConnection } = state;
   const env = withDaemonRedis(options.env, valueIn(valueIn(data, 'redis'), 'url'), daemonConnection);
   const configured = await parse(connectionSchema({ ...site, env, stateDir: state.path }), data);
-  const faults = [...typos, ...configured.faults].map((fault) => ({
+  const faults = [...typos, ...state.faults, ...configured.faults].map((fault) => ({
     ...fault,
     line: yaml.lineOf(fault.path) ?? 1,
   }));
@@ -83,14 +83,15 @@ export async function readControlSettings(options: {
     timezone: (await parse(TimezoneSchema, data)).value?.timezone ?? 'UTC',
     jobsDir: typeof jobsDir === 'string' ? locate(jobsDir, site) : undefined,
     publicUrl: typeof publicUrl === 'string' ? publicUrl.replace(/\/$/, '') : undefined,
-    notes: [...formatState(state, bases), ...formatIgnoredVariables(options.env, env, state)],
+    notes: formatIgnoredVariables(options.env, env, state),
   };
 }
 
-/** What is certain in a file with a syntax error: the location of Redis, and the time zone if possible. */
+/** What is certain in a file with a syntax error or damaged text: the location of Redis, and the time zone if possible. */
 function readPartially(text: string): Record<string, unknown> | undefined {
   const needed = readSections(text, REDIS_LOCATION_KEYS);
-  return needed && { ...needed, timezone: readSections(text, ['timezone'])?.timezone };
+  if (needed === undefined || isDamaged(JSON.stringify(needed))) return undefined;
+  return { ...needed, timezone: readSections(text, ['timezone'])?.timezone };
 }
 
 /** The options that the configuration sets for a job; undefined if they cannot be read. */

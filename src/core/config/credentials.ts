@@ -1,5 +1,5 @@
 /** Turns the credentials of a configured API into the form that its client takes. */
-import { readFile } from 'node:fs/promises';
+import { readKeyFile } from './read-key-file.ts';
 import type { Secret } from './secret.ts';
 
 interface Credentials {
@@ -14,6 +14,6 @@ export async function revealCredentials({ token, login, ca }: Credentials) {
   return {
     ...(token && { token: token.reveal() }),
     ...(login && { login: { user: login.user, password: login.password.reveal() } }),
-    ...(ca !== undefined && { ca: await readFile(ca, 'utf8') }),
+    ...(ca !== undefined && { ca: await readKeyFile(ca) }),
   };
 }

@@ -1,44 +1,15 @@
 /**
- * Resolves relative paths of the configuration, starting from the folder of the configuration file.
- *
- * Earlier versions started from the working directory. Files that exist only there are still used, so an
- * installation has a single state directory, regardless of where a command is run.
+ * Relative paths of the configuration start at the folder of its file. This also finds data that a relative `stateDir`
+ * would leave behind, so that a site never starts with an empty history by mistake.
  */
-import { basename, dirname, isAbsolute, resolve } from 'node:path';
-
-/** Base directories of relative paths. */
-export interface Bases {
-  /** The folder of the configuration file, or the working directory if there is none. */
-  readonly own: string;
-  /** Working directories in which earlier versions may have been started with this file, the likeliest first. */
-  readonly earlier: readonly string[];
-}
+import { basename, dirname, resolve } from 'node:path';
 
 /** Directories of the systemd unit in config/deploy. */
 const SERVICE = { config: '/etc/nightshift', works: '/var/lib/nightshift' };
 
-export function basesOf(file: string | undefined, cwd: string): Bases {
-  if (file === undefined) return { own: cwd, earlier: [] };
-  const own = dirname(file);
-  const usual = [
-    ...(basename(own) === 'config' ? [dirname(own)] : []),
-    ...(own === SERVICE.config ? [SERVICE.works] : []),
-  ];
-  return { own, earlier: [...new Set([...usual, cwd])].filter((base) => base !== own) };
-}
-
-export interface ChosenPath {
-  readonly path: string;
-  /** Whether the path was found where an earlier version looked, instead of its regular location. */
-  readonly isEarlier: boolean;
-}
-
-/** Resolves any path except the state directory. If nothing exists, returns the regular location. */
-export function choosePath(given: string, bases: Bases, exists: (path: string) => boolean): ChosenPath {
-  const path = resolve(bases.own, given);
-  if (isAbsolute(given) || exists(path)) return { path, isEarlier: false };
-  const earlier = bases.earlier.map((base) => resolve(base, given)).find(exists);
-  return earlier === undefined ? { path, isEarlier: false } : { path: earlier, isEarlier: true };
+/** The folder at which relative paths start: that of the configuration file, or the working directory without a file. */
+export function baseFolderOf(file: string | undefined, cwd: string): string {
+  return file === undefined ? cwd : dirname(file);
 }
 
 /**
@@ -47,26 +18,23 @@ export function choosePath(given: string, bases: Bases, exists: (path: string) =
  */
 export type StateFound = 'nothing' | 'state' | 'ours' | 'foreign';
 
-export interface ChosenState extends ChosenPath {
-  /**
-   * Another folder that also contains a state, if it is not clear which of the two belongs to this
-   * installation.
-   */
-  readonly conflicting?: string;
-}
-
-/** Resolves the state directory. `look` receives absolute paths. */
-export function chooseState(given: string, bases: Bases, look: (path: string) => StateFound): ChosenState {
-  const path = resolve(bases.own, given);
-  if (isAbsolute(given)) return { path, isEarlier: false };
-  const own = look(path);
-  if (own === 'ours') return { path, isEarlier: false };
-  const earlier = bases.earlier.map((base) => resolve(base, given));
-  const ours = earlier.find((place) => look(place) === 'ours');
-  if (ours !== undefined) return { path: ours, isEarlier: true };
-  const other = earlier.find((place) => look(place) === 'state');
-  if (other === undefined) return { path, isEarlier: false };
-  return own === 'nothing'
-    ? { path: other, isEarlier: true }
-    : { path, isEarlier: false, conflicting: other };
+/**
+ * The folder with the site's data, if that lies under a likely working directory of its daemon instead of where
+ * `stateDir` points. `look` receives absolute paths.
+ */
+export function findStrandedState(
+  stateDir: string,
+  { base, cwd }: { readonly base: string; readonly cwd: string },
+  look: (path: string) => StateFound,
+): string | undefined {
+  const configured = resolve(base, stateDir);
+  if (look(configured) === 'ours') return undefined;
+  const others = [
+    ...(basename(base) === 'config' ? [dirname(base)] : []),
+    ...(base === SERVICE.config ? [SERVICE.works] : []),
+    cwd,
+  ]
+    .map((folder) => resolve(folder, stateDir))
+    .filter((path) => path !== configured);
+  return others.find((path) => look(path) === 'ours') ?? others.find((path) => look(path) === 'state');
 }

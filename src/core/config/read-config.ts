@@ -1,39 +1,33 @@
 /** Finds, reads and validates the configuration file, and reports all errors with their lines. */
 
+import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
-import { join, relative, resolve } from 'node:path';
+import { join, relative } from 'node:path';
 import type { z } from 'zod';
 import { asMeant } from '../../common/as-meant.ts';
 import { messageOf, readingFault } from '../../common/errors.ts';
 import { compareText } from '../../common/text/compare-text.ts';
-import { decodeText } from '../../common/text/decode-text.ts';
+import { decodeDespiteDamage, NOT_UTF8 } from '../../common/text/decode-text.ts';
 import { type Fault, issuesOf, zodMessage } from '../../common/validation-messages.ts';
 import { findConfigFile, missingConfig } from './config-file.ts';
+import { environmentFileFaults } from './environment-file.ts';
 import { formatFileFaults, JobFilesError } from './job-files.ts';
 import { listNamedJobs } from './named-jobs.ts';
-import { type Bases, basesOf } from './places.ts';
+import { baseFolderOf } from './places.ts';
 import { type CoreConfig, configSchema, jobSettingsSchema, type ModuleConfig, STATE_DIR } from './schema.ts';
 import type { SchemaContext } from './schema-context.ts';
 import { locate, type ResolveContext, Secret } from './secret.ts';
-import {
-  findState,
-  formatIgnoredVariables,
-  type StateDirectory,
-  WrongUser,
-  withDaemonRedis,
-} from './state.ts';
+import { findState, formatIgnoredVariables, WrongUser, withDaemonRedis } from './state.ts';
 import { parseConfiguration, type YamlFile } from './yaml.ts';
 
 export type Config = CoreConfig &
   ModuleConfig & {
     /** Absolute path of the file; undefined without a file, in which case defaults apply. */
     readonly file: string | undefined;
-    /** Sentences for operators about files in unexpected places, if any. */
+    /** Sentences for operators about variables that were ignored, if any. */
     readonly notes?: readonly string[];
     /** Jobs of the site that are disabled, because their files have faults. */
     readonly brokenJobs?: readonly { readonly name: string; readonly faults: readonly Fault[] }[];
-    /** The expected state directory, if it is still where an earlier version put it. */
-    readonly stateBelongs?: string;
     /** How commands in mails and on pages begin, if `nightshift` alone would not find this file. */
     readonly program?: string;
     /** Set if the file has these faults, and other settings were read in its place. Only `status` does that. */
@@ -95,22 +89,20 @@ async function readWith<Settings extends { readonly mailTemplates?: string | und
   schemaOf: (site: SchemaContext) => z.ZodType<Settings> | Promise<z.ZodType<Settings>>,
   options: ConfigOptions,
   { withState }: { readonly withState: boolean },
-): Promise<Settings & Pick<Config, 'file' | 'notes' | 'stateBelongs'>> {
+): Promise<Settings & Pick<Config, 'file' | 'notes'>> {
   const { cwd, env, jobs, forDaemon = false } = options;
-  const { file, place, text } = await readFirst(options);
+  const { file, place, text, damage } = await readFirst(options);
+  const notUtf8 = [...damage, ...(file === undefined ? [] : environmentFileFaults(file))];
+  if (options.text === undefined && notUtf8.length > 0) throw new ConfigError(place, notUtf8);
   const yaml = parseConfiguration(options.text ?? text);
   const data = yaml.data ?? {};
   const broken = yaml.data === undefined && yaml.faults.length > 0;
 
-  const bases = basesOf(file, cwd);
-  const state = withState ? findState(stateDirIn(data), bases, file) : undefined;
-  const earlier = new Set<string>();
+  const state = withState ? findState(stateDirIn(data), file, cwd) : undefined;
   const unavailable = new Set<string>();
   const context: ResolveContext = {
     env: forDaemon ? env : withDaemonRedis(env, valueIn(valueIn(data, 'redis'), 'url'), state?.connection),
-    cwd: bases.own,
-    earlier: bases.earlier,
-    onEarlier: (path) => earlier.add(path),
+    cwd: baseFolderOf(file, cwd),
     onUnavailable: (message) => unavailable.add(message),
   };
   const ownJobs = await loadSiteJobs(data, context, options.siteJobs);
@@ -124,9 +116,7 @@ async function readWith<Settings extends { readonly mailTemplates?: string | und
   const parsed = broken
     ? undefined
     : await schema.safeParseAsync(asMeant(schema, data), { error: zodMessage });
-  const found = [...ownJobs.faults, ...issuesOf(parsed?.error)];
-  if (forDaemon && state?.conflicting !== undefined)
-    found.push({ path: ['stateDir'], message: formatConflict(state.path, state.conflicting) });
+  const found = [...(state?.faults ?? []), ...ownJobs.faults, ...issuesOf(parsed?.error)];
   const faults = [...yaml.faults, ...found.map((fault) => withLine(fault, yaml))];
   if (parsed?.data?.mailTemplates !== undefined)
     for (const fault of await faultsOfTemplates(parsed.data.mailTemplates))
@@ -135,16 +125,8 @@ async function readWith<Settings extends { readonly mailTemplates?: string | und
     throw new SecretsUnavailable(formatFaults(place, faults, 'This may pass, so try again later.'));
   if (faults.length > 0 || !parsed?.success) throw new ConfigError(place, faults);
 
-  const notes = [
-    ...(state ? [...formatState(state, bases), ...formatIgnoredVariables(env, context.env, state)] : []),
-    ...formatEarlier([...earlier], bases),
-  ];
-  return {
-    ...parsed.data,
-    file,
-    ...(notes.length > 0 && { notes }),
-    ...(state?.isEarlier && { stateBelongs: resolve(bases.own, stateDirIn(data)) }),
-  };
+  const notes = state ? formatIgnoredVariables(env, context.env, state) : [];
+  return { ...parsed.data, file, ...(notes.length > 0 && { notes }) };
 }
 
 /** The text of the configuration file, empty without a file. Throws `ConfigError` if it cannot be read. */
@@ -153,15 +135,19 @@ export async function readFirst({ path, env, cwd }: Pick<ConfigOptions, 'path' |
   /** Name of the file in messages. */
   readonly place: string;
   readonly text: string;
+  /** A fault if some bytes are not UTF-8. The rest of the text still serves commands such as `freeze`. */
+  readonly damage: readonly Fault[];
 }> {
   const file = findConfigFile(path, { env, cwd });
   if (file === undefined) {
     missingConfig.publish(undefined);
-    return { file, place: 'configuration', text: '' };
+    return { file, place: 'configuration', text: '', damage: [] };
   }
   const place = placeOf(file, cwd);
   try {
-    return { file, place, text: decodeText(await readFile(file)) };
+    const bytes = await readFile(file);
+    const damage = isUtf8(bytes) ? [] : [{ path: [], message: `the file ${NOT_UTF8}` }];
+    return { file, place, text: decodeDespiteDamage(bytes), damage };
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'EACCES') throw new WrongUser(file);
     throw new ConfigError(place, [{ path: [], message: `the file ${readingFault(error)}` }]);
@@ -172,27 +158,6 @@ export async function readFirst({ path, env, cwd }: Pick<ConfigOptions, 'path' |
 export function stateDirIn(data: unknown): string {
   const given = valueIn(data, 'stateDir');
   return typeof given === 'string' && given !== '' ? given : STATE_DIR;
-}
-
-/** Notes that the state is where an earlier version put it, or that there are two state directories. */
-export function formatState({ path, isEarlier, conflicting }: StateDirectory, { own }: Bases): string[] {
-  if (conflicting !== undefined) return [formatConflict(path, conflicting)];
-  return isEarlier
-    ? [
-        `The state directory is ${path}, where an earlier version created it, instead of under ${own}. To keep it there, set \`stateDir: ${path}\`.`,
-      ]
-    : [];
-}
-
-function formatConflict(path: string, conflicting: string): string {
-  return `both ${path} and ${conflicting} contain Nightshift data; set the full path of the directory that belongs to this installation`;
-}
-
-function formatEarlier(paths: readonly string[], { own }: Bases): string[] {
-  if (paths.length === 0) return [];
-  return [
-    `Relative paths are resolved from ${own}. The following files were found elsewhere, so configure their full paths: ${paths.join(', ')}`,
-  ];
 }
 
 /** All secrets in the configuration, which logs must not show. */

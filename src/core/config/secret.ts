@@ -3,12 +3,11 @@
  * output.
  */
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { inspect, promisify } from 'node:util';
 import { readingFault } from '../../common/errors.ts';
-import { choosePath } from './places.ts';
+import { decodeText } from '../../common/text/decode-text.ts';
 
 const MASK = '[secret]';
 
@@ -82,19 +81,13 @@ export interface ResolveContext {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Base directory of relative paths. */
   readonly cwd: string;
-  /** Base directories of earlier versions, used for files that exist only there. */
-  readonly earlier?: readonly string[];
-  /** Called with each path that was found only in a base directory of an earlier version. */
-  readonly onEarlier?: (path: string) => void;
   /** Called with the message about each secret whose file or command has failed, and may work later. */
   readonly onUnavailable?: (message: string) => void;
 }
 
 /** Makes a path of the configuration absolute. */
-export function locate(given: string, { cwd, earlier = [], onEarlier }: ResolveContext): string {
-  const { path, isEarlier } = choosePath(given, { own: cwd, earlier }, existsSync);
-  if (isEarlier) onEarlier?.(path);
-  return path;
+export function locate(given: string, { cwd }: ResolveContext): string {
+  return resolve(cwd, given);
 }
 
 export const NO_LITERAL = 'a secret must not be written here; use env:NAME, file:/path or cmd:command';
@@ -147,7 +140,7 @@ function fromEnv(name: string, env: ResolveContext['env']): string {
 
 async function fromFile(path: string): Promise<string> {
   try {
-    return withoutNewline(await readFile(path, 'utf8'));
+    return withoutNewline(decodeText(await readFile(path)));
   } catch (error) {
     throw new SecretError(`${path} ${readingFault(error)}`);
   }
@@ -157,7 +150,7 @@ async function fromCommand(command: string, context: ResolveContext): Promise<st
   const [file = '', ...args] = command.split(/\s+/);
   const options = {
     env: context.env,
-    cwd: startOf([file, ...args], context),
+    cwd: context.cwd,
     timeout: COMMAND_TIMEOUT_MS,
     killSignal: 'SIGKILL',
   } as const;
@@ -170,16 +163,6 @@ async function fromCommand(command: string, context: ResolveContext): Promise<st
     if (typeof code === 'number') throw new SecretError(`\`${command}\` failed with exit code ${code}`);
     throw new SecretError(`\`${command}\` cannot be run: ${file} ${readingFault(error)}`);
   }
-}
-
-/**
- * The working directory of a command: the base directory that contains the first file given by a relative
- * path.
- */
-function startOf(words: readonly string[], context: ResolveContext): string {
-  const { cwd, earlier = [] } = context;
-  const named = words.find((word) => locate(word, context) !== resolve(cwd, word));
-  return earlier.find((base) => named !== undefined && existsSync(resolve(base, named))) ?? cwd;
 }
 
 function withoutNewline(text: string): string {

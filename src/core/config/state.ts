@@ -4,20 +4,12 @@
  */
 
 import { execFileSync } from 'node:child_process';
-import {
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, readFileSync, realpathSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { codeOf, PermanentError } from '../../common/errors.ts';
-import { type Bases, type ChosenState, chooseState, type StateFound } from './places.ts';
+import type { Fault } from '../../common/validation-messages.ts';
+import { baseFolderOf, findStrandedState, type StateFound } from './places.ts';
 import type { ResolveContext } from './secret.ts';
 
 /** How the last daemon was started. */
@@ -28,7 +20,10 @@ export interface ConnectionRecord {
   readonly redis: string | null;
 }
 
-export interface StateDirectory extends ChosenState {
+export interface StateDirectory {
+  readonly path: string;
+  /** Why it must not be used: the site's data is in another folder. */
+  readonly faults: readonly Fault[];
   readonly connection?: ConnectionRecord;
 }
 
@@ -58,12 +53,25 @@ const MARKS = ['redis-mark.json', 'redis'];
  * Finds the state directory that `stateDir: given` refers to. Throws `WrongUser` if this user may not read
  * it.
  */
-export function findState(given: string, bases: Bases, file: string | undefined): StateDirectory {
-  const chosen = chooseState(given, bases, (path) => look(path, file));
+export function findState(given: string, file: string | undefined, cwd: string): StateDirectory {
+  const base = baseFolderOf(file, cwd);
   // The real path, because the name of a private Redis's socket may be derived from it.
-  const path = existsSync(chosen.path) ? realpathSync(chosen.path) : chosen.path;
+  const path = realPath(resolve(base, given));
+  const stranded = findStrandedState(given, { base, cwd }, (folder) => look(folder, file));
+  const faults =
+    stranded === undefined || realPath(stranded) === path
+      ? []
+      : [{ path: ['stateDir'], message: formatStranded(path, stranded) }];
   const connection = readConnection(path);
-  return { ...chosen, path, ...(connection !== undefined && { connection }) };
+  return { path, faults, ...(connection !== undefined && { connection }) };
+}
+
+function formatStranded(path: string, stranded: string): string {
+  return `points to ${path}, but there is Nightshift data in ${stranded}. To go on with that data, set \`stateDir: ${stranded}\`. If it belongs to another site, set \`stateDir: ${path}\``;
+}
+
+function realPath(path: string): string {
+  return existsSync(path) ? realpathSync(path) : path;
 }
 
 function look(path: string, file: string | undefined): StateFound {
@@ -94,20 +102,6 @@ export function writeConnection(
   const next = join(stateDir, `${CONNECTION}.${process.pid}`);
   writeFileSync(next, `${JSON.stringify(connection)}\n`, { mode: 0o600 });
   renameSync(next, join(stateDir, CONNECTION));
-}
-
-/**
- * Creates a symbolic link from the expected location of the state directory to the actual one, so that
- * commands find it from any directory. False if the link cannot be created.
- */
-export function linkState(stateDir: string, belongs: string): boolean {
-  try {
-    mkdirSync(dirname(belongs), { recursive: true });
-    symlinkSync(stateDir, belongs);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /**

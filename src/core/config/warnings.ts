@@ -18,7 +18,11 @@ type Timetable = Pick<Config, 'jobs' | 'windows' | 'timezone'>;
 const TRIED_OPENINGS = 500;
 
 export function configWarnings(config: Settings & Timetable, now: Date): string[] {
-  return [...unmonitored(config), ...correctedSchedules(config), ...schedulesOutsideWindows(config, now)];
+  return [
+    ...unmonitored(config),
+    ...schedulesNeedingBothDays(config),
+    ...schedulesOutsideWindows(config, now),
+  ];
 }
 
 /** Warns if the death of the daemon, or the failure of an armed job, would go unnoticed. */
@@ -52,11 +56,11 @@ function unheardJobs(config: Settings, armed: readonly string[]): string[] {
   ];
 }
 
-function correctedSchedules({ jobs }: Settings): string[] {
+function schedulesNeedingBothDays({ jobs }: Settings): string[] {
   return Object.entries(jobs).flatMap(([name, { schedule }]) =>
     schedule !== undefined && needsBothDays(schedule)
       ? `jobs.${name}.schedule: "${schedule}" is due only on days that match both its day of the month and its weekday, as in cron. ` +
-        'In version 0.1.0, matching either field was enough. To restore that behaviour, replace the * with a range, such as 1-31/2.'
+        'If matching either field should be enough, replace the * with a range, such as 1-31/2.'
       : [],
   );
 }

@@ -1,10 +1,12 @@
 /** Registry of jobs, loaded from a folder: one file each, named after the job. */
+import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { z } from 'zod';
 import { messageOf } from '../../common/errors.ts';
+import { NOT_UTF8 } from '../../common/text/decode-text.ts';
 import type { Job } from './job.ts';
 
 export interface RegisteredJob<Clients = unknown> {
@@ -59,14 +61,15 @@ export async function loadJobs<Clients>(
 }
 
 async function loadJob<Clients>(file: string, urlOf: UrlOf): Promise<RegisteredJob<Clients>> {
+  const source = await readFile(file);
+  // Node would replace the odd bytes without a word, also in the names that the job compares.
+  if (!isUtf8(source)) throw new TypeError(`${file} ${NOT_UTF8}`);
   const module = await importJob<Clients>(file, urlOf);
   const job = module.default;
   if (typeof job?.run !== 'function' || typeof job.summary !== 'string' || job.options === undefined) {
     throw new TypeError(`${file} is not a valid job: its default export must come from defineJob`);
   }
-  const digest = createHash('sha256')
-    .update(await readFile(file))
-    .digest('hex');
+  const digest = createHash('sha256').update(source).digest('hex');
   return { name: basename(file, '.ts'), job, definition: `sha256:${digest}` };
 }
 

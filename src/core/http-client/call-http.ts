@@ -1,7 +1,8 @@
 /** HTTP calls of jobs. Implements the `CallHttp` port. Errors name only the host, because the URL may hold a token. */
-import { readFile } from 'node:fs/promises';
+
 import { readingFault } from '../../common/errors.ts';
 import { assertMayAct } from '../../common/step-guard.ts';
+import { readKeyFile } from '../config/read-key-file.ts';
 import { readStart } from './body.ts';
 import { openHttpClient } from './client.ts';
 import { HttpError, isTlsError, noResponse } from './error.ts';
@@ -31,7 +32,7 @@ export const callHttp: CallHttp = async (call, { timeoutMs, signal, ca }) => {
 };
 
 function readCa(path: string): Promise<string> {
-  return readFile(path, 'utf8').catch((error: unknown) => {
+  return readKeyFile(path).catch((error: unknown) => {
     throw new HttpError(`ca: ${path} ${readingFault(error)}`, { retryable: false, sent: false });
   });
 }

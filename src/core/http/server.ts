@@ -1,6 +1,5 @@
 /** HTTP server of the daemon: API, metrics and the web console. */
 
-import { readFile } from 'node:fs/promises';
 import { type AddressInfo, isIPv6 } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import cookies from '@fastify/cookie';
@@ -9,6 +8,7 @@ import { serializerCompiler } from 'fastify-type-provider-zod';
 import { messageOf, PermanentError, readingFault } from '../../common/errors.ts';
 import { loadAllActions } from '../actions/all-actions.ts';
 import type { Config } from '../config/read-config.ts';
+import { readKeyFile } from '../config/read-key-file.ts';
 import { basePathOf, withoutBasePath } from '../console/parts/links.ts';
 import { addConsole, answerUnknownPages } from '../console/routes.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -156,7 +156,7 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
 
 async function certificateOf({ http: { tls } }: Config): Promise<Certificate | undefined> {
   if (tls === undefined) return undefined;
-  const cert = await readFile(tls.cert, 'utf8').catch((error: unknown) => {
+  const cert = await readKeyFile(tls.cert).catch((error: unknown) => {
     throw new ServerError(`http.tls.cert: ${tls.cert} ${readingFault(error)}`);
   });
   const certificate = { cert, key: tls.key.reveal() };

@@ -3,7 +3,6 @@
  * cloud runs without one.
  */
 
-import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { PermanentError } from '../../common/errors.ts';
@@ -14,6 +13,7 @@ import { deliveryOf } from '../channels/notification-delivery.ts';
 import { recipientsOf } from '../channels/notification-routing.ts';
 import { revealCredentials } from '../config/credentials.ts';
 import type { Config } from '../config/read-config.ts';
+import { readKeyFile } from '../config/read-key-file.ts';
 import type { Secret } from '../config/secret.ts';
 import { siteIdentityOf } from '../config/site.ts';
 import type { Clients } from '../context.ts';
@@ -173,7 +173,7 @@ export async function openMail({ mail, stateDir }: Config): Promise<MailTranspor
     url: smtp,
     ...(login && { user: login.user, password: login.password.reveal() }),
     ...(oauth2 && { user: oauth2.user, accessToken: await openOAuth2(oauth2) }),
-    ...(ca && { ca: await readFile(ca, 'utf8') }),
+    ...(ca && { ca: await readKeyFile(ca) }),
     ...(dkim && { dkim: { ...dkim, key: dkim.key.reveal() } }),
   });
 }
@@ -189,7 +189,7 @@ async function openOAuth2({
     ...plain,
     clientSecret: clientSecret && (() => clientSecret.refresh()),
     refreshToken: refreshToken && (() => refreshToken.refresh()),
-    ...(ca && { ca: await readFile(ca, 'utf8') }),
+    ...(ca && { ca: await readKeyFile(ca) }),
   });
 }
 
@@ -210,7 +210,7 @@ function mailboxesOf({ mailboxes }: Config): ReadonlyMap<string, Mailbox> {
     Object.entries(mailboxes).map(([name, { imap, user, password, oauth2, folder, ca }]) => {
       const opened = once(async () => {
         const { imapMailbox } = await import('../mail/imap-mailbox.ts');
-        const trusted = ca === undefined ? {} : { ca: await readFile(ca, 'utf8') };
+        const trusted = ca === undefined ? {} : { ca: await readKeyFile(ca) };
         const login = oauth2
           ? { accessToken: await openOAuth2(oauth2) }
           : { password: () => password!.refresh() };

@@ -1,10 +1,11 @@
 /** The health of the daemon on this machine. Reads only `http` of the configuration: no secret and no job. */
-import { readFile } from 'node:fs/promises';
+
 import { isIPv6 } from 'node:net';
 import { z } from 'zod';
 import { issuesOf, zodMessage } from '../../common/validation-messages.ts';
-import { basesOf } from '../config/places.ts';
+import { baseFolderOf } from '../config/places.ts';
 import { ConfigError, readFirst } from '../config/read-config.ts';
+import { readKeyFile } from '../config/read-key-file.ts';
 import { file } from '../config/schema-parts.ts';
 import { Listen } from '../config/schemas/http.ts';
 import { readSections } from '../config/sections.ts';
@@ -25,7 +26,7 @@ export async function daemonHealth(path: string | undefined): Promise<DaemonHeal
   const { listen, tls } = await readHttpSettings(path);
   const host = LOOPBACK_OF_WILDCARD[listen.host] ?? listen.host;
   const url = `${tls ? 'https' : 'http'}://${isIPv6(host) ? `[${host}]` : host}:${listen.port}`;
-  const why = await whyDaemonIsNotReady(url, tls && (await readFile(tls.cert, 'utf8')));
+  const why = await whyDaemonIsNotReady(url, tls && (await readKeyFile(tls.cert)));
   return why === undefined ? { url, ready: true } : { url, ready: false, why };
 }
 
@@ -37,8 +38,7 @@ async function readHttpSettings(path: string | undefined) {
   const consequence = 'Because of this, the address of the daemon is unknown.';
   if (data === undefined) throw new ConfigError(found.place, yaml.faults, consequence);
 
-  const { own, earlier } = basesOf(found.file, process.cwd());
-  const tls = z.object({ cert: file({ env, cwd: own, earlier }) }).optional();
+  const tls = z.object({ cert: file({ env, cwd: baseFolderOf(found.file, process.cwd()) }) }).optional();
   const schema = z.object({ http: z.object({ listen: Listen, tls }).prefault({}) });
   const parsed = await schema.safeParseAsync(data, { error: zodMessage });
   if (!parsed.success) throw new ConfigError(found.place, issuesOf(parsed.error), consequence);

@@ -23,7 +23,7 @@ export async function readDataFile(path: string): Promise<string> {
   const bytes = await readFile(path).catch((error: unknown) => refuse(readingFault(error)));
   // The size of a pipe is not known in advance.
   if (bytes.length > MAX_BYTES) refuse(TOO_LARGE);
-  if (!GZIP.every((byte, i) => bytes[i] === byte)) return decodeText(bytes);
+  if (!GZIP.every((byte, i) => bytes[i] === byte)) return decode(bytes);
   const unpacked = await promisify(gunzip)(bytes, { maxOutputLength: MAX_BYTES }).catch(
     (error: NodeJS.ErrnoException) =>
       refuse(
@@ -32,7 +32,15 @@ export async function readDataFile(path: string): Promise<string> {
           : `cannot be decompressed: ${messageOf(error)}`,
       ),
   );
-  return decodeText(unpacked);
+  return decode(unpacked);
+
+  function decode(content: Uint8Array): string {
+    try {
+      return decodeText(content);
+    } catch (error) {
+      return refuse(readingFault(error));
+    }
+  }
 
   function refuse(why: string): never {
     throw new DataFileError(path, [{ path: [], message: `the file ${why}` }]);

@@ -1,8 +1,10 @@
 /** Heartbeat for external monitoring: a file or a URL that is updated only while the daemon is healthy. */
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+
+import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '../../common/errors.ts';
 import type { Config } from '../config/read-config.ts';
+import { readKeyFile } from '../config/read-key-file.ts';
 import type { Log } from '../engine/job.ts';
 import type { PeriodicTask } from '../engine/upkeep/periodic-tasks.ts';
 
@@ -67,5 +69,5 @@ async function writeHeartbeat(file: string, node: string): Promise<void> {
 
 async function call(url: string, ca: string | undefined): Promise<void> {
   const { ping } = await import('../channels/webhook.ts');
-  await ping(url, ca && (await readFile(ca, 'utf8')));
+  await ping(url, ca && (await readKeyFile(ca)));
 }

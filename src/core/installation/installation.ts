@@ -11,7 +11,7 @@ import { engineMessages } from '../channels/notification-routing.ts';
 import { listSchedules } from '../config/job-schedules.ts';
 import type { StandIn } from '../config/last-configuration.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
-import { linkState, writeConnection } from '../config/state.ts';
+import { writeConnection } from '../config/state.ts';
 import type { Clients } from '../context.ts';
 import type { CronJob } from '../engine/cron.ts';
 import { Engine, type EngineOptions } from '../engine/engine.ts';
@@ -195,7 +195,7 @@ export async function openInstallation({
 }
 
 /** Records this daemon's Redis, so that commands find it from any directory and shell. */
-function publishConnection({ file, redis, stateDir, stateBelongs }: Config, log: DaemonLog): void {
+function publishConnection({ file, redis, stateDir }: Config, log: DaemonLog): void {
   try {
     mkdirSync(stateDir, { recursive: true, mode: 0o700 });
     writeConnection(stateDir, { file, redis: redis.url?.reveal() });
@@ -205,10 +205,6 @@ function publishConnection({ file, redis, stateDir, stateBelongs }: Config, log:
       why: messageOf(error),
     });
   }
-  if (stateBelongs !== undefined && !linkState(stateDir, stateBelongs))
-    log.warn('commands that are run from another directory will not find the state directory', {
-      next: `set \`stateDir: ${stateDir}\` in ${file}`,
-    });
 }
 
 /** Scheduled jobs. A schedule counts as the `--go` of a run. */

@@ -115,10 +115,12 @@ async function loadYamlJob(
     );
   if (scripts.has(name))
     return fault(`${name}.ts in the same folder defines a job with this name; rename one of them`);
-  const bytes = await readFile(file).catch((error: unknown) => readingFault(error));
-  if (typeof bytes === 'string') return fault(`the file ${bytes}`);
+  const text = await readFile(file)
+    .then(decodeText)
+    .catch((error: unknown) => ({ why: readingFault(error) }));
+  if (typeof text !== 'string') return fault(`the file ${text.why}`);
   const { readYamlJob } = await import('../yaml-jobs/yaml-job.ts');
-  const read = readYamlJob(name, decodeText(bytes), (path, exactly) => {
+  const read = readYamlJob(name, text, (path, exactly) => {
     const content = readFileSync(resolve(dirname(file), path));
     return exactly
       ? new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(content)

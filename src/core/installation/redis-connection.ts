@@ -1,6 +1,8 @@
 /** The settings of the connection to Redis. */
+
 import { readFileSync } from 'node:fs';
 import { messageOf, readingFault } from '../../common/errors.ts';
+import { decodeDespiteDamage } from '../../common/text/decode-text.ts';
 import { RefusedError } from '../engine/errors.ts';
 import { openRedis, type RedisAccess, type RedisPlace } from '../engine/redis/redis.ts';
 import { trustedAuthorities } from '../http-client/tls.ts';
@@ -30,7 +32,7 @@ export function redisAuthorities(url: string | undefined, caFile: string | undef
   if (URL.parse(url ?? '')?.protocol !== 'rediss:') return undefined;
   if (caFile === undefined) return trustedAuthorities();
   try {
-    return trustedAuthorities(readFileSync(caFile, 'utf8'));
+    return trustedAuthorities(decodeDespiteDamage(readFileSync(caFile)));
   } catch (error) {
     throw new Error(`redis.ca: ${caFile} ${readingFault(error)}`, { cause: error });
   }

@@ -82,7 +82,11 @@ async function readFolder(folder: string): Promise<TextsByName> {
     );
   const texts = files.map(async (file) => [
     file.slice(0, -'.liquid'.length),
-    decodeText(await readFile(join(folder, file))),
+    await readFile(join(folder, file))
+      .then(decodeText)
+      .catch((error: unknown) => {
+        throw new PermanentError(`${file} ${readingFault(error)}`);
+      }),
   ]);
   return Object.fromEntries(await Promise.all(texts));
 }

@@ -45,15 +45,12 @@ export function templatesOf({ keys }: RawStep): Record<string, unknown> {
   };
 }
 
-/** Reads a file beside the job. `exactly`: its bytes must be UTF-8, and are not converted. */
+/** Reads a file beside the job. It must be UTF-8. `exactly` keeps a byte order mark. */
 export type ReadFile = (path: string, exactly: boolean) => string;
 
 /** Puts scripts and files to copy into `data`, so that a run keeps those that it began with. */
 export function inlineFiles(data: unknown, readFile: ReadFile): Fault[] {
-  const readScript = (file: string) =>
-    readFile(file, false)
-      .replace(/^\uFEFF/, '')
-      .replaceAll('\r\n', '\n');
+  const readScript = (file: string) => readFile(file, false).replaceAll('\r\n', '\n');
   return [
     ...inline(data, ['script', 'file'], readScript),
     ...inline(data, ['copy', 'from'], (file) => readFile(file, true)),
@@ -77,12 +74,7 @@ function inline(
     } catch (error) {
       // Avoids a second error for the missing text.
       settings.text = 'false';
-      return [
-        {
-          path,
-          message: `${file} ${error instanceof TypeError ? 'is not a text file in UTF-8' : readingFault(error)}`,
-        },
-      ];
+      return [{ path, message: `${file} ${readingFault(error)}` }];
     }
   });
 }

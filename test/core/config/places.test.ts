@@ -1,105 +1,122 @@
-/** Resolution of relative paths: a daemon's state directory is the same from every working directory. */
-import { describe, expect, it } from 'vitest';
-import {
-  type Bases,
-  basesOf,
-  choosePath,
-  chooseState,
-  type StateFound,
-} from '../../../src/core/config/places.ts';
+/** Relative paths start at the folder of the configuration file, and data that lies elsewhere is never left behind. */
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { readControlSettings } from '../../../src/core/config/control-settings.ts';
+import { findStrandedState, type StateFound } from '../../../src/core/config/places.ts';
+import { readConfig } from '../../../src/core/config/read-config.ts';
+import { readSecret } from '../../../src/core/config/secret.ts';
 
-describe('the base directories of relative paths', () => {
+describe('data outside the configured state directory', () => {
+  const [OWN, CHECKOUT, HERE] = ['/srv/ns/config/var', '/srv/ns/var', '/root/var'];
+
+  it.each<[string, Record<string, StateFound>, string | undefined]>([
+    ['there is no data anywhere', {}, undefined],
+    ['only the configured directory has data', { [OWN]: 'state' }, undefined],
+    ['the daemon uses the configured directory', { [OWN]: 'ours', [HERE]: 'state' }, undefined],
+    ['the working directory belongs to another site', { [HERE]: 'foreign' }, undefined],
+    ['the data is in the checkout', { [CHECKOUT]: 'state', [HERE]: 'state' }, CHECKOUT],
+    ['the daemon has used the working directory', { [CHECKOUT]: 'state', [HERE]: 'ours' }, HERE],
+    ['two directories have data of unknown origin', { [OWN]: 'state', [CHECKOUT]: 'state' }, CHECKOUT],
+  ])('is judged rightly when %s', (_, found, stranded) => {
+    const folders = { base: '/srv/ns/config', cwd: '/root' };
+
+    expect(findStrandedState('var', folders, (path) => found[path] ?? 'nothing')).toBe(stranded);
+  });
+
   it.each([
-    ['there is no configuration file', undefined, '/home/kim', { own: '/home/kim', earlier: [] }],
-    [
-      'the file is in a checkout',
-      '/srv/ns/config/a.yaml',
-      '/srv/ns',
-      { own: '/srv/ns/config', earlier: ['/srv/ns'] },
-    ],
-    [
-      'the command is run from another directory',
-      '/srv/ns/config/a.yaml',
-      '/root',
-      { own: '/srv/ns/config', earlier: ['/srv/ns', '/root'] },
-    ],
-    [
-      'the file belongs to the systemd service',
-      '/etc/nightshift/nightshift.yaml',
-      '/root',
-      { own: '/etc/nightshift', earlier: ['/var/lib/nightshift', '/root'] },
-    ],
-    ['the command is run in that folder', '/srv/a.yaml', '/srv', { own: '/srv', earlier: [] }],
-  ])(
-    'when %s, a relative path is looked up in the configuration folder first and in the legacy locations second',
-    (_, file, cwd, bases) => {
-      expect(basesOf(file, cwd)).toEqual(bases);
+    ['is found in the working directory of the systemd service', 'var', '/var/lib/nightshift/var'],
+    ['does not matter if stateDir is absolute', '/state', undefined],
+  ])('%s', (_, stateDir, stranded) => {
+    const look = (path: string): StateFound => (path === '/var/lib/nightshift/var' ? 'ours' : 'nothing');
+
+    expect(findStrandedState(stateDir, { base: '/etc/nightshift', cwd: '/root' }, look)).toBe(stranded);
+  });
+});
+
+describe('a command that is run in the folder of another site', () => {
+  let [root, a, b] = ['', '', ''];
+  beforeEach(() => {
+    root = realpathSync(mkdtempSync(join(tmpdir(), 'nightshift-places-')));
+    [a, b] = [join(root, 'a'), join(root, 'b')];
+    for (const site of [a, b]) mkdirSync(site);
+  });
+  afterEach(() => rmSync(root, { recursive: true }));
+
+  function siteWith(config: string | Buffer) {
+    writeFileSync(join(b, 'nightshift.yaml'), config);
+    return { path: '../b/nightshift.yaml', cwd: a, env: { PATH: process.env.PATH }, jobs: {} };
+  }
+  const latin1 = (text: string) => Buffer.from(text, 'latin1');
+
+  it('takes no jobs, files or secrets from there', async () => {
+    mkdirSync(join(a, 'jobs'));
+    writeFileSync(join(a, 'key'), 'redis://localhost');
+
+    expect((await readControlSettings(siteWith('jobsDir: jobs'))).jobsDir).toBe(join(b, 'jobs'));
+    await expect(readConfig(siteWith('ssh: { config: key }'))).rejects.toThrow(`${b}/key does not exist`);
+    await expect(readConfig(siteWith('redis: { url: "file:key" }'))).rejects.toThrow(
+      `${b}/key does not exist`,
+    );
+    await expect(readConfig(siteWith('redis: { url: "cmd:cat key" }'))).rejects.toThrow(
+      'failed with exit code',
+    );
+  });
+
+  it.each([readConfig, readControlSettings])(
+    'names data there, instead of starting empty (%#)',
+    async (read) => {
+      mkdirSync(join(a, 'var/nightshift/redis'), { recursive: true });
+
+      await expect(read(siteWith('timezone: UTC'))).rejects.toMatchObject({
+        name: 'ConfigError',
+        message: expect.stringContaining(`set \`stateDir: ${a}/var/nightshift\``),
+      });
+      expect((await read(siteWith(`stateDir: ${a}/var/nightshift`))).stateDir).toBe(`${a}/var/nightshift`);
     },
   );
-});
 
-const BASES: Bases = { own: '/etc/ns', earlier: ['/srv/ns', '/root'] };
+  it('follows a link from the configured state directory to that data', async () => {
+    mkdirSync(join(a, 'var/redis'), { recursive: true });
+    symlinkSync(join(a, 'var'), join(b, 'var'));
 
-describe('resolving a configured path', () => {
-  it.each([
-    ['is absolute', '/a/key', [], '/a/key', false],
-    ['does not exist yet', 'key', [], '/etc/ns/key', false],
-    ['is next to the configuration', 'key', ['/etc/ns/key'], '/etc/ns/key', false],
-    [
-      'exists in both the old and the new location',
-      'key',
-      ['/srv/ns/key', '/etc/ns/key'],
-      '/etc/ns/key',
-      false,
-    ],
-    ['exists only in the location of earlier versions', 'key', ['/root/key'], '/root/key', true],
-  ])('resolves the path of a file that %s', (_, given, there, path, isEarlier) => {
-    expect(choosePath(given, BASES, (one) => there.includes(one))).toEqual({ path, isEarlier });
-  });
-});
-
-describe('the state directory', () => {
-  const OWN = '/etc/ns/var';
-  const OLD = '/srv/ns/var';
-  const HERE = '/root/var';
-  const table: [string, Record<string, StateFound>, object][] = [
-    ['nothing anywhere', {}, { path: OWN, isEarlier: false }],
-    ['state by the rule', { [OWN]: 'state' }, { path: OWN, isEarlier: false }],
-    ['state of an earlier version', { [OLD]: 'state' }, { path: OLD, isEarlier: true }],
-    ['a stray state where it is typed', { [OWN]: 'ours', [HERE]: 'state' }, { path: OWN, isEarlier: false }],
-    ['another installation’s where it is typed', { [HERE]: 'foreign' }, { path: OWN, isEarlier: false }],
-    [
-      'the usual place before the present one',
-      { [OLD]: 'state', [HERE]: 'state' },
-      { path: OLD, isEarlier: true },
-    ],
-    [
-      'a daemon’s before one that only commands used',
-      { [OWN]: 'state', [HERE]: 'ours' },
-      { path: HERE, isEarlier: true },
-    ],
-    [
-      'two, and nothing to tell them apart',
-      { [OWN]: 'state', [OLD]: 'state' },
-      { path: OWN, isEarlier: false, conflicting: OLD },
-    ],
-  ];
-
-  it.each(table)('chooses the right state directory when it finds %s', (_, found, chosen) => {
-    expect(chooseState('var', BASES, (path) => found[path] ?? 'nothing')).toEqual(chosen);
+    expect((await readConfig(siteWith('stateDir: var'))).stateDir).toBe(join(a, 'var'));
   });
 
-  it('uses an absolute stateDir even if there is data elsewhere', () => {
-    expect(chooseState('/state', BASES, () => 'ours')).toEqual({ path: '/state', isEarlier: false });
-  });
+  describe('with files that are not UTF-8', () => {
+    const REFUSAL = 'is not UTF-8; save it as UTF-8';
 
-  it('finds the same state directory from every working directory', () => {
-    const look = (path: string): StateFound => (path === OWN ? 'ours' : 'state');
+    it('refuses the configuration, but still finds Redis for a freeze', async () => {
+      const site = siteWith(latin1('# Büro\nstateDir: data\n'));
 
-    const places = ['/srv/ns', '/root', '/tmp', '/etc/ns'].map(
-      (cwd) => chooseState('var', basesOf('/etc/ns/a.yaml', cwd), look).path,
-    );
+      await expect(readConfig(site)).rejects.toThrow(REFUSAL);
+      expect((await readControlSettings(site)).stateDir).toBe(join(b, 'data'));
+    });
 
-    expect(new Set(places)).toEqual(new Set([OWN]));
+    it.each([
+      ['a damaged path', latin1('stateDir: büro\n')],
+      ['UTF-16', Buffer.from('stateDir: data\n', 'utf16le')],
+    ])('does not guess the state directory from %s', async (_, config) => {
+      await expect(readControlSettings(siteWith(config))).rejects.toThrow(REFUSAL);
+    });
+
+    it('refuses the environment file by its name', async () => {
+      writeFileSync(join(b, 'environment'), latin1('PASSWORD=büro\n'));
+
+      await expect(readConfig(siteWith(''))).rejects.toThrow(
+        new RegExp(`environment\\s+the file ${REFUSAL}`),
+      );
+    });
+
+    it('refuses a secret, and does not take a byte order mark for a part of one', async () => {
+      writeFileSync(join(b, 'damaged'), latin1('büro'));
+      writeFileSync(join(b, 'marked'), '\uFEFFbüro\r\n');
+
+      await expect(readSecret('file:damaged', { cwd: b, env: {} })).rejects.toThrow(
+        `${b}/damaged ${REFUSAL}`,
+      );
+      expect((await readSecret('file:marked', { cwd: b, env: {} })).reveal()).toBe('büro');
+    });
   });
 });

@@ -16,6 +16,7 @@ describe('a job file that cannot be loaded', () => {
   it.each([
     ['that imports a missing module', "import x from './nope.ts';\nexport default x;", /Cannot find module/],
     ['with a syntax error', 'export const a = 1;\nlet b = ;\n', /cannot be loaded/],
+    ['in Windows-1252', Buffer.from("export const tag = 'büro';", 'latin1'), /is not UTF-8/],
     ['that throws', "\nthrow new Error('no luck');", /no luck/],
     ['that does not export a job', 'export default 3;', /its default export must come from defineJob/],
   ])("the error for a job file %s includes the file's name", async (_, text, why) => {

@@ -25,6 +25,11 @@ it.each([
 
 it.each([
   ['that does not exist', join(dir, 'none.json'), 'the file does not exist'],
+  [
+    'in Windows-1250',
+    file('hosts.yaml', Buffer.from('tags: [nie-rusza\xe6]', 'latin1')),
+    'the file is not UTF-8; save it as UTF-8',
+  ],
   ['that is a folder', dir, 'the file is a directory'],
   [
     'that is damaged',

@@ -3,11 +3,10 @@
  * loads only what the kind of name needs.
  */
 
-import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
 import { decodeText } from '../../../common/text/decode-text.ts';
 import { findConfigFile } from '../../config/config-file.ts';
-import { basesOf, choosePath } from '../../config/places.ts';
 import type { Controls } from '../../installation/controls.ts';
 import { jobNames } from '../../installation/job-names.ts';
 import type { Completion, Position } from './position.ts';
@@ -83,9 +82,13 @@ async function jobsDirIn(path: string | undefined): Promise<string | undefined> 
   const file = findConfigFile(path, { env: process.env, cwd });
   if (file === undefined) return undefined;
   const { parseYaml } = await import('../../config/yaml.ts');
-  const { data } = parseYaml(await readFile(file).then(decodeText, () => ''));
+  const { data } = parseYaml(
+    await readFile(file)
+      .then(decodeText)
+      .catch(() => ''),
+  );
   const jobsDir = typeof data === 'object' && data !== null && 'jobsDir' in data ? data.jobsDir : undefined;
-  return typeof jobsDir === 'string' ? choosePath(jobsDir, basesOf(file, cwd), existsSync).path : undefined;
+  return typeof jobsDir === 'string' ? resolve(dirname(file), jobsDir) : undefined;
 }
 
 async function fromRedis<T>(

@@ -1,13 +1,13 @@
 /** Routes for signing in through an OpenID Connect provider. Nothing is stored until it has vouched for the person. */
 
 import { randomBytes } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import type { FastifyReply } from 'fastify';
 import { messageOf } from '../../../common/errors.ts';
 import { plainName } from '../../../common/names.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { OidcConfig } from '../../config/access.ts';
+import { readKeyFile } from '../../config/read-key-file.ts';
 import type { App, ServerContext } from '../../http/context.ts';
 import { formValuesOf } from '../parts/form-values.ts';
 import { localPath } from '../parts/links.ts';
@@ -123,6 +123,6 @@ async function openOidc(
     ...config,
     redirectUri,
     clientSecret: await clientSecret?.refresh(),
-    ca: ca && (await readFile(ca, 'utf8')),
+    ca: ca && (await readKeyFile(ca)),
   });
 }

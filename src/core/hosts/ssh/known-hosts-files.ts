@@ -2,10 +2,11 @@
  * Finds the lines about a host in known_hosts files. A hashed line must be hashed again for each name, which takes
  * seconds for a fleet. So each name is looked up once for each content of a file, in slices that let leases be renewed.
  */
-import { readFile } from 'node:fs/promises';
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { codeOf } from '../../../common/errors.ts';
 import { memoize } from '../../../common/memoize.ts';
+import { readKeyFile } from '../../config/read-key-file.ts';
 import { type KnownHost, type LookupNames, linesAbout, parseKnownHosts } from './known-hosts.ts';
 
 interface ParsedFile {
@@ -29,7 +30,7 @@ export async function readLinesAbout(files: readonly string[], names: LookupName
 }
 
 async function readParsed(file: string): Promise<ParsedFile> {
-  const text = await readFile(file, 'utf8').catch((error: unknown) => {
+  const text = await readKeyFile(file).catch((error: unknown) => {
     // A missing file counts as empty. The error for the unknown key then says how to create it.
     if (codeOf(error) === 'ENOENT') return '';
     throw error;

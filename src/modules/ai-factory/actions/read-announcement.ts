@@ -1,8 +1,10 @@
 /** Reads an announcement from a mail file, in the same way as the daemon reads its sources. */
+
 import { readFile, stat } from 'node:fs/promises';
 import { join, resolve, sep } from 'node:path';
 import { DataFileError, parseJson } from '../../../common/data-file.ts';
 import { readingFault } from '../../../common/errors.ts';
+import { looksLikeUtf16, NOT_UTF8 } from '../../../common/text/decode-text.ts';
 import { readDataFile } from '../../../core/installation/data-files.ts';
 import type { Announcement } from '../announcements/announcement.ts';
 import type { AnnouncementMail } from '../announcements/announcement-mail.ts';
@@ -37,6 +39,7 @@ export async function readAnnouncementFile({
   const raw = await readFile(file).catch((error: unknown) => {
     throw new DataFileError(file, [{ path: [], message: `the file ${readingFault(error)}` }]);
   });
+  if (looksLikeUtf16(raw)) throw new DataFileError(file, [{ path: [], message: `the file ${NOT_UTF8}` }]);
   const read = mailReader(channel, dns === undefined ? {} : await answersOf(dns));
   // A saved mail may begin with empty lines, which would end its header.
   const start = raw.findIndex((byte) => byte !== 0x0a && byte !== 0x0d);

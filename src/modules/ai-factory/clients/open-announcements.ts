@@ -1,5 +1,5 @@
 /** Creates the clients for announcements and their bundles, each on first use. */
-import { readFile } from 'node:fs/promises';
+
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { PermanentError } from '../../../common/errors.ts';
@@ -7,6 +7,7 @@ import { once } from '../../../common/once.ts';
 import { endOfWork, parseRemind } from '../../../common/time/working-time.ts';
 import { revealCredentials } from '../../../core/config/credentials.ts';
 import type { Config } from '../../../core/config/read-config.ts';
+import { readKeyFile } from '../../../core/config/read-key-file.ts';
 import type { Clients } from '../../../core/context.ts';
 import { sshSettingsOf } from '../../../core/hosts/ssh/ssh-settings.ts';
 import { withCurrentSecrets } from '../../../core/installation/with-current-secrets.ts';
@@ -184,7 +185,7 @@ export async function storeOf({ stateDir, announcements }: Config): Promise<Omit
 }
 
 async function mirrorsOf({ addresses, ca }: AnnouncementSettings['mirrors']) {
-  return { addresses, ...(ca !== undefined && { ca: await readFile(ca, 'utf8') }) };
+  return { addresses, ...(ca !== undefined && { ca: await readKeyFile(ca) }) };
 }
 
 /** Missing SSH settings are an error only on delivery, so bundles are still fetched and verified. */

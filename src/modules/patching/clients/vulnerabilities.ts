@@ -6,7 +6,7 @@ import { gunzip } from 'node:zlib';
 import { z } from 'zod';
 import { codeOf, isRetryable, messageOf } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
-import { decodeText } from '../../../common/text/decode-text.ts';
+import { decodeDespiteDamage } from '../../../common/text/decode-text.ts';
 import { quoteValue } from '../../../common/validation-messages.ts';
 import { inOneLine } from '../../../core/http-client/body.ts';
 import { type HttpSettings, openHttpClient } from '../../../core/http-client/client.ts';
@@ -65,7 +65,9 @@ export function openVulnerabilityReader(
     const bytes = await (place.startsWith('/') ? readLocal(place, signal) : readUrl(place, signal));
     if (bytes === undefined) return undefined;
     const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b;
-    return decodeText(isGzip ? await promisify(gunzip)(bytes, { maxOutputLength: MAX_LENGTH }) : bytes);
+    return decodeDespiteDamage(
+      isGzip ? await promisify(gunzip)(bytes, { maxOutputLength: MAX_LENGTH }) : bytes,
+    );
   }
 
   async function readRequired(place: string, signal: AbortSignal): Promise<string> {

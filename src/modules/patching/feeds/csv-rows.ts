@@ -9,7 +9,8 @@ const MAX_BYTES = 2 * 1024 ** 3;
 /** Limits what an unclosed quote can take in. A row of a scanner includes the output of its check. */
 const MAX_ROW_BYTES = 4 * 1024 ** 2;
 
-const LINE_ENDS = new Set([0x0a, 0x0d]);
+/** The last two bytes of a whole file. In UTF-16, a zero byte follows the line break. */
+const LINE_END = /[\r\n]\0?$/;
 
 interface Dialect {
   readonly delimiter?: string;
@@ -44,12 +45,12 @@ export async function readRows(
   dialect: Dialect = {},
 ): Promise<boolean> {
   const rows = parse(csvOptions(dialect));
-  let [bytes, last] = [0, 0];
+  let [bytes, end] = [0, ''];
   async function* watched(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of inSlices(chunks)) {
       bytes += chunk.length;
       if (bytes > MAX_BYTES) throw new Error(`the file is larger than ${MAX_BYTES} bytes`);
-      last = chunk.at(-1) ?? last;
+      end = (end + chunk.subarray(-2).toString('latin1')).slice(-2);
       yield chunk;
     }
   }
@@ -66,5 +67,5 @@ export async function readRows(
     },
   });
   await pipeline(source, watched, rows, sink);
-  return LINE_ENDS.has(last);
+  return LINE_END.test(end);
 }

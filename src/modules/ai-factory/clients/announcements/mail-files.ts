@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../../../common/errors.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
+import { looksLikeUtf16, NOT_UTF8 } from '../../../../common/text/decode-text.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { PageLimits } from '../../../../core/mail/mailbox.ts';
 import type {
@@ -145,6 +146,8 @@ async function readMail({ path }: MailFile, maxBytes: number): Promise<SourceIte
     const buffer = Buffer.alloc(Math.min(size, maxBytes));
     const { bytesRead } = await file.read(buffer, 0, buffer.length, 0);
     const raw = buffer.subarray(0, bytesRead);
+    // It would pass for a mail that announces nothing, and a withdrawal could be missed.
+    if (looksLikeUtf16(raw)) throw new Error(`${path} ${NOT_UTF8}`);
     return { kind: 'mail', raw, isCut: size > bytesRead, receivedAt: mtime.toISOString() };
   } catch (error) {
     if (isGone(error)) return undefined;

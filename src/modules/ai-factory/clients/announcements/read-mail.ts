@@ -108,10 +108,8 @@ function bytesOf({ body, fields }: MimePart): number {
   return isBase64 ? Buffer.byteLength(body.replaceAll(/\s/g, ''), 'base64') : body.length;
 }
 
-/** Undoes what some programs do when they save a mail: UTF-16 encoding, or CR as the line end. */
+/** Undoes what some programs do when they save a mail: CR as the line end. */
 function asSent(bytes: Buffer): Buffer {
-  const mark = bytes.toString('latin1', 0, 2);
-  if (mark === '\xff\xfe') return Buffer.from(bytes.toString('utf16le', 2));
   if (bytes.includes('\n') || !bytes.includes('\r')) return bytes;
   return Buffer.from(bytes.toString('latin1').replaceAll('\r', '\n'), 'latin1');
 }

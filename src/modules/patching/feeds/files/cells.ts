@@ -1,4 +1,5 @@
 /** Parsers for the cells of a patch list. Each returns undefined for a text that it cannot read. */
+import { isDamaged, NOT_UTF8 } from '../../../../common/text/decode-text.ts';
 import { canonicalFindingId } from '../../polls/patch-feed.ts';
 
 const BLANK = /^(?:[-–—?]*|#?n\/a|n\.?a\.?|k\. ?a\.|null|nil|none|nan|never|\\N)$/i;
@@ -28,6 +29,11 @@ export function isBlank(text: string): boolean {
 
 export function isGarbled(text: string): boolean {
   return GARBLED.test(text);
+}
+
+/** The likely cause of a value that cannot be read, to be put behind its fault. Empty if no byte of it is damaged. */
+export function encodingHint(value: unknown): string {
+  return typeof value === 'string' && isDamaged(value) ? `, because the file ${NOT_UTF8}` : '';
 }
 
 export function parseFlag(text: string): boolean | undefined {

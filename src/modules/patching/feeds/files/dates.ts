@@ -21,7 +21,8 @@ const MONTH_NAME_DAY = /^(?<month>[a-z]{3,9})\.? (?<day>\d\d?),? (?<year>\d{4})$
 const CTIME = /^[a-z]{3} ([a-z]{3} \d\d?) ([\d:]+) (\d{4})$/i;
 /** Excel's number of days, for the years 1982 to 2064. */
 const SERIAL = /^[3-5]\d{4}(?:[.,]\d+)?$/;
-const SERIAL_EPOCH = Date.UTC(1899, 11, 30);
+/** The day with the number 0. A workbook chooses between two date systems. */
+const SERIAL_EPOCH = { usual: Date.UTC(1899, 11, 30), date1904: Date.UTC(1904, 0, 1) };
 /** Seconds or milliseconds since 1970. */
 const UNIX_TIME = /^[12]\d{9}(?:\d{3})?$/;
 
@@ -35,16 +36,20 @@ export function orderIn(text: string): DateOrder | 'either' | undefined {
 }
 
 /** Returns ISO 8601 in UTC; undefined if the text is invalid, or ambiguous without `order`. A day means its start. */
-export function dateReader(zone: string): (text: string, order: DateOrder | undefined) => string | undefined {
+export function dateReader(
+  zone: string,
+  { date1904 = false } = {},
+): (text: string, order: DateOrder | undefined) => string | undefined {
   const timeOf = timeReader(zone);
-  return (text, order) => timeOf(text) ?? timeOf(toIso(text.replaceAll(/\s+/g, ' '), order) ?? '');
+  const epoch = date1904 ? SERIAL_EPOCH.date1904 : SERIAL_EPOCH.usual;
+  return (text, order) => timeOf(text) ?? timeOf(toIso(text.replaceAll(/\s+/g, ' '), order, epoch) ?? '');
 }
 
-function toIso(text: string, order: DateOrder | undefined): string | undefined {
+function toIso(text: string, order: DateOrder | undefined, serialEpoch: number): string | undefined {
   if (UNIX_TIME.test(text)) return new Date(Number(text.padEnd(13, '0'))).toISOString();
   if (SERIAL.test(text)) {
     const seconds = Math.round((Number(text.replace(',', '.')) * DAY_MS) / 1000);
-    return new Date(SERIAL_EPOCH + seconds * 1000).toISOString().slice(0, 19);
+    return new Date(serialEpoch + seconds * 1000).toISOString().slice(0, 19);
   }
   const [, date = '', hour = '0', minutes = ':00', half, offset = ''] =
     DATE_TIME.exec(text.replace(CTIME, '$1 $3 $2')) ?? [];

@@ -8,6 +8,7 @@ import { mergeFeedHosts } from '../../polls/merge-hosts.ts';
 import { OWNERS_UNREAD, type Poll, type ReportedHost } from '../../polls/patch-feed.ts';
 import { isEarlierReport, latestTime } from '../../reports/report-times.ts';
 import { worstTagFirst } from '../parse-feed-values.ts';
+import { encodingHint } from './cells.ts';
 import { OWNER_COLUMN, PROJECT_COLUMN } from './columns.ts';
 import { type DateOrder, dateReader, orderIn } from './dates.ts';
 import { DropError } from './error.ts';
@@ -32,6 +33,8 @@ export interface LineReader {
   readonly zone: string;
   /** The default is the order that other dates in the list prove. */
   readonly dateOrder?: DateOrder;
+  /** The list is a workbook whose serial dates count from 1904 instead of 1900. */
+  readonly date1904?: boolean;
   /** Tags, worst first. */
   readonly order: readonly string[];
   readonly layouts: readonly Layout[];
@@ -56,7 +59,7 @@ const MAX_IGNORED = 100;
 
 /** `format`: the layout of a scanner, or one of the two forms of Nightshift's own format. */
 export function lineCollector(
-  { zone, dateOrder, order: tagOrder, listedClean = false, keepsUnread }: LineReader,
+  { zone, dateOrder, date1904, order: tagOrder, listedClean = false, keepsUnread }: LineReader,
   format: Layout | 'CSV' | 'NDJSON',
 ) {
   const isOwnFormat = typeof format === 'string';
@@ -72,7 +75,7 @@ export function lineCollector(
   const seenDateOrders = new Set<ReturnType<typeof orderIn>>();
   /** The lines from the first ambiguous date on. They are read at the end, when all dates are known. */
   const deferred: [where: string, record: HostRecord][] = [];
-  const readDate = dateReader(zone);
+  const readDate = dateReader(zone, { date1904 });
   const readHost = hostReader({
     timeOf: (text) => readDate(text, dateOrder ?? provenOrder(seenDateOrders) ?? layout.dateOrder),
     tags: tagOrder,
@@ -94,7 +97,15 @@ export function lineCollector(
     const isClean = host.findings.length === 0 && !host.rebootRequired && !host.securityUpdates;
     const isWholeLine = lost.length === 0 && findings.length === record.findings.length;
     if (isOwnFormat && isClean && isWholeLine) listsClean = true;
-    collected.add(keepsUnread ? { ...host, unread: record.unread } : host);
+    collected.add(keepsUnread ? { ...host, unread: withoutDamagedOwners(where, record) } : host);
+  }
+
+  function withoutDamagedOwners(where: string, { unread }: HostRecord): HostRecord['unread'] {
+    return unread?.filter(([name, value]) => {
+      const hint = OWNER_COLUMN.test(name) || PROJECT_COLUMN.test(name) ? encodingHint(value) : '';
+      if (hint !== '') omittedDetails.add(where, `${name}: ${quoteValue(value)} is garbled${hint}`);
+      return hint === '';
+    });
   }
 
   return {

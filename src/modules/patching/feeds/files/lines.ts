@@ -1,7 +1,9 @@
-/** Detects the format and encoding of a patch list, and reads it. */
+/**
+ * Detects the format of a patch list, and reads it as UTF-8. An odd byte damages only its own value, so that a comment
+ * cannot stop all notices. csv-parse also reads UTF-16 that begins with the byte order mark which Windows writes.
+ */
 import { Readable } from 'node:stream';
-import { TextDecoder } from 'node:util';
-import { decodeLines, utf16EncodingOf } from '../../../../common/text/decode-text.ts';
+import { looksLikeUtf16, NOT_UTF8 } from '../../../../common/text/decode-text.ts';
 import { readBytes } from '../read-bytes.ts';
 import { readCsv } from './csv.ts';
 import { findHeader } from './csv-header.ts';
@@ -11,21 +13,26 @@ import type { FeedLines, LineReader } from './gather.ts';
 import { readNdjson } from './ndjson.ts';
 import { readWhole } from './whole-file.ts';
 
-/** Size of the pieces that are decoded. The header must be in the first. */
+/** Size of the pieces that are read. The header must be in the first. */
 const BLOCK_BYTES = 64 * 1024;
 /** JSON and workbooks are read into memory as a whole. */
 const MAX_WHOLE_BYTES = 128 * 1024 ** 2;
 const ZIP = Buffer.from('PK\u0003\u0004');
+const UTF8_MARK = Buffer.from('\uFEFF');
+const UTF16_MARK = Buffer.from('\uFEFF', 'utf16le');
 
 /** Goes by the content, not by the name of the file. @throws DropError if its format or layout is not known */
 export async function readLines(source: Readable, tools: LineReader): Promise<FeedLines> {
-  const [firstBlock, blocks] = await peek(blocksOf(source));
-  if (firstBlock.subarray(0, ZIP.length).equals(ZIP))
-    return readWhole('workbook', await readBytes(blocks, MAX_WHOLE_BYTES), tools);
-  const [first, chunks] = await peek(inUtf8(blocks));
-  const start = first.toString('utf8', 0, BLOCK_BYTES);
-  if (/^\s*<(?!html|!doctype html)[a-z?!]/i.test(start)) return readXml(chunks, tools);
-  if (/^\s*(?:\{|\[\s*[{\]])/.test(start)) return readJson(chunks, start, tools);
+  const [first, chunks] = await peek(blocksOf(source));
+  if (startsWith(first, ZIP)) return readWhole('workbook', await readBytes(chunks, MAX_WHOLE_BYTES), tools);
+  const hasUtf16Mark = startsWith(first, UTF16_MARK);
+  const start = first.toString(hasUtf16Mark ? 'utf16le' : 'utf8', 0, BLOCK_BYTES).replace(/^\uFEFF/, '');
+  const isXml = /^\s*<(?!html|!doctype html)[a-z?!]/i.test(start);
+  const isJson = /^\s*(?:\{|\[\s*[{\]])/.test(start);
+  if (hasUtf16Mark ? isXml || isJson : looksLikeUtf16(first))
+    throw new DropError(`the file ${NOT_UTF8}`, { retryable: false });
+  if (isXml) return readXml(chunks, tools);
+  if (isJson) return readJson(chunks, start, tools);
   return readCsv(Readable.from(chunks, { objectMode: false }), findHeader(start, tools.layouts), tools);
 }
 
@@ -49,27 +56,16 @@ async function readJson(chunks: AsyncIterable<Buffer>, start: string, tools: Lin
   return readWhole(isDocument ? 'JSON' : 'JSON or NDJSON', bytes, tools);
 }
 
-/** The first chunk, and all chunks including it. */
+/** The first chunk, and all chunks including it, without the byte order mark of UTF-8. */
 async function peek(chunks: AsyncGenerator<Buffer>): Promise<[Buffer, AsyncGenerator<Buffer>]> {
   const first = await chunks.next();
   if (first.done === true) throw new DropError('the file is empty', { retryable: true });
-  return [first.value, withFirst(first.value, chunks)];
+  const head = first.value.subarray(startsWith(first.value, UTF8_MARK) ? UTF8_MARK.length : 0);
+  return [head, withFirst(head, chunks)];
 }
 
-/** The streaming form of `decodeText`. */
-async function* inUtf8(blocks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let decode: ((block: Buffer) => string) | undefined;
-  for await (const block of blocks) {
-    decode ??= decoderFor(block);
-    yield Buffer.from(decode(block));
-  }
-}
-
-function decoderFor(firstBlock: Buffer): (block: Buffer) => string {
-  const utf16 = utf16EncodingOf(firstBlock);
-  if (utf16 === undefined) return decodeLines;
-  const decoder = new TextDecoder(utf16);
-  return (block) => decoder.decode(block, { stream: true });
+function startsWith(bytes: Buffer, mark: Buffer): boolean {
+  return bytes.subarray(0, mark.length).equals(mark);
 }
 
 /** Blocks end with an ASCII byte if they have one, so that no UTF-8 character is split. */

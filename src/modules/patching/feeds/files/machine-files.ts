@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { mapWithLimit } from '../../../../common/concurrency-limit.ts';
 import { messageOf } from '../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../common/format.ts';
-import { decodeText } from '../../../../common/text/decode-text.ts';
+import { decodeDespiteDamage } from '../../../../common/text/decode-text.ts';
 import { quoteValue } from '../../../../common/validation-messages.ts';
 import type { Finding, ReportedHost } from '../../polls/patch-feed.ts';
 import { bounded } from '../parse-feed-values.ts';
@@ -71,7 +71,7 @@ async function readMachine(folder: string, name: string): Promise<MachineFile> {
     try {
       const { size, mtimeMs } = await file.stat();
       if (size > MAX_BYTES) return { fault: `${quoteValue(name)} is larger than ${MAX_BYTES} bytes` };
-      const host = parseMachine(decodeText(await file.readFile()));
+      const host = parseMachine(decodeDespiteDamage(await file.readFile()));
       return { writtenAt: mtimeMs, ...(host && { host }) };
     } finally {
       await file.close();

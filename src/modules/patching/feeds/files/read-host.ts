@@ -7,6 +7,7 @@ import type { Finding, ReportedHost } from '../../polls/patch-feed.ts';
 import { bounded, webLink } from '../parse-feed-values.ts';
 import {
   cleanCell,
+  encodingHint,
   isBlank,
   isGarbled,
   parseCountCell,
@@ -159,7 +160,10 @@ function advisoryIn(text: string): string {
 /** Typed access to values. Blank ones are undefined; invalid ones are, too, and are added to `lost`. */
 function fieldReader(values: FieldValues, lost: LostValue[], { timeOf }: ValueParsers) {
   function lose(key: string, value: unknown, fault: string): void {
-    lost.push({ why: `${key}: ${quoteValue(value)} ${fault}`, isEssential: ESSENTIAL.has(key) });
+    lost.push({
+      why: `${key}: ${quoteValue(value)} ${fault}${encodingHint(value)}`,
+      isEssential: ESSENTIAL.has(key),
+    });
   }
   function parsed<T>(key: string, parse: (text: string) => T | undefined, fault: string): T | undefined {
     const text = textOf(values[key]);

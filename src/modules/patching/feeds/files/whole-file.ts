@@ -94,7 +94,8 @@ async function readJson(bytes: Buffer, isDocument: boolean, tools: LineReader): 
 async function readWorkbook(bytes: Buffer, tools: LineReader): Promise<FeedLines> {
   const { sheetsAsCsv } = await import('./workbook.ts');
   const errors: unknown[] = [];
-  const lists = (await sheetsAsCsv(bytes)).flatMap((csv) => {
+  const { sheets, date1904 } = await sheetsAsCsv(bytes);
+  const lists = sheets.flatMap((csv) => {
     try {
       return [{ csv, header: findHeader(csv.slice(0, HEADER_LENGTH), tools.layouts) }];
     } catch (error) {
@@ -112,7 +113,7 @@ async function readWorkbook(bytes: Buffer, tools: LineReader): Promise<FeedLines
       },
     );
   return {
-    ...(await readCsv(Readable.from([Buffer.from(list.csv)]), list.header, tools)),
+    ...(await readCsv(Readable.from([Buffer.from(list.csv)]), list.header, { ...tools, date1904 })),
     endVerified: true,
   };
 }

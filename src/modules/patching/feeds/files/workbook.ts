@@ -1,6 +1,8 @@
 /**
- * Converts the sheets of an .xlsx workbook to CSV. Libraries for workbooks do not limit what they unpack, and only the
- * values of cells are needed here. Dates stay Excel's serial numbers, which the reader of dates knows.
+ * Converts the sheets of an .xlsx workbook to CSV. Dates stay Excel's serial numbers, which the reader of dates knows.
+ *
+ * read-excel-file does not limit what it unpacks, and it fills in all empty cells: a 3 kB workbook with one stray cell
+ * in the last row takes more than 400 MB.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { stringify } from 'csv-stringify/sync';
@@ -15,10 +17,24 @@ const MAX_COLUMNS = 1000;
 const ROWS_AT_ONCE = 500;
 const SHEET = /^xl\/worksheets\/[^/]+\.xml$/;
 const STRINGS = 'xl/sharedStrings.xml';
-const ELEMENTS = new Set(['worksheet', 'sheetData', 'row', 'c', 'v', 'is', 'sst', 'si', 'r', 't']);
+const WORKBOOK = 'xl/workbook.xml';
+const ELEMENTS = new Set([
+  'workbook',
+  'workbookPr',
+  'worksheet',
+  'sheetData',
+  'row',
+  'c',
+  'v',
+  'is',
+  'sst',
+  'si',
+  'r',
+  't',
+]);
 
 /** @throws DropError if it is not a workbook, or too large */
-export async function sheetsAsCsv(bytes: Buffer): Promise<string[]> {
+export async function sheetsAsCsv(bytes: Buffer): Promise<{ sheets: string[]; date1904: boolean }> {
   const parts = unpack(bytes);
   const parse = (name: string) => parseXml([Buffer.from(parts[name] ?? [])], ELEMENTS);
   const names = Object.keys(parts).filter((name) => SHEET.test(name));
@@ -40,7 +56,8 @@ export async function sheetsAsCsv(bytes: Buffer): Promise<string[]> {
     }
     sheets.push(csv);
   }
-  return sheets;
+  const [settings] = elementsIn(await parse(WORKBOOK), 'workbook', 'workbookPr');
+  return { sheets, date1904: ['1', 'true'].includes(textIn(settings, '@date1904')) };
 }
 
 function unpack(bytes: Buffer): Record<string, Uint8Array> {
@@ -48,7 +65,7 @@ function unpack(bytes: Buffer): Record<string, Uint8Array> {
   try {
     return unzipSync(bytes, {
       filter({ name, originalSize }) {
-        if (name !== STRINGS && !SHEET.test(name)) return false;
+        if (name !== STRINGS && name !== WORKBOOK && !SHEET.test(name)) return false;
         size += originalSize;
         if (size > MAX_UNPACKED_BYTES)
           throw new Error(`its uncompressed size is more than ${MAX_UNPACKED_BYTES} bytes`);

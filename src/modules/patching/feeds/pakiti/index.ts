@@ -1,8 +1,9 @@
 /** The feed type `pakiti`: the hosts that report to a Pakiti server. */
-import { readFile } from 'node:fs/promises';
+
 import { z } from 'zod';
 import { revealCredentials } from '../../../../core/config/credentials.ts';
 import * as form from '../../../../core/config/forms.ts';
+import { readKeyFile } from '../../../../core/config/read-key-file.ts';
 import {
   apiFaults,
   apiKeys,
@@ -31,7 +32,7 @@ export default defineFeedType({
       ...(hostGroup !== undefined && { hostGroup }),
       ...(await revealCredentials({ token, login, ca })),
       ...(certificate && {
-        certificate: { cert: await readFile(certificate.cert, 'utf8'), key: certificate.key.reveal() },
+        certificate: { cert: await readKeyFile(certificate.cert), key: certificate.key.reveal() },
       }),
     });
   },

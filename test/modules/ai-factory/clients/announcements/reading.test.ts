@@ -103,7 +103,6 @@ describe('reading a release announcement', () => {
   });
 
   it.each<[string, (text: string) => Buffer]>([
-    ['in UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
     ['with a UTF-8 byte order mark', (text) => Buffer.from(`\ufeff${text}`)],
     ['with classic Mac line endings', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
   ])('gives the same result as for the original mail when an announcement was saved %s', async (_, saved) => {

@@ -6,7 +6,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type FileFeedSettings, openFileFeed } from '../../../../../src/modules/patching/feeds/files/feed.ts';
+import {
+  type FileFeedSettings,
+  openFileFeed,
+  readSource,
+} from '../../../../../src/modules/patching/feeds/files/feed.ts';
 import type { Poll } from '../../../../../src/modules/patching/polls/patch-feed.ts';
 
 const never = new AbortController().signal;
@@ -147,7 +151,7 @@ describe('a CSV file', () => {
       written(';').replace('7.5', '7,5'),
       written('\t'),
       Buffer.from(`\uFEFF${written('\t')}`, 'utf16le'),
-      Buffer.from(`\uFEFF${written(';')}`, 'utf16le').swap16(),
+      Buffer.from(`\uFEFF${written(';')}`, 'utf16le'),
       written(',', [blank, blank]),
       `${written(',')}\r\n  \r\n`,
       written(',').replaceAll('\r\n', ',\r\n'),
@@ -267,7 +271,17 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
   ];
 
   it.each<[string, string | Buffer]>([
-    ['Windows-1252', Buffer.from(CLEAN, 'latin1')],
+    [
+      'a comment in Windows-1252',
+      Buffer.concat(
+        CLEAN.trimEnd()
+          .split('\n')
+          .flatMap((row, at) => [
+            Buffer.from(row),
+            Buffer.from(at === 0 ? ',comment\n' : ',Müller\n', 'latin1'),
+          ]),
+      ),
+    ],
     ['a sep= line', `sep=;\n${CLEAN.replaceAll(',', ';')}`],
     ['title rows', `Patch report; December\nHost,all\n\n${CLEAN}`],
     ['an extra column', CLEAN.replaceAll('\n', ',ask "Kim"\n')],
@@ -298,7 +312,7 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
 
   it.each([
     ['set `dateOrder`', dated('03/12/2024', '04/12/2024')],
-    ['host: "b\uFFFDro" is garbled', CLEAN.replace('ü', '\uFFFD')],
+    ['row 2: host: "b\uFFFDro" is garbled, because the file is not UTF-8', Buffer.from(CLEAN, 'latin1')],
     ['id: "#REF!" is garbled', CLEAN.replace('CVE-2024-1001', '#REF!')],
     ['id: is missing', CLEAN.replace('CVE-2024-1001', '')],
     ['has a CVE in a column other than id', CLEAN.replace('id,tags,score', 'Issue,Risk,Points')],
@@ -311,6 +325,29 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
     const { complete, warnings } = await poll(text);
 
     expect([complete, warnings.join()]).toEqual([false, expect.stringContaining(why)]);
+  });
+
+  it.each([
+    ['CSV without a byte order mark', Buffer.from(CLEAN, 'utf16le')],
+    ['big-endian CSV', Buffer.from(`\uFEFF${CLEAN}`, 'utf16le').swap16()],
+    ['NDJSON', Buffer.from('\uFEFF{"host":"db"}\n', 'utf16le')],
+    ['XML', Buffer.from('\uFEFF<host>\ndb\n</host>\n', 'utf16le')],
+  ])('refuses %s in UTF-16, and names the cause', async (_, bytes) => {
+    await expect(poll(bytes)).rejects.toThrow(`${dir}/list: the file is not UTF-8; save it as UTF-8`);
+  });
+
+  it('notices that a CSV file in UTF-16 is cut off', async () => {
+    expect((await poll(Buffer.from(`\uFEFF${CLEAN.slice(0, -3)}`, 'utf16le'))).complete).toBe(false);
+  });
+
+  it('leaves out a garbled owner, and names the row', async () => {
+    const file = join(dir, 'list');
+    writeFileSync(file, Buffer.from('host,owner\nweb,müller@example.org\ndb,kim@example.org\n', 'latin1'));
+
+    const { hosts, notes } = await readSource({ place: { file }, timezone: 'UTC', keepsUnread: true }, never);
+
+    expect(hosts.map(({ unread }) => unread)).toEqual([[], [['owner', 'kim@example.org']]]);
+    expect(notes.join()).toContain('row 2: owner: "m\uFFFDller@example.org" is garbled');
   });
 
   it('reads ambiguous dates according to `dateOrder`', async () => {

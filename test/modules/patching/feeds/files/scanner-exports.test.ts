@@ -44,7 +44,7 @@ function summary({ hosts }: Poll): string[] {
   });
 }
 
-function workbook(rows: readonly string[][]): Uint8Array {
+function workbook(rows: readonly string[][], settings = '<workbookPr/>'): Uint8Array {
   const strings = [...new Set(rows.flat())];
   const cell = (text: string, column: number, row: number) =>
     text && `<c r="${String.fromCharCode(65 + column)}${row + 1}" t="s"><v>${strings.indexOf(text)}</v></c>`;
@@ -53,6 +53,7 @@ function workbook(rows: readonly string[][]): Uint8Array {
       `<worksheet><sheetData>${all.map((row, n) => `<row>${row.map((text, at) => cell(text, at, n)).join('')}</row>`).join('')}</sheetData></worksheet>`,
     );
   return zipSync({
+    'xl/workbook.xml': strToU8(`<workbook>${settings}</workbook>`),
     'xl/worksheets/sheet1.xml': sheet([['Name']]),
     'xl/worksheets/sheet2.xml': sheet(rows),
     'xl/sharedStrings.xml': strToU8(
@@ -112,11 +113,14 @@ describe('scanner exports', () => {
     async (name, expected) => {
       const text = sample(name);
       const rows = name.endsWith('.csv') ? parse(text, { relax_column_count: true }) : undefined;
+      const fromWindows = `\uFEFF${text.replaceAll('\n', '\r\n')}`;
       const forms = [
         text,
         text.trimEnd(),
-        Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le'),
-        ...(rows ? [stringify(rows, { delimiter: ';' }), workbook(rows)] : []),
+        fromWindows,
+        ...(rows
+          ? [Buffer.from(fromWindows, 'utf16le'), stringify(rows, { delimiter: ';' }), workbook(rows)]
+          : []),
         ...(name.endsWith('.json') ? [JSON.stringify(JSON.parse(text))] : []),
       ];
 
@@ -126,6 +130,25 @@ describe('scanner exports', () => {
       }
     },
   );
+
+  it.each([
+    ['<workbookPr/>', '46390.25'],
+    ['<workbookPr date1904="false"/>', '46390.25'],
+    ['<workbookPr date1904="1"/>', '44928.25'],
+    ['<workbookPr date1904="true"/>', '44928.25'],
+  ])('reads a date in the date system of a workbook with %s', async (settings, serial) => {
+    const { hosts } = await poll(
+      workbook(
+        [
+          ['host', 'lastReport'],
+          ['web-1', serial],
+        ],
+        settings,
+      ),
+    );
+
+    expect(hosts[0]?.lastReport).toBe('2027-01-03T06:00:00.000Z');
+  });
 
   it.each(['"105,053"', '105053.00', '1.05053E+05'])(
     'detects that a scanner could not log in to a host, even if a spreadsheet has reformatted the check ID as %s',

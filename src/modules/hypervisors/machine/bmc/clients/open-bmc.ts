@@ -1,9 +1,10 @@
 /** The BMCs of the configuration. A client is opened for each call, so that rotated passwords are used. */
-import { readFile } from 'node:fs/promises';
+
 import { PermanentError } from '../../../../../common/errors.ts';
 import { shortName } from '../../../../../common/names.ts';
 import { matchesWildcard } from '../../../../../common/text/wildcard.ts';
 import type { Config } from '../../../../../core/config/read-config.ts';
+import { readKeyFile } from '../../../../../core/config/read-key-file.ts';
 import type { Secret } from '../../../../../core/config/secret.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { HttpSettings } from '../../../../../core/http-client/client.ts';
@@ -52,7 +53,7 @@ async function open(entry: Entry, name: string, secrets: Secret[]): Promise<Bmc>
     const { openIpmi } = await import('./ipmi.ts');
     return openIpmi({ address: fillInHypervisor(ipmi, name), cipherSuite, ...login! });
   }
-  const http = { login, ca: ca ? await readFile(ca, 'utf8') : undefined };
+  const http = { login, ca: ca ? await readKeyFile(ca) : undefined };
   if (ironic !== undefined) {
     const { openIronic } = await import('./ironic.ts');
     return openIronic(await connectIronic(ironic, http, secrets), fillInHypervisor(ironic.node, name));

@@ -24,10 +24,9 @@ export function isDamaged(text: string): boolean {
   return text.includes('\uFFFD');
 }
 
-/** UTF-16 has a zero byte beside each ASCII character, and `TextDecoder` takes zero bytes for valid UTF-8. */
+/** By its byte order mark, or the zero byte beside a first ASCII character, which `TextDecoder` takes for valid UTF-8. */
 export function looksLikeUtf16(bytes: Uint8Array): boolean {
-  const start = bytes.subarray(0, 4);
-  return start.includes(0) && start.some((byte) => byte !== 0);
+  return /^(?:\xFF\xFE|\xFE\xFF|[\t-~]\0|\0[\t-~])/.test(String.fromCharCode(...bytes.subarray(0, 2)));
 }
 
 function refuseUtf16(bytes: Uint8Array): void {

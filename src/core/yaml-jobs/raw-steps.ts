@@ -50,7 +50,10 @@ export type ReadFile = (path: string, exactly: boolean) => string;
 
 /** Puts scripts and files to copy into `data`, so that a run keeps those that it began with. */
 export function inlineFiles(data: unknown, readFile: ReadFile): Fault[] {
-  const readScript = (file: string) => readFile(file, false).replaceAll('\r\n', '\n');
+  const readScript = (file: string) =>
+    readFile(file, false)
+      .replace(/^\uFEFF/, '')
+      .replaceAll('\r\n', '\n');
   return [
     ...inline(data, ['script', 'file'], readScript),
     ...inline(data, ['copy', 'from'], (file) => readFile(file, true)),

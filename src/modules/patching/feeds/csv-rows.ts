@@ -18,12 +18,20 @@ interface Dialect {
   readonly byHand?: boolean;
   /** A stray quote is an error. For files whose cells span lines, where it could swallow rows unnoticed. */
   readonly strictQuotes?: boolean;
+  /** csv-parse would notice UTF-16 by itself, but then trim single bytes, which garbles a cell that begins with `Č`. */
+  readonly encoding?: 'utf8' | 'utf16le';
 }
 
 /** The options of csv-parse with which `readRows` reads. */
-export function csvOptions({ delimiter = ',', byHand = false, strictQuotes = false }: Dialect) {
+export function csvOptions({
+  delimiter = ',',
+  byHand = false,
+  strictQuotes = false,
+  encoding = 'utf8',
+}: Dialect) {
   return {
     bom: true,
+    encoding,
     max_record_size: MAX_ROW_BYTES,
     // Without a list, the first line end applies to all rows, which is faster.
     ...(byHand && { record_delimiter: ['\n', '\r\n', '\r'] }),

@@ -25,6 +25,8 @@ export interface CsvHeader extends FieldMapping {
   readonly names: readonly string[];
   /** Absent for Nightshift's own format. */
   readonly layout?: Layout;
+  /** Of the whole file. The default is UTF-8. */
+  readonly encoding?: 'utf8' | 'utf16le';
 }
 
 /** The header of one of the layouts, else the row with the most columns of the own format. `head`: the start of the file. @throws DropError */

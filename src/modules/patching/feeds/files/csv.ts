@@ -21,7 +21,7 @@ import type { FieldValues } from './read-host.ts';
 
 /** @throws DropError if no row can be read */
 export async function readCsv(source: Readable, header: CsvHeader, tools: LineReader): Promise<FeedLines> {
-  const { names, fields, delimiter, layout } = header;
+  const { names, fields, delimiter, layout, encoding } = header;
   const collector = lineCollector(tools, layout ?? 'CSV');
   const take =
     layout === undefined ? ownRows(header, collector) : scannerRows(header, layout, collector, tools);
@@ -42,6 +42,7 @@ export async function readCsv(source: Readable, header: CsvHeader, tools: LineRe
     const isWhole = await readRows(source, advance, {
       byHand: true,
       delimiter,
+      encoding,
       strictQuotes: layout !== undefined,
     });
     const hasAllCells = last.length >= names.length;

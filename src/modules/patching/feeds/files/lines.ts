@@ -26,14 +26,19 @@ export async function readLines(source: Readable, tools: LineReader): Promise<Fe
   const [first, chunks] = await peek(blocksOf(source));
   if (startsWith(first, ZIP)) return readWhole('workbook', await readBytes(chunks, MAX_WHOLE_BYTES), tools);
   const hasUtf16Mark = startsWith(first, UTF16_MARK);
-  const start = first.toString(hasUtf16Mark ? 'utf16le' : 'utf8', 0, BLOCK_BYTES).replace(/^\uFEFF/, '');
+  const encoding = hasUtf16Mark ? 'utf16le' : 'utf8';
+  const start = first.toString(encoding, 0, BLOCK_BYTES).replace(/^\uFEFF/, '');
   const isXml = /^\s*<(?!html|!doctype html)[a-z?!]/i.test(start);
   const isJson = /^\s*(?:\{|\[\s*[{\]])/.test(start);
   if (hasUtf16Mark ? isXml || isJson : looksLikeUtf16(first))
     throw new DropError(`the file ${NOT_UTF8}`, { retryable: false });
   if (isXml) return readXml(chunks, tools);
   if (isJson) return readJson(chunks, start, tools);
-  return readCsv(Readable.from(chunks, { objectMode: false }), findHeader(start, tools.layouts), tools);
+  return readCsv(
+    Readable.from(chunks, { objectMode: false }),
+    { ...findHeader(start, tools.layouts), encoding },
+    tools,
+  );
 }
 
 async function readXml(chunks: AsyncIterable<Buffer>, tools: LineReader): Promise<FeedLines> {

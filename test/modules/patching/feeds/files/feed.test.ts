@@ -336,6 +336,15 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
     await expect(poll(bytes)).rejects.toThrow(`${dir}/list: the file is not UTF-8; save it as UTF-8`);
   });
 
+  it('reads cells in UTF-16 that begin with a space or an accent', async () => {
+    const { hosts } = await poll(Buffer.from('\uFEFFhost,os\r\nČech,€\r\n "čaj", Debian\r\n', 'utf16le'));
+
+    expect(hosts).toMatchObject([
+      { hostname: 'Čech', os: '€' },
+      { hostname: 'čaj', os: 'Debian' },
+    ]);
+  });
+
   it('notices that a CSV file in UTF-16 is cut off', async () => {
     expect((await poll(Buffer.from(`\uFEFF${CLEAN.slice(0, -3)}`, 'utf16le'))).complete).toBe(false);
   });

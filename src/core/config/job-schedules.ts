@@ -16,7 +16,7 @@ export interface ConfiguredSchedule {
 
 interface Settings {
   readonly schedule?: string;
-  readonly schedules?: Readonly<Record<string, { readonly schedule: string; readonly options: Options }>>;
+  readonly schedules?: Readonly<Record<string, { readonly schedule: string; readonly options?: Options }>>;
   readonly options?: Options;
 }
 
@@ -30,7 +30,7 @@ export function listSchedules(
     ...Object.entries(schedules).map(([name, one]) => ({
       name,
       cron: one.schedule,
-      options: layerOptions(schema, options, one.options),
+      options: layerOptions(schema, options, one.options ?? {}),
     })),
   ];
 }

@@ -1,6 +1,7 @@
 /** Campaigns that install updates and meet required fixes, on the simulated cloud. */
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
+import type { Json } from '../../../../src/core/engine/job.ts';
 import { rebootStory } from '../../../../src/modules/hypervisors/reboot/reboot-story.ts';
 import {
   CVE,
@@ -29,7 +30,7 @@ async function readStory({ engine: { runs } }: Awaited<ReturnType<typeof openFix
 
 describe('a driver that is built apart from the kernel', () => {
   /** The first two of three empty hypervisors use it. */
-  async function openGpuSite(isPackaged: boolean, options: Record<string, unknown> = INSTALL) {
+  async function openGpuSite(isPackaged: boolean, options: Record<string, Json> = INSTALL) {
     const site = await openFixSite({ servers: 0 }, options);
     const buildFor = (kernels: readonly string[], hosts = site.hosts.slice(0, 2)) => {
       for (const host of hosts) host.setup = { vendorDriver: { name: 'nvidia', kernels, isPackaged } };

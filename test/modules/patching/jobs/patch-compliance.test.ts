@@ -672,7 +672,7 @@ async function tables() {
   );
 }
 
-it('warns in a dry run and in the status if the default limit is too low, until the configuration has a better one', async () => {
+it('warns in a dry run and in the status if the site has a limit that is too low, until the configuration has a better one', async () => {
   const names = Array.from({ length: 500 }, (_, n) => `vm${n}`);
   for (const server of servers(...names)) {
     site.cloud.servers.set(server.id, { ...server, userId: server.id });
@@ -680,6 +680,7 @@ it('warns in a dry run and in the status if the default limit is too low, until 
   }
   site.feed = names.map((name) => host(name, [finding('CVE-1', { tags: ['EGI-Critical'] })]));
   site.now = dayAfter(3);
+  site.configured = { maxOwnersPerDay: 50 };
   const needsWith = async (options: object) => {
     const config = { feeds: { pakiti: {} }, timezone: 'UTC', jobs: { 'patch-compliance': { options } } };
     const summary = await summarize({
@@ -690,12 +691,13 @@ it('warns in a dry run and in the status if the default limit is too low, until 
     return summary?.needs?.map(({ headline }) => headline);
   };
 
-  const run = await look(process, { acting: false, trigger: { kind: 'cli' } });
+  const run = await look(process, { acting: false, trigger: { kind: 'cli' }, options: site.configured });
   const trial = await look(process, { acting: false, options: { maxOwnersPerDay: 167 } });
 
   expect(run.report?.headline).toBe('300 owners will be notified too late.');
   expect(run.report?.lines?.join(' ')).toContain('maxOwnersPerDay of patch-compliance to 167 or more');
   expect(itemIn(trial, 'limit-too-low')).toBeUndefined();
-  expect(await needsWith({})).toEqual(['300 owners will be notified too late']);
+  expect(await needsWith(site.configured)).toEqual(['300 owners will be notified too late']);
+  expect(await needsWith({})).toEqual([]);
   expect(await needsWith({ maxOwnersPerDay: 167 })).toEqual([]);
 });

@@ -32,6 +32,8 @@ export class PatchedSite {
   /** The site has no other. */
   feedName = 'pakiti';
   zone: string | undefined;
+  /** The options in the site's configuration. */
+  configured: Record<string, Json> = {};
   polls = 0;
   vulnerabilities: NonNullable<Clients['vulnerabilities']> = {};
 
@@ -73,6 +75,7 @@ export class PatchedSite {
           ...clients,
           zone: this.zone ?? clients.zone,
           armed: this.armed,
+          optionsOf: () => this.configured,
           vulnerabilities: this.vulnerabilities,
         }),
       prefix: `{${this.place}}`,

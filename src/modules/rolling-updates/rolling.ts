@@ -3,6 +3,7 @@
  * has recovered.
  */
 
+import { isSameValue } from '../../common/option-layers.ts';
 import { reasonsByName } from '../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import type { MemberState, SystemdUnit } from '../hypervisors/machine/roles/clusters/cluster-member-probe.ts';
@@ -42,6 +43,8 @@ export interface ClusterState {
   readonly needs: Readonly<Record<string, MachineNeed>>;
   /** By service, then by machine. */
   readonly members: Readonly<Record<string, Readonly<Record<string, MemberState>>>>;
+  /** Configured clusters that the run leaves out, but which share one of its machines. They are only kept healthy. */
+  readonly bystanders?: readonly Cluster[];
 }
 
 /** The next action on a machine. With `offer`, commands on other hosts provide packages, which it installs by itself. */
@@ -206,7 +209,10 @@ export function whyMemberIsNotBack(
   const servicesOfMachine = Object.entries(services).filter(([, { members }]) =>
     members.includes(action.name),
   );
-  const unhealthy = findUnhealthy(Object.fromEntries(servicesOfMachine), observed);
+  const bystanders = observed.bystanders?.filter(({ members }) =>
+    members.some(({ name }) => name === action.name),
+  );
+  const unhealthy = findUnhealthy(Object.fromEntries(servicesOfMachine), { ...observed, bystanders });
   return unhealthy.length > 0 ? describeUnhealthy(unhealthy) : whyNotDone(observed, action);
 }
 
@@ -214,12 +220,27 @@ export function listClusterMembers(services: ClusteredServices): string[] {
   return [...new Set(Object.values(services).flatMap(({ members }) => members))];
 }
 
-function toClusters(services: ClusteredServices, { members }: ClusterState): Cluster[] {
-  return Object.entries(services).map(([name, service]) => ({
+export function toClusters(
+  services: ClusteredServices,
+  { members, bystanders = [] }: ClusterState,
+): Cluster[] {
+  const own = Object.entries(services).map(([name, service]) => ({
     name,
     keep: service.keep,
     members: service.members.map((machine) => ({ ...members[name]![machine]!, name: machine })),
   }));
+  return [...own, ...bystanders];
+}
+
+/** The configured clusters that a run with the clusters `own` could harm without checking them. */
+export function findBystanders(configured: ClusteredServices, own: ClusteredServices): ClusteredServices {
+  const machines = listClusterMembers(own);
+  return Object.fromEntries(
+    Object.entries(configured).filter(
+      ([name, service]) =>
+        !isSameValue(service, own[name]) && service.members.some((member) => machines.includes(member)),
+    ),
+  );
 }
 
 /** Each unit once, even if several clusters use it. */

@@ -5,8 +5,16 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { askBoot } from '../../hypervisors/machine/probes/steps/ask-host.ts';
 import { unknownMember } from '../../hypervisors/machine/roles/clusters/cluster-member-probe.ts';
 import { askMember } from '../../hypervisors/machine/roles/clusters/steps/ask-member.ts';
-import type { RollSettings } from '../roll-options.ts';
-import { type ClusterState, listClusterMembers, type MachineNeed } from '../rolling.ts';
+import { ROLL_SERVICES_JOB } from '../../hypervisors/names/jobs.ts';
+import { RollOptions, type RollSettings } from '../roll-options.ts';
+import {
+  type ClusteredServices,
+  type ClusterState,
+  findBystanders,
+  listClusterMembers,
+  type MachineNeed,
+  toClusters,
+} from '../rolling.ts';
 
 type Ctx = Context<RollSettings>;
 
@@ -21,6 +29,13 @@ export async function inspectClusters(
   { signal }: Pick<StepScope, 'signal'>,
 ): Promise<ClusterState> {
   const { clusters } = ctx.options;
+  const configured = RollOptions.shape.clusters.optional().parse(ctx.optionsOf?.(ROLL_SERVICES_JOB).clusters);
+  const others = findBystanders(configured ?? {}, clusters);
+  const [own, ofOthers] = await Promise.all([inspect(ctx, clusters, signal), inspect(ctx, others, signal)]);
+  return { ...own, bystanders: toClusters(others, ofOthers) };
+}
+
+async function inspect(ctx: Ctx, clusters: ClusteredServices, signal: AbortSignal): Promise<ClusterState> {
   const needs = await mapByName(listClusterMembers(clusters), (name) => askMachine(ctx, name, signal));
   const members = await mapByName(Object.keys(clusters), (cluster) => {
     const service = clusters[cluster]!;

@@ -18,6 +18,8 @@ let places = 0;
 
 interface PlayOptions {
   readonly options?: object;
+  /** The clusters in the configuration. */
+  readonly configured?: Json;
   readonly acting?: boolean;
   readonly window?: SiteWindow;
   readonly deathAt?: (point: DeathPoint) => boolean;
@@ -33,6 +35,7 @@ export async function play(
   machines: { readonly hostOf: (name: string) => Host; readonly clusters: Json },
   {
     options = {},
+    configured,
     acting = true,
     window,
     deathAt,
@@ -44,6 +47,7 @@ export async function play(
   const clients = clientsOver({
     cloud: new FakeCloud([], []),
     host: (name) => machines.hostOf(name),
+    optionsOf: (job) => (job === 'roll-services' ? { clusters: configured } : {}),
     ...(window && { window }),
   });
   const own = { clients, prefix: `{${place}}`, stateDir: join(testBed.stateDir, place) };

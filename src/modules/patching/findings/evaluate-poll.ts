@@ -36,7 +36,12 @@ import type {
   PollEvaluation,
   ServerHistory,
 } from './finding-history.ts';
-import { createPollContext, type MatchedFinding, type PollContext } from './finding-lifecycle.ts';
+import {
+  createPollContext,
+  type MatchedFinding,
+  type PollContext,
+  stricterRule,
+} from './finding-lifecycle.ts';
 import { outcomeOf } from './finding-outcome.ts';
 import { nextHistory } from './update-history.ts';
 
@@ -85,7 +90,9 @@ interface EvaluationContext extends MatchedHosts {
   readonly baseline: FeedBaseline | undefined;
   readonly exemptNames: ReturnType<typeof resolveExemptNames>;
   readonly pollContext: PollContext;
+  /** Those of the policy, and then `siteRules`. */
   readonly compiledRules: readonly CompiledRule[];
+  readonly siteRules: readonly CompiledRule[];
   readonly traits: FeedTraits;
   readonly evaluated: ReturnType<typeof cachedEvaluation>;
   readonly grantsOf: ReturnType<typeof grantsBy>;
@@ -105,7 +112,8 @@ function* prepareEvaluation(previous: Histories, input: EvaluationInput): Cooper
   const poll = { ...input.poll, complete: input.poll.complete && doubted === undefined };
   const evaluationInput = { ...input, poll };
   const workingTime = workingTimeOf(policy, zone);
-  const compiledRules = compileRules(policy, input.risk);
+  const siteRules = input.siteRules === undefined ? [] : compileRules(input.siteRules, input.risk);
+  const compiledRules = [...compileRules(policy, input.risk), ...siteRules];
   return {
     evaluationInput,
     doubted,
@@ -113,6 +121,7 @@ function* prepareEvaluation(previous: Histories, input: EvaluationInput): Cooper
     exemptNames: resolveExemptNames(input),
     pollContext: createPollContext(evaluationInput, workingTime, compiledRules),
     compiledRules,
+    siteRules,
     evaluated: cachedEvaluation(compiledRules),
     traits: feedTraitsOf(poll),
     grantsOf: grantsBy([...policy.exemptions, ...exemptions], { now, zone: workingTime.zone }),
@@ -182,7 +191,7 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
 function matchRules(
   server: Server,
   evidence: PatchEvidence,
-  { compiledRules, evaluationInput }: EvaluationContext,
+  { compiledRules, siteRules, evaluationInput, pollContext }: EvaluationContext,
 ): { shown: ReadonlyMap<string, MatchedFinding>; awaitingFix: number; unrated: number } {
   const shown = new Map<string, MatchedFinding>();
   let [awaitingFix, unrated] = [0, 0];
@@ -191,7 +200,8 @@ function matchRules(
   for (const subject of silence === undefined ? evidence.subjects : [...evidence.subjects, silence]) {
     const { finding, kind, counted } = subject;
     if (shown.has(finding.id)) continue;
-    const compiledRule = ruleFor(subject, compiledRules, risk);
+    const [own, ofSite] = [ruleFor(subject, compiledRules, risk), ruleFor(subject, siteRules, risk)];
+    const compiledRule = own && ofSite ? stricterRule(finding, own, ofSite, pollContext) : own;
     if (compiledRule !== undefined) shown.set(finding.id, { finding, kind, counted, compiledRule });
     // No update will come, so the server is not patched even if the policy sets no deadline for this.
     else if (finding.id === UNSUPPORTED_OS) awaitingFix += 1;

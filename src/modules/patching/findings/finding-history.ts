@@ -5,7 +5,7 @@ import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { ExposureLookup } from '../policy/compute-exposure.ts';
 import type { Exemption, ExemptNames } from '../policy/exemptions.ts';
 import type { Exposure } from '../policy/exposure.ts';
-import type { ComplianceState, FindingKind, Policy, Rule } from '../policy/policy.ts';
+import type { ComplianceState, FindingKind, Policy, Rule, RuleSet } from '../policy/policy.ts';
 import type { VulnerabilityFacts } from '../policy/vulnerabilities.ts';
 import type { FeedCheckpoint, Finding, Poll, ReportedHost } from '../polls/patch-feed.ts';
 
@@ -136,6 +136,8 @@ export interface EvaluationInput {
   /** Every server of the cloud: rows of any other are deleted. */
   readonly servers: readonly Server[];
   readonly policy: Policy;
+  /** The configured rules, if `policy` has others. Of the two that match a finding, the earlier deadline wins. */
+  readonly siteRules?: RuleSet;
   /** In addition to those of the policy. Includes ended ones: the time that they granted still counts. */
   readonly exemptions?: readonly Exemption[];
   /** When a shrunken list is suspicious. Left out: never, or an operator has confirmed the list. */

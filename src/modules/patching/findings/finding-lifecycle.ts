@@ -204,6 +204,17 @@ function openFinding(
   return tracked;
 }
 
+/** The rule that would give a new finding the earlier deadline, or else `own`. */
+export function stricterRule(
+  finding: Finding,
+  own: CompiledRule,
+  other: CompiledRule,
+  { dueOf, takenAt }: PollContext,
+): CompiledRule {
+  const dueUnder = (rule: CompiledRule): string => dueOf(findGraceStart(finding, rule, takenAt, 0), rule);
+  return dueUnder(other) < dueUnder(own) ? other : own;
+}
+
 /** An advisory's grace period does not start before the server existed long enough, nor in the future. */
 function findGraceStart(
   { advisedAt }: Finding,

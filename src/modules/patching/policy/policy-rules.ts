@@ -7,7 +7,7 @@ import { instantOf } from '../../../common/time/local-time.ts';
 import { endOfWork, parseGrace, type WorkingTime } from '../../../common/time/working-time.ts';
 import type { Finding } from '../polls/patch-feed.ts';
 import type { Exposure } from './exposure.ts';
-import { type FindingKind, type Policy, type Rule, rulesOf } from './policy.ts';
+import { type FindingKind, type Policy, type Rule, type RuleSet, rulesOf } from './policy.ts';
 import { graceHours, type Severity } from './rule-schema.ts';
 import { CVE_ID, exploitedIn, type KevList, type VulnerabilityFacts } from './vulnerabilities.ts';
 
@@ -42,7 +42,7 @@ const RATING_WORDS: readonly (readonly [RegExp, Severity])[] = [
 
 /** In order: the first that matches a finding applies. */
 export function compileRules(
-  policy: Pick<Policy, 'rules' | 'preset' | 'kev' | 'clockStart'>,
+  policy: RuleSet,
   { kev, assessments, epss }: VulnerabilityFacts = {},
 ): CompiledRule[] {
   const isExploited = exploitedIn(kev, policy.kev);

@@ -146,6 +146,7 @@ export const PolicySchema = z.strictObject({
     .describe('The hours of the day during which no patch notices are sent'),
   exemptions: z
     .array(ExemptionSchema)
+    .register(LAYERS, ADDS)
     .default([])
     .describe(
       'Temporary exemptions from the patch policy. You can also add exemptions with the command `patch exempt`',
@@ -176,6 +177,8 @@ export const PolicySchema = z.strictObject({
 });
 
 export type Policy = z.output<typeof PolicySchema>;
+/** What decides which rule a finding gets. */
+export type RuleSet = Pick<Policy, 'rules' | 'preset' | 'kev' | 'clockStart'>;
 export type Rule = z.output<typeof RuleSchema>;
 export type EscalationStep = Policy['escalation'][number];
 

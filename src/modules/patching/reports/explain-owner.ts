@@ -225,7 +225,7 @@ export function ownerRemarks({ standing: { by }, next, notices, mark }: KnownOwn
     { code: 'address', facts: { by }, text: `The address comes from ${source[by]}.` },
     sent.length === 0
       ? { code: 'never-notified', text: 'The owner has had no notice about an open finding.' }
-      : { code: 'notified', text: `The owner was last sent ${formatList(sent)}.` },
+      : { code: 'notified', text: `Nightshift last wrote the owner ${formatList(sent)}.` },
   ];
   if (mark !== undefined && mark.state !== 'clear')
     items.push({ code: mark.state, text: `The address is marked as ${mark.state}. ${asSentence(mark.why)}` });

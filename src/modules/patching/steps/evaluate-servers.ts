@@ -32,6 +32,7 @@ import type { PatchSettings } from './patch-options.ts';
 import { readRisk } from './read-risk.ts';
 import { type PendingRecords, prepareRecords, writeRecords } from './record-findings.ts';
 import { runCooperatively } from './run-cooperatively.ts';
+import { readOtherSiteRules } from './site-rules.ts';
 
 type Ctx = Context<PatchSettings>;
 
@@ -182,6 +183,7 @@ async function pollAndEvaluate(
     poll: { ...pollFacts, hosts },
     servers,
     policy,
+    siteRules: readOtherSiteRules(ctx),
     exemptions,
     baseline,
     projectNames: await readProjectNames(ctx, [...policy.exemptions, ...exemptions], servers),

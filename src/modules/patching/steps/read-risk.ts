@@ -23,6 +23,7 @@ import {
 import type { ReportedHost } from '../polls/patch-feed.ts';
 import { type AssessmentRow, KEV_ROW, PATCH_ASSESSMENTS, PATCH_EPSS, PATCH_KEV } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
+import { readOtherSiteRules } from './site-rules.ts';
 
 type Ctx = Context<PatchSettings>;
 type Scope = StepScope & { readonly warn: (text: string) => void };
@@ -148,8 +149,11 @@ async function readExposure(ctx: Ctx, { signal, warn }: Scope): Promise<Exposure
   }
 }
 
-function matchesOn({ options }: Ctx, condition: keyof Rule['match']): boolean {
-  return rulesOf(options.policy).some(({ match }) => match[condition] !== undefined);
+function matchesOn(ctx: Ctx, condition: keyof Rule['match']): boolean {
+  const { policy } = ctx.options;
+  return [policy, readOtherSiteRules(ctx) ?? policy]
+    .flatMap(rulesOf)
+    .some(({ match }) => match[condition] !== undefined);
 }
 
 function cvesOf(hosts: readonly ReportedHost[]): string[] {

@@ -125,6 +125,18 @@ describe('own rules', () => {
     expect((await look(daemon, { options: { policy: { preset, rules } } })).state).toBe('succeeded');
     expect(await dueDays()).toHaveLength(count);
   });
+
+  it.each([
+    ['a longer grace period', [{ match: {}, grace: '90d' }], ['db 12-04', 'mail 12-04', 'web 11-23']],
+    ['a shorter grace period', [{ match: {}, grace: '5d' }], ['db 11-25', 'mail 11-25', 'web 11-23']],
+    ['rules that match nothing', rules, ['db 12-04', 'mail 12-04', 'web 11-23']],
+  ])("of a run with %s give no later deadline than the site's", async (_, own, expected) => {
+    site.configured = options;
+
+    await look(daemon, { options: { policy: { preset: 'none', rules: own } } });
+
+    expect((await dueDays()).toSorted()).toEqual(expected);
+  });
 });
 
 describe('deadlines', () => {

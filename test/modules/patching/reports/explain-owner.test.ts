@@ -41,7 +41,7 @@ describe('the explanation of an owner', () => {
       since: '2026-11-20T09:00:00Z',
       lines: [
         'The address comes from the Keystone user who created the server.',
-        'The owner was last sent a first notice on Fri 20 Nov 2026.',
+        'Nightshift last wrote the owner a first notice on Fri 20 Nov 2026.',
         'If the feed shows findings on any running server of the owner, a reminder is due on Fri 27 Nov 2026 09:00 GMT. The next real run from then on sends it.',
       ],
     });

@@ -2,6 +2,7 @@
 // @module-tag slow
 
 import { expect, it, onTestFinished } from 'vitest';
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { OWNER_NOTICES } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { hypervisor, server, size } from '../../../support/builders.ts';
@@ -153,6 +154,27 @@ it('restarts the servers of a hypervisor that is above its capacity, although th
 it('sends the notice that a single reboot has to wait for', async () => {
   const { rebootAlone, cloud, notices } = await openSite();
   for (const one of cloud.servers.values()) one.metadata = { 'nightshift:drain': 'stop' };
-  await rebootAlone({ hypervisor: 'hv1', allow: { stop: true }, owners: {} });
+  await rebootAlone({ hypervisor: 'hv1', allow: { stop: true }, owners: { noticeHours: 48 } });
   expect([cloud.calls, notices().length]).toEqual([[], 1]);
+});
+
+it("stops the servers at once in a single reboot that inherits the site's notice period of 0 hours", async () => {
+  const { rebootAlone, cloud } = await openSite();
+  for (const one of cloud.servers.values()) one.metadata = { 'nightshift:drain': 'stop' };
+  await rebootAlone({ hypervisor: 'hv1', allow: { stop: true }, owners: {}, pollMs: 1 });
+  expect(cloud.calls).toEqual(RESTARTED);
+});
+
+it("gives the report and the owner the site's date if a run has a shorter notice period", async () => {
+  const clients = { optionsOf: () => ({ owners: { ask: true, otherwise: 'restart', noticeHours: 96 } }) };
+  const { campaign, cloud, control, notices } = await openSite({ ...fullWorld(), clients });
+
+  const { report } = await campaign(ANNOUNCING);
+  await campaign(RESTARTING);
+
+  const { at, restart } = (await control.row(OWNER_NOTICES, 'gpu'))!;
+  const [, day] = /restarted on (\w+ \d+ \w+)/.exec(notices()[0]!.subject) ?? [];
+  expect(restart!.from - at).toBeGreaterThan(95 * HOUR_MS);
+  expect(report?.lines?.join(' ')).toContain(day);
+  expect(cloud.calls).toEqual([]);
 });

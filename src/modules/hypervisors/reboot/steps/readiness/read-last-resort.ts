@@ -17,7 +17,8 @@ import {
 } from '../../../notices/restart-dates/restart-nights.ts';
 import { restartStatus } from '../../../notices/restart-dates/restart-notices.ts';
 import { readRestartFacts, readRestartNotice } from '../../../notices/restart-dates/steps/read-restarts.ts';
-import type { OwnerSettings } from '../../../options/owner-options.ts';
+import { type OwnerSettings, ownerRulesOf } from '../../../options/owner-options.ts';
+import { readSiteRules } from '../../../options/site-rules.ts';
 import type { LastResort } from '../../../planner/reboot-plan.ts';
 import { isNoLongerSafe } from '../../../planner/restarts/late-restarts.ts';
 import type { Urgencies } from '../../../planner/urgency.ts';
@@ -43,7 +44,8 @@ export async function readLastResort(
   { owners, servers, atOnce, urgencies }: Subject,
 ): Promise<LastResort | undefined> {
   if (owners === false || owners.otherwise !== 'restart') return undefined;
-  const { noticeHours } = owners;
+  // Scheduled campaigns make the announced restarts, and mails and views follow them, so a run cannot name an earlier date.
+  const noticeHours = Math.max(owners.noticeHours, ownerRulesOf(readSiteRules(ctx))?.noticeHours ?? 0);
   const notices = await scope.table(OWNER_NOTICES).all();
   const withNotice: Server[] = [];
   for (const server of servers.filter(({ id }) => notices.has(id)))

@@ -33,7 +33,7 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
   ['as soon as the fix is configured', async () => {}],
   ['although a dry run has already renewed the forecast', (site) => site.dryRun()],
 ])('announces a restart %s, and makes it in the first night', async ([, prepare]) => {
-  await using site = await openWithNewFix({ options: { rings: [] } });
+  await using site = await openWithNewFix();
   await prepare(site);
 
   await site.passDays(1 / 3);
@@ -42,9 +42,15 @@ it.for<[string, (site: Site) => Promise<unknown>]>([
 
   await site.passDays(3.5);
 
-  expect(kernelsOf(site)).toEqual([FIXED_KERNEL]);
+  // The first ring has two hypervisors, and the one with the announced restart is among them.
+  const patched = site.hosts.filter(({ boot }) => boot.kernel === FIXED_KERNEL);
+  expect(patched.map(({ name }) => name)).toEqual(['hv1', 'gpu1']);
   expect(await subjectsToOwners(site)).toEqual([expect.anything(), expect.stringContaining('running again')]);
   expect(await site.checks()).toHaveLength(1);
+
+  await site.passDays(1);
+
+  expect(kernelsOf(site)).toEqual([FIXED_KERNEL]);
 });
 
 it('begins the notice periods of customers and of drain policies too, but announces no live migration', async () => {

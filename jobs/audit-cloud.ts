@@ -1,6 +1,7 @@
 /** Audit of the cloud: each problem with its age and the command that fixes it. Changes nothing, armed or not. */
 
 import { z } from 'zod';
+import { isSameValue, layerOptions } from '../src/common/option-layers.ts';
 import { joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob } from '../src/context.ts';
 import { defineTable } from '../src/core/engine/table-name.ts';
@@ -22,7 +23,7 @@ import {
 import { checkFleet } from '../src/modules/hypervisors/campaign/planning/steps/check-fleet.ts';
 import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
 import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
-import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
+import { readSiteRules, type SiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
 
 /** The findings of the last audit, by their `findingKey`. */
 const AUDIT = defineTable<KnownFinding>('audit');
@@ -74,9 +75,7 @@ async function askHostsForRebootNeeds(ctx: Ctx): Promise<HostAnswers> {
       needs: {},
       whyHostsUnchecked: 'the hosts were not contacted, because the option askHosts is false',
     };
-  const fleetCheck = await tryStep(() =>
-    checkFleet(ctx, { ...readSiteRules(ctx), ...changedOptions(ctx), hosts: [] }),
-  );
+  const fleetCheck = await tryStep(() => checkFleet(ctx, { ...readRules(ctx), hosts: [] }));
   if (!fleetCheck.ok) return { needs: {}, whyHostsUnchecked: fleetCheck.error.message };
   const needs = Object.values(fleetCheck.value);
   const isUnclearEverywhere = needs.length > 1 && needs.every(({ need }) => need === 'unclear');
@@ -88,14 +87,11 @@ async function askHostsForRebootNeeds(ctx: Ctx): Promise<HostAnswers> {
   };
 }
 
-/** The hosts are judged as campaigns judge them, unless the audit has been given other settings. */
-function changedOptions({ options }: Ctx): Partial<Ctx['options']> {
+/** The hosts are judged as campaigns judge them, with the audit's own settings on top. */
+function readRules(ctx: Ctx): SiteRules {
   const defaults: Readonly<Record<string, unknown>> = Options.parse({});
-  return Object.fromEntries(
-    Object.entries(options).filter(
-      ([name, value]) => JSON.stringify(value) !== JSON.stringify(defaults[name]),
-    ),
-  );
+  const own = Object.entries(ctx.options).filter(([name, value]) => !isSameValue(value, defaults[name]));
+  return layerOptions<unknown>(Options, readSiteRules(ctx), Object.fromEntries(own)) as SiteRules;
 }
 
 /** Stores what was found, and mails operators if option `mail` is set. */

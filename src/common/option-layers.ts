@@ -6,6 +6,7 @@
 
 import { z } from 'zod';
 import { isMapping } from './is-mapping.ts';
+import { matchesWildcard } from './text/wildcard.ts';
 
 type Options<Value = unknown> = Readonly<Record<string, Value>>;
 type Schema = z.core.$ZodType;
@@ -35,14 +36,23 @@ export const ADDS: Layering = {
 export const ADDS_NAMED: Layering = { combine: addNamed };
 
 /** As `ADDS_NAMED`, for a map from names to values. */
-export const ADDS_ENTRIES: Layering = {
-  combine(below: Options, above: Options) {
-    const itemsOf = (map: Options) => Object.entries(map).map(([name, value]) => ({ name, value }));
-    return Object.fromEntries(
-      addNamed(itemsOf(below), itemsOf(above)).map(({ name, value }) => [name, value]),
-    );
-  },
-};
+export const ADDS_ENTRIES: Layering = { combine: addEntries };
+
+/** A list of patterns for what is allowed keeps those that both layers allow. */
+export const NARROWS: Layering = { combine: commonPatterns };
+
+function addEntries(below: Options, above: Options): Options {
+  const itemsOf = (map: Options) => Object.entries(map).map(([name, value]) => ({ name, value }));
+  return Object.fromEntries(addNamed(itemsOf(below), itemsOf(above)).map(({ name, value }) => [name, value]));
+}
+
+/** The patterns of each list that the other list covers. */
+export function commonPatterns(below: readonly string[], above: readonly string[]): string[] {
+  // A * is repeated so that no row of ? can stand for it.
+  const within = (outer: readonly string[]) => (pattern: string) =>
+    outer.some((other) => matchesWildcard(pattern.replaceAll('*', '*'.repeat(other.length + 1)), other));
+  return [...new Set([...below.filter(within(above)), ...above.filter(within(below))])];
+}
 
 /** Compares values of options. The order of keys does not matter, and an undefined field counts as absent. */
 export function isSameValue(a: unknown, b: unknown): boolean {

@@ -47,7 +47,11 @@ describe('the options of a campaign', () => {
     ['kernels', ['6.1.*'], ['6.8.*'], ['none']],
     ['rings', [{ hypervisors: 2 }, 'all'], [], []],
     ['allow', { stop: true }, { cold: true }, { cold: true }],
-    ['movable', ['a'], ['b'], ['b']],
+    ['hosts', ['hv1'], ['hv2'], ['hv2']],
+    ['movable', ['a', 'b'], ['b', 'c'], ['b']],
+    ['movable', ['a'], ['*'], ['a']],
+    ['acceptDifferences', ['unit:*'], ['unit:smartd', 'driver:*'], ['unit:smartd']],
+    ['acceptDifferences', ['unit:*'], [], []],
   ])('%s: %j with %j on top gives %j, also the second time', (name, below, above, expected) => {
     const once = layerOptions(campaign.options, { [name]: below }, { [name]: above });
 
@@ -99,6 +103,16 @@ describe('a run', () => {
     });
   });
 
+  it.each<[Options, Json]>([
+    [{}, { ask: true }],
+    [{ owners: false }, { ask: true }],
+    [{ owners: { noticeHours: 72, otherwise: 'wait' } }, { noticeHours: 72, otherwise: 'wait', ask: true }],
+  ])('takes owners.ask=true on top of %j', (site, owners) => {
+    const typed = valuesOf({ 'owners.ask': ['true'] }, campaign.options);
+
+    expect(layerOptions(campaign.options, site, typed)).toEqual({ owners });
+  });
+
   it('needs the same permission for a field as for its option, and stays within its scope', async () => {
     const helpdesk = { name: 'helpdesk', may: { operate: ['reboot-hypervisors'], withinScope: true } };
 
@@ -116,5 +130,14 @@ it("a run's patch policy keeps the site's preset and rules", () => {
     layerOptions<unknown>(patchCompliance.options, site, { policy: { rules: [ours], kev: ['CVE-2'] } }),
   ).toMatchObject({
     policy: { preset: 'egi', rules: [ours, theirs], kev: ['CVE-1', 'CVE-2'] },
+  });
+});
+
+it("a run's exemptions leave the site's in force", () => {
+  const exempt = (server: string) => ({ server, reason: 'Demo', approvedBy: 'kim', until: '2027-01-31' });
+  const [site, run] = ['db', 'web'].map((server) => ({ policy: { exemptions: [exempt(server)] } }));
+
+  expect(layerOptions(patchCompliance.options, site, run!)).toEqual({
+    policy: { exemptions: [exempt('db'), exempt('web')] },
   });
 });

@@ -2,6 +2,7 @@
 import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '../../common/errors.ts';
+import { layerOptions } from '../../common/option-layers.ts';
 import { UserError } from '../../common/user-error.ts';
 import { formatPath, issuesOf, unknownNameMessage, zodMessage } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
@@ -96,10 +97,9 @@ async function targetsOfJob(
     ([key, option]) => [key, used.includes(key) ? option : { ...option, required: false }] as const,
   );
   const schema = optionsSchema(Object.fromEntries(relaxed), { mustChoose: false });
-  const { data, error } = schema.safeParse(
-    { ...jobs[name]?.options, ...optionsFor(schema) },
-    { error: zodMessage },
-  );
+  const { data, error } = schema.safeParse(layerOptions(schema, jobs[name]?.options, optionsFor(schema)), {
+    error: zodMessage,
+  });
   if (data === undefined) throw new UserError(`Invalid options for ${name}: ${formatIssues(error)}`);
   return { targets, values: optionValues(data) };
 }

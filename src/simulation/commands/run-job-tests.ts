@@ -2,6 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '../../common/errors.ts';
+import { layerOptions } from '../../common/option-layers.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import { UserError } from '../../common/user-error.ts';
 import { type RawOptions, valuesOf } from '../../core/actions/job-options.ts';
@@ -92,7 +93,8 @@ async function select(
     if (tests.length > 0 && option !== undefined)
       throw new UserError(`--option is for jobs without tests; set the options of ${job} in ${file}.`);
     if (tests.length > 0 || mode === 'test') return suite;
-    return { ...suite, tests: [defaultTest(valuesOf(option ?? {}, jobs.get(job)!.job.options))] };
+    const schema = jobs.get(job)!.job.options;
+    return { ...suite, tests: [defaultTest(layerOptions(schema, {}, valuesOf(option ?? {}, schema)))] };
   });
   if (suites.some(({ tests }) => tests.length > 0)) return { jobs, suites };
   throw new UserError(

@@ -18,6 +18,25 @@ function write(file: string, text: string): void {
   site.write(file, text);
 }
 
+it('drills a job with one field of an option set', async () => {
+  write(
+    'nested/greet.ts',
+    `import { z } from '${import.meta.resolve('zod')}';
+export default {
+  summary: 'Greet',
+  version: 1,
+  options: z.strictObject({ mail: z.strictObject({ copies: z.int() }) }),
+  async run(ctx) {
+    await ctx.step('count', { effect: 'read' }, async () => ctx.options.mail.copies);
+  },
+};`,
+  );
+
+  expect(await nightshift('drill', 'greet', '--jobs', 'nested', '-o', 'mail.copies=2')).toMatchObject({
+    exit: 0,
+  });
+});
+
 it('importing Rundeck jobs produces valid settings and jobs whose tests can be run, and overwrites no existing file', async () => {
   const importing = ['import', 'rundeck', join(SAMPLES, 'export.xml'), '--out', 'new'];
   expect(await nightshift(...importing)).toMatchObject({ exit: 0 });

@@ -1,7 +1,7 @@
 /** Job options for draining a hypervisor, shared by all jobs that do so. */
 
 import { z } from 'zod';
-import { ADDS, LAYERS } from '../../../common/option-layers.ts';
+import { ADDS, LAYERS, NARROWS } from '../../../common/option-layers.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { Monitor } from './monitor-options.ts';
 
@@ -88,7 +88,7 @@ export const drainSettings = {
         .boolean()
         .default(false)
         .describe(
-          "Allow cold migration of servers whose drain policy is `cold`. If the option `owners` is set, a server whose live migration keeps failing is also cold-migrated after its owner's notice period",
+          "Allow cold migration of servers whose drain policy is `cold`. With `owners.otherwise: restart` and without `owners.ask`, a server whose live migration keeps failing is also cold-migrated after its owner's notice period",
         ),
       stop: z
         .boolean()
@@ -133,6 +133,7 @@ export const drainSettings = {
     ),
   movable: z
     .array(z.string().min(1))
+    .register(LAYERS, NARROWS)
     .default([])
     .describe(
       'Patterns for reasons that normally prevent live migration but do not apply in your cloud. Examples are "PCI device of class gpu-vf" if that device is live_migratable (Nova 2025.1), and "virtual GPU" (Nova 2024.1). Add "SR-IOV port" if your guests can do without such a port during a migration, so that their owners need no notice. Add "secret of a vTPM" if Nightshift\'s user can read these secrets, so that it may shut down and cold-migrate servers with a vTPM',

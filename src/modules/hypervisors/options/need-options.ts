@@ -1,10 +1,9 @@
 /** Job options for the kernel to boot and the update before it, shared by all jobs that reboot. */
 
 import { z } from 'zod';
-import { LAYERS } from '../../../common/option-layers.ts';
+import { commonPatterns, LAYERS } from '../../../common/option-layers.ts';
 import type { Settings } from '../../../common/record-type.ts';
 import { placeholderNames } from '../../../common/text/placeholders.ts';
-import { matchesWildcard } from '../../../common/text/wildcard.ts';
 import type { RequiredFixes } from './required-fixes.ts';
 import { longSiteCommand } from './site-command.ts';
 import {
@@ -26,11 +25,8 @@ export const TextList = z.union([
 /** The patterns that both lists allow. An empty list allows every kernel, so lists with nothing in common give `none`. */
 function narrowKernels(below: readonly string[], above: readonly string[]): readonly string[] {
   if (below.length === 0 || above.length === 0) return [...below, ...above];
-  // A * is repeated so that no row of ? can stand for it.
-  const within = (outer: readonly string[]) => (pattern: string) =>
-    outer.some((other) => matchesWildcard(pattern.replaceAll('*', '*'.repeat(other.length + 1)), other));
-  const common = new Set([...below.filter(within(above)), ...above.filter(within(below))]);
-  return common.size === 0 ? ['none'] : [...common];
+  const common = commonPatterns(below, above);
+  return common.length === 0 ? ['none'] : common;
 }
 
 export const needSettings = {

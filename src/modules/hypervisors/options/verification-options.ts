@@ -1,7 +1,7 @@
 /** Job options for verifying a hypervisor after its reboot, shared by all jobs that reboot. */
 
 import { z } from 'zod';
-import { ADDS_ENTRIES, LAYERS } from '../../../common/option-layers.ts';
+import { ADDS_ENTRIES, LAYERS, NARROWS } from '../../../common/option-layers.ts';
 
 export const verificationSettings = {
   backWithin: z
@@ -19,6 +19,7 @@ export const verificationSettings = {
     ),
   acceptDifferences: z
     .array(z.string().min(1))
+    .register(LAYERS, NARROWS)
     .default([])
     .describe(
       'Changes to a hypervisor that the post-reboot checks do not count as a failure. Use the names that a failed check shows, such as ["unit:smartd.service", "driver:*"]',

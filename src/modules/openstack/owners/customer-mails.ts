@@ -12,7 +12,7 @@ export const customerSettings = {
         .boolean()
         .default(false)
         .describe(
-          'Also notify the owner of every server in the cloud. A campaign with `patchWithin` and the option `owners` tells an owner only of the first round',
+          'Also notify the owner of every server in the cloud. A campaign with `patchWithin` tells an owner only of the first round, unless its option `owners` is false',
         ),
       message: z
         .string()

@@ -78,6 +78,17 @@ describe('an audit', () => {
     expect(cloud.calls).toEqual([]);
   });
 
+  it("does not accept a kernel that only its own list allows, and not the site's", async () => {
+    cloud.hosts.get('hv2')!.kernel = '6.1.0-18';
+    const withoutRule = await audit({ kernels: ['6.1.*'] });
+    world = { ...world, clients: { optionsOf: () => ({ kernels: ['6.1.0-30*'] }) } };
+
+    const { headline } = await audit({ kernels: ['6.1.*'] });
+
+    expect(withoutRule.headline).toContain('No problems');
+    expect(headline).not.toContain('No problems');
+  });
+
   it.each<[string, () => void, RegExp]>([
     [
       'an allocation without an owner',

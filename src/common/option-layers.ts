@@ -125,7 +125,7 @@ function layerValue(schema: Schema, below: unknown, above: unknown): unknown {
     // Permissions and reports compare a run's options with the configured ones as they are written.
     return isSameValue(combined, lower.data) ? below : combined;
   }
-  const fields = forms.find((form) => form instanceof z.ZodObject)?.shape as Options<Schema> | undefined;
+  const fields: Options<Schema> | undefined = forms.find((form) => form instanceof z.ZodObject)?.shape;
   if (fields === undefined || !isMapping(below) || !isMapping(above)) return above;
   const holds = (name: string) =>
     registered !== undefined || (fields[name] && formsOf(fields[name]).some((form) => LAYERS.get(form)));

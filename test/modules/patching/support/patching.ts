@@ -35,8 +35,6 @@ export class PatchedSite {
   /** The options in the site's configuration. */
   configured: Record<string, Json> = {};
   polls = 0;
-  /** The options of the job in the configuration. */
-  configured: Record<string, Json> = {};
   vulnerabilities: NonNullable<Clients['vulnerabilities']> = {};
 
   constructor(place: string, ...names: readonly string[]) {

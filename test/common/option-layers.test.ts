@@ -22,6 +22,19 @@ describe('the options of a campaign', () => {
   it.each<[name: string, below: Json, above: Json, expected: Json]>([
     ['projects', { a: 'never' }, { b: 'ask' }, { a: 'never', b: 'ask' }],
     ['projects', { a: 'never', b: 'ask' }, { a: 'ask', b: 'live' }, { a: 'never', b: 'ask' }],
+    ['projects', { a: 'never', b: 'stop', c: 'cold' }, { d: 'ask' }, { a: 'never', d: 'ask' }],
+    [
+      'classes',
+      [
+        { class: 'batch', drain: 'stop' },
+        { class: 'db', drain: 'cold', oneAtATime: true },
+      ],
+      [{ class: 'large', drain: 'ask' }],
+      [
+        { class: 'db', oneAtATime: true },
+        { class: 'large', drain: 'ask' },
+      ],
+    ],
     ['projects', { a: 'live', b: 'stop' }, { a: 'never', b: 'cold' }, { a: 'never', b: 'cold' }],
     ['classes', [{ class: 'a' }], [{ class: 'b' }], [{ class: 'a' }, { class: 'b' }]],
     ['gate', SITE.gate, { apiSeconds: 30, commands: [] }, { ...SITE.gate, apiSeconds: 30 }],

@@ -28,7 +28,7 @@ const seen = {
 };
 const ROWS = [
   ...['hv01', 'hv02', 'hv03'].map((name) => [LAST_SEEN, name, seen] as const),
-  [REBOOTS, 'hv03', { at, verdict: 'failed', why: 'did not come back', run: 'r' }],
+  [REBOOTS, 'hv03', { at, verdict: 'failed', kernel: '6.1.0-28', why: 'did not come back', run: 'r' }],
   [
     FORECASTS,
     CAMPAIGN_JOB,

@@ -1,7 +1,7 @@
 /** Job options for draining a hypervisor, shared by all jobs that do so. */
 
 import { z } from 'zod';
-import { ADDS, LAYERS, NARROWS } from '../../../common/option-layers.ts';
+import { ADDS, LAYERS, NARROWS, without } from '../../../common/option-layers.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { Monitor } from './monitor-options.ts';
 
@@ -45,12 +45,27 @@ export function strictestOf<Rule extends { readonly preference: DrainPreference 
 
 type Projects = Readonly<Record<string, DrainPreference>>;
 
+/** These policies are permissions, so they end where a job or a run writes rules of its own. */
+function permitsRestart(preference: DrainPreference | undefined): boolean {
+  return preference === 'stop' || preference === 'cold';
+}
+
 function addProjects(below: Projects, above: Projects): Projects {
   const added = Object.entries(above).map(([name, preference]) => [
     name,
     strictestOf([{ preference }, { preference: below[name] }])?.preference,
   ]);
-  return { ...below, ...Object.fromEntries(added) };
+  const kept = Object.entries(below).filter(([, preference]) => !permitsRestart(preference));
+  return Object.fromEntries([...kept, ...added]);
+}
+
+function addClasses(below: readonly ClusterRule[], above: readonly ClusterRule[]): ClusterRule[] {
+  const kept = below.flatMap((rule) => {
+    const { drain, ...cluster } = rule;
+    if (!permitsRestart(drain) || without([rule], above).length === 0) return [rule];
+    return rule.oneAtATime === undefined ? [] : [cluster];
+  });
+  return [...kept, ...without(above, kept)];
 }
 
 const ServerClassSchema = z.strictObject({
@@ -126,7 +141,7 @@ export const drainSettings = {
     ),
   classes: z
     .array(ServerClassSchema)
-    .register(LAYERS, ADDS)
+    .register(LAYERS, { combine: addClasses })
     .default([])
     .describe(
       'Rules that assign a drain policy to servers, or identify clusters of servers that have no server group. The built-in rules for clusters always apply too',

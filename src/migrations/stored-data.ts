@@ -1,25 +1,14 @@
 /** What a step of a migration works on: Redis and the state directory, while no daemon is using them. */
 
-import type { Redis } from 'ioredis';
-import type { Config } from '../core/config/read-config.ts';
 import type { Json } from '../core/engine/job.ts';
+import type { DataStep, StoredPlaces } from '../core/engine/redis/migration.ts';
+import type { MigrationSettings } from '../core/installation/migration-steps.ts';
 
-export interface StoredData {
-  readonly redis: Redis;
-  /** Every key begins with it, followed by a colon. */
-  readonly prefix: string;
-  readonly stateDir: string;
-  /** The site's present settings. */
-  readonly config: Pick<Config, 'jobs' | 'mail' | 'timezone'>;
-  readonly now: Date;
+export interface StoredData extends StoredPlaces {
+  readonly config: MigrationSettings;
 }
 
-/** The process can be killed at any point, so a step must give the same result when it is repeated, also in part. */
-export interface MigrationStep {
-  /** What people read while it runs, such as "Convert the notices to owners". */
-  readonly label: string;
-  readonly run: (data: StoredData) => Promise<void>;
-}
+export type MigrationStep = DataStep<StoredData>;
 
 const ROWS_AT_ONCE = 1000;
 

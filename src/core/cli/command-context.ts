@@ -37,6 +37,9 @@ export interface CommandContext {
 export const ACCEPT_HINT =
   'No jobs are started until an operator has checked this and runs: nightshift accept-redis';
 
+/** The commands that work before and during a migration. */
+const FOR_ANY_FORMAT: ReadonlySet<string> = new Set(['freeze', 'halt', 'thaw', 'cancel', 'kill', 'accept-redis']);
+
 /** An open Redis without the rest of the installation, and the terminal of the person who uses it. */
 export interface RedisContext extends Omit<CommandContext, 'installation'> {
   readonly settings: Controls['settings'];
@@ -50,10 +53,10 @@ export function withInstallation(
   act: (context: CommandContext, ...args: never[]) => Promise<number>,
 ): (...actionArguments: unknown[]) => Promise<void> {
   return async (...actionArguments) => {
-    const { self, common, terminal, args } = partsOf(actionArguments);
+    const { self, common, terminal, args, anyFormat } = partsOf(actionArguments);
     await actAsService(common);
     process.exitCode = await runWithCleanup({
-      open: () => openInstallationForCommand(common, terminal, { despiteErrors: self.name() === 'status' }),
+      open: () => openInstallationForCommand(common, terminal, { despiteErrors: self.name() === 'status', anyFormat }),
       act: async (installation) => {
         const { engine, config } = installation;
         const { formatOutdated, outdatedDaemons } = await import('../installation/daemon-status.ts');
@@ -75,13 +78,14 @@ export function withInstallation(
 export async function openInstallationForCommand(
   { config }: GlobalOptions,
   terminal: Terminal,
-  { despiteErrors = false } = {},
+  { despiteErrors = false, anyFormat = false } = {},
 ): Promise<Installation> {
   const open = despiteErrors
     ? (await import('../installation/open-despite-errors.ts')).openDespiteErrors
     : (await import('../installation/installation.ts')).openInstallation;
   return open({
     path: config,
+    anyFormat,
     logTo: logOn(terminal),
     program: programForOthers(config),
   });
@@ -107,11 +111,11 @@ export function withRedis(
   without?: (terminal: Terminal, where: string) => number,
 ): (...actionArguments: unknown[]) => Promise<void> {
   return async (...actionArguments) => {
-    const { common, terminal, args } = partsOf(actionArguments);
+    const { common, terminal, args, anyFormat } = partsOf(actionArguments);
     if (process.getuid?.() === 0) rememberedUser = currentUser();
     const { NoState, openControls } = await import('../installation/controls.ts');
     const answering = runWithCleanup({
-      open: () => openControls({ path: common.config, access, logTo: logOn(terminal) }),
+      open: () => openControls({ path: common.config, access, anyFormat, logTo: logOn(terminal) }),
       act: async ({ engine, settings }) => {
         for (const note of settings.notes) terminal.warn(note);
         warnOfDoubt(engine, terminal);
@@ -143,7 +147,8 @@ function partsOf(actionArguments: readonly unknown[]) {
   // commander passes the arguments, then the options, then the command itself.
   const self = actionArguments.at(-1) as Command;
   const common = self.optsWithGlobals<GlobalOptions>();
-  return { self, common, terminal: terminalFor(common), args: actionArguments.slice(0, -1) as never[] };
+  const args = actionArguments.slice(0, -1) as never[];
+  return { self, common, terminal: terminalFor(common), args, anyFormat: FOR_ANY_FORMAT.has(self.name()) };
 }
 
 export function logOn(terminal: Terminal): { write(line: string): void } {
@@ -164,8 +169,8 @@ function outputIn(zone: string, common: GlobalOptions): Pick<CommandContext, 'te
   return { terminal, view };
 }
 
-export function warnOfDoubt({ doubt }: Installation['engine'], terminal: Terminal): void {
-  if (doubt !== undefined) terminal.warn(`${doubt}.`, ACCEPT_HINT);
+export function warnOfDoubt({ loss }: Installation['engine'], terminal: Terminal): void {
+  if (loss !== undefined) terminal.warn(`${loss}.`, ACCEPT_HINT);
 }
 
 /** Without it, lists and dry runs would promise work that is not going to start. */

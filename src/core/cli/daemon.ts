@@ -70,13 +70,17 @@ export class Daemon {
     return this.#current;
   }
 
-  /** Resolves with the URL of the console. */
+  /** Resolves with the URL of the console. A migration comes first, which `close` interrupts. */
   async start(): Promise<string> {
     const { engine, log } = this.#current;
     this.#logSettings('nightshift is starting');
     this.#server = await openServer(this.#current);
+    const { url } = this.#server;
     await this.#keepConfiguration();
     this.#publish();
+    // A daemon whose migration has failed stays up, so that it raises the alarm and tries again.
+    await this.#current.migrate().catch((error: unknown) => log.error('could not migrate the data', { why: messageOf(error) }));
+    if (this.#isClosed) return url;
     releaseMemory();
     await engine.start();
     if (engine.doubt === undefined) await reportBrokenJobs(engine);
@@ -84,13 +88,11 @@ export class Daemon {
     this.#publishing = setInterval(() => {
       if (JSON.stringify(this.#current.ownFaults()) !== this.#publishedFaults) this.#publish();
     }, PUBLISH_EVERY_MS);
-    log.info('web console and HTTP API are listening', { url: this.#server.url });
-    log.info(
-      engine.doubt === undefined
-        ? 'nightshift is ready'
-        : 'nightshift starts no jobs until an operator runs: nightshift accept-redis',
-    );
-    return this.#server.url;
+    log.info('web console and HTTP API are listening', { url });
+    if (engine.doubt === undefined) log.info('nightshift is ready');
+    else if (engine.loss === undefined) log.info('nightshift starts no jobs until the data has been migrated');
+    else log.info('nightshift starts no jobs until an operator runs: nightshift accept-redis');
+    return url;
   }
 
   /** Applies the files as they are now, or logs why not. One call at a time. Rejects only if the daemon cannot go on. */

@@ -6,7 +6,7 @@ import { UserError } from '../../common/user-error.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { WrongUser } from '../config/state.ts';
 import { RedisDistrusted, RefusedError } from '../engine/errors.ts';
-import { NewerFormat } from '../engine/redis/data-format.ts';
+import { NewerFormat, OlderFormat } from '../engine/redis/data-format.ts';
 import { NoState } from '../installation/controls.ts';
 import { RedisAway } from '../installation/redis-connection.ts';
 import { ACCEPT_HINT, type GlobalOptions, terminalFor } from './command-context.ts';
@@ -38,11 +38,12 @@ function faultsOf(error: unknown): object {
   return isKnown ? { faults: error.faults } : {};
 }
 
+const BAD_SETUP = [ConfigError, NewerFormat, OlderFormat];
 const BAD_INPUT = [UserError, RefusedError, DataFileError, NoState, WrongUser];
 
 /** The exit code for a command that failed with an error. */
 export function codeOfError(error: unknown): number {
-  if (error instanceof ConfigError || error instanceof NewerFormat || isServerError(error))
+  if (BAD_SETUP.some((kind) => error instanceof kind) || isServerError(error))
     return EXIT.configuration;
   if (BAD_INPUT.some((kind) => error instanceof kind)) return EXIT.badInput;
   if (error instanceof RedisDistrusted || error instanceof RedisAway) return EXIT.away;

@@ -24,8 +24,9 @@ import type { JobHealth } from './open-failures.ts';
 import { type JobFailures, readFailures } from './open-failures.ts';
 import type { Deliver, MailRate } from './outbox.ts';
 import { type HeldSchedules, heldSchedules } from './redis/clock-guard.ts';
-import { checkStateFormat, NewerFormat } from './redis/data-format.ts';
+import { checkStateFormat, NewerFormat, OlderFormat, stampStateFormat } from './redis/data-format.ts';
 import { ManualChanges } from './redis/manual-changes.ts';
+import { Migration } from './redis/migration.ts';
 import { PrivateStorage } from './redis/private-storage.ts';
 import type { RedisAccess } from './redis/redis.ts';
 import { type Access, RedisTrust } from './redis/redis-trust.ts';
@@ -78,6 +79,9 @@ const TIMINGS: Timings = {
 };
 
 const MOST_BUSY = 8;
+
+/** A step of a migration may compute for longer than that of a run, so its lease lasts this many times as long. */
+const MIGRATION_LEASES = 3;
 
 /** How long a shutdown waits for running housekeeping tasks, such as a mail being sent. */
 const TASKS_END_MS = 5000;
@@ -134,6 +138,8 @@ export interface EngineOptions<Clients extends object> {
   readonly prefix?: string;
   /** Access to Redis of a process that does not execute runs. Default: it may execute them. */
   readonly access?: Access;
+  /** Also opens data that has not been migrated. No run is executed until it has been. */
+  readonly anyFormat?: boolean;
   /** Wraps every script call: tests use it to interrupt the engine there. */
   readonly around?: (call: CallScript) => CallScript;
 }
@@ -146,6 +152,7 @@ export class Engine<Clients extends object = object> {
   readonly sessions: Sessions;
   readonly logs: RunLogs;
   readonly vitals: Vitals;
+  readonly migration: Migration;
   readonly jobs: Registry<Clients>;
   readonly redisName: string;
   readonly #options: EngineOptions<Clients>;
@@ -193,6 +200,19 @@ export class Engine<Clients extends object = object> {
       trust: this.#trust,
       call: this.#call,
       mailHost: options.mailHost,
+    });
+    this.migration = new Migration({
+      call: this.#call,
+      redis: this.#redis,
+      connect: () => options.redis.connect(),
+      prefix: this.#prefix,
+      stateDir: options.stateDir,
+      node: this.#node,
+      trust: this.#trust,
+      clock: this.clock,
+      log: options.log,
+      leaseMs: MIGRATION_LEASES * this.#timings.leaseMs,
+      pollMs: this.#timings.reconcileMs,
     });
     this.#connectionLog = withoutRepeats(options.log);
     const { redact = (text) => text } = options;
@@ -330,10 +350,12 @@ export class Engine<Clients extends object = object> {
       return connection;
     };
     try {
-      checkStateFormat(options.stateDir, { stamp: options.access === undefined });
+      checkStateFormat(options.stateDir);
       const engine = new Engine({ ...options, redis: { ...options.redis, connect } });
       await engine.#trust.check(engine.#redis);
       if (engine.newerFormat) throw new NewerFormat(engine.doubt);
+      if (engine.isUnmigrated && !options.anyFormat) throw new OlderFormat();
+      if (!engine.isUnmigrated && options.access === undefined) stampStateFormat(options.stateDir);
       return engine;
     } catch (error) {
       for (const connection of connections) connection.disconnect();
@@ -342,9 +364,19 @@ export class Engine<Clients extends object = object> {
     }
   }
 
-  /** Why nothing is started: Redis was flushed, rolled back or replaced. Undefined if it is trusted. */
+  /** Why nothing is started: Redis was flushed, rolled back or replaced, or has another format. */
   get doubt(): string | undefined {
     return this.#trust.doubt;
+  }
+
+  /** The reason for `doubt`, unless a migration would remove it. */
+  get loss(): string | undefined {
+    return this.#trust.loss;
+  }
+
+  /** Redis or the state directory has an older format, or its migration is unfinished. */
+  get isUnmigrated(): boolean {
+    return this.#trust.isUnmigrated;
   }
 
   /** Changes when a person accepts a Redis that lost data. */
@@ -498,6 +530,7 @@ export class Engine<Clients extends object = object> {
    */
   async retire(): Promise<void> {
     const handedOver = this.#worker.handOver();
+    await this.migration.end();
     await this.#housekeeping.end();
     await tryWithin(REDIS_END_MS, this.#runQueue.stopListening());
     for (const run of await handedOver) await tryWithin(REDIS_END_MS, this.#notify(run));
@@ -533,13 +566,14 @@ export class Engine<Clients extends object = object> {
    * next owner takes over when the lease has expired.
    */
   async close(): Promise<void> {
+    await tryWithin(this.#timings.drainMs, this.migration.end());
     await this.#housekeeping.end();
     await this.handOver();
     await tryWithin(TASKS_END_MS, this.#housekeeping.settled());
     await tryWithin(REDIS_END_MS, this.#shutDown());
     this.#runQueue.disconnect();
     this.#redis.disconnect();
-    if (this.#trust.doubt === undefined) this.#trust.save();
+    if (this.#trust.loss === undefined) this.#trust.save();
     await this.#options.redis.close();
   }
 

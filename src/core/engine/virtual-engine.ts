@@ -177,7 +177,7 @@ export async function openVirtualEngine<Clients extends object>(
   /** Creates the scheduled runs that are due. */
   async function tick(): Promise<void> {
     const now = clock.now();
-    await engine.cron.tick(now);
+    if (!engine.isUnmigrated) await engine.cron.tick(now);
     const soonest = engine.cron.forecast(now, 1)[0];
     nextInstant = soonest === undefined ? Number.POSITIVE_INFINITY : Date.parse(soonest.at);
   }

@@ -57,9 +57,9 @@ async function readDisk(path: string): Promise<Disk | undefined> {
   };
 }
 
-function doubtOf({ doubt: why, storageFault, newerFormat }: Engine): HealthFacts['doubt'] {
+function doubtOf({ doubt: why, loss, storageFault, newerFormat, migration }: Engine): HealthFacts['doubt'] {
   if (storageFault !== undefined) return { kind: 'redis-files-lost', why: storageFault };
-  return why === undefined
-    ? undefined
-    : { kind: 'redis-untrusted', why, remedy: newerFormat ? 'upgrade' : 'accept' };
+  if (why === undefined) return undefined;
+  if (loss === undefined) return { kind: 'redis-untrusted', why: migration.status ?? why, remedy: 'migrate' };
+  return { kind: 'redis-untrusted', why, remedy: newerFormat ? 'upgrade' : 'accept' };
 }

@@ -30,7 +30,7 @@ import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
 import { addPreviewRoute } from './preview-route.ts';
 import { withRedisTimeout } from './redis-timeout.ts';
 import { addRunRoutes } from './run-routes.ts';
-import { addServiceRoutes } from './service-routes.ts';
+import { addServiceRoutes, refuseUnmigratedData } from './service-routes.ts';
 
 export interface ServerOptions {
   readonly engine: Engine;
@@ -138,6 +138,7 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   await app.register(cookies);
   answerUnknownPages(app, context);
   await registerAuth(app, context);
+  refuseUnmigratedData(app, context);
   await registerOpenApi(app, context.config.http.publicUrl);
   const refuseOtherMethods = refuseWrongMethods(app);
   addMetrics(app, context);

@@ -5,6 +5,7 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import { answerWhy } from '../actions/queries.ts';
 import { ScheduleFaults } from '../actions/schedules.ts';
 import type { ScheduleFault } from '../engine/cron.ts';
+import { UNMIGRATED } from '../engine/redis/data-format.ts';
 import { WhySchema } from '../engine/runs/records.ts';
 import type { SubjectNote } from '../engine/runs/runs.ts';
 import { summarizeTrouble } from '../health/describe-trouble.ts';
@@ -29,6 +30,17 @@ const ReadinessQuery = z.object({
     .optional()
     .describe('Whether to fail for every fault of the daemon, including a mail relay that accepts nothing'),
 });
+
+/** The operations that work before and during a migration. */
+const FOR_ANY_FORMAT: ReadonlySet<string | undefined> = new Set(['health', 'readiness', 'freeze', 'halt', 'thaw', 'cancelRun', 'killRun']);
+
+/** Any other route would misread the data of an earlier release. */
+export function refuseUnmigratedData(app: App, { engine }: ServerContext): void {
+  app.addHook('onRequest', async ({ routeOptions }) => {
+    if (engine.isUnmigrated && !FOR_ANY_FORMAT.has(routeOptions.schema?.operationId))
+      throw new Problem('unavailable', `${UNMIGRATED}. To see the progress, run: nightshift health`);
+  });
+}
 
 export function addServiceRoutes(app: App, { engine, config, ask }: ServerContext): void {
   app.route({

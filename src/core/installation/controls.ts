@@ -37,11 +37,13 @@ export class NoState extends PermanentError {
 export interface ControlOptions {
   readonly path?: string | undefined;
   readonly access: Access;
+  /** See `EngineOptions`. */
+  readonly anyFormat?: boolean;
   readonly logTo: LogOptions['destination'];
 }
 
-/** Throws `ConfigError`, `WrongUser`, `NoState` or `RedisAway`. */
-export async function openControls({ path, access, logTo }: ControlOptions): Promise<Controls> {
+/** Throws `ConfigError`, `WrongUser`, `NoState`, `OlderFormat` or `RedisAway`. */
+export async function openControls({ path, access, anyFormat = false, logTo }: ControlOptions): Promise<Controls> {
   const settings = await readControlSettings({ path, env: process.env, cwd: process.cwd() });
   const { stateDir, redisUrl, file } = settings;
   becomeOwner(stateDir);
@@ -65,6 +67,7 @@ export async function openControls({ path, access, logTo }: ControlOptions): Pro
     log,
     mailHost: '',
     access,
+    anyFormat,
   });
   const close = () => engine.close();
   if (!engine.isUnused) return { settings, engine, close };

@@ -5,7 +5,7 @@ import { mayAct } from '../../common/dry-run.ts';
 import { messageOf, PermanentError } from '../../common/errors.ts';
 import { withProgram } from '../../common/suggested-commands.ts';
 import { escapeHtml } from '../../common/text/escape-html.ts';
-import { HOUR_MS, MINUTE_MS } from '../../common/time/duration.ts';
+import { HOUR_MS } from '../../common/time/duration.ts';
 import { listSubjectOptions } from '../actions/run-names.ts';
 import { engineMessages } from '../channels/notification-routing.ts';
 import { listSchedules } from '../config/job-schedules.ts';
@@ -28,12 +28,15 @@ import { mailHostOf, mailPaceOf, type OpenedClients, openClients } from './clien
 import { heartbeatTasks } from './heartbeat.ts';
 import { ownJobs, readSiteFolder } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
+import { loadMigrationSteps } from './migration-steps.ts';
 import { redactor, textRedactor } from './redact.ts';
 import { reachRedis } from './redis-connection.ts';
 import { successfulRunsByJob } from './run-storage.ts';
 import { jobSchedule } from './scheduled-starts.ts';
 import { prepareStateDirectory } from './state-directory.ts';
-import { createDataUpgrade } from './upgrade-data.ts';
+
+/** An older backup can be restored while the daemon is running, and a migration that has failed is tried again. */
+const MIGRATE_EVERY_MS = 10_000;
 
 export interface Installation {
   readonly config: Config;
@@ -43,6 +46,8 @@ export interface Installation {
   clientsOf(job: string): Clients;
   /** The faults that only this daemon can see, as of its latest look. */
   ownFaults(): readonly Fault[];
+  /** Migrates the data if an earlier release has written it. Only a daemon does this. */
+  migrate(): Promise<void>;
   /** Hands over active runs and closes all connections. */
   close(): Promise<void>;
 }
@@ -54,6 +59,8 @@ export interface OpenOptions {
   readonly logTo?: LogOptions['destination'];
   /** True for the service: commands then use its Redis. */
   readonly isDaemon?: boolean;
+  /** Also opens data that has not been migrated, as a daemon does. Otherwise that throws `OlderFormat`. */
+  readonly anyFormat?: boolean;
   /** The daemon is already running, and keeps running if this fails. */
   readonly isReload?: boolean;
   /** See `Config.program`. */
@@ -89,6 +96,7 @@ export async function openInstallation({
   path,
   logTo,
   isDaemon = false,
+  anyFormat = isDaemon,
   isReload = false,
   program,
   check,
@@ -147,14 +155,14 @@ export async function openInstallation({
   const clientsOf = (job: string): Clients => clients.forRun({ job, acting: false });
   const outsideRuns = { config, log, clientsOf, engine: () => engine };
   const background = (onlyReads ? [] : await contributions('background')).map((start) => start(outsideRuns));
-  const upgradeData = createDataUpgrade(outsideRuns);
+  const migrate = (): Promise<void> => engine.migration.run(() => loadMigrationSteps(config));
   const engine: Engine<Clients> = await surroundings.openEngine({
     redis,
     stateDir,
     jobs,
+    anyFormat,
     clientsFor: async (run) => {
       if (run.acting && run.isDeferredStart) assertStillArmed(config, run.job);
-      await upgradeData();
       await clients.jobSecrets.preload(run.job);
       return clients.forRun(run);
     },
@@ -173,7 +181,7 @@ export async function openInstallation({
     timings: config.engine,
     keep: { ...config.keep, successfulRunsByJob: successfulRunsByJob(config) },
     periodicTasks: [
-      { what: 'complete the data of earlier releases', everyMs: MINUTE_MS, work: upgradeData },
+      { what: 'migrate the data', everyMs: MIGRATE_EVERY_MS, work: migrate },
       orphanTask(() => engine, stateDir),
       ...heartbeatTasks(config, daemon, log),
       ...background.flatMap(({ periodicTasks }) => periodicTasks),
@@ -186,6 +194,7 @@ export async function openInstallation({
     log,
     clientsOf,
     ownFaults: () => health.ownFaults,
+    migrate,
     async close() {
       await Promise.all([health, ...background].map((work) => work.end()));
       await engine.close();

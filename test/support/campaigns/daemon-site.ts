@@ -120,15 +120,19 @@ export async function openDaemonSite(layout: Layout) {
       cloud,
       host: network.host,
       adaptEngine: () => ({ around, mostLosses: 1000 }),
-      install: (surroundings) =>
-        product.openInstallation({
+      async install(surroundings) {
+        const opened = await product.openInstallation({
           path,
+          anyFormat: true,
           logTo: { write: () => {} },
           surroundings: {
             ...surroundings,
             adaptClients: (clients) => ({ ...surroundings.adaptClients(clients), deliver }),
           },
-        }),
+        });
+        if (product === THIS_VERSION) await opened.migrate();
+        return opened;
+      },
     });
     return { ...installation, ...daemon };
   }

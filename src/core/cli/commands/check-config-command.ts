@@ -10,6 +10,7 @@ import { listSchedules } from '../../config/job-schedules.ts';
 import type { Config } from '../../config/read-config.ts';
 import { configWarnings } from '../../config/warnings.ts';
 import type { Connection } from '../../connections/check.ts';
+import { isStateUnmigrated, UNMIGRATED } from '../../engine/redis/data-format.ts';
 import { nextInstants } from '../../engine/schedule.ts';
 import { checkByModules } from '../../installation/check-by-modules.ts';
 import { checkConfig } from '../../installation/check-config.ts';
@@ -65,6 +66,8 @@ async function check(options: CheckOptions): Promise<number> {
     terminal.warn(
       'No daemon is running on this machine. Scheduled runs start only while a daemon is running.',
     );
+  if (isStateUnmigrated(config.stateDir))
+    terminal.warn(`${UNMIGRATED}. The daemon migrates it when it starts, so make a backup first.`);
   // Only a warning: the file may be meant for another user or machine.
   const unwritable = stateDirectoryFault(config.stateDir);
   if (unwritable !== undefined)

@@ -25,7 +25,7 @@ const POLL_MS = 100;
 export function defineDaemon(command: Command): void {
   command
     .description(
-      'Starts scheduled runs, executes runs, and serves the web console and the HTTP API. On SIGTERM or Ctrl-C, it hands its runs over to other daemons and exits. SIGHUP reloads the configuration. The log goes to standard error, as plain text on a terminal and otherwise as JSON.',
+      'Starts scheduled runs, executes runs, and serves the web console and the HTTP API. After an upgrade, it first migrates the stored data. On SIGTERM or Ctrl-C, it hands its runs over to other daemons and exits. SIGHUP reloads the configuration. The log goes to standard error, as plain text on a terminal and otherwise as JSON.',
     )
     .action(async () => {
       process.exitCode = await runDaemon(command.optsWithGlobals());
@@ -63,8 +63,10 @@ async function runDaemon(common: GlobalOptions): Promise<number> {
     async act(daemon) {
       const shutdown = once(interruptSignal(), 'abort');
       warnOfDoubt(daemon.installation.engine, terminal);
-      await daemon.start();
-      await Promise.race([shutdown, reloadOnHangups(daemon)]);
+      const started = daemon.start();
+      // Only a migration can keep the start waiting for long.
+      if (!daemon.installation.engine.isUnmigrated) await started;
+      await Promise.race([shutdown, started.then(() => reloadOnHangups(daemon))]);
       daemon.installation.log.info('shutting down and handing runs over to other daemons');
       terminal.json({ handedOver: true });
       return EXIT.done;

@@ -26,8 +26,8 @@ async function acceptRedis(
   { engine, terminal, installation: { config } }: CommandContext,
   { restored = false }: { readonly restored?: boolean },
 ): Promise<number> {
-  const doubt = engine.doubt ?? 'Redis was restored from a backup';
-  const mayHaveWorked = engine.doubt === undefined && (await engine.daemons()).length > 0;
+  const doubt = engine.loss ?? 'Redis was restored from a backup';
+  const mayHaveWorked = engine.loss === undefined && (await engine.daemons()).length > 0;
   const control = engine.control.via('cli');
   const lostChanges = await control.lostChanges();
   const lost = await describeLostChanges(lostChanges, config.timezone);

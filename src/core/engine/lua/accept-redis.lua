@@ -9,6 +9,8 @@ for _, epoch in ipairs(args.replaces) do replaces[#replaces + 1] = epoch end
 if meta[1] and meta[1] ~= args.newEpoch then replaces[#replaces + 1] = meta[1] end
 redis.call('HSET', key('meta'), 'epoch', args.newEpoch, 'replaces', cjson.encode(replaces))
 redis.call('HSETNX', key('meta'), 'seq', 0)
+-- A flushed Redis has nothing to migrate. A restored one keeps the format of its backup.
+if not meta[1] then redis.call('HSETNX', key('meta'), 'format', args.format) end
 -- Scheduled runs since the copy was made may have happened, so schedules begin now and catch up on nothing.
 for _, schedule in ipairs(redis.call('HKEYS', key('cursor'))) do redis.call('HSET', key('cursor'), schedule, now_ms) end
 -- A freeze, a claim or a pause may be among what was lost, so a person must allow work again.

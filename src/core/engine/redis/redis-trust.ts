@@ -23,7 +23,7 @@ import { dirname } from 'node:path';
 import type { Redis } from 'ioredis';
 import { codeOf } from '../../../common/errors.ts';
 import { RefusedError } from '../errors.ts';
-import { DATA_FORMAT, formatRefusal } from './data-format.ts';
+import { DATA_FORMAT, formatRefusal, isRedisUnmigrated, isStateUnmigrated, UNMIGRATED } from './data-format.ts';
 import type { PrivateStorage } from './private-storage.ts';
 
 interface RedisMark {
@@ -50,6 +50,9 @@ export class RedisTrust {
   #seq = 0;
   #doubt: string | undefined;
   #newerFormat = false;
+  #isRedisUnmigrated = false;
+  /** Undefined until the first check. */
+  #isStateUnmigrated: boolean | undefined;
   #saving: NodeJS.Timeout | undefined;
 
   constructor(file: string, metaKey: string, access?: Access, storage?: PrivateStorage) {
@@ -68,7 +71,19 @@ export class RedisTrust {
   }
   /** Why nothing may be started; undefined if Redis is trusted. */
   get doubt(): string | undefined {
+    return this.loss ?? (this.isUnmigrated ? UNMIGRATED : undefined);
+  }
+  /** The reason for the doubt, unless a migration would remove it. */
+  get loss(): string | undefined {
     return this.#storageFault ?? this.#doubt;
+  }
+  /** Redis or the state directory has an older format, or its migration is unfinished. */
+  get isUnmigrated(): boolean {
+    return this.#isRedisUnmigrated || this.#isStateUnmigrated === true;
+  }
+  /** That is the only reason for the doubt. */
+  get awaitsMigration(): boolean {
+    return this.isUnmigrated && this.loss === undefined;
   }
   /** The reason for the doubt, if it is that a private Redis has lost its files. */
   get storageFault(): string | undefined {
@@ -85,10 +100,10 @@ export class RedisTrust {
 
   /** Compares Redis with the mark of this machine; without a mark, Redis is adopted. Safe to repeat. */
   async check(redis: Redis): Promise<void> {
+    if (this.#isStateUnmigrated !== false) this.#isStateUnmigrated = isStateUnmigrated(dirname(this.#file));
     if ((await this.checkStorage()) !== undefined) return;
     const known = this.#epoch === '' ? this.#load() : { epoch: this.#epoch, seq: this.#seq };
-    if (known === undefined && this.#access !== 'reads')
-      await redis.hsetnx(this.#metaKey, 'epoch', randomUUID());
+    if (known === undefined && this.#access !== 'reads') await this.#adoptIfEmpty(redis);
     const meta = await redis.hgetall(this.#metaKey);
     const refusal = formatRefusal('Redis', meta.format);
     this.#newerFormat = refusal !== undefined;
@@ -96,6 +111,7 @@ export class RedisTrust {
       this.#doubt = refusal;
       return;
     }
+    this.#isRedisUnmigrated = isRedisUnmigrated(meta);
     const seq = Number(meta.seq ?? 0);
     const accepted = known !== undefined && parseEpochs(meta.replaces).includes(known.epoch);
     if (known === undefined || accepted || (meta.epoch === known.epoch && seq >= known.seq)) {
@@ -103,8 +119,6 @@ export class RedisTrust {
       this.#seq = accepted ? seq : Math.max(seq, this.#seq);
       this.#doubt = undefined;
       this.#saveSoon();
-      if (meta.format === undefined && this.#access === undefined)
-        await redis.hsetnx(this.#metaKey, 'format', DATA_FORMAT);
       return;
     }
     this.#epoch = known.epoch;
@@ -114,6 +128,13 @@ export class RedisTrust {
     else if (meta.epoch === known.epoch)
       this.#doubt = `Redis was rolled back: it has recorded ${seq} writes, but Nightshift has already seen ${known.seq} (an older copy was restored, or a failover lost writes)`;
     else this.#doubt = 'This Redis belongs to another Nightshift installation, or was set up again';
+  }
+
+  /** The format comes first, because an epoch without one is taken for format 1. */
+  async #adoptIfEmpty(redis: Redis): Promise<void> {
+    if (await redis.hexists(this.#metaKey, 'epoch')) return;
+    await redis.hsetnx(this.#metaKey, 'format', DATA_FORMAT);
+    await redis.hsetnx(this.#metaKey, 'epoch', randomUUID());
   }
 
   /** Returns the new `storageFault`. */

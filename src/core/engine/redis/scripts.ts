@@ -55,6 +55,7 @@ export type ScriptName =
   | 'give-back-mails'
   | 'kill'
   | 'acquire-lease'
+  | 'migrate'
   | 'set-mode'
   | 'signal-parent'
   | 'park-run'
@@ -99,6 +100,8 @@ const STARTS_WORK: ReadonlySet<ScriptName> = new Set([
   'pass-point',
   'take-mail',
 ]);
+/** Only these may write to unmigrated data. The keys of the operators' scripts have the same shape in every format. */
+const FOR_ANY_FORMAT: ReadonlySet<ScriptName> = new Set(['migrate', 'set-mode', 'cancel', 'kill', 'accept-redis']);
 const RETRY_MS = 250;
 const ACCEPTED_MEANWHILE =
   'Redis refused this request, because an operator was accepting a data loss at the same time. Try again';
@@ -125,6 +128,8 @@ export function scriptsOn(redis: Redis, prefix: string, trust: RedisTrust): Call
   }
 
   return async function call(name, args, blob) {
+    if (trust.isUnmigrated && !FOR_ANY_FORMAT.has(name))
+      throw new RedisDistrusted(trust.doubt, { isAcceptable: !trust.awaitsMigration });
     if (STARTS_WORK.has(name) && !trust.storageSeemsIntact) {
       const fault = await trust.checkStorage();
       if (fault !== undefined) throw new RedisDistrusted(fault, { isAcceptable: false });

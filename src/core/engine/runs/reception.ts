@@ -38,7 +38,7 @@ export async function waitForReception(redis: Redis, prefix: string, run?: strin
     const taker = run === undefined ? undefined : (await leaseOf(redis, prefix, run)).owner;
     // The run had no owner at the time of the request: whoever takes it reads the request then.
     if (taker !== undefined && !heartbeats.some((heartbeat) => heartbeat.run === run))
-      return { received: [nameOf(taker)], silent: [] };
+      return { received: [nameOfNode(taker)], silent: [] };
     statuses = await Promise.all(heartbeats.map((heartbeat) => checkHeartbeat(redis, prefix, heartbeat)));
     if (!statuses.includes('silent') || performance.now() > deadline) break;
     await sleep(POLL_MS);
@@ -47,8 +47,8 @@ export async function waitForReception(redis: Redis, prefix: string, run?: strin
   const hasReceived = (node: string) =>
     heartbeats.every((heartbeat, i) => heartbeat.node !== node || statuses[i] === 'received');
   return {
-    received: nodes.filter(hasReceived).map(nameOf),
-    silent: nodes.filter((node) => !hasReceived(node)).map(nameOf),
+    received: nodes.filter(hasReceived).map(nameOfNode),
+    silent: nodes.filter((node) => !hasReceived(node)).map(nameOfNode),
   };
 }
 
@@ -92,6 +92,6 @@ async function leaseOf(
 }
 
 /** `host:pid` of `host.pid.incarnation`. */
-function nameOf(node: string): string {
+export function nameOfNode(node: string): string {
   return node.replace(/\.(\d+)\.[0-9a-f]+$/, ':$1');
 }

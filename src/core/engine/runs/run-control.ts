@@ -323,7 +323,7 @@ export class RunControl {
     const { call, trust, redis, prefix } = this.#options;
     // Somebody may have accepted the loss on another machine since this process last looked.
     await trust.check(redis);
-    if (trust.doubt === undefined && !isRestored)
+    if (trust.loss === undefined && !isRestored)
       throw new RefusedError(
         'Redis is already trusted, so nothing was changed. If you have restored it from a backup, add --restored',
       );

@@ -205,7 +205,7 @@ export class Housekeeping {
     await trust.check(redis);
     if (trust.doubt !== undefined) {
       loseAll();
-      this.#logDoubt(trust.doubt);
+      if (trust.loss !== undefined) this.#logDoubt(trust.loss);
       return;
     }
     this.#loggedDoubt = undefined;

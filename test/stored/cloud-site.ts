@@ -28,7 +28,7 @@ const NIGHTLY: Window = {
 /** One of four mails that comes back is one too many. */
 export const PATCHES = { feed: 'pakiti', stopAt: { mails: 4 } };
 const DAILY = { zone: 'Europe/London', overlap: 'skip', acting: true } as const;
-const SCHEDULES: readonly CronJob[] = [
+export const SCHEDULES: readonly CronJob[] = [
   { job: 'patch-compliance', cron: '0 9 * * mon-fri', options: PATCHES, catchUp: 'none', ...DAILY },
   { job: 'read-bounces', cron: '0 10 * * *', options: {}, catchUp: 'none', ...DAILY },
   { job: 'audit-cloud', cron: '35 22 * * *', options: {}, catchUp: 'last', ...DAILY, overlap: 'queue' },

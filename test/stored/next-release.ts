@@ -1,11 +1,9 @@
 /** What the release that comes after a stored one finds, and what people do meanwhile. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { FORMAT_2_STEPS } from '../../src/migrations/format-2/steps.ts';
-import type { TestBed } from '../support/engine.ts';
 import { type Installation, PREFIX } from './installation.ts';
-import { loadFolder, loadRedis } from './sample.ts';
+import { loadUnmigrated, migrate, type Place, readSample, stepsForSample } from './migrate-sample.ts';
 
 const HERE = import.meta.dirname;
 export const KIM = { by: 'kim', why: 'looked at it' };
@@ -18,26 +16,17 @@ export function releasesWith(part: string): string[] {
   );
 }
 
-interface Place {
-  readonly redis: Pick<TestBed['redis'], 'connect'>;
-  readonly stateDir: string;
-}
-
-/** Loads what was stored into a fresh Redis and state directory, as it is when the next release comes. */
+/** Loads what was stored into a fresh Redis and state directory, and migrates it as the next release does. */
 export async function load(place: Place, release: string, name: string): Promise<Loaded> {
-  const read = (file: string) => readFileSync(join(HERE, release, name, file), 'utf8');
-  const { writtenAt } = JSON.parse(read('about.json')) as { writtenAt: string };
+  await loadUnmigrated(place, release, name);
   const redis = place.redis.connect();
-  await loadRedis(redis, read('redis.jsonl'), new Date(writtenAt));
   const settled = Object.entries(await redis.hgetall(`${PREFIX}:outbox:state`));
   const unsent = await redis.zrange(`${PREFIX}:outbox:due`, '0', '-1');
   const runs = await redis.zrange(`${PREFIX}:runs`, '0', '-1');
-  loadFolder(place.stateDir, read('state.jsonl'));
-  const data = { redis, prefix: PREFIX, stateDir: place.stateDir, now: new Date(writtenAt) };
-  for (const step of FORMAT_2_STEPS) await step.run({ ...data, config: { jobs: {}, timezone: 'UTC' } });
   redis.disconnect();
+  await migrate(place, await stepsForSample(place, release, name));
   const sent = settled.flatMap(([id, state]) => (state === 'sent' || state === 'folder' ? [id] : []));
-  return { site: read('site.jsonl'), runs, mails: { sent, unsent } };
+  return { site: readSample(release, name, 'site.jsonl'), runs, mails: { sent, unsent } };
 }
 
 export interface Loaded {

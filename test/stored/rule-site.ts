@@ -10,6 +10,17 @@ export const OPTIONS = {
   install: 'needed',
   owners: { ask: true, otherwise: 'restart' },
 };
+export const RULE_SCHEDULES: Site['schedules'] = [
+  {
+    job: CAMPAIGN_JOB,
+    cron: CRON,
+    options: OPTIONS,
+    zone: 'UTC',
+    catchUp: 'none',
+    overlap: 'skip',
+    acting: true,
+  },
+];
 
 export type RuleSite = Site & Pick<CloudSite, 'keep' | 'close'> & { readonly cloud: CloudSite };
 
@@ -19,17 +30,7 @@ export async function openRuleSite(kept?: string): Promise<RuleSite> {
   return {
     cloud,
     world: cloud.world,
-    schedules: [
-      {
-        job: CAMPAIGN_JOB,
-        cron: CRON,
-        options: OPTIONS,
-        zone: 'UTC',
-        catchUp: 'none',
-        overlap: 'skip',
-        acting: true,
-      },
-    ],
+    schedules: RULE_SCHEDULES,
     clients: (job, hold) => ({
       ...cloud.clients(job, hold),
       armed: true,

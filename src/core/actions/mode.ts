@@ -48,7 +48,10 @@ function modeAction(
     },
     description: `${description} Applies to all runs of this installation.`,
     print: (current, { zone }) => [formatMode(current, zone)],
-    warn: async (_, context) => (mode === '' || context.engine.isUnmigrated ? undefined : describeEndangered({ kind: 'freeze' }, context)),
+    warn: async (_, context) =>
+      mode === '' || context.engine.isUnmigrated
+        ? undefined
+        : describeEndangered({ kind: 'freeze' }, context),
     async confirm(current, { engine }) {
       const daemons = await engine.control.reception();
       return { lines: formatReception(daemons, engine), json: { ...current, daemons } };

@@ -38,7 +38,14 @@ export const ACCEPT_HINT =
   'No jobs are started until an operator has checked this and runs: nightshift accept-redis';
 
 /** The commands that work before and during a migration. */
-const FOR_ANY_FORMAT: ReadonlySet<string> = new Set(['freeze', 'halt', 'thaw', 'cancel', 'kill', 'accept-redis']);
+const FOR_ANY_FORMAT: ReadonlySet<string> = new Set([
+  'freeze',
+  'halt',
+  'thaw',
+  'cancel',
+  'kill',
+  'accept-redis',
+]);
 
 /** An open Redis without the rest of the installation, and the terminal of the person who uses it. */
 export interface RedisContext extends Omit<CommandContext, 'installation'> {
@@ -56,7 +63,8 @@ export function withInstallation(
     const { self, common, terminal, args, anyFormat } = partsOf(actionArguments);
     await actAsService(common);
     process.exitCode = await runWithCleanup({
-      open: () => openInstallationForCommand(common, terminal, { despiteErrors: self.name() === 'status', anyFormat }),
+      open: () =>
+        openInstallationForCommand(common, terminal, { despiteErrors: self.name() === 'status', anyFormat }),
       act: async (installation) => {
         const { engine, config } = installation;
         const { formatOutdated, outdatedDaemons } = await import('../installation/daemon-status.ts');

@@ -79,7 +79,9 @@ export class Daemon {
     await this.#keepConfiguration();
     this.#publish();
     // A daemon whose migration has failed stays up, so that it raises the alarm and tries again.
-    await this.#current.migrate().catch((error: unknown) => log.error('could not migrate the data', { why: messageOf(error) }));
+    await this.#current
+      .migrate()
+      .catch((error: unknown) => log.error('could not migrate the data', { why: messageOf(error) }));
     if (this.#isClosed) return url;
     releaseMemory();
     await engine.start();
@@ -90,7 +92,8 @@ export class Daemon {
     }, PUBLISH_EVERY_MS);
     log.info('web console and HTTP API are listening', { url });
     if (engine.doubt === undefined) log.info('nightshift is ready');
-    else if (engine.loss === undefined) log.info('nightshift starts no jobs until the data has been migrated');
+    else if (engine.loss === undefined)
+      log.info('nightshift starts no jobs until the data has been migrated');
     else log.info('nightshift starts no jobs until an operator runs: nightshift accept-redis');
     return url;
   }

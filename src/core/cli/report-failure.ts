@@ -43,8 +43,7 @@ const BAD_INPUT = [UserError, RefusedError, DataFileError, NoState, WrongUser];
 
 /** The exit code for a command that failed with an error. */
 export function codeOfError(error: unknown): number {
-  if (BAD_SETUP.some((kind) => error instanceof kind) || isServerError(error))
-    return EXIT.configuration;
+  if (BAD_SETUP.some((kind) => error instanceof kind) || isServerError(error)) return EXIT.configuration;
   if (BAD_INPUT.some((kind) => error instanceof kind)) return EXIT.badInput;
   if (error instanceof RedisDistrusted || error instanceof RedisAway) return EXIT.away;
   return isRetryable(error) ? EXIT.tryAgain : EXIT.failed;

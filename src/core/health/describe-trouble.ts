@@ -52,7 +52,10 @@ export function describeTrouble(trouble: Trouble): TroubleText {
       };
     case 'redis-untrusted':
       return {
-        headline: trouble.remedy === 'migrate' ? 'The data has not been migrated yet' : 'The data in Redis cannot be used',
+        headline:
+          trouble.remedy === 'migrate'
+            ? 'The data has not been migrated yet'
+            : 'The data in Redis cannot be used',
         lines: [trouble.why],
         otherwise: RUNS_WAIT,
         ...(trouble.remedy === 'accept' && { command: ACCEPT_REDIS }),

@@ -6,7 +6,11 @@ export type Fault =
   | { readonly kind: 'disk-full'; readonly machine: string; readonly path: string }
   | { readonly kind: 'redis-away'; readonly why: string }
   | { readonly kind: 'redis-unreliable'; readonly why: string }
-  | { readonly kind: 'redis-untrusted'; readonly why: string; readonly remedy: 'accept' | 'upgrade' | 'migrate' }
+  | {
+      readonly kind: 'redis-untrusted';
+      readonly why: string;
+      readonly remedy: 'accept' | 'upgrade' | 'migrate';
+    }
   | { readonly kind: 'redis-files-lost'; readonly why: string }
   | { readonly kind: 'leaving' }
   | { readonly kind: 'stuck'; readonly why: string }

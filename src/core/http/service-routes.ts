@@ -32,7 +32,15 @@ const ReadinessQuery = z.object({
 });
 
 /** The operations that work before and during a migration. */
-const FOR_ANY_FORMAT: ReadonlySet<string | undefined> = new Set(['health', 'readiness', 'freeze', 'halt', 'thaw', 'cancelRun', 'killRun']);
+const FOR_ANY_FORMAT: ReadonlySet<string | undefined> = new Set([
+  'health',
+  'readiness',
+  'freeze',
+  'halt',
+  'thaw',
+  'cancelRun',
+  'killRun',
+]);
 
 /** Any other route would misread the data of an earlier release. */
 export function refuseUnmigratedData(app: App, { engine }: ServerContext): void {

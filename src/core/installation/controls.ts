@@ -43,7 +43,12 @@ export interface ControlOptions {
 }
 
 /** Throws `ConfigError`, `WrongUser`, `NoState`, `OlderFormat` or `RedisAway`. */
-export async function openControls({ path, access, anyFormat = false, logTo }: ControlOptions): Promise<Controls> {
+export async function openControls({
+  path,
+  access,
+  anyFormat = false,
+  logTo,
+}: ControlOptions): Promise<Controls> {
   const settings = await readControlSettings({ path, env: process.env, cwd: process.cwd() });
   const { stateDir, redisUrl, file } = settings;
   becomeOwner(stateDir);

@@ -2,7 +2,7 @@
  * Benchmark of the engine's overhead and takeover time against the figures in the manual, on a Redis that fsyncs every
  * write.
  *
- *   node test/suites/bench/engine.ts [--json] [--only steps | takeover | instants | daemon]
+ *   node test/suites/bench/engine.ts [--json] [--only steps | takeover | instants | daemon | migration]
  *
  * Exit codes: 0 all targets are met, 1 one is missed.
  */
@@ -25,6 +25,8 @@ const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
   takeover: measureTakeOver,
   instants: measureInstants,
   daemon: () => measureIdleDaemon(server.socket),
+  // Loaded late, because it brings all modules into this process.
+  migration: async () => (await import('./migration-time.ts')).measureMigration(),
 };
 
 const figures: Figure[] = [];

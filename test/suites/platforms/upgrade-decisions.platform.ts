@@ -16,9 +16,7 @@ import type { World } from '../../../src/simulation/cloud/world.ts';
 import { planWithBoth } from './upgrade/plan-with-both.ts';
 import { hasCommit, isLater, releasesFrom } from './upgrade/release.ts';
 
-const GUIDE = ['guides/upgrade.md', 'reference/older-upgrades.md']
-  .map((page) => readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8'))
-  .join('\n');
+const GUIDE = readFileSync(new URL('../../../docs/guides/upgrade.md', import.meta.url), 'utf8');
 
 /** The earlier decision, the present one, and the words with which the guide announces that. */
 type Change = [before: string | undefined, now: string, announcement: string];

@@ -71,7 +71,8 @@ export function checkStateFormat(stateDir: string): void {
 
 /** Records the format of this release, which keeps earlier releases out. */
 export function stampStateFormat(stateDir: string): void {
-  if (Number(readStateFormat(stateDir)) !== DATA_FORMAT) writeStateFile(stateDir, 'format', `${DATA_FORMAT}\n`);
+  if (Number(readStateFormat(stateDir)) !== DATA_FORMAT)
+    writeStateFile(stateDir, 'format', `${DATA_FORMAT}\n`);
 }
 
 /** The mark comes first, so that a kill cannot leave the new number without it. */

@@ -87,7 +87,8 @@ export class Migration {
         const steps = await loadSteps();
         const { verdict, rest } = await this.#call('begin');
         const names = rest[0] as string[];
-        if (verdict === 'OK' || verdict === 'CURRENT') await this.#underLease(steps, verdict === 'OK' ? names : 'all');
+        if (verdict === 'OK' || verdict === 'CURRENT')
+          await this.#underLease(steps, verdict === 'OK' ? names : 'all');
         else {
           this.#report(describeWait(verdict, names));
           await sleep(pollMs, undefined, { signal }).catch(() => {});
@@ -106,8 +107,10 @@ export class Migration {
     const { connect, prefix, stateDir, clock, leaseMs, log } = this.#options;
     const redis = connect();
     const renew = (): void => void this.#hold('renew').catch(() => redis.disconnect());
-    const renewing = setInterval(renew, leaseMs / 5);
-    const due = steps.filter((step) => step.isPerStateDirectory || (done !== 'all' && !done.includes(step.label)));
+    const renewing = setInterval(renew, leaseMs / 5).unref();
+    const due = steps.filter(
+      (step) => step.isPerStateDirectory || (done !== 'all' && !done.includes(step.label)),
+    );
     try {
       beginStateMigration(stateDir);
       for (const step of due) {

@@ -23,7 +23,13 @@ import { dirname } from 'node:path';
 import type { Redis } from 'ioredis';
 import { codeOf } from '../../../common/errors.ts';
 import { RefusedError } from '../errors.ts';
-import { DATA_FORMAT, formatRefusal, isRedisUnmigrated, isStateUnmigrated, UNMIGRATED } from './data-format.ts';
+import {
+  DATA_FORMAT,
+  formatRefusal,
+  isRedisUnmigrated,
+  isStateUnmigrated,
+  UNMIGRATED,
+} from './data-format.ts';
 import type { PrivateStorage } from './private-storage.ts';
 
 interface RedisMark {

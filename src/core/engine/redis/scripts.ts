@@ -101,7 +101,13 @@ const STARTS_WORK: ReadonlySet<ScriptName> = new Set([
   'take-mail',
 ]);
 /** Only these may write to unmigrated data. The keys of the operators' scripts have the same shape in every format. */
-const FOR_ANY_FORMAT: ReadonlySet<ScriptName> = new Set(['migrate', 'set-mode', 'cancel', 'kill', 'accept-redis']);
+const FOR_ANY_FORMAT: ReadonlySet<ScriptName> = new Set([
+  'migrate',
+  'set-mode',
+  'cancel',
+  'kill',
+  'accept-redis',
+]);
 const RETRY_MS = 250;
 const ACCEPTED_MEANWHILE =
   'Redis refused this request, because an operator was accepting a data loss at the same time. Try again';

@@ -5,9 +5,7 @@ import { dirname, join } from 'node:path';
 import type { Product } from '../../../support/campaigns/daemon-site.ts';
 import { COMPILE_CACHE } from '../../../support/compile-cache.ts';
 
-export const RELEASE = '15c17ac';
 export const REPOSITORY = join(import.meta.dirname, '../../../..');
-export const HAS_RELEASE = hasCommit(RELEASE);
 
 /** The releases with which this version is compared, each with its last commit. */
 const RELEASES: [release: string, commit: string][] = [
@@ -17,6 +15,7 @@ const RELEASES: [release: string, commit: string][] = [
   ['0.7.0', '2035d17e9'],
   ['0.8.0', 'd286de29c'],
   ['0.9.0', '26d08d5bb'],
+  ['0.10.0', 'd44e16793'],
 ];
 
 /** By their numbers, so that 0.10.0 follows 0.9.0. */
@@ -34,7 +33,7 @@ export function hasCommit(commit: string): boolean {
 }
 
 /** Returns its folder, which is kept in the cache for the next time. */
-export function installRelease(commit = RELEASE): string {
+export function installRelease(commit: string): string {
   const folder = join(COMPILE_CACHE.NODE_COMPILE_CACHE, `release-${commit}`);
   if (existsSync(folder)) return folder;
   mkdirSync(dirname(folder), { recursive: true });

@@ -1,0 +1,116 @@
+/** The real migration of the stored samples gives the same data, wherever it is interrupted. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import type { DataStep } from '../../src/core/engine/redis/migration.ts';
+import { openTestBed, type TestBed } from '../support/engine.ts';
+import { PREFIX } from './installation.ts';
+import { loadUnmigrated, migrate, type Place, readSample, stepsForSample } from './migrate-sample.ts';
+import { releasesWith } from './next-release.ts';
+import { dumpFolder, dumpRedis, loadFolder, readLines } from './sample.ts';
+
+const SAMPLES = releasesWith('cloud').flatMap((release) =>
+  readdirSync(join(import.meta.dirname, release)).map((name) => ({ release, name })),
+);
+/** The lease and the count of writes, the audit trail, BullMQ's keys, and what expires by Redis's clock. */
+const BOOKKEEPING = /^\{nightshift\}:(meta$|audit$|nodes|bell:)/;
+/** Fields that come from Redis's clock or from chance. */
+const UNSTEADY = [
+  'createdAt',
+  'endedAt',
+  'waitingSince',
+  'deadline',
+  'expiredAt',
+  'leaseUntil',
+  'until',
+  'fence',
+  'nonce',
+];
+
+class Killed extends Error {}
+
+/** Kills the step before its first write to Redis, then before its second, its third and so on, and last after its end. */
+function mortal(step: DataStep): DataStep {
+  let allowed = 0;
+  let hasEnded = false;
+  return {
+    ...step,
+    async run(places) {
+      if (hasEnded) return step.run(places);
+      const { redis } = places;
+      const send = redis.sendCommand.bind(redis);
+      let left = allowed;
+      allowed += 1 + Math.floor(allowed / 4);
+      redis.sendCommand = (command, ...rest) => {
+        const isWrite = /^(h?set|h?del|[sz](add|rem)|[lr]push|eval|multi|rename|unlink|xadd)/.test(
+          command.name,
+        );
+        if (isWrite && left-- <= 0) redis.disconnect();
+        if (left >= 0) return send(command, ...rest);
+        command.reject(new Killed());
+        return command.promise;
+      };
+      await step.run(places).catch((error: unknown) => {
+        if (left >= 0) throw error;
+      });
+      hasEnded = left >= 0;
+      throw new Killed();
+    },
+  };
+}
+
+/** A hand-back file can get the time at which the sample was loaded. */
+function withoutFileTimes(files: string): string {
+  return files.replaceAll(/since\\":\\"[^\\]+/g, '');
+}
+
+async function contentOf({ redis, stateDir }: TestBed) {
+  const connection = redis.connect();
+  const keys = readLines<{ key: string; type: string; value: object }>(await dumpRedis(connection, PREFIX));
+  connection.disconnect();
+  const steady = keys
+    .filter(({ key }) => !BOOKKEEPING.test(key))
+    .map(({ key, type, value }) => {
+      if (type === 'zset') return [key, (value as string[][]).map(([member]) => member).toSorted()];
+      if (type !== 'hash' || key.includes(':table:')) return [key, value];
+      return [key, Object.fromEntries(Object.entries(value).filter(([field]) => !UNSTEADY.includes(field)))];
+    });
+  const files = dumpFolder(stateDir, (path) => !/^(redis|sample-site)/.test(path));
+  return { keys: Object.fromEntries(steady), files: withoutFileTimes(files) };
+}
+
+it.for(SAMPLES)(
+  'migrates the sample $name of $release to the same data, although each step is killed',
+  async ({ release, name }) => {
+    const [calm, killed] = [await openTestBed(), await openTestBed()];
+    onTestFinished(async () => void (await Promise.all([calm.close(), killed.close()])));
+    for (const place of [calm, killed]) await loadUnmigrated(place, release, name);
+    await migrate(calm, await stepsForSample(calm, release, name));
+
+    const steps = (await stepsForSample(killed, release, name)).map(mortal);
+    let kills = 0;
+    const isDone = () =>
+      migrate(killed, steps).then(
+        () => true,
+        (error: unknown) => (error instanceof Killed ? false : Promise.reject(error)),
+      );
+    while (!(await isDone())) kills += 1;
+
+    expect(new Set(steps.map(({ label }) => label)).size).toBe(steps.length);
+    expect(kills).toBeGreaterThanOrEqual(steps.length);
+    expect(await contentOf(killed)).toEqual(await contentOf(calm));
+  },
+);
+
+it('converts the hand-back files of a second machine like those of the first', async () => {
+  const first = await openTestBed();
+  onTestFinished(() => first.close());
+  const second = { redis: first.redis, stateDir: join(first.stateDir, 'second') };
+  await loadUnmigrated(first, '0.1.0', 'cloud');
+  loadFolder(second.stateDir, readSample('0.1.0', 'cloud', 'state.jsonl'));
+
+  for (const place of [first, second]) await migrate(place, await stepsForSample(place, '0.1.0', 'cloud'));
+
+  const filesOf = ({ stateDir }: Place) => withoutFileTimes(dumpFolder(join(stateDir, 'handback')));
+  expect(filesOf(second)).toBe(filesOf(first));
+});

@@ -7,12 +7,12 @@ import { openTestBed, type TestBed } from '../support/engine.ts';
 import { PREFIX } from './installation.ts';
 import { loadUnmigrated, migrate, type Place, readSample, stepsForSample } from './migrate-sample.ts';
 import { releasesWith } from './next-release.ts';
-import { dumpFolder, dumpRedis, loadFolder, readLines } from './sample.ts';
+import { dumpFolder, dumpLastingKeys, loadFolder, readLines } from './sample.ts';
 
 const SAMPLES = releasesWith('cloud').flatMap((release) =>
   readdirSync(join(import.meta.dirname, release)).map((name) => ({ release, name })),
 );
-/** The lease and the count of writes, the audit trail, BullMQ's keys, and what expires by Redis's clock. */
+/** The count of writes, the audit trail, the list of daemons and BullMQ's keys. */
 const BOOKKEEPING = /^\{nightshift\}:(meta$|audit$|nodes|bell:)/;
 /** Fields that come from Redis's clock or from chance. */
 const UNSTEADY = [
@@ -66,7 +66,7 @@ function withoutFileTimes(files: string): string {
 
 async function contentOf({ redis, stateDir }: TestBed) {
   const connection = redis.connect();
-  const keys = readLines<{ key: string; type: string; value: object }>(await dumpRedis(connection, PREFIX));
+  const keys = readLines<{ key: string; type: string; value: object }>(await dumpLastingKeys(connection, PREFIX));
   connection.disconnect();
   const steady = keys
     .filter(({ key }) => !BOOKKEEPING.test(key))

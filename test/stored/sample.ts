@@ -46,6 +46,11 @@ export async function dumpRedis(redis: Redis, prefix: string): Promise<string> {
   return linesOf(lines.flat());
 }
 
+/** Without the keys that expire, so that two dumps can be compared. */
+export async function dumpLastingKeys(redis: Redis, prefix: string): Promise<string> {
+  return linesOf(readLines<StoredKey>(await dumpRedis(redis, prefix)).filter(({ ttlMs }) => !ttlMs));
+}
+
 async function valueOf(redis: Redis, key: string, type: string): Promise<unknown> {
   switch (type) {
     case 'string':

@@ -7,7 +7,7 @@ import { openSite } from '../support/nightshift.ts';
 import { freePort } from '../support/ports.ts';
 import { PREFIX } from './installation.ts';
 import { loadUnmigrated } from './migrate-sample.ts';
-import { dumpRedis } from './sample.ts';
+import { dumpLastingKeys } from './sample.ts';
 
 async function openOldSite() {
   const site = await openSite();
@@ -23,8 +23,7 @@ async function openOldSite() {
 
 it('changes nothing for a check, a dry run or a query, and says what to do', async () => {
   const site = await openOldSite();
-  const dump = async () => (await dumpRedis(site.redis, PREFIX)).replaceAll(/"ttlMs":\d+/g, '');
-  const before = await dump();
+  const before = await dumpLastingKeys(site.redis, PREFIX);
 
   expect(await site.nightshift('check-config')).toMatchObject({
     exit: 0,
@@ -36,7 +35,7 @@ it('changes nothing for a check, a dry run or a query, and says what to do', asy
       err: expect.stringMatching(/has not been migrated.*If you use no service.*nightshift\s+daemon/s),
     });
 
-  expect(await dump()).toBe(before);
+  expect(await dumpLastingKeys(site.redis, PREFIX)).toBe(before);
   expect(await site.formats()).toEqual(['1', '1']);
 });
 

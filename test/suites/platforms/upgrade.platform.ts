@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { isOver, Runs } from '../../../src/core/engine/runs/runs.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
 import { PREFIX } from '../../stored/installation.ts';
-import { dumpFolder, dumpRedis } from '../../stored/sample.ts';
+import { dumpFolder, dumpLastingKeys } from '../../stored/sample.ts';
 import { eventually } from '../../support/engine.ts';
 import { whatWentWrong } from '../../support/night-check.ts';
 import { hasCommit, installRelease, REPOSITORY, releasesFrom } from './upgrade/release.ts';
@@ -37,7 +37,7 @@ describe.each(releasesFrom('0.9.0'))(
         await daemon.kill();
 
         const stored = async () => [
-          (await dumpRedis(redis, PREFIX)).replaceAll(/"ttlMs":\d+/g, ''),
+          await dumpLastingKeys(redis, PREFIX),
           dumpFolder(join(dir, 'b')),
         ];
         const before = await stored();

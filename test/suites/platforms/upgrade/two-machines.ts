@@ -43,7 +43,7 @@ export async function openTwoMachines() {
       ssh: { user: ssh.user, key: 'file:key', knownHosts: 'known_hosts', addresses: ssh.addresses },
       jobs: {
         'reboot-hypervisors': { armed: true, options: { pollMs: 500, rings: [], allow: { stop: true } } },
-        'drain-hypervisor': { armed: true, options: { pollMs: 500 } },
+        'drain-hypervisor': { armed: true },
       },
     };
     write(`${machine}.yaml`, JSON.stringify(settings));

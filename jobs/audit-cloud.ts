@@ -57,7 +57,7 @@ export default defineJob({
   title: 'Audit the cloud',
   summary:
     'List problems in the cloud, such as orphaned allocations, stuck servers and hypervisors that cannot be drained',
-  version: 4,
+  version: 5,
   options: Options,
   layout: { ...SHARED_LAYOUT, common: ['askHosts', 'mail', 'shown'] },
 

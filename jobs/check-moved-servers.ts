@@ -22,7 +22,7 @@ export default defineJob({
   title: 'Check the moved servers',
   summary:
     'Report servers that went down after a migration and machines that crashed after a reboot, and stop the rollout',
-  version: 5,
+  version: 6,
   options: z.strictObject({}),
 
   async run(ctx) {

@@ -28,7 +28,7 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   summary: 'Mark mail addresses as undeliverable after bounces and rejections',
-  version: 3,
+  version: 4,
   options: Options,
   hasNoDryRun: true,
 

@@ -29,7 +29,7 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   summary: 'Use the BMC to reset a hypervisor that did not come back from a reboot',
-  version: 6,
+  version: 7,
   options: Options,
 
   async run(ctx) {

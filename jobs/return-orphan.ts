@@ -6,7 +6,7 @@ import { returnOrphan } from '../src/modules/hypervisors/reboot/orphans/steps/re
 export default defineJob({
   title: 'Return an orphaned hypervisor',
   summary: 'Check a hypervisor that a lost or killed run left disabled, and return it to service',
-  version: 5,
+  version: 6,
   options: z.strictObject({
     hypervisor: z
       .string()

@@ -37,7 +37,7 @@ const LOOK_EVERY_MS = 60_000;
 export default defineJob({
   title: 'Return reserved hypervisors',
   summary: 'Enable hypervisors that were kept empty for a reboot campaign but were not rebooted',
-  version: 4,
+  version: 5,
   options: Options,
 
   async run(ctx) {

@@ -29,7 +29,7 @@ type Ctx = Context<RollSettings>;
 export default defineJob({
   summary:
     'Update, restart or reboot the machines of clustered services one at a time, without losing quorum',
-  version: 8,
+  version: 9,
   options: RollOptions,
   layout: {
     ...SHARED_LAYOUT,

@@ -63,7 +63,7 @@ const REGISTERS_WITHIN_MS = 30 * 60_000;
 export default defineJob({
   title: 'Scale OSISM',
   summary: 'Add a compute node to a cloud that OSISM manages, or drain and remove one',
-  version: 4,
+  version: 5,
   options: Options,
   layout: {
     common: ['add', 'remove'],

@@ -31,7 +31,7 @@ const Options = z.strictObject({
 export default defineJob({
   summary:
     'Compare the reboots that a campaign planned in dry runs with the reboots that operators performed',
-  version: 4,
+  version: 5,
   options: Options,
 
   async run(ctx) {

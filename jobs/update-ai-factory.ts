@@ -12,7 +12,7 @@ import { UpdateOptions } from '../src/modules/ai-factory/update/update-options.t
 export default defineJob({
   title: 'Update AI Factory',
   summary: 'Update AI Factory to a new release, one component at a time',
-  version: 3,
+  version: 4,
   options: UpdateOptions,
   layout: {
     common: ['backup', 'provision'],

@@ -117,7 +117,7 @@ type OsismUpgradeRecord = { readonly run: string; readonly isDone: boolean };
 export default defineJob({
   title: 'Upgrade OSISM',
   summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
-  version: 7,
+  version: 8,
   options: Options,
   layout: {
     common: ['services', 'advisory', 'limit', 'thenReboot', 'thenRollServices'],

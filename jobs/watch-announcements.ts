@@ -24,7 +24,7 @@ type Ctx = Context<z.output<typeof Options>>;
 export default defineJob({
   title: 'Watch releases',
   summary: 'Watch for new AI Factory releases, download and verify their bundles, and plan the updates',
-  version: 4,
+  version: 5,
   options: Options,
   dryRunNote: 'It downloads and verifies bundles, but copies none to the bastion and sends no mail.',
 

@@ -13,7 +13,7 @@ import { DeadlineOption } from '../src/modules/hypervisors/options/deadline-opti
 
 export default defineJob({
   summary: 'Report whether all hypervisors will be rebooted by their deadlines',
-  version: 5,
+  version: 6,
   options: z
     .strictObject({
       by: DeadlineOption.optional(),

@@ -94,6 +94,7 @@ const PHRASES: AuditPhrases = {
   'dry run': 'started a dry run',
   cancel: 'cancelled a run',
   kill: 'killed a run',
+  retire: 'retired a run during an upgrade',
   resume: 'resumed a run',
   decide: 'decided the outcome of a step',
   verify: 'checked the outcome of a step again',

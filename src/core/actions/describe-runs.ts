@@ -7,7 +7,6 @@ import { shortRunName } from '../../common/run-names.ts';
 import { withoutNoReason } from '../../common/text/no-reason.ts';
 import { asSentence, endSentence } from '../../common/text/sentence.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
-import { APPROVAL_PREFIX } from '../engine/execution/journal.ts';
 import type { JobHealth } from '../engine/open-failures.ts';
 import type { Mode } from '../engine/runs/run-control.ts';
 import { isWaitingForPerson, type RunDetails, type RunSummary } from '../engine/runs/runs.ts';
@@ -52,12 +51,8 @@ export function needsAttention({ state }: Pick<RunSummary, 'state'>): boolean {
 }
 
 /** The keys of a run's open questions. */
-export function questionsOf({ state, steps, questions }: RunDetails): string[] {
-  if (state !== 'waiting') return [];
-  if (questions !== undefined) return questions.map(({ key }) => key);
-  // Release 0.1.0 recorded a question only in the key of its step.
-  const asked = steps.filter((step) => step.state === 'begun' && step.key.startsWith(APPROVAL_PREFIX));
-  return asked.map(({ key }) => key.slice(APPROVAL_PREFIX.length));
+export function questionsOf({ questions = [] }: RunDetails): string[] {
+  return questions.map(({ key }) => key);
 }
 
 /** Whether disruptive actions are allowed, and why not. */

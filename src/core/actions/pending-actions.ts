@@ -5,12 +5,10 @@ import { asSentence } from '../../common/text/sentence.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
 import { describeValueWithDefault } from '../../common/value-spec.ts';
 import type { Engine } from '../engine/engine.ts';
-import { WAIT_AFTER_DATA_LOSS } from '../engine/runs/outdated-run.ts';
 import type { RunQuestion } from '../engine/runs/records.ts';
 import { isOver, type RunDetails, type RunRecord, type StepView } from '../engine/runs/runs.ts';
 import type { ReportAction, ReportItem } from '../reports/report.ts';
 import { targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
-import { questionsOf } from './describe-runs.ts';
 import { formatCommands, howToStop, ownCommands } from './running-commands.ts';
 import { type StartSettings, whyNoChanges } from './start-verdict.ts';
 import type { LabelOf } from './step-labels.ts';
@@ -59,15 +57,9 @@ function decisionsOf(run: RunRecord, labelOf: LabelOf): ReportItem[] {
   const action = (label: string, verb: string) => ({ label, command: `nightshift ${verb} ${id}` });
   if (outdated && state === 'needs-decision') {
     const actions = [action('To end it', 'cancel'), action('To start again', 'resume')];
-    return [{ text: `The run is waiting for ${WAIT_AFTER_DATA_LOSS}.`, actions }];
+    return [{ text: `The run is waiting for ${waiting?.for ?? 'an operator'}.`, actions }];
   }
   if (questions !== undefined) return questions.flatMap((question) => questionItems(id, question));
-  // Release 0.1.0 stored only the keys of questions.
-  if (state === 'waiting')
-    return questionsOf(run).map((key) => ({
-      text: `The run needs an answer to "${key}".`,
-      actions: answerActions(id, { key }),
-    }));
   const unknown = steps.filter((step) => step.state === 'unknown');
   if (state === 'needs-decision' && unknown.length > 0)
     return unknown.map((step) => decisionOn(id, step, labelOf));

@@ -17,6 +17,7 @@ import {
 } from './action.ts';
 import { awaitReception } from './format-reception.ts';
 import { parseValue } from './parse-value.ts';
+import { whyOutdated } from '../engine/runs/outdated-run.ts';
 import { getRun } from './resolve-name.ts';
 import { findRun, type RunUse } from './run-names.ts';
 import { commandsOfTree, formatCommands, formatLeftRunning, ownCommands } from './running-commands.ts';
@@ -107,12 +108,12 @@ export const RESUME_RUN = runAction({
   description:
     'Resumes a run that failed, was killed, needs a decision, or lost its process. Completed steps are not repeated. ' +
     'The run is executed by a daemon if one is running, otherwise by this command. ' +
-    'If Redis has lost data since the run began, a new run starts the job again from the first step.',
+    'If Redis has lost data since the run began, or an upgrade has retired it, a new run starts the job again from the first step.',
   body: ReasonBody,
-  async change({ id, parent }, { why }, { control, by }) {
+  async change({ id, parent, retired }, { why }, { control, by }) {
     const next = await control.resume(id, { by, why });
     if (next === id) return `${id} resumed.`;
-    const ended = `${id} cannot continue, because Redis lost data. ${NO_CLEANUP}`;
+    const ended = `${id} cannot continue, because ${whyOutdated({ retired })}. ${NO_CLEANUP}`;
     if (next === undefined) return `${ended}. It was started by ${parent}, so start that job again.`;
     return { id: next, said: `${ended}. The new run ${next} starts the job again from the first step.` };
   },
@@ -144,7 +145,7 @@ export const CANCEL_RUN = runAction({
     'Stops a run gracefully. The run aborts its work in progress, undoes its temporary changes, and then ends. ' +
     'A command that only reads, or that must not be repeated, may finish first unless you add --now. ' +
     'For a run that was killed, --now stops the commands that it left running, and cleans nothing up. ' +
-    'If Redis has lost data since the run began, it ends without cleanup.',
+    'If Redis has lost data since the run began, or an upgrade has retired it, it ends without cleanup.',
   body: CancelBody,
   async change(run, { now, force, why }, { control, engine, by }) {
     if (force && !now) throw new InvalidField('force', 'can be used only together with --now');

@@ -61,7 +61,7 @@ export class StepFailed extends PermanentError {
   readonly output: LastOutput | undefined;
   /** It has failed before its point of no return. */
   readonly isBeforePoint: boolean;
-  /** Takes the failure as the journal keeps it. Only failures that an earlier release recorded have no code. */
+  /** Takes the failure as the journal keeps it. */
   constructor(
     step: string,
     {

@@ -386,8 +386,7 @@ export interface Question {
 /** How a child run ended: with its return value, or the reason why it failed. */
 export type ChildEnd = {
   readonly id: string;
-  /** Absent if an earlier release recorded the end. */
-  readonly job?: string;
+  readonly job: string;
   readonly state: string;
   readonly result?: Json;
   readonly error?: string;

@@ -2,7 +2,7 @@
 import type { Redis } from 'ioredis';
 import { defineTable } from './table-name.ts';
 
-/** The ids of the runs whose failures an operator has dismissed, by id. Earlier releases also used the job as the key. */
+/** The ids of the runs whose failures an operator has dismissed, by id. */
 export const DISMISSED_FAILURES = defineTable<string>('dismissed-failures');
 
 /** What one run has left failed or interrupted, as far as the same work has not succeeded since. */
@@ -42,14 +42,12 @@ export async function readFailures(redis: Redis, prefix: string, job: string): P
   const alert = await redis.hgetall(`${prefix}:alert:${job}`);
   const failuresByRun = [...Map.groupBy(parseFailureFields(alert), ({ run }) => run)].map(
     async ([run, entries]) => {
-      const [[state, error, endedAt], dismissalRows] = await Promise.all([
+      const [[state, error, endedAt], dismissals] = await Promise.all([
         redis.hmget(`${prefix}:run:${run}`, 'state', 'error', 'endedAt'),
-        redis.hmget(`${prefix}:table:${DISMISSED_FAILURES}`, job, run),
+        redis.hexists(`${prefix}:table:${DISMISSED_FAILURES}`, run),
       ]);
       const isDeleted = state === null;
-      // Tables store their rows as JSON, so the id of the run is in quotes.
-      const isDismissed = dismissalRows.includes(JSON.stringify(run));
-      if (isDeleted || isDismissed) return [];
+      if (isDeleted || dismissals > 0) return [];
       const targets = [...new Set(entries.flatMap(({ target }) => target ?? []))];
       // A run that is being resumed has neither an error nor an end.
       return [{ run, targets, error: error ?? alert.error ?? '', endedMs: Number(endedAt) }];
@@ -64,14 +62,12 @@ export async function readFailures(redis: Redis, prefix: string, job: string): P
  * a kind and a name, such as `host hv01`. It is empty if the run as a whole has failed.
  */
 function parseFailureFields(alert: AlertHash): { readonly run: string; readonly target?: string }[] {
-  const entries = Object.entries(alert)
+  return Object.entries(alert)
     .filter(([field]) => field.startsWith('target '))
     .map(([field, value]) => ({
       run: value.slice(value.indexOf(' ') + 1),
       target: /^target \S+ ([^\t]+)/.exec(field)?.[1],
     }));
-  // Earlier releases made no entry for a run as a whole.
-  return entries.length === 0 && alert.run !== undefined ? [{ run: alert.run }] : entries;
 }
 
 function healthOf({ state, since, failures, run }: AlertHash, open: readonly OpenFailure[]): JobHealth {

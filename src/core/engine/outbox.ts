@@ -392,7 +392,7 @@ function asOf({ revisions, ...mail }: OutgoingMail, now: Date): OutgoingMail {
   return { ...mail, subject: onOneLine(subject), text, wrappedText, html };
 }
 
-/** The stored state of a mail is a code and its reason, as in `refused: …`. Earlier releases read it too. */
+/** The stored state of a mail is a code and its reason, as in `refused: …`. */
 function outcomeOf({ state, retryMs, closedMs }: Settlement): Pick<MailReceipt, 'state' | 'why'> {
   if (isSent(state)) return { state: 'accepted' };
   const isFinal = retryMs === undefined && closedMs === undefined;

@@ -232,7 +232,17 @@ function describeWait({ run, state, why, since, promised, at }: WaitingAlert): A
   };
 }
 
-function describeUndecided({ run, why }: Undecided): AlertReport {
+function describeUndecided({ run, why, isRetired }: Undecided): AlertReport {
+  if (isRetired)
+    return {
+      subject: `${nameOfRun(run)} has stopped after an upgrade`,
+      sections: [
+        attention({
+          text: toSentences(`The run is waiting for ${why}`),
+          actions: [resumeAction(run, 'Start it again'), cancelAction(run)],
+        }),
+      ],
+    };
   return {
     subject: `${nameOfRun(run)} has stopped and needs attention`,
     shortSubject: `${nameOfRun(run)} needs attention`,

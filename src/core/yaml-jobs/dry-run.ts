@@ -71,7 +71,7 @@ export async function dryRun(
   ]);
   const wouldFail = definition.targets !== undefined && planned.length === 0 && !definition.mayDoNothing;
   const warnings = [
-    ...(chosen.warnings ?? []),
+    ...chosen.warnings,
     ...(chosen.defersCleanup ? [] : earlyCleanupWarnings(definition).map((text) => `${text}.`)),
     ...(wouldFail ? [`A real run would fail, because there is no ${noun} to run on.`] : []),
   ];

@@ -5,7 +5,7 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import { Interrupted } from '../engine/errors.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
-import { type FailureText, joinFailures, targetStepFailure, unfinishedSteps } from './failure-texts.ts';
+import { type FailureText, joinFailures, stepFailure, unfinishedSteps } from './failure-texts.ts';
 import { changes, hasBegun, runCleanupSteps, runStep, type StepEnvironment } from './run-step.ts';
 import { isFailure } from './steps/step-type.ts';
 import type { TargetEnd } from './targets/target-results.ts';
@@ -69,7 +69,7 @@ export class TargetRun {
             ...joinFailures([{ why: messageOf(error) }, ...this.#remarks]),
             error,
           };
-        this.#failures.push(targetStepFailure(step.label, error));
+        this.#failures.push(stepFailure(step.label, error));
       }
     }
     return undefined;

@@ -1,4 +1,4 @@
-/** A run as its new owner receives it from Redis. Fields that earlier releases did not store get their defaults. */
+/** A run as its new owner receives it from Redis. */
 import type { Json, Trigger } from '../job.ts';
 import type { ScriptResult } from '../redis/scripts.ts';
 import type { OptionValues } from '../runs/run-options.ts';
@@ -42,7 +42,7 @@ export interface AcquiredRun {
   readonly alone: boolean;
   /** It was created for a later time. */
   readonly wasDeferred: boolean;
-  /** The run whose work this run or its parent repeats after a loss of data. */
+  /** The run whose work this run or its parent repeats, because it is outdated. */
   readonly repeats: string | undefined;
   readonly journal: Map<string, StepRecord>;
 }
@@ -66,7 +66,7 @@ export function parseAcquired(id: string, answer: ScriptResult): AcquiredRun {
     said: fields.get('said') ?? '',
     job: fields.get('job') ?? '',
     definition: fields.get('definition') ?? '',
-    jobVersion: Number(fields.get('jobVersion') ?? 1),
+    jobVersion: Number(fields.get('jobVersion')),
     jobChanged: fields.has('jobChanged'),
     endQuestioned: fields.get('endQuestioned'),
     defaults: JSON.parse(fields.get('defaults') ?? '{}') as AcquiredRun['defaults'],

@@ -21,7 +21,6 @@ export interface StepDisplay {
   readonly name?: string;
 }
 
-/** Releases up to 0.4.0 stored nothing of `StepDisplay`. */
 export interface StepRecord extends StepDisplay {
   /** Position in the journal: the order in which steps first began. */
   readonly n: number;
@@ -41,7 +40,7 @@ export interface StepRecord extends StepDisplay {
   readonly baseline?: Json;
   /** Why it failed or was skipped, or what is known about an unknown outcome. */
   readonly why?: string;
-  /** The kind of failure: the code of the error, or `FAILED`. Earlier releases wrote none and ignore it. */
+  /** The kind of failure: the code of the error, or `FAILED`. */
   readonly code?: string;
   /** Only for a failed step. See `isUnanswered`. */
   readonly isUnanswered?: true;

@@ -10,7 +10,7 @@
  *     unknown         The run waits for an operator's decision.
  *
  * If an operator has asked to repeat the step (`record.again`), it is tried whatever its state.
- * In a run that repeats another after a loss of data, a `once` step without a record becomes unknown.
+ * In a run that takes the place of an outdated one, a `once` step without a record becomes unknown.
  *
  * A step's `command` keeps running on its host when the step is abandoned. A cancelled step therefore ends only after
  * `#stopCommand` has stopped the command. A *protected* command, such as a package upgrade, needs a confirmation for that.
@@ -486,7 +486,7 @@ export class Steps {
   }
 }
 
-/** A record without the mark may have acted, for example under an earlier release. */
+/** A record without the mark may have acted. */
 function startsBeforePoint<T>(
   { hasPointOfNoReturn, effect }: StepOptions<T>,
   record: StepRecord | undefined,

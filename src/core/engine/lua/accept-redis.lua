@@ -18,7 +18,9 @@ end
 for _, run in ipairs(redis.call('ZRANGE', key('runs'), 0, -1)) do
   local is = redis.call('HMGET', run_key(run), 'state', 'killed')
   if is[1] and is[1] ~= 'succeeded' and (is[1] ~= 'cancelled' or is[2]) then
-    redis.call('HSET', run_key(run), 'lostData', '1', 'outdated', '1')
+    redis.call('HSET', run_key(run), 'outdated', '1')
+    -- Somebody may have taken care of a retired run since, so the daemon must not undo its changes any more.
+    redis.call('HDEL', run_key(run), 'retired')
   end
 end
 local parked = 0

@@ -9,7 +9,7 @@ local state, owner = was[1], was[2]
 if not state then return { 'GONE' } end
 if not open_state[state] or state == 'needs-decision' then return { 'NOT_DUE', 0, state } end
 if is_outdated(args.run) then
-  close_outdated(args.run, 'Redis lost data, so the run cannot continue')
+  close_outdated(args.run)
   return { 'NOT_DUE', next_seq(), 'cancelled' }
 end
 local due = tonumber(redis.call('ZSCORE', key('open'), args.run) or '+inf')

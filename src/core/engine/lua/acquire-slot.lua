@@ -2,7 +2,6 @@
 local stop = fenced(args.run)
 if stop then return { stop } end
 local holders, queue = key('slot', args.name), key('slot', args.name, 'queue')
-redis.call('HSET', key('slots'), args.name, args.places)
 redis.call('HSET', run_key(args.run), 'places:' .. args.name, args.places)
 if redis.call('ZSCORE', holders, args.run) then return { 'OK', next_seq() } end
 local cancel = redis.call('HGET', run_key(args.run), 'cancel')

@@ -2,14 +2,16 @@
 local doubt = distrust()
 if doubt then return { doubt } end
 local rows = key('table', args.table)
-local new = {}
+local new, has_stored = {}, false
 for _, orphan in ipairs(args.orphans) do
   local stored = redis.call('HGET', rows, orphan.id)
   if not stored or cjson.decode(stored).run ~= orphan.run then
     redis.call('HSET', rows, orphan.id, cjson.encode(orphan))
-    new[#new + 1] = orphan
+    has_stored = true
+    -- The daemon undoes these changes by itself, and reports it if that fails.
+    if redis.call('HGET', run_key(orphan.run), 'retired') ~= 'with-cleanup' then new[#new + 1] = orphan end
   end
 end
-if #new == 0 then return { 'SAME', 0 } end
-raise('orphans', { job = string.match(new[1].run, '^[^~]*'), orphans = new })
+if not has_stored then return { 'SAME', 0 } end
+if #new > 0 then raise('orphans', { job = string.match(new[1].run, '^[^~]*'), orphans = new }) end
 return { 'OK', next_seq() }

@@ -13,16 +13,14 @@ redis.call('HSET', hash, 'said', args.nonce)
 audit(old, 'resume', args.by, args.why)
 if not terminal[was[1]] then
   cancel_called(old, args.by, args.why)
-  close_outdated(old, 'Redis lost data, so the run cannot continue')
+  close_outdated(old)
 end
 if was[3] then return { 'OK', next_seq() } end
 
 redis.call('HSET', hash, 'successor', args.successor)
-for _, field in ipairs({ 'job', 'options', 'acting', 'definition', 'timeoutMs', 'alone', 'choices', 'startsAt' }) do
+for _, field in ipairs({ 'job', 'options', 'acting', 'definition', 'timeoutMs', 'alone', 'choices', 'startsAt', 'jobVersion', 'defaults' }) do
   args[field] = redis.call('HGET', hash, field)
 end
-args.jobVersion = redis.call('HGET', hash, 'jobVersion') or 1
-args.defaults = redis.call('HGET', hash, 'defaults') or '{}'
 args.timeoutMs = tonumber(args.timeoutMs)
 args.run, args.why = args.successor, 'in place of ' .. old
 create_run()

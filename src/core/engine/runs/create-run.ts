@@ -3,6 +3,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { childKeyOrId, formatRunId } from '../../../common/run-names.ts';
+import { version } from '../../installation/version.ts';
 import type { OwnOptions } from '../../reports/options-line.ts';
 import type { FrontEnd } from '../audit-trail.ts';
 import type { Clock } from '../clock.ts';
@@ -19,6 +20,9 @@ import {
 } from './idempotency-key.ts';
 import { choicesOf } from './run-choices.ts';
 import { appliedDefaults, parseOptions } from './run-options.ts';
+
+/** It is read at once, because an upgrade replaces the files of a running process. */
+export const RELEASE = version();
 
 export interface NewRun {
   /** For the audit trail, if a person starts it. */
@@ -144,6 +148,7 @@ export class RunFactory<Clients> {
       trigger: JSON.stringify(trigger),
       acting: acting ? '1' : '',
       definition,
+      release: RELEASE,
       jobVersion: job.version ?? 1,
       defaults: JSON.stringify(appliedDefaults(job.options, options)),
       choices: JSON.stringify(choicesOf(job, options, { ...origin, isYamlJob: source !== undefined })),

@@ -1,20 +1,18 @@
 /**
- * A run that was stored before Redis lost data may have done more than its journal says. The journal is therefore never
- * replayed: the run ends without cleanup, and a successor can look at everything again.
+ * The journal of an outdated run is never replayed: the run ends without cleanup, and a successor can look at everything
+ * again. A run that was stored before Redis lost data may have done more than its journal says. A run that an upgrade
+ * has retired has steps that its job no longer knows.
  */
 import type { StepRecord } from '../execution/journal.ts';
+import type { RunSummary } from './records.ts';
 
-/** What such a run is waiting for, if it was unfinished. */
+/** What a run is waiting for that was unfinished when Redis lost data. */
 export const WAIT_AFTER_DATA_LOSS =
   'an operator: Redis lost data, so this run may have done more than its journal says. Cancel the run, or resume it to start its job again from the first step';
 
-/** The same rule as `is_outdated` in the Lua scripts. */
-export function isOutdated({
-  outdated,
-  lostData,
-  state,
-}: Readonly<Record<string, string | undefined>>): boolean {
-  return outdated === '1' || (lostData === '1' && state === 'needs-decision');
+/** Completes "the run cannot continue, because". */
+export function whyOutdated({ retired }: Pick<RunSummary, 'retired'>): string {
+  return retired === undefined ? 'Redis lost data' : 'an upgrade has retired it';
 }
 
 /**
@@ -22,13 +20,13 @@ export function isOutdated({
  * because their effect may have been undone since. If the successor reaches one, it asks a person.
  */
 export function recordsForSuccessor(
-  run: string,
+  { id, retired }: Pick<RunSummary, 'id' | 'retired'>,
   journal: ReadonlyMap<string, StepRecord>,
 ): (readonly [string, StepRecord])[] {
   return [...journal]
     .filter(([, { effect, state }]) => effect === 'once' && state !== 'skipped')
     .map(([key, { n, effect, inputs, state, tries, startedAt, value }]) => {
-      const why = `${run} had ${state === 'done' ? 'completed' : 'begun'} this step before Redis lost data`;
+      const why = `${id} had ${state === 'done' ? 'completed' : 'begun'} this step before ${retired ? 'the upgrade' : 'Redis lost data'}`;
       const kept = { ...(inputs !== undefined && { inputs }), ...(value !== undefined && { value }) };
       return [key, { n, effect, tries, startedAt, ...kept, state: 'unknown', why, optional: true }];
     });
@@ -36,5 +34,5 @@ export function recordsForSuccessor(
 
 /** Why a successor asks about a `once` step that it has no record of. */
 export function describeUnrecordedStep(predecessor: string): string {
-  return `this run has not begun the step, but ${predecessor} may have run it in the time for which Redis lost data`;
+  return `this run has not begun the step, but ${predecessor} may have run it before this run took its place`;
 }

@@ -116,7 +116,13 @@ const summary = {
     .literal(true)
     .optional()
     .describe(
-      'Whether Redis has lost data since the run was created. Such a run neither continues nor cleans up. Resuming it starts a new run',
+      'Whether Redis has lost data since the run was created, or an upgrade has retired it. Such a run neither continues nor cleans up. Resuming it starts a new run',
+    ),
+  retired: z
+    .enum(['with-cleanup', 'without-cleanup'])
+    .optional()
+    .describe(
+      'Set if an upgrade has retired the run, because its release is too old. With `with-cleanup`, the daemon returns its hypervisors to service',
     ),
   withoutAlerts: z
     .literal(true)

@@ -20,9 +20,9 @@ import type { CallScript } from '../redis/scripts.ts';
 import { asConverted, type DeclaredTable, type PlainTableName } from '../table-name.ts';
 import { tableIn } from '../tables.ts';
 import { checkAnswer } from './answers.ts';
-import { newRunId } from './create-run.ts';
+import { newRunId, RELEASE } from './create-run.ts';
 import { ORPHANS, type Orphan } from './orphan.ts';
-import { recordsForSuccessor, WAIT_AFTER_DATA_LOSS } from './outdated-run.ts';
+import { recordsForSuccessor, WAIT_AFTER_DATA_LOSS, whyOutdated } from './outdated-run.ts';
 import { type Reception, waitForReception } from './reception.ts';
 import type { Mode, RunQuestion } from './records.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
@@ -142,10 +142,10 @@ export class RunControl {
    * verifying the step, and ends the restrictions of any retry.
    */
   async decide(id: string, { step, happened, value, by, why }: Decision): Promise<void> {
-    const { state, steps, outdated } = await this.#get(id);
+    const { state, steps, outdated, retired } = await this.#get(id);
     if (outdated)
       throw new RefusedError(
-        `${id} cannot continue, because Redis lost data. Cancel it, or resume it to start its job again`,
+        `${id} cannot continue, because ${whyOutdated({ retired })}. Cancel it, or resume it to start its job again`,
       );
     const { journal, fence, killed, conflict } = await this.#journal(id);
     if (state === 'cancelled' && !killed) throw new RefusedError(`${id} has already ended (${state})`);
@@ -266,7 +266,7 @@ export class RunControl {
   }
 
   async #replace(
-    { id, job, parent }: RunRecord,
+    { id, job, parent, retired }: RunRecord,
     journal: ReadonlyMap<string, StepRecord>,
     actor: Actor,
   ): Promise<string | undefined> {
@@ -276,8 +276,9 @@ export class RunControl {
       ...actor,
       run: id,
       successor,
+      release: RELEASE,
       trigger: JSON.stringify({ kind: via === 'cli' ? 'cli' : 'http', by: actor.by }),
-      records: serialized(recordsForSuccessor(id, journal)),
+      records: serialized(recordsForSuccessor({ id, retired }, journal)),
       nonce: randomUUID(),
     });
     if (verdict === 'REPLACED')

@@ -202,7 +202,7 @@ export class RunLogs {
     return done;
   }
 
-  /** Shares lines that a killed process or an earlier version left in the files. Never rejects. */
+  /** Shares lines that a killed process left in the files. Never rejects. */
   async shareBacklog(): Promise<void> {
     const { shared, log } = this.#options;
     if (shared === undefined) return;

@@ -25,7 +25,7 @@ export async function selectTargets(
   values: Values,
 ): Promise<TargetSelection> {
   const { name, targets, targetVars, options } = definition;
-  if (targets === undefined) return { order: [], held: [] };
+  if (targets === undefined) return { order: [], held: [], warnings: [] };
   // A dry run of an unarmed job still shows all targets.
   const isUnarmedDryRun = !ctx.acting && ctx.armed === false;
   const armed = isUnarmedDryRun ? true : ctx.armed;

@@ -9,10 +9,12 @@ import { leftoverWatch } from './watch-leftovers.ts';
 import { keepWatch } from './watch-loop.ts';
 import { outdatedCheckWatch } from './watch-outdated-checks.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
+import { retiredRunWatch } from './watch-retired-runs.ts';
 
 /** A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all. */
 const WATCHES = [
   harmWatch,
+  retiredRunWatch,
   failedRebootWatch,
   unknownMoveWatch,
   outdatedCheckWatch,

@@ -1,15 +1,12 @@
 -- Stores the notes of runs, and the recent history of each subject.
 
 -- Returns when the run first published this note, and whether that is now. A replay publishes its notes again.
-local function time_of_note(run, subject, note)
+local function time_of_note(run, note)
   local hash, digest = run_key(run), redis.sha1hex(note)
   local first = redis.call('HGET', hash .. ':noted', digest)
   if first then return tonumber(first), false end
-  -- Releases up to 0.3.0 recorded no times.
-  local is_legacy_note = redis.call('HGET', hash .. ':notes', subject) == note
-  local at = is_legacy_note and tonumber(redis.call('HGET', hash, 'startedAt')) or now_ms
-  redis.call('HSET', hash .. ':noted', digest, text(at))
-  return at, not is_legacy_note
+  redis.call('HSET', hash .. ':noted', digest, text(now_ms))
+  return now_ms, true
 end
 
 -- Returns nil for an unreadable note: cjson refuses half a surrogate pair, in which a shortened text may end.
@@ -34,7 +31,7 @@ end
 -- Stores notes of a run, by subject. The hash `why` has the latest note of any run about each subject.
 local function write_notes(run, notes)
   for subject, note in pairs(notes or {}) do
-    local at, is_first = time_of_note(run, subject, note)
+    local at, is_first = time_of_note(run, note)
     redis.call('HSET', run_key(run) .. ':notes', subject, note)
     local stored = redis.call('HGET', key('why'), subject)
     local latest = stored and cjson.decode(stored)

@@ -8,10 +8,8 @@ local WHOLE_RUN = ''
 local target_outcome = { failed = 'failed', interrupted = 'failed', done = 'succeeded', skipped = 'succeeded' }
 
 -- Whether an operator has dismissed what a run left unfinished, or the run has been deleted.
-local function is_dismissed(job, run)
-  local row_of_job, row_of_run = unpack(redis.call('HMGET', key('table', 'dismissed-failures'), job, run))
-  -- Earlier releases used the job as the key. Rows are JSON, so the id of the run is in quotes.
-  return row_of_job == '"' .. run .. '"' or row_of_run or redis.call('EXISTS', run_key(run)) == 0
+local function is_dismissed(run)
+  return redis.call('HEXISTS', key('table', 'dismissed-failures'), run) == 1 or redis.call('EXISTS', run_key(run)) == 0
 end
 
 local function list_failures(job)
@@ -23,10 +21,7 @@ local function list_failures(job)
       table.insert(failures, { field = fields[i], subject = subject, digest = digest, run = run })
     end
   end
-  -- Releases up to 0.4.0 made no entry for a run as a whole.
-  local legacy_run = #failures == 0 and redis.call('HGET', key('alert', job), 'run')
-  if not legacy_run then return failures end
-  return { { field = 'target \t' .. legacy_run, subject = WHOLE_RUN, digest = '-', run = legacy_run } }
+  return failures
 end
 
 -- Returns what tells the work of a run from other work of its job. Only a scheduled run has a `schedule`.
@@ -56,7 +51,7 @@ end
 -- Returns the time at which a run observed what it says about a subject.
 local function observed_at(run, subject)
   local note = redis.call('HGET', run_key(run) .. ':notes', subject)
-  if note then return (time_of_note(run, subject, note)) end
+  if note then return (time_of_note(run, note)) end
   local started_at, resumes, ended_at = unpack(redis.call('HMGET', run_key(run), 'startedAt', 'resumes', 'endedAt'))
   return tonumber(resumes and ended_at or started_at or '0')
 end
@@ -100,7 +95,7 @@ local function update_failures(job, run, state, outcomes)
     local has_same_selection = failure.digest == work.digest or (work.schedule and failed.schedule)
     local is_gone = is_same_work and has_same_selection and state == 'succeeded' and not outcome
     has_repaired = has_repaired or is_repaired
-    if is_repaired or is_gone or is_dismissed(job, failure.run) then
+    if is_repaired or is_gone or is_dismissed(failure.run) then
       redis.call('HDEL', list, failure.field)
     else
       if outcome == 'failed' then
@@ -121,6 +116,6 @@ local function update_failures(job, run, state, outcomes)
     if outcome == 'failed' and not is_known[subject] then table.insert(news, subject) end
   end
   -- A dismissal does not cover what a run has done since it was resumed.
-  if is_dismissed(job, run) then redis.call('HDEL', key('table', 'dismissed-failures'), job, run) end
+  if is_dismissed(run) then redis.call('HDEL', key('table', 'dismissed-failures'), run) end
   return news, open_count, has_repaired
 end

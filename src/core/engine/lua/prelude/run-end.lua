@@ -41,18 +41,18 @@ local function close_run(run, state, fields)
   update_health(run, state, redis.call('HDEL', hash, 'failureReported') == 1)
 end
 
--- Whether Redis lost data since the run was created, so that its journal must not be replayed, not even to clean up.
--- Releases up to 0.3.0 only parked such a run.
+-- Whether the journal must not be replayed, not even to clean up: Redis has lost data, or an upgrade has retired the run.
 local function is_outdated(run)
-  local outdated, lost_data, state = unpack(redis.call('HMGET', run_key(run), 'outdated', 'lostData', 'state'))
-  return outdated or (lost_data and state == 'needs-decision')
+  return redis.call('HEXISTS', run_key(run), 'outdated') == 1
 end
 
 -- Ends such a run without cleanup. Its changes remain as orphans.
 local function close_outdated(run, why)
+  local is_retired = redis.call('HEXISTS', run_key(run), 'retired') == 1
   -- The run may have replaced these mails in the time that was lost.
-  redis.call('DEL', run_key(run) .. ':end-mails')
-  close_run(run, 'cancelled', { 'error', why, 'killed', '1', 'outdated', '1' })
+  if not is_retired then redis.call('DEL', run_key(run) .. ':end-mails') end
+  why = why or (is_retired and 'an upgrade has retired the run, so it cannot continue' or 'Redis lost data, so the run cannot continue')
+  close_run(run, 'cancelled', { 'error', why, 'killed', '1' })
 end
 
 local cancel

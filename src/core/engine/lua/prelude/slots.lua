@@ -1,8 +1,8 @@
 -- Hands out slots, which limit how many runs do the same thing at once.
 
--- The number of places that a run asked for. Release 0.1.0 stored only the latest number for each name.
+-- The number of places that a run asked for.
 local function places_of(name, run)
-  return tonumber(redis.call('HGET', run_key(run), 'places:' .. name) or redis.call('HGET', key('slots'), name) or '1')
+  return tonumber(redis.call('HGET', run_key(run), 'places:' .. name) or '1')
 end
 
 -- The runs at the head of the queue that may take a slot now. The lowest number of places among them and the

@@ -27,7 +27,7 @@ export async function forecastForDeadline(
   const site = readWatchedSite(ctx);
   const allNeeds = await checkFleet(ctx, site.options, `needs, report ${day}`);
   const label = 'Update the forecast';
-  const stored = await ctx.step(`forecast, report ${day}`, { effect: 'read', label }, async (scope) => {
+  return ctx.step(`forecast, report ${day}`, { effect: 'read', label }, async (scope) => {
     const answers = parseInstants(allNeeds, { '*': { bootedAt: true } });
     const newProgress = advanceProgress(progress, answers, await readExclusions(ctx, scope));
     const needs = Object.fromEntries(
@@ -37,8 +37,6 @@ export async function forecastForDeadline(
     if (ctx.acting) await recordProgress(ctx, scope, { deadline, forecast, progress: newProgress });
     return { forecast, progress: newProgress, kernels: countKernels(Object.values(allNeeds)) };
   });
-  // Journals of earlier releases have no counts of kernels.
-  return { ...stored, kernels: stored.kernels ?? {} };
 }
 
 async function recordProgress(

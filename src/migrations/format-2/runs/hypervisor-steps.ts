@@ -1,6 +1,6 @@
 /** Gives the steps in the journals of earlier releases the phase and the details that today's steps declare. */
-import type { JournalEntry } from '../../core/engine/job.ts';
-import { precautionDetails } from '../../modules/hypervisors/names/precaution.ts';
+import type { JournalEntry } from '../../../core/engine/job.ts';
+import { precautionDetails } from '../../../modules/hypervisors/names/precaution.ts';
 
 const PHASES: readonly (readonly [key: RegExp, phase: string])[] = [
   [/^cordon /, 'disable'],
@@ -21,12 +21,19 @@ const PRECAUTION_KEYS = [
   [/^restore (.+) for \S+$/, 'undo', 'role'],
 ] as const;
 const MOVE_KEY = /^(migrate cold|migrate|stop|move) (\S+) (?:off|to) /;
+const WORK_KEY = /^(cordon |state of |wait for \S+ to answer$|(migrate|move) \S+ (off|to) )/;
 const START_KEY = /^start (\S+) on /;
 const HOW_BY_VERB: Readonly<Record<string, string>> = { 'migrate cold': 'cold', stop: 'stop' };
 
+/** In a run that has worked on no hypervisor, a key such as `update web1` means something else. */
+export function withPhases(journal: readonly JournalEntry[]): readonly JournalEntry[] {
+  const hasOldWork = journal.some(({ key, label }) => label === undefined && WORK_KEY.test(key));
+  return hasOldWork ? journal.map(withPhase) : journal;
+}
+
 /** Up to 0.4.0, steps declared neither their phase nor what they worked on. This reads both from the key. */
-export function upgradeEarlierStep(step: JournalEntry): JournalEntry {
-  const isFromLaterRelease = step.label !== undefined;
+function withPhase(step: JournalEntry): JournalEntry {
+  const isFromLaterRelease = step.label !== undefined || step.phase !== undefined;
   if (isFromLaterRelease) return step;
   for (const [key, does, precaution] of PRECAUTION_KEYS) {
     const match = key.exec(step.key);

@@ -1,8 +1,8 @@
 /** Labels for the steps in journals of releases up to 0.4.0. Newer steps declare their own, so add nothing here. */
 
-import type { JournalEntry } from '../../core/engine/job.ts';
-import { CAMPAIGN_JOB, DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../../modules/hypervisors/names/jobs.ts';
-import { listMovesIn } from '../../modules/hypervisors/tables/journaled-moves.ts';
+import type { JournalEntry } from '../../../core/engine/job.ts';
+import { CAMPAIGN_JOB, DRAIN_JOB, REBOOT_JOB, RETURN_JOB } from '../../../modules/hypervisors/names/jobs.ts';
+import { listMovesIn } from '../../../modules/hypervisors/tables/journaled-moves.ts';
 
 /** In any other job, such as a site's own, a key that matches a pattern may mean something else. */
 const JOBS = new Set([

@@ -1,0 +1,108 @@
+/** Decides which runs of built-in jobs can be replayed, and what becomes of the others. */
+
+import { returnCommand } from '../../../modules/hypervisors/tables/hand-back.ts';
+import { isOpen, type Journal, mayContinue, type StoredRun } from './stored-runs.ts';
+
+export type Fate =
+  | { readonly kind: 'continues' }
+  /** It has ended already, and can no longer be resumed at its last step. */
+  | { readonly kind: 'marked' }
+  /** It ends. With `cleanup`, the daemon returns its hypervisors to service. */
+  | { readonly kind: 'ends'; readonly cleanup: boolean; readonly why: string }
+  /** It waits for a person, who starts it again or cancels it. */
+  | { readonly kind: 'asks'; readonly cleanup: boolean; readonly keepsLeases: boolean };
+
+/** No release stored its own version in a run. A job with the version that it has in 0.10.0 has the same steps. */
+const VERSIONS_IN_0_10: ReadonlyMap<string | undefined, number> = new Map([
+  ['audit-cloud', 4],
+  ['check-moved-servers', 5],
+  ['defragment-hypervisors', 6],
+  ['drain-hypervisor', 6],
+  ['patch-compliance', 5],
+  ['read-bounces', 3],
+  ['reboot-hypervisor', 8],
+  ['reboot-hypervisors', 7],
+  ['reset-hypervisor', 6],
+  ['return-orphan', 5],
+  ['return-reserved', 4],
+  ['roll-services', 8],
+  ['scale-osism', 4],
+  ['shadow-report', 4],
+  ['update-ai-factory', 3],
+  ['update-edpm', 6],
+  ['upgrade-backend-ai', 4],
+  ['upgrade-osism', 7],
+  ['watch-announcements', 4],
+  ['watch-deadline', 5],
+]);
+
+/** A platform may be half upgraded, so other work stays away until a person has looked at it. */
+const PLATFORM_JOBS = new Set([
+  'roll-services',
+  'scale-osism',
+  'update-ai-factory',
+  'update-edpm',
+  'upgrade-backend-ai',
+  'upgrade-osism',
+]);
+
+const DRAINING_JOBS = new Set(['reboot-hypervisor', 'reboot-hypervisors', 'defragment-hypervisors']);
+
+const RETIRED = 'an upgrade has retired the run, so it cannot continue';
+
+export function decideFate(run: StoredRun, journal: Journal): Fate {
+  if (!mayContinue(run) || canReplay(run, journal)) return { kind: 'continues' };
+  if (!isOpen(run)) return { kind: 'marked' };
+  const { job = '', acting, parent, cancel, endedAs, trigger = '{}' } = run.fields;
+  if (acting !== '1' || endedAs !== undefined) return { kind: 'ends', cleanup: false, why: RETIRED };
+  const disabled = job === 'drain-hypervisor' ? findInKeys(journal, /^cordon (\S+)$/) : undefined;
+  if (disabled !== undefined) {
+    const why = `${RETIRED}. ${disabled} stays disabled, and the servers that were shut down on it stay off. When the maintenance is over, run: ${returnCommand(disabled)}`;
+    return { kind: 'ends', cleanup: false, why };
+  }
+  const cleanup = DRAINING_JOBS.has(job) && mayBeUndone(run, journal);
+  const keepsLeases = PLATFORM_JOBS.has(job);
+  // A schedule starts its job again by itself, and a parent sees the end of its child.
+  const isFromPerson = parent === undefined && ['cli', 'http'].includes((JSON.parse(trigger) as { kind: string }).kind);
+  const needsPerson = cancel === undefined && (keepsLeases || isFromPerson);
+  return needsPerson ? { kind: 'asks', cleanup, keepsLeases } : { kind: 'ends', cleanup, why: RETIRED };
+}
+
+function canReplay(run: StoredRun, journal: Journal): boolean {
+  const { job, jobVersion, jobChanged, attached, options = '{}' } = run.fields;
+  const version = VERSIONS_IN_0_10.get(job);
+  // It is a job of the site's own.
+  if (version === undefined) return true;
+  // A replay overwrites the version, and then sets `jobChanged`.
+  if (Number(jobVersion) >= version && jobChanged === undefined) return true;
+  // There is nothing to replay. But a campaign has chosen this hypervisor for a night that is over now.
+  if (journal.size === 0) return attached === undefined || job !== 'reboot-hypervisor';
+  // These undo the changes of other runs, and nothing would take their place.
+  if (job === 'return-reserved' || job === 'return-orphan') return true;
+  // A deadline counts only while its run is open.
+  if (job === 'watch-deadline') {
+    const { by, fix } = JSON.parse(options) as { by?: string; fix?: string };
+    return by !== undefined || fix !== undefined;
+  }
+  return job === 'reboot-hypervisor' && isOpen(run) && isStillWaiting(journal);
+}
+
+/**
+ * The questions to owners and their answers count only for the run that has asked. The steps up to the end of that wait
+ * are the same in all releases.
+ */
+function isStillWaiting(journal: Journal): boolean {
+  const has = (pattern: RegExp) => findInKeys(journal, pattern) !== undefined;
+  return has(/^begin to wait for (\S+)$/) && !has(/^(?:baseline for|uncordon|look at(?= \S+ after the wait$)) (\S+)/);
+}
+
+/** A person decides if an outcome is unknown or packages are being installed, unless servers are off meanwhile. */
+function mayBeUndone({ fields }: StoredRun, journal: Journal): boolean {
+  const isInDoubt = fields.state === 'needs-decision' || journal.values().some(({ running }) => running);
+  return !isInDoubt || findInKeys(journal, /^stop (\S+) off /) !== undefined;
+}
+
+/** The first group of the first key that matches. */
+function findInKeys(journal: Journal, pattern: RegExp): string | undefined {
+  return [...journal.keys()].map((key) => pattern.exec(key)?.[1]).find(Boolean);
+}

@@ -1,0 +1,38 @@
+/** Retires the runs of built-in jobs whose journals this release cannot replay. Their steps and logs stay. */
+
+import { PRELUDE } from '../../../core/engine/redis/scripts.ts';
+import type { StoredData } from '../../stored-data.ts';
+import { decideFate } from './fates.ts';
+import { forEachRun, mayContinue, readJournal } from './stored-runs.ts';
+
+const WAIT =
+  'an operator: an upgrade has retired this run, because the release that began it is too old. Resume it to start its job again from the first step, or cancel it. `nightshift orphan list` shows what it has left behind';
+
+/** Applies a `Fate` to one run, all at once. */
+const RETIRE = `${PRELUDE}
+local run, hash = args.run, run_key(args.run)
+redis.call('HSET', hash, 'outdated', '1', 'retired', args.cleanup and 'with-cleanup' or 'without-cleanup', 'fence', next_fence(run))
+audit(run, 'retire', 'Nightshift', '')
+if args.kind == 'ends' then close_outdated(run, args.why) end
+if args.kind ~= 'asks' then return end
+disown(run)
+redis.call('HSET', hash, 'state', 'needs-decision', 'waitingFor', args.why, 'waitingCode', 'other', 'waitingSince', now_ms)
+redis.call('HDEL', hash, 'waitingUntil', 'questions', 'frozen', 'conflict', 'deadline')
+wake(run, '+inf')
+release_slots(run)
+leave_slot_queues(run)
+for _, name in ipairs(redis.call('SMEMBERS', hash .. ':queued')) do
+  if not holds_lease(run, name) then release(run, name) end
+end
+for _, name in ipairs(args.keepsLeases and {} or redis.call('SMEMBERS', hash .. ':leases')) do release(run, name) end
+raise('undecided', { job = redis.call('HGET', hash, 'job'), run = run, why = args.why, isRetired = true })
+`;
+
+export async function retireRuns(data: StoredData): Promise<void> {
+  await forEachRun(data, async (run) => {
+    if (!mayContinue(run)) return;
+    const fate = decideFate(run, await readJournal(data, run));
+    if (fate.kind === 'continues') return;
+    await data.redis.eval(RETIRE, 1, data.prefix, JSON.stringify({ run: run.id, why: WAIT, ...fate }));
+  });
+}

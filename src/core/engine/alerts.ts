@@ -115,6 +115,8 @@ export interface Undecided extends Raised {
   readonly kind: 'undecided';
   readonly run: string;
   readonly why: string;
+  /** An upgrade has retired the run, so it can neither continue nor clean up. */
+  readonly isRetired?: true;
 }
 
 /** Changes were found that no run is going to undo; one alert for all that were found together. */

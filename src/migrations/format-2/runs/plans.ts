@@ -20,7 +20,7 @@ type LastSeen = {
 
 /** Such a row applies as long as the host is in the same boot. Reasons that follow from observations are dropped. */
 export async function convertPlans(data: StoredData): Promise<void> {
-  const lastSeen = await readStoredRows<LastSeen>(data, 'last-seen');
+  const lastSeen = await readStoredRows<LastSeen>(data, 'hypervisors');
   await rewriteRows<StoredPlan>(data, 'plan-obstacles', ({ whileDisabled, ...row }, name) => {
     if (row.at !== undefined) return row;
     const { at, answer, disabled } = lastSeen.get(name) ?? {};

@@ -84,8 +84,7 @@ async function findReboot(ctx: Ctx, { hasEnded }: StepScope): Promise<{ name: st
 
 async function preview(ctx: Ctx, name: string, run: string): Promise<Pick<Report, 'headline' | 'code'>> {
   const label = `Check that ${name} may be reset`;
-  // Earlier releases stored only the headline.
-  const found = await ctx.step<string | { headline: string; code?: string }>(
+  return ctx.step<{ headline: string; code?: string }>(
     `check ${name}`,
     { effect: 'read', label },
     async (scope) => {
@@ -100,5 +99,4 @@ async function preview(ctx: Ctx, name: string, run: string): Promise<Pick<Report
       };
     },
   );
-  return typeof found === 'string' ? { headline: found } : found;
 }

@@ -16,7 +16,10 @@ import {
   HOUR_MS,
   KIM,
   type Loaded,
+  listRetired,
   load,
+  PREVIOUS,
+  tendRetiredRuns,
   releasesWith,
   unfinished,
 } from './next-release.ts';
@@ -30,6 +33,7 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
   let site: CloudSite;
   let installation: Installation;
   let before: Loaded;
+  const isReplayed = release === PREVIOUS;
 
   beforeAll(async () => {
     testBed = await openTestBed();
@@ -39,6 +43,7 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
     site.world.advance(site.world.now + HOUR_MS / 6);
     // The site's own jobs are gone from its folder: their runs finish the definition that they began with.
     installation = await openInstallation(testBed, site, await ownJobs());
+    await tendRetiredRuns(installation, testBed.stateDir);
     await decideAndAgree();
     await answerUntil(installation, WEDNESDAY_NOON);
     const { engine } = installation;
@@ -63,8 +68,13 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
       await control.approve(run, { key: `stop ${id}`, answer: 'yes', ...KIM });
   }
 
-  it('completes a reboot campaign and all other runs that were stored by an earlier release', async () => {
+  it('completes the campaign of the previous release, retires an older one, and completes all other runs', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
+    const retired = await listRetired(installation);
+    if (isReplayed) expect(retired).toEqual([]);
+    else expect(retired).toContain('reboot-hypervisor cancelled');
+    const disabled = Object.values(site.world.state.hypervisors).filter((one) => one.disabled);
+    expect(disabled).toMatchObject([{ name: 'hv11', disabledReason: 'disk swap, ask Kim' }]);
   });
 
   it('repeats no finished step and harms no server when continuing a campaign from an earlier release', () => {
@@ -72,16 +82,16 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
     const seen = { log, state: world.state, notes: [], report: undefined, handback: [], outAtOnce: 1 };
     expect(whatWentWrong(seen)).toEqual([]);
     const booted = log.flatMap((each) => (each.what === 'booted' ? [each.hypervisor] : []));
-    expect(booted.toSorted()).toEqual(['hv02', 'hv06', 'hv12']);
+    expect(booted.toSorted()).toEqual(isReplayed ? ['hv02', 'hv06', 'hv12'] : ['hv02', 'hv12']);
     expect(acts).toEqual(['rotate-keys hv04', 'restart-agents hv04', 'restart-agents hv05']);
   });
 
-  it('continues monitoring a migration that was in progress under an earlier release', () => {
+  it('repeats no migration, and continues the drain of the previous release', () => {
     const asked = site.log.flatMap((each) =>
       each.what === 'migration asked' && each.from === 'hv06' ? [each.server] : [],
     );
     expect(asked).toEqual([...new Set(asked)]);
-    expect(asked.length).toBeGreaterThan(1);
+    if (isReplayed) expect(asked.length).toBeGreaterThan(1);
   });
 
   it('sends each mail exactly once after an upgrade, including the mails that were queued', () => {

@@ -3,11 +3,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ownJobs } from '../../src/core/installation/jobs.ts';
-import { releasesWith } from './next-release.ts';
+import { PREVIOUS } from './next-release.ts';
 import { readLines } from './sample.ts';
-
-/** Up to 0.4.0, some jobs changed without a new version. */
-const TOO_OLD = ['0.1.0', '0.2.0', '0.3.0'];
 
 interface StoredRun {
   readonly job: string;
@@ -22,11 +19,11 @@ function readRuns(release: string): StoredRun[] {
     .map(({ value }) => value);
 }
 
-it.each(releasesWith('cloud').filter((release) => !TOO_OLD.includes(release)))(
-  'every job whose file has changed since %s has a higher version',
-  async (release) => {
+it(
+  'every job whose file has changed since the previous release has a higher version',
+  async () => {
     const jobs = await ownJobs();
-    const runs = readRuns(release).filter(({ job }) => jobs.has(job));
+    const runs = readRuns(PREVIOUS).filter(({ job }) => jobs.has(job));
 
     const notRaised = runs.filter((run) => {
       const { definition, job } = jobs.get(run.job)!;

@@ -1,7 +1,8 @@
 /** Whether work on single hypervisors that a released version has begun is finished by this one. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { listBreakers, resetBreaker } from '../../src/core/actions/breakers.ts';
 import { ownJobs } from '../../src/core/installation/jobs.ts';
+import { listOrphans, syncOrphans } from '../../src/core/orphans/find-orphans.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { type Installation, openInstallation } from './installation.ts';
 import { type MaintenanceSite, openMaintenanceSite } from './maintenance-site.ts';
@@ -11,7 +12,10 @@ import {
   HOUR_MS,
   KIM,
   type Loaded,
+  listRetired,
   load,
+  PREVIOUS,
+  tendRetiredRuns,
   releasesWith,
   unfinished,
 } from './next-release.ts';
@@ -19,7 +23,7 @@ import { begin } from './play-maintenance.ts';
 
 const HUNG = 'reboot-hypervisors~20261123T220000Z';
 
-describe.each(releasesWith('maintenance'))('maintenance that was under way when %s was stored', (release) => {
+describe('maintenance that was under way when the previous release was stored', () => {
   let testBed: TestBed;
   let site: MaintenanceSite;
   let installation: Installation;
@@ -27,7 +31,7 @@ describe.each(releasesWith('maintenance'))('maintenance that was under way when 
 
   beforeAll(async () => {
     testBed = await openTestBed();
-    before = await load(testBed, release, 'maintenance');
+    before = await load(testBed, PREVIOUS, 'maintenance');
     site = await openMaintenanceSite(before.site);
     site.world.advance(site.world.now + HOUR_MS / 6);
     installation = await openInstallation(testBed, site, await ownJobs());
@@ -74,3 +78,48 @@ describe.each(releasesWith('maintenance'))('maintenance that was under way when 
   it('sends each mail once when continuing maintenance from an earlier release', () =>
     expectMailsOnce(installation, before));
 });
+
+it.each(releasesWith('maintenance').filter((release) => release !== PREVIOUS))(
+  'leaves the maintenance and the failed reboot of %s to their person, who can end both',
+  async (release) => {
+    const testBed = await openTestBed();
+    const before = await load(testBed, release, 'maintenance');
+    const site = await openMaintenanceSite(before.site);
+    const installation = await openInstallation(testBed, site, await ownJobs());
+    onTestFinished(async () => {
+      await installation.engine.close();
+      await testBed.close();
+      await site.close();
+    });
+    const { engine, mails } = installation;
+    const areDisabled = () => ['hv02', 'hv06'].map((name) => Boolean(site.world.named(name).disabled));
+    site.manager.lock(false);
+
+    await tendRetiredRuns(installation, testBed.stateDir);
+    await answerUntil(installation, site.world.now + 3 * HOUR_MS);
+
+    expect(areDisabled()).toEqual([true, true]);
+    expect(await listRetired(installation)).toEqual(
+      expect.arrayContaining(['drain-hypervisor cancelled', 'reboot-hypervisor failed']),
+    );
+    const nextStep = expect.stringContaining('nightshift orphan return hv06');
+    expect(await engine.runs.latest('drain-hypervisor', 1)).toMatchObject([{ error: nextStep }]);
+    expect(mails).toContainEqual(expect.objectContaining({ text: nextStep }));
+
+    for (const { id } of await engine.runs.list({ state: 'needs-decision' })) await engine.control.resume(id, KIM);
+    await answerUntil(installation, site.world.now + 2 * HOUR_MS);
+    const trigger = { kind: 'cli', by: 'kim' } as const;
+    for (const hypervisor of ['hv02', 'hv06'])
+      await engine.create({ job: 'return-orphan', options: { hypervisor }, trigger, acting: true });
+    await answerUntil(installation, site.world.now + 2 * HOUR_MS);
+    await syncOrphans(engine, testBed.stateDir);
+
+    expect((await unfinished(installation, before)).filter((run) => !run.startsWith(HUNG))).toEqual([
+      expect.stringMatching(/^watch-deadline\S+ waiting: the next report/),
+    ]);
+    expect(areDisabled()).toEqual([false, false]);
+    expect(await listOrphans(engine, testBed.stateDir)).toEqual([]);
+    expect(site.resets).toEqual(['hv02']);
+    expectMailsOnce(installation, before);
+  },
+);

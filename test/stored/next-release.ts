@@ -2,7 +2,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { syncOrphans } from '../../src/core/orphans/find-orphans.ts';
 import { FORMAT_2_STEPS } from '../../src/migrations/format-2/steps.ts';
+import { keepWatch } from '../../src/modules/hypervisors/watch/watch-loop.ts';
+import { retiredRunWatch } from '../../src/modules/hypervisors/watch/watch-retired-runs.ts';
 import type { TestBed } from '../support/engine.ts';
 import { type Installation, PREFIX } from './installation.ts';
 import { loadFolder, loadRedis } from './sample.ts';
@@ -10,6 +13,8 @@ import { loadFolder, loadRedis } from './sample.ts';
 const HERE = import.meta.dirname;
 export const KIM = { by: 'kim', why: 'looked at it' };
 export const HOUR_MS = 3_600_000;
+/** Its journals are replayed. Most runs of older releases are retired. */
+export const PREVIOUS = '0.10.0';
 
 /** The releases whose sample has this part. Each sample's folder is named after its release. */
 export function releasesWith(part: string): string[] {
@@ -74,14 +79,27 @@ export async function answerUntil({ engine, clock, play }: Installation, end: nu
   }
 }
 
-/** Every run that is lost or has not succeeded, with what became of it. */
+/** Every run that is lost or has not succeeded, with what became of it. Retired runs are left out. */
 export async function unfinished({ engine }: Installation, before: Loaded): Promise<string[]> {
   const runs = await engine.runs.list({ limit: 1000 });
   const lost = before.runs.filter((id) => !runs.some((run) => run.id === id));
-  const bad = runs.filter(({ state }) => state !== 'succeeded');
+  const bad = runs.filter(({ state, retired }) => state !== 'succeeded' && retired === undefined);
   const ends = bad.map(async ({ id, state }) => {
     const run = await engine.runs.get(id);
     return `${id} ${state}: ${run?.error ?? run?.waiting?.for ?? 'it does not say why'}`;
   });
   return [...lost.map((id) => `${id} is lost`), ...(await Promise.all(ends))];
+}
+
+/** Does what a daemon does in its first minute about the changes of retired runs. */
+export async function tendRetiredRuns({ engine }: Installation, stateDir: string): Promise<void> {
+  await syncOrphans(engine, stateDir);
+  const watch = keepWatch({ config: { dryRun: false }, engine: () => engine } as never, retiredRunWatch);
+  for (let look = 0; look < 4; look += 1) await watch.work();
+}
+
+/** The job and the state of each retired run. */
+export async function listRetired({ engine }: Installation): Promise<string[]> {
+  const runs = await engine.runs.list({ limit: 1000 });
+  return runs.flatMap(({ job, state, retired }) => (retired ? `${job} ${state}` : [])).toSorted();
 }

@@ -10,14 +10,17 @@ import { FIXED_KERNEL } from '../support/campaigns/fix-site.ts';
 import { clientsOver } from '../support/clients.ts';
 import { openTestBed } from '../support/engine.ts';
 import { type Installation, OPERATORS, openInstallation } from './installation.ts';
-import { answerUntil, expectMailsOnce, HOUR_MS, load, releasesWith, unfinished } from './next-release.ts';
+import { answerUntil, expectMailsOnce, HOUR_MS, KIM, load, PREVIOUS, releasesWith, tendRetiredRuns, unfinished } from './next-release.ts';
 import { openRuleSite, type RuleSite } from './rule-site.ts';
 
-/** Continues a stored installation until the morning of 27 November. */
+const NEXT_MORNING = Date.UTC(2026, 10, 26, 12);
+
+/** Continues a stored installation, by default until the morning of 27 November. */
 async function continueSample(
   release: string,
   part: string,
   first?: (installation: Installation, site: RuleSite) => Promise<void>,
+  until = Date.UTC(2026, 10, 27, 12),
 ) {
   const testBed = await openTestBed();
   const before = await load(testBed, release, part);
@@ -29,8 +32,9 @@ async function continueSample(
     await site.close();
   });
 
+  await tendRetiredRuns(installation, testBed.stateDir);
   await first?.(installation, site);
-  await answerUntil(installation, Date.UTC(2026, 10, 27, 12));
+  await answerUntil(installation, until);
 
   expect(await unfinished(installation, before)).toEqual([]);
   expectMailsOnce(installation, before);
@@ -53,7 +57,21 @@ it.each(releasesWith('rule'))('restarts servers once, on the night that %s annou
   expect(mails).toMatchObject([RUNNING, RUNNING, { to: OPERATORS }]);
 });
 
-it.each(releasesWith('shutdown'))(
+it.each(releasesWith('shutdown').filter((release) => release !== PREVIOUS))(
+  'starts the servers that %s has shut down, and returns their host without a person',
+  async (release) => {
+    const { engine, world, mails, timesOf } = await continueSample(release, 'shutdown', undefined, NEXT_MORNING);
+
+    const [stops, starts] = [timesOf('guest stopped'), timesOf('guest started')];
+    expect([stops.length, starts.length]).toEqual([2, 2]);
+    expect(Math.max(...starts) - Math.min(...stops)).toBeLessThan(HOUR_MS / 2);
+    expect(world.named('hv12').disabled).toBeFalsy();
+    expect(await engine.runs.latest('return-orphan', 2)).toMatchObject([{ state: 'succeeded' }]);
+    expect(mails.filter(({ subject }) => subject.includes('orphan'))).toEqual([]);
+  },
+);
+
+it.each([PREVIOUS])(
   'reboots the host and starts the servers that %s has shut down',
   async (release) => {
     const { mails, timesOf } = await continueSample(release, 'shutdown');
@@ -96,10 +114,13 @@ it.each(releasesWith('slow-boot'))(
     expect(world.named('hv12').disabled).toBeFalsy();
     expect(await listOpenBreakers(engine)).toEqual([]);
     const allClear = { subject: expect.stringContaining('hv12 is back in service') };
-    expect(mails.filter(({ to }) => to.includes(OPERATORS[0]!))).toMatchObject([
-      allClear,
-      { text: expect.stringMatching(/hv12 got kernel \S+ and is back in service/) },
-    ]);
+    const toOperators = mails.filter(({ to }) => to.includes(OPERATORS[0]!));
+    if (release === PREVIOUS)
+      expect(toOperators).toMatchObject([
+        allClear,
+        { text: expect.stringMatching(/hv12 got kernel \S+ and is back in service/) },
+      ]);
+    else expect(toOperators).toContainEqual(expect.objectContaining(allClear));
     expect(mails.filter(({ to }) => !to.includes(OPERATORS[0]!))).toMatchObject([RUNNING, RUNNING]);
   },
 );
@@ -133,10 +154,15 @@ it.each(releasesWith('lost-port'))(
   },
 );
 
+async function startRetiredAgain({ engine }: Installation): Promise<void> {
+  for (const { id, retired } of await engine.runs.list({ topLevel: true }))
+    if (retired !== undefined) await engine.control.resume(id, KIM);
+}
+
 it.each(releasesWith('rejected'))(
   'takes a host back from the kernel that %s has rejected, and gives that kernel to no other',
   async (release) => {
-    const { engine, world, timesOf } = await continueSample(release, 'rejected');
+    const { engine, world, timesOf } = await continueSample(release, 'rejected', startRetiredAgain);
 
     // hv06 returns to the kernel that it ran before. hv12 boots one that it had installed, on the announced night.
     expect(timesOf('booted').map((at) => new Date(at).getUTCDate())).toEqual([23, 24, 25]);

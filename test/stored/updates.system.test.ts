@@ -8,6 +8,7 @@ import {
   answerUntil,
   expectMailsOnce,
   HOUR_MS,
+  KIM,
   type Loaded,
   load,
   releasesWith,
@@ -15,6 +16,8 @@ import {
 } from './next-release.ts';
 import { openUpdatesSite, type UpdatesSite } from './updates-site.ts';
 
+/** `roll-services` of these releases is retired, and so are the other upgrades of the first four. */
+const RETIRED = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'];
 const THURSDAY_NOON = Date.UTC(2026, 10, 26, 12);
 
 describe.each(releasesWith('updates'))('updates that were half-way when %s was stored', (release) => {
@@ -22,6 +25,7 @@ describe.each(releasesWith('updates'))('updates that were half-way when %s was s
   let site: UpdatesSite;
   let installation: Installation;
   let before: Loaded;
+  let retired: string[];
 
   beforeAll(async () => {
     testBed = await openTestBed();
@@ -30,6 +34,11 @@ describe.each(releasesWith('updates'))('updates that were half-way when %s was s
     site.world.advance(site.world.now + HOUR_MS / 6);
     installation = await openInstallation(testBed, site, await ownJobs());
     site.manager.lock(false);
+    await installation.engine.sendMails();
+    // An operator starts the retired runs again, oldest first.
+    const { runs, control } = installation.engine;
+    retired = (await runs.list({ state: 'needs-decision' })).map(({ id }) => id).toReversed();
+    for (const id of retired) await control.resume(id, KIM);
     await answerUntil(installation, THURSDAY_NOON);
   });
   afterAll(async () => {
@@ -38,7 +47,13 @@ describe.each(releasesWith('updates'))('updates that were half-way when %s was s
     site?.close();
   });
 
-  it('completes all update runs that an earlier release stored', async () => {
+  it('tells the operators how to go on with each run that is too old to continue', () => {
+    expect(retired.length > 0).toBe(RETIRED.includes(release));
+    const told = installation.mails.filter(({ subject }) => subject.includes('was retired by an upgrade'));
+    for (const id of retired) expect(told.map(({ text }) => text).join()).toContain(`nightshift resume ${id}`);
+  });
+
+  it('completes all update runs that an earlier release stored, or their successors', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
   });
 

@@ -144,7 +144,7 @@ function describeEntry({ act, why, ...entry }: AuditEntry, phrases: readonly [st
   return { ...entry, what: phrase + act.slice(stored.length), why: reasonIn(why, entry.by) };
 }
 
-/** Some stored reasons repeat the name of the person. Only earlier releases wrote `killed by`; do not reword it. */
+/** Some stored reasons repeat the name of the person. */
 function reasonIn(stored: string, by: string): string {
   const name = [`killed by ${by}: `, `${by}: `].find((start) => stored.startsWith(start)) ?? '';
   const reason = stored.slice(name.length);

@@ -20,7 +20,7 @@ export type Alert =
   | SkippedAlert
   | Unscheduled
   | WaitingAlert
-  | Undecided
+  | Undecided | Retired
   | OrphansFound;
 
 interface Raised {
@@ -115,8 +115,14 @@ export interface Undecided extends Raised {
   readonly kind: 'undecided';
   readonly run: string;
   readonly why: string;
-  /** An upgrade has retired the run, so it can neither continue nor clean up. */
-  readonly isRetired?: true;
+}
+
+/** An upgrade has retired a run that no schedule will start again. */
+export interface Retired extends Raised {
+  readonly kind: 'retired';
+  readonly run: string;
+  /** It keeps other work away until a person has decided. */
+  readonly isOpen: boolean;
 }
 
 /** Changes were found that no run is going to undo; one alert for all that were found together. */

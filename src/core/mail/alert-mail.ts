@@ -10,6 +10,7 @@ import type {
   Recovered,
   SkippedAlert,
   Succeeded,
+  Retired,
   Undecided,
   Unscheduled,
   WaitingAlert,
@@ -59,6 +60,8 @@ function describeAlert(alert: Alert, zone: string): AlertReport {
       return describeWait(alert);
     case 'undecided':
       return describeUndecided(alert);
+    case 'retired':
+      return describeRetired(alert);
     case 'orphans':
       return {
         subject: summarizeOrphans(alert.orphans),
@@ -232,17 +235,17 @@ function describeWait({ run, state, why, since, promised, at }: WaitingAlert): A
   };
 }
 
-function describeUndecided({ run, why, isRetired }: Undecided): AlertReport {
-  if (isRetired)
-    return {
-      subject: `${nameOfRun(run)} has stopped after an upgrade`,
-      sections: [
-        attention({
-          text: toSentences(`The run is waiting for ${why}`),
-          actions: [resumeAction(run, 'Start it again'), cancelAction(run)],
-        }),
-      ],
-    };
+function describeRetired({ run, isOpen }: Retired): AlertReport {
+  const text = toSentences(
+    'The release that began this run is too old, so the run cannot continue',
+    'Check what it has done before you start it again, because a new run begins with the first step',
+    isOpen ? 'Work that waits for this run goes on once you have decided' : undefined,
+  );
+  const actions = [resumeAction(run, 'Start it again'), ...(isOpen ? [cancelAction(run)] : [])];
+  return { subject: `${nameOfRun(run)} was retired by an upgrade`, sections: [attention({ text, actions })] };
+}
+
+function describeUndecided({ run, why }: Undecided): AlertReport {
   return {
     subject: `${nameOfRun(run)} has stopped and needs attention`,
     shortSubject: `${nameOfRun(run)} needs attention`,

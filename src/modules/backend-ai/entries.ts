@@ -15,7 +15,7 @@ export type MigrationPlan = {
   readonly hops: readonly Hop[];
   /** Releases that a person has to downgrade the database for: see `REQUIRED_DOWNGRADES`. */
   readonly takesBack: readonly string[];
-  /** Releases that are left out because their package has no migrations. Absent in the plans of older versions. */
+  /** Releases that are left out because their package has no migrations. */
   readonly passedOver?: readonly string[];
 };
 

@@ -11,8 +11,8 @@ export type HopForecast = {
   readonly revisions: { readonly manager: number; readonly appProxy: number };
   /** Manual steps that depend on the site or its database. */
   readonly byHand: readonly string[];
-  /** Revisions after which Alembic is started again. Absent in the plans of older versions. */
-  readonly pauses?: readonly string[];
+  /** Revisions after which Alembic is started again. */
+  readonly pauses: readonly string[];
 };
 
 export type PathForecast = {

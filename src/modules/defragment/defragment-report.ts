@@ -36,7 +36,6 @@ export type PlannedNight = {
   readonly held: readonly NamedReason[];
   /** Aggregates and hypervisors that Nova keeps servers out of. */
   readonly avoided: readonly NamedReason[];
-  /** Absent in the journals of earlier releases. */
   readonly arrivals?: Arrivals;
   /** Why the plan is not carried out, or null. */
   readonly stopped: string | null;

@@ -120,7 +120,7 @@ export type OsismCommand = {
   readonly fixes?: readonly FixedTag[];
   /** Before this command runs, it and all later commands are checked against the manager again. */
   readonly surveyFirst?: true;
-  /** The play has to replace the containers of its service. Absent in the plans of older versions. */
+  /** The play has to replace the containers of its service. */
   readonly replacesContainers?: true;
   /** It belongs to an upgrade that leaves out some hosts. */
   readonly isLimited?: true;

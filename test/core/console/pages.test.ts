@@ -334,14 +334,6 @@ describe('the forms', () => {
     );
   });
 
-  it('accepts an answer to a question that was stored by version 0.1.0', async () => {
-    const id = await run('asks', 'waiting');
-    const redis = server.testBed.redis.connect();
-    await redis.hdel(`{nightshift}:run:${id}`, 'questions').finally(() => redis.disconnect());
-    await confirm(`/runs/${id}`, 'No…', 'Answer no');
-    await reaches(id, 'succeeded');
-  });
-
   it('validates the value of an answer, and requires a second person to approve', async () => {
     expect(
       (await (await kim.open(`/runs/${await run('asks', 'waiting', 'kim')}`)).follow('Yes…')).text,

@@ -7,6 +7,8 @@ import type { Job, Json } from '../../../src/core/engine/job.ts';
 import { DISMISSED_FAILURES } from '../../../src/core/engine/open-failures.ts';
 import { choicesOf } from '../../../src/core/engine/runs/run-choices.ts';
 import { noteOfTarget } from '../../../src/core/yaml-jobs/targets/target-results.ts';
+import { convertFailures } from '../../../src/migrations/format-2/runs/failures.ts';
+import type { StoredData } from '../../../src/migrations/stored-data.ts';
 import { openTestBed, type TestBed } from '../../support/engine.ts';
 import { CLI, KIM } from './support/jobs.ts';
 
@@ -143,6 +145,7 @@ it('continues a series of failures that an earlier release has begun', async () 
   const redis = testBed.redis.connect();
   expect(await redis.hdel('{nightshift}:alert:backup', `target \t${run}`)).toBe(1);
   await redis.hdel(`{nightshift}:run:${run}`, 'choices');
+  await convertFailures({ redis, prefix: '{nightshift}' } as StoredData);
   redis.disconnect();
 
   expect([await health(), await play(BROKEN), await play(GOOD)]).toEqual([

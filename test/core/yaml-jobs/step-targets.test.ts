@@ -1,8 +1,9 @@
-/** Views by host use the name and the target that a step has declared, and the keys only in journals up to 0.4.0. */
+/** Views by host use the name and the target that a step has declared. */
 import { expect, it } from 'vitest';
 import { hostGrid } from '../../../src/core/console/parts/host-grid.ts';
 import type { JournalEntry } from '../../../src/core/engine/job.ts';
 import { notesOnUnfinishedTargets } from '../../../src/core/yaml-jobs/targets/unfinished-targets.ts';
+import { withNamesAndTargets } from '../../../src/migrations/format-2/runs/yaml-steps.ts';
 
 const RUN = { job: 'patch', state: 'running', acting: true, notes: [] } as const;
 const TARGETS = { value: { order: [{ name: 'hv1' }, { name: 'hv2' }, { name: 'hv3' }] } };
@@ -37,7 +38,7 @@ const DECLARED = [
 ];
 
 it.each([
-  ['of an earlier release', EARLIER],
+  ['of an earlier release', withNamesAndTargets(EARLIER)],
   ['with declared targets', DECLARED],
 ])('finds the steps of each host in a journal %s', (_, journal) => {
   const acting = step('act hv2', { target: 'hv2', name: 'act', state: 'begun' });

@@ -44,7 +44,7 @@ export async function readDeliveryDelays(redis: Redis, prefix: string): Promise<
   const held = Object.keys(delayed).length - ids.length;
   if (ids.length === 0) return { waiting, held, relayFailures: [], oldest: [], delays: [] };
 
-  // A daemon of an earlier release sends mails without clearing these records, so only the queues say what is waiting.
+  // These records can outlast their mails, so only the queues say what is waiting.
   const queues = await Promise.all(
     [false, true].map(async (isForChannel) => {
       const scores = await redis.zmscore(`${outbox}:due${isForChannel ? ':channels' : ''}`, ids);

@@ -1,5 +1,6 @@
 /** Decides which runs of built-in jobs can be replayed, and what becomes of the others. */
 
+import type { Trigger } from '../../../core/engine/job.ts';
 import { returnCommand } from '../../../modules/hypervisors/tables/hand-back.ts';
 import { isOpen, type Journal, mayContinue, type StoredRun } from './stored-runs.ts';
 
@@ -7,13 +8,16 @@ export type Fate =
   | { readonly kind: 'continues' }
   /** It has ended already, and can no longer be resumed at its last step. */
   | { readonly kind: 'marked' }
-  /** It ends. With `cleanup`, the daemon returns its hypervisors to service. */
-  | { readonly kind: 'ends'; readonly cleanup: boolean; readonly why: string }
-  /** It waits for a person, who starts it again or cancels it. */
-  | { readonly kind: 'asks'; readonly cleanup: boolean; readonly keepsLeases: boolean };
+  /** With `cleanup`, the daemon returns its hypervisors to service. With `tells`, operators hear how to start it again. */
+  | { readonly kind: 'ends'; readonly why: string; readonly cleanup?: boolean; readonly tells?: boolean }
+  /** It keeps its leases until a person starts it again or cancels it. */
+  | { readonly kind: 'asks' };
 
-/** No release stored its own version in a run. A job with the version that it has in 0.10.0 has the same steps. */
-const VERSIONS_IN_0_10: ReadonlyMap<string | undefined, number> = new Map([
+/**
+ * The oldest version of each job that is replayed, because no release stored its own version in a run. It is the version
+ * of 0.10.0, except for platform upgrades: a new run would repeat their work, so they continue as long as their steps fit.
+ */
+const OLDEST_VERSIONS: ReadonlyMap<string | undefined, number> = new Map([
   ['audit-cloud', 4],
   ['check-moved-servers', 5],
   ['defragment-hypervisors', 6],
@@ -25,13 +29,13 @@ const VERSIONS_IN_0_10: ReadonlyMap<string | undefined, number> = new Map([
   ['reset-hypervisor', 6],
   ['return-orphan', 5],
   ['return-reserved', 4],
-  ['roll-services', 8],
-  ['scale-osism', 4],
+  ['roll-services', 6],
+  ['scale-osism', 2],
   ['shadow-report', 4],
   ['update-ai-factory', 3],
-  ['update-edpm', 6],
-  ['upgrade-backend-ai', 4],
-  ['upgrade-osism', 7],
+  ['update-edpm', 4],
+  ['upgrade-backend-ai', 3],
+  ['upgrade-osism', 4],
   ['watch-announcements', 4],
   ['watch-deadline', 5],
 ]);
@@ -53,24 +57,23 @@ const RETIRED = 'an upgrade has retired the run, so it cannot continue';
 export function decideFate(run: StoredRun, journal: Journal): Fate {
   if (!mayContinue(run) || canReplay(run, journal)) return { kind: 'continues' };
   if (!isOpen(run)) return { kind: 'marked' };
-  const { job = '', acting, parent, cancel, endedAs, trigger = '{}' } = run.fields;
-  if (acting !== '1' || endedAs !== undefined) return { kind: 'ends', cleanup: false, why: RETIRED };
+  const { job = '', acting, cancel, endedAs, trigger = '{}' } = run.fields;
+  if (acting !== '1' || endedAs !== undefined) return { kind: 'ends', why: RETIRED };
   const disabled = job === 'drain-hypervisor' ? findInKeys(journal, /^cordon (\S+)$/) : undefined;
   if (disabled !== undefined) {
     const why = `${RETIRED}. ${disabled} stays disabled, and the servers that were shut down on it stay off. When the maintenance is over, run: ${returnCommand(disabled)}`;
-    return { kind: 'ends', cleanup: false, why };
+    return { kind: 'ends', why };
   }
-  const cleanup = DRAINING_JOBS.has(job) && mayBeUndone(run, journal);
-  const keepsLeases = PLATFORM_JOBS.has(job);
+  if (PLATFORM_JOBS.has(job) && cancel === undefined) return { kind: 'asks' };
   // A schedule starts its job again by itself, and a parent sees the end of its child.
-  const isFromPerson = parent === undefined && ['cli', 'http'].includes((JSON.parse(trigger) as { kind: string }).kind);
-  const needsPerson = cancel === undefined && (keepsLeases || isFromPerson);
-  return needsPerson ? { kind: 'asks', cleanup, keepsLeases } : { kind: 'ends', cleanup, why: RETIRED };
+  const { kind } = JSON.parse(trigger) as Partial<Trigger>;
+  const tells = cancel === undefined && (kind === 'cli' || kind === 'http');
+  return { kind: 'ends', why: RETIRED, cleanup: DRAINING_JOBS.has(job) && mayBeUndone(run, journal), tells };
 }
 
 function canReplay(run: StoredRun, journal: Journal): boolean {
   const { job, jobVersion, jobChanged, attached, options = '{}' } = run.fields;
-  const version = VERSIONS_IN_0_10.get(job);
+  const version = OLDEST_VERSIONS.get(job);
   // It is a job of the site's own.
   if (version === undefined) return true;
   // A replay overwrites the version, and then sets `jobChanged`.

@@ -24,7 +24,7 @@ export async function convertJournals(data: StoredData): Promise<void> {
     const changed = describeSteps(run.fields.job ?? '', journal);
     if (mayContinue(run))
       for (const [key, record] of journal) {
-        const result = await completeResult(data, run, [key, record]);
+        const result = await completeResult(data, run, [key, changed.get(key) ?? record]);
         if (result !== undefined) changed.set(key, withResult(changed.get(key) ?? record, result));
       }
     await writeSteps(data, run, changed);
@@ -48,7 +48,10 @@ async function completeResult(
   run: StoredRun,
   step: readonly [string, StepRecord],
 ): Promise<Json | undefined> {
-  const [key] = step;
+  const [key, { state, value, blob, label = '' }] = step;
+  // A job of the site's own may have rebooted a hypervisor.
+  const isOutcome = key.startsWith('remember ') && label.startsWith('Save the result for ');
+  if (isOutcome) return state === 'done' && value === undefined && blob === undefined ? {} : undefined;
   if (key.startsWith('end of ')) {
     const end = await readResult(data, run, step);
     if (!isMapping<Json>(end) || typeof end.id !== 'string' || !('notes' in end) || 'job' in end) return undefined;

@@ -6,13 +6,16 @@ import { decideFate } from './fates.ts';
 import { forEachRun, mayContinue, readJournal } from './stored-runs.ts';
 
 const WAIT =
-  'an operator: an upgrade has retired this run, because the release that began it is too old. Resume it to start its job again from the first step, or cancel it. `nightshift orphan list` shows what it has left behind';
+  'an operator: an upgrade has retired this run. Check what it has done, then resume it to start its job again from the first step, or cancel it';
 
 /** Applies a `Fate` to one run, all at once. */
 const RETIRE = `${PRELUDE}
 local run, hash = args.run, run_key(args.run)
 redis.call('HSET', hash, 'outdated', '1', 'retired', args.cleanup and 'with-cleanup' or 'without-cleanup', 'fence', next_fence(run))
 audit(run, 'retire', 'Nightshift', '')
+if args.tells or args.kind == 'asks' then
+  raise('retired', { job = redis.call('HGET', hash, 'job'), run = run, isOpen = args.kind == 'asks' })
+end
 if args.kind == 'ends' then close_outdated(run, args.why) end
 if args.kind ~= 'asks' then return end
 disown(run)
@@ -24,8 +27,6 @@ leave_slot_queues(run)
 for _, name in ipairs(redis.call('SMEMBERS', hash .. ':queued')) do
   if not holds_lease(run, name) then release(run, name) end
 end
-for _, name in ipairs(args.keepsLeases and {} or redis.call('SMEMBERS', hash .. ':leases')) do release(run, name) end
-raise('undecided', { job = redis.call('HGET', hash, 'job'), run = run, why = args.why, isRetired = true })
 `;
 
 export async function retireRuns(data: StoredData): Promise<void> {

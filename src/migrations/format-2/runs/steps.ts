@@ -3,7 +3,6 @@
 import type { MigrationStep } from '../../stored-data.ts';
 import { convertFailures } from './failures.ts';
 import { convertJournals } from './journals.ts';
-import { convertPlans } from './plans.ts';
 import { convertRecords } from './records.ts';
 import { retireRuns } from './retire.ts';
 import { convertYamlRuns } from './yaml-runs.ts';
@@ -13,6 +12,5 @@ export const RUN_STEPS: readonly MigrationStep[] = [
   { label: 'Convert the lists of failed runs', run: convertFailures },
   { label: 'Convert the steps of runs', run: convertJournals },
   { label: 'Convert the unfinished runs of YAML jobs', run: convertYamlRuns },
-  { label: 'Convert the plans of campaigns', run: convertPlans },
   { label: 'Retire the runs that are too old to continue', run: retireRuns },
 ];

@@ -42,7 +42,7 @@ export type Update = {
   readonly refusal?: string;
   /** What earlier runs have announced and updated. */
   readonly before: Pick<UpdateProgress, 'over' | 'told' | 'done'>;
-  /** The mails of the vendor that the first approval covers. This and the next fields are absent in older runs. */
+  /** The mails of the vendor that the first approval covers. */
   readonly laterMails?: readonly string[];
   /** The components of the matrix that the plan leaves out. */
   readonly otherComponents?: readonly string[];

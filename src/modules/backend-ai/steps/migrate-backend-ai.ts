@@ -137,7 +137,6 @@ function notMigratableError(
   }: { readonly why: string; readonly old: ShippedMigrations; readonly next: ShippedMigrations },
 ): PermanentError {
   const { host, environment } = managerOf(ctx);
-  // Older versions of Nightshift left revisions out of `had`.
   const history = historyAt(had[0]!, old.revisions);
   const fork = forkOf(history, historyAt(headsOf(next.revisions)[0]!, next.revisions));
   const what = joinClauses(

@@ -39,8 +39,7 @@ export interface Upgrade extends SessionDrain {
   readonly published: readonly string[];
   /** What was installed when the run began. */
   readonly parts: readonly InstalledPart[];
-  /** Absent in runs that an older release of Nightshift planned. They keep their steps. */
-  readonly forecast: PathForecast | undefined;
+  readonly forecast: PathForecast;
   /** Manual steps, to be done once everything is stopped. */
   readonly byHand: readonly string[];
   /** `byHand` includes a downgrade of the database. */
@@ -73,7 +72,7 @@ export async function upgradeOnce(ctx: Ctx, upgrade: Upgrade): Promise<readonly 
   await restartOnFailure(ctx, hop, unasked, () => prepare(ctx, upgrade));
   await whileDown(hop, async () => {
     await install(ctx, to, environmentsAt(to, partsAt(ctx, to), parts));
-    await migrate(ctx, { hop, published, had }, upgrade.forecast?.hops[to]?.pauses);
+    await migrate(ctx, { hop, published, had }, upgrade.forecast.hops[to]?.pauses);
     if (appProxy !== undefined) await migrateAppProxy(ctx, to, appProxy);
     await start(ctx, `${to}: start`, { release: to, unasked });
   });
@@ -113,7 +112,6 @@ function stop(ctx: Ctx, key: string, upgrade: Upgrade): Promise<'busy' | 'stoppe
 
 async function checkComponents(ctx: Ctx, key: string, { hop, forecast }: Upgrade): Promise<Checked> {
   const parts = partsAt(ctx, hop.from);
-  if (forecast === undefined) return { unasked: parts };
   return ctx.step(key, { ...LONG_READ, label: 'Check the components' }, async (scope): Promise<Checked> => {
     const unasked = (await findUnreachable(ctx, scope, parts, forecast.unreachable)).map(({ part }) => part);
     if (forecast.hops[hop.to]!.revisions.appProxy === 0) return { unasked };

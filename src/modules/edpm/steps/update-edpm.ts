@@ -261,7 +261,6 @@ function logsOf(deployment: string): string {
   return `logs -l openstackdataplanedeployment=${deployment} --tail=50`;
 }
 
-/** Journals of older releases lack the optional fields. */
 type Ended = DeploymentEnd & { readonly at?: string; readonly cancelled?: string; readonly logs?: string };
 
 /**

@@ -13,14 +13,13 @@ export type ReportedPlan = RebootPlan & {
   readonly needs?: RebootPlanInput['needs'];
   /** Settings that match nothing and, in a dry run, health checks that fail. */
   readonly warnings?: readonly string[];
-  /** The hypervisors that had obstacles when the plan was made. Journals of earlier releases lack it. */
+  /** The hypervisors that had obstacles when the plan was made. */
   readonly obstructed?: readonly Obstructed[];
   /** How long recent drains took, relative to their estimates by size. */
   readonly drainFactor?: number;
   readonly loadBefore?: MemoryLoad | undefined;
   /** Only in a dry run that would move servers. */
   readonly plannedLoad?: MemoryLoad | undefined;
-  /** Journals of earlier releases lack it. */
   readonly strainsBefore?: GroupStrains;
   /** The soft groups that the drains would strain. Only in a dry run that would move servers. */
   readonly plannedStrains?: readonly StrainedGroup[];

@@ -11,7 +11,7 @@ import type { CampaignProgress } from './campaign-progress.ts';
 /** No hypervisor of the queue may start. */
 export type EndOfQueue = {
   readonly why: string;
-  /** A quicker hypervisor could still start, so the night goes on. Journals of earlier releases lack this. */
+  /** A quicker hypervisor could still start, so the night goes on. */
   readonly isWindowOpen?: true;
 };
 

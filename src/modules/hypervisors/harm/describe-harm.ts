@@ -23,7 +23,7 @@ import type { SignCounts } from './signs/suspects.ts';
 export type ServerReview = {
   /** Includes servers of earlier runs whose loss was noticed during this one. */
   readonly lost: readonly LostServer[];
-  /** The machines whose crash was noticed during this run. Absent in journals of earlier releases, as is `deleted`. */
+  /** The machines whose crash was noticed during this run. */
   readonly crashes?: readonly MachineCrash[];
   /** The machines that fell silent during this run, and still are. */
   readonly silences?: readonly MachineSilence[];

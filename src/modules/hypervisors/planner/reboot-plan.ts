@@ -117,7 +117,6 @@ export type Announcement = {
   readonly missingRoom?: MissingRoom;
 };
 
-/** Journals of earlier releases lack the optional lists and `freeMb`. */
 export type MissingRoom = {
   /** The memory that must stay free in the pool. */
   readonly ramMb: number;
@@ -162,7 +161,7 @@ export function asRoomMove({ server: { id, name, hypervisor, size }, to }: Draft
 export type LeftOutHypervisor = {
   readonly name: string;
   readonly why: string;
-  /** What `why` says, as data. Absent in journals of older versions. */
+  /** What `why` says, as data. */
   readonly reasons?: readonly Reason[];
   /** The ids of its servers whose owners must be notified before it can be drained. */
   readonly tell?: readonly string[];
@@ -180,7 +179,7 @@ export type LeftOutHypervisor = {
 export type PlannedWait = {
   readonly name: string;
   readonly why: string;
-  /** What `why` says, as data. Absent in journals of older versions. */
+  /** What `why` says, as data. */
   readonly reasons?: readonly Reason[];
   /** Start and run of a wait that is already under way. */
   readonly since?: string;

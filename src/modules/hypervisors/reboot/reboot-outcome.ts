@@ -12,7 +12,7 @@ interface JobResult {
   readonly name: string;
   readonly verdict: Verdict;
   readonly why: string;
-  /** The facts behind `why`, if it was rebooted or has failed. Absent in runs of earlier releases. */
+  /** The facts behind `why`, if it was rebooted or has failed. */
   readonly reason?: Reason<OutcomeCode>;
   /** It has failed because something did not answer, and the daemon will look again. */
   readonly awaitsSecondLook?: true | undefined;

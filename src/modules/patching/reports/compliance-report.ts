@@ -26,12 +26,12 @@ import { describeShortfall } from './describe-shortfall.ts';
 import { countServers } from './finding-counts.ts';
 import { listOverdue, overdueSection } from './overdue-section.ts';
 
-/** The report as the journal keeps it. The runs of earlier releases lack the optional fields. */
+/** The report as the journal keeps it. */
 export type ComplianceReport = {
   readonly headline: string;
   readonly lines: readonly string[];
-  readonly sections?: readonly ReportSection[];
-  readonly mail?: ComplianceMail;
+  readonly sections: readonly ReportSection[];
+  readonly mail: ComplianceMail;
 };
 
 /** A hold is the reason why an owner gets no notice in this run. */

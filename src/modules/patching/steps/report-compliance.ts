@@ -4,7 +4,7 @@ import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { operatorMail } from '../../../core/reports/operator-mail.ts';
-import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
+import type { ReportItem } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { toSentences } from '../../../core/reports/text.ts';
 import { reportSilence } from '../../../core/steps/signs-of-life.ts';
@@ -13,7 +13,7 @@ import { replyItems } from '../../openstack/owners/reply-mails.ts';
 import { markAsMailed, newReplies } from '../../openstack/owners/steps/mail-replies.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
-import { type ComplianceMail, isWeekOver } from '../reports/compliance-mail.ts';
+import { isWeekOver } from '../reports/compliance-mail.ts';
 import {
   EXEMPTIONS,
   PATCH_MAILED,
@@ -45,17 +45,13 @@ export async function reportCompliance(
   notified: Notified,
 ): Promise<void> {
   const { decisionSummary, sent } = notified;
-  const { headline, lines } = decisionSummary.report;
-  // The reports of earlier releases have only lines.
-  const stored = decisionSummary.report.sections ?? [
-    { key: 'details', items: lines.map((text) => ({ text })) },
-  ];
+  const { headline, sections: stored } = decisionSummary.report;
   const sections = [...stored, { key: 'delivery', items: deliveryItems(ctx, notified) }];
   await ctx.step('report', { effect: 'read', label: 'Report to operators' }, async (scope) => {
     await deleteExpired(ctx, scope);
     if (!ctx.acting && ctx.trigger.kind !== 'cron') return;
     await reportSilence(ctx, scope, watchedFeed(ctx.options.feed));
-    await mailIfDue(ctx, scope, { ...notified, takenAt, sections: stored });
+    await mailIfDue(ctx, scope, { ...notified, takenAt });
   });
   const { to: testRecipient } = ctx.options;
   const queued = formatCount(sent.length, testRecipient === undefined ? 'notice' : 'test notice');
@@ -78,11 +74,11 @@ export async function reportCompliance(
   });
 }
 
-type FinishedRun = Notified & Pick<PollSummary, 'takenAt'> & { readonly sections: readonly ReportSection[] };
+type FinishedRun = Notified & Pick<PollSummary, 'takenAt'>;
 
 async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<void> {
   const { decisionSummary, kept, takenAt } = run;
-  const mail = decisionSummary.report.mail ?? mailOfEarlierRelease(run);
+  const mail = decisionSummary.report.mail;
   const reported = scope.table(PATCH_REPORTS);
   const before = await reported.get(ctx.options.feed);
   const unmailed = handlesReplies(ctx) ? await newReplies(scope) : [];
@@ -120,19 +116,6 @@ async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<
   );
 }
 
-/** A run that an earlier release has decided mails its whole report. */
-function mailOfEarlierRelease({ decisionSummary: { report }, sections }: FinishedRun): ComplianceMail {
-  const { headline } = report;
-  return {
-    needs: [],
-    hasNews: true,
-    hasUpdate: true,
-    isComplete: true,
-    subject: 'Patch report',
-    headline,
-    sections,
-  };
-}
 
 /** Why notices did not go to their owners. */
 function deliveryItems(

@@ -29,7 +29,7 @@ const REPORTED_MACHINES = defineTable<string>('reported-machines');
 /** Reports the result. Throws a permanent error if a machine lacks its packages or the requested snapshot. */
 export async function concludeRolling(ctx: Ctx, rolled: Rolled): Promise<void> {
   const { done, plan, stopped } = rolled;
-  const { late = [] } = plan;
+  const { late } = plan;
   const onWrongSnapshot = await findOnWrongSnapshot(ctx, rolled);
   const lacking = [...new Set([...late, ...onWrongSnapshot].map(({ name }) => name))];
   const { prepared = {} } = ctx;
@@ -97,7 +97,7 @@ async function remindOperators(
 async function findOnWrongSnapshot(ctx: Ctx, { plan, stopped }: Rolled): Promise<readonly HeldMachine[]> {
   const snapshot = selectedSnapshot(ctx.options);
   if (snapshot === undefined) return [];
-  const postponed = stopped === undefined ? [] : [...plan.order, ...plan.waits, ...(plan.late ?? [])];
+  const postponed = stopped === undefined ? [] : [...plan.order, ...plan.waits, ...plan.late];
   const label = 'Check that the machines use the requested snapshot';
   return ctx.step('compare snapshots', { effect: 'read', label }, async (scope) => {
     const whyClaimed = await readClaims(ctx, scope);

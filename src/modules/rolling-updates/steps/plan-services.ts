@@ -23,8 +23,7 @@ import { inspectLateMachines, type Lateness } from './late-machines.ts';
 
 type Ctx = Context<RollSettings>;
 
-/** Journals of older releases have no `Lateness`. */
-export type ServicePlan = RollingPlan & Partial<Lateness>;
+export type ServicePlan = RollingPlan & Lateness;
 
 /** The fingerprints of actions that did not help. The key is `MACHINE ACT`, or only `MACHINE` in older releases. */
 export const FUTILE_ACTIONS = defineTable<string>('restarts-in-vain');

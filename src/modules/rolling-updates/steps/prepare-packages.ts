@@ -19,8 +19,7 @@ type Ctx = Context<RollSettings>;
 /** Throws a permanent error before anything is installed if a machine cannot list its updates. */
 export async function preparePackages(ctx: Ctx): Promise<WithPrepared> {
   if (ctx.options.install === undefined) return {};
-  // Earlier releases stored no value, so their runs download nothing.
-  const listed = (await refreshPackageLists(ctx)) ?? {};
+  const listed = await refreshPackageLists(ctx);
   const names = Object.keys(listed).filter((name) => listed[name]?.hasUpdates);
   if (names.length === 0 || hasOwnUpdateCommands(ctx.options)) return { prepared: listed };
 

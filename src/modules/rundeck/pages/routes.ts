@@ -148,7 +148,7 @@ function addExecutionRoutes(app: App, context: ServerContext): void {
       execCompleted: isOver(run.state),
       execState: rundeckStatusOf(run),
       totalSize: size,
-      entries: toRundeckLogEntries(page).slice(-lastlines),
+      entries: toRundeckLogEntries(page, await engine.runs.journal(run.id)).slice(-lastlines),
     };
   });
 

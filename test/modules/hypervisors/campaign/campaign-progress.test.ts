@@ -25,7 +25,7 @@ it.each<[string, true | undefined, RebootOutcome[], string[]]>([
   ['is not wasted on an outage', true, [{ ...FAILED, code: 'outage' }], []],
 ])('the second try of a drain %s', (_, couldLoseRoom, outcomes, names) => {
   const planned = planReboots(question({ hv1: { a: 8 }, hv2: { b: 8 } }));
-  const plan = { ...planned, order: planned.order.map((reboot) => ({ ...reboot, couldLoseRoom })) };
+  const plan = { ...planned, madeAt: MONDAY, order: planned.order.map((reboot) => ({ ...reboot, couldLoseRoom })) };
 
   const tries = listSecondTries({ plan, outcomes, retried: new Set(), newTurns: new Map() });
 
@@ -38,7 +38,6 @@ const FRIDAY = '2027-01-29T18:15:00.000Z';
 it.each([
   ['a freeze has held it for days', true, { madeAt: MONDAY }],
   ['it has just been made', false, { madeAt: '2027-01-29T18:00:00.000Z' }],
-  ['an earlier release has made it', false, {}],
   [
     'it is old, and its round is announced',
     true,
@@ -47,7 +46,7 @@ it.each([
   ['it is old, but customers have heard of no round', false, { madeAt: MONDAY, announcesRounds: true }],
 ])(
   'if %s, that a plan needs a fresh one is %s',
-  (_, isNeeded, facts: { madeAt?: string; announcesRounds?: boolean; hasReboots?: boolean }) => {
+  (_, isNeeded, facts: { madeAt: string; announcesRounds?: boolean; hasReboots?: boolean }) => {
     const { madeAt, announcesRounds = false, hasReboots } = facts;
     const order = hasReboots ? planReboots(question({ hv1: { a: 8 }, hv2: { b: 8 } })).order : [];
 

@@ -111,9 +111,8 @@ export interface SortedDeadlines {
   readonly precautions: readonly ReportSection[];
 }
 
-/** Journals of earlier releases do not tell warnings from successes, so each of their subjects counts as a warning. */
 export function sortDeadlines(news: DeadlineNews | undefined): SortedDeadlines {
-  const { subjects = [], sections = [], warnings = subjects, routine = [], advice = [] } = news ?? {};
+  const { subjects = [], sections = [], warnings = [], routine = [], advice = [] } = news ?? {};
   const warning = subjects.find((subject) => warnings.includes(subject)) ?? warnings[0];
   const isPrecaution = ({ key }: ReportSection): boolean => warning === undefined && advice.includes(key);
   return {

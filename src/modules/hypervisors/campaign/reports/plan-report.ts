@@ -26,7 +26,6 @@ import { leftOutSection } from '../../updates/install/left-out.ts';
 import { oldListsSection } from '../../updates/patched/old-lists.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
 import { splitHeldHypervisors } from '../planning/plan-obstacles.ts';
-import { listObstructed } from './night-tally.ts';
 import { formatHeadline, withoutOwnSentence } from './report-headline.ts';
 import { campaignSection, overLimitItems, pendingUpdateItems, plannedRoomItems } from './report-sections.ts';
 import type { RoundOutlook } from './round-cost.ts';
@@ -63,7 +62,7 @@ export function describePlan(
   { limit, acting, now, fitting, turns, round = {}, firstSections = [] }: PlanFacts,
 ): StructuredReport {
   const { order, warnings = [] } = plan;
-  const obstructed = listObstructed(plan, now);
+  const { obstructed = [] } = plan;
   const obstructedNames = new Set(namesIn(obstructed));
   const overLimit = plan.later.filter((name) => !obstructedNames.has(name));
   const plannedCount = order.filter(({ name }) => !obstructedNames.has(name)).length;

@@ -55,11 +55,11 @@ export function describeCampaign({ hypervisors, excluded, limit }: RebootScope):
 
 /**
  * Starts the campaign for the hypervisors among the updated `nodes`, and returns a sentence for the report. The campaign
- * outlives this run. `nodes` is undefined in runs that an older version planned, which cover every hypervisor.
+ * outlives this run.
  */
 export async function startCampaign(
   ctx: Context<unknown>,
-  nodes: readonly string[] | undefined,
+  nodes: readonly string[],
 ): Promise<string> {
   const stepOptions = { effect: 'read', label: 'Read the options of the reboot campaign' } as const;
   const options = await ctx.step<Json>('options of the reboot campaign', stepOptions, async () => {
@@ -78,16 +78,16 @@ export async function startCampaign(
   return `The reboot campaign has started. To follow it: nightshift log -f ${run}`;
 }
 
-async function readScope(ctx: Context<unknown>, nodes: readonly string[] | undefined): Promise<RebootScope> {
+async function readScope(ctx: Context<unknown>, nodes: readonly string[]): Promise<RebootScope> {
   const { hosts, limit } = readSiteRules(ctx);
   const armed = ctx.scheduleOf?.(CAMPAIGN_JOB).armed ?? true;
   const hypervisors = (await ctx.cloud.fleet()).hypervisors;
   const names = hypervisors.map(({ name }) => name);
   // An inventory and Nova may know a node under different domains.
-  const novaNames = nodes?.map((node) =>
+  const novaNames = nodes.map((node) =>
     names.includes(node) ? node : findHypervisor(shortName(node), names),
   );
-  const updated = hypervisors.filter(({ name }) => novaNames?.includes(name) ?? true);
+  const updated = hypervisors.filter(({ name }) => novaNames.includes(name));
   const { covered = [], excluded = [] } = Object.groupBy(updated, ({ name, aggregates }) =>
     (hosts.length === 0 || hosts.includes(name)) && whyNotArmed(armed, aggregates) === undefined
       ? 'covered'

@@ -39,9 +39,8 @@ function recordsKey(hypervisor: string): string {
   return `books of ${hypervisor}`;
 }
 
-/** The result of the step has the two fields that earlier releases read. */
 function toStored(records: readonly StaleRecord[]) {
-  return { old: records, fresh: [] };
+  return { old: records };
 }
 
 function fromStored({ old }: ReturnType<typeof toStored>): readonly StaleRecord[] {

@@ -13,7 +13,7 @@ import {
 export type HostConnections = {
   /** Maps each link or bridge that is up to its master: the bond or bridge that it belongs to, or `NO_MASTER`. */
   readonly links: Readonly<Record<string, string>>;
-  /** The MTU of these links, and of those with an address. Journals of older versions lack it, and the next two. */
+  /** The MTU of these links, and of those with an address. */
   readonly mtus?: Readonly<Record<string, number>>;
   readonly addresses?: readonly HostAddress[];
   readonly defaultRoutes?: readonly DefaultRoute[];

@@ -19,14 +19,12 @@ import {
 } from './host-connections.ts';
 import { compareDevices, DEVICES_PROBE, type HostDevices, parseDevices } from './host-devices.ts';
 
+/** An optional part that was not recorded before a reboot is not compared after it. */
 export type HostState = {
-  /** Absent in journals of older versions. */
   readonly capacity?: HostCapacity;
-  /** Absent in journals of older versions. */
   readonly connections?: HostConnections;
-  /** Services that systemd keeps restarting, so that they never count as failed. Absent in older journals. */
+  /** Services that systemd keeps restarting, so that they never count as failed. */
   readonly restartingUnits?: readonly string[];
-  /** Absent in journals of older versions. */
   readonly kernelArguments?: readonly string[];
   readonly devices: HostDevices;
   /** Names; null if systemd does not answer. */
@@ -197,7 +195,7 @@ function withoutRandomSuffix(unit: string): string {
 
 /** The units that have failed or keep restarting, and did neither before the reboot. */
 function listNewlyFaultyUnits(before: HostState, after: HostState): string[] {
-  // An older journal does not say which units were already restarting, so none is held against the host.
+  // Unless it is known which units were already restarting, none is held against the host.
   const restarting = before.restartingUnits === undefined ? [] : (after.restartingUnits ?? []);
   const faultyBefore = [...(before.failedUnits ?? []), ...(before.restartingUnits ?? [])].map(
     withoutRandomSuffix,

@@ -22,17 +22,16 @@ export type DeadlineNews = {
   /** The candidates for the mail's subject, the earliest deadline first. There are none if nothing is new or due. */
   readonly subjects: readonly string[];
   readonly sections: readonly ReportSection[];
-  /** The subjects of all deadlines that are in danger, new or not. Absent in earlier journals, as are the next two. */
+  /** The subjects of all deadlines that are in danger, new or not. */
   readonly warnings?: readonly string[];
   /** The keys of the sections that only say that the standing rule is being kept. */
   readonly routine?: readonly string[];
   /** The keys of the sections with advice. */
   readonly advice?: readonly string[];
-  /** The hypervisors that no campaign will bring to the newest kernel. Absent in the journals of earlier releases. */
+  /** The hypervisors that no campaign will bring to the newest kernel. */
   readonly olderKernels?: ReportSection;
-  /** What blocks the hypervisors that are at risk, for a mail whose report does not say so. Absent in earlier journals. */
+  /** What blocks the hypervisors that are at risk, for a mail whose report does not say so. */
   readonly obstacles?: readonly ReportSection[];
-  /** Absent in earlier journals. */
   readonly verdicts?: readonly Verdict[];
   /** The evidence for the fixes that have just been met. */
   readonly attachments: NonNullable<Mail['attachments']>;

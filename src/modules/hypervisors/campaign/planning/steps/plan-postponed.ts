@@ -33,9 +33,6 @@ type NewPlan = {
   readonly laterTonight: Readonly<Record<string, string>>;
 };
 
-/** Earlier releases stored only the order. */
-type StoredPlan = NewPlan | NewPlan['order'];
-
 /** Returns the hypervisors that can go now, and adds them to the night's order. If the cloud cannot be read, none can. */
 export async function planPostponed(
   ctx: CampaignContext,
@@ -44,10 +41,10 @@ export async function planPostponed(
 ): Promise<NewTurn[]> {
   const label = 'Check which postponed hypervisors can be drained now';
   const replanned = await tryStep(() =>
-    ctx.step<StoredPlan>(key, { effect: 'read', label }, (scope) => planAgain(ctx, scope, night, only)),
+    ctx.step<NewPlan>(key, { effect: 'read', label }, (scope) => planAgain(ctx, scope, night, only)),
   );
   if (!replanned.ok) return [];
-  const plan = 'order' in replanned.value ? replanned.value : { order: replanned.value, laterTonight: {} };
+  const plan = replanned.value;
   for (const { name } of plan.order)
     if (countsAsNewTurn || night.outcomes.some((outcome) => outcome.name === name))
       night.newTurns.set(name, (night.newTurns.get(name) ?? 0) + 1);

@@ -33,8 +33,8 @@ const MAX_NIGHTS_DELETED_AT_ONCE = 50;
 type SavedNight = NightSummary & {
   readonly date: string;
   readonly isByDay?: true | undefined;
-  /** The part of `moves` that other runs have made. Journals of earlier releases lack it. */
-  readonly otherMoves?: NightSummary['moves'];
+  /** The part of `moves` that other runs have made. */
+  readonly otherMoves: NightSummary['moves'];
 };
 
 /** Returns the summary of the whole night, as its page shows it. It is undefined if the campaign had no work, or if it could not be saved. */

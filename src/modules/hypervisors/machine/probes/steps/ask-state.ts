@@ -19,7 +19,7 @@ export type StateSettings = Partial<Settings<typeof verificationSettings>>;
 export type StateBeforeReboot = {
   readonly state: HostState;
   readonly hypervisorId: string;
-  /** Absent in journals of earlier releases. */
+  /** They are compared only if they were recorded. */
   readonly cpuFeatures?: readonly string[];
 };
 

@@ -46,7 +46,7 @@ interface HostToTakeDown {
 /**
  * The precautions for the roles of one host, such as Ceph's `noout` flag. Call `prepare` before the downtime,
  * `whyNotNow` at the last moment, `awaitRecovery` once the host is back, and `release` in any case. A host without
- * roles gets no steps. Neither does one in a run of an earlier release, which detected none.
+ * roles gets no steps.
  */
 export class RolePrecautions {
   /** The roles that the host had when it was checked, including those that are left to the site. */

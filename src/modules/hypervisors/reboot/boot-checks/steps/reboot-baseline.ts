@@ -21,15 +21,15 @@ export type RebootBaseline = Pick<
   Pick<ExpectedHost, 'serviceId' | 'agents'> & {
     /** Number of its servers in ERROR. */
     readonly errors: number;
-    /** Predicted duration of its reboot, 90th percentile. Absent in journals of older versions. */
+    /** Predicted duration of its reboot, 90th percentile. */
     readonly backSeconds?: number;
     /** Servers of other hypervisors have to move before its drain. */
     readonly makesRoom?: true;
-    /** The update may come before the shutdowns. Absent in journals of older versions, whose runs keep their order. */
+    /** The update may come before the shutdowns. */
     readonly mayInstallFirst?: boolean;
     /** The update will replace the kernel `next`. */
     readonly expectsNewKernel?: true;
-    /** The kernel that it is expected to boot. Absent in journals of older versions. */
+    /** The kernel that it is expected to boot. */
     readonly intendedKernel?: string;
     /** No other hypervisor of this kind may try the kernel at the same time. */
     readonly doubtedKind?: string | undefined;

@@ -93,7 +93,6 @@ export async function judgeFailedHost(
       }
     },
   });
-  // Earlier releases have stored no way in the return of an orphan.
   const {
     way = 'not-rebooted',
     saw: kernel = '',

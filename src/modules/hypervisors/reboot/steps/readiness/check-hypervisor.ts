@@ -75,7 +75,6 @@ export async function checkHypervisor(
   const { oldLists, leftOut } = step.value;
   const check = { ...loadCheck(step.value), oldLists, leftOut };
   if (check.kind === 'must-wait' && !ctx.options.wait) return { ...obstructed(check.why), oldLists };
-  // Journals of older versions do not repeat the agreements.
   return check.kind === 'ready' ? { ...check, agreed: check.agreed ?? agreed } : check;
 }
 

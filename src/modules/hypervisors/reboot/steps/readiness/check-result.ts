@@ -24,7 +24,7 @@ export type MustWait = {
   readonly why: string;
   /** Why the hypervisor needs a reboot. */
   readonly need: string;
-  /** Absent in journals of older versions. */
+  /** Without it, no result is recorded if the run gives up. */
   readonly before?: Pick<RebootBaseline, 'bootId' | 'next' | 'errors' | 'goesBack' | 'goesForward'>;
   /** The run would switch the hypervisor to the snapshot that the site has selected, and not to one of its own. */
   readonly usesSelectedSnapshot?: true;

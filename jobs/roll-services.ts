@@ -62,12 +62,16 @@ export default defineJob({
 async function preview(ctx: Ctx): Promise<void> {
   const toAll = ctx.options.before.filter((offer) => !isForOneMachine(offer));
   const label = 'Plan the rolling update';
-  const { sections = [], ...plan } = await ctx.step<Report>('plan', { effect: 'read', label }, async (scope) => {
-    const { plan: planned, observed } = await planServices(ctx, scope);
-    const { restartsOnly } = ctx.options;
-    const report = describeRollingPlan(planned, { offersToAll: toAll.length > 0, restartsOnly });
-    return addSections(report, leftOutSection(observed.needs), oldListsSection(observed.needs));
-  });
+  const { sections = [], ...plan } = await ctx.step<Report>(
+    'plan',
+    { effect: 'read', label },
+    async (scope) => {
+      const { plan: planned, observed } = await planServices(ctx, scope);
+      const { restartsOnly } = ctx.options;
+      const report = describeRollingPlan(planned, { offersToAll: toAll.length > 0, restartsOnly });
+      return addSections(report, leftOutSection(observed.needs), oldListsSection(observed.needs));
+    },
+  );
   const first = toAll.map(({ on, run }) => `First, this command runs on ${on}: ${asTyped(run)}`);
   ctx.report({ ...plan, sections: [{ key: 'first', items: textItems(first) }, ...sections] });
 }

@@ -19,8 +19,8 @@ import {
   listRetired,
   load,
   PREVIOUS,
-  tendRetiredRuns,
   releasesWith,
+  tendRetiredRuns,
   unfinished,
 } from './next-release.ts';
 import { TONIGHT } from './play-cloud.ts';

@@ -19,18 +19,15 @@ function readRuns(release: string): StoredRun[] {
     .map(({ value }) => value);
 }
 
-it(
-  'every job whose file has changed since the previous release has a higher version',
-  async () => {
-    const jobs = await ownJobs();
-    const runs = readRuns(PREVIOUS).filter(({ job }) => jobs.has(job));
+it('every job whose file has changed since the previous release has a higher version', async () => {
+  const jobs = await ownJobs();
+  const runs = readRuns(PREVIOUS).filter(({ job }) => jobs.has(job));
 
-    const notRaised = runs.filter((run) => {
-      const { definition, job } = jobs.get(run.job)!;
-      return definition !== run.definition && (job.version ?? 1) <= Number(run.jobVersion);
-    });
+  const notRaised = runs.filter((run) => {
+    const { definition, job } = jobs.get(run.job)!;
+    return definition !== run.definition && (job.version ?? 1) <= Number(run.jobVersion);
+  });
 
-    expect(runs.map(({ job }) => job)).toContain('reboot-hypervisors');
-    expect(new Set(notRaised.map(({ job }) => job))).toEqual(new Set());
-  },
-);
+  expect(runs.map(({ job }) => job)).toContain('reboot-hypervisors');
+  expect(new Set(notRaised.map(({ job }) => job))).toEqual(new Set());
+});

@@ -15,8 +15,8 @@ import {
   listRetired,
   load,
   PREVIOUS,
-  tendRetiredRuns,
   releasesWith,
+  tendRetiredRuns,
   unfinished,
 } from './next-release.ts';
 import { begin } from './play-maintenance.ts';
@@ -106,7 +106,8 @@ it.each(releasesWith('maintenance').filter((release) => release !== PREVIOUS))(
     expect(await engine.runs.latest('drain-hypervisor', 1)).toMatchObject([{ error: nextStep }]);
     expect(mails).toContainEqual(expect.objectContaining({ text: nextStep }));
 
-    for (const { id } of await engine.runs.list({ state: 'needs-decision' })) await engine.control.resume(id, KIM);
+    for (const { id } of await engine.runs.list({ state: 'needs-decision' }))
+      await engine.control.resume(id, KIM);
     await answerUntil(installation, site.world.now + 2 * HOUR_MS);
     const trigger = { kind: 'cli', by: 'kim' } as const;
     for (const hypervisor of ['hv02', 'hv06'])

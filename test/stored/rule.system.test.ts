@@ -10,7 +10,17 @@ import { FIXED_KERNEL } from '../support/campaigns/fix-site.ts';
 import { clientsOver } from '../support/clients.ts';
 import { openTestBed } from '../support/engine.ts';
 import { type Installation, OPERATORS, openInstallation } from './installation.ts';
-import { answerUntil, expectMailsOnce, HOUR_MS, KIM, load, PREVIOUS, releasesWith, tendRetiredRuns, unfinished } from './next-release.ts';
+import {
+  answerUntil,
+  expectMailsOnce,
+  HOUR_MS,
+  KIM,
+  load,
+  PREVIOUS,
+  releasesWith,
+  tendRetiredRuns,
+  unfinished,
+} from './next-release.ts';
 import { openRuleSite, type RuleSite } from './rule-site.ts';
 
 const NEXT_MORNING = Date.UTC(2026, 10, 26, 12);
@@ -60,7 +70,12 @@ it.each(releasesWith('rule'))('restarts servers once, on the night that %s annou
 it.each(releasesWith('shutdown').filter((release) => release !== PREVIOUS))(
   'starts the servers that %s has shut down, and returns their host without a person',
   async (release) => {
-    const { engine, world, mails, timesOf } = await continueSample(release, 'shutdown', undefined, NEXT_MORNING);
+    const { engine, world, mails, timesOf } = await continueSample(
+      release,
+      'shutdown',
+      undefined,
+      NEXT_MORNING,
+    );
 
     const [stops, starts] = [timesOf('guest stopped'), timesOf('guest started')];
     expect([stops.length, starts.length]).toEqual([2, 2]);
@@ -71,17 +86,14 @@ it.each(releasesWith('shutdown').filter((release) => release !== PREVIOUS))(
   },
 );
 
-it.each([PREVIOUS])(
-  'reboots the host and starts the servers that %s has shut down',
-  async (release) => {
-    const { mails, timesOf } = await continueSample(release, 'shutdown');
+it.each([PREVIOUS])('reboots the host and starts the servers that %s has shut down', async (release) => {
+  const { mails, timesOf } = await continueSample(release, 'shutdown');
 
-    const [stops, starts] = [timesOf('guest stopped'), timesOf('guest started')];
-    expect([timesOf('booted').length, stops.length, starts.length]).toEqual([2, 2, 2]);
-    expect(Math.max(...starts) - Math.min(...stops)).toBeLessThan(HOUR_MS / 2);
-    expect(mails).toMatchObject([RUNNING, RUNNING, { to: OPERATORS }]);
-  },
-);
+  const [stops, starts] = [timesOf('guest stopped'), timesOf('guest started')];
+  expect([timesOf('booted').length, stops.length, starts.length]).toEqual([2, 2, 2]);
+  expect(Math.max(...starts) - Math.min(...stops)).toBeLessThan(HOUR_MS / 2);
+  expect(mails).toMatchObject([RUNNING, RUNNING, { to: OPERATORS }]);
+});
 
 async function listOpenBreakers({ control }: Installation['engine']) {
   return [...(await control.rows(BREAKERS))].flatMap(([name, { state }]) => (state === 'open' ? name : []));

@@ -11,7 +11,17 @@ import { KIM, load, releasesWith, tendRetiredRuns } from './next-release.ts';
 import { openRuleSite } from './rule-site.ts';
 import { dumpRedis, loadRedis, readLines } from './sample.ts';
 
-const PARTS = ['cloud', 'lost-port', 'maintenance', 'orphan', 'rejected', 'rule', 'shutdown', 'slow-boot', 'updates'];
+const PARTS = [
+  'cloud',
+  'lost-port',
+  'maintenance',
+  'orphan',
+  'rejected',
+  'rule',
+  'shutdown',
+  'slow-boot',
+  'updates',
+];
 const SAMPLES = PARTS.flatMap((part) => releasesWith(part).map((release) => [release, part] as const));
 
 async function openRedis() {
@@ -30,25 +40,31 @@ function stepsIn(dump: string): string[] {
   return readLines<{ key: string; value: Record<string, string> }>(dump)
     .filter(({ key }) => key.endsWith(':journal'))
     .flatMap(({ key, value }) =>
-      Object.entries(value).map(([step, text]) => `${key} ${step} ${(JSON.parse(text) as { state: string }).state}`),
+      Object.entries(value).map(
+        ([step, text]) => `${key} ${step} ${(JSON.parse(text) as { state: string }).state}`,
+      ),
     );
 }
 
-it.each(SAMPLES)('keeps all steps of the sample %s %s, and changes nothing the second time', async (release, part) => {
-  const data = await openRedis();
-  const stored = readFileSync(join(import.meta.dirname, release, part, 'redis.jsonl'), 'utf8');
-  await loadRedis(data.redis, stored, new Date());
-  const migrate = async () => {
-    for (const step of RUN_STEPS) await step.run(data);
-    return (await dumpRedis(data.redis, PREFIX)).replaceAll(/"ttlMs":\d+/g, '"ttlMs":0');
-  };
-  const ofRuns = (dump: string) => dump.split('\n').filter((line) => /^\{"key":"[^"]*:(run|alert|lease)/.test(line));
+it.each(SAMPLES)(
+  'keeps all steps of the sample %s %s, and changes nothing the second time',
+  async (release, part) => {
+    const data = await openRedis();
+    const stored = readFileSync(join(import.meta.dirname, release, part, 'redis.jsonl'), 'utf8');
+    await loadRedis(data.redis, stored, new Date());
+    const migrate = async () => {
+      for (const step of RUN_STEPS) await step.run(data);
+      return (await dumpRedis(data.redis, PREFIX)).replaceAll(/"ttlMs":\d+/g, '"ttlMs":0');
+    };
+    const ofRuns = (dump: string) =>
+      dump.split('\n').filter((line) => /^\{"key":"[^"]*:(run|alert|lease)/.test(line));
 
-  const migrated = await migrate();
+    const migrated = await migrate();
 
-  expect(stepsIn(migrated)).toEqual(stepsIn(stored));
-  expect(ofRuns(await migrate())).toEqual(ofRuns(migrated));
-});
+    expect(stepsIn(migrated)).toEqual(stepsIn(stored));
+    expect(ofRuns(await migrate())).toEqual(ofRuns(migrated));
+  },
+);
 
 it('gives each target of a batch that 0.1.0 has started its own start', async () => {
   const data = await openRedis();

@@ -50,7 +50,8 @@ describe.each(releasesWith('updates'))('updates that were half-way when %s was s
   it('tells the operators how to go on with each run that is too old to continue', () => {
     expect(retired.length > 0).toBe(RETIRED.includes(release));
     const told = installation.mails.filter(({ subject }) => subject.includes('was retired by an upgrade'));
-    for (const id of retired) expect(told.map(({ text }) => text).join()).toContain(`nightshift resume ${id}`);
+    for (const id of retired)
+      expect(told.map(({ text }) => text).join()).toContain(`nightshift resume ${id}`);
   });
 
   it('completes all update runs that an earlier release stored, or their successors', async () => {

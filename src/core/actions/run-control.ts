@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
 import { withReason } from '../../common/text/no-reason.ts';
+import { whyOutdated } from '../engine/runs/outdated-run.ts';
 import { AnyJson, type RunRecord, RunSchema } from '../engine/runs/records.ts';
 import { isOver } from '../engine/runs/runs.ts';
 import { notesOnUnfinishedTargets } from '../yaml-jobs/targets/unfinished-targets.ts';
@@ -17,7 +18,6 @@ import {
 } from './action.ts';
 import { awaitReception } from './format-reception.ts';
 import { parseValue } from './parse-value.ts';
-import { whyOutdated } from '../engine/runs/outdated-run.ts';
 import { getRun } from './resolve-name.ts';
 import { findRun, type RunUse } from './run-names.ts';
 import { commandsOfTree, formatCommands, formatLeftRunning, ownCommands } from './running-commands.ts';

@@ -20,7 +20,8 @@ export type Alert =
   | SkippedAlert
   | Unscheduled
   | WaitingAlert
-  | Undecided | Retired
+  | Undecided
+  | Retired
   | OrphansFound;
 
 interface Raised {

@@ -8,7 +8,8 @@ import type { Orphan } from '../engine/runs/orphan.ts';
 import { renderSections } from '../reports/render-text.ts';
 import type { ReportItem, ReportSection } from '../reports/report.ts';
 
-const WHAT_ORPHANS_ARE = 'The runs that made these changes were lost, killed or retired by an upgrade, so no run will undo them.';
+const WHAT_ORPHANS_ARE =
+  'The runs that made these changes were lost, killed or retired by an upgrade, so no run will undo them.';
 
 export function summarizeOrphans(orphans: readonly Orphan[]): string {
   const subjects = orphans.map(({ subject }) => toSingleLine(subject));

@@ -7,7 +7,8 @@ export async function convertFailures(data: StoredData): Promise<void> {
   // Earlier releases stored a dismissal under the name of the job.
   const dismissals = `${prefix}:table:dismissed-failures`;
   for (const [key, run] of await readStoredRows<string>(data, 'dismissed-failures'))
-    if (key !== run) await redis.multi().hset(dismissals, run, JSON.stringify(run)).hdel(dismissals, key).exec();
+    if (key !== run)
+      await redis.multi().hset(dismissals, run, JSON.stringify(run)).hdel(dismissals, key).exec();
 
   // Releases up to 0.4.0 made no entry for a run as a whole.
   const pages: string[][] = await redis.scanStream({ match: `${prefix}:alert:*`, count: 5000 }).toArray();

@@ -96,7 +96,10 @@ function canReplay(run: StoredRun, journal: Journal): boolean {
  */
 function isStillWaiting(journal: Journal): boolean {
   const has = (pattern: RegExp) => findInKeys(journal, pattern) !== undefined;
-  return has(/^begin to wait for (\S+)$/) && !has(/^(?:baseline for|uncordon|look at(?= \S+ after the wait$)) (\S+)/);
+  return (
+    has(/^begin to wait for (\S+)$/) &&
+    !has(/^(?:baseline for|uncordon|look at(?= \S+ after the wait$)) (\S+)/)
+  );
 }
 
 /** A person decides if an outcome is unknown or packages are being installed, unless servers are off meanwhile. */

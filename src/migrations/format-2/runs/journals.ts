@@ -39,7 +39,9 @@ export function describeSteps(job: string, journal: Journal): Map<string, StepRe
 }
 
 function isDescribedAnew(step: JournalEntry, stored: StepRecord): boolean {
-  return (['label', 'phase', 'name', 'target', 'details'] as const).some((field) => step[field] !== stored[field]);
+  return (['label', 'phase', 'name', 'target', 'details'] as const).some(
+    (field) => step[field] !== stored[field],
+  );
 }
 
 /** Undefined if the result lacks nothing. */
@@ -54,13 +56,15 @@ async function completeResult(
   if (isOutcome) return state === 'done' && value === undefined && blob === undefined ? {} : undefined;
   if (key.startsWith('end of ')) {
     const end = await readResult(data, run, step);
-    if (!isMapping<Json>(end) || typeof end.id !== 'string' || !('notes' in end) || 'job' in end) return undefined;
+    if (!isMapping<Json>(end) || typeof end.id !== 'string' || !('notes' in end) || 'job' in end)
+      return undefined;
     return { ...end, job: (await data.redis.hget(`${data.prefix}:run:${end.id}`, 'job')) ?? end.id };
   }
   if (run.fields.job !== 'watch-deadline' || !key.startsWith('forecast, report ')) return undefined;
   const day = (await readResult(data, run, step)) as DayOfDeadline | undefined;
   if (day === undefined || (day.kernels && day.forecast.sections)) return undefined;
-  const { lines = [], sections = [{ key: 'details', items: lines.map((text) => ({ text })) }] } = day.forecast;
+  const { lines = [], sections = [{ key: 'details', items: lines.map((text) => ({ text })) }] } =
+    day.forecast;
   return { ...day, kernels: day.kernels ?? {}, forecast: { ...day.forecast, sections } };
 }
 

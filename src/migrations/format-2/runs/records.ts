@@ -28,7 +28,8 @@ export async function convertRecords(data: StoredData): Promise<void> {
 
 export function missingFields(run: StoredRun, journal: Journal): Record<string, string> {
   const { state, jobVersion, defaults, waitingFor, waitingCode, lostData, report } = run.fields;
-  const questions = state === 'waiting' && run.fields.questions === undefined ? questionsIn(run, journal) : [];
+  const questions =
+    state === 'waiting' && run.fields.questions === undefined ? questionsIn(run, journal) : [];
   const fields = {
     jobVersion: jobVersion === undefined && '1',
     defaults: defaults === undefined && '{}',
@@ -47,7 +48,10 @@ function codeOfWait(id: string, waitingFor: string): string {
 }
 
 /** 0.1.0 stored the keys of questions in the journal, and the words of the first in what the run waits for. */
-function questionsIn({ fields: { waitingFor = '', waitingUntil } }: StoredRun, journal: Journal): RunQuestion[] {
+function questionsIn(
+  { fields: { waitingFor = '', waitingUntil } }: StoredRun,
+  journal: Journal,
+): RunQuestion[] {
   const keys = [...journal]
     .filter(([key, { state }]) => state === 'begun' && key.startsWith(APPROVAL_PREFIX))
     .map(([key]) => key.slice(APPROVAL_PREFIX.length));

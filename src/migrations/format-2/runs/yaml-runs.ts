@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { definitionsKey } from '../../../core/engine/definition.ts';
 import type { StepRecord } from '../../../core/engine/execution/journal.ts';
 import { rawStepsOf } from '../../../core/yaml-jobs/raw-steps.ts';
-import { paceOf, type Targets, type TargetSelection } from '../../../core/yaml-jobs/targets/targets.ts';
+import { paceOf, type TargetSelection, type Targets } from '../../../core/yaml-jobs/targets/targets.ts';
 import type { StoredData } from '../../stored-data.ts';
 import {
   forEachRun,
@@ -40,13 +40,20 @@ interface YamlRun {
 }
 
 /** Those releases journalled one start for each batch, under the name of its first target. */
-async function startEachTarget(data: StoredData, run: StoredRun, { source, journal }: YamlRun): Promise<void> {
+async function startEachTarget(
+  data: StoredData,
+  run: StoredRun,
+  { source, journal }: YamlRun,
+): Promise<void> {
   const record = journal.get('targets');
-  const selection = record && ((await readResult(data, run, ['targets', record])) as StoredSelection | undefined);
+  const selection =
+    record && ((await readResult(data, run, ['targets', record])) as StoredSelection | undefined);
   if (record === undefined || selection === undefined || selection.warnings !== undefined) return;
   const { order, undecided = 0 } = selection;
   const { places } = paceOf(source.definition.targets, order.length + undecided);
-  const steps = new Map<string, StepRecord>([['targets', withResult(record, { ...selection, warnings: [] })]]);
+  const steps = new Map<string, StepRecord>([
+    ['targets', withResult(record, { ...selection, warnings: [] })],
+  ]);
   for (const [position, { name }] of order.entries()) {
     const start = journal.get(`window from ${order[position - (position % places)]!.name}`);
     const label = `Check the maintenance window before ${name}`;
@@ -66,7 +73,8 @@ async function keepOutputsWhole({ redis, prefix }: StoredData, run: StoredRun, {
     const { name, forEach } = step.keys;
     if (typeof forEach !== 'string' || !/^\s*\{\{\s*steps\.[^.]+\.(?!json\b)/.test(forEach)) continue;
     // A step without a name is called by its type and its position, as in `ssh-2`.
-    const isOwn = (label = '') => (name === undefined ? label.endsWith(`-${step.index + 1}`) : label === name);
+    const isOwn = (label = '') =>
+      name === undefined ? label.endsWith(`-${step.index + 1}`) : label === name;
     const own = keys.filter((key) => isOwn(key.split(' ')[0]));
     if (!own.some((key) => key.endsWith(' #1'))) continue;
     // A later release has gone by lines on other targets. The run now asks before it does anything a second time.

@@ -116,7 +116,6 @@ async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<
   );
 }
 
-
 /** Why notices did not go to their owners. */
 function deliveryItems(
   { acting, options: { to } }: Ctx,

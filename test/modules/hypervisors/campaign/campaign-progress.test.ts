@@ -25,7 +25,11 @@ it.each<[string, true | undefined, RebootOutcome[], string[]]>([
   ['is not wasted on an outage', true, [{ ...FAILED, code: 'outage' }], []],
 ])('the second try of a drain %s', (_, couldLoseRoom, outcomes, names) => {
   const planned = planReboots(question({ hv1: { a: 8 }, hv2: { b: 8 } }));
-  const plan = { ...planned, madeAt: MONDAY, order: planned.order.map((reboot) => ({ ...reboot, couldLoseRoom })) };
+  const plan = {
+    ...planned,
+    madeAt: MONDAY,
+    order: planned.order.map((reboot) => ({ ...reboot, couldLoseRoom })),
+  };
 
   const tries = listSecondTries({ plan, outcomes, retried: new Set(), newTurns: new Map() });
 

@@ -57,10 +57,7 @@ export function describeCampaign({ hypervisors, excluded, limit }: RebootScope):
  * Starts the campaign for the hypervisors among the updated `nodes`, and returns a sentence for the report. The campaign
  * outlives this run.
  */
-export async function startCampaign(
-  ctx: Context<unknown>,
-  nodes: readonly string[],
-): Promise<string> {
+export async function startCampaign(ctx: Context<unknown>, nodes: readonly string[]): Promise<string> {
   const stepOptions = { effect: 'read', label: 'Read the options of the reboot campaign' } as const;
   const options = await ctx.step<Json>('options of the reboot campaign', stepOptions, async () => {
     if (ctx.scheduleOf?.(CAMPAIGN_JOB).armed === false) return NOT_ARMED;

@@ -7,7 +7,7 @@ import { RUN_STEPS } from '../../src/migrations/format-2/runs/steps.ts';
 import { CLAIMS } from '../../src/modules/hypervisors/tables/claims.ts';
 import { openTestBed } from '../support/engine.ts';
 import { openInstallation, PREFIX } from './installation.ts';
-import { KIM, load, releasesWith, tendRetiredRuns } from './next-release.ts';
+import { HOUR_MS, KIM, load, releasesWith, tendRetiredRuns } from './next-release.ts';
 import { openRuleSite } from './rule-site.ts';
 import { dumpRedis, loadRedis, readLines } from './sample.ts';
 
@@ -54,10 +54,10 @@ it.each(SAMPLES)(
     await loadRedis(data.redis, stored, new Date());
     const migrate = async () => {
       for (const step of RUN_STEPS) await step.run(data);
-      return (await dumpRedis(data.redis, PREFIX)).replaceAll(/"ttlMs":\d+/g, '"ttlMs":0');
+      return dumpRedis(data.redis, PREFIX);
     };
     const ofRuns = (dump: string) =>
-      dump.split('\n').filter((line) => /^\{"key":"[^"]*:(run|alert|lease)/.test(line));
+      dump.split('\n').filter((line) => /^\{"key":"[^"]*\}:(run|alert|lease|open)/.test(line));
 
     const migrated = await migrate();
 
@@ -91,8 +91,9 @@ it('does not return the hypervisor of a retired run while a person has claimed i
   });
   const { control, runs } = installation.engine;
   const claim = { table: CLAIMS, key: 'hv12' };
+  const value = { by: 'kim', reason: 'disk swap', since: site.world.now, until: site.world.now + HOUR_MS };
 
-  await control.setRow({ ...claim, value: { ...KIM, at: site.world.now } }, KIM);
+  await control.setRow({ ...claim, value }, KIM);
   await tendRetiredRuns(installation, testBed.stateDir);
   expect(await runs.ids('return-orphan')).toEqual([]);
 

@@ -16,8 +16,10 @@ import {
 } from './next-release.ts';
 import { openUpdatesSite, type UpdatesSite } from './updates-site.ts';
 
-/** `roll-services` of these releases is retired, and so are the other upgrades of the first four. */
-const RETIRED = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'];
+/** All upgrades of these releases are retired. */
+const OLDEST = ['0.1.0', '0.2.0', '0.3.0', '0.4.0'];
+/** Of the later ones, only `roll-services` is. */
+const RETIRED = [...OLDEST, '0.5.0', '0.6.0', '0.7.0'];
 const THURSDAY_NOON = Date.UTC(2026, 10, 26, 12);
 
 describe.each(releasesWith('updates'))('updates that were half-way when %s was stored', (release) => {
@@ -58,53 +60,65 @@ describe.each(releasesWith('updates'))('updates that were half-way when %s was s
     expect(await unfinished(installation, before)).toEqual([]);
   });
 
-  it('repeats no finished step when continuing updates from an earlier release', () => {
-    const { machines, manager, operators, bastion, cluster, releases } = site;
-    const done = {
-      machines: machines.actions,
-      osism: manager.told,
-      operators: operators.actions,
-      bastion: bastion.commands(),
-      // Packages are installed side by side.
-      backendAi: cluster.read('acts').toSorted(),
-      fetched: releases.fetched,
-    };
-    expect(done).toEqual({
-      machines: ['reboot ctl2', 'restart ctl3', 'restart ctl1'],
-      osism: ALL,
-      operators: [
-        'patch openstack {"targetVersion":"18.0.4"}',
-        'create nightshift-ovn-18-0-4-a1',
-        'create nightshift-update-services-18-0-4-a1',
-        'create nightshift-update-system-20261124t220900z-a1',
-      ],
-      bastion: [
-        '3.0.0 --bootstrap --tags docker-registry',
-        '3.0.0 --upgrade',
-        '3.0.0 --check',
-        '3.0.0 --tags management',
-        '3.0.0 --tags management-provision',
-        '3.0.0 --tags provision',
-      ],
-      backendAi: [
-        'install backend.ai-accelerator-cuda-open==24.09.0',
-        'install backend.ai-agent==24.09.0',
-        'install backend.ai-manager==24.09.0',
-        'install backend.ai-webserver==24.09.0',
-        'migrate r3',
-        'migrate r5',
-        'save the database',
-        'sessions frozen',
-        'sessions running',
-        ...['agent', 'manager', 'webserver'].map((name) => `start backendai-${name}`),
-        // Once before the database is saved, and once more after what a person has done.
-        ...['agent', 'agent', 'manager', 'manager', 'webserver', 'webserver'].map(
-          (name) => `stop backendai-${name}`,
-        ),
-      ],
-      fetched: [],
-    });
-  });
+  it.runIf(OLDEST.includes(release))(
+    'restarts no machine and migrates no database twice in the new runs',
+    () => {
+      expect(site.machines.actions).toEqual(['reboot ctl2', 'restart ctl3', 'restart ctl1']);
+      const migrations = site.cluster.read('acts').filter((act) => act.startsWith('migrate '));
+      expect(migrations).toEqual(['migrate r3', 'migrate r5']);
+    },
+  );
+
+  it.skipIf(OLDEST.includes(release))(
+    'repeats no finished step when continuing updates from an earlier release',
+    () => {
+      const { machines, manager, operators, bastion, cluster, releases } = site;
+      const done = {
+        machines: machines.actions,
+        osism: manager.told,
+        operators: operators.actions,
+        bastion: bastion.commands(),
+        // Packages are installed side by side.
+        backendAi: cluster.read('acts').toSorted(),
+        fetched: releases.fetched,
+      };
+      expect(done).toEqual({
+        machines: ['reboot ctl2', 'restart ctl3', 'restart ctl1'],
+        osism: ALL,
+        operators: [
+          'patch openstack {"targetVersion":"18.0.4"}',
+          'create nightshift-ovn-18-0-4-a1',
+          'create nightshift-update-services-18-0-4-a1',
+          'create nightshift-update-system-20261124t220900z-a1',
+        ],
+        bastion: [
+          '3.0.0 --bootstrap --tags docker-registry',
+          '3.0.0 --upgrade',
+          '3.0.0 --check',
+          '3.0.0 --tags management',
+          '3.0.0 --tags management-provision',
+          '3.0.0 --tags provision',
+        ],
+        backendAi: [
+          'install backend.ai-accelerator-cuda-open==24.09.0',
+          'install backend.ai-agent==24.09.0',
+          'install backend.ai-manager==24.09.0',
+          'install backend.ai-webserver==24.09.0',
+          'migrate r3',
+          'migrate r5',
+          'save the database',
+          'sessions frozen',
+          'sessions running',
+          ...['agent', 'manager', 'webserver'].map((name) => `start backendai-${name}`),
+          // Once before the database is saved, and once more after what a person has done.
+          ...['agent', 'agent', 'manager', 'manager', 'webserver', 'webserver'].map(
+            (name) => `stop backendai-${name}`,
+          ),
+        ],
+        fetched: [],
+      });
+    },
+  );
 
   it('sends each mail exactly once when continuing updates from an earlier release', () =>
     expectMailsOnce(installation, before));

@@ -239,7 +239,7 @@ function describeRetired({ run, isOpen }: Retired): AlertReport {
   const text = toSentences(
     'The release that began this run is too old, so the run cannot continue',
     'Check what it has done before you start it again, because a new run begins with the first step',
-    isOpen ? 'Work that waits for this run goes on once you have decided' : undefined,
+    ...(isOpen ? ['Work that waits for this run goes on once you have decided'] : []),
   );
   const actions = [resumeAction(run, 'Start it again'), ...(isOpen ? [cancelAction(run)] : [])];
   return { subject: `${nameOfRun(run)} was retired by an upgrade`, sections: [attention({ text, actions })] };

@@ -32,7 +32,7 @@ export function withPhases(journal: readonly JournalEntry[]): readonly JournalEn
 }
 
 /** Up to 0.4.0, steps declared neither their phase nor what they worked on. This reads both from the key. */
-function withPhase(step: JournalEntry): JournalEntry {
+export function withPhase(step: JournalEntry): JournalEntry {
   const isFromLaterRelease = step.label !== undefined || step.phase !== undefined;
   if (isFromLaterRelease) return step;
   for (const [key, does, precaution] of PRECAUTION_KEYS) {

@@ -17,7 +17,7 @@ export const ROLES = [
     [
       ['the roles of a controller are not prepared', 'await roles.prepare()', 'undefined'],
       ['the next controller does not wait for the roles', 'roles.awaitRecovery()', 'undefined'],
-      ['a controller is not verified', 'await verifyController(ctx, controller, { ...before, next })', '[]'],
+      ['a controller is not verified', 'verifyController(ctx, controller, { ...before, next })', '[]'],
       ['the next run forgets a controller that has failed', 'await markUnverified(ctx, name, before);', ''],
     ],
   ),

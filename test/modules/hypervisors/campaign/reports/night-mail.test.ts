@@ -404,6 +404,7 @@ describe('a warning about a deadline', () => {
   const deadlines = {
     ...NO_DEADLINES,
     subjects: [subject],
+    warnings: [subject],
     sections: ['rule', 'fix'].map((key) => ({ key, title: key, items: [{ text: `2 are due. ${danger}` }] })),
     verdicts: [
       { key: 'rule', subject, dangers: [danger] },

@@ -4,7 +4,11 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withLines } from '../../../../../src/core/reports/render-text.ts';
 import { type StructuredReport, withoutEmptySections } from '../../../../../src/core/reports/report.ts';
-import type { CampaignResult } from '../../../../../src/modules/hypervisors/campaign/campaign-result.ts';
+import { toSentences } from '../../../../../src/core/reports/text.ts';
+import type {
+  CampaignResult,
+  ReportedPlan,
+} from '../../../../../src/modules/hypervisors/campaign/campaign-result.ts';
 import { describeNight } from '../../../../../src/modules/hypervisors/campaign/reports/night-report.ts';
 import { nameNotRebooted } from '../../../../../src/modules/hypervisors/campaign/reports/night-summary.ts';
 import { listNotRebooted } from '../../../../../src/modules/hypervisors/campaign/reports/not-rebooted.ts';
@@ -12,14 +16,35 @@ import { describePlan } from '../../../../../src/modules/hypervisors/campaign/re
 import {
   findNextTurns,
   groupObstructed,
+  type Obstructed,
 } from '../../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
-import type { RebootPlan } from '../../../../../src/modules/hypervisors/planner/reboot-plan.ts';
 import { CLAIM, NEEDS_REBOOT, statusFromRows } from '../../support/stored-facts.ts';
 
 const RUN = 'reboot-hypervisors~20261124T224100Z';
 const DRY_RUN = { limit: 2, acting: false, now: Date.parse('2026-11-24T22:00:00Z') };
 const kernel = '6.1.0-18 runs, 6.1.0-28 boots next';
-const plan: RebootPlan = {
+
+function obstructedAs(
+  label: Obstructed['label'],
+  hosts: readonly { name: string; why: string }[],
+): Obstructed[] {
+  const obstacle = {
+    code: 'unexplained',
+    who: 'operator',
+    since: DRY_RUN.now,
+    nextStep: '',
+    actions: [],
+  } as const;
+  return hosts.map(({ name, why }) => ({
+    names: [name],
+    label,
+    unpatchedSince: DRY_RUN.now,
+    obstacles: [{ ...obstacle, cause: toSentences(why) }],
+  }));
+}
+
+const HELD = [{ name: 'hv11', why: 'disabled by somebody else: "disk swap, ask Kim"' }];
+const plan: ReportedPlan = {
   order: [
     {
       name: 'hv03',
@@ -43,7 +68,8 @@ const plan: RebootPlan = {
     },
   ],
   waits: [],
-  held: [{ name: 'hv11', why: 'disabled by somebody else: "disk swap, ask Kim"' }],
+  held: HELD,
+  obstructed: obstructedAs('skipped', HELD),
   later: ['hv04', 'hv05'],
 };
 const night: CampaignResult = {
@@ -85,10 +111,8 @@ it.each([
 
 it('reports a hypervisor with GPU servers as blocked, even if the limit maxWaiting keeps the campaign from waiting for it', () => {
   const held = [{ name: 'hv19', why: '1 server cannot be live-migrated', isBlocked: true as const }];
-  const reports = [
-    describePlan({ ...plan, held }, DRY_RUN),
-    describeNight({ ...night, plan: { ...plan, held } }),
-  ];
+  const blocked = { ...plan, held, obstructed: obstructedAs('blocked', held) };
+  const reports = [describePlan(blocked, DRY_RUN), describeNight({ ...night, plan: blocked })];
 
   for (const report of reports) {
     expect(report.headline).toMatch(/^5 hypervisors .* 1 is blocked/);
@@ -265,7 +289,10 @@ describe('hypervisors that could not be checked', () => {
   });
 
   it('does not claim that everything is up to date if some hypervisors could not be checked', () => {
-    const { headline } = describePlan({ order: [], waits: [], held: away, later: [] }, DRY_RUN);
+    const { headline } = describePlan(
+      { order: [], waits: [], held: away, later: [], obstructed: obstructedAs('unknown', away) },
+      DRY_RUN,
+    );
 
     expect(headline).toBe('No hypervisor that could be checked needs a reboot. 2 could not be checked.');
   });
@@ -326,7 +353,12 @@ describe('describeNight', () => {
             later: names(later, 'later'),
           };
 
-          const { headline } = describeNight({ ...night, plan: planned, outcomes });
+          const obstructed = [
+            ...obstructedAs('blocked', planned.waits),
+            ...obstructedAs('skipped', planned.held),
+          ];
+
+          const { headline } = describeNight({ ...night, plan: { ...planned, obstructed }, outcomes });
 
           const numbers = [...headline.matchAll(/\d+/g)].map(Number);
           const [all = 0, ...parts] = numbers;
@@ -346,7 +378,10 @@ function names(n: number, as: string): string[] {
 it('reports a hypervisor that failed on an earlier night as needing attention, and not also as skipped', () => {
   const left = [{ name: 'hv11', why: 'it failed on Monday', run: RUN }];
 
-  const report = describePlan({ ...plan, later: [], left }, { ...DRY_RUN, acting: true });
+  const report = describePlan(
+    { ...plan, later: [], left, obstructed: obstructedAs('failed', left) },
+    { ...DRY_RUN, acting: true },
+  );
 
   expect(report.headline).toBe(
     '3 hypervisors need a reboot. 2 will be rebooted in this run and 1 needs attention.',

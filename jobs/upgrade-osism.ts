@@ -167,7 +167,7 @@ export default defineJob({
     const report = (next: string) => ctx.report(reportUpgrade({ ...result, manager, versions }, next));
     report('To reboot the hypervisors that need it, run: nightshift run reboot-hypervisors');
     await rollServicesAfterUpdate(ctx);
-    if (ctx.options.thenReboot) report(await startCampaign(ctx, result.toReboot));
+    if (result.toReboot !== undefined) report(await startCampaign(ctx, result.toReboot));
     if (isUpgrade && limit !== undefined)
       await withFailureHeadline(ctx, 'Only the hosts within the limit are known to be upgraded.', () =>
         assertNoHostIsLeft(ctx, manager, result.effects),

@@ -26,6 +26,7 @@ const EVENT_OF_ALERT: Readonly<Record<Alert['kind'], NotificationEvent>> = {
   recovered: 'recovery',
   succeeded: 'success',
   undecided: 'question',
+  retired: 'question',
   orphans: 'question',
   missed: 'delay',
   skipped: 'delay',

@@ -34,10 +34,10 @@ export async function giveUpTurn(
  * depend on each other.
  */
 export async function withoutUndecided(
-  { order, held }: TargetSelection,
+  { order, held }: Pick<TargetSelection, 'order' | 'held'>,
   { definition, isScheduled }: { readonly definition: Definition; readonly isScheduled: boolean },
   scope: StepScope,
-): Promise<TargetSelection> {
+): Promise<Omit<TargetSelection, 'warnings'>> {
   const { name: job, targets } = definition;
   const selected = new Set(order.map(({ name }) => name));
   // These map the name of a target to the run that is asking about it.

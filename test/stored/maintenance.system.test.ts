@@ -92,7 +92,7 @@ it.each(releasesWith('maintenance').filter((release) => release !== PREVIOUS))(
       await site.close();
     });
     const { engine, mails } = installation;
-    const areDisabled = () => ['hv02', 'hv06'].map((name) => Boolean(site.world.named(name).disabled));
+    const areDisabled = () => ['hv02', 'hv06'].map((name) => site.world.named(name).disabled);
     site.manager.lock(false);
 
     await tendRetiredRuns(installation, testBed.stateDir);

@@ -32,7 +32,7 @@ export async function convertJournals(data: StoredData): Promise<void> {
 }
 
 /** The steps that get a label, a phase, a name, a target or details. */
-export function describeSteps(job: string, journal: Journal): Map<string, StepRecord> {
+function describeSteps(job: string, journal: Journal): Map<string, StepRecord> {
   const steps = labelSteps(job, withPhases(withNamesAndTargets(entriesOf(journal))));
   const changed = steps.filter((step) => isDescribedAnew(step, journal.get(step.key)!));
   return new Map(changed.map(({ key, ...step }) => [key, { ...journal.get(key)!, ...step }]));

@@ -64,6 +64,6 @@ export async function readResult(
   return unpack(step, record, blob ?? null);
 }
 
-export function withResult({ blob: _, ...record }: StepRecord, value: Json): StepRecord {
-  return { ...record, value };
+export function withResult(record: StepRecord, value: Json): StepRecord {
+  return { ...record, blob: undefined, value };
 }

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { PermanentError } from '../../common/errors.ts';
 import { fingerprint } from '../../common/fingerprint.ts';
+import { version } from '../../common/version.ts';
 import type { Clients } from '../context.ts';
 import type { RegisteredJob, Registry } from '../engine/registry.ts';
 import { ownJobs } from './jobs.ts';
-import { version } from './version.ts';
 
 const FILE = 'checked-jobs.json';
 

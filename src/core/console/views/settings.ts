@@ -1,9 +1,9 @@
 /** The state of the installation: connections, daemons, configuration, breakers and sessions. It edits no configuration. */
 
+import { version } from '../../../common/version.ts';
 import { listBreakers } from '../../actions/breakers.ts';
 import { summarizeTrouble } from '../../health/describe-trouble.ts';
 import { formatOutdated, localDaemons, outdatedDaemons } from '../../installation/daemon-status.ts';
-import { version } from '../../installation/version.ts';
 import { permissionOf } from '../access/identify.ts';
 import { lastConnectionCheck } from '../forms/settings-forms.ts';
 import { confirmButton, instantButton, postForm, whoMay } from '../parts/actions.ts';

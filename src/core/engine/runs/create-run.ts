@@ -3,7 +3,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { childKeyOrId, formatRunId } from '../../../common/run-names.ts';
-import { version } from '../../installation/version.ts';
+import { version } from '../../../common/version.ts';
 import type { OwnOptions } from '../../reports/options-line.ts';
 import type { FrontEnd } from '../audit-trail.ts';
 import type { Clock } from '../clock.ts';

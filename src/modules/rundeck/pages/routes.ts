@@ -1,6 +1,7 @@
 /** The part of Rundeck's API that finds and starts a job, and reads, follows and aborts its execution. */
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
+import { version } from '../../../common/version.ts';
 import { integerUpTo } from '../../../core/actions/action.ts';
 import type { RunRecord } from '../../../core/engine/runs/records.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
@@ -9,7 +10,6 @@ import { type App, type ServerContext, userOf } from '../../../core/http/context
 import { withoutQuery } from '../../../core/http/error-handler.ts';
 import { requireRun } from '../../../core/http/find-run.ts';
 import { Problem } from '../../../core/http/problem.ts';
-import { version } from '../../../core/installation/version.ts';
 import {
   API_VERSION,
   executionIdOf,

@@ -76,7 +76,7 @@ export async function completeUpdate(
   };
 }
 
-export function nextKernelKey(name: string): string {
+function nextKernelKey(name: string): string {
   return `kernel of ${name} after its update`;
 }
 

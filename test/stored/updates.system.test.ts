@@ -8,6 +8,7 @@ import {
   answerUntil,
   expectMailsOnce,
   HOUR_MS,
+  KIM,
   type Loaded,
   load,
   releasesWith,
@@ -15,6 +16,10 @@ import {
 } from './next-release.ts';
 import { openUpdatesSite, type UpdatesSite } from './updates-site.ts';
 
+/** All upgrades of these releases are retired. */
+const OLDEST = ['0.1.0', '0.2.0', '0.3.0', '0.4.0'];
+/** Of the later ones, only `roll-services` is. */
+const RETIRED = [...OLDEST, '0.5.0', '0.6.0', '0.7.0'];
 const THURSDAY_NOON = Date.UTC(2026, 10, 26, 12);
 
 describe.each(releasesWith('updates'))('updates that were half-way when %s was stored', (release) => {
@@ -22,6 +27,7 @@ describe.each(releasesWith('updates'))('updates that were half-way when %s was s
   let site: UpdatesSite;
   let installation: Installation;
   let before: Loaded;
+  let retired: string[];
 
   beforeAll(async () => {
     testBed = await openTestBed();
@@ -30,6 +36,11 @@ describe.each(releasesWith('updates'))('updates that were half-way when %s was s
     site.world.advance(site.world.now + HOUR_MS / 6);
     installation = await openInstallation(testBed, site, await ownJobs());
     site.manager.lock(false);
+    await installation.engine.sendMails();
+    // An operator starts the retired runs again, oldest first.
+    const { runs, control } = installation.engine;
+    retired = (await runs.list({ state: 'needs-decision' })).map(({ id }) => id).toReversed();
+    for (const id of retired) await control.resume(id, KIM);
     await answerUntil(installation, THURSDAY_NOON);
   });
   afterAll(async () => {
@@ -38,57 +49,76 @@ describe.each(releasesWith('updates'))('updates that were half-way when %s was s
     site?.close();
   });
 
-  it('completes all update runs that an earlier release stored', async () => {
+  it('tells the operators how to go on with each run that is too old to continue', () => {
+    expect(retired.length > 0).toBe(RETIRED.includes(release));
+    const told = installation.mails.filter(({ subject }) => subject.includes('was retired by an upgrade'));
+    for (const id of retired)
+      expect(told.map(({ text }) => text).join()).toContain(`nightshift resume ${id}`);
+  });
+
+  it('completes all update runs that an earlier release stored, or their successors', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
   });
 
-  it('repeats no finished step when continuing updates from an earlier release', () => {
-    const { machines, manager, operators, bastion, cluster, releases } = site;
-    const done = {
-      machines: machines.actions,
-      osism: manager.told,
-      operators: operators.actions,
-      bastion: bastion.commands(),
-      // Packages are installed side by side.
-      backendAi: cluster.read('acts').toSorted(),
-      fetched: releases.fetched,
-    };
-    expect(done).toEqual({
-      machines: ['reboot ctl2', 'restart ctl3', 'restart ctl1'],
-      osism: ALL,
-      operators: [
-        'patch openstack {"targetVersion":"18.0.4"}',
-        'create nightshift-ovn-18-0-4-a1',
-        'create nightshift-update-services-18-0-4-a1',
-        'create nightshift-update-system-20261124t220900z-a1',
-      ],
-      bastion: [
-        '3.0.0 --bootstrap --tags docker-registry',
-        '3.0.0 --upgrade',
-        '3.0.0 --check',
-        '3.0.0 --tags management',
-        '3.0.0 --tags management-provision',
-        '3.0.0 --tags provision',
-      ],
-      backendAi: [
-        'install backend.ai-accelerator-cuda-open==24.09.0',
-        'install backend.ai-agent==24.09.0',
-        'install backend.ai-manager==24.09.0',
-        'install backend.ai-webserver==24.09.0',
-        'migrate r3',
-        'migrate r5',
-        'save the database',
-        'sessions frozen',
-        'sessions running',
-        ...['agent', 'manager', 'webserver'].map((name) => `start backendai-${name}`),
-        // Once before the database is saved, and once more after what a person has done.
-        ...['agent', 'agent', 'manager', 'manager', 'webserver', 'webserver'].map(
-          (name) => `stop backendai-${name}`,
-        ),
-      ],
-      fetched: [],
-    });
-  });
+  it.runIf(OLDEST.includes(release))(
+    'restarts no machine and migrates no database twice in the new runs',
+    () => {
+      expect(site.machines.actions).toEqual(['reboot ctl2', 'restart ctl3', 'restart ctl1']);
+      const migrations = site.cluster.read('acts').filter((act) => act.startsWith('migrate '));
+      expect(migrations).toEqual(['migrate r3', 'migrate r5']);
+    },
+  );
+
+  it.skipIf(OLDEST.includes(release))(
+    'repeats no finished step when continuing updates from an earlier release',
+    () => {
+      const { machines, manager, operators, bastion, cluster, releases } = site;
+      const done = {
+        machines: machines.actions,
+        osism: manager.told,
+        operators: operators.actions,
+        bastion: bastion.commands(),
+        // Packages are installed side by side.
+        backendAi: cluster.read('acts').toSorted(),
+        fetched: releases.fetched,
+      };
+      expect(done).toEqual({
+        machines: ['reboot ctl2', 'restart ctl3', 'restart ctl1'],
+        osism: ALL,
+        operators: [
+          'patch openstack {"targetVersion":"18.0.4"}',
+          'create nightshift-ovn-18-0-4-a1',
+          'create nightshift-update-services-18-0-4-a1',
+          'create nightshift-update-system-20261124t220900z-a1',
+        ],
+        bastion: [
+          '3.0.0 --bootstrap --tags docker-registry',
+          '3.0.0 --upgrade',
+          '3.0.0 --check',
+          '3.0.0 --tags management',
+          '3.0.0 --tags management-provision',
+          '3.0.0 --tags provision',
+        ],
+        backendAi: [
+          'install backend.ai-accelerator-cuda-open==24.09.0',
+          'install backend.ai-agent==24.09.0',
+          'install backend.ai-manager==24.09.0',
+          'install backend.ai-webserver==24.09.0',
+          'migrate r3',
+          'migrate r5',
+          'save the database',
+          'sessions frozen',
+          'sessions running',
+          ...['agent', 'manager', 'webserver'].map((name) => `start backendai-${name}`),
+          // Once before the database is saved, and once more after what a person has done.
+          ...['agent', 'agent', 'manager', 'manager', 'webserver', 'webserver'].map(
+            (name) => `stop backendai-${name}`,
+          ),
+        ],
+        fetched: [],
+      });
+    },
+  );
 
   it('sends each mail exactly once when continuing updates from an earlier release', () =>
     expectMailsOnce(installation, before));

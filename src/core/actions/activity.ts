@@ -94,6 +94,7 @@ const PHRASES: AuditPhrases = {
   'dry run': 'started a dry run',
   cancel: 'cancelled a run',
   kill: 'killed a run',
+  retire: 'retired a run during an upgrade',
   resume: 'resumed a run',
   decide: 'decided the outcome of a step',
   verify: 'checked the outcome of a step again',
@@ -143,7 +144,7 @@ function describeEntry({ act, why, ...entry }: AuditEntry, phrases: readonly [st
   return { ...entry, what: phrase + act.slice(stored.length), why: reasonIn(why, entry.by) };
 }
 
-/** Some stored reasons repeat the name of the person. Only earlier releases wrote `killed by`; do not reword it. */
+/** Some stored reasons repeat the name of the person. */
 function reasonIn(stored: string, by: string): string {
   const name = [`killed by ${by}: `, `${by}: `].find((start) => stored.startsWith(start)) ?? '';
   const reason = stored.slice(name.length);

@@ -21,6 +21,7 @@ export type Alert =
   | Unscheduled
   | WaitingAlert
   | Undecided
+  | Retired
   | OrphansFound;
 
 interface Raised {
@@ -115,6 +116,14 @@ export interface Undecided extends Raised {
   readonly kind: 'undecided';
   readonly run: string;
   readonly why: string;
+}
+
+/** An upgrade has retired a run that no schedule will start again. */
+export interface Retired extends Raised {
+  readonly kind: 'retired';
+  readonly run: string;
+  /** It keeps other work away until a person has decided. */
+  readonly isOpen: boolean;
 }
 
 /** Changes were found that no run is going to undo; one alert for all that were found together. */

@@ -8,6 +8,7 @@ import type {
   FailureAlert,
   Missed,
   Recovered,
+  Retired,
   SkippedAlert,
   Succeeded,
   Undecided,
@@ -59,6 +60,8 @@ function describeAlert(alert: Alert, zone: string): AlertReport {
       return describeWait(alert);
     case 'undecided':
       return describeUndecided(alert);
+    case 'retired':
+      return describeRetired(alert);
     case 'orphans':
       return {
         subject: summarizeOrphans(alert.orphans),
@@ -230,6 +233,16 @@ function describeWait({ run, state, why, since, promised, at }: WaitingAlert): A
       { key: 'reminders', text: 'You will not get another mail about this wait.' },
     ],
   };
+}
+
+function describeRetired({ run, isOpen }: Retired): AlertReport {
+  const text = toSentences(
+    'The release that began this run is too old, so the run cannot continue',
+    'Check what it has done before you start it again, because a new run begins with the first step',
+    ...(isOpen ? ['Work that waits for this run goes on once you have decided'] : []),
+  );
+  const actions = [resumeAction(run, 'Start it again'), ...(isOpen ? [cancelAction(run)] : [])];
+  return { subject: `${nameOfRun(run)} was retired by an upgrade`, sections: [attention({ text, actions })] };
 }
 
 function describeUndecided({ run, why }: Undecided): AlertReport {

@@ -7,7 +7,7 @@ import { BREAKERS } from '../../src/core/breakers/breakers.ts';
 import type { Json } from '../../src/core/engine/job.ts';
 import type { ConvertedTable } from '../../src/core/engine/table-name.ts';
 import { CLAIMS } from '../../src/modules/hypervisors/tables/claims.ts';
-import { FIX_EVIDENCE, firstCheckOf } from '../../src/modules/hypervisors/tables/fix-evidence.ts';
+import { FIX_EVIDENCE } from '../../src/modules/hypervisors/tables/fix-evidence.ts';
 import { LAST_SEEN } from '../../src/modules/hypervisors/tables/last-seen.ts';
 import { MAINTENANCES } from '../../src/modules/hypervisors/tables/maintenances.ts';
 import { nightTable } from '../../src/modules/hypervisors/tables/nights.ts';
@@ -86,18 +86,6 @@ it('converts the times under every key of a record', () => {
 
   expect(row.agreed).toEqual({ a: { from: Date.parse(from) }, b: {} });
   expect(WAITING_HYPERVISORS.toStored(row)).toEqual(stored);
-});
-
-it('takes the start of its protection as the first check of an earlier verdict, and does not store that', () => {
-  const since = '2027-01-11T22:30:00.000Z';
-  const stored = { answer: { verdicts: { fix: { state: 'fixed', since, provenAt: since } } } };
-
-  const row = FIX_EVIDENCE.fromStored(stored);
-
-  const verdict = row.answer!.verdicts.fix!;
-  expect(verdict.provenAt).toBe(Date.parse(since));
-  expect(firstCheckOf(verdict)).toEqual({ at: Date.parse(since), isProtectedSince: false });
-  expect(FIX_EVIDENCE.toStored(row)).toEqual(stored);
 });
 
 it('gives a restart notice of an earlier release its receipt and its work, and keeps its times as text', () => {

@@ -9,7 +9,6 @@ import { z } from 'zod';
 import { topRunOf } from '../../common/run-names.ts';
 import type { Handback } from '../context.ts';
 import type { Orphan } from '../engine/runs/orphan.ts';
-import { contributions } from '../module-api/contributions.ts';
 
 const TRAILER = '# For Nightshift: ';
 const TrailerSchema = z.object({
@@ -22,18 +21,8 @@ const TrailerSchema = z.object({
   undo: z.json().optional(),
 });
 
-/** `Orphan.run` of a file that does not say who wrote it. Releases up to 0.2.0 wrote no last line. */
+/** `Orphan.run` of a file that does not say who wrote it. */
 export const UNKNOWN_RUN = '';
-
-/** Receives all files, and returns them with what the instructions in those of an unknown run reveal. */
-type CompleteHandback = (files: readonly Orphan[]) => Orphan[];
-
-declare module '../module-api/define-module.ts' {
-  interface Contributions {
-    /** Recognizes the hand-back files that earlier releases of the module wrote. */
-    readonly oldHandback: CompleteHandback;
-  }
-}
 
 export function handbackDir(stateDir: string): string {
   return join(stateDir, 'handback');
@@ -80,8 +69,7 @@ export async function readHandback(dir: string): Promise<Orphan[]> {
     const orphan = await readOrphan(dir, name);
     if (orphan !== undefined) found.push(orphan);
   }
-  if (found.every(({ run }) => run !== UNKNOWN_RUN)) return found;
-  return (await contributions('oldHandback')).reduce((files, complete) => complete(files), found);
+  return found;
 }
 
 /** Undefined if the file is empty or has just been deleted. */

@@ -9,7 +9,6 @@ import type { MemberState, SystemdUnit } from '../hypervisors/machine/roles/clus
 import type { ClusteredService } from '../hypervisors/machine/roles/clusters/cluster-schema.ts';
 import { type Cluster, whyClustersNeed } from '../hypervisors/machine/roles/clusters/quorum.ts';
 import type { LeftOut, OldLists } from '../hypervisors/tables/reboot-need.ts';
-import { signsOfEarlierAction } from './earlier-releases.ts';
 import { type HeldMachine, rollingOrder, withRecovered } from './rolling-order.ts';
 
 export type ClusteredServices = Readonly<Record<string, ClusteredService>>;
@@ -142,13 +141,9 @@ export function fingerprintAction(action: MachineAction): string | undefined {
   return `${identifyInstance(action)} ${joinReasonCodes(action)}`;
 }
 
-/** Whether `fingerprint` is that of this action. Earlier releases ended a fingerprint with the reason in words. */
+/** Whether `fingerprint` is that of this action. */
 export function hasFingerprint(action: MachineAction, fingerprint: string | undefined): boolean {
-  if (action.act === 'update' || action.act === 'offer') return false;
-  const prefix = `${identifyInstance(action)} `;
-  if (!fingerprint?.startsWith(prefix)) return false;
-  const reason = fingerprint.slice(prefix.length);
-  return [reason, signsOfEarlierAction(action.act, reason).join(' ')].includes(joinReasonCodes(action));
+  return fingerprint !== undefined && fingerprint === fingerprintAction(action);
 }
 
 /** Whether both are the same kind of action, for the same reasons. */
@@ -163,8 +158,8 @@ function identifyInstance(action: Extract<MachineAction, { act: 'reboot' | 'rest
 
 function joinReasonCodes(action: MachineAction): string {
   if (action.act === 'update' || action.act === 'offer') return '';
-  if (action.act === 'reboot') return (action.signs ?? signsOfEarlierAction('reboot', action.why)).join(' ');
-  return action.units.flatMap(({ sign, why = '' }) => sign ?? signsOfEarlierAction('restart', why)).join(' ');
+  if (action.act === 'reboot') return (action.signs ?? []).join(' ');
+  return action.units.flatMap(({ sign }) => sign ?? []).join(' ');
 }
 
 /** Why a machine must not be taken down now. `begun`: it may be going down already, so its own health does not count. */

@@ -80,7 +80,6 @@ it('resumes the run that has left a hypervisor failed, whatever its job and what
     why: 'broken',
     kernel: '6.1.0-28',
     run,
-    errors: 0,
     took: [],
   };
   await server.engine.control.setRow(

@@ -15,7 +15,6 @@ function failed(at: string, kernel = '6.1.0-28'): RebootRecord {
     why: 'it does not come back',
     kernel,
     run: 'r',
-    errors: 0,
     took: [],
   };
 }

@@ -32,7 +32,12 @@ const ROWS = [
   [
     FORECASTS,
     CAMPAIGN_JOB,
-    { at: new Date(NOW).toISOString(), finishAt: new Date(NOW + 2.5 * DAY_MS).toISOString() },
+    {
+      at: new Date(NOW).toISOString(),
+      finishAt: new Date(NOW + 2.5 * DAY_MS).toISOString(),
+      dates: { hv01: NOW + 2.5 * DAY_MS, hv02: NOW + 2.5 * DAY_MS, hv03: NOW + 2.5 * DAY_MS },
+      sections: [],
+    },
   ],
   [
     PATCH_TOTALS,

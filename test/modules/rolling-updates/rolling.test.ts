@@ -86,8 +86,7 @@ describe('the next action for a machine', () => {
 
   it.each([
     ['i1 replaced:mariadb:/lib/libssl.so', true],
-    ['i1 mariadb runs the old /lib/libssl.so', true],
-    ['i1 mariadb was updated', false],
+    ['i1 updated:mariadb', false],
     ['i2 replaced:mariadb:/lib/libssl.so', false],
   ])(
     'matches a stored record of a pending restart ("%s") by its reason code, not by the wording of the reason',

@@ -100,7 +100,6 @@ async function fill(): Promise<Record<string, string>> {
       why: 'rebooted in 2 min',
       kernel: answer.running,
       run: 'old~1',
-      errors: 0,
       took: [],
     });
   }

@@ -10,6 +10,6 @@ else
   redis.call('HDEL', rows, args.row)
 end
 post(args.mails)
-local verb = args.isUpgrade and 'upgrade ' or args.value and 'set ' or 'delete '
+local verb = args.value and 'set ' or 'delete '
 audit('', verb .. args.table .. ' ' .. args.row, args.by, args.why)
 return { 'OK', next_seq() }

@@ -45,8 +45,6 @@ export interface Cancellation extends Actor {
 interface RowChange extends Actor {
   /** When the row stops applying. It is shown if the change is lost and has to be repeated. */
   readonly until?: string;
-  /** It completes the data of an earlier release, so the audit trail must not show it as somebody's decision. */
-  readonly isUpgrade?: boolean;
 }
 
 export interface Decision extends Actor {
@@ -414,14 +412,14 @@ export class RunControl {
   /** Returns whether the row has changed. */
   async #writeRow<Row extends Json>(
     { table, key, value }: TableRow<Row>,
-    { by, why, until, isUpgrade }: RowChange,
+    { by, why, until }: RowChange,
     { ifAbsent, mails }: { readonly ifAbsent: boolean; readonly mails?: readonly OutboxItem[] },
   ): Promise<boolean> {
     const { call, via, trust, manualChanges } = this.#options;
     const { name, toStored } = asConverted<Row>(table);
     const text = value === undefined ? undefined : JSON.stringify(toStored(value));
     const row = { table: name, row: key, value: text, ifAbsent };
-    if ((await call('set-row', { ...row, by, why, mails, isUpgrade })).verdict !== 'OK') return false;
+    if ((await call('set-row', { ...row, by, why, mails })).verdict !== 'OK') return false;
     if (via !== undefined) {
       const act = `${value === undefined ? 'delete' : 'set'} ${name} ${key}`;
       await manualChanges.record(trust, {

@@ -39,7 +39,7 @@ export const SHOW_FORECAST = defineAction({
           `There is no forecast yet. To compute a forecast without changing anything, run: nightshift run ${CAMPAIGN_JOB}`,
         ]
       : [
-          { headline: forecast.headline, sections: forecast.sections ?? [] },
+          { headline: forecast.headline, sections: forecast.sections },
           '',
           `As of ${formatInstant(new Date(forecast.at), zone)}.`,
         ],

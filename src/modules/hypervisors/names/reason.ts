@@ -69,7 +69,7 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'cpu-feature-lost': { readonly features: readonly string[] };
   /** The hypervisors that its servers can reach have too little free capacity in total. */
   readonly 'capacity-missing': Shortage & {
-    /** The memory that must stay free in the pool. Plans of earlier releases lack it. */
+    /** The memory that must stay free in the pool, if that is known. */
     readonly keepFreeMb?: number;
     /** The site has set `owners.otherwise: restart`. */
     readonly allowsRestarts?: boolean;
@@ -143,7 +143,7 @@ export type FindingCode =
   | 'ring'
   | 'window'
   | 'budget'
-  /** An earlier release has stored only a sentence. */
+  /** Nothing is known about it but a sentence. */
   | 'unexplained';
 
 type ServerFinding = { readonly id: string; readonly name: string; readonly why: string };

@@ -8,7 +8,7 @@ import { formatList } from '../../../common/format.ts';
 export type Update = {
   /** The kernel that the machine runs afterwards. */
   readonly kernel: string;
-  /** Absent if the versions are unknown, and in rows of earlier releases. The update then is its kernel alone. */
+  /** Absent if the versions are unknown. The update then is its kernel alone. */
   readonly brings?: BootChange | undefined;
 };
 
@@ -16,7 +16,7 @@ export type Update = {
 export type BootVersions = {
   readonly added: readonly string[];
   readonly kept: readonly string[];
-  /** Whether the running kernel's release has got a new package. Absent if that is unknown, and in rows of earlier releases. */
+  /** Whether the running kernel's release has got a new package. Absent if that is unknown. */
   readonly isKernelRebuilt?: boolean | undefined;
 };
 

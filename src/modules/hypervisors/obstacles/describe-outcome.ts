@@ -28,7 +28,7 @@ export function describeLostArguments(lost: readonly string[]): string {
   return `without the earlier kernel ${lost.length === 1 ? 'argument' : 'arguments'} ${lost.join(' ')}`;
 }
 
-/** Outcomes of earlier releases have only their text, and so have those of a hypervisor that was not rebooted. */
+/** An outcome without a `reason`, such as that of a hypervisor that was not rebooted, has only its text. */
 export function explainOutcome({
   reason,
   why,

@@ -147,7 +147,7 @@ function forecastCard(visit: Visit): Html {
       'Forecast',
       remark('There is no forecast yet. Nightshift makes one with each campaign and each dry run.'),
     );
-  const { headline, sections = [] } = forecast;
+  const { headline, sections } = forecast;
   const content = [
     html`<p class="body"><strong>${headline}</strong></p>`,
     reportDetails(visit, { sections: sections.slice(0, MAX_FORECAST_SECTIONS) }),

@@ -10,7 +10,7 @@ const ENOUGH_TO_LEARN = 3;
 const SAFETY_FACTOR = 2;
 const RECENT_REBOOTS = 100;
 const ASSUMED_BOOT_SECONDS = 600;
-/** Earlier releases counted the hours until an operator resumed a failed run as part of its boot. */
+/** A longer time includes a wait for a person, and says nothing about the next boot. */
 const LONGEST_BOOT_SECONDS = 2 * 3600;
 
 /** What the prediction falls back on where too little has been measured. */

@@ -8,7 +8,7 @@ import { StepFailed } from '../../../core/engine/errors.ts';
 import type { JournalEntry } from '../../../core/engine/execution/journal.ts';
 import { CLOUD_UNAVAILABLE, CREDENTIAL_REFUSED } from '../../openstack/fleet/no-cloud.ts';
 import { ONLY_SERVERS } from '../names/reason.ts';
-import { checksKey, rebootKey, startKey } from '../names/step-keys.ts';
+import { checksKey, rebootKey } from '../names/step-keys.ts';
 import { type RebootRecord, SLOWEST_BOOT_MS, type Unanswered } from '../tables/reboots.ts';
 
 type Failure = Pick<RebootRecord, 'unansweredStep' | 'unanswered' | 'reason' | 'failedStart'>;
@@ -62,22 +62,12 @@ export function nameSecondLook(step: string, failure: Failure = {}): string {
   return look > 1 ? `fault-ended: ${step}, look ${look}` : `fault-ended: ${step}`;
 }
 
-interface FailedRun {
-  readonly hypervisor: string;
-  readonly failedStep: string | undefined;
-  /** How often it has been resumed. This and `serversOff` matter only for an outage of an earlier release. */
-  readonly resumes?: number | undefined;
-  /** The ids of the servers that it has shut down, and that are still off. */
-  readonly serversOff?: readonly string[];
-}
-
 /** The step at which the daemon resumes the run once everything answers. */
-export function findStepToRepeat(
-  record: Failure & Pick<RebootRecord, 'awaitsSecondLook'>,
-  run: FailedRun,
-): string | undefined {
-  if (record.awaitsSecondLook) return record.unansweredStep;
-  return isOutageOfEarlierRelease(record) && areServersWaiting(run) ? run.failedStep : undefined;
+export function findStepToRepeat({
+  awaitsSecondLook,
+  unansweredStep,
+}: Pick<RebootRecord, 'awaitsSecondLook' | 'unansweredStep'>): string | undefined {
+  return awaitsSecondLook ? unansweredStep : undefined;
 }
 
 /** For a run that has been resumed. Undefined if that was the daemon's own idea. */
@@ -86,20 +76,6 @@ export function whatPersonHasTried({
 }: Pick<StepScope, 'retriedFor'>): 'resume' | 'enabling' | undefined {
   if (retriedFor === undefined) return 'resume';
   return retriedFor.includes(ENABLED) ? 'enabling' : undefined;
-}
-
-export function isOutageOfEarlierRelease({ unansweredStep, reason }: Failure): boolean {
-  return unansweredStep === undefined && reason?.code === CLOUD_UNAVAILABLE;
-}
-
-/** Earlier releases have left every other outage to a person, who may be working on the host. */
-function areServersWaiting({ hypervisor, failedStep, resumes, serversOff = [] }: FailedRun): boolean {
-  return (
-    resumes === 0 &&
-    serversOff.some(
-      (id) => failedStep === checksKey(hypervisor) || failedStep === startKey({ id, hypervisor }),
-    )
-  );
 }
 
 /**

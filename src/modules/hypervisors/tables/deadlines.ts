@@ -12,8 +12,8 @@ export type WatchedDeadline = {
   readonly by: string;
   /** The deadline. */
   readonly at: EpochMs;
-  /** The hypervisors that still had to meet it at the latest report. Absent in rows of earlier releases. */
-  readonly due?: readonly string[];
+  /** The hypervisors that still had to meet it at the latest report. */
+  readonly due: readonly string[];
 };
 
 /** How long reports continue after a missed deadline. */

@@ -21,7 +21,7 @@ export const FIX_EVIDENCE = defineConvertedTable<HostEvidence>('fix-evidence', {
 });
 
 export type HostEvidence = {
-  /** When the latest check began. Absent in rows of earlier releases. */
+  /** When the latest check began, if there has been one and its time is known. */
   readonly at?: EpochMs;
   /** The latest check that the host has answered. */
   readonly answer?: CheckedHost;
@@ -38,9 +38,9 @@ export type CheckedHost = {
   readonly bootId: string;
   /** The verdict for each required fix, by its name. */
   readonly verdicts: Readonly<Record<string, StoredVerdict>>;
-  /** The open updates. Earlier releases stored them only at sites with `patchWithin`. */
+  /** The open updates, if the check has looked for them. */
   readonly updates?: UpdateClocks;
-  /** Absent in rows of earlier releases. */
+  /** Absent if they are unknown. */
   readonly kernels?: CheckedKernels | undefined;
   /** The QEMU in its container, and when a check first found that version. */
   readonly image?: (Image & { readonly since: EpochMs }) | undefined;
@@ -66,7 +66,7 @@ export function reopenedByWayBack({ answer, runsRejectedKernel }: HostEvidence):
 export type CheckedKernels = {
   readonly running: string;
   readonly next: string;
-  /** The newest that is installed, or that an upgrade would install. Absent in rows of earlier releases. */
+  /** The newest that is installed, or that an upgrade would install, if that is known. */
   readonly newest?: string | undefined;
   /** The installed ones that the machine has run. At its first check, all older ones are taken to be among them. */
   readonly booted: readonly string[];
@@ -79,23 +79,11 @@ export type CheckedKernels = {
 export type StoredVerdict = FixVerdict & {
   /** The `key` of the requirement against which the host was judged. */
   readonly key: string;
-  /** When the host was first checked for this fix. Read it with `firstCheckOf`. */
-  readonly firstCheckedAt?: EpochMs;
+  /** The earliest known check of the host for this fix. */
+  readonly firstCheckedAt: EpochMs;
   /** When the host was first seen to be protected, if it still is. */
   readonly since?: EpochMs;
 };
-
-export interface FirstCheck {
-  readonly at: EpochMs;
-  /** The host is known to have been protected then, and ever since. */
-  readonly isProtectedSince: boolean;
-}
-
-/** The earliest known check of the host for this fix. Earlier releases stored only `since`. */
-export function firstCheckOf({ firstCheckedAt, since }: StoredVerdict): FirstCheck | undefined {
-  const at = firstCheckedAt ?? since;
-  return at === undefined ? undefined : { at, isProtectedSince: since === firstCheckedAt };
-}
 
 /** The reports on each required fix, by its name. */
 export const FIX_WATCHES = defineTable<FixWatch>('fix-watches');

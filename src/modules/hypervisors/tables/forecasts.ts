@@ -50,10 +50,7 @@ export const ForecastSchema = z
       .optional()
       .describe('The hypervisors that have no obstacle of their own, but that no scheduled run will get to'),
     headline: z.string(),
-    sections: z
-      .array(SectionSchema)
-      .optional()
-      .describe('The details. Absent if an earlier release made the forecast'),
+    sections: z.array(SectionSchema).describe('The details'),
     lines: Strings.describe('The details as plain text'),
   })
   .meta({ id: 'CampaignForecast' });
@@ -70,10 +67,10 @@ export function parseForecastTimes<Stored extends ForecastRecord>(
 
 export type Forecast = Parsed<ForecastRecord, typeof TIMES>;
 
-/** Its counts and its headline describe the moment at which it was made. Earlier releases stored nothing else. */
+/** Its counts and its headline describe the moment at which it was made. */
 export type StoredForecast = ForecastRecord & {
   /** When each hypervisor should be back in service. */
-  readonly dates?: Readonly<Record<string, EpochMs>>;
+  readonly dates: Readonly<Record<string, EpochMs>>;
   /** How many of them fit into the first run that reboots any. */
   readonly firstRun?: number;
   /** The settings that it suggests for a deadline that is at risk. */

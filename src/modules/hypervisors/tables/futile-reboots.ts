@@ -2,18 +2,13 @@
 
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
-import { signsOfEarlierNeed } from '../names/earlier-releases.ts';
 import type { Reason } from '../names/reason.ts';
-import type { KnownNeed, RebootNeed } from './reboot-need.ts';
+import type { RebootNeed } from './reboot-need.ts';
 
 /** Futile reboots, by hypervisor. */
-export const FUTILE_REBOOTS = defineConvertedTable<FutileReboot, Omit<FutileReboot, 'signs'>>(
-  'rebooted-in-vain',
-  {
-    instants: { at: true },
-    upgrade: (row) => ({ ...row, signs: signsOf(row) }),
-  },
-);
+export const FUTILE_REBOOTS = defineConvertedTable<FutileReboot>('rebooted-in-vain', {
+  instants: { at: true },
+});
 
 export type FutileReboot = {
   /** When the hypervisor was rebooted. */
@@ -28,7 +23,7 @@ export type FutileReboot = {
 /** Returns the record to store if the host still needs a reboot, unless another kernel boots next. */
 export function detectFutileReboot(need: RebootNeed, at: Date): FutileReboot | undefined {
   if (need.need !== 'yes' || need.running !== need.next) return undefined;
-  return { at: at.getTime(), bootId: need.bootId, why: need.why, signs: signsOf(need) };
+  return { at: at.getTime(), bootId: need.bootId, why: need.why, signs: need.signs ?? [] };
 }
 
 /** Why the hypervisor is not rebooted for the same need again; undefined when anything has changed since. */
@@ -39,13 +34,8 @@ export function whyFutile(
   if (futileReboot === undefined || need?.need !== 'yes') return undefined;
   if (
     need.bootId !== futileReboot.bootId ||
-    JSON.stringify(signsOf(need)) !== JSON.stringify(futileReboot.signs)
+    JSON.stringify(need.signs ?? []) !== JSON.stringify(futileReboot.signs)
   )
     return undefined;
   return { code: 'futile-reboot', facts: { at: toIso(futileReboot.at), why: futileReboot.why } };
-}
-
-/** The rows and the journals of early releases have only the sentence. */
-function signsOf({ signs, why }: Pick<KnownNeed, 'signs' | 'why'>): readonly string[] {
-  return signs ?? signsOfEarlierNeed(why);
 }

@@ -21,7 +21,7 @@ export type UndoableChange =
       readonly kind: 'stopped server';
       readonly id: string;
       readonly name: string;
-      /** Its newest action before the stop. Absent if the file is from a release that did not record it. */
+      /** Its newest action before the stop. Null if it had none, and absent if that is unknown. */
       readonly action?: string | null;
     }
   | { readonly kind: 'unpaused server'; readonly id: string; readonly name: string }

@@ -49,7 +49,7 @@ export type SeenHypervisor = SeenMachine & {
   readonly switchedAt?: EpochMs;
   readonly zone?: string;
   readonly aggregates: readonly string[];
-  /** The name of its kind, and what that follows from. Both are absent in the rows of earlier releases. */
+  /** The name of its kind, and what that follows from. Both are absent until a check has read its hardware. */
   readonly kind?: string;
   readonly hardware?: Hardware;
   readonly servers: number;

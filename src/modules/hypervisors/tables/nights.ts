@@ -110,7 +110,7 @@ export type DefragmentEntry = {
 };
 
 export type NightEntry = (RebootEntry | CampaignEntry | DefragmentEntry) & {
-  /** A person has started this work outside the maintenance window. Absent in rows of earlier releases. */
+  /** A person has started this work outside the maintenance window. */
   readonly isByDay?: true | undefined;
 };
 

@@ -16,22 +16,18 @@ export const OBSTACLE_AGES = defineConvertedTable<ObstacleAges>('obstacle-ages',
 export type PlanObstacles = {
   readonly label: 'blocked' | 'skipped';
   readonly why: string;
-  /** The reasons that only a plan can find. Rows of early releases have just `label` and `why`. */
-  readonly reasons?: readonly Reason[];
+  /** The reasons that only a plan can find. */
+  readonly reasons: readonly Reason[];
   /** Set if campaigns keep it disabled for up to so many days, to wait for servers that cannot be migrated. */
   readonly waitTerms?: { readonly days: number; readonly asksOwners: boolean };
   /** The boot of the host for which the plan was made. */
   readonly bootId: string;
-  /** When the plan was made, and with which settings. Absent in rows of earlier releases. */
-  readonly at?: EpochMs;
+  /** When the plan was made, and with which settings. */
+  readonly at: EpochMs;
   readonly fingerprint?: string;
-  /** An earlier release skipped it while it was disabled. That says nothing about the host once it is enabled. */
-  readonly whileDisabled?: true;
 };
 
 export type ObstacleAges = {
   /** When each obstacle was first seen, by `obstacleKey`. */
   readonly since: Readonly<Record<string, EpochMs>>;
-  /** The latest night whose mail named this hypervisor, as in `2026-11-24`. Only earlier releases wrote it. */
-  readonly reportedOn?: string;
 };

@@ -10,7 +10,7 @@ export type KnownNeed = RoleAssessment & {
   readonly need: 'yes' | 'no';
   /** The evidence, for people: which kernel is running, which boots next, and what else asks for a reboot. */
   readonly why: string;
-  /** The codes of the reasons in `why`. Absent if there is no need, and in records of earlier releases. */
+  /** The codes of the reasons in `why`. Absent if there is no need. */
   readonly signs?: readonly string[];
   readonly bootId: string;
   readonly running: string;
@@ -23,7 +23,7 @@ export type KnownNeed = RoleAssessment & {
   /** What the reboot brings besides its kernel, if that is known. */
   readonly brings?: BootChange | undefined;
   readonly image?: Image | undefined;
-  /** The pending updates. They are absent in records of earlier releases. */
+  /** The pending updates, if they were looked for. */
   readonly updates?: UpdateStatus;
   readonly oldLists?: OldLists;
   readonly leftOut?: LeftOut;

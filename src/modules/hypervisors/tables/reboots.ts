@@ -19,15 +19,15 @@ export const REBOOTS = defineConvertedTable<RebootRecord>('reboots', {
 export type RebootRecord = {
   /** When the reboot ended. */
   readonly at: EpochMs;
-  /** Absent if the host was never told to reboot, and in rows of earlier releases. */
+  /** Absent if the host was never told to reboot, or if the time is unknown. */
   readonly requestedAt?: EpochMs | undefined;
   /** When the failure began that this outcome has ended. */
   readonly outSince?: EpochMs | undefined;
   readonly verdict: StartedVerdict;
   readonly why: string;
-  /** The facts behind `why`. Absent if it returned to service without a reboot, and in rows of earlier releases. */
+  /** The facts behind `why`. Absent if it returned to service without a reboot, or if only `why` is known. */
   readonly reason?: Reason<OutcomeCode>;
-  /** Absent unless it has failed its checks, and in rows of earlier releases. */
+  /** What its failed checks have found, if that is known. */
   readonly findings?: CheckFindings | undefined;
   /** The kernel that was expected to boot. */
   readonly kernel: string;
@@ -38,7 +38,7 @@ export type RebootRecord = {
   readonly hasBootedOtherKernel?: true | undefined;
   /** Servers were shut down for the reboot that has failed. */
   readonly hasStoppedServers?: true | undefined;
-  /** False if a person has asked for this one reboot. Absent in rows of releases that did not store a failure's stops with it. */
+  /** False if a person has asked for this one reboot. Absent if that is unknown. */
   readonly isUnattended?: boolean;
   /** It could not be reached over SSH when the time for its boot was over. */
   readonly wasAway?: true | undefined;
@@ -46,15 +46,13 @@ export type RebootRecord = {
   readonly isCancelled?: true | undefined;
   /** The step that has failed only because something did not answer. */
   readonly unansweredStep?: string;
-  /** Each time in a row that it has, the latest last. Absent in rows of earlier releases. */
+  /** Each time in a row that it has, the latest last, if they were counted. */
   readonly unanswered?: readonly Unanswered[] | undefined;
   /** The daemon repeats that step once everything answers. Otherwise a person has to act. */
   readonly awaitsSecondLook?: true;
   /** The first step that has failed to start a stopped server. The daemon tries again from there. */
   readonly failedStart?: string;
   readonly run: string;
-  /** Number of its servers in ERROR before anything was done. Only daemons of earlier releases read it. */
-  readonly errors: number;
   /** Durations of past successful reboots, the latest last. */
   readonly took: readonly RebootDurations[];
   /** Its latest failed drain since its last successful reboot. Cancelled runs do not count. */

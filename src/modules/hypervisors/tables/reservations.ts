@@ -3,7 +3,6 @@
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
-import { earlierReservedReason } from '../names/earlier-releases.ts';
 
 /** Hypervisors that were emptied or are being emptied, by name. */
 export const RESERVATIONS = defineConvertedTable<Reservation>('reserved', { instants: { until: true } });
@@ -32,7 +31,13 @@ export function reservedReason({ run, until, forRestarts }: Reservation): string
   return `nightshift ${run}: ${purpose} ${time} UTC`.slice(0, 255);
 }
 
-/** Whether a hypervisor is disabled because of this reservation, by this release or an earlier one. */
+/** Nova may still store this reason, which releases up to 0.2.0 wrote. Never reword it. */
+function earlierReservedReason({ run, until }: Reservation): string {
+  const time = toIso(until).slice(11, 16);
+  return `nightshift ${run}: reserved for reboot-hypervisors until ${time} UTC`.slice(0, 255);
+}
+
+/** Whether a hypervisor is disabled because of this reservation. */
 export function isReasonOfReservation(reserved: Reservation, disabled: string | undefined): boolean {
   return disabled === reservedReason(reserved) || disabled === earlierReservedReason(reserved);
 }

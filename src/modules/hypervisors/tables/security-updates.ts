@@ -15,7 +15,7 @@ export const REPO_SNAPSHOT = 'snapshot';
 export type OpenUpdate = {
   /** `kernel`, `snapshot`, or the name of a source package. */
   readonly package: string;
-  /** Earlier releases stored none for an update that apt held back. Any later version than `replaces` then counts. */
+  /** Absent if it is not known which version apt has held back. Any later version than `replaces` then counts. */
   readonly version?: string;
   /** The version that was running when it was first seen, if that is known. */
   readonly replaces?: string;

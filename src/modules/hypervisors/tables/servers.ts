@@ -60,7 +60,7 @@ export type ServerMove = {
   readonly startedAt: EpochMs;
   readonly endedAt: EpochMs;
   readonly run: string;
-  /** After a stop: when the server was seen running again. Earlier releases did not record this. */
+  /** After a stop: when the server was seen running again, if that is known. */
   readonly runningAt?: EpochMs;
   /** Of a stop: the signs of life that the guest must show again after its start. */
   readonly signsBefore?: readonly Sign[] | undefined;

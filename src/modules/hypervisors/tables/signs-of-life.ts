@@ -26,7 +26,7 @@ export type SignCheck = {
   readonly isRestart: boolean;
   /** An earlier check has found the guest alive after the work. */
   readonly isRepeat?: true;
-  /** When that check did. Absent in rows of earlier releases. */
+  /** When that check did, if that is known. */
   readonly aliveAt?: EpochMs | undefined;
   /** The guest has a device, and so gets longer for its boot. This is looked up only once it is late. */
   readonly hasDevice?: true;

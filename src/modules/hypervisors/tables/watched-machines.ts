@@ -32,7 +32,7 @@ export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-ho
 });
 
 export type WatchedMachine = {
-  /** When the row was written. Absent in rows of earlier releases. */
+  /** When the row was written, if that is known. */
   readonly at?: EpochMs;
   readonly firstGuestAt?: EpochMs;
   /** The first server that it has received since has stayed well, so that others may follow. */
@@ -70,9 +70,9 @@ export type WatchedBoot = Update & {
   readonly earlierGuests?: readonly GuestPeriod[] | undefined;
   /** During its trial, a guest has fallen silent, or all are in doubt. Meanwhile it has no `guestsSince`. */
   readonly lacksLivingGuests?: true | undefined;
-  /** Absent for controllers, at sites without rings, and in rows of earlier releases. */
+  /** Absent for controllers, and if no rings are known for this boot. */
   readonly trial?: Trial | undefined;
-  /** The site's ring settings when `trial` was written, which is done again after an edit. Absent in rows of earlier releases. */
+  /** The site's ring settings when `trial` was written, which is done again after an edit. Absent if they are unknown. */
   readonly siteRings?: string;
   /** When it fell silent while the other machines kept answering. */
   readonly stalledAt?: EpochMs | undefined;

@@ -85,12 +85,12 @@ export type LostServer = Omit<WatchedServer, 'work'> & {
   readonly isRecurring?: true | undefined;
   /** Only Nova's record is in ERROR: libvirt has shown the guest on its source alone, and no sign of life was missing. */
   readonly stillRuns?: FailedMove | undefined;
-  /** It still runs, which counts as one failed hypervisor. Releases up to 0.10.0 stored `stillRuns` without this at some sites. */
+  /** Because it still runs, it was counted as one failed hypervisor, and not as harm. */
   readonly isTolerated?: true | undefined;
   readonly isReported?: true;
   /** What a later look has shown. `settled`: it has run again, or somebody has deleted it or chosen to leave it off. */
   readonly fate?: 'down' | 'settled' | undefined;
-  /** When it was seen to be settled. Releases before 0.10.0 have not stored that. */
+  /** When it was seen to be settled, if that is known. */
   readonly settledAt?: EpochMs;
 };
 

@@ -26,7 +26,7 @@ type Ctx = Context<RollSettings>;
 /** Journals of older releases have no `Lateness`. */
 export type ServicePlan = RollingPlan & Partial<Lateness>;
 
-/** The fingerprints of actions that did not help. The key is `MACHINE ACT`, or only `MACHINE` in older releases. */
+/** The fingerprints of actions that did not help. The key is `MACHINE ACT`. */
 export const FUTILE_ACTIONS = defineTable<string>('restarts-in-vain');
 
 /** `offered` names the machines for which this run has already run the `before` commands (see offers.ts). */
@@ -54,7 +54,7 @@ export async function planServices(
   const whyMachineClaimed = await readClaims(ctx, scope);
   const whyHeld = (action: MachineAction) => {
     const { name, act, why } = action;
-    const wasFutile = hasFingerprint(action, futileActions.get(`${name} ${act}`) ?? futileActions.get(name));
+    const wasFutile = hasFingerprint(action, futileActions.get(`${name} ${act}`));
     const futile = wasFutile
       ? `${why}. The last ${act} did not fix this, so the machine needs manual attention`
       : undefined;

@@ -72,7 +72,7 @@ it('plans no move to a failed host that somebody has enabled', async () => {
     (await site.play('defragment-hypervisors', { wanted: 'max' }, false)).report?.headline;
   expect(await preview()).toContain('with 1 migration');
 
-  const value = { verdict: Verdict.failed, at: 1, why: '', kernel: '6.1', run: 'gone', errors: 0, took: [] };
+  const value = { verdict: Verdict.failed, at: 1, why: '', kernel: '6.1', run: 'gone', took: [] };
   await site.control.setRow({ table: REBOOTS, key: 'hv2', value }, { by: 'kim', why: 'test' });
 
   expect(await preview()).not.toContain('with 1 migration');

@@ -46,7 +46,6 @@ function record(verdict: RebootRecord['verdict']): RebootRecord {
     why: 'web-1 is stuck',
     kernel: '',
     run: 'r~hv1',
-    errors: 0,
     took: [],
   };
 }

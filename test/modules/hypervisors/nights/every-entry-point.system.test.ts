@@ -1,7 +1,6 @@
 /** The watch for harm, the breakers and the record of a night must not depend on how a reboot was started. */
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
-import { resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import { nightTable } from '../../../../src/modules/hypervisors/tables/nights.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
@@ -127,40 +126,6 @@ describe('a failed reboot outside a campaign', () => {
 
     expect(await site.openBreakers()).toEqual([breaker]);
     expect(site.events('reboot asked')).toMatchObject([{ hypervisor: 'hv1' }]);
-  });
-
-  it('that 0.7.0 has recorded stops its kernel before any run acts, until a person resets that', async () => {
-    const site = await openDaemonSite({
-      jobs: {
-        ...rules({ rings: [{ hypervisors: 2 }, 'all'], maxFailed: 2 }),
-        rack: { armed: true, schedule: '30 22 * * *' },
-      },
-      ownJobs: { rack: rebootOf('hv2') },
-    });
-    const value = {
-      at: site.world.now - DAY_MS,
-      verdict: Verdict.failed,
-      why: 'it did not come back',
-      kernel: NEW_KERNEL,
-      run: 'r',
-      errors: 0,
-      took: [],
-    };
-    const kim = { by: 'kim', why: 'a disk has died' };
-    await site.engine.control.setRow({ table: REBOOTS, key: 'hv1', value }, kim);
-    await site.reload({});
-
-    await site.skip(2 * HOUR_MS);
-    expect(site.patched()).toEqual([]);
-
-    await resetBreaker(
-      site.engine.control,
-      { name: `kernel ${NEW_KERNEL}`, ...kim },
-      new Date(site.world.now),
-    );
-    await site.reload({});
-    await site.skip(DAY_MS);
-    expect(site.patched()).toEqual(['hv2']);
   });
 });
 

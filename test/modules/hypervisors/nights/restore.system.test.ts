@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { handbackDir, handbackIn } from '../../../../src/core/installation/handback.ts';
 import { listOrphans, syncOrphans } from '../../../../src/core/orphans/find-orphans.ts';
+import { migrateHandbackFiles } from '../../../../src/migrations/format-2/hypervisors/handback-files.ts';
 import { checkRestore, openScene, type Restore } from '../../../support/restore-scenes.ts';
 
 const KIM = { by: 'kim', why: 'a test' };
@@ -73,6 +74,7 @@ it('lists the files of a killed run from 0.2.0, and returns its hypervisor with 
     writeFileSync(file, old.replace('for a reboot\n', 'for a reboot, as its owner prefers\n'));
   }
   writeFileSync(join(dir, 'restart-guards.txt'), '# Restarts are refused\nssh db1 allow-restarts\n');
+  await migrateHandbackFiles({ stateDir });
   expect(await listOrphans(engine, stateDir)).toEqual([]);
 
   await engine.control.kill(run, KIM);

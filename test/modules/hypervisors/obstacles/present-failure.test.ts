@@ -9,7 +9,6 @@ const FAILURE = {
   why: 'apt-get failed',
   kernel: '6.1',
   run: 'a',
-  errors: 0,
   took: [],
 };
 

@@ -47,7 +47,7 @@ function reportsOn(hosts: readonly ReturnType<typeof stuck>[]) {
   return {
     why: obstacleSections(hosts.at(-1)!, NOW),
     obstacles: obstructedSections(obstructed, NOW).flatMap(({ items, summary }) => summary ?? items),
-    dryRun: [describeRoundCost({ obstructed }, {}, 'UTC').request],
+    dryRun: [describeRoundCost({ obstructed }, { dates: {} }, 'UTC').request],
     audit: headline,
     auditTitles: sections.map(({ title }) => title),
     reminder: nightMail(

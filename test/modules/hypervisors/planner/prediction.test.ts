@@ -12,7 +12,6 @@ const ENDED = {
   why: 'rebooted',
   kernel: '6.1.0-28',
   run: 'r',
-  errors: 0,
 } as const;
 const hv1 = { name: 'hv1', drainSeconds: 100, backSeconds: 1800 };
 

@@ -45,7 +45,6 @@ function ended(end: End, at: number, bootId = 'boot-1') {
     why: end === 'back' ? STUCK : `it was ${end}`,
     kernel: '6.1.0-28',
     run: 'r',
-    errors: 0,
     ...(end === 'back' && { drainFailedInBoot: bootId }),
   };
 }

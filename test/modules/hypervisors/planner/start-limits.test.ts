@@ -27,7 +27,6 @@ function tried(at: string): RebootRecord {
     why: '',
     kernel: '6.1.0-28',
     run: 'r',
-    errors: 0,
     took: [],
   };
 }

@@ -89,31 +89,12 @@ it('looks again however often a freeze has kept it from enabling the host', () =
 const SILENT = { unansweredStep: CHECKS, awaitsSecondLook: true } as const;
 
 it.for([
-  ['its host did not answer', SILENT, CHECKS, CHECKS],
-  ['its host came back different', {}, CHECKS, undefined],
-  ['it is left to a person', { unansweredStep: CHECKS }, CHECKS, undefined],
-  ['a person would resume it at a later step', SILENT, 'leave hv1 to an operator', CHECKS],
-  ['its installation has failed', {}, 'install updates on hv1', undefined],
-] as const)('decides where a run is resumed without a person if %s', ([, record, failedStep, expected]) => {
-  expect(findStepToRepeat(record, { hypervisor: 'hv1', failedStep })).toBe(expected);
+  ['its host did not answer', SILENT, CHECKS],
+  ['it has failed for another reason', {}, undefined],
+  ['it is left to a person', { unansweredStep: CHECKS }, undefined],
+] as const)('decides where a run is resumed without a person if %s', ([, record, expected]) => {
+  expect(findStepToRepeat(record)).toBe(expected);
 });
-
-it.for([
-  ['servers are waiting for its checks', {}, true],
-  ['a server is waiting for its start', { failedStep: startKey({ id: 'a', hypervisor: 'hv1' }) }, true],
-  ['no server is off', { serversOff: [] }, false],
-  ['it has been resumed before', { resumes: 1 }, false],
-  ['it has failed before its reboot', { failedStep: 'state of hv1' }, false],
-] as const)(
-  'resumes after an outage only what an earlier release would have resumed: %s',
-  ([, facts, isResumed]) => {
-    const run = { hypervisor: 'hv1', failedStep: CHECKS, resumes: 0, serversOff: ['a'], ...facts };
-
-    const step = findStepToRepeat({ reason: reasonOf('cloud-unavailable') }, run);
-
-    expect(step).toBe(isResumed ? run.failedStep : undefined);
-  },
-);
 
 const REBOOT = { key: 'reboot hv1', state: 'done', startedAt: new Date(0).toISOString() } as const;
 const PASSED = { ...REBOOT, key: CHECKS, endedAt: new Date(HOUR_MS / 4).toISOString() };

@@ -3,7 +3,7 @@ import { randomFrom } from '../../../../src/common/random.ts';
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { CAMPAIGN_JOB } from '../../../../src/modules/hypervisors/names/jobs.ts';
-import { FORECASTS, type ForecastRecord } from '../../../../src/modules/hypervisors/tables/forecasts.ts';
+import { FORECASTS, type StoredForecast } from '../../../../src/modules/hypervisors/tables/forecasts.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import {
   type MoveSpan,
@@ -103,7 +103,7 @@ export function pastNights(size: number, date: string): Record<string, Record<st
       }),
     ),
   );
-  const forecast: ForecastRecord = {
+  const forecast: StoredForecast = {
     at: at(400),
     run: 'expired',
     remaining: left,
@@ -114,6 +114,8 @@ export function pastNights(size: number, date: string): Record<string, Record<st
     deadline: at(8 * 24 * 60),
     onTime: false,
     headline: `Forecast: ${left} hypervisors are left.`,
+    dates: rowsOf(names, () => Date.parse(at(3 * 24 * 60))),
+    sections: [],
     lines: [],
   };
   const offsets = Array.from({ length: 60 }, (_, i) => -i).filter((offset) => offset !== -20);
@@ -144,7 +146,6 @@ export function pastNights(size: number, date: string): Record<string, Record<st
         why,
         run,
         kernel: '6.1.0-28',
-        errors: 0,
         took: [],
       };
     }),

@@ -315,7 +315,6 @@ class Round {
       hasStoppedServers,
       why: '',
       run: name,
-      errors: 0,
       took: [],
     });
     if (verdict === 'failed') {

@@ -1,10 +1,6 @@
 /** A hypervisor whose reboot did not help is not rebooted again, unless the reason has changed. */
 import { expect, it } from 'vitest';
-import {
-  detectFutileReboot,
-  FUTILE_REBOOTS,
-  whyFutile,
-} from '../../../../src/modules/hypervisors/tables/futile-reboots.ts';
+import { detectFutileReboot, whyFutile } from '../../../../src/modules/hypervisors/tables/futile-reboots.ts';
 
 const need = {
   need: 'yes',
@@ -28,14 +24,6 @@ it.each([
     expect(whyFutile(known, now) !== undefined).toBe(held);
   },
 );
-
-it('recognises an ineffective reboot that an earlier release recorded as text', () => {
-  const stored = { at: '2026-11-24T23:00:00.000Z', bootId: 'b2', why: '/run/reboot-required' };
-  const earlier = FUTILE_REBOOTS.fromStored(stored);
-
-  expect(whyFutile(earlier, need)).toBeDefined();
-  expect(whyFutile(earlier, { ...need, signs: ['firmware'] })).toBeUndefined();
-});
 
 it('reboots again for a newer kernel that was installed since the last boot', () => {
   expect(detectFutileReboot({ ...need, next: '6.1.0-30' }, new Date())).toBeUndefined();

@@ -149,9 +149,11 @@ export const STOPS: readonly Mutant[] = [
   ...mutantsOf('src/modules/defragment/steps/read-snapshot.ts', ENTRY_POINTS, [
     ['defragmentation takes the guests of a ring', '...keptForTrial,', ''],
   ]),
-  ...mutantsOf('src/core/installation/installation.ts', ENTRY_POINTS, [
-    ['an upgrade lifts a stop that was never stored', 'await upgradeData();', ''],
-  ]),
+  ...mutantsOf(
+    'src/migrations/format-2/hypervisors/stops.ts',
+    ['test/migrations/format-2/hypervisors/steps.test.ts'],
+    [['an upgrade lifts a stop that was never stored', 'opened === breakers.get(name)', 'true']],
+  ),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/watch-machine.ts`, SILENCES, [
     ['a canary may keep stalling', '&& !hasCompany', '&& false'],
     [

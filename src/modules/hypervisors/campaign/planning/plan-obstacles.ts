@@ -11,7 +11,7 @@ export function listPlanObstacles(
   { waits, held }: Pick<RebootPlan, 'waits' | 'held'>,
   { needs }: Pick<RebootPlanInput, 'needs'>,
   waitTerms: NonNullable<PlanObstacles['waitTerms']>,
-): [name: string, obstacle: PlanObstacles | undefined][] {
+): [name: string, obstacle: Omit<PlanObstacles, 'at'> | undefined][] {
   const leftOut = new Map<string, LeftOutHypervisor>([...held, ...waits].map((entry) => [entry.name, entry]));
   const blockedNames = new Set(
     [...waits, ...held.filter(({ isBlocked }) => isBlocked)].map(({ name }) => name),

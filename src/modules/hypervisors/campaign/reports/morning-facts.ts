@@ -24,8 +24,6 @@ export type FleetNews = {
   readonly replies: readonly ReportItem[];
   readonly replyIds: readonly string[];
   readonly mailed: MailedFacts;
-  /** The night in which an earlier release last named each hypervisor. Absent once this one has mailed a fact. */
-  readonly namedEarlier?: Readonly<Record<string, string>> | undefined;
 };
 
 export interface MorningFacts extends MailSite {

@@ -31,14 +31,7 @@ import {
 import { judgeNight } from './night-subject.ts';
 import { tallyNight } from './night-tally.ts';
 import { campaignSection, pendingUpdateItems } from './report-sections.ts';
-import {
-  areWorthMail,
-  factsOfObstacles,
-  factsOfSection,
-  factsToldEarlier,
-  isDue,
-  rememberFacts,
-} from './standing-facts.ts';
+import { areWorthMail, factsOfObstacles, factsOfSection, isDue, rememberFacts } from './standing-facts.ts';
 
 interface MorningMail {
   readonly mail: Mail;
@@ -49,8 +42,7 @@ interface MorningMail {
 /** Returns undefined if the night has neither work nor news, and has done all that was announced. */
 export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMail | undefined {
   const { date, incidents, fleet, undecided = [] } = facts;
-  const toldEarlier = factsToldEarlier(tallyNight(night).obstructed, fleet?.namedEarlier ?? {}, night.at);
-  const history = { date, mailed: { ...toldEarlier, ...fleet?.mailed } };
+  const history = { date, mailed: fleet?.mailed ?? {} };
   const obstacles = sortObstacles(night, facts, history);
   const factsOf = (group: Obstructed): string[] => factsOfObstacles(group, night.at);
   const obstacleFacts = obstacles.stuck.flatMap(factsOf);

@@ -20,7 +20,7 @@ export interface RoundOutlook {
 /** Migrations are a minimum, because a server may have to move twice. */
 export function describeRoundCost(
   { needs = {}, obstructed = [] }: Pick<ReportedPlan, 'needs' | 'obstructed'>,
-  { dates = {}, restarts = {} }: Pick<StoredForecast, 'dates' | 'restarts'>,
+  { dates, restarts = {} }: Pick<StoredForecast, 'dates' | 'restarts'>,
   zone: string | undefined,
 ): RoundOutlook {
   const stuckGroups = obstructed.filter(needsSomebody);

@@ -32,22 +32,6 @@ export function factsOfObstacles(group: Obstructed, now: EpochMs): string[] {
   return group.names.flatMap((name) => Array.from(facts, (fact) => `${name} ${fact}`));
 }
 
-/** Earlier releases remembered only the hypervisors that they had named. Their obstacles count as told in that night. */
-export function factsToldEarlier(
-  obstructed: readonly Obstructed[],
-  namedEarlier: Readonly<Record<string, string>>,
-  now: EpochMs,
-): MailedFacts {
-  const told = obstructed.flatMap((group) =>
-    group.names.flatMap((name) => {
-      const night = namedEarlier[name];
-      if (night === undefined) return [];
-      return factsOfObstacles({ ...group, names: [name] }, now).map((fact) => [fact, night] as const);
-    }),
-  );
-  return Object.fromEntries(told);
-}
-
 /** An item is known by its hypervisors and its code, because its words change with every count. Without those, by its words. */
 export function factsOfSection({ key, items = [] }: ReportSection): string[] {
   const facts = items.flatMap((item) => namesInItem(item).map((name) => `${name} ${item.code ?? key}`));

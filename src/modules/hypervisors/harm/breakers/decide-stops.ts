@@ -31,7 +31,7 @@ export interface StopFacts {
   readonly zone?: string | undefined;
 }
 
-export type Reboot = Omit<RebootRecord, 'why' | 'errors' | 'took'> & { readonly name: string };
+export type Reboot = Omit<RebootRecord, 'why' | 'took'> & { readonly name: string };
 
 export type Stop = Opening & { readonly breaker: string };
 

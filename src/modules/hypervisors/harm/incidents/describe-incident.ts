@@ -186,7 +186,7 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
   const state = describePlace(failure, 'It');
   // After a finding, "it" would be the unit or the device.
   const findingAndState = `${finding} ${describePlace(failure, 'The host')}`;
-  // Rows of earlier releases lack the time even if there was a reboot.
+  // Without this time, it is not known whether there was a reboot.
   if (record.requestedAt === undefined) return `${subject} has failed. ${findingAndState}`;
   const update = `${hasNewKernel(record) && !record.hasBootedOtherKernel ? 'into' : 'for'} ${describeUpdate(record)}`;
   const reboot = reportText`was rebooted ${update} on ${{ day: record.requestedAt }}`;

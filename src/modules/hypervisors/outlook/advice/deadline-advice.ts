@@ -67,7 +67,7 @@ function adviseOnSettings(machines: readonly DueMachine[], view: AdviceView): Re
   const late = machines.filter((machine) => isExpectedLate(machine) || isOverdueWithoutDate(machine));
   const lateHypervisors = late.filter(({ isController }) => !isController);
   const forControllers = adviseOnControllers(late.filter(({ isController }) => isController));
-  const advice = view.forecast?.sections?.filter(({ key }) => ADVICE_KEYS.includes(key)) ?? [];
+  const advice = view.forecast?.sections.filter(({ key }) => ADVICE_KEYS.includes(key)) ?? [];
   const hasSettings = advice.some(({ key }) => key === AdviceKey.settings);
   if (lateHypervisors.length === 0) {
     const couldUnblock = hasSettings && machines.some(({ estimate }) => estimate.kind === 'needs-somebody');

@@ -5,24 +5,12 @@ import type { PlanObstacles } from '../../tables/plan-obstacles.ts';
 
 export interface CurrentPlan extends Pick<PlanObstacles, 'label' | 'waitTerms'> {
   readonly reasons: readonly Reason[];
-  /** When a job last confirmed the reasons. */
+  /** When a job last confirmed the reasons. The plan does not know of later replies from owners. */
   readonly checkedAt: EpochMs;
-  /** The plan does not know of the replies that owners have given after this time. */
-  readonly repliesReadAt: EpochMs;
   /** The settings have changed since it was made. */
   readonly isOutdated?: boolean;
 }
 
-/** A row that has only a sentence gets the reason `unexplained`. */
-export function toCurrentPlan(
-  { label, why, reasons, waitTerms }: PlanObstacles,
-  madeAt: EpochMs,
-): CurrentPlan {
-  return {
-    label,
-    reasons: reasons ?? [{ code: 'unexplained', facts: { finding: why } }],
-    waitTerms,
-    checkedAt: madeAt,
-    repliesReadAt: madeAt,
-  };
+export function toCurrentPlan({ label, reasons, waitTerms, at }: PlanObstacles): CurrentPlan {
+  return { label, reasons, waitTerms, checkedAt: at };
 }

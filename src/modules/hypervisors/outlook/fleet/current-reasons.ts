@@ -144,7 +144,7 @@ export function withDeliveredNotices(
 /** A reply that is newer than the plan takes the place of what the plan says about a restart or an exception. */
 function applyNewReplies(reason: Reason, { plan, repliedAt }: StoredFacts): Reason[] {
   const hasNewReply = (server: { readonly id: string }): boolean =>
-    (repliedAt?.get(server.id) ?? 0) > (plan?.repliesReadAt ?? 0);
+    (repliedAt?.get(server.id) ?? 0) > (plan?.checkedAt ?? 0);
   if (reason.code === 'restart-planned') {
     const servers = reason.facts.servers.filter(hasNewReply);
     return servers.length === 0 ? [reason] : [{ code: 'new-reply', facts: { servers } }];

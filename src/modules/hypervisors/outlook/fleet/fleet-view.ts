@@ -16,7 +16,6 @@ import { DEADLINES, type WatchedDeadline } from '../../tables/deadlines.ts';
 import { FORECASTS, type ForecastRecord } from '../../tables/forecasts.ts';
 import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
-import { convertEarlierDeadline } from '../deadlines/earlier-deadlines.ts';
 import { type AddDelays, createDelayAdder } from '../deadlines/find-delays.ts';
 import { applyForecastToFleet } from '../forecast/apply-forecast.ts';
 import { estimatePatchDates, hasNewClaim } from '../forecast/estimate-patch-dates.ts';
@@ -36,8 +35,6 @@ import { awaitsCorrectedKernel } from './stopped-kernel.ts';
 import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
 import { findCampaignDelay, planTonight, type TonightsPlan } from './tonight.ts';
 
-type DeadlineByOption = Required<WatchedDeadline>;
-
 export interface FleetView extends Present {
   readonly site: SiteSettings;
   /** Those with problems come first, and the others follow by name. */
@@ -50,7 +47,7 @@ export interface FleetView extends Present {
   /** The standing rule, if the site has set `patchWithin`. */
   readonly rule: RuleStatus | undefined;
   /** The deadlines that were given with the option `by`, each with the machines that have yet to meet it. */
-  readonly manualDeadlines: readonly (DeadlineByOption & { readonly dueMachines: readonly DueMachine[] })[];
+  readonly manualDeadlines: readonly (WatchedDeadline & { readonly dueMachines: readonly DueMachine[] })[];
   /** Every open deadline of every machine. */
   readonly dueMachines: readonly DueMachine[];
   /** The servers that will be restarted because they cannot be moved, for each hypervisor that has any. */
@@ -89,13 +86,13 @@ export async function readFleetView(
   const facts = { site, observed, campaignTimetable, now };
 
   const storedForecast = forecasts.get(CAMPAIGN_JOB);
-  const forecast = storedForecast && parseForecast(storedForecast, names);
+  const forecast = storedForecast && parseForecast(storedForecast);
   const forecastChange = forecast && findForecastChange(forecast, facts);
   const estimates = estimatePatchDates(statuses, forecastChange ? undefined : forecast, facts);
 
   const machines = listMachines(statuses, { controllers, observed, estimates });
   const addDelays = createDelayAdder({ ...facts, controllerTimetable });
-  const deadlinesByOption = await readDeadlinesByOption(source, site, names);
+  const deadlinesByOption = await readDeadlinesByOption(source);
   const rollouts =
     site.rules.rings.length === 0
       ? []
@@ -139,7 +136,7 @@ export async function readFleetView(
 }
 
 interface DeadlineFacts extends Pick<FleetView, 'site' | 'now'> {
-  readonly deadlinesByOption: readonly DeadlineByOption[];
+  readonly deadlinesByOption: readonly WatchedDeadline[];
   readonly estimates: ReadonlyMap<string, PatchEstimate>;
   readonly addDelays: AddDelays;
 }
@@ -237,21 +234,15 @@ function buildCampaignTimetable(
 }
 
 /** Reads the deadlines that were given with the option `by`, and whose runs are still open. */
-async function readDeadlinesByOption(
-  source: FactSource,
-  site: SiteSettings,
-  hypervisors: readonly string[],
-): Promise<DeadlineByOption[]> {
-  const open: DeadlineByOption[] = [];
-  for (const [run, row] of await source.rows(DEADLINES)) {
-    const deadline = convertEarlierDeadline(row, site, hypervisors);
-    if (deadline !== undefined && (await source.isOpen(run))) open.push(deadline);
-  }
+async function readDeadlinesByOption(source: FactSource): Promise<WatchedDeadline[]> {
+  const open: WatchedDeadline[] = [];
+  for (const [run, deadline] of await source.rows(DEADLINES))
+    if (await source.isOpen(run)) open.push(deadline);
   return open;
 }
 
 function listDueMachines(
-  { at, due }: DeadlineByOption,
+  { at, due }: WatchedDeadline,
   estimates: ReadonlyMap<string, PatchEstimate>,
 ): DueMachine[] {
   const names = new Set(due);

@@ -6,7 +6,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 
 interface Conclusion {
   readonly at: EpochMs;
-  /** The fingerprint of the settings with which it was made. Earlier releases stored none. */
+  /** The fingerprint of the settings with which it was made, if those are known. */
   readonly fingerprint?: string;
 }
 

@@ -68,7 +68,7 @@ function listAdvice(stored: ParsedForecast, { change, estimates }: CurrentFleet)
   const coversAll = estimates.values().every(({ kind }) => kind !== 'no-forecast');
   const isAdvice = (section: ReportSection): boolean =>
     !isObstructedSection(section) && section.key !== 'out-of-reach';
-  if (change === undefined && coversAll) return stored.sections?.filter(isAdvice) ?? [];
+  if (change === undefined && coversAll) return stored.sections.filter(isAdvice);
   // A forecast that was made during a pause without an end has no dates, and a new one would have none either.
   const isStopped = change === 'stopped' || (change === undefined && stored.pausedUntil === NEVER);
   const renew = { label: 'To renew it with a dry run', command: `nightshift run ${CAMPAIGN_JOB}` };

@@ -277,14 +277,12 @@ class ProjectedCampaign {
 
   #recordReboot({ planned: { name }, took, end }: ProjectedDowntime): void {
     const need = this.#needs[name];
-    const serversInError = this.#fleet.servers.length;
     this.#latestReboots[name] = nextRebootRecord(this.#latestReboots[name], {
       at: end,
       verdict: Verdict.rebooted,
       why: 'projected',
       run: '',
       ...(need?.need === 'yes' ? updateOf(need) : { kernel: '' }),
-      errors: serversInError,
       took,
     });
     delete this.#needs[name];

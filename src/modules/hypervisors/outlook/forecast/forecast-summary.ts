@@ -28,7 +28,7 @@ const SAME_NIGHT_MS = DAY_MS / 2;
 export function summarizeForecast(
   basis: ForecastBasis,
   { now, zone }: Present,
-): Omit<ForecastRecord, 'run' | 'lines'> {
+): Omit<ForecastRecord, 'run' | 'sections' | 'lines'> {
   const { at, estimates, dueMachines } = basis;
   const lastDated = lastDate([...estimates.values()]);
   const finish = estimates.size === 0 ? at : lastDated;

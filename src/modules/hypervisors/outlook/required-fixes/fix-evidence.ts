@@ -3,12 +3,7 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { fixDeadline, type RequiredFix } from '../../options/required-fixes.ts';
 import type { SiteSettings } from '../../options/site.ts';
-import {
-  type FirstCheck,
-  firstCheckOf,
-  reopenedByWayBack,
-  type StoredVerdict,
-} from '../../tables/fix-evidence.ts';
+import { reopenedByWayBack, type StoredVerdict } from '../../tables/fix-evidence.ts';
 import { type FixFinding, isProtected, type Remedy } from '../../tables/fix-verdict.ts';
 import { requirementKey } from '../../updates/patched/kept-evidence.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../../updates/patched/patch-verdict.ts';
@@ -25,7 +20,7 @@ import {
 
 /** What the latest evidence shows about one machine and one fix. */
 interface CurrentFixVerdict extends Omit<StoredVerdict, 'key' | 'firstCheckedAt'> {
-  readonly firstCheck?: FirstCheck;
+  readonly firstCheckedAt?: EpochMs;
   readonly system?: string;
   readonly bootId?: string;
   readonly checkedAt?: EpochMs;
@@ -168,5 +163,5 @@ function currentFixVerdict(
   }
   if (stored?.key !== key) return unknown({ kind: 'not-checked' });
   if (isTooOld) return { ...unknown({ kind: 'too-old' }), hasExpiredProof };
-  return { ...host, ...stored, firstCheck: firstCheckOf(stored) };
+  return { ...host, ...stored };
 }

@@ -112,11 +112,11 @@ function unpatchedCard({ zone, overview }: Visit, { hosts }: FixStatus): HtmlCon
 
 /** Every machine counts as unpatched from the first check of any of them, unless its own first check found the fix. */
 function listUnpatchedPeriods({ hosts, unpatched }: FixStatus): UnpatchedPeriod[] {
-  const firstChecks = hosts.flatMap(({ firstCheck }) => firstCheck?.at ?? []);
+  const firstChecks = hosts.flatMap(({ firstCheckedAt }) => firstCheckedAt ?? []);
   if (firstChecks.length === 0) return [];
   const from = Math.min(...firstChecks);
   const patchedLater = hosts.filter(
-    ({ since, firstCheck }) => since !== undefined && !firstCheck?.isProtectedSince,
+    ({ since, firstCheckedAt }) => since !== undefined && since !== firstCheckedAt,
   );
   return [...patchedLater, ...unpatched].map(({ name, since: patchedAt }) => ({ name, from, to: patchedAt }));
 }

@@ -105,7 +105,7 @@ function asNeed({ version }: Image): RebootNeed {
 }
 
 function asRecord({ version, at }: ImageDrain): RebootRecord {
-  return { ...asImageUpdate(version), at, verdict: Verdict.rebooted, why: '', run: '', errors: 0, took: [] };
+  return { ...asImageUpdate(version), at, verdict: Verdict.rebooted, why: '', run: '', took: [] };
 }
 
 function asMachine({ version, at }: ImageDrain): WatchedMachine {

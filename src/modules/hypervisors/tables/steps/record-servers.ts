@@ -79,7 +79,7 @@ export async function lookUpRecipients(
   const earlier = listRecipients(await scope.table(SERVER_LISTS).all());
   const now = scope.now();
   const lookedUpAt = ({ id }: Server): EpochMs => Date.parse(earlier.get(id)?.at ?? '') || 0;
-  const reasons = [...(await scope.table(PLAN_OBSTACLES).all()).values()].flatMap((row) => row.reasons ?? []);
+  const reasons = [...(await scope.table(PLAN_OBSTACLES).all()).values()].flatMap((row) => row.reasons);
   const blocking = new Set(
     reasons.flatMap(({ code, facts }) => (code === 'servers-block' ? facts.servers.map(({ id }) => id) : [])),
   );

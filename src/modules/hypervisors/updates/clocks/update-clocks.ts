@@ -11,7 +11,7 @@ import { nameInContainer } from '../package-managers/libvirt-container.ts';
 import { type Component, findUpdateProgress, listComponents, listUpdates } from '../patched/components.ts';
 import type { ComparedHost } from '../patched/package-versions.ts';
 import { areComplete } from '../patched/patch-verdict.ts';
-import { convertEarlierClocks, type VersionedUpdate } from './earlier-clocks.ts';
+import { identifyVersions, type VersionedUpdate } from './clock-versions.ts';
 import { type AdvancedClocks, advanceSnapshots, type StoppedClock } from './snapshot-clocks.ts';
 
 /** Without `nextKernel`, each update keeps what was last known about the boot loader. */
@@ -78,7 +78,7 @@ function advanceComponent(
   { lists, offeredSince }: { readonly lists: PackageListFacts; readonly offeredSince: EpochMs },
 ): AdvancedClocks {
   const own = previouslyOpen.filter((update) => update.package === component.name);
-  const { known, withoutVersion } = convertEarlierClocks(own, component, {
+  const { known, withoutVersion } = identifyVersions(own, component, {
     areListsComplete: areComplete(lists),
   });
   const open = [...withoutVersion];

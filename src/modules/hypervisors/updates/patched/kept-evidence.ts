@@ -2,7 +2,7 @@
 import { fingerprint } from '../../../../common/fingerprint.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RequiredFix, RequiredFixes } from '../../options/required-fixes.ts';
-import { type CheckedHost, firstCheckOf, type StoredVerdict } from '../../tables/fix-evidence.ts';
+import { type CheckedHost, type StoredVerdict } from '../../tables/fix-evidence.ts';
 import { type FixFinding, type FixVerdict, isProtected, stateOfFinding } from '../../tables/fix-verdict.ts';
 import type { HostPackages, JudgedHost } from '../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
@@ -87,22 +87,23 @@ export function checkedHost(
   };
 }
 
+type UndatedVerdict = Omit<StoredVerdict, 'firstCheckedAt'>;
+
 function addDates(
-  verdict: StoredVerdict,
+  verdict: UndatedVerdict,
   earlierVerdict: StoredVerdict | undefined,
   at: EpochMs,
 ): StoredVerdict {
-  const firstCheck = earlierVerdict && firstCheckOf(earlierVerdict);
-  const firstCheckedAt = firstCheck?.at ?? at;
+  const firstCheckedAt = earlierVerdict?.firstCheckedAt ?? at;
   if (!isProtected(verdict.state)) return { ...verdict, firstCheckedAt };
   const wasProtected = earlierVerdict?.since !== undefined && isSameRequirement(earlierVerdict, verdict);
   return { ...verdict, firstCheckedAt, since: wasProtected ? earlierVerdict.since : at };
 }
 
 /** A correction of the advisory changes nothing for a host of which it asks the same versions as before. */
-function isSameRequirement(earlierVerdict: StoredVerdict, verdict: StoredVerdict): boolean {
+function isSameRequirement(earlierVerdict: StoredVerdict, verdict: UndatedVerdict): boolean {
   if (earlierVerdict.key === verdict.key) return true;
-  const listRequired = ({ findings }: StoredVerdict) =>
+  const listRequired = ({ findings }: UndatedVerdict) =>
     findings.map((finding) => `${finding.package} ${finding.required}`).join();
   // A mitigated host relies on the mitigation's check, which may have changed even if the versions have not.
   if (earlierVerdict.state === 'mitigated') return false;

@@ -34,7 +34,7 @@ export function decidePinChange(
   return { kind: 'record', pin: wasPasted ? { kernel: next, insteadOf: newest, newest } : undefined };
 }
 
-/** In pins of earlier releases, `newest` may have another flavour, or be older than the rejected kernel. */
+/** Whether a good kernel is installed that is newer than both the rejected one and the pin's `newest`. */
 export function hasCorrection(pin: KernelPin, installed: readonly string[], bad: readonly string[]): boolean {
   return installed.some(
     (kernel) =>

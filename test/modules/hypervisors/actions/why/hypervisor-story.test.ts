@@ -44,7 +44,6 @@ it('starts the explanation of a hypervisor with its current state, and dates any
     why: '12 of 12 checks',
     kernel: '2',
     run: 'r1',
-    errors: 0,
     took: [],
   } as const;
   const noted = noteBy('r2', '23:00', { verdict: 'held', why: 'restart-ovs: not started', lines: ['More.'] });
@@ -145,7 +144,6 @@ it('lists the additional roles of a rebooted hypervisor only once', () => {
     },
     kernel: '2',
     run: 'r1',
-    errors: 0,
     took: [],
   } as const;
 
@@ -166,7 +164,6 @@ it.each([
     why: 'the record',
     kernel: '2',
     run: 'reboot-hypervisors~1~hv02',
-    errors: 0,
     took: [],
   } as const;
 

@@ -166,7 +166,6 @@ describe('describePlan', () => {
       why: '',
       kernel: 'new',
       run: 'r',
-      errors: 0,
       took: [],
     };
     const seen = { at: Date.parse('2026-11-23T22:00:00Z'), up: true, aggregates: [], servers: 0 };

@@ -17,7 +17,6 @@ const FAILURE = {
   why: 'less memory',
   kernel: '6.1',
   run: 'gone',
-  errors: 0,
   took: [],
 };
 const HEALED = { kind: 'healed', failedAt: 1, since: 2, isEnabled: true } as const;

@@ -46,7 +46,6 @@ function failure(name: string, more: Partial<HostFailure> = {}, at = AT): HostFa
     why: `${name} has lost memory`,
     kernel: KERNEL,
     run: 'r',
-    errors: 0,
     took: [],
   };
   return { name, record, hasServersOff: false, canResume: true, ...more };

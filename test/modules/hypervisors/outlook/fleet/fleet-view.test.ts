@@ -228,7 +228,5 @@ it('promises no restart once the hypervisor has been rebooted later in the night
   expect(
     await countRestartsWith(PLAN_OBSTACLES.name, { ...observed.get('hv1')?.seen.answer, at, reasons }),
   ).toBe(1);
-  expect(await countRestartsWith(REBOOTS.name, { at, verdict: 'done', why: '', run: 'r', errors: 0 })).toBe(
-    0,
-  );
+  expect(await countRestartsWith(REBOOTS.name, { at, verdict: 'done', why: '', run: 'r' })).toBe(0);
 });

@@ -18,7 +18,6 @@ const reboot = (verdict: 'done' | 'failed' | 'given back', at: EpochMs) => ({
   why: '',
   kernel: 'new',
   run: 'r',
-  errors: 0,
   took: [],
 });
 
@@ -59,7 +58,13 @@ it.each([
   expect([state, kernel, servers]).toEqual(expected);
 });
 
-const blocked = { label: 'blocked', why: 'two GPU servers', bootId: 'a' } as const;
+const blocked = {
+  label: 'blocked',
+  why: 'two GPU servers',
+  reasons: [{ code: 'unexplained', facts: { finding: 'two GPU servers' } }],
+  bootId: 'a',
+  at: seen.at,
+} as const;
 const awaited = { ...blocked, waitTerms: { days: 14, asksOwners: true } } as const;
 const maintenance = {
   hypervisor: 'hv01',

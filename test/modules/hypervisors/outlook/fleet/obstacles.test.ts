@@ -39,7 +39,8 @@ const seen = {
   answer: NEEDS_REBOOT,
   unpatched: { since: day(-3) },
 };
-const planned = (...reasons: Reason[]) => ({ label: 'blocked', why: '', bootId: 'a', reasons }) as const;
+const planned = (...reasons: Reason[]) =>
+  ({ label: 'blocked', why: '', bootId: 'a', reasons, at: day(0) }) as const;
 const blockedBy = (cause: ServerCause, bar?: RestartProhibition): Reason => {
   const outlook = { endings: 0, medianDays: undefined, ninetyDays: undefined };
   const server = {
@@ -70,7 +71,6 @@ function givenBackOn(...days: number[]) {
     why: 'a guest is unknown',
     kernel: 'new',
     run: 'r',
-    errors: 0,
     drainFailedInBoot: 'a',
   } as const;
   const [first = 0, ...rest] = days;
@@ -179,8 +179,8 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ],
   ['failed to drain on two nights', { reboot: givenBackOn(-2, -1) }, 'blocked', ['drain-failed operator']],
   [
-    'an earlier release has skipped',
-    { obstacle: { label: 'skipped', why: 'no room', bootId: 'a' } },
+    'was skipped for a reason without a code',
+    { obstacle: { ...planned({ code: 'unexplained', facts: { finding: 'no room' } }), label: 'skipped' } },
     'skipped',
     ['unexplained operator'],
   ],
@@ -230,7 +230,7 @@ it.each([
 ] as const)(
   'a host that does not answer after a reboot with the verdict %s at %d is unpatched since %s',
   (verdict, at, since) => {
-    const reboot = nextRebootRecord(undefined, { at, verdict, why: '', kernel: '6.1', run: 'r', errors: 0 });
+    const reboot = nextRebootRecord(undefined, { at, verdict, why: '', kernel: '6.1', run: 'r' });
     const answer = { need: 'unclear', why: 'its host key has changed', at: day(0) } as const;
 
     expect(statusOf({ seen: { ...seen, answer }, reboot }).unpatchedSince).toBe(since);
@@ -241,7 +241,7 @@ it.each([
   ['has patched it', undefined, undefined],
   ['may not have patched it', 'no-answer', day(-3)],
 ] as const)('decides since when a host is unpatched whose failed reboot %s', (_, doubt, since) => {
-  const failure = { at: day(1), verdict: 'failed', why: '', kernel: 'new', run: 'r', errors: 0 } as const;
+  const failure = { at: day(1), verdict: 'failed', why: '', kernel: 'new', run: 'r' } as const;
   const reboot = nextRebootRecord(undefined, failure);
 
   expect(statusOf({ reboot, patchVerdict: { openUpdates: [], doubt } }).unpatchedSince).toBe(since);

@@ -331,7 +331,6 @@ describe('the forecast', () => {
         why: '',
         kernel: '',
         run: '',
-        errors: 0,
         took,
       } as const;
 

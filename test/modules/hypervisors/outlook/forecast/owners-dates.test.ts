@@ -23,7 +23,6 @@ const RECORD = {
   why: '',
   kernel: '6.1.0-28',
   run: 'r',
-  errors: 0,
   took: [],
   at: -DAY_MS,
 } as const;

@@ -75,7 +75,9 @@ it('promises no campaign for a hypervisor that cannot be drained', async () => {
   const { control } = site.engine;
   const kim = { by: 'kim', why: 'a test' };
   const { bootId } = (await control.row(FIX_EVIDENCE, 'hv02'))!.answer!;
-  const obstacle = { label: 'blocked', why: 'gpu-a cannot be live-migrated', bootId } as const;
+  const why = 'gpu-a cannot be live-migrated';
+  const reasons = [{ code: 'unexplained', facts: { finding: why } }] as const;
+  const obstacle = { label: 'blocked', why, reasons, bootId, at: Date.now() } as const;
   await control.setRow({ table: PLAN_OBSTACLES, key: 'hv02', value: obstacle }, kim);
   onTestFinished(() => control.setRow({ table: PLAN_OBSTACLES, key: 'hv02' }, kim));
 

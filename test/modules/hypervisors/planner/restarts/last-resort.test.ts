@@ -189,7 +189,8 @@ describe('a server that cannot be migrated', () => {
       label: 'blocked',
       why: '',
       bootId: 'a',
-      reasons: plan(load, { servers: { a } }).held[0]?.reasons,
+      reasons: plan(load, { servers: { a } }).held[0]?.reasons ?? [],
+      at: SEEN_AT,
     } as const;
     const seen = { at: SEEN_AT, up: true, aggregates: [], servers: 2, answer: NEEDS_REBOOT };
 

@@ -36,7 +36,7 @@ function inputOf(queue: string, passed: Record<string, number> = {}) {
     }),
   );
   const servers = names.filter(hasGuests).map((name) => server(`vm-${name}`, name));
-  const record = { verdict: 'done', why: '', kernel: KERNEL, run: 'r', errors: 0, took: [] } as const;
+  const record = { verdict: 'done', why: '', kernel: KERNEL, run: 'r', took: [] } as const;
   return {
     fleet: { takenAt: toIso(NOW), hypervisors, servers, groups: [] },
     needs: Object.fromEntries(names.map((name) => [name, name in passed ? needsNone() : needsReboot()])),

@@ -34,7 +34,7 @@ interface Case {
 
 function record(daysAgo: number, more: Partial<RebootRecord> = {}): RebootRecord {
   const at = NOW - daysAgo * DAY_MS;
-  return { at, verdict: 'done', why: 'rebooted', kernel: K, run: 'r', errors: 0, took: [], ...more };
+  return { at, verdict: 'done', why: 'rebooted', kernel: K, run: 'r', took: [], ...more };
 }
 
 /** Seven hypervisors, hv5 and hv6 in aggregate canary. Those not yet verified are ready to go. */

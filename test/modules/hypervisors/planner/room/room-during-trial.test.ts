@@ -24,7 +24,7 @@ function plan({ oldGib = 64, dueDay = 7, hoursOnTrial = 5, hasRestart }: Given):
     { hosts: { new1: NEW, new2: NEW, new3: NEW, old: OLD } },
   );
   const at = -hoursOnTrial * HOUR_MS;
-  const record = { verdict: 'done', why: '', kernel: '6.1.0-28', run: 'r', errors: 0, took: [], at } as const;
+  const record = { verdict: 'done', why: '', kernel: '6.1.0-28', run: 'r', took: [], at } as const;
   const notice = {
     kind: 'announced',
     from: 0,

@@ -10,7 +10,6 @@ import {
 } from '../../../../../src/modules/hypervisors/outlook/standing-rule/rule-status.ts';
 import type { HostEvidence } from '../../../../../src/modules/hypervisors/tables/fix-evidence.ts';
 import type { OpenUpdate } from '../../../../../src/modules/hypervisors/tables/security-updates.ts';
-import { withoutClocksOfRunningSources } from '../../../../../src/modules/hypervisors/updates/clocks/earlier-clocks.ts';
 import { advanceClocks } from '../../../../../src/modules/hypervisors/updates/clocks/update-clocks.ts';
 import type {
   HostPackages,
@@ -267,19 +266,10 @@ describe('a source with two packages', () => {
       running(U17, U17),
       { open: [], stopped: [] },
     ],
-  ])('%s that 0.5.0 has stored', (_, before, checked, expected) => {
+  ])('%s', (_, before, checked, expected) => {
     const { clocks, stopped } = advanceClocks(before, checked, day(30).getTime());
 
     expect({ open: clocks.open, stopped }).toMatchObject(expected);
-  });
-
-  it('does not record as late a rebuild that 0.5.0 has left open', () => {
-    const applied = { ...stored({ version: U18 }), machine: 'hv1', due: 0, runningSince: 0, running: U18 };
-    const open = [stored({ version: `${U18}+b3` })];
-
-    expect([withoutClocksOfRunningSources(open, [applied]), withoutClocksOfRunningSources(open, [])]).toEqual(
-      [[], open],
-    );
   });
 });
 

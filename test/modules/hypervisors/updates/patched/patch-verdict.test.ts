@@ -58,7 +58,6 @@ describe.each<[string, Edit]>([
       verdict: 'done',
       why: '',
       run: 'r',
-      errors: 0,
     };
 
     await site.engine.control.setRow(

@@ -65,7 +65,7 @@ export async function foreseeWayBack(
   await recordFleetCheck(draft, { fleet: await ctx.cloud.fleet(), needs, at: now });
   const site = { ...ctx, options: { ...ctx.options, hosts: Object.keys(needs) } };
   const obstructed = await reviewHypervisors(ctx, draft, { site, needs });
-  const { dates = {}, restarts = {} } = await makeForecast(ctx, draft, {
+  const { dates, restarts = {} } = await makeForecast(ctx, draft, {
     site,
     needs,
     obstructed,

@@ -72,7 +72,7 @@ async function describeStandingRule(ctx: CampaignContext): Promise<string[]> {
 }
 
 /** Returns the sections of the forecast without its obstacles, which the plan already lists. */
-export function forecastSections({ remaining, headline, sections = [] }: ForecastRecord): ReportSection[] {
+export function forecastSections({ remaining, headline, sections }: ForecastRecord): ReportSection[] {
   if (remaining === 0) return [];
   const details = sections
     .filter((section) => !isObstructedSection(section))

@@ -72,12 +72,12 @@ export async function recordObstacles(
     if (facts === undefined) continue;
     const obstacle = foundByPlan && {
       ...foundByPlan,
-      reasons: await markOwnerless(scope, name, foundByPlan.reasons ?? []),
+      reasons: await markOwnerless(scope, name, foundByPlan.reasons),
       at: now,
       fingerprint: siteOfRun.fingerprints?.plan,
     };
     const factsOfRun = usesSiteRules ? facts : withAnswerToThisRun(facts, plannerInput.needs[name]!);
-    const currentPlan = obstacle && toCurrentPlan(obstacle, now);
+    const currentPlan = obstacle && toCurrentPlan(obstacle);
     const planned = { ...factsOfRun, plan: currentPlan };
     const status = hypervisorStatus(name, { ...planned, whyOutOfReach: undefined }, now);
     statuses.push(status);

@@ -48,7 +48,7 @@ async function recordProgress(
     progress,
   }: { deadline: EpochMs; forecast: StoredForecast; progress: DeadlineProgress },
 ): Promise<void> {
-  const stillDue = [...Object.keys(forecast.dates ?? {}), ...(forecast.undated ?? [])];
+  const stillDue = [...Object.keys(forecast.dates), ...(forecast.undated ?? [])];
   scope.table(DEADLINES).set(ctx.runId, { by: ctx.options.by ?? '', at: deadline, due: stillDue });
   // This run's forecast covers only its own deadline, so the forecast for the whole site is made separately.
   const siteForecast = await renewForecast(ctx, scope);

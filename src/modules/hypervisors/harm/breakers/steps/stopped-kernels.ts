@@ -43,7 +43,7 @@ export async function readStoppedKernels(scope: Scope) {
   const inUse = await readStoppedKernelsInUse(scope);
   if (inUse.length === 0) return {};
   const breakers = await scope.table(BREAKERS).all();
-  // A breaker that an earlier release has opened is never strict.
+  // A lost arrival shows the harm even if the breaker is not marked as strict.
   const lostArrivals = [...(await scope.table(LOST_SERVERS).all()).values()].filter(
     (loss) => loss.isBlamed && loss.work === 'moved' && !isHostFailure(loss),
   );

@@ -19,8 +19,6 @@ export type RebootBaseline = Pick<
 > &
   Pick<PlannedReboot, 'drainSeconds' | 'guests'> &
   Pick<ExpectedHost, 'serviceId' | 'agents'> & {
-    /** Number of its servers in ERROR. */
-    readonly errors: number;
     /** Predicted duration of its reboot, 90th percentile. Absent in journals of older versions. */
     readonly backSeconds?: number;
     /** Servers of other hypervisors have to move before its drain. */
@@ -38,14 +36,13 @@ export type RebootBaseline = Pick<
 interface Examination {
   readonly need: KnownNeed;
   readonly planned: PlannedReboot;
-  readonly errors: number;
   readonly exclusions: Exclusions;
 }
 
 export async function readBaseline(
   work: RebootWork,
   scope: StepScope,
-  { need, planned, errors, exclusions }: Examination,
+  { need, planned, exclusions }: Examination,
 ): Promise<RebootBaseline> {
   const { ctx, name } = work;
   const { bootId, next, why, firmware, roles } = need;
@@ -55,7 +52,6 @@ export async function readBaseline(
     bootId,
     next,
     why,
-    errors,
     drainSeconds,
     guests,
     backSeconds: predictSeconds(exclusions.records, bootOnly),

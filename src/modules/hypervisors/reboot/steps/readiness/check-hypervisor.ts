@@ -129,16 +129,12 @@ async function examineHypervisor(
   const subject = { name, need, fleet, exclusions, armed: ctx.armed, agreed, lastResort, ...room };
   const drain = checkOwnDrain(await readInputForOne(ctx, subject, scope), name);
 
-  const errors = fleet.servers.filter(
-    ({ hypervisor, status }) => hypervisor === name && status === 'ERROR',
-  ).length;
   if (drain.kind === 'must-wait') {
     const before =
       need.need === 'yes'
         ? {
             bootId: need.bootId,
             next: need.next,
-            errors,
             goesBack: need.goesBack,
             goesForward: need.goesForward,
           }
@@ -160,7 +156,7 @@ async function examineHypervisor(
   const planned = drain.entry;
   return {
     kind: 'ready',
-    before: await readBaseline(work, scope, { need, planned, errors, exclusions }),
+    before: await readBaseline(work, scope, { need, planned, exclusions }),
     agreed: planned.restarts === undefined ? agreed : byNotice(planned.restarts),
     unpauses: planned.unpauses,
     avoid: ctx.options.wait ? room.avoid : undefined,

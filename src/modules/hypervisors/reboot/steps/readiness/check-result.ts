@@ -25,7 +25,7 @@ export type MustWait = {
   /** Why the hypervisor needs a reboot. */
   readonly need: string;
   /** Absent in journals of older versions. */
-  readonly before?: Pick<RebootBaseline, 'bootId' | 'next' | 'errors' | 'goesBack' | 'goesForward'>;
+  readonly before?: Pick<RebootBaseline, 'bootId' | 'next' | 'goesBack' | 'goesForward'>;
   /** The run would switch the hypervisor to the snapshot that the site has selected, and not to one of its own. */
   readonly usesSelectedSnapshot?: true;
 };

@@ -29,11 +29,11 @@ async function dropEndedServers(
 ): Promise<boolean> {
   const row = await table(PLAN_OBSTACLES).get(name);
   const listed =
-    row?.reasons?.flatMap((reason) => (reason.code === 'servers-block' ? reason.facts.servers : [])) ?? [];
+    row?.reasons.flatMap((reason) => (reason.code === 'servers-block' ? reason.facts.servers : [])) ?? [];
   const servers = listed.filter(({ id }) => remaining.some((server) => server.id === id));
   if (row === undefined || servers.length === listed.length) return false;
   const reason: Reason = { code: 'servers-block', facts: { servers } };
-  const otherReasons = row.reasons?.filter(({ code }) => code !== 'servers-block') ?? [];
+  const otherReasons = row.reasons.filter(({ code }) => code !== 'servers-block');
   const reasons = servers.length === 0 ? otherReasons : [reason, ...otherReasons];
   if (reasons.length === 0) table(PLAN_OBSTACLES).delete(name);
   else table(PLAN_OBSTACLES).set(name, { ...row, ...withWhy(reasons, zone) });

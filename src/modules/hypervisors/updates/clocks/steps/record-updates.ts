@@ -12,7 +12,6 @@ import {
   type UpdateClocks,
 } from '../../../tables/security-updates.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
-import { withoutClocksOfRunningSources } from '../earlier-clocks.ts';
 import { findRolledBack, reopenUpdate } from '../rollbacks.ts';
 import { advanceClocks, dueDate } from '../update-clocks.ts';
 
@@ -36,7 +35,7 @@ export function recordUpdates(
 ): UpdateClocks {
   const rolledBack = findRolledBack(recentlyApplied, host);
   const { clocks, stopped: nowInEffect } = advanceClocks(
-    [...rolledBack.map(reopenUpdate), ...withoutClocksOfRunningSources(open, recentlyApplied)],
+    [...rolledBack.map(reopenUpdate), ...open],
     hasReadBootLoader ? host : { ...host, nextKernel: undefined },
     now().getTime(),
   );

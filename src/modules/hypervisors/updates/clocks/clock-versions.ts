@@ -1,32 +1,16 @@
-/** Reads the clocks of 0.5.0, which kept one for each version of a binary package, and one without a version for a hold. */
+/** Finds the source version that each clock follows, also if apt has held back a version that is not known. */
 
 import { withoutRebuild } from '../../names/versions.ts';
-import type { AppliedUpdate, OpenUpdate } from '../../tables/security-updates.ts';
+import type { OpenUpdate } from '../../tables/security-updates.ts';
 import { type Component, listUpdates } from '../patched/components.ts';
-
-/** Leaves out the clock of a rebuild whose source was running already, or has a record of its own. */
-export function withoutClocksOfRunningSources(
-  open: readonly OpenUpdate[],
-  applied: readonly AppliedUpdate[],
-): OpenUpdate[] {
-  return open.filter(({ package: name, version = '', replaces }) => {
-    const source = withoutRebuild(version);
-    if (source === version) return true;
-    const alreadyRunning = [
-      replaces,
-      ...applied.filter((update) => update.package === name).map((update) => update.version),
-    ];
-    return !alreadyRunning.some((other) => other !== undefined && withoutRebuild(other) === source);
-  });
-}
 
 export type VersionedUpdate = OpenUpdate & { readonly version: string };
 
 /**
- * Returns one clock for each source version of the component, with the earliest `firstSeen`. `clocks` are in that order. The
- * clock of a hold stays without a version until complete package lists show what was held.
+ * Returns one clock for each source version of the component, with the earliest `firstSeen`. `clocks` are in that order. A clock
+ * stays without a version until complete package lists show what was held.
  */
-export function convertEarlierClocks(
+export function identifyVersions(
   clocks: readonly OpenUpdate[],
   component: Component,
   { areListsComplete }: { readonly areListsComplete: boolean },

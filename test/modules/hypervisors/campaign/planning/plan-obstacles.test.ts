@@ -8,9 +8,10 @@ import type { RebootPlan } from '../../../../../src/modules/hypervisors/planner/
 import { NEEDS_REBOOT, SEEN_AT, statusFromRows } from '../../support/stored-facts.ts';
 
 function obstaclesAfter(plan: Pick<RebootPlan, 'waits' | 'held'>, state: 'open' | 'closed'): string[] {
-  const obstacle = new Map(
+  const found = new Map(
     listPlanObstacles(plan, { needs: { hv1: NEEDS_REBOOT } }, { days: 14, asksOwners: true }),
   ).get('hv1');
+  const obstacle = found && { ...found, at: SEEN_AT };
   const seen = { at: SEEN_AT, up: true, aggregates: [], servers: 1, answer: NEEDS_REBOOT };
   const breakers = { [ALL_REBOOTS]: { state, since: SEEN_AT, why: 'hv2 failed' } };
   return statusFromRows('hv1', { seen, obstacle, breakers }).obstacles.map(({ code }) => code);

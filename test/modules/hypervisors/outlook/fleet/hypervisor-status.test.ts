@@ -108,8 +108,8 @@ it.each([
   ['was left disabled by a killed run', { seen: { ...seen, disabled: rebootReason('r') } }, 'failed'],
   ['could not be drained by the latest plan', { seen, obstacle: blocked }, 'blocked'],
   [
-    'has booted since a plan found it blocked',
-    { seen, obstacle: { ...blocked, bootId: 'earlier' } },
+    'has a new need since a plan found it blocked',
+    { seen: { ...seen, unpatched: { since: blocked.at + 1 } }, obstacle: blocked },
     'needs-reboot',
   ],
   [

@@ -119,8 +119,8 @@ it.each<[string, Partial<Rows>, string, string[]]>([
     ['claimed nobody', 'locked owner'],
   ],
   [
-    'was claimed when the plan was made',
-    { obstacle: planned({ code: 'claimed', facts: { ...CLAIM, until: toIso(CLAIM.until) } }) },
+    'was left out of the plan only for reasons that have ended',
+    { obstacle: planned() },
     'needs-reboot',
     [],
   ],
@@ -155,12 +155,6 @@ it.each<[string, Partial<Rows>, string, string[]]>([
     { armed: { aggregates: ['canary'] } },
     'skipped',
     ['not-armed operator'],
-  ],
-  [
-    'has been armed since the plan',
-    { obstacle: planned({ code: 'not-armed', facts: { finding: 'not armed' } }) },
-    'needs-reboot',
-    [],
   ],
   ['is in a later ring', { obstacle: planned(RING) }, 'skipped', ['ring nobody']],
   [

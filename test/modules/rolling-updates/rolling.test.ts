@@ -28,7 +28,7 @@ const SERVICES: ClusteredServices = {
 };
 const FINE: MachineNeed = { needs: 'nothing', why: '6.1.0-28 runs and boots next', bootId: '1' };
 const KERNEL: MachineNeed = { needs: 'reboot', why: '6.1.0-18 runs, 6.1.0-28 boots next', bootId: '1' };
-const OLD: SystemdUnit = { name: 'mariadb', invocation: '1', why: 'mariadb was updated' };
+const OLD: SystemdUnit = { name: 'mariadb', invocation: '1', why: 'mariadb was updated', sign: 'updated:mariadb' };
 
 function snapshotOf(
   needs: Record<string, MachineNeed> = {},
@@ -81,7 +81,7 @@ describe('the next action for a machine', () => {
       fingerprintAction(planNextAction(snapshotOf({}, { a: { units: [{ ...OLD, ...unit }] } }), 'a')!);
     expect(mark({})).toBe(mark({}));
     expect(mark({ invocation: '2' })).not.toBe(mark({}));
-    expect(mark({ why: 'mariadb runs the old /usr/lib/libssl.so.3' })).not.toBe(mark({}));
+    expect(mark({ sign: 'replaced:mariadb:/usr/lib/libssl.so.3' })).not.toBe(mark({}));
   });
 
   it.each([

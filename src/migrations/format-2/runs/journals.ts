@@ -24,7 +24,7 @@ export async function convertJournals(data: StoredData): Promise<void> {
     const changed = describeSteps(run.fields.job ?? '', journal);
     if (mayContinue(run))
       for (const [key, record] of journal) {
-        const result = await completeResult(data, run, [key, record]);
+        const result = await completeResult(data, run, [key, changed.get(key) ?? record]);
         if (result !== undefined) changed.set(key, withResult(changed.get(key) ?? record, result));
       }
     await writeSteps(data, run, changed);
@@ -39,7 +39,9 @@ export function describeSteps(job: string, journal: Journal): Map<string, StepRe
 }
 
 function isDescribedAnew(step: JournalEntry, stored: StepRecord): boolean {
-  return (['label', 'phase', 'name', 'target', 'details'] as const).some((field) => step[field] !== stored[field]);
+  return (['label', 'phase', 'name', 'target', 'details'] as const).some(
+    (field) => step[field] !== stored[field],
+  );
 }
 
 /** Undefined if the result lacks nothing. */
@@ -48,16 +50,21 @@ async function completeResult(
   run: StoredRun,
   step: readonly [string, StepRecord],
 ): Promise<Json | undefined> {
-  const [key] = step;
+  const [key, { state, value, blob, label = '' }] = step;
+  // A job of the site's own may have rebooted a hypervisor.
+  const isOutcome = key.startsWith('remember ') && label.startsWith('Save the result for ');
+  if (isOutcome) return state === 'done' && value === undefined && blob === undefined ? {} : undefined;
   if (key.startsWith('end of ')) {
     const end = await readResult(data, run, step);
-    if (!isMapping<Json>(end) || typeof end.id !== 'string' || !('notes' in end) || 'job' in end) return undefined;
+    if (!isMapping<Json>(end) || typeof end.id !== 'string' || !('notes' in end) || 'job' in end)
+      return undefined;
     return { ...end, job: (await data.redis.hget(`${data.prefix}:run:${end.id}`, 'job')) ?? end.id };
   }
   if (run.fields.job !== 'watch-deadline' || !key.startsWith('forecast, report ')) return undefined;
   const day = (await readResult(data, run, step)) as DayOfDeadline | undefined;
   if (day === undefined || (day.kernels && day.forecast.sections)) return undefined;
-  const { lines = [], sections = [{ key: 'details', items: lines.map((text) => ({ text })) }] } = day.forecast;
+  const { lines = [], sections = [{ key: 'details', items: lines.map((text) => ({ text })) }] } =
+    day.forecast;
   return { ...day, kernels: day.kernels ?? {}, forecast: { ...day.forecast, sections } };
 }
 

@@ -6,10 +6,10 @@ import { migrateHandbackFiles } from './handback-files.ts';
 import { migrateMailedObstacles } from './mailed-obstacles.ts';
 import { migrateOutlook } from './outlook.ts';
 import { migrateSigns } from './signs.ts';
-import { storeStops } from './stops.ts';
+import { storeOldStops } from './stops.ts';
 
 export const HYPERVISOR_STEPS: readonly MigrationStep[] = [
-  { label: 'Store the stops that follow from failed reboots', run: storeStops },
+  { label: 'Store the stops that follow from failed reboots', run: storeOldStops },
   {
     label: 'Convert the records of reboots',
     // Only the daemons of early releases read this count of the servers in ERROR.

@@ -79,10 +79,10 @@ export interface Stop {
   readonly cause: Cause;
 }
 
-export async function storeStops(data: StoredData): Promise<void> {
+export async function storeOldStops(data: StoredData): Promise<void> {
   const { redis, prefix, config } = data;
   const breakers = await readStoredRows<OldBreaker>(data, 'breakers');
-  const stops = decideStops(config.jobs[CAMPAIGN]?.options ?? {}, {
+  const stops = decideOldStops(config.jobs[CAMPAIGN]?.options ?? {}, {
     reboots: await readStoredRows(data, 'reboots'),
     breakers,
     machines: await readStoredRows(data, 'untried-hosts'),
@@ -91,7 +91,7 @@ export async function storeStops(data: StoredData): Promise<void> {
   });
   for (const stop of stops) {
     const { breaker: name, why } = stop;
-    const opened = openBreaker(breakers.get(name), stop);
+    const opened = withStop(breakers.get(name), stop);
     if (opened === breakers.get(name)) continue;
     breakers.set(name, opened);
     const entry = { run: '', act: `upgrade breakers ${name}`, by: 'nightshift', why, via: '' };
@@ -102,7 +102,7 @@ export async function storeStops(data: StoredData): Promise<void> {
 }
 
 /** `options` are those of the campaign, as the site wrote them. */
-export function decideStops(options: unknown, facts: StopFacts): Stop[] {
+export function decideOldStops(options: unknown, facts: StopFacts): Stop[] {
   const unjudged = [...facts.reboots].filter(
     ([, { verdict, isUnattended }]) => verdict === 'failed' && isUnattended === undefined,
   );
@@ -113,7 +113,7 @@ export function decideStops(options: unknown, facts: StopFacts): Stop[] {
 }
 
 /** Returns `breaker` itself if it already holds this stop, or if it stays open until a person resets it. */
-export function openBreaker(breaker: OldBreaker | undefined, { since, why, cause }: Stop): OldBreaker {
+export function withStop(breaker: OldBreaker | undefined, { since, why, cause }: Stop): OldBreaker {
   if (breaker?.state !== 'open') {
     const lastReset = breaker && { since: breaker.since, why: breaker.why, by: breaker.by };
     return { state: 'open', since, why, causes: [cause], lastReset };

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../src/common/time/instant.ts';
 import {
-  decideStops,
+  decideOldStops,
   type OldBreaker,
   type OldReboot,
-  openBreaker,
+  withStop,
   type StopFacts,
 } from '../../../../src/migrations/format-2/hypervisors/stops.ts';
 
@@ -77,7 +77,7 @@ it.for<[string, object, Partial<StopFacts>, string[]]>([
 ])('stores the stops for %s', ([, options, given, expected]) => {
   const facts = { ...failures(1), ...witnesses(0), fleetSize: 12, breakers: new Map(), now: NOW, ...given };
 
-  expect(decideStops(options, facts).map(({ breaker }) => breaker)).toEqual(expected);
+  expect(decideOldStops(options, facts).map(({ breaker }) => breaker)).toEqual(expected);
 });
 
 const CAUSE = { faults: ['failure hv1'], tolerated: 0 };
@@ -95,12 +95,12 @@ it.for<[string, OldBreaker | undefined, object]>([
   ],
   ['stops one kind', { ...HARM, causes: [{ ...OTHER, part: 'gpu' }] }, { causes: [{ part: 'gpu' }, CAUSE] }],
 ])('opens a breaker that %s, and only once', ([, before, expected]) => {
-  const opened = openBreaker(before, STOP);
+  const opened = withStop(before, STOP);
 
   expect(opened).toMatchObject(expected);
-  expect(openBreaker(opened, STOP)).toBe(opened);
+  expect(withStop(opened, STOP)).toBe(opened);
 });
 
 it('gives no cause to a breaker that only a person may close', () => {
-  expect(openBreaker(HARM, STOP)).toBe(HARM);
+  expect(withStop(HARM, STOP)).toBe(HARM);
 });

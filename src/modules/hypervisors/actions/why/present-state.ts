@@ -144,7 +144,7 @@ const COLUMNS_IN_OBSTACLES = ['notified', 'from'];
 function describeWhileWaiting(facts: StateFacts, note: Note): StateParts {
   const { status, now } = facts;
   const remarks = listRemarks(facts);
-  // Runs of earlier releases recorded their servers only in the note, so their obstacles lack the cause.
+  // Without a cause in any obstacle, only the note names the servers.
   const lacksCauses = status.obstacles.every(({ code }) => code === 'unexplained');
   if (lacksCauses)
     return {

@@ -28,7 +28,12 @@ const SERVICES: ClusteredServices = {
 };
 const FINE: MachineNeed = { needs: 'nothing', why: '6.1.0-28 runs and boots next', bootId: '1' };
 const KERNEL: MachineNeed = { needs: 'reboot', why: '6.1.0-18 runs, 6.1.0-28 boots next', bootId: '1' };
-const OLD: SystemdUnit = { name: 'mariadb', invocation: '1', why: 'mariadb was updated', sign: 'updated:mariadb' };
+const OLD: SystemdUnit = {
+  name: 'mariadb',
+  invocation: '1',
+  why: 'mariadb was updated',
+  sign: 'updated:mariadb',
+};
 
 function snapshotOf(
   needs: Record<string, MachineNeed> = {},

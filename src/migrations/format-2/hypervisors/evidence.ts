@@ -11,7 +11,7 @@ export type OldClock = {
 type OldAppliedUpdate = Pick<OldClock, 'package' | 'version'>;
 type OldVerdict = { readonly firstCheckedAt?: string; readonly since?: string };
 
-export type OldEvidence = {
+type OldEvidence = {
   readonly at?: string;
   readonly answer?: {
     readonly at: string;

@@ -11,7 +11,7 @@ export async function migrateMailedObstacles(data: StoredData): Promise<void> {
   const row = JSON.stringify(JSON.stringify(facts));
   if (Object.keys(facts).length > 0)
     await data.redis.hsetnx(`${data.prefix}:table:update-reminders`, 'morning mail', row);
-  await rewriteRows<OldAges>(data, 'obstacle-ages', ({ reportedOn: _, ...ages }) => ages);
+  await rewriteRows<OldAges>(data, 'obstacle-ages', ({ since }) => ({ since }));
 }
 
 /** The obstacles of a hypervisor count as told in the night in which it was named. */

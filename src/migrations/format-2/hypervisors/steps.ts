@@ -14,7 +14,10 @@ export const HYPERVISOR_STEPS: readonly MigrationStep[] = [
     label: 'Convert the records of reboots',
     // Only the daemons of early releases read this count of the servers in ERROR.
     run: (data) =>
-      rewriteRows<{ readonly errors?: number }>(data, 'reboots', ({ errors: _, ...record }) => record),
+      rewriteRows<{ readonly errors?: number }>(data, 'reboots', (record) => ({
+        ...record,
+        errors: undefined,
+      })),
   },
   { label: 'Convert the reasons for reboots and restarts', run: migrateSigns },
   { label: 'Convert the evidence of updates and fixes', run: migrateEvidence },

@@ -72,7 +72,7 @@ export interface StopFacts {
   readonly now: EpochMs;
 }
 
-export interface Stop {
+interface Stop {
   readonly breaker: string;
   readonly since: string;
   readonly why: string;

@@ -56,7 +56,11 @@ const PLAN = { why: 'no room', bootId: 'a' };
 const SEEN = { at: TUE, answer: { need: 'yes', bootId: 'a' } };
 const UNEXPLAINED = { ...PLAN, at: TUE, reasons: [{ code: 'unexplained', facts: { finding: 'no room' } }] };
 const KEPT = [{ code: 'servers-block' }, { code: 'breaker-open', facts: { name: 'live migration' } }];
-const DERIVED = [{ code: 'claimed' }, { code: 'not-armed' }, { code: 'breaker-open', facts: { name: 'reboot-hypervisors' } }];
+const DERIVED = [
+  { code: 'claimed' },
+  { code: 'not-armed' },
+  { code: 'breaker-open', facts: { name: 'reboot-hypervisors' } },
+];
 
 it.for<[string, OldPlan, OldHypervisor | undefined, OldPlan | undefined]>([
   ['has only a sentence', PLAN, SEEN, UNEXPLAINED],

@@ -53,7 +53,7 @@ async function readRecords(data: StoredData) {
   const reboots = Object.entries(await read(data, 'reboots'));
   return {
     breakers: await read(data, 'breakers'),
-    reboots: reboots.map(([name, { errors: _, ...record }]) => [name, record]),
+    reboots: reboots.map(([name, record]) => [name, { ...record, errors: undefined }]),
     evidence: await read(data, 'fix-evidence'),
     applied: await read(data, 'recent-updates'),
     deadlines: Object.entries(await read(data, 'deadlines')).map(([run, { at }]) => [run, at]),

@@ -6,8 +6,8 @@ import {
   decideOldStops,
   type OldBreaker,
   type OldReboot,
-  withStop,
   type StopFacts,
+  withStop,
 } from '../../../../src/migrations/format-2/hypervisors/stops.ts';
 
 const NOW = Date.parse('2027-01-12T08:00:00Z');

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import { nightTable } from '../../../../src/modules/hypervisors/tables/nights.ts';
-import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 

@@ -2,7 +2,6 @@
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { StepFailed } from '../../../../src/core/engine/errors.ts';
-import { startKey } from '../../../../src/modules/hypervisors/names/step-keys.ts';
 import {
   addUnanswered,
   deservesSecondLook,

@@ -118,12 +118,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
     'skipped',
     ['claimed nobody', 'locked owner'],
   ],
-  [
-    'was left out of the plan only for reasons that have ended',
-    { obstacle: planned() },
-    'needs-reboot',
-    [],
-  ],
+  ['was left out of the plan only for reasons that have ended', { obstacle: planned() }, 'needs-reboot', []],
   ['is disabled', { seen: { ...seen, disabled: 'disk' } }, 'disabled', ['disabled operator']],
   ['is kept empty for the campaign', { seen: { ...seen, disabled: 'x' }, isReserved: true }, 'disabled', []],
   [

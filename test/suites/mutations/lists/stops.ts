@@ -149,6 +149,11 @@ export const STOPS: readonly Mutant[] = [
   ...mutantsOf('src/modules/defragment/steps/read-snapshot.ts', ENTRY_POINTS, [
     ['defragmentation takes the guests of a ring', '...keptForTrial,', ''],
   ]),
+  ...mutantsOf(
+    'src/migrations/format-2/hypervisors/stops.ts',
+    ['test/migrations/format-2/hypervisors/steps.test.ts'],
+    [['an upgrade lifts a stop that was never stored', 'opened === breakers.get(name)', 'true']],
+  ),
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/watch-machine.ts`, SILENCES, [
     ['a canary may keep stalling', '&& !hasCompany', '&& false'],
     [

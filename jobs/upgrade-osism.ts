@@ -140,7 +140,7 @@ export default defineJob({
     });
     const { manager, commands, notes, reboots } = plan;
     const effects = [...effectsOnCustomers(commands), ...(reboots?.hypervisors.length ? [MIGRATIONS] : [])];
-    const notice = effects.length === 0 ? [] : [describeNotice(ctx.options)];
+    const notice = effects.length === 0 ? [] : [describeNotice(ctx)];
     const refusals = await previewVerification(ctx, plan);
     const checks = [...refusals, ...(await checkRollServices(ctx))];
     const planned = describeUpgrade({ ...plan, notes: [...notes, ...checks, ...notice] });

@@ -47,6 +47,7 @@ const TABLES = [
   LAST_SEEN,
   HYPERVISOR_LOADS,
   OWNER_MAILS,
+  OWNER_NOTICES,
   REBOOTS,
   RECENT_UPDATES,
   SERVER_MOVES,
@@ -98,24 +99,4 @@ it('takes the start of its protection as the first check of an earlier verdict, 
   expect(verdict.provenAt).toBe(Date.parse(since));
   expect(firstCheckOf(verdict)).toEqual({ at: Date.parse(since), isProtectedSince: false });
   expect(FIX_EVIDENCE.toStored(row)).toEqual(stored);
-});
-
-it('gives a restart notice of an earlier release its receipt and its work, and keeps its times as text', () => {
-  const restart = {
-    hypervisor: 'hv1',
-    from: '2027-01-13T22:30:00.000Z',
-    until: '2027-01-16T05:00:00.000Z',
-    receipt: 'mail-1',
-  };
-  const stored = { email: 'ann@example.org', by: 'user', at: '2027-01-11T22:30:00.000Z', run: 'r', restart };
-  const added = { receipt: 'mail-1', work: { kind: 'reboot', hypervisor: 'hv1' } };
-
-  const notice = OWNER_NOTICES.fromStored(stored);
-
-  expect(notice).toMatchObject({
-    ...added,
-    at: Date.parse(stored.at),
-    restart: { until: Date.parse(restart.until) },
-  });
-  expect(OWNER_NOTICES.toStored(notice)).toEqual({ ...stored, ...added });
 });

@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Json } from '../../src/core/engine/job.ts';
 import { listFindings } from '../../src/modules/patching/actions/findings.ts';
+import { OWNER_STEPS } from '../../src/migrations/format-2/owners/steps.ts';
+import { RELAY } from '../migrations/format-2/owners/mail-settings.ts';
 import { look, mailsAt, PatchedSite } from '../modules/patching/support/patching.ts';
 import { dayAfter } from '../modules/patching/support/polls.ts';
 import { openTestBed } from '../support/engine.ts';
@@ -26,6 +28,11 @@ it('continues the escalations that release 0.9.0 has begun', async () => {
   for (const [table, rows] of Object.entries(TABLES))
     for (const [key, value] of Object.entries(rows))
       await control.setRow({ table, key, value }, { by: 'kim', why: 'a sample' });
+  const redis = testBed.redis.connect();
+  const config = { jobs: {}, timezone: 'UTC', mail: RELAY };
+  for (const step of OWNER_STEPS)
+    await step.run({ redis, prefix: `{${site.place}}`, stateDir: testBed.stateDir, config, now: site.now });
+  redis.disconnect();
   const mails: Record<string, string[]> = {};
 
   for (let day = UPGRADE_DAY; day <= UPGRADE_DAY + 11; day += 1) {

@@ -15,7 +15,7 @@ export function quoteReason(text: string, reason: string): string {
 
 const IN_STORED_TEXT = new RegExp(`: ${NO_REASON}(?=$|[.;)])| \\(${NO_REASON}\\)`, 'gm');
 
-/** For the sentences that earlier releases stored, and for the released field `why` of a freeze. */
+/** For text that has the reason inside it, such as the field `why` of a freeze, or the error of a stored run. */
 export function withoutNoReason(text: string): string {
   return text.replaceAll(IN_STORED_TEXT, '');
 }

@@ -242,6 +242,8 @@ export type MailReceipt = {
   readonly at: string;
   /** Why that try failed. */
   readonly why?: string;
+  /** It was given up because the site had no relay, which says nothing about its address. */
+  readonly lacksRelay?: true;
 };
 
 export interface ScheduledMail {

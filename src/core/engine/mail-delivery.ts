@@ -2,15 +2,18 @@
 import type { Redis } from 'ioredis';
 
 export interface MailDelivery {
-  /** `folder`: it was only written to a file. `unknown`: the relay did not answer after it had received the mail. */
-  readonly state: 'waiting' | 'sent' | 'folder' | 'refused' | 'unknown';
+  /**
+   * `folder`: it was only written to a file. `expired`: it has waited in vain for a relay to be configured. `unknown`:
+   * the relay did not answer after it had received the mail.
+   */
+  readonly state: 'waiting' | 'sent' | 'folder' | 'refused' | 'expired' | 'unknown';
   /** Why the latest try failed. */
   readonly why?: string | undefined;
   /** When it reached its final state, ISO 8601 in UTC. */
   readonly settledAt?: string | undefined;
 }
 
-const FINAL_STATES = ['sent', 'folder', 'refused', 'unknown'] as const;
+const FINAL_STATES = ['sent', 'folder', 'refused', 'expired', 'unknown'] as const;
 
 export async function readDelivery(
   redis: Redis,

@@ -90,7 +90,7 @@ const UNKNOWN_PAUSE_MS = 10 * 60_000;
 export const OUTAGE_PAUSES = { firstMs: 15_000, maxMs: 15 * 60_000 };
 /** A notice that has waited this long for a relay to be configured is out of date. Its job writes a new one. */
 const LONGEST_HOLD_MS = 7 * DAY_MS;
-const NO_RELAY = 'no mail relay is configured';
+export const NO_RELAY = 'no mail relay is configured';
 
 /** A header line may have 998 characters, but folded lines are easier to read. */
 const LONGEST_SLUG = 120;
@@ -375,7 +375,7 @@ async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promis
 
 /** Something depends on the delivery of a mail with a receipt, so a copy in the default folder does not count. */
 function holdForRelay({ place }: TakenMail, waitedMs: number): Settlement {
-  if (waitedMs >= LONGEST_HOLD_MS) return { state: `refused: ${NO_RELAY}` };
+  if (waitedMs >= LONGEST_HOLD_MS) return { state: `expired: ${NO_RELAY}` };
   const { maxMs } = OUTAGE_PAUSES;
   return { state: `waiting: ${NO_RELAY}`, retryMs: maxMs, blocked: { place, firstMs: maxMs, maxMs } };
 }
@@ -393,8 +393,9 @@ function asOf({ revisions, ...mail }: OutgoingMail, now: Date): OutgoingMail {
 }
 
 /** The stored state of a mail is a code and its reason, as in `refused: …`. */
-function outcomeOf({ state, retryMs, closedMs }: Settlement): Pick<MailReceipt, 'state' | 'why'> {
+function outcomeOf({ state, retryMs, closedMs }: Settlement): Omit<MailReceipt, 'postedAt' | 'at'> {
   if (isSent(state)) return { state: 'accepted' };
+  if (state.startsWith('expired:')) return { state: 'refused', why: NO_RELAY, lacksRelay: true };
   const isFinal = retryMs === undefined && closedMs === undefined;
   return { state: isFinal ? 'refused' : 'waiting', why: state.replace(/^\w+: /, '') };
 }

@@ -9,7 +9,7 @@ import { defineTable } from '../engine/table-name.ts';
 export type MailboxCursor = {
   readonly uidValidity: string;
   readonly uid: number;
-  /** Tells that message from a later one with the same UID. Absent in the cursors of earlier releases. */
+  /** Tells that message from a later one with the same UID. Absent if it is unknown, as in an empty mailbox. */
   readonly mark?: string;
 };
 

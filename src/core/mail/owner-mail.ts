@@ -15,7 +15,7 @@ export interface MailTemplate<Data> {
   readonly examples: Readonly<Record<string, Data>>;
   /** Liquid filters that the template needs beyond `day` and `instant`. */
   readonly filters?: Readonly<Record<string, (value: never) => string>>;
-  /** Adds the fields that jobs written for an earlier release do not pass. */
+  /** Adds the defaults of the fields that a site's job has left out. */
   complete?(data: Data): Data;
   /** For a template that is not shipped: what is rendered instead, unless the site has its own. */
   fallback?(data: Data, zone: string): { readonly name: MailTemplateName; readonly data: object };

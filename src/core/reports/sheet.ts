@@ -25,7 +25,7 @@ export function createSheet(headings: Readonly<Record<string, string>>, rows: Sh
   return { columns: Object.values(headings), keys: Object.keys(headings), rows };
 }
 
-/** The cells of one column. In a sheet without keys, the heading serves as the key. */
+/** The cells of one column. In a sheet without keys, as a site's job may write it, the heading serves as the key. */
 export function readColumn({ columns, keys = columns, rows }: Sheet, key: string): Cell[] {
   const index = keys.indexOf(key);
   return index < 0 ? [] : rows.map((row) => row[index] ?? null);

@@ -100,10 +100,10 @@ export function verdictTitle(verdict: string): string {
 export function describeVerdict({ verdict, code, why }: NotedVerdict): string {
   // The stored verdict 'held' covers both skipped and blocked subjects.
   const state = verdict === 'held' && code === 'blocked' ? 'blocked' : verdict;
-  return describeEarlierWait(verdict, why) ?? `${verdictTitle(state)}. ${asSentence(why)}`;
+  return describeWaitFor(verdict, why) ?? `${verdictTitle(state)}. ${asSentence(why)}`;
 }
 
-/** Only for the stored notes of earlier releases, in which the reason for a wait continues the word "waiting". */
-function describeEarlierWait(verdict: string, why: string): string | undefined {
+/** A note may give the reason for a wait as `for the backup`, which continues the word "waiting". */
+function describeWaitFor(verdict: string, why: string): string | undefined {
   return verdict === 'waits' && why.startsWith('for ') ? endSentence(`Waiting ${why}`) : undefined;
 }

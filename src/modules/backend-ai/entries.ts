@@ -16,7 +16,7 @@ export type MigrationPlan = {
   /** Releases that a person has to downgrade the database for: see `REQUIRED_DOWNGRADES`. */
   readonly takesBack: readonly string[];
   /** Releases that are left out because their package has no migrations. */
-  readonly passedOver?: readonly string[];
+  readonly passedOver: readonly string[];
 };
 
 type Refusal = { readonly refused: string };

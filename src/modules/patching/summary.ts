@@ -58,7 +58,7 @@ export async function summarizeServers({
     };
   const days = await rows(PATCH_DAILY_COUNTS);
   const { compliant: _compliant, unknown: _unknown, ...withFindings } = totals.servers;
-  // Earlier releases counted only findings for each day.
+  // Without a count for the day, it is unknown how many of them are overdue.
   const { open, overdue } = days.get([...days.keys()].toSorted().at(-1) ?? '')?.servers ?? {
     open: Object.values(withFindings).reduce((sum, count) => sum + count, 0),
     overdue: 0,

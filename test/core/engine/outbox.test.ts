@@ -105,7 +105,7 @@ describe('a mail in the outbox', () => {
       const { waiting, receipt } = await notify(async () => 'no-relay', 7);
 
       expect(waiting).toEqual([]);
-      expect(await receipt()).toMatchObject({ state: 'refused' });
+      expect(await receipt()).toMatchObject({ state: 'refused', lacksRelay: true });
     });
 
     it('counts a notice in a folder that the site has chosen', async () => {

@@ -22,9 +22,7 @@ export type VendorMail = {
   readonly why: string;
   /** Removed once operators have it. Empty if the sender is not trusted. */
   readonly text?: string;
-  /** Empty, except in the rows of older versions, whose daemons need this field. */
-  readonly releases: readonly string[];
-  /** When Nightshift first read it. This and the following fields are absent in the rows of older versions. */
+  /** When Nightshift first read it. Absent if that is unknown. */
   readonly readAt?: string;
   /** Recognizes a copy that has another Message-ID. */
   readonly digest?: string;
@@ -76,7 +74,6 @@ export function newVendorMails(
       subject,
       why,
       ...(!isRoutine && { text }),
-      releases: [],
       readAt,
       digest,
       ...(untrusted && { untrusted }),

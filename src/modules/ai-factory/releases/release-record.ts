@@ -49,7 +49,7 @@ const AnnouncementSchema = z
       .string()
       .optional()
       .describe(
-        'The subject and body of the announcement. Absent if it was stored by an older version of Nightshift',
+        'The subject and body of the announcement. Absent if they were not kept',
       ),
     author: z.object({ state: z.enum(['signed', 'list', 'claimed']), why: z.string() }),
     why: z.string(),

@@ -14,7 +14,7 @@ export type SentNotice = {
   readonly who: string;
   readonly at: string;
   readonly notBefore: string;
-  /** What the notice covers; absent in the rows of older versions. */
+  /** What the notice covers. Without a list, it covers the whole update. */
   readonly components?: readonly string[];
 };
 
@@ -26,7 +26,7 @@ export type UpdateProgress = {
   /** The last run that wrote this. */
   readonly run: string;
   readonly told: readonly SentNotice[];
-  /** Everything that has to be done before the release counts as installed; absent in the rows of older versions. */
+  /** Everything that has to be done before the release counts as installed. Absent until a run has listed it. */
   readonly required?: readonly UpdateItem[];
   /** Components that were updated and verified, or that the operator `by` has confirmed. */
   readonly done: readonly (UpdateItem & {

@@ -72,7 +72,7 @@ export async function upgradeOnce(ctx: Ctx, upgrade: Upgrade): Promise<readonly 
   await restartOnFailure(ctx, hop, unasked, () => prepare(ctx, upgrade));
   await whileDown(hop, async () => {
     await install(ctx, to, environmentsAt(to, partsAt(ctx, to), parts));
-    await migrate(ctx, { hop, published, had }, upgrade.forecast.hops[to]?.pauses);
+    await migrate(ctx, { hop, published, had }, upgrade.forecast.hops[to]!.pauses);
     if (appProxy !== undefined) await migrateAppProxy(ctx, to, appProxy);
     await start(ctx, `${to}: start`, { release: to, unasked });
   });

@@ -261,7 +261,7 @@ function logsOf(deployment: string): string {
   return `logs -l openstackdataplanedeployment=${deployment} --tail=50`;
 }
 
-type Ended = DeploymentEnd & { readonly at?: string; readonly cancelled?: string; readonly logs?: string };
+type Ended = DeploymentEnd & { readonly at: string; readonly cancelled?: string; readonly logs: string };
 
 /**
  * Waits until Ansible has finished the deployment on every node. There is no time limit, because neither a cancellation
@@ -306,7 +306,7 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
     late: `${why}${where}`,
     absent: 'the deployment does not exist',
   }[state];
-  const over = at === undefined ? '' : `, and ended on ${formatInstant(new Date(at), ctx.zone ?? 'UTC')}`;
+  const over = `, and ended on ${formatInstant(new Date(at), ctx.zone ?? 'UTC')}`;
   const continuation =
     cancelled === undefined
       ? ''
@@ -315,7 +315,7 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
     subject,
     verdict: state,
     why: description + continuation,
-    ...(at !== undefined && { since: at }),
+    since: at,
   });
   return end;
 }

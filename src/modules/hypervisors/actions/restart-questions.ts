@@ -83,10 +83,7 @@ async function readServers(control: RunControl, run: string): Promise<ServersOfR
   // A campaign names each of its child runs after the hypervisor.
   const hypervisor = questions[0]?.hypervisor ?? shortRunName(run);
   const known: readonly NamedServer[] = (await control.row(SERVER_LISTS, hypervisor)) ?? [];
-  const asked = questions.map(({ serverId: id, name }) => ({
-    id,
-    name: name ?? known.find((server) => server.id === id)?.name ?? id,
-  }));
+  const asked = questions.map(({ serverId: id, name }) => ({ id, name }));
   return { hypervisor, asked, known };
 }
 

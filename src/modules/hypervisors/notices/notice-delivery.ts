@@ -7,8 +7,8 @@ export type Delivery =
   | { readonly kind: 'no-owner' }
   /** The mail is in the outbox. */
   | { readonly kind: 'sending' }
-  /** The relay has refused the mail, or it has come back. */
-  | { readonly kind: 'undelivered' }
+  /** The relay has refused the mail, or it has come back. `lacksRelay`: there was no relay to send it to. */
+  | { readonly kind: 'undelivered'; readonly lacksRelay?: true }
   | { readonly kind: 'delivered'; readonly at: EpochMs };
 
 export type TrackedNotice = ServerNotice & { readonly delivery: Delivery };
@@ -25,6 +25,7 @@ export function judgeDelivery(
   { receipt: relayAnswer, deliveryProblem }: DeliveryFacts,
 ): Delivery {
   if (email === null) return { kind: 'no-owner' };
+  if (relayAnswer?.lacksRelay) return { kind: 'undelivered', lacksRelay: true };
   if (relayAnswer?.state === 'refused' || mayHaveBounced(sentAt, deliveryProblem))
     return { kind: 'undelivered' };
   const isTracked = receiptId !== undefined;
@@ -67,7 +68,9 @@ export function describeDelivery({ email, delivery }: Pick<TrackedNotice, 'email
     case 'sending':
       return `the mail relay has not accepted the notice to ${email} yet`;
     case 'undelivered':
-      return `the notice to ${email} was refused or has bounced`;
+      return delivery.lacksRelay
+ ? `the notice to ${email} was not sent, because no mail relay was configured`
+ : `the notice to ${email} was refused or has bounced`;
     case 'delivered':
       return `${email} was notified`;
   }

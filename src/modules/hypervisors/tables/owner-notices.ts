@@ -16,15 +16,6 @@ export const OWNER_NOTICES = defineConvertedTable<ServerNotice>('owner-notices',
     entry: ENTRY_INSTANTS,
     restart: { from: true, until: true, revisedDates: { ifSentFrom: true, from: true } },
   },
-  // Earlier releases stored the receipt and the hypervisor only in `restart`.
-  upgrade: (row) =>
-    row.restart === undefined
-      ? row
-      : {
-          ...row,
-          receipt: row.receipt ?? row.restart.receipt,
-          work: row.work ?? { kind: 'reboot', hypervisor: row.restart.hypervisor },
-        },
 });
 
 /** Whether the relay has accepted each mail with notices. */
@@ -32,7 +23,7 @@ export const NOTICE_RECEIPTS = defineConvertedTable<NoticeReceipt>('restart-rece
   instants: { postedAt: true, at: true },
 });
 
-export type NoticeReceipt = Pick<MailReceipt, 'state' | 'why'> & {
+export type NoticeReceipt = Pick<MailReceipt, 'state' | 'why' | 'lacksRelay'> & {
   readonly postedAt: EpochMs;
   /** The time of the latest try. */
   readonly at: EpochMs;
@@ -85,9 +76,9 @@ export type ServerNotice = {
   readonly run: string;
   /** The owner had already agreed, so the mail was a notice and not a question. */
   readonly hadAgreed?: true;
-  /** The key in `NOTICE_RECEIPTS`. Without one, the notice counts as delivered. */
+  /** The key in `NOTICE_RECEIPTS`. Without one, its delivery is not tracked, and it counts from `at`. */
   readonly receipt?: string;
-  /** What the mail said about the server. Earlier releases did not store it, nor the next field. */
+  /** What the mail said about the server. Absent, like `work`, if there was no mail or its content is unknown. */
   readonly entry?: ListEntry;
   /** The work that it announces. A notice for a maintenance lasts even if the hypervisor needs no reboot. */
   readonly work?: { readonly kind: 'reboot' | 'wait' | 'maintenance'; readonly hypervisor: string };

@@ -84,7 +84,7 @@ const Server = z.object({
   movable: z.boolean().default(true),
   /** Why it cannot be moved. */
   pinned: Text.exactOptional(),
-  /** With `pinned`: whether a device or the like prevents its live migration. Earlier releases did not write this. */
+  /** With `pinned`: whether a device or the like prevents its live migration. Without it, the words of `pinned` decide. */
   hasDevice: z.boolean().exactOptional(),
   /** Its drain policy, if it has one: `ask`, `stop` … */
   drain: Text.exactOptional(),

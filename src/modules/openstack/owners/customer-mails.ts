@@ -1,4 +1,5 @@
 /** Who is told about a maintenance, and the wording of those mails. They name no hosts, commands or vulnerabilities. */
+import { asSentence } from '../../../common/text/sentence.ts';
 import { z } from 'zod';
 import { formatList } from '../../../common/format.ts';
 import type { SiteWindow } from '../../../common/time/window.ts';
@@ -40,12 +41,16 @@ export const MIGRATIONS =
   'after the update, your servers may be live-migrated to other hosts, which can slow them down and pause them for a few seconds';
 
 /** Tells the reader of a dry run who would be notified, and how early. */
-export function describeNotice({ customers, noticeHours }: CustomerSettings): string {
+export function describeNotice({ options: { customers, noticeHours }, lacksMail }: { readonly options: CustomerSettings; readonly lacksMail?: boolean | undefined }): string {
   if (customers === undefined)
     return 'Customers may notice this work, but they will not be notified. To notify them, set the option `customers`.';
+  if (lacksMail && noticeHours > 0) return asSentence(CUSTOMERS_CANNOT_BE_TOLD);
   const recipients = [...customers.to, ...(customers.owners ? ['the owners of all servers'] : [])];
   return `An announcement will be sent to ${formatList(recipients)} at least ${noticeHours} h before the work starts.`;
 }
+
+export const CUSTOMERS_CANNOT_BE_TOLD =
+  'the work cannot begin, because no mail relay is configured to announce it to customers. Set `mail.smtp`, or set `mail.folder` if you pass the mails on yourself';
 
 export function updateAnnouncement(
   start: string,

@@ -20,16 +20,15 @@ export type AskedServer = {
 
 /**
  * The words in which a mail has described its findings, of which only ids are stored otherwise. A group refers to its
- * texts by their positions. Earlier releases stored neither `findings` nor `ids`.
+ * texts by their positions.
  */
 export type ProblemList = {
   readonly texts: readonly string[];
   /** For each text, the findings that it is about. */
-  readonly findings?: readonly (readonly string[])[];
+  readonly findings: readonly (readonly string[])[];
   readonly groups: readonly {
-    /** Their names. */
-    readonly servers: readonly string[];
-    readonly ids?: readonly string[];
+    /** The ids of its servers. */
+    readonly ids: readonly string[];
     readonly texts: readonly number[];
   }[];
 };
@@ -50,7 +49,7 @@ export type LinkedMail = {
   readonly to: string;
   readonly subject: string;
   readonly at: string;
-  /** Earlier releases did not store it. */
+  /** Absent if it is unknown. The delivery of the mail is then unknown too. */
   readonly messageId?: string;
   /** The text without its links, so that an altered copy can be recognized. */
   readonly text?: string;
@@ -60,7 +59,7 @@ export type LinkedMail = {
     readonly subject: string;
     readonly text: string;
   }[];
-  /** Earlier releases stored only the commands that it asks its reader to run. */
+  /** If the text is unknown: the commands that it asks its reader to run. */
   readonly commands?: readonly string[];
   readonly question?: MailQuestion;
 };
@@ -69,15 +68,15 @@ export type LinkedMail = {
 export type ConsentRequest = {
   readonly run: string;
   readonly hypervisor: string;
-  /** The name of the server. Earlier releases did not store it. */
-  readonly name?: string;
+  /** The name of the server. */
+  readonly name: string;
   /** Why the hypervisor needs a reboot. */
   readonly need: string;
   /** Why the server cannot be moved. */
   readonly why: string;
-  /** The code of that cause. Earlier releases did not store it, nor the next two fields. */
-  readonly cause?: string;
-  /** The state of the server when the question was created. Consent covers only that state. */
+  /** The code of that cause, or `unknown`. */
+  readonly cause: string;
+  /** The state of the server when the question was created. Consent covers only that state, or, if it is unknown, a server that runs and is not locked. */
   readonly askedIn?: { readonly status: string; readonly locked: boolean };
   /** What the owner can do to avoid the restart, if anything. */
   readonly instead?: { readonly text: string; readonly command: string };

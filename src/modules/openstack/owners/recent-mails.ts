@@ -26,6 +26,7 @@ const DELIVERIES = {
   folder: 'It was not sent, but written to the mail folder',
   waiting: 'It is still waiting in the outbox',
   refused: 'The mail relay refused it',
+  expired: 'It was given up',
   unknown: 'The mail relay did not confirm it',
   bounced: 'It came back as undeliverable',
   unrecorded: 'There is no record of its delivery',

@@ -285,7 +285,7 @@ export default {
       Object.entries(PATCHES).map(([name, data]) => [name, PatchNoticeSchema.parse(data)]),
     ),
     filters: { in_words: formatFindingIds },
-    // Parsing adds the defaults of newer fields.
+    // Parsing adds the defaults.
     complete: (data) =>
       'mentioned' in data && 'grouped' in data && 'aboutOthers' in data
         ? data

@@ -44,13 +44,12 @@ export async function readOpenFindings({ control, config, now }: FindingsContext
   const owned = new Map(
     owners
       .values()
-      .flatMap((owner) => owner.servers.map((server) => [server.id, { server, owner }] as const)),
+      .flatMap((owner) => owner.servers.map((server) => [server.id, owner] as const)),
   );
   const servers = await flatMapInBatches([...cases], ([id, row]): ServerWithFindings[] => {
-    // Release 0.1.0 stored servers only with their owners.
-    const server = { name: id, projectId: 'unknown', ...(recorded.get(id) ?? owned.get(id)?.server), id };
+    const server = { name: id, projectId: 'unknown', ...recorded.get(id), id };
     const findings = evaluate(row, server).filter(({ standing }) => standing !== 'resolved');
-    return findings.length === 0 ? [] : [{ ...server, owner: owned.get(id)?.owner, findings }];
+    return findings.length === 0 ? [] : [{ ...server, owner: owned.get(id), findings }];
   });
   return { servers, policy, granted };
 }

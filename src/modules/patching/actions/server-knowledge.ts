@@ -16,7 +16,7 @@ import {
   serverRemarks,
 } from '../reports/explain-owner.ts';
 import { ownerReport, projectReport, serverReport } from '../reports/findings-report.ts';
-import { PATCH_CASES, PATCH_OWNERS, PATCH_SERVERS } from '../tables.ts';
+import { PATCH_OWNERS, PATCH_SERVERS } from '../tables.ts';
 import { withPatchPolicy } from './explain.ts';
 import { type OwnerRecords, readOwnerRecords } from './owner-records.ts';
 
@@ -28,10 +28,7 @@ interface Sources extends ExplainEngine, OwnerRecords {
 export default {
   async list(control) {
     const [recorded, owners] = await Promise.all([control.rows(PATCH_SERVERS), control.rows(PATCH_OWNERS)]);
-    // Release 0.1.0 stored nothing but the findings of a server without an owner.
-    const unrecorded = recorded.size > 0 ? [] : [...(await control.rows(PATCH_CASES)).keys()];
     return [
-      ...unrecorded.map((id) => ({ id, name: '', projectId: '' })),
       ...owners
         .values()
         .flatMap(({ email, servers }) => servers.map((server) => ({ ...server, owner: email }))),

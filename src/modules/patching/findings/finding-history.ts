@@ -51,7 +51,7 @@ export type TrackedFinding = {
   readonly counted?: true;
   /** Taken over from a feed that was removed, and not shown since: its successor may not check for it. */
   readonly adopted?: true;
-  /** When it was closed, and why. Release 0.1.0 stored no outcome, which counts as `unlisted`. */
+  /** When it was closed, and why. */
   readonly resolvedAt?: string;
   readonly outcome?: FindingOutcome;
 };

@@ -22,9 +22,7 @@ export function outcomeOf(
   if (!poll.complete || evidence.doubtful) return undefined;
   const listed = evidence.subjects.find(({ finding }) => finding.id === known.id);
   if (listed !== undefined) return hasLostRating(known, listed, rules) ? undefined : 'withdrawn';
-  // Release 0.1.0 took a cell with several CVEs for one finding.
-  const wasSplit = /CVE-.+CVE-/.test(known.id);
-  if (known.adopted || wasSplit || poll.withdrawn?.includes(known.id)) return 'withdrawn';
+  if (known.adopted || poll.withdrawn?.includes(known.id)) return 'withdrawn';
   const { host, heard } = evidence;
   if (poll.countsOnly && !known.counted) return undefined;
   if (host?.scanFailed) return undefined;

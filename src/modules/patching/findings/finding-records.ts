@@ -2,7 +2,6 @@
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { type Exposure, formatExposure } from '../policy/exposure.ts';
 import type { FindingKind } from '../policy/policy.ts';
-import { canonicalFindingId } from '../polls/patch-feed.ts';
 import type { EvaluatedFinding, FindingOutcome, ServerHistory } from './finding-history.ts';
 
 export type RecordedServer = {
@@ -69,8 +68,7 @@ export function closedBy(
   const wasSilent = findings.some(({ kind, standing }) => kind === 'silence' && standing !== 'resolved');
   const doesAbsenceProveFix = leavesWhenPatched && !wasSilent;
   return findings.flatMap((finding): FindingSpan[] => {
-    const ids = [finding.id, canonicalFindingId(finding.id)];
-    const [earlier, current] = [before, after].map((row) => row?.cases.find(({ id }) => ids.includes(id)));
+    const [earlier, current] = [before, after].map((row) => row?.cases.find(({ id }) => id === finding.id));
     const isRenewed = current?.renewedAt !== undefined && current.since !== finding.since;
     const isStillOpen = current !== undefined && current.resolvedAt === undefined && !isRenewed;
     if (finding.standing === 'resolved' || isStillOpen) return [];

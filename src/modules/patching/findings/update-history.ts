@@ -4,7 +4,6 @@ import { compareText } from '../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { ExemptNames, GrantLookup } from '../policy/exemptions.ts';
-import { canonicalFindingId } from '../polls/patch-feed.ts';
 import type { PatchEvidence } from '../polls/read-poll.ts';
 import { latestTime } from '../reports/report-times.ts';
 import { type FindingOutcome, isUrgent, type ServerHistory, type TrackedFinding } from './finding-history.ts';
@@ -53,7 +52,7 @@ export function nextHistory(
   );
   const continued = oldFindings.filter((old) => !renewed.includes(old));
   const updated = keepTimeForReboot(
-    updateFindings(withCanonicalIds(continued), polled, pollContext),
+    updateFindings(continued, polled, pollContext),
     continued,
   ).map((finding) =>
     renewed.some(({ id }) => id === finding.id)
@@ -80,13 +79,6 @@ export function nextHistory(
   const hasSameFindings =
     cases.length === oldFindings.length && cases.every((finding, i) => finding === oldFindings[i]);
   return hasSameFindings && JSON.stringify(facts) === JSON.stringify(oldFacts) ? before : { cases, ...facts };
-}
-
-/** Release 0.1.0 stored ids as a file had them. `cve-2026-1` must not count as fixed because `CVE-2026-1` is listed. */
-function withCanonicalIds(cases: readonly TrackedFinding[]): readonly TrackedFinding[] {
-  if (cases.every(({ id }) => id === canonicalFindingId(id))) return cases;
-  const byId = Map.groupBy(cases, ({ id }) => canonicalFindingId(id));
-  return Array.from(byId, ([id, [known]]) => ({ ...known!, id }));
 }
 
 function updateFindings(

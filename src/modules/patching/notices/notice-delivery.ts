@@ -32,7 +32,7 @@ const LONGEST_WAIT_MS = 7 * DAY_MS;
 /** A mail that is accepted within this time counts from when it was written, as the dates in it do. */
 const USUAL_DELAY_MS = HOUR_MS;
 
-/** Applying it to its own result changes nothing. Notices of earlier releases have no receipt, and count as notified. */
+/** Applying it to its own result changes nothing. A notice without a receipt counts as delivered. */
 export function afterDelivery(
   stored: NoticeLog,
   receipts: ReadonlyMap<string, MailReceipt>,
@@ -40,7 +40,7 @@ export function afterDelivery(
 ): DeliveredLog {
   const log = new Map(stored);
   const undelivered = new Map<string, UndeliveredNotice>();
-  for (const [key, { state, postedAt, at, why }] of receipts) {
+  for (const [key, { state, postedAt, at, why, lacksRelay }] of receipts) {
     const row = stored.get(key);
     if (row === undefined) continue;
     if (state === 'accepted') {
@@ -49,7 +49,8 @@ export function afterDelivery(
       continue;
     }
     const period = Object.values(row.sent).toSorted().at(-1) ?? '';
-    const what = state === 'waiting' ? 'is still waiting in the outbox' : 'was rejected';
+    const failure = lacksRelay ? 'was not sent' : 'was rejected';
+    const what = state === 'waiting' ? 'is still waiting in the outbox' : failure;
     log.set(key, withoutNotice(row, postedAt));
     // The same mail may have told its reader about the servers of others.
     const contactKey = contactRow({ email: key });

@@ -239,7 +239,6 @@ function listProblems(servers: readonly NoticeServer[]): ProblemList {
       .join(),
   );
   const groups = Array.from(byTasks, ([indexes, alike]) => ({
-    servers: alike.map(({ server }) => plainName(server.name)),
     ids: alike.map(({ server }) => server.id),
     texts: indexes.split(',').map(Number),
   }));

@@ -29,7 +29,7 @@ function msBetween(a: Day, b: Day): number {
 export function trendCard(counts: ReadonlyMap<string, DailyCounts>, now: Date): Html {
   const oldest = addDays(now.toISOString().slice(0, 10), -DAYS);
   const recent = inOrder(counts).filter(({ day }) => day > oldest);
-  // One advisory with hundreds of CVEs would flatten a chart of findings, but earlier releases stored nothing else.
+  // One advisory with hundreds of CVEs would flatten a chart of findings, so that is shown only while servers are uncounted.
   const byServer = recent.flatMap((one) => (one.servers ? { ...one, ...one.servers } : []));
   const [days, unit] = byServer.length > 1 ? [byServer, 'Servers'] : [recent, 'Findings'];
   const title = unit === 'Servers' ? 'Servers with open and overdue findings' : 'Open and overdue findings';

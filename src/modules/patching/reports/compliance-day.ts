@@ -28,17 +28,13 @@ export type ComplianceTrend = {
 export type ReportedPoll = {
   /** When the poll was taken, to the second. Absent if the first report is still owed. */
   readonly takenAt?: string;
-  /** Empty. Earlier releases compared these lines instead of `needs`, and their daemons need the field. */
-  readonly lines: readonly string[];
   /** See `ComplianceMail`. */
   readonly needs?: readonly string[];
-  /** When the report was made, and when the last one was that also repeated what was known. */
+  /** When the report was made, and when the last one was that also repeated what was known. Without `at`, a report is owed. */
   readonly at?: string;
   readonly completeAt?: string;
   /** The names of the servers that have been deleted since then while they had findings, by id. */
   readonly deleted?: Readonly<Record<string, string>>;
-  /** Set if release 0.7.0 has held back a report, which is still owed. */
-  readonly postponedSince?: string;
 };
 
 export interface ComplianceDay {

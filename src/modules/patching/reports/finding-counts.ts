@@ -83,7 +83,7 @@ export function countByRuleAndAge(groups: readonly FindingGroup[], now: Date): F
 export type DailyCounts = {
   readonly open: number;
   readonly overdue: number;
-  /** The numbers of servers with such findings. Earlier releases did not store them. */
+  /** The numbers of servers with such findings. Absent if they were not counted on that day. */
   readonly servers?: { readonly open: number; readonly overdue: number };
   /** The finding that appeared on the most servers on that day. It explains a jump in the trend. */
   readonly mostCommonNew?: string;

@@ -109,17 +109,14 @@ function openSections(servers: readonly ServerOnPage[], { mail, now, zone }: Lis
 }
 
 /** Only the mail knows packages and versions, so its words are used while all of their findings are open. */
-function describeProblems(server: ServerOnPage, { problems, servers }: MailQuestion): string[] {
+function describeProblems(server: ServerOnPage, { problems }: MailQuestion): string[] {
   const open = openOn(server);
   const openIds = new Set(open.map(({ id }) => id));
-  const asked = servers.find(({ id }) => id === server.id);
-  const group =
-    asked &&
-    problems?.groups.find(({ ids, servers: names }) => ids?.includes(asked.id) ?? names.includes(asked.name));
+  const group = problems?.groups.find(({ ids }) => ids.includes(server.id));
   const stillTrue = (group?.texts ?? [])
     .map((index) => ({
       text: problems!.texts[index]!,
-      ids: problems!.findings?.[index] ?? asked?.findings ?? [],
+      ids: problems!.findings[index]!,
     }))
     .filter(({ ids }) => ids.every((id) => openIds.has(id)));
   const described = new Set(stillTrue.flatMap(({ ids }) => ids));

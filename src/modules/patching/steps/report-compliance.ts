@@ -45,8 +45,8 @@ export async function reportCompliance(
   notified: Notified,
 ): Promise<void> {
   const { decisionSummary, sent } = notified;
-  const { headline, sections: stored } = decisionSummary.report;
-  const sections = [...stored, { key: 'delivery', items: deliveryItems(ctx, notified) }];
+  const { headline } = decisionSummary.report;
+  const sections = [...decisionSummary.report.sections, { key: 'delivery', items: deliveryItems(ctx, notified) }];
   await ctx.step('report', { effect: 'read', label: 'Report to operators' }, async (scope) => {
     await deleteExpired(ctx, scope);
     if (!ctx.acting && ctx.trigger.kind !== 'cron') return;
@@ -78,13 +78,13 @@ type FinishedRun = Notified & Pick<PollSummary, 'takenAt'>;
 
 async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<void> {
   const { decisionSummary, kept, takenAt } = run;
-  const mail = decisionSummary.report.mail;
+  const { mail } = decisionSummary.report;
   const reported = scope.table(PATCH_REPORTS);
   const before = await reported.get(ctx.options.feed);
   const unmailed = handlesReplies(ctx) ? await newReplies(scope) : [];
   // The night that an owner has chosen for a restart is no matter for this report.
   const replies = unmailed.filter(({ topic, answer }) => topic === 'patch' || answer === 'not-mine');
-  const hasNews = mail.hasNews || before?.postponedSince !== undefined || kept !== undefined;
+  const hasNews = mail.hasNews || kept !== undefined;
   const isUpdateDue = (mail.hasUpdate || replies.length > 0) && isWeekOver(before?.at, scope.now());
   if (!hasNews && !isUpdateDue) return;
 
@@ -93,7 +93,6 @@ async function mailIfDue(ctx: Ctx, scope: StepScope, run: FinishedRun): Promise<
   const at = toIsoSeconds(scope.now());
   reported.set(ctx.options.feed, {
     takenAt: toIsoSeconds(new Date(takenAt)),
-    lines: [],
     needs: mail.needs,
     at,
     completeAt: mail.isComplete ? at : before?.completeAt,

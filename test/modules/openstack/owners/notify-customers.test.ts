@@ -102,3 +102,19 @@ it.each([
       expect(await closingMails({ work, death: { when, script, key } })).toEqual([expected]);
   },
 );
+
+it.each([
+  [48, 'failed', expect.stringContaining('no mail relay is configured')],
+  [0, 'succeeded', undefined],
+])('without a relay, a run with a notice period of %i hours has %s', async (noticeHours, state, error) => {
+  const cloud = new FakeCloud([], []);
+  const clients = clientsOver({ cloud, host: (name) => cloud.host(name), lacksMail: true });
+  const { engine } = await testBed.engine<Clients>({ update }, { clients });
+  const options = { work: 'succeeds', noticeHours, customers: { to: ['all@example.org'] } };
+  const id = await engine.create({ job: 'update', options, trigger: { kind: 'cli', by: 'kim' }, acting: true });
+
+  await engine.work(id);
+
+  const run = await engine.runs.get(id);
+  expect([run?.state, run?.error]).toEqual([state, error]);
+});

@@ -66,7 +66,7 @@ const REVISIONS = [0, 1].map((day) => ({
 
 it.each([
   [
-    'claims no delivery of a mail from an earlier release',
+    'claims no delivery of a mail whose Message-ID is unknown',
     { messageId: undefined },
     { delivery: 'unrecorded' },
   ],

@@ -78,12 +78,12 @@ describe('the report to operators', () => {
     expect(latestReport()).toMatch(/^You have nothing to do.*alice@alpha.example wrote: "I have fixed it."/);
   });
 
-  it('is sent once if release 0.7.0 has held it back', { tags: 'quick' }, async () => {
+  it('is sent once if it is still owed', { tags: 'quick' }, async () => {
     await lookOn(0);
     const { control } = process.engine;
     const value = {
       ...(await control.row(PATCH_REPORTS, 'pakiti'))!,
-      postponedSince: site.now.toISOString(),
+      at: undefined,
     };
     await control.setRow({ table: PATCH_REPORTS, key: 'pakiti', value }, KIM);
 

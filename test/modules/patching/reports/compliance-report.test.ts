@@ -139,7 +139,7 @@ describe('the mail to operators', () => {
     describeCompliance(dayOf(day, more)).mail!;
   const keysOf = ({ sections }: ReturnType<typeof mailOn>) => sections.map(({ key }) => key);
   const at = dayAfter(10).toISOString();
-  const lastReport = { lines: [], takenAt: at, at, completeAt: at, needs: mailOn(10).needs };
+  const lastReport = { takenAt: at, at, completeAt: at, needs: mailOn(10).needs };
 
   it('begins with one verdict, and leaves out what is normal', () => {
     const mail = mailOn(10);

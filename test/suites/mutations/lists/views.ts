@@ -15,9 +15,9 @@ export const VIEWS = [
     [['a night quotes the previous forecast', '{ ...planned, whyOutOfReach: undefined }', 'planned']],
   ),
   ...mutantsOf(
-    'src/modules/patching/steps/report-compliance.ts',
-    ['test/modules/patching/jobs/patch-compliance.test.ts'],
-    [['a report that 0.7.0 has held back is lost', 'before?.postponedSince !== undefined ||', '']],
+    'src/migrations/format-2/owners/findings.ts',
+    ['test/migrations/format-2/owners/converters.test.ts'],
+    [['a report that 0.7.0 has held back is lost', 'postponedSince === undefined ? at : undefined', 'at']],
   ),
   ...mutantsOf(
     'src/core/console/job-summaries.ts',

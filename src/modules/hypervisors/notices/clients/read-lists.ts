@@ -20,9 +20,8 @@ import {
   type ServerNotice,
 } from '../../tables/owner-notices.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
-import { SERVER_LISTS, SERVER_MOVES } from '../../tables/servers.ts';
+import { SERVER_MOVES } from '../../tables/servers.ts';
 import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
-import { restoreEntry } from '../earlier-notices.ts';
 import { readNoticeRecords } from '../notice-records.ts';
 import type { AnnouncedWork } from '../outcomes/judge-outcome.ts';
 import { judgeLateNotice } from '../restart-dates/late-notices.ts';
@@ -58,11 +57,8 @@ export async function readLists(
   const entries: CurrentEntry[] = [];
   const shown = new Set<string>();
   for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
-    const { work } = notice;
-    if (work === undefined || !isRowWanted(notice, id)) continue;
-    const planned =
-      notice.entry ?? (await restoreEntry(id, notice, (name) => control.row(SERVER_LISTS, name)));
-    if (planned === undefined) continue;
+    const { work, entry: planned } = notice;
+    if (work === undefined || planned === undefined || !isRowWanted(notice, id)) continue;
     const lastMailed = news.get(newsKey('outcome', id));
     if (lastMailed?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
     const withDelivery = tracked.get(id);

@@ -107,9 +107,10 @@ function whyNotAnnounceable(
 /**
  * Returns the notice if it still counts. A new one is needed after an exception was declined, because the owner has
  * relied on that exception. It is also needed after a delivery problem was cleared, because the owner may have
- * missed the mail.
+ * missed the mail, and if the mail was given up for lack of a relay.
  */
-function validNotice({ notice, owner = '', reply, deliveryProblem }: RestartFacts, now: EpochMs) {
+function validNotice({ notice, owner = '', reply, receipt, deliveryProblem }: RestartFacts, now: EpochMs) {
+  if (receipt?.lacksRelay) return undefined;
   if (notice?.restart === undefined || mailKey(notice.email ?? '') !== mailKey(owner)) return undefined;
   const { restart } = notice;
   const hasLapsed = restart.until <= now;

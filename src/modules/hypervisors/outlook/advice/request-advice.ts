@@ -52,7 +52,9 @@ export function adviseOnRemovalRequest(
   if (delivery.kind === 'undelivered')
     return advise(
       'operator',
-      `Mail to the owner, ${email}, was refused or has bounced, so find somebody who can ${task}.`,
+      delivery.lacksRelay
+ ? `The owner, ${email}, was not asked, because no mail relay was configured. Ask the owner to ${task}.`
+ : `Mail to the owner, ${email}, was refused or has bounced, so find somebody who can ${task}.`,
     );
   if (isOverdue(entry, seenAt))
     return advise(

@@ -620,18 +620,10 @@ describe('the page behind a patch notice', () => {
     expect(await wordsOn(link)).toMatch(/^(?!.*CVE-1).*no longer asking you about 1 server/);
   });
 
-  async function linkOfRelease7(): Promise<string> {
+  async function linkToListedServers(): Promise<string> {
     const link = linkTo(ALICE, await patchRunOn(0));
-    for (const [key, { to, subject, at, text, question }] of await api.engine.control.rows(LINKED_MAILS)) {
-      const { topic, servers, problems } = question!;
-      const groups = problems!.groups.map(({ servers, texts }) => ({ servers, texts }));
-      const value = {
-        to,
-        subject,
-        at,
-        text,
-        question: { topic, servers, problems: { texts: problems!.texts, groups } },
-      };
+    for (const [key, mail] of await api.engine.control.rows(LINKED_MAILS)) {
+      const value = { ...mail, question: { ...mail.question!, showsAllServers: undefined } };
       await api.engine.control.setRow({ table: LINKED_MAILS, key, value }, KIM);
     }
     return link;
@@ -645,7 +637,7 @@ describe('the page behind a patch notice', () => {
 
   it.each<[string, string[], () => Promise<string>]>([
     ['her notice', ['db', 'web'], async () => linkTo(ALICE, await patchRunOn(0))],
-    ['a notice of release 0.7.0', ['web'], linkOfRelease7],
+    ['a notice that is only about its own servers', ['web'], linkToListedServers],
     ["a notice to the project's contact", ['web'], linkOfContact],
     ['a test notice', [], async () => linkTo(ALICE, await patchRunOn(0, { to: ALICE }))],
   ])(

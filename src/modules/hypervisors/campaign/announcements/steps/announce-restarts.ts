@@ -132,8 +132,8 @@ async function chooseRestarts(ctx: CampaignContext, scope: StepScope, pending: P
       announcements.map(({ id }) => servers.get(id)!),
     );
     const restarts = announcements.map((entry): Restart => {
-      const { owner, reply, notice } = facts.get(entry.id)!;
-      const isRenewed = owner !== undefined && notice?.email === owner;
+      const { owner, reply, notice, receipt } = facts.get(entry.id)!;
+      const isRenewed = owner !== undefined && notice?.email === owner && !receipt?.lacksRelay;
       return { ...entry, server: servers.get(entry.id)!, owner, reply, isRenewed };
     });
     const prohibited = restarts.filter(

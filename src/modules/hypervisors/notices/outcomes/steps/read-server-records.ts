@@ -3,7 +3,6 @@
  * step.
  */
 
-import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import {
   expectsOutcome,
@@ -14,7 +13,6 @@ import {
   type ServerNotice,
 } from '../../../tables/owner-notices.ts';
 import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
-import { isStillInUse } from '../../earlier-notices.ts';
 import { type AnnouncedWork, lastInterruption } from '../judge-outcome.ts';
 import { listShutdowns, type Shutdown } from '../shutdowns.ts';
 
@@ -63,14 +61,14 @@ export async function readOpenRecords(
   const stillDown = [...news.values()].flatMap(({ entry }) =>
     entry.kind === 'still-down' ? [entry.server.id] : [],
   );
-  const run = { runId, hypervisor: occasion.hypervisor, now: scope.now().getTime(), ownersAskedByRun };
+  const run = { hypervisor: occasion.hypervisor, ownersAskedByRun };
 
   const readRecords = async (id: string): Promise<ServerRecords> => {
     const stored = notices.get(id);
     const notice =
-      stored !== undefined && (expectsOutcome(stored) || isStillInUse(stored, run)) ? stored : undefined;
+      stored !== undefined && expectsOutcome(stored) ? stored : undefined;
     const lastMailed = news.get(newsKey('outcome', id));
-    const work = notice?.work ?? guessWork(notice, lastMailed, run);
+    const work = notice?.work ?? { kind: 'reboot', hypervisor: run.hypervisor ?? lastMailed?.hypervisor ?? '' };
     const move = lastInterruption(await scope.table(SERVER_MOVES).get(id));
     return {
       id,
@@ -89,22 +87,8 @@ export async function readOpenRecords(
   );
 }
 
-/** For a server without a notice, or with one that does not name its work. */
-function guessWork(
-  notice: ServerNotice | undefined,
-  lastMailed: OwnerNews | undefined,
-  run: ReportingRun,
-): AnnouncedWork {
-  return {
-    kind: notice?.run === run.runId ? 'wait' : 'reboot',
-    hypervisor: run.hypervisor ?? lastMailed?.hypervisor ?? '',
-  };
-}
-
 /** The run that is about to write to owners. */
 interface ReportingRun extends Pick<Occasion, 'hypervisor'> {
-  readonly runId: string;
-  readonly now: EpochMs;
   readonly ownersAskedByRun: ReadonlySet<string | null>;
 }
 

@@ -24,7 +24,7 @@ export interface ServerQuestion {
 }
 
 /** These causes do not show on the server itself, so another run's question about one of them is assumed to stand. */
-const UNVERIFIABLE_CAUSES: ReadonlySet<string | undefined> = new Set<ServerCause['code']>([
+const UNVERIFIABLE_CAUSES: ReadonlySet<string> = new Set<ServerCause['code']>([
   'group',
   'keeps-failing',
 ]);

@@ -160,7 +160,7 @@ function createQuestion(
   { runId }: Context<ConsentSettings>,
   { now }: StepScope,
   { hypervisor, need, deadline, remindAt, rules, outlook }: ConsentTerms & Pick<ConsentRequest, 'outlook'>,
-): Omit<ConsentRequest, 'why'> {
+): Omit<ConsentRequest, 'name' | 'why' | 'cause'> {
   return {
     run: runId,
     hypervisor,

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Json } from '../../src/core/engine/job.ts';
-import { listFindings } from '../../src/modules/patching/actions/findings.ts';
 import { OWNER_STEPS } from '../../src/migrations/format-2/owners/steps.ts';
+import { listFindings } from '../../src/modules/patching/actions/findings.ts';
 import { RELAY } from '../migrations/format-2/owners/mail-settings.ts';
 import { look, mailsAt, PatchedSite } from '../modules/patching/support/patching.ts';
 import { dayAfter } from '../modules/patching/support/polls.ts';

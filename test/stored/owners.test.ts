@@ -17,7 +17,9 @@ import { openTestBed, type TestBed } from '../support/engine.ts';
 import { dumpRedis, loadRedis, readLines } from './sample.ts';
 
 const PREFIX = '{nightshift}';
-const SAMPLES = globSync('*/*/redis.jsonl', { cwd: import.meta.dirname }).map(dirname).toSorted();
+const SAMPLES = globSync('*/*/redis.jsonl', { cwd: import.meta.dirname })
+  .map(dirname)
+  .toSorted();
 
 let testBed: TestBed;
 let redis: Redis;
@@ -34,10 +36,18 @@ afterAll(async () => {
 async function load(sample: string, mail: StoredData['config']['mail']): Promise<StoredData> {
   const read = (file: string) => readFileSync(join(import.meta.dirname, sample, file), 'utf8');
   const now = new Date((JSON.parse(read('about.json')) as { writtenAt: string }).writtenAt);
-  const keys = readLines<{ key: string }>(read('redis.jsonl')).filter(({ key }) => /:(table|outbox)\b/.test(key));
+  const keys = readLines<{ key: string }>(read('redis.jsonl')).filter(({ key }) =>
+    /:(table|outbox)\b/.test(key),
+  );
   await redis.flushdb();
   await loadRedis(redis, keys.map((key) => JSON.stringify(key)).join('\n'), now);
-  return { redis, prefix: PREFIX, stateDir: testBed.stateDir, config: { jobs: {}, timezone: 'UTC', mail }, now };
+  return {
+    redis,
+    prefix: PREFIX,
+    stateDir: testBed.stateDir,
+    config: { jobs: {}, timezone: 'UTC', mail },
+    now,
+  };
 }
 
 async function migrate(data: StoredData): Promise<void> {
@@ -49,7 +59,9 @@ const dumpTables = () => dumpRedis(redis, `${PREFIX}:table`);
 function readerOf(data: StoredData) {
   return async <Row extends Json>(table: DeclaredTable<Row>): Promise<Map<string, Row>> => {
     const { name, fromStored } = asConverted<Row>(table);
-    return new Map(Array.from(await readStoredRows<Json>(data, name), ([key, row]) => [key, fromStored(row)]));
+    return new Map(
+      Array.from(await readStoredRows<Json>(data, name), ([key, row]) => [key, fromStored(row)]),
+    );
   };
 }
 
@@ -66,7 +78,11 @@ async function look(data: StoredData) {
     told: Object.fromEntries(Array.from(await rows(PATCH_NOTICES), ([key, { told }]) => [key, told])),
     notices: Object.fromEntries(
       Array.from(notices, ([id, notice]) => {
-        const facts = { owner: notice.email ?? undefined, notice, receipt: receipts.get(notice.restart?.receipt ?? '') };
+        const facts = {
+          owner: notice.email ?? undefined,
+          notice,
+          receipt: receipts.get(notice.restart?.receipt ?? ''),
+        };
         const { email, at, delivery } = notice;
         return [id, { email, at, delivery, restart: restartStatus(facts, 48, data.now.getTime()).kind }];
       }),
@@ -124,7 +140,10 @@ describe.each(SAMPLES.filter((sample) => /cloud|rule/.test(sample)))('the notice
     expect(Object.values(before.notices).map(({ delivery }) => delivery.kind)).toContain('delivered');
     expect(Object.keys(notices)).toEqual(Object.keys(before.notices));
     for (const notice of Object.values(notices))
-      expect(notice).toMatchObject({ delivery: { kind: 'undelivered', lacksRelay: true }, restart: 'unannounced' });
+      expect(notice).toMatchObject({
+        delivery: { kind: 'undelivered', lacksRelay: true },
+        restart: 'unannounced',
+      });
     expect(Object.values(told).flatMap(Object.keys)).toEqual([]);
     expect([findings, granted]).toEqual([before.findings, before.granted]);
     expect(await dumpTables()).toBe(once);
@@ -143,7 +162,8 @@ describe.each(SAMPLES.filter((sample) => /cloud|rule/.test(sample)))('the notice
 it('takes back the escalations, requests and announcements of a site without a relay', async () => {
   const data = await load('0.10.0/cloud', undefined);
   await redis.del(`${PREFIX}:outbox`);
-  const set = (table: string, key: string, row: Json) => redis.hset(`${PREFIX}:table:${table}`, key, JSON.stringify(row));
+  const set = (table: string, key: string, row: Json) =>
+    redis.hset(`${PREFIX}:table:${table}`, key, JSON.stringify(row));
   const [receipt] = (await readStoredRows(data, 'restart-receipts')).keys();
   const [server] = Object.keys((await look(data)).told['alice@alpha.example']!);
   await set('patch-escalated', 'latest', [{ id: server! }, { id: 'without owner' }]);

@@ -1,12 +1,12 @@
 /** Takes back the notices that only reached the default folder, so that they are sent anew and nobody counts as told. */
 
+import { memoize } from '../../../common/memoize.ts';
 import { localDay } from '../../../common/time/local-time.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import { NO_RELAY } from '../../../core/engine/outbox.ts';
 import type { UpdateProgress } from '../../../modules/ai-factory/update/update-progress.ts';
 import type { NoticeRow, NoticeTimes } from '../../../modules/patching/notices/notice-log.ts';
 import type { EscalatedServer } from '../../../modules/patching/tables.ts';
-import { memoize } from '../../../common/memoize.ts';
 import { readStoredRows, rewriteRows, type StoredData } from '../../stored-data.ts';
 import { type FolderMails, findFolderMails, readMailTraces } from './folder-mails.ts';
 import type { StoredNotice } from './restart-notices.ts';

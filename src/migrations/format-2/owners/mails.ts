@@ -42,7 +42,9 @@ function convertProblems(stored: StoredProblems, servers: readonly Asked[]): Pro
     return { texts: stored.texts, findings: stored.findings, groups };
   }
   const textsByName = new Map(
-    stored.groups.toReversed().flatMap(({ servers: names = [], texts }) => names.map((name) => [name, texts])),
+    stored.groups
+      .toReversed()
+      .flatMap(({ servers: names = [], texts }) => names.map((name) => [name, texts])),
   );
   const alike = Map.groupBy(
     servers.filter(({ name }) => textsByName.has(name)),

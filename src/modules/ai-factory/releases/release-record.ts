@@ -48,9 +48,7 @@ const AnnouncementSchema = z
     text: z
       .string()
       .optional()
-      .describe(
-        'The subject and body of the announcement. Absent if they were not kept',
-      ),
+      .describe('The subject and body of the announcement. Absent if they were not kept'),
     author: z.object({ state: z.enum(['signed', 'list', 'claimed']), why: z.string() }),
     why: z.string(),
     /** Where it was read. A feed is only a hint: it never overrides a mail. */

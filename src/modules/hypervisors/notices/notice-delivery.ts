@@ -69,8 +69,8 @@ export function describeDelivery({ email, delivery }: Pick<TrackedNotice, 'email
       return `the mail relay has not accepted the notice to ${email} yet`;
     case 'undelivered':
       return delivery.lacksRelay
- ? `the notice to ${email} was not sent, because no mail relay was configured`
- : `the notice to ${email} was refused or has bounced`;
+        ? `the notice to ${email} was not sent, because no mail relay was configured`
+        : `the notice to ${email} was refused or has bounced`;
     case 'delivered':
       return `${email} was notified`;
   }

@@ -1,7 +1,8 @@
 /** Who is told about a maintenance, and the wording of those mails. They name no hosts, commands or vulnerabilities. */
-import { asSentence } from '../../../common/text/sentence.ts';
+
 import { z } from 'zod';
 import { formatList } from '../../../common/format.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import type { SiteWindow } from '../../../common/time/window.ts';
 import type { PlainMail } from './service-notice.ts';
 
@@ -41,7 +42,13 @@ export const MIGRATIONS =
   'after the update, your servers may be live-migrated to other hosts, which can slow them down and pause them for a few seconds';
 
 /** Tells the reader of a dry run who would be notified, and how early. */
-export function describeNotice({ options: { customers, noticeHours }, lacksMail }: { readonly options: CustomerSettings; readonly lacksMail?: boolean | undefined }): string {
+export function describeNotice({
+  options: { customers, noticeHours },
+  lacksMail,
+}: {
+  readonly options: CustomerSettings;
+  readonly lacksMail?: boolean | undefined;
+}): string {
   if (customers === undefined)
     return 'Customers may notice this work, but they will not be notified. To notify them, set the option `customers`.';
   if (lacksMail && noticeHours > 0) return asSentence(CUSTOMERS_CANNOT_BE_TOLD);

@@ -42,9 +42,7 @@ export async function readOpenFindings({ control, config, now }: FindingsContext
   const exemptions = granted.map(({ exemption }) => exemption);
   const evaluate = rowEvaluator({ policy, exemptions, zone: config.timezone, now });
   const owned = new Map(
-    owners
-      .values()
-      .flatMap((owner) => owner.servers.map((server) => [server.id, owner] as const)),
+    owners.values().flatMap((owner) => owner.servers.map((server) => [server.id, owner] as const)),
   );
   const servers = await flatMapInBatches([...cases], ([id, row]): ServerWithFindings[] => {
     const server = { name: id, projectId: 'unknown', ...recorded.get(id), id };

@@ -51,13 +51,11 @@ export function nextHistory(
     (old) => polled.shown.has(old.id) && standsForNewUpdate(old, takenAt, reports),
   );
   const continued = oldFindings.filter((old) => !renewed.includes(old));
-  const updated = keepTimeForReboot(
-    updateFindings(continued, polled, pollContext),
-    continued,
-  ).map((finding) =>
-    renewed.some(({ id }) => id === finding.id)
-      ? { ...finding, renewedAt: toIsoSeconds(pollContext.now) }
-      : finding,
+  const updated = keepTimeForReboot(updateFindings(continued, polled, pollContext), continued).map(
+    (finding) =>
+      renewed.some(({ id }) => id === finding.id)
+        ? { ...finding, renewedAt: toIsoSeconds(pollContext.now) }
+        : finding,
   );
   const pause = { pausedAt: before?.pausedAt, takenAt, lastReport: evidence.host?.lastReport };
   const postponed = isStopped ? pauseDeadlines(updated, pause) : updated;

@@ -46,7 +46,10 @@ export async function reportCompliance(
 ): Promise<void> {
   const { decisionSummary, sent } = notified;
   const { headline } = decisionSummary.report;
-  const sections = [...decisionSummary.report.sections, { key: 'delivery', items: deliveryItems(ctx, notified) }];
+  const sections = [
+    ...decisionSummary.report.sections,
+    { key: 'delivery', items: deliveryItems(ctx, notified) },
+  ];
   await ctx.step('report', { effect: 'read', label: 'Report to operators' }, async (scope) => {
     await deleteExpired(ctx, scope);
     if (!ctx.acting && ctx.trigger.kind !== 'cron') return;

@@ -18,7 +18,14 @@ import {
 const day = (n: number) => `2026-11-${n}T22:30:00.000Z`;
 
 describe('findings', () => {
-  const open = { id: 'CVE-2026-1', kind: 'advisory', since: day(20), rule: 'r', due: day(27), seenBy: ['f'] } as const;
+  const open = {
+    id: 'CVE-2026-1',
+    kind: 'advisory',
+    since: day(20),
+    rule: 'r',
+    due: day(27),
+    seenBy: ['f'],
+  } as const;
   const closed = { ...open, resolvedAt: day(22) };
   const split = { ...open, id: 'CVE-2026-1001, CVE-2026-1002' };
 
@@ -148,7 +155,12 @@ describe('a notice has only reached the folder', () => {
     ],
     ['but not if it is still waiting', { lacksMail: true, outbox: inOutbox('waiting: busy') }, false],
   ])('%s', (_, traces, expected) => {
-    const { postedAt, ofRun, patchNotice } = findFolderMails({ lacksMail: false, files: [], outbox: [], ...traces });
+    const { postedAt, ofRun, patchNotice } = findFolderMails({
+      lacksMail: false,
+      files: [],
+      outbox: [],
+      ...traces,
+    });
 
     expect([
       postedAt(day(20)),

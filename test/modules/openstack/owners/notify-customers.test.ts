@@ -111,7 +111,12 @@ it.each([
   const clients = clientsOver({ cloud, host: (name) => cloud.host(name), lacksMail: true });
   const { engine } = await testBed.engine<Clients>({ update }, { clients });
   const options = { work: 'succeeds', noticeHours, customers: { to: ['all@example.org'] } };
-  const id = await engine.create({ job: 'update', options, trigger: { kind: 'cli', by: 'kim' }, acting: true });
+  const id = await engine.create({
+    job: 'update',
+    options,
+    trigger: { kind: 'cli', by: 'kim' },
+    acting: true,
+  });
 
   await engine.work(id);
 

@@ -53,8 +53,8 @@ export function adviseOnRemovalRequest(
     return advise(
       'operator',
       delivery.lacksRelay
- ? `The owner, ${email}, was not asked, because no mail relay was configured. Ask the owner to ${task}.`
- : `Mail to the owner, ${email}, was refused or has bounced, so find somebody who can ${task}.`,
+        ? `The owner, ${email}, was not asked, because no mail relay was configured. Ask the owner to ${task}.`
+        : `Mail to the owner, ${email}, was refused or has bounced, so find somebody who can ${task}.`,
     );
   if (isOverdue(entry, seenAt))
     return advise(

@@ -33,6 +33,8 @@ const QUESTION: ConsentRequest = {
   hypervisor: 'hv1',
   need: 'a kernel',
   why: 'virtual GPU',
+  name: 'gpu-a',
+  cause: 'device',
   outlook: null,
   at: Date.parse(AT),
   deadline: Date.parse('2026-12-08T23:00:00.000Z'),

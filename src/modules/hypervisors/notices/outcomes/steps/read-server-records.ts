@@ -3,6 +3,7 @@
  * step.
  */
 
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import {
   expectsOutcome,
@@ -65,10 +66,12 @@ export async function readOpenRecords(
 
   const readRecords = async (id: string): Promise<ServerRecords> => {
     const stored = notices.get(id);
-    const notice =
-      stored !== undefined && expectsOutcome(stored) ? stored : undefined;
+    const notice = stored !== undefined && expectsOutcome(stored) ? stored : undefined;
     const lastMailed = news.get(newsKey('outcome', id));
-    const work = notice?.work ?? { kind: 'reboot', hypervisor: run.hypervisor ?? lastMailed?.hypervisor ?? '' };
+    const work = notice?.work ?? {
+      kind: 'reboot',
+      hypervisor: run.hypervisor ?? lastMailed?.hypervisor ?? '',
+    };
     const move = lastInterruption(await scope.table(SERVER_MOVES).get(id));
     return {
       id,

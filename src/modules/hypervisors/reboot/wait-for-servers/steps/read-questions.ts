@@ -24,10 +24,7 @@ export interface ServerQuestion {
 }
 
 /** These causes do not show on the server itself, so another run's question about one of them is assumed to stand. */
-const UNVERIFIABLE_CAUSES: ReadonlySet<string> = new Set<ServerCause['code']>([
-  'group',
-  'keeps-failing',
-]);
+const UNVERIFIABLE_CAUSES: ReadonlySet<string> = new Set<ServerCause['code']>(['group', 'keeps-failing']);
 
 /**
  * The open questions of other runs to any of these readers. A question is still relevant if its run has the hypervisor,

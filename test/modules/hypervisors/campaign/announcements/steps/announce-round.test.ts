@@ -46,6 +46,16 @@ it.each(['cancel', 'kill'] as const)('with a schedule, the round continues after
   expect(await readMails()).toEqual([ANNOUNCED, COMPLETE]);
 });
 
+it('begins no notice period without a relay, and changes nothing', async () => {
+  run.clients = { lacksMail: true };
+
+  const ended = await run.start('reboot-hypervisors', { ...OPTIONS, noticeHours: 48 });
+
+  expect(ended).toMatchObject({ state: 'failed', error: expect.stringContaining('no mail relay') });
+  expect(run.cloud.calls).not.toContain('reboot hv1');
+  expect(await readMails()).toEqual([]);
+});
+
 it('keeps the round open between the runs that an operator starts by hand', async () => {
   const options = { ...OPTIONS, hosts: ['hv1', 'hv2'], limit: 1 };
 

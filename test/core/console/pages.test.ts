@@ -378,6 +378,7 @@ describe('the forms', () => {
     await put(OWNER_QUESTIONS.name, 'gpu', {
       run: id,
       hypervisor: 'hv07',
+      name: 'gpu',
       why: 'it has a GPU',
       deadline: AT,
     });

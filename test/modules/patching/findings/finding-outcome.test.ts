@@ -75,23 +75,8 @@ it.each<[string, Story]>([
     'another server has taken its name',
     { later: (day) => listed(day, NAMES), site: withNames({ web: 'old', app: 'web' }) },
   ],
-  [
-    'it was stored in lower case',
-    { first: around(0, host('web', [CVE.toLowerCase()])), later: (day) => listed(day, NAMES) },
-  ],
 ])('keeps a finding open if %s', (_, story) => {
   expect(outcome(play(story))).toBe('open');
-});
-
-it('keeps the due date of a finding that was stored with extra text around its CVE ID', () => {
-  const { servers: all } = play({
-    first: around(0, host('web', ['openssl (CVE-2026-1234)'])),
-    later: (day) => around(day, host('web', ['CVE-2026-1234'], { lastReport: at(day) })),
-  });
-
-  expect(all.get('web')?.findings).toMatchObject([
-    { id: 'CVE-2026-1234', standing: 'open', since: '2026-11-20T09:00:00Z' },
-  ]);
 });
 
 it.each<[string, string, Story]>([

@@ -672,7 +672,7 @@ async function tables() {
   );
 }
 
-it('warns in a dry run and in the status if the default limit is too low, until the configuration has a better one', async () => {
+it('warns in a dry run and in the status if the daily limit is too low, until the configuration has a better one', async () => {
   const names = Array.from({ length: 500 }, (_, n) => `vm${n}`);
   for (const server of servers(...names)) {
     site.cloud.servers.set(server.id, { ...server, userId: server.id });
@@ -690,12 +690,12 @@ it('warns in a dry run and in the status if the default limit is too low, until 
     return summary?.needs?.map(({ headline }) => headline);
   };
 
-  const run = await look(process, { acting: false, trigger: { kind: 'cli' } });
+  const run = await look(process, { acting: false, trigger: { kind: 'cli' }, options: { maxOwnersPerDay: 50 } });
   const trial = await look(process, { acting: false, options: { maxOwnersPerDay: 167 } });
 
   expect(run.report?.headline).toBe('300 owners will be notified too late.');
   expect(run.report?.lines?.join(' ')).toContain('maxOwnersPerDay of patch-compliance to 167 or more');
   expect(itemIn(trial, 'limit-too-low')).toBeUndefined();
-  expect(await needsWith({})).toEqual(['300 owners will be notified too late']);
+  expect(await needsWith({ maxOwnersPerDay: 50 })).toEqual(['300 owners will be notified too late']);
   expect(await needsWith({ maxOwnersPerDay: 167 })).toEqual([]);
 });

@@ -44,11 +44,19 @@ export async function convertRestartNotices(data: StoredData): Promise<void> {
     convertQuestion(row, servers.get(id)?.name ?? id),
   );
   const questions = await readStoredRows<StoredQuestion>(data, 'owner-questions');
+  const lastLook = await findLastLook(data);
   await rewriteRows<StoredNotice>(data, 'owner-notices', (row, id) => {
     const question = questions.get(id);
     const { name = question?.name ?? id, project } = servers.get(id) ?? {};
-    return convertNotice(row, { server: { id, name, project }, question, now: data.now });
+    return convertNotice(row, { server: { id, name, project }, question, lastLook });
   });
+}
+
+/** When a run last read the cloud. However long the upgrade takes, a notice that was in use then still is. */
+async function findLastLook(data: StoredData): Promise<Date> {
+  const seen = await readStoredRows<{ readonly at?: string }>(data, 'hypervisors');
+  const times = [...seen.values()].flatMap(({ at }) => at ?? []);
+  return new Date(times.toSorted().at(-1) ?? data.now);
 }
 
 export function convertQuestion(row: StoredQuestion, name: string): StoredQuestion {
@@ -58,19 +66,19 @@ export function convertQuestion(row: StoredQuestion, name: string): StoredQuesti
 interface NoticeFacts {
   readonly server: KnownServer;
   readonly question: StoredQuestion | undefined;
-  readonly now: Date;
+  readonly lastLook: Date;
 }
 
 /**
  * An entry makes its owner expect a mail about the outcome. A notice may have been left behind long ago, so it gets
- * one only while it is in use: its dates have just passed at most, or its question is open.
+ * one only while it is in use: its dates had just passed at most, or its question is open.
  */
-export function convertNotice(row: StoredNotice, { server, question, now }: NoticeFacts): StoredNotice {
+export function convertNotice(row: StoredNotice, { server, question, lastLook }: NoticeFacts): StoredNotice {
   const { email, restart } = row;
   if (email === null || row.entry !== undefined) return row;
   if (restart !== undefined) {
     const { hypervisor, from, until, receipt } = restart;
-    const isInUse = Date.parse(until) > now.getTime() - DAY_MS;
+    const isInUse = Date.parse(until) > lastLook.getTime() - DAY_MS;
     const entry = isInUse ? { kind: 'restart', server, cause: 'unknown', from, until } : undefined;
     return { ...row, receipt, entry, work: { kind: 'reboot', hypervisor } };
   }

@@ -94,7 +94,7 @@ describe('a notice without an entry', () => {
   ])('%s', (_, fields, today, added) => {
     const stored = { ...notice, ...fields };
 
-    const converted = convertNotice(stored, { server, question, now: new Date(day(today)) });
+    const converted = convertNotice(stored, { server, question, lastLook: new Date(day(today)) });
 
     expect(converted).toEqual({ ...stored, ...added });
   });

@@ -18,7 +18,13 @@ it('announces the restarts anew, and stops no server until the new notice period
   const redis = testBed.redis.connect();
   for (const id of before.mails.sent) await redis.hset(`${PREFIX}:outbox:state`, id, 'folder');
   const config = { jobs: {}, timezone: 'UTC', mail: RELAY };
-  await withdrawFolderNotices({ redis, prefix: PREFIX, stateDir: testBed.stateDir, config, now: new Date(upgradedAt) });
+  await withdrawFolderNotices({
+    redis,
+    prefix: PREFIX,
+    stateDir: testBed.stateDir,
+    config,
+    now: new Date(upgradedAt),
+  });
   redis.disconnect();
   const installation = await openInstallation(testBed, site, await ownJobs());
   onTestFinished(async () => {

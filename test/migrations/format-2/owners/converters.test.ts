@@ -32,7 +32,11 @@ describe('findings', () => {
   it.each([
     ['keep an open finding', [open], [open]],
     ['spell an id as feeds now do', [{ ...open, id: 'cve-2026-1' }], [open]],
-    ['lose the text around an id', [{ ...open, id: 'openssl (CVE-2026-1234)' }], [{ ...open, id: 'CVE-2026-1234' }]],
+    [
+      'lose the text around an id',
+      [{ ...open, id: 'openssl (CVE-2026-1234)' }],
+      [{ ...open, id: 'CVE-2026-1234' }],
+    ],
     ['keep the open one of two spellings', [closed, { ...open, id: 'cve-2026-1' }], [open]],
     ['call none fixed that has no outcome', [closed], [{ ...closed, outcome: 'unlisted' }]],
     ['keep an outcome', [{ ...closed, outcome: 'fixed' }], [{ ...closed, outcome: 'fixed' }]],

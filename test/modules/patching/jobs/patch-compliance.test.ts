@@ -690,7 +690,11 @@ it('warns in a dry run and in the status if the daily limit is too low, until th
     return summary?.needs?.map(({ headline }) => headline);
   };
 
-  const run = await look(process, { acting: false, trigger: { kind: 'cli' }, options: { maxOwnersPerDay: 50 } });
+  const run = await look(process, {
+    acting: false,
+    trigger: { kind: 'cli' },
+    options: { maxOwnersPerDay: 50 },
+  });
   const trial = await look(process, { acting: false, options: { maxOwnersPerDay: 167 } });
 
   expect(run.report?.headline).toBe('300 owners will be notified too late.');

@@ -64,11 +64,11 @@ describe('a mail in the outbox', () => {
     const RECEIPTS = defineTable<MailReceipt>('receipts');
     const notifying = jobOf(async (ctx) => {
       const postedAt = new Date(Date.now() - Number(ctx.options.name) * DAY_MS).toISOString();
-      await ctx.step('notify', { effect: 'idempotent' }, async ({ table, mail }) => {
-        table(RECEIPTS).set('alice', { state: 'waiting', postedAt, at: postedAt });
+      await ctx.step('notify', { effect: 'idempotent' }, async (scope) => {
+        scope.table(RECEIPTS).set('alice', { state: 'waiting', postedAt, at: postedAt });
         const receipt = { table: RECEIPTS, key: 'alice', postedAt };
-        mail('notice', { to: ['alice@example.org'], subject: 'Notice', text: 'Hello', receipt });
-        mail('report', { to: ['ops@example.org'], subject: 'Report', text: 'Hello' });
+        scope.mail('notice', { to: ['alice@example.org'], subject: 'Notice', text: 'Hello', receipt });
+        scope.mail('report', { to: ['ops@example.org'], subject: 'Report', text: 'Hello' });
       });
     });
 

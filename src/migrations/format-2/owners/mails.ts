@@ -64,6 +64,6 @@ function convertProblems(stored: StoredProblems, servers: readonly Asked[]): Pro
 }
 
 /** Nothing reads `releases`, which was written for the daemons of earlier releases. */
-export function convertVendorMail({ releases: _, ...mail }: Readonly<Record<string, Json>>): Json {
-  return mail;
+export function convertVendorMail(mail: Readonly<Record<string, Json>>): Json {
+  return { ...mail, releases: undefined };
 }

@@ -244,7 +244,7 @@ interface Followed {
 
 async function follow(ctx: Ctx, followed: Followed): Promise<void> {
   const { deployment } = followed;
-  const { state, why, hosts, logs = `\`oc ${logsOf(deployment)}\`` } = await awaitEnd(ctx, followed);
+  const { state, why, hosts, logs } = await awaitEnd(ctx, followed);
   if (state === 'done') return;
   if (state === 'absent')
     throw new PermanentError(`the deployment ${deployment} was deleted while Nightshift was waiting for it`);

@@ -680,6 +680,7 @@ it('warns in a dry run and in the status if the daily limit is too low, until th
   }
   site.feed = names.map((name) => host(name, [finding('CVE-1', { tags: ['EGI-Critical'] })]));
   site.now = dayAfter(3);
+  site.configured = { maxOwnersPerDay: 50 };
   const needsWith = async (options: object) => {
     const config = { feeds: { pakiti: {} }, timezone: 'UTC', jobs: { 'patch-compliance': { options } } };
     const summary = await summarize({

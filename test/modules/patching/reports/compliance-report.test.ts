@@ -61,7 +61,7 @@ function dayOf(day: number, more: Partial<ComplianceDay> = {}): ComplianceDay {
 }
 
 describe('the patch compliance report', () => {
-  const { headline, sections = [], lines } = describeCompliance(dayOf(10));
+  const { headline, sections, lines } = describeCompliance(dayOf(10));
   const section = (name: string) => sections.find(({ key }) => key === name);
 
   it('counts servers, and gives the age of the scan', () => {
@@ -136,7 +136,7 @@ describe('the patch compliance report', () => {
 
 describe('the mail to operators', () => {
   const mailOn = (day: number, more: Partial<ComplianceDay> = {}) =>
-    describeCompliance(dayOf(day, more)).mail!;
+    describeCompliance(dayOf(day, more)).mail;
   const keysOf = ({ sections }: ReturnType<typeof mailOn>) => sections.map(({ key }) => key);
   const at = dayAfter(10).toISOString();
   const lastReport = { takenAt: at, at, completeAt: at, needs: mailOn(10).needs };

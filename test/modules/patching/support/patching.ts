@@ -29,6 +29,8 @@ export class PatchedSite {
   source: PatchFeed | undefined;
   more: Partial<Poll> = {};
   armed: Clients['armed'] = true;
+  /** The options of the job in the site's configuration. */
+  configured: { maxOwnersPerDay?: number } = {};
   /** The site has no other. */
   feedName = 'pakiti';
   zone: string | undefined;
@@ -73,6 +75,7 @@ export class PatchedSite {
           ...clients,
           zone: this.zone ?? clients.zone,
           armed: this.armed,
+          optionsOf: () => this.configured,
           vulnerabilities: this.vulnerabilities,
         }),
       prefix: `{${this.place}}`,

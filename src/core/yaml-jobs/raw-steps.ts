@@ -45,7 +45,7 @@ export function templatesOf({ keys }: RawStep): Record<string, unknown> {
   };
 }
 
-/** Reads a file beside the job. `exactly`: its bytes must be UTF-8, and are not converted. */
+/** Reads a file beside the job. It must be UTF-8. `exactly` keeps a byte order mark. */
 export type ReadFile = (path: string, exactly: boolean) => string;
 
 /** Puts scripts and files to copy into `data`, so that a run keeps those that it began with. */
@@ -77,12 +77,7 @@ function inline(
     } catch (error) {
       // Avoids a second error for the missing text.
       settings.text = 'false';
-      return [
-        {
-          path,
-          message: `${file} ${error instanceof TypeError ? 'is not a text file in UTF-8' : readingFault(error)}`,
-        },
-      ];
+      return [{ path, message: `${file} ${readingFault(error)}` }];
     }
   });
 }

@@ -9,7 +9,8 @@ const MAX_BYTES = 2 * 1024 ** 3;
 /** Limits what an unclosed quote can take in. A row of a scanner includes the output of its check. */
 const MAX_ROW_BYTES = 4 * 1024 ** 2;
 
-const LINE_ENDS = new Set([0x0a, 0x0d]);
+/** The last two bytes of a whole file. In UTF-16, a zero byte follows the line break. */
+const LINE_END = /[\r\n]\0?$/;
 
 interface Dialect {
   readonly delimiter?: string;
@@ -17,12 +18,20 @@ interface Dialect {
   readonly byHand?: boolean;
   /** A stray quote is an error. For files whose cells span lines, where it could swallow rows unnoticed. */
   readonly strictQuotes?: boolean;
+  /** csv-parse would notice UTF-16 by itself, but then trim single bytes, which garbles a cell that begins with `Č`. */
+  readonly encoding?: 'utf8' | 'utf16le';
 }
 
 /** The options of csv-parse with which `readRows` reads. */
-export function csvOptions({ delimiter = ',', byHand = false, strictQuotes = false }: Dialect) {
+export function csvOptions({
+  delimiter = ',',
+  byHand = false,
+  strictQuotes = false,
+  encoding = 'utf8',
+}: Dialect) {
   return {
     bom: true,
+    encoding,
     max_record_size: MAX_ROW_BYTES,
     // Without a list, the first line end applies to all rows, which is faster.
     ...(byHand && { record_delimiter: ['\n', '\r\n', '\r'] }),
@@ -44,12 +53,12 @@ export async function readRows(
   dialect: Dialect = {},
 ): Promise<boolean> {
   const rows = parse(csvOptions(dialect));
-  let [bytes, last] = [0, 0];
+  let [bytes, end] = [0, ''];
   async function* watched(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of inSlices(chunks)) {
       bytes += chunk.length;
       if (bytes > MAX_BYTES) throw new Error(`the file is larger than ${MAX_BYTES} bytes`);
-      last = chunk.at(-1) ?? last;
+      end = (end + chunk.subarray(-2).toString('latin1')).slice(-2);
       yield chunk;
     }
   }
@@ -66,5 +75,5 @@ export async function readRows(
     },
   });
   await pipeline(source, watched, rows, sink);
-  return LINE_ENDS.has(last);
+  return LINE_END.test(end);
 }

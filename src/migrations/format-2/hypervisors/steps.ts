@@ -23,5 +23,5 @@ export const HYPERVISOR_STEPS: readonly MigrationStep[] = [
   { label: 'Convert the evidence of updates and fixes', run: migrateEvidence },
   { label: 'Convert the plan, the forecast and the deadlines', run: migrateOutlook },
   { label: 'Record which obstacles operators have been told about', run: migrateMailedObstacles },
-  { label: 'Complete the hand-back files', run: migrateHandbackFiles },
+  { label: 'Complete the hand-back files', isPerStateDirectory: true, run: migrateHandbackFiles },
 ];

@@ -66,12 +66,16 @@ function withoutFileTimes(files: string): string {
 
 async function contentOf({ redis, stateDir }: TestBed) {
   const connection = redis.connect();
-  const keys = readLines<{ key: string; type: string; value: object }>(await dumpLastingKeys(connection, PREFIX));
+  const keys = readLines<{ key: string; type: string; value: object }>(
+    await dumpLastingKeys(connection, PREFIX),
+  );
   connection.disconnect();
   const steady = keys
     .filter(({ key }) => !BOOKKEEPING.test(key))
     .map(({ key, type, value }) => {
       if (type === 'zset') return [key, (value as string[][]).map(([member]) => member).toSorted()];
+      // The id of an alert ends with its time. A repeated alert would be listed twice.
+      if (key.endsWith(':alerts')) return [key, Object.keys(value).map((id) => id.replace(/ \d+$/, ''))];
       if (type !== 'hash' || key.includes(':table:')) return [key, value];
       return [key, Object.fromEntries(Object.entries(value).filter(([field]) => !UNSTEADY.includes(field)))];
     });

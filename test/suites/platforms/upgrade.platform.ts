@@ -36,10 +36,7 @@ describe.each(releasesFrom('0.9.0'))(
         await daemon.says(READY);
         await daemon.kill();
 
-        const stored = async () => [
-          await dumpLastingKeys(redis, PREFIX),
-          dumpFolder(join(dir, 'b')),
-        ];
+        const stored = async () => [await dumpLastingKeys(redis, PREFIX), dumpFolder(join(dir, 'b'))];
         const before = await stored();
         // The first machine's state directory still has format 1, so there it is Redis that refuses.
         for (const machine of ['a', 'b'] as const)

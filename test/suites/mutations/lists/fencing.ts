@@ -4,6 +4,7 @@ import { mutantsOf } from '../mutant.ts';
 const POINT = 'test/core/engine/point-of-no-return.test.ts';
 const LAST_CHECKS = 'test/modules/hypervisors/jobs/point-of-no-return.test.ts';
 const FENCING_TESTS = 'test/core/engine/fencing.test.ts';
+const MIGRATION_TESTS = 'test/core/engine/migration.test.ts';
 const DATA_LOSS_TESTS = 'test/core/engine/redis-trouble.test.ts';
 
 export const FENCING = [
@@ -23,6 +24,19 @@ export const FENCING = [
     'src/core/engine/lua/prelude/basics.lua',
     [FENCING_TESTS],
     [['a daemon writes to a Redis that was rolled back', "tonumber(seq or '0') < args.mark", 'false']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/lua/migrate.lua',
+    [MIGRATION_TESTS],
+    [
+      ['a migration begins beside an older daemon', '#older > 0', 'false'],
+      ['two daemons migrate at once', 'holder and holder ~= args.node', 'false'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/core/engine/redis/scripts.ts',
+    [MIGRATION_TESTS],
+    [['a run is executed on unmigrated data', 'trust.isUnmigrated && !FOR_ANY_FORMAT.has(name)', 'false']],
   ),
   ...mutantsOf(
     'src/core/engine/redis/redis-trust.ts',

@@ -69,7 +69,7 @@ describe.each(releasesFrom('0.9.0'))(
         }
         const old = start(earlier, 'a', 'daemon');
         await old.says(READY);
-        await run(earlier, 'drain', held, '--reason', 'disk swap', '--go');
+        await run(earlier, 'drain', held, '--reason', 'disk swap', '--until', '2d', '--go');
         await eventually(
           'the drain',
           async () => (await runs.list({ job: 'drain-hypervisor' }))[0]?.state === 'waiting',

@@ -29,8 +29,6 @@ export class PatchedSite {
   source: PatchFeed | undefined;
   more: Partial<Poll> = {};
   armed: Clients['armed'] = true;
-  /** The options of the job in the site's configuration. */
-  configured: { maxOwnersPerDay?: number } = {};
   /** The site has no other. */
   feedName = 'pakiti';
   zone: string | undefined;

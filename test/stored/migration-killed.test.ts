@@ -64,6 +64,13 @@ function withoutFileTimes(files: string): string {
   return files.replaceAll(/since\\":\\"[^\\]+/g, '');
 }
 
+/** Also parses the JSON within strings, because the order of its fields can follow that of a hash in Redis. */
+function parseDeeply(text: string): unknown {
+  return JSON.parse(text, (_, value: unknown) =>
+    typeof value === 'string' && /^("|\{")/.test(value) ? parseDeeply(value) : value,
+  );
+}
+
 async function contentOf({ redis, stateDir }: TestBed) {
   const connection = redis.connect();
   const keys = readLines<{ key: string; type: string; value: object }>(
@@ -73,10 +80,11 @@ async function contentOf({ redis, stateDir }: TestBed) {
   const steady = keys
     .filter(({ key }) => !BOOKKEEPING.test(key))
     .map(({ key, type, value }) => {
-      if (type === 'zset') return [key, (value as string[][]).map(([member]) => member).toSorted()];
+      if (type === 'zset') return [key, (value as [string, string][]).map(([member]) => member).toSorted()];
       // The id of an alert ends with its time. A repeated alert would be listed twice.
       if (key.endsWith(':alerts')) return [key, Object.keys(value).map((id) => id.replace(/ \d+$/, ''))];
-      if (type !== 'hash' || key.includes(':table:')) return [key, value];
+      if (key.includes(':table:')) return [key, parseDeeply(JSON.stringify(value))];
+      if (type !== 'hash') return [key, value];
       return [key, Object.fromEntries(Object.entries(value).filter(([field]) => !UNSTEADY.includes(field)))];
     });
   const files = dumpFolder(stateDir, (path) => !/^(redis|sample-site)/.test(path));

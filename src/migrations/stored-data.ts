@@ -22,6 +22,7 @@ export async function readStoredRows<Row>(
 }
 
 /** Replaces each row of a table, and deletes it if `convert` returns nothing. `convert` also gets converted rows. */
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller says what is stored
 export async function rewriteRows<Row>(
   { redis, prefix }: StoredData,
   table: string,

@@ -26,25 +26,23 @@ export function defineTable<Row extends Json>(name: string): TableName<Row> {
   return name as TableName<Row>;
 }
 
-interface Conversion<Row, EarlierRow, Marks> {
+interface Conversion<Row, Marks> {
   /** The fields that are stored under another name, because that name is poor but must never change. */
   readonly storedAs?: { readonly [Field in keyof Row]?: string };
   /** The fields that are stored as ISO strings. Readers and writers see them as `EpochMs`. */
   readonly instants?: Marks;
-  /** Gives a row of any release today's shape, so that no reader has to ask which release wrote it. */
-  readonly upgrade?: (row: Row | EarlierRow) => Row;
   /** Keeps the rows in memory, so that a read of the whole table fetches only those that have changed. */
   readonly isReadOften?: boolean;
 }
 
 /** Like `defineTable`, for rows that are converted whenever they are read or written. */
-export function defineConvertedTable<Row extends Json, EarlierRow = Row>(
+export function defineConvertedTable<Row extends Json>(
   name: string,
-  conversion: Conversion<Row, EarlierRow, Instants<Row>>,
+  conversion: Conversion<Row, Instants<Row>>,
 ): ConvertedTable<Row>;
 export function defineConvertedTable(
   name: string,
-  { storedAs, instants = {}, upgrade = (row) => row, isReadOften }: UntypedConversion,
+  { storedAs, instants = {}, isReadOften }: UntypedConversion,
 ): ConvertedTable<Json> {
   const storedNames = new Map(Object.entries(storedAs ?? {}));
   const fieldNames = new Map(Array.from(storedNames, ([field, stored]) => [stored, field]));
@@ -52,13 +50,13 @@ export function defineConvertedTable(
     name,
     isReadOften,
     fromStored: (stored) =>
-      upgrade(parseInstants<unknown, typeof instants>(renameFields(stored, fieldNames), instants) as Json),
+      parseInstants<unknown, typeof instants>(renameFields(stored, fieldNames), instants) as Json,
     toStored: (row) =>
       renameFields(formatInstants<unknown, typeof instants>(row, instants) as Json, storedNames),
   };
 }
 
-type UntypedConversion = Omit<Conversion<Json, Json, object | true>, 'storedAs'> & {
+type UntypedConversion = Omit<Conversion<Json, object | true>, 'storedAs'> & {
   readonly storedAs?: object;
 };
 

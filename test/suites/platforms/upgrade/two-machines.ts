@@ -42,7 +42,10 @@ export async function openTwoMachines() {
       mail: { folder: 'mail', from: 'nightshift@example.org' },
       ssh: { user: ssh.user, key: 'file:key', knownHosts: 'known_hosts', addresses: ssh.addresses },
       jobs: {
-        'reboot-hypervisors': { armed: true, options: { pollMs: 500, watchSeconds: 1, rings: [], allow: { stop: true } } },
+        'reboot-hypervisors': {
+          armed: true,
+          options: { pollMs: 500, watchSeconds: 1, rings: [], allow: { stop: true } },
+        },
         'drain-hypervisor': { armed: true },
       },
     };

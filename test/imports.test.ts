@@ -268,11 +268,7 @@ describe('the import rules', () => {
     ],
     ['builds the command that reboots a host', /\brebootRequest\(/, ['reboot.ts']],
     ['sends that command', /\brequestReboot\(/, ['reboot.ts']],
-    [
-      'updates, reboots and verifies',
-      /\brebootMachine\(/,
-      ['earlier-controller-reboots.ts', 'reboot.ts', 'update-reboot-and-verify.ts'],
-    ],
+    ['updates, reboots and verifies', /\brebootMachine\(/, ['reboot.ts', 'update-reboot-and-verify.ts']],
   ])('only the guarded procedure %s', (_, act, allowed) => {
     const acting = FILES.filter(
       (file) => partOf(file) !== 'simulation' && act.test(readFileSync(join(ROOT, file), 'utf8')),

@@ -10,12 +10,12 @@ import { fleetFile } from '../support/fleet-file.ts';
 import { openSite, type Site } from '../support/nightshift.ts';
 import { openTestSimulator } from '../support/simulator.ts';
 import type { Entry } from './list-interfaces.ts';
-import { load } from './next-release.ts';
+import { load, PREVIOUS } from './next-release.ts';
 
 const CAMPAIGN = 'reboot-hypervisors~20261124T223000Z';
 const UNDECIDED = 'rotate-keys~20261123T120000Z';
 
-/** Commands in an order in which they work on the sample `0.1.0/cloud`. */
+/** Commands in an order in which they work on the sample `cloud` of the previous release. */
 const SESSION = [
   'runs',
   `show ${CAMPAIGN}`,
@@ -70,7 +70,7 @@ const CLOUD_SESSION = [
   'halt',
 ];
 
-/** The commands that release 0.2.0 added, on the sample `0.2.0/cloud`. */
+/** The commands that release 0.2.0 added. */
 const SECOND_SESSION = [
   'forecast',
   'hypervisors',
@@ -113,21 +113,21 @@ export async function listOutputs(): Promise<Entry[]> {
     ...(await play(await siteWithSample(), SESSION)),
     ...(await play(site, CLOUD_SESSION, await addInputs(site))),
   ];
-  const second = await siteWithSample(
-    { env: cloud.simulator.env, settings: "  audit-cloud: { schedule: '35 22 * * *' }" },
-    '0.2.0',
-  );
+  const second = await siteWithSample({
+    env: cloud.simulator.env,
+    settings: "  audit-cloud: { schedule: '35 22 * * *' }",
+  });
   second.write('rundeck.yaml', '- { name: uptime, sequence: { commands: [{ exec: uptime }] } }\n');
   entries.push(...(await play(second, [...SECOND_SESSION, ...THIRD_SESSION, ...NINTH_SESSION])));
   await site.redis.flushall();
   return [...entries, ...(await play(site, ['accept-redis']))];
 }
 
-async function siteWithSample(how: Parameters<typeof openSite>[0] = {}, release = '0.1.0'): Promise<Site> {
+async function siteWithSample(how: Parameters<typeof openSite>[0] = {}): Promise<Site> {
   const site = await openSite(how);
   onTestFinished(() => site.close());
   const place = { redis: { connect: () => site.redis.duplicate() }, stateDir: join(site.dir, 'state') };
-  await load(place, release, 'cloud');
+  await load(place, PREVIOUS, 'cloud');
   return site;
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
 import { withReason } from '../../common/text/no-reason.ts';
-import { whyOutdated } from '../engine/runs/outdated-run.ts';
+import { whyRunIsOutdated } from '../engine/runs/outdated-run.ts';
 import { AnyJson, type RunRecord, RunSchema } from '../engine/runs/records.ts';
 import { isOver } from '../engine/runs/runs.ts';
 import { notesOnUnfinishedTargets } from '../yaml-jobs/targets/unfinished-targets.ts';
@@ -113,7 +113,7 @@ export const RESUME_RUN = runAction({
   async change({ id, parent, retired }, { why }, { control, by }) {
     const next = await control.resume(id, { by, why });
     if (next === id) return `${id} resumed.`;
-    const ended = `${id} cannot continue, because ${whyOutdated({ retired })}. ${NO_CLEANUP}`;
+    const ended = `${id} cannot continue, because ${whyRunIsOutdated({ retired })}. ${NO_CLEANUP}`;
     if (next === undefined) return `${ended}. It was started by ${parent}, so start that job again.`;
     return { id: next, said: `${ended}. The new run ${next} starts the job again from the first step.` };
   },

@@ -1,11 +1,11 @@
 /** The command line: lists all commands, and loads and runs the one that was given. Usable several times in a process. */
 import { Command, CommanderError, Help } from 'commander';
 import { didYouMean } from '../../common/text/did-you-mean.ts';
-import { version } from '../../common/version.ts';
 import { actionLists } from '../actions/all-actions.ts';
 import { type ActionEntry, type CatalogueEntry, NOUNS, type Noun } from '../actions/catalogue.ts';
 import { explainMissingConfig, findConfigFile, missingConfig } from '../config/config-file.ts';
 import { readEnvironmentFile } from '../config/environment-file.ts';
+import { version } from '../engine/version.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { type GlobalOptions, terminalFor } from './command-context.ts';
 import type { DefineCommand } from './command-list.ts';

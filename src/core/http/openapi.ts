@@ -2,7 +2,7 @@
 import swagger from '@fastify/swagger';
 import { createJsonSchemaTransform, createJsonSchemaTransformObject } from 'fastify-type-provider-zod';
 import { z } from 'zod';
-import { version } from '../../common/version.ts';
+import { version } from '../engine/version.ts';
 import { type App, ERROR_RESPONSES } from './context.ts';
 
 const DESCRIPTION = `Start, inspect and control the maintenance jobs of an OpenStack cloud.

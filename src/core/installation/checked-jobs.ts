@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { PermanentError } from '../../common/errors.ts';
 import { fingerprint } from '../../common/fingerprint.ts';
-import { version } from '../../common/version.ts';
 import type { Clients } from '../context.ts';
 import type { RegisteredJob, Registry } from '../engine/registry.ts';
+import { version } from '../engine/version.ts';
 import { ownJobs } from './jobs.ts';
 
 const FILE = 'checked-jobs.json';

@@ -1,6 +1,6 @@
 /** `nightshift version`: the same as `--version`. */
 import type { Command } from 'commander';
-import { version } from '../../../common/version.ts';
+import { version } from '../../engine/version.ts';
 import { terminalFor } from '../command-context.ts';
 
 export function defineVersion(command: Command): void {

@@ -1,7 +1,7 @@
 /** The state of the installation: connections, daemons, configuration, breakers and sessions. It edits no configuration. */
 
-import { version } from '../../../common/version.ts';
 import { listBreakers } from '../../actions/breakers.ts';
+import { version } from '../../engine/version.ts';
 import { summarizeTrouble } from '../../health/describe-trouble.ts';
 import { formatOutdated, localDaemons, outdatedDaemons } from '../../installation/daemon-status.ts';
 import { permissionOf } from '../access/identify.ts';

@@ -3,7 +3,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { childKeyOrId, formatRunId } from '../../../common/run-names.ts';
-import { version } from '../../../common/version.ts';
 import type { OwnOptions } from '../../reports/options-line.ts';
 import type { FrontEnd } from '../audit-trail.ts';
 import type { Clock } from '../clock.ts';
@@ -12,6 +11,7 @@ import type { ChildRun } from '../execution/execution.ts';
 import type { Json, Trigger } from '../job.ts';
 import type { CallScript } from '../redis/scripts.ts';
 import type { RegisteredJob, Registry } from '../registry.ts';
+import { version } from '../version.ts';
 import {
   hashRequest,
   IdempotencyKeyReused,

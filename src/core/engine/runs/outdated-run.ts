@@ -11,7 +11,7 @@ export const WAIT_AFTER_DATA_LOSS =
   'an operator: Redis lost data, so this run may have done more than its journal says. Cancel the run, or resume it to start its job again from the first step';
 
 /** Completes "the run cannot continue, because". */
-export function whyOutdated({ retired }: Pick<RunSummary, 'retired'>): string {
+export function whyRunIsOutdated({ retired }: Pick<RunSummary, 'retired'>): string {
   return retired === undefined ? 'Redis lost data' : 'an upgrade has retired it';
 }
 

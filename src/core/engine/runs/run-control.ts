@@ -22,7 +22,7 @@ import { tableIn } from '../tables.ts';
 import { checkAnswer } from './answers.ts';
 import { newRunId, RELEASE } from './create-run.ts';
 import { ORPHANS, type Orphan } from './orphan.ts';
-import { recordsForSuccessor, WAIT_AFTER_DATA_LOSS, whyOutdated } from './outdated-run.ts';
+import { recordsForSuccessor, WAIT_AFTER_DATA_LOSS, whyRunIsOutdated } from './outdated-run.ts';
 import { type Reception, waitForReception } from './reception.ts';
 import type { Mode, RunQuestion } from './records.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
@@ -145,7 +145,7 @@ export class RunControl {
     const { state, steps, outdated, retired } = await this.#get(id);
     if (outdated)
       throw new RefusedError(
-        `${id} cannot continue, because ${whyOutdated({ retired })}. Cancel it, or resume it to start its job again`,
+        `${id} cannot continue, because ${whyRunIsOutdated({ retired })}. Cancel it, or resume it to start its job again`,
       );
     const { journal, fence, killed, conflict } = await this.#journal(id);
     if (state === 'cancelled' && !killed) throw new RefusedError(`${id} has already ended (${state})`);

@@ -1,10 +1,10 @@
 /** The part of Rundeck's API that finds and starts a job, and reads, follows and aborts its execution. */
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { version } from '../../../common/version.ts';
 import { integerUpTo } from '../../../core/actions/action.ts';
 import type { RunRecord } from '../../../core/engine/runs/records.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
+import { version } from '../../../core/engine/version.ts';
 import { assertMayOperate } from '../../../core/http/auth.ts';
 import { type App, type ServerContext, userOf } from '../../../core/http/context.ts';
 import { withoutQuery } from '../../../core/http/error-handler.ts';

@@ -113,21 +113,24 @@ export async function listOutputs(): Promise<Entry[]> {
     ...(await play(await siteWithSample(), SESSION)),
     ...(await play(site, CLOUD_SESSION, await addInputs(site))),
   ];
-  const second = await siteWithSample({
-    env: cloud.simulator.env,
-    settings: "  audit-cloud: { schedule: '35 22 * * *' }",
-  });
+  const how = { env: cloud.simulator.env, settings: "  audit-cloud: { schedule: '35 22 * * *' }" };
+  const second = await siteWithSample(how);
   second.write('rundeck.yaml', '- { name: uptime, sequence: { commands: [{ exec: uptime }] } }\n');
   entries.push(...(await play(second, [...SECOND_SESSION, ...THIRD_SESSION, ...NINTH_SESSION])));
+  // Only this sample has an obstacle in its summary.
+  const [, ...status] = await play(await siteWithSample(how, '0.2.0'), ['forecast', 'status']);
+  entries.push(...status);
   await site.redis.flushall();
-  return [...entries, ...(await play(site, ['accept-redis']))];
+  entries.push(...(await play(site, ['accept-redis'])));
+  const byName = Map.groupBy(entries, ([name]) => name);
+  return [...byName].map(([name, same]) => [name, [...new Set(same.flatMap(([, fields]) => fields))]]);
 }
 
-async function siteWithSample(how: Parameters<typeof openSite>[0] = {}): Promise<Site> {
+async function siteWithSample(how: Parameters<typeof openSite>[0] = {}, release = PREVIOUS): Promise<Site> {
   const site = await openSite(how);
   onTestFinished(() => site.close());
   const place = { redis: { connect: () => site.redis.duplicate() }, stateDir: join(site.dir, 'state') };
-  await load(place, PREVIOUS, 'cloud');
+  await load(place, release, 'cloud');
   return site;
 }
 

@@ -10,7 +10,7 @@ import type { RoleName } from '../names/roles.ts';
 import type { FilledHoldOffCommand } from './hold-off-command.ts';
 
 /** One change that a run has made for a hypervisor. Hand-back files store it, so its fields must not be renamed. */
-export type UndoableChange =
+type UndoableChange =
   | {
       readonly kind: 'disabled';
       readonly reason: string;

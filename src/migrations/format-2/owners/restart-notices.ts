@@ -21,7 +21,7 @@ export type StoredNotice = {
   };
 };
 
-export type StoredQuestion = {
+type StoredQuestion = {
   readonly run: string;
   readonly hypervisor: string;
   readonly need: string;

@@ -9,8 +9,8 @@ import { PermanentError } from '../../common/errors.ts';
 import { fingerprint } from '../../common/fingerprint.ts';
 import type { Clients } from '../context.ts';
 import type { RegisteredJob, Registry } from '../engine/registry.ts';
+import { version } from '../engine/version.ts';
 import { ownJobs } from './jobs.ts';
-import { version } from './version.ts';
 
 const FILE = 'checked-jobs.json';
 

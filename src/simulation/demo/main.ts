@@ -13,7 +13,7 @@ import { EXIT } from '../../core/cli/exit-codes.ts';
 import { programAsTyped } from '../../core/cli/invocation.ts';
 import { codeOfError } from '../../core/cli/report-failure.ts';
 import { leavePrivateRedis } from '../../core/engine/redis/private-redis.ts';
-import { version } from '../../core/installation/version.ts';
+import { version } from '../../core/engine/version.ts';
 import { wrap } from '../../core/reports/text-width.ts';
 import { Missing, provideRedisWithoutRoot } from '../../setup/install-prerequisites.js';
 import { type DemoOptions, parseDemoOptions } from '../commands/demo-command.ts';

@@ -29,11 +29,11 @@ export class PatchedSite {
   source: PatchFeed | undefined;
   more: Partial<Poll> = {};
   armed: Clients['armed'] = true;
-  /** The options of the job in the site's configuration. */
-  configured: { maxOwnersPerDay?: number } = {};
   /** The site has no other. */
   feedName = 'pakiti';
   zone: string | undefined;
+  /** The options in the site's configuration. */
+  configured: Record<string, Json> = {};
   polls = 0;
   vulnerabilities: NonNullable<Clients['vulnerabilities']> = {};
 

@@ -117,7 +117,7 @@ type OsismUpgradeRecord = { readonly run: string; readonly isDone: boolean };
 export default defineJob({
   title: 'Upgrade OSISM',
   summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
-  version: 7,
+  version: 8,
   options: Options,
   layout: {
     common: ['services', 'advisory', 'limit', 'thenReboot', 'thenRollServices'],
@@ -140,7 +140,7 @@ export default defineJob({
     });
     const { manager, commands, notes, reboots } = plan;
     const effects = [...effectsOnCustomers(commands), ...(reboots?.hypervisors.length ? [MIGRATIONS] : [])];
-    const notice = effects.length === 0 ? [] : [describeNotice(ctx.options)];
+    const notice = effects.length === 0 ? [] : [describeNotice(ctx)];
     const refusals = await previewVerification(ctx, plan);
     const checks = [...refusals, ...(await checkRollServices(ctx))];
     const planned = describeUpgrade({ ...plan, notes: [...notes, ...checks, ...notice] });
@@ -167,7 +167,7 @@ export default defineJob({
     const report = (next: string) => ctx.report(reportUpgrade({ ...result, manager, versions }, next));
     report('To reboot the hypervisors that need it, run: nightshift run reboot-hypervisors');
     await rollServicesAfterUpdate(ctx);
-    if (ctx.options.thenReboot) report(await startCampaign(ctx, result.toReboot));
+    if (result.toReboot !== undefined) report(await startCampaign(ctx, result.toReboot));
     if (isUpgrade && limit !== undefined)
       await withFailureHeadline(ctx, 'Only the hosts within the limit are known to be upgraded.', () =>
         assertNoHostIsLeft(ctx, manager, result.effects),

@@ -1,15 +1,18 @@
 /** What the release that comes after a stored one finds, and what people do meanwhile. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { FORMAT_2_STEPS } from '../../src/migrations/format-2/steps.ts';
-import type { TestBed } from '../support/engine.ts';
+import { syncOrphans } from '../../src/core/orphans/find-orphans.ts';
+import { keepWatch } from '../../src/modules/hypervisors/watch/watch-loop.ts';
+import { retiredRunWatch } from '../../src/modules/hypervisors/watch/watch-retired-runs.ts';
 import { type Installation, PREFIX } from './installation.ts';
-import { loadFolder, loadRedis } from './sample.ts';
+import { loadUnmigrated, migrate, type Place, readSample, stepsForSample } from './migrate-sample.ts';
 
 const HERE = import.meta.dirname;
 export const KIM = { by: 'kim', why: 'looked at it' };
 export const HOUR_MS = 3_600_000;
+/** Its journals are replayed. Most runs of older releases are retired. */
+export const PREVIOUS = '0.10.0';
 
 /** The releases whose sample has this part. Each sample's folder is named after its release. */
 export function releasesWith(part: string): string[] {
@@ -18,26 +21,17 @@ export function releasesWith(part: string): string[] {
   );
 }
 
-interface Place {
-  readonly redis: Pick<TestBed['redis'], 'connect'>;
-  readonly stateDir: string;
-}
-
-/** Loads what was stored into a fresh Redis and state directory, as it is when the next release comes. */
+/** Loads what was stored into a fresh Redis and state directory, and migrates it as the next release does. */
 export async function load(place: Place, release: string, name: string): Promise<Loaded> {
-  const read = (file: string) => readFileSync(join(HERE, release, name, file), 'utf8');
-  const { writtenAt } = JSON.parse(read('about.json')) as { writtenAt: string };
+  await loadUnmigrated(place, release, name);
   const redis = place.redis.connect();
-  await loadRedis(redis, read('redis.jsonl'), new Date(writtenAt));
   const settled = Object.entries(await redis.hgetall(`${PREFIX}:outbox:state`));
   const unsent = await redis.zrange(`${PREFIX}:outbox:due`, '0', '-1');
   const runs = await redis.zrange(`${PREFIX}:runs`, '0', '-1');
-  loadFolder(place.stateDir, read('state.jsonl'));
-  const data = { redis, prefix: PREFIX, stateDir: place.stateDir, now: new Date(writtenAt) };
-  for (const step of FORMAT_2_STEPS) await step.run({ ...data, config: { jobs: {}, timezone: 'UTC' } });
   redis.disconnect();
+  await migrate(place, await stepsForSample(place, release, name));
   const sent = settled.flatMap(([id, state]) => (state === 'sent' || state === 'folder' ? [id] : []));
-  return { site: read('site.jsonl'), runs, mails: { sent, unsent } };
+  return { site: readSample(release, name, 'site.jsonl'), runs, mails: { sent, unsent } };
 }
 
 export interface Loaded {
@@ -74,14 +68,27 @@ export async function answerUntil({ engine, clock, play }: Installation, end: nu
   }
 }
 
-/** Every run that is lost or has not succeeded, with what became of it. */
+/** Every run that is lost or has not succeeded, with what became of it. Retired runs are left out. */
 export async function unfinished({ engine }: Installation, before: Loaded): Promise<string[]> {
   const runs = await engine.runs.list({ limit: 1000 });
   const lost = before.runs.filter((id) => !runs.some((run) => run.id === id));
-  const bad = runs.filter(({ state }) => state !== 'succeeded');
+  const bad = runs.filter(({ state, retired }) => state !== 'succeeded' && retired === undefined);
   const ends = bad.map(async ({ id, state }) => {
     const run = await engine.runs.get(id);
     return `${id} ${state}: ${run?.error ?? run?.waiting?.for ?? 'it does not say why'}`;
   });
   return [...lost.map((id) => `${id} is lost`), ...(await Promise.all(ends))];
+}
+
+/** Does what a daemon does in its first minute about the changes of retired runs. */
+export async function tendRetiredRuns({ engine }: Installation, stateDir: string): Promise<void> {
+  await syncOrphans(engine, stateDir);
+  const watch = keepWatch({ config: { dryRun: false }, engine: () => engine } as never, retiredRunWatch);
+  for (let look = 0; look < 4; look += 1) await watch.work();
+}
+
+/** The job and the state of each retired run. */
+export async function listRetired({ engine }: Installation): Promise<string[]> {
+  const runs = await engine.runs.list({ limit: 1000 });
+  return runs.flatMap(({ job, state, retired }) => (retired ? `${job} ${state}` : [])).toSorted();
 }

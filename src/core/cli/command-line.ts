@@ -5,7 +5,7 @@ import { actionLists } from '../actions/all-actions.ts';
 import { type ActionEntry, type CatalogueEntry, NOUNS, type Noun } from '../actions/catalogue.ts';
 import { explainMissingConfig, findConfigFile, missingConfig } from '../config/config-file.ts';
 import { readEnvironmentFile } from '../config/environment-file.ts';
-import { version } from '../installation/version.ts';
+import { version } from '../engine/version.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { type GlobalOptions, terminalFor } from './command-context.ts';
 import type { DefineCommand } from './command-list.ts';

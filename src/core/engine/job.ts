@@ -242,6 +242,8 @@ export type MailReceipt = {
   readonly at: string;
   /** Why that try failed. */
   readonly why?: string;
+  /** It was given up because the site had no relay, which says nothing about its address. */
+  readonly lacksRelay?: true;
 };
 
 export interface ScheduledMail {
@@ -386,8 +388,7 @@ export interface Question {
 /** How a child run ended: with its return value, or the reason why it failed. */
 export type ChildEnd = {
   readonly id: string;
-  /** Absent if an earlier release recorded the end. */
-  readonly job?: string;
+  readonly job: string;
   readonly state: string;
   readonly result?: Json;
   readonly error?: string;

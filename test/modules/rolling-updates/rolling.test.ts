@@ -28,7 +28,12 @@ const SERVICES: ClusteredServices = {
 };
 const FINE: MachineNeed = { needs: 'nothing', why: '6.1.0-28 runs and boots next', bootId: '1' };
 const KERNEL: MachineNeed = { needs: 'reboot', why: '6.1.0-18 runs, 6.1.0-28 boots next', bootId: '1' };
-const OLD: SystemdUnit = { name: 'mariadb', invocation: '1', why: 'mariadb was updated' };
+const OLD: SystemdUnit = {
+  name: 'mariadb',
+  invocation: '1',
+  why: 'mariadb was updated',
+  sign: 'updated:mariadb',
+};
 
 function snapshotOf(
   needs: Record<string, MachineNeed> = {},
@@ -81,13 +86,12 @@ describe('the next action for a machine', () => {
       fingerprintAction(planNextAction(snapshotOf({}, { a: { units: [{ ...OLD, ...unit }] } }), 'a')!);
     expect(mark({})).toBe(mark({}));
     expect(mark({ invocation: '2' })).not.toBe(mark({}));
-    expect(mark({ why: 'mariadb runs the old /usr/lib/libssl.so.3' })).not.toBe(mark({}));
+    expect(mark({ sign: 'replaced:mariadb:/usr/lib/libssl.so.3' })).not.toBe(mark({}));
   });
 
   it.each([
     ['i1 replaced:mariadb:/lib/libssl.so', true],
-    ['i1 mariadb runs the old /lib/libssl.so', true],
-    ['i1 mariadb was updated', false],
+    ['i1 updated:mariadb', false],
     ['i2 replaced:mariadb:/lib/libssl.so', false],
   ])(
     'matches a stored record of a pending restart ("%s") by its reason code, not by the wording of the reason',

@@ -9,6 +9,8 @@ for _, epoch in ipairs(args.replaces) do replaces[#replaces + 1] = epoch end
 if meta[1] and meta[1] ~= args.newEpoch then replaces[#replaces + 1] = meta[1] end
 redis.call('HSET', key('meta'), 'epoch', args.newEpoch, 'replaces', cjson.encode(replaces))
 redis.call('HSETNX', key('meta'), 'seq', 0)
+-- A flushed Redis has nothing to migrate. A restored one keeps the format of its backup.
+if not meta[1] then redis.call('HSETNX', key('meta'), 'format', args.format) end
 -- Scheduled runs since the copy was made may have happened, so schedules begin now and catch up on nothing.
 for _, schedule in ipairs(redis.call('HKEYS', key('cursor'))) do redis.call('HSET', key('cursor'), schedule, now_ms) end
 -- A freeze, a claim or a pause may be among what was lost, so a person must allow work again.
@@ -18,7 +20,9 @@ end
 for _, run in ipairs(redis.call('ZRANGE', key('runs'), 0, -1)) do
   local is = redis.call('HMGET', run_key(run), 'state', 'killed')
   if is[1] and is[1] ~= 'succeeded' and (is[1] ~= 'cancelled' or is[2]) then
-    redis.call('HSET', run_key(run), 'lostData', '1', 'outdated', '1')
+    redis.call('HSET', run_key(run), 'outdated', '1')
+    -- Somebody may have taken care of a retired run since, so the daemon must not undo its changes any more.
+    redis.call('HDEL', run_key(run), 'retired')
   end
 end
 local parked = 0

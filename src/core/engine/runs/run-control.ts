@@ -20,9 +20,9 @@ import type { CallScript } from '../redis/scripts.ts';
 import { asConverted, type DeclaredTable, type PlainTableName } from '../table-name.ts';
 import { tableIn } from '../tables.ts';
 import { checkAnswer } from './answers.ts';
-import { newRunId } from './create-run.ts';
+import { newRunId, RELEASE } from './create-run.ts';
 import { ORPHANS, type Orphan } from './orphan.ts';
-import { recordsForSuccessor, WAIT_AFTER_DATA_LOSS } from './outdated-run.ts';
+import { recordsForSuccessor, WAIT_AFTER_DATA_LOSS, whyRunIsOutdated } from './outdated-run.ts';
 import { type Reception, waitForReception } from './reception.ts';
 import type { Mode, RunQuestion } from './records.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
@@ -45,8 +45,6 @@ export interface Cancellation extends Actor {
 interface RowChange extends Actor {
   /** When the row stops applying. It is shown if the change is lost and has to be repeated. */
   readonly until?: string;
-  /** It completes the data of an earlier release, so the audit trail must not show it as somebody's decision. */
-  readonly isUpgrade?: boolean;
 }
 
 export interface Decision extends Actor {
@@ -142,10 +140,10 @@ export class RunControl {
    * verifying the step, and ends the restrictions of any retry.
    */
   async decide(id: string, { step, happened, value, by, why }: Decision): Promise<void> {
-    const { state, steps, outdated } = await this.#get(id);
+    const { state, steps, outdated, retired } = await this.#get(id);
     if (outdated)
       throw new RefusedError(
-        `${id} cannot continue, because Redis lost data. Cancel it, or resume it to start its job again`,
+        `${id} cannot continue, because ${whyRunIsOutdated({ retired })}. Cancel it, or resume it to start its job again`,
       );
     const { journal, fence, killed, conflict } = await this.#journal(id);
     if (state === 'cancelled' && !killed) throw new RefusedError(`${id} has already ended (${state})`);
@@ -266,7 +264,7 @@ export class RunControl {
   }
 
   async #replace(
-    { id, job, parent }: RunRecord,
+    { id, job, parent, retired }: RunRecord,
     journal: ReadonlyMap<string, StepRecord>,
     actor: Actor,
   ): Promise<string | undefined> {
@@ -276,8 +274,9 @@ export class RunControl {
       ...actor,
       run: id,
       successor,
+      release: RELEASE,
       trigger: JSON.stringify({ kind: via === 'cli' ? 'cli' : 'http', by: actor.by }),
-      records: serialized(recordsForSuccessor(id, journal)),
+      records: serialized(recordsForSuccessor({ id, retired }, journal)),
       nonce: randomUUID(),
     });
     if (verdict === 'REPLACED')
@@ -323,7 +322,7 @@ export class RunControl {
     const { call, trust, redis, prefix } = this.#options;
     // Somebody may have accepted the loss on another machine since this process last looked.
     await trust.check(redis);
-    if (trust.doubt === undefined && !isRestored)
+    if (trust.loss === undefined && !isRestored)
       throw new RefusedError(
         'Redis is already trusted, so nothing was changed. If you have restored it from a backup, add --restored',
       );
@@ -413,14 +412,14 @@ export class RunControl {
   /** Returns whether the row has changed. */
   async #writeRow<Row extends Json>(
     { table, key, value }: TableRow<Row>,
-    { by, why, until, isUpgrade }: RowChange,
+    { by, why, until }: RowChange,
     { ifAbsent, mails }: { readonly ifAbsent: boolean; readonly mails?: readonly OutboxItem[] },
   ): Promise<boolean> {
     const { call, via, trust, manualChanges } = this.#options;
     const { name, toStored } = asConverted<Row>(table);
     const text = value === undefined ? undefined : JSON.stringify(toStored(value));
     const row = { table: name, row: key, value: text, ifAbsent };
-    if ((await call('set-row', { ...row, by, why, mails, isUpgrade })).verdict !== 'OK') return false;
+    if ((await call('set-row', { ...row, by, why, mails })).verdict !== 'OK') return false;
     if (via !== undefined) {
       const act = `${value === undefined ? 'delete' : 'set'} ${name} ${key}`;
       await manualChanges.record(trust, {

@@ -4,12 +4,12 @@ import { z } from 'zod';
 import { integerUpTo } from '../../../core/actions/action.ts';
 import type { RunRecord } from '../../../core/engine/runs/records.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
+import { version } from '../../../core/engine/version.ts';
 import { assertMayOperate } from '../../../core/http/auth.ts';
 import { type App, type ServerContext, userOf } from '../../../core/http/context.ts';
 import { withoutQuery } from '../../../core/http/error-handler.ts';
 import { requireRun } from '../../../core/http/find-run.ts';
 import { Problem } from '../../../core/http/problem.ts';
-import { version } from '../../../core/installation/version.ts';
 import {
   API_VERSION,
   executionIdOf,
@@ -148,7 +148,7 @@ function addExecutionRoutes(app: App, context: ServerContext): void {
       execCompleted: isOver(run.state),
       execState: rundeckStatusOf(run),
       totalSize: size,
-      entries: toRundeckLogEntries(page).slice(-lastlines),
+      entries: toRundeckLogEntries(page, await engine.runs.journal(run.id)).slice(-lastlines),
     };
   });
 

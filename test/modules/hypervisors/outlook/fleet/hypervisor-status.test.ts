@@ -18,7 +18,6 @@ const reboot = (verdict: 'done' | 'failed' | 'given back', at: EpochMs) => ({
   why: '',
   kernel: 'new',
   run: 'r',
-  errors: 0,
   took: [],
 });
 
@@ -59,7 +58,13 @@ it.each([
   expect([state, kernel, servers]).toEqual(expected);
 });
 
-const blocked = { label: 'blocked', why: 'two GPU servers', bootId: 'a' } as const;
+const blocked = {
+  label: 'blocked',
+  why: 'two GPU servers',
+  reasons: [{ code: 'unexplained', facts: { finding: 'two GPU servers' } }],
+  bootId: 'a',
+  at: seen.at,
+} as const;
 const awaited = { ...blocked, waitTerms: { days: 14, asksOwners: true } } as const;
 const maintenance = {
   hypervisor: 'hv01',
@@ -103,8 +108,8 @@ it.each([
   ['was left disabled by a killed run', { seen: { ...seen, disabled: rebootReason('r') } }, 'failed'],
   ['could not be drained by the latest plan', { seen, obstacle: blocked }, 'blocked'],
   [
-    'has booted since a plan found it blocked',
-    { seen, obstacle: { ...blocked, bootId: 'earlier' } },
+    'has a new need since a plan found it blocked',
+    { seen: { ...seen, unpatched: { since: blocked.at + 1 } }, obstacle: blocked },
     'needs-reboot',
   ],
   [

@@ -75,7 +75,6 @@ export async function checkHypervisor(
   const { oldLists, leftOut } = step.value;
   const check = { ...loadCheck(step.value), oldLists, leftOut };
   if (check.kind === 'must-wait' && !ctx.options.wait) return { ...obstructed(check.why), oldLists };
-  // Journals of older versions do not repeat the agreements.
   return check.kind === 'ready' ? { ...check, agreed: check.agreed ?? agreed } : check;
 }
 
@@ -129,16 +128,12 @@ async function examineHypervisor(
   const subject = { name, need, fleet, exclusions, armed: ctx.armed, agreed, lastResort, ...room };
   const drain = checkOwnDrain(await readInputForOne(ctx, subject, scope), name);
 
-  const errors = fleet.servers.filter(
-    ({ hypervisor, status }) => hypervisor === name && status === 'ERROR',
-  ).length;
   if (drain.kind === 'must-wait') {
     const before =
       need.need === 'yes'
         ? {
             bootId: need.bootId,
             next: need.next,
-            errors,
             goesBack: need.goesBack,
             goesForward: need.goesForward,
           }
@@ -160,7 +155,7 @@ async function examineHypervisor(
   const planned = drain.entry;
   return {
     kind: 'ready',
-    before: await readBaseline(work, scope, { need, planned, errors, exclusions }),
+    before: await readBaseline(work, scope, { need, planned, exclusions }),
     agreed: planned.restarts === undefined ? agreed : byNotice(planned.restarts),
     unpauses: planned.unpauses,
     avoid: ctx.options.wait ? room.avoid : undefined,

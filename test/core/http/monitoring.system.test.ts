@@ -24,7 +24,7 @@ const seen = {
   up: true,
   aggregates: [],
   servers: 1,
-  answer: { at, need: 'yes', why: '', running: '6.1.0-18' },
+  answer: { at, need: 'yes', why: '', running: '6.1.0-18', next: '6.1.0-28' },
 };
 const ROWS = [
   ...['hv01', 'hv02', 'hv03'].map((name) => [LAST_SEEN, name, seen] as const),

@@ -31,7 +31,8 @@ export class ConvergedSite {
   get world(): World {
     const usual = { ceph: { on: ['ceph1'], command: ['ceph'] }, masakari: { monitorSeconds: 0 } };
     const hostRoles = RoleSettingsSchema.parse({ ...usual, ...this.settings });
-    const optionsOf = (job: string) => (job === 'roll-services' ? { clusters: this.clusters } : {});
+    const optionsOf = (job: string) =>
+      job === 'roll-services' && Object.keys(this.clusters).length > 0 ? { clusters: this.clusters } : {};
     const { cloud, handback, machines: site } = this;
     return { cloud, handback, site, armed: true, clients: { hostRoles, optionsOf } };
   }

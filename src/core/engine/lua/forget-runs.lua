@@ -7,7 +7,7 @@ local before = now_ms - args.keptMs
 
 local function has_open_failure(job, run)
   for _, failure in ipairs(list_failures(job)) do
-    if failure.run == run and not is_dismissed(job, run) then return true end
+    if failure.run == run and not is_dismissed(run) then return true end
   end
   return false
 end

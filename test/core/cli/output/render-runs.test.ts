@@ -243,7 +243,11 @@ describe('the details of a run', () => {
     ['waits for a person to check it', { state: 'needs-decision', waiting }, [`resume ${ID}`, `kill ${ID}`]],
     [
       'asks a question',
-      { state: 'waiting', waiting, steps: [{ ...unknown, key: 'approval stop db-1', state: 'begun' }] },
+      {
+        state: 'waiting',
+        waiting,
+        questions: [{ key: 'stop db-1', question: 'May db-1 be stopped?', about: [], otherwise: 'no' }],
+      },
       [`approve ${ID} 'stop db-1' --answer yes`, `approve ${ID} 'stop db-1' --answer no`],
     ],
     ['failed at a step', { state: 'failed', failedStep: 'drain hv07' }, [`resume ${ID}`]],

@@ -49,7 +49,7 @@ export async function whyNotRemovable(
     if (why !== undefined)
       return joinClauses(
         why,
-        `Empty the hypervisor first, which notifies the owner: nightshift drain ${name}`,
+        `Empty the hypervisor first, which notifies the owner: nightshift drain ${name} --reason removal --go`,
       );
   }
   const claims = Object.fromEntries(await table(CLAIMS).all());

@@ -292,7 +292,7 @@ describe('the report on a waiting hypervisor', () => {
   });
 
   it('explains why a hypervisor is waiting even if owners are not asked', async () => {
-    await campaign({});
+    await campaign({ owners: { otherwise: 'wait' } });
     const { notes } = await until('the wait', CHILD, ({ state }) => state === 'waiting');
 
     const note = notes.find(({ subject }) => subject === 'hypervisor hv1');

@@ -212,6 +212,15 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return (await this.fleet()).servers;
   }
 
+  async flavorNames() {
+    return (await this.fleet()).servers.flatMap(({ flavor }) => flavor?.name ?? []);
+  }
+
+  /** This cloud has no Glance. */
+  async imagesCalled() {
+    return [];
+  }
+
   async serversOn(name: string) {
     return (await this.fleet()).servers.filter(({ hypervisor }) => hypervisor === name);
   }

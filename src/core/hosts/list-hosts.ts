@@ -69,7 +69,7 @@ export async function findHosts(config: Config, clients: Clients, query: HostQue
   );
   if (asked === undefined) throw new UserError(`Invalid filter for ${from}: ${formatIssues(error)}`);
   const { targets, values } = job ?? { targets: asked, values: new Map() };
-  const known = await listTargetCandidates(clients, targets);
+  const known = await listTargetCandidates(clients, targets, values);
   const isUnknown = (name: string): boolean =>
     filterCandidates(known, targetsSchema(from).parse({ from, where: { name } }), values).length === 0;
   const unlisted = [...new Set(query.plainNames)].filter((name) => HOST_NAME.test(name) && isUnknown(name));

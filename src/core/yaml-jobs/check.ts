@@ -3,7 +3,7 @@ import { type Fault, formatPath } from '../../common/validation-messages.ts';
 import type { PositionedStep } from './definition.ts';
 import { type RawStep, templatesOf } from './raw-steps.ts';
 import type { Targets } from './targets/targets.ts';
-import { namesInTemplates } from './template.ts';
+import { namesInTemplates, namesUnder } from './template.ts';
 
 /** Programs that interpret an argument as code. */
 const INTERPRETERS = new Set([
@@ -105,6 +105,7 @@ export function orderFaults(
     ...hostFaults(placed, hasTargets),
     ...drainFaults(placed, targets),
     ...aloneFaults(placed, { hasTargets, targets }),
+    ...ownerMailFaults(placed, { hasTargets, targets }),
   ];
 }
 
@@ -127,6 +128,32 @@ function drainFaults(placed: readonly PositionedStep[], targets: Targets | undef
   return placed
     .filter(({ keys }) => 'drain' in keys && targets?.from === 'servers')
     .map(({ path }) => ({ path, message: 'works only on hypervisors, not on servers' }));
+}
+
+/** An owner gets one mail for all her servers, and must learn nothing about those of others. */
+function ownerMailFaults(
+  placed: readonly PositionedStep[],
+  { hasTargets, targets }: { hasTargets: boolean; targets: Targets | undefined },
+): Fault[] {
+  const lacksServers = !hasTargets || (targets !== undefined && targets.from !== 'servers');
+  return placed.flatMap(({ path, keys, list, parent, step }) => {
+    if (!step.action.mailsOwners) return [];
+    const fault = (message: string) => ({ path: [...path, 'mail'], message });
+    if (lacksServers) return fault('writes to `owners`, so the job needs `targets` with `from: servers`');
+    if (list !== 'steps' || parent !== undefined)
+      return fault('writes to `owners`, which is not allowed in `onError` and `finally`');
+    if (step.each)
+      return fault(
+        'cannot use {{ target.… }}, because each owner gets one mail, which lists all their servers',
+      );
+    return placed
+      .filter((other) => other.step.each && namesUnder(`steps.${other.step.label}`, keys.mail).length > 0)
+      .map((other) =>
+        fault(
+          `cannot use an output of ${other.step.label}, which would show every owner the servers of the others`,
+        ),
+      );
+  });
 }
 
 function hostFaults(placed: readonly PositionedStep[], hasTargets: boolean): Fault[] {

@@ -3,14 +3,15 @@
 import { formatCount } from '../../common/format.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context } from '../context.ts';
-import type { ReportSection } from '../reports/report.ts';
+import type { ReportSection, StructuredReport } from '../reports/report.ts';
 import { createSheet } from '../reports/sheet.ts';
 import { REFUSED } from '../steps/refused.ts';
 import { tryStep } from '../steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
-import { formatCondition } from './expectation.ts';
-import { earlyCleanupWarnings, phasesOf, stepsBeforeCleanup } from './phases.ts';
+import { formatCondition, whyUnmet } from './expectation.ts';
+import { earlyCleanupWarnings, onlyMailsOwners, phasesOf, stepsBeforeCleanup } from './phases.ts';
 import { type StepEnvironment, whyNotNeeded } from './run-step.ts';
+import { stepKey } from './step-key.ts';
 import { chosenHosts } from './targets/select-targets.ts';
 import { skippedSection } from './targets/target-report.ts';
 import {
@@ -75,20 +76,48 @@ export async function dryRun(
     ...(chosen.defersCleanup ? [] : earlyCleanupWarnings(definition).map((text) => `${text}.`)),
     ...(wouldFail ? [`A real run would fail, because there is no ${noun} to run on.`] : []),
   ];
+  const mails = await previewOwnerMails(definition.steps, environment);
   const sections = [
     { key: 'remarks', items: warnings.map((text) => ({ text })) },
     skippedSection(chosen.held),
     ...Object.entries(stepsInOrder(definition, chosen)).flatMap(([title, steps]) =>
       stepSections(title, steps, values),
     ),
+    ...mails.flatMap((mail) => mail.sections),
   ];
   const isLimited = (chosenHosts(definition.options, ctx.options) ?? []).length > 0;
-  const headline = writeHeadline(definition, { planned, chosen, values, isLimited });
+  const headline = [
+    writeHeadline(definition, { planned, chosen, values, isLimited }),
+    ...mails.map((mail) => mail.headline),
+  ].join(' ');
   const sheet = createSheet(
     { rank: '#', [noun]: noun, wouldRun: 'would run', wouldSkip: 'would skip' },
     rows,
   );
-  ctx.report({ headline, ...(rows.length > 0 && { sheet }), sections, ...(wouldFail && { code: REFUSED }) });
+  const hasSheet = rows.length > 0 && !onlyMailsOwners(definition);
+  const isRefused = wouldFail || mails.some(({ code }) => code === REFUSED);
+  ctx.report({ headline, ...(hasSheet && { sheet }), sections, ...(isRefused && { code: REFUSED }) });
+}
+
+/** Leaves out a mail whose condition is already known to be unmet. */
+async function previewOwnerMails(
+  steps: readonly YamlStep[],
+  environment: StepEnvironment,
+): Promise<StructuredReport[]> {
+  const { values } = environment;
+  const reports: StructuredReport[] = [];
+  for (const { label, action, when } of steps.filter((step) => step.action.mailsOwners)) {
+    const isKnown = namesInTemplates(when).every((name) => values.has(name));
+    if (when !== undefined && isKnown && whyUnmet(when, values) !== undefined) continue;
+    const { report } = await action.work({
+      ...environment,
+      key: stepKey(label, undefined),
+      host: undefined,
+      wanted: [],
+    });
+    if (report !== undefined) reports.push(report);
+  }
+  return reports;
 }
 
 /** The steps that a target needs. Steps that cannot be checked count as skipped, with the reason. */
@@ -120,7 +149,8 @@ async function planTarget(
   return { name: target.name, needed, skipped };
 }
 
-function writeHeadline({ targets }: Definition, { planned, chosen, values, isLimited }: Preview): string {
+function writeHeadline(definition: Definition, { planned, chosen, values, isLimited }: Preview): string {
+  const { targets } = definition;
   if (targets === undefined) return 'The job has no targets, so its steps run once.';
   const total = planned.length + chosen.held.length;
   if (total === 0) return `No ${nounOf(targets)} is ${formatWhere(targets, values)}.`;
@@ -132,7 +162,9 @@ function writeHeadline({ targets }: Definition, { planned, chosen, values, isLim
   ] as const;
   const counts = parts.filter(([n]) => n > 0).map(([n, word]) => `${n} ${word}`);
   const where = isLimited ? 'selected' : formatWhere(targets, values);
-  return `${formatCount(total, nounOf(targets))} ${total === 1 ? 'is' : 'are'} ${where}: ${counts.join(', ')}, ${paceOf(targets, planned.length).places} at a time.`;
+  const found = `${formatCount(total, nounOf(targets))} ${total === 1 ? 'is' : 'are'} ${where}`;
+  if (onlyMailsOwners(definition)) return `${found}.`;
+  return `${found}: ${counts.join(', ')}, ${paceOf(targets, planned.length).places} at a time.`;
 }
 
 /** All steps in the order in which they run, by the title of their section. */

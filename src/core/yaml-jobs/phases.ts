@@ -74,3 +74,9 @@ export function hasIndependentTargets(definition: Definition): boolean {
   const closing = [...after, ...definition.onError, ...definition.finally].filter(({ each }) => !each);
   return phases.length === 1 && !closing.some(makesChanges);
 }
+
+/** Whether the job has targets only to write to their owners. No step runs on them, so they take no turns. */
+export function onlyMailsOwners({ steps, onError, finally: finallySteps }: Definition): boolean {
+  const usesTargets = [...steps, ...onError, ...finallySteps].some(({ each }) => each);
+  return !usesTargets && steps.some(({ action }) => action.mailsOwners);
+}

@@ -12,6 +12,7 @@ export default defineModule({
   personalTables: () => import('./owners/tables.ts'),
   mailTemplates: () => import('./owners/mail-templates.ts'),
   yamlTargets: () => import('./yaml-targets.ts'),
+  yamlOwnerMail: () => import('./owners/steps/mail-owners.ts'),
   routes: () => import('./owners/pages/routes.ts'),
   pages: () => import('./owners/pages/console-pages.ts'),
   explain: () => import('./actions/explain.ts'),

@@ -2,11 +2,13 @@
 import { matchesWildcard } from '../../common/text/wildcard.ts';
 import { HOST_NAME } from '../../core/hosts/host-inventory.ts';
 import type { TargetCandidate, TargetSources, Targets } from '../../core/yaml-jobs/targets/targets.ts';
+import type { Values } from '../../core/yaml-jobs/template.ts';
 import type { Cloud, Hypervisor, Server } from './fleet/cloud.ts';
+import { listFilteredServers } from './yaml-server-filters.ts';
 
 export default {
   hypervisors: async ({ cloud }) => (await cloud.hypervisors()).map(ofHypervisor),
-  servers: ({ cloud }, targets) => listServers(cloud, targets),
+  servers: ({ cloud }, targets, values) => listServers(cloud, targets, values),
 } satisfies TargetSources;
 
 function ofHypervisor({ name, zone, aggregates, up, disabled }: Hypervisor): TargetCandidate {
@@ -26,13 +28,12 @@ function ofHypervisor({ name, zone, aggregates, up, disabled }: Hypervisor): Tar
  * Owners choose the names and private addresses of their servers, and either may equal that of another machine. So the
  * host key is listed under the server's id, and the id replaces a name that is ambiguous or unsafe in a command.
  */
-async function listServers(
-  cloud: Cloud,
-  { user, address: pattern = '*' }: Targets,
-): Promise<TargetCandidate[]> {
-  const [servers, hypervisors] = await Promise.all([cloud.allServers(), cloud.hypervisors()]);
+async function listServers(cloud: Cloud, targets: Targets, values: Values): Promise<TargetCandidate[]> {
+  const { user, address: pattern = '*' } = targets;
+  const hypervisors = await cloud.hypervisors();
+  const { servers, imageIds } = await listFilteredServers(cloud, hypervisors, targets, values);
   const projects = await cloud.projectNames([...new Set(servers.map(({ projectId }) => projectId))]);
-  const zones = new Map(hypervisors.map(({ name, zone }) => [name, zone]));
+  const hosts = new Map(hypervisors.map((hypervisor) => [hypervisor.name, hypervisor]));
   const uses = Map.groupBy(
     servers.flatMap(({ id, name }) => [id, name]),
     (word) => word,
@@ -47,13 +48,20 @@ async function listServers(
     return {
       target: {
         name: HOST_NAME.test(name) && uses.get(name)?.length === 1 ? name : id,
-        zone: zones.get(server.hypervisor) ?? '',
+        zone: hosts.get(server.hypervisor)?.zone ?? '',
         kind: 'server',
         access: { address, user, keyName: id },
       },
       facts: {
         name: [name],
         project: [projects[projectId] ?? projectId, projectId],
+        hypervisor: [server.hypervisor],
+        aggregate: hosts.get(server.hypervisor)?.aggregates ?? [],
+        flavor: server.flavor === undefined ? [] : [server.flavor.name],
+        image: [...imageIds]
+          .flatMap(([word, imageId]) => (imageId === server.image ? word : []))
+          .concat(server.image ?? []),
+        status: [status],
         tag: tags,
         vars: metadata,
       },

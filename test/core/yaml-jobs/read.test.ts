@@ -186,7 +186,7 @@ describe('invalid YAML jobs', () => {
     [
       'with an invalid mail address',
       jobWith('  - mail: { to: ops, subject: x, text: y }'),
-      ['5:13 steps.0.mail.to must be an email address or `operators`'],
+      ['5:13 steps.0.mail.to must be an email address, `operators` or `owners`'],
     ],
     [
       'with invalid targets, and does not check the filter if `from` is invalid',

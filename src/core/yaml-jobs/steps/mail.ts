@@ -1,20 +1,30 @@
-/** Step type `mail`: sends a custom text or the run's report. */
+/** Step type `mail`: sends a custom text or the run's report. A module delivers a text to the owners of the targets. */
 
 import { z } from 'zod';
 import { formatDay } from '../../../common/format.ts';
 import { quoteValue } from '../../../common/validation-messages.ts';
 import type { Mail } from '../../engine/job.ts';
+import { contributions } from '../../module-api/contributions.ts';
 import { operatorMail } from '../../reports/operator-mail.ts';
+import type { StructuredReport } from '../../reports/report.ts';
 import { withFailedStdout } from '../outputs.ts';
-import { fillString, namesInTemplates } from '../template.ts';
-import { DONE, FallibleStepKeys, type StepContext, stepType, YamlStepFailure } from './step-type.ts';
+import type { Target } from '../targets/targets.ts';
+import { fillKnown, fillString, namesInTemplates } from '../template.ts';
+import {
+  DONE,
+  FallibleStepKeys,
+  type StepContext,
+  type StepEnd,
+  stepType,
+  YamlStepFailure,
+} from './step-type.ts';
 
 const ADDRESS = /^[^\s@<>]+@[^\s@<>]+$/;
 const Address = z.string().refine((text) => ADDRESS.test(text) || namesInTemplates(text).length > 0, {
-  error: 'must be an email address or `operators`',
+  error: 'must be an email address, `operators` or `owners`',
 });
-const To = z.union([z.literal('operators'), Address, z.array(Address).min(1)], {
-  error: 'must be `operators`, an email address or a list of addresses',
+const To = z.union([z.literal(['operators', 'owners']), Address, z.array(Address).min(1)], {
+  error: 'must be `operators`, `owners`, an email address or a list of addresses',
 });
 const Line = z
   .string()
@@ -25,7 +35,7 @@ const Step = z.strictObject({
   mail: z
     .strictObject({
       to: To.describe(
-        'The recipients of the mail: the keyword `operators`, an address, a template or a list of addresses',
+        'The recipients of the mail: `operators`, `owners` for one mail to each owner of the target servers, an address, a template or a list of addresses',
       ),
       template: z
         .literal('report')
@@ -34,8 +44,10 @@ const Step = z.strictObject({
       subject: Line.optional().describe('The subject of the mail. It is required unless `template` is set'),
       text: z.string().min(1).optional().describe('The body of the mail, as plain text'),
     })
-    .superRefine(({ template, subject, text }, ctx) => {
+    .superRefine(({ to, template, subject, text }, ctx) => {
       const fault = (key: string, message: string) => ctx.addIssue({ code: 'custom', path: [key], message });
+      if (template !== undefined && to === 'owners')
+        fault('template', "cannot be sent to `owners`, because the report names other people's servers");
       if (template !== undefined && text !== undefined)
         fault('text', 'cannot be combined with `template`, which has its own text');
       if (template === undefined && text === undefined)
@@ -48,13 +60,34 @@ const Step = z.strictObject({
 
 type MailStep = z.output<typeof Step>['mail'];
 
+export interface MailToOwners {
+  readonly targets: readonly Target[];
+  readonly subject: string;
+  readonly text: string;
+}
+
+declare module '../../module-api/define-module.ts' {
+  interface Contributions {
+    /**
+     * Sends each owner one mail about her targets, in a step with this key, and reports who gets one. In a dry run it
+     * sends nothing, and its report has the code `REFUSED` if a real run would fail.
+     */
+    readonly yamlOwnerMail: (
+      ctx: StepContext['ctx'],
+      key: string,
+      mail: MailToOwners,
+    ) => Promise<StructuredReport>;
+  }
+}
+
 export const mail = stepType({
   schema: Step,
   read: ({ mail }) => ({
     says: `mail ${mail.template === undefined ? `"${mail.subject}"` : 'the report'} to ${[mail.to].flat().join(', ')}`,
     needsHost: false,
-    isReport: true,
+    ...(mail.to === 'owners' ? { mailsOwners: true } : { isReport: true }),
     async work(at) {
+      if (mail.to === 'owners') return mailOwners(mail, at);
       const { ctx, key } = at;
       const to = mail.to === 'operators' ? ctx.operators : recipientsOf(mail.to, at);
       if (to.length === 0) return { verdict: 'skipped', why: 'no operators are configured (operators.mail)' };
@@ -63,6 +96,19 @@ export const mail = stepType({
     },
   }),
 });
+
+async function mailOwners({ subject = '', text = '' }: MailStep, at: StepContext): Promise<StepEnd> {
+  const { ctx, key, values, droppedOut } = at;
+  const targets = at.targets.filter(({ name }) => !droppedOut?.has(name));
+  if (targets.length === 0) return { verdict: 'skipped', why: 'there is no server to write about' };
+  const [send] = await contributions('yamlOwnerMail');
+  if (send === undefined)
+    throw new YamlStepFailure('no mail was sent, because this installation has no module that knows owners');
+  // A dry run lacks the outputs of earlier steps.
+  const fill = ctx.acting ? fillString : fillKnown;
+  const wording = { subject: fill(subject, values), text: fill(text, values) };
+  return { ...DONE, report: await send(ctx, key, { targets, ...wording }) };
+}
 
 /** A value may hold several addresses, separated by commas. */
 function recipientsOf(to: MailStep['to'], { values }: StepContext): string[] {

@@ -6,7 +6,7 @@ import { UserError } from '../../../common/user-error.ts';
 import type { Clients, Context } from '../../context.ts';
 import type { Definition } from '../definition.ts';
 import { ONLY_HOSTS } from '../options.ts';
-import { defersCleanup } from '../phases.ts';
+import { defersCleanup, onlyMailsOwners } from '../phases.ts';
 import { optionValues } from '../run-values.ts';
 import type { Values } from '../template.ts';
 import { listTargetCandidates } from './target-sources.ts';
@@ -32,8 +32,11 @@ export async function selectTargets(
   const namedHosts = chosenHosts(options, ctx.options);
   const label = 'Select the targets';
   return ctx.step<TargetSelection>('targets', { effect: 'read', label }, async (scope) => {
-    const candidates = await listTargetCandidates(ctx, targets);
-    const matching = filterCandidates(candidates, targets, values);
+    const candidates = await listTargetCandidates(ctx, targets, values);
+    // The owner of a server can be told even if no command can run on it.
+    const matching = filterCandidates(candidates, targets, values).map((candidate) =>
+      onlyMailsOwners(definition) ? { ...candidate, unusable: undefined } : candidate,
+    );
     const chosen = chooseTargets(
       namedHosts ? narrow(matching, namedHosts, name) : matching,
       armed,
@@ -61,7 +64,9 @@ export async function checkChosenHosts(
   const namedHosts = chosenHosts(declared, options);
   if (targets === undefined || namedHosts === undefined) return;
   // If the machines cannot be listed now, the run tries again and reports the reason.
-  const candidates = await listTargetCandidates(clients, targets).catch(() => undefined);
+  const candidates = await listTargetCandidates(clients, targets, optionValues(options)).catch(
+    () => undefined,
+  );
   const fault =
     candidates && whyNotAmong(filterCandidates(candidates, targets, optionValues(options)), namedHosts, name);
   if (fault !== undefined) throw new UserError(fault);

@@ -52,6 +52,13 @@ export const FILTERS = {
         'Selects machines by tag. Prefix a tag with ! to exclude it, or with & to require it',
       ),
       name: Words.describe('Selects servers by name. * matches any text'),
+      hypervisor: Words.describe('Selects servers by the name of their hypervisor'),
+      aggregate: Words.describe('Selects servers by a host aggregate of their hypervisor'),
+      flavor: Words.describe('Selects servers by the name of their flavor'),
+      image: Words.describe(
+        'Selects servers by the name or ID of their image. A server that boots from a volume has none',
+      ),
+      status: Words.describe('Selects servers by their status, such as ACTIVE, SHUTOFF or ERROR'),
       metadata: ByKey.describe('Selects servers whose metadata keys have these values'),
     })
     .partial(),
@@ -64,7 +71,11 @@ export type TargetFilter = z.output<typeof FILTERS.hypervisors> &
 const PHRASES = {
   inventory: 'in inventory',
   project: 'in project',
+  hypervisor: 'on hypervisor',
   aggregate: 'in aggregate',
+  flavor: 'of flavor',
+  image: 'built from image',
+  status: 'in status',
   zone: 'in zone',
   group: 'in group',
   tag: 'tagged',
@@ -115,17 +126,31 @@ export function compileFilter(filter: TargetFilter, values: Values): Condition {
 /** The groups, tags and the like that a filter names, except those whose templates have no value yet. */
 export function labelsIn(filter: TargetFilter, values: Values): { key: ListKey; word: string }[] {
   return (['inventory', 'group', 'tag', 'aggregate', 'zone', 'project'] as const).flatMap((key) =>
-    [filter[key] ?? []]
-      .flat()
-      .filter((given) => namesInTemplates(given).every((name) => values.has(name)))
-      .flatMap((given) => fillWords(given.replace(/^[!&]/, ''), values))
-      .map((word) => ({ key, word })),
+    namedWords(filter[key], values).map((word) => ({ key, word })),
   );
+}
+
+type GivenWords = string | readonly string[] | undefined;
+
+/** The values under one key of a filter without their signs, except those whose templates have no value yet. */
+export function namedWords(given: GivenWords, values: Values): string[] {
+  return [given ?? []]
+    .flat()
+    .filter((word) => namesInTemplates(word).every((name) => values.has(name)))
+    .flatMap((word) => fillWords(word.replace(/^[!&]/, ''), values));
+}
+
+/** The values under one key of a filter, of which every match has at least one. Undefined if the key only excludes. */
+export function wantedWords(given: GivenWords, values: Values): string[] | undefined {
+  const wanted = [given ?? []].flat().filter((word) => !word.startsWith('!'));
+  return wanted.length === 0
+    ? undefined
+    : wanted.flatMap((word) => fillWords(word.replace(/^&/, ''), values));
 }
 
 /** Reads the signs before it fills in templates, so that the value of an option cannot invert a filter. */
 function conditionsOf(
-  given: string | readonly string[] | undefined,
+  given: GivenWords,
   { phrase, values }: { readonly phrase: string; readonly values: Values },
   testFor: (word: string) => Condition['holds'],
 ): Condition[] {

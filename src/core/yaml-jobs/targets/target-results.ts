@@ -5,6 +5,7 @@ import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Note } from '../../engine/job.ts';
 import type { FailedCommand } from '../../reports/output-sections.ts';
+import type { StructuredReport } from '../../reports/report.ts';
 import { type FailureText } from '../failure-texts.ts';
 
 /**
@@ -35,6 +36,10 @@ export interface TargetResults {
   readonly leftOut?: readonly (readonly [step: string, why: string])[];
   /** The step that runs once, at which the run was cancelled or reached its time limit. */
   readonly stoppedAt?: string;
+  /** What steps that run once have reported. */
+  readonly stepReports?: readonly StructuredReport[];
+  /** See `onlyMailsOwners`. The targets then have no results, unless they were skipped. */
+  readonly onlyMailsOwners?: boolean;
   /** Problems outside of the targets, such as failed cleanup. */
   readonly remarks: readonly string[];
 }

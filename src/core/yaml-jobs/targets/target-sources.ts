@@ -4,16 +4,21 @@ import { PermanentError } from '../../../common/errors.ts';
 import type { Clients } from '../../context.ts';
 import type { InventoryHost } from '../../hosts/host-inventory.ts';
 import { contributions } from '../../module-api/contributions.ts';
+import type { Values } from '../template.ts';
 import type { TargetCandidate, TargetSources, Targets } from './targets.ts';
 
-export async function listTargetCandidates(clients: Clients, targets: Targets): Promise<TargetCandidate[]> {
+export async function listTargetCandidates(
+  clients: Clients,
+  targets: Targets,
+  values: Values,
+): Promise<TargetCandidate[]> {
   const sources: TargetSources = Object.assign({ hosts: listHosts }, ...(await contributions('yamlTargets')));
   const list = sources[targets.from];
   if (list === undefined)
     throw new PermanentError(
       `Cannot select targets from ${targets.from}, because this installation has no module that provides them.`,
     );
-  return list(clients, targets);
+  return list(clients, targets, values);
 }
 
 export async function listHosts({ inventory }: Pick<Clients, 'inventory'>): Promise<TargetCandidate[]> {

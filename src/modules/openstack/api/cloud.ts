@@ -44,6 +44,7 @@ import {
   listRoutingAgentsOn,
   removeRouter,
 } from './routers.ts';
+import { findImages, listFlavorNames, queryServers } from './search.ts';
 import {
   confirmResize,
   requestColdMigration,
@@ -92,10 +93,9 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
       return nodes.flatMap(({ name, isBareMetal }) => (isBareMetal ? [] : [name]));
     },
 
-    async allServers() {
-      await needServices(session);
-      return (await listServerRows(session)).map((row) => toServer(row));
-    },
+    allServers: (query = {}) => queryServers(session, query),
+    flavorNames: () => listFlavorNames(session),
+    imagesCalled: (reference) => findImages(session, reference),
 
     async serversOn(hypervisor) {
       const rows = await listServerRows(session, { host: (await needService(session, hypervisor)).host });

@@ -133,6 +133,14 @@ export interface Server {
 /** A server without what only Placement, Glance, Cinder and Manila know about it. */
 export type ListedServer = Omit<Server, 'pinned' | 'coldMigration' | 'rejectedBy' | 'bareMetal'>;
 
+/** Each list that is given has the alternatives for one property of a server. */
+export interface ServerQuery {
+  readonly hypervisors?: readonly string[] | undefined;
+  /** Their ids. */
+  readonly images?: readonly string[] | undefined;
+  readonly statuses?: readonly string[] | undefined;
+}
+
 export interface ProjectDirectory {
   /** By project id. */
   readonly names: Readonly<Record<string, string>>;
@@ -351,8 +359,15 @@ export interface Cloud extends HostServices {
   hypervisors(): Promise<readonly Hypervisor[]>;
   /** The names of all hypervisors, or of those whose name contains `part`. Asks only Nova. Errors as for `fleet`. */
   hypervisorNames(part?: string): Promise<readonly string[]>;
-  /** All servers as Nova lists them. Asks no other service, so it cannot tell which can be migrated. Errors as for `fleet`. */
-  allServers(): Promise<readonly ListedServer[]>;
+  /**
+   * All servers as Nova lists them. Asks no other service, so it cannot tell which can be migrated. With a query, the list
+   * has all servers that match it, and may have others. Errors as for `fleet`.
+   */
+  allServers(query?: ServerQuery): Promise<readonly ListedServer[]>;
+  /** The names of the flavors that Nova shows us. A server keeps its flavor after that has been deleted. */
+  flavorNames(): Promise<readonly string[]>;
+  /** The ids of the images with this id or name that Glance shows us. A server can outlive its image. */
+  imagesCalled(reference: string): Promise<readonly string[]>;
   /** The servers on one hypervisor, never cached. Errors as for `service`. */
   serversOn(hypervisor: string): Promise<readonly Server[]>;
   /** The server groups of all projects, with their members. */

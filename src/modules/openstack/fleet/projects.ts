@@ -38,7 +38,7 @@ export function withProjectNames(cloud: Cloud): Cloud {
     trackedFleet: (fresh) =>
       cloud.trackedFleet(fresh).then(async (fleet) => ({ ...fleet, servers: await addNames(fleet.servers) })),
     trackedServers: () => cloud.trackedServers().then(addNames),
-    allServers: () => cloud.allServers().then(addNames),
+    allServers: (query) => cloud.allServers(query).then(addNames),
     serversOn: (hypervisor) => cloud.serversOn(hypervisor).then(addNames),
     serversNamed: (name) => cloud.serversNamed(name).then(addNames),
     server: (id) => cloud.server(id).then(async (server) => server && (await addNames([server]))[0]),

@@ -2,12 +2,13 @@
 import { plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
+import type { MailReceipt } from '../../../core/engine/job.ts';
 import type { MailDelivery } from '../../../core/engine/mail-delivery.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { mailKey } from '../fleet/owners.ts';
 import { ADDRESSES } from './delivery-problems.ts';
 import type { LinkedMail } from './linked-mail.ts';
-import { LINKED_MAILS } from './tables.ts';
+import { LINKED_MAILS, MAIL_RECEIPTS } from './tables.ts';
 
 export interface RecentMail {
   /** When it was written. */
@@ -23,6 +24,7 @@ export interface RecentMail {
 
 const DELIVERIES = {
   sent: 'The mail relay accepted it',
+  accepted: 'It was handed over for delivery',
   folder: 'It was not sent, but written to the mail folder',
   waiting: 'It is still waiting in the outbox',
   refused: 'The mail relay refused it',
@@ -43,12 +45,15 @@ export async function readRecentMails(
     .filter(([, { to }]) => to.split(', ').map(mailKey).includes(key))
     .toSorted(([, a], [, b]) => compareText(b.at, a.at));
   // Of several mails with one Message-ID, the outbox has sent only the oldest.
-  const distinct = new Map(rows.map(([id, mail]) => [mail.messageId ?? id, mail]));
+  const distinct = new Map(rows.map(([id, mail]) => [mail.messageId ?? id, { id, mail }]));
   const mark = await control.row(ADDRESSES, key);
   const bounce = mark?.source === 'bounce' ? mark : undefined;
   return Promise.all(
-    Array.from(distinct, async ([messageId, mail]): Promise<RecentMail> => {
-      const sent = asSent(mail, await runs.delivery(messageId));
+    Array.from(distinct, async ([messageId, { id, mail }]): Promise<RecentMail> => {
+      const sent = asSent(
+        mail,
+        (await runs.delivery(messageId)) ?? fromReceipt(await control.row(MAIL_RECEIPTS, id)),
+      );
       return bounce?.mail === messageId
         ? { ...sent, delivery: 'bounced', why: bounce.why, settledAt: bounce.since }
         : sent;
@@ -56,8 +61,16 @@ export async function readRecentMails(
   );
 }
 
+type Delivery = Omit<MailDelivery, 'state'> & { readonly state: RecentMail['delivery'] };
+
+/** The outbox forgets a mail with its run. A receipt does not tell a relay from the site's mail folder. */
+function fromReceipt(receipt: MailReceipt | undefined): Delivery | undefined {
+  if (receipt === undefined || receipt.state === 'waiting') return undefined;
+  return { state: receipt.lacksRelay ? 'expired' : receipt.state, why: receipt.why, settledAt: receipt.at };
+}
+
 /** A mail that was delayed may have gone out in another wording. */
-function asSent(mail: LinkedMail, delivery: MailDelivery | undefined): RecentMail {
+function asSent(mail: LinkedMail, delivery: Delivery | undefined): RecentMail {
   const settledAt = delivery?.settledAt;
   const { subject, text = '' } =
     mail.revisions?.findLast(({ ifSentFrom }) => ifSentFrom <= (settledAt ?? mail.at)) ?? mail;

@@ -1,4 +1,5 @@
 /** Names of the tables that store mails with links, and the replies of owners. */
+import type { MailReceipt } from '../../../core/engine/job.ts';
 import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { PersonalTables } from '../../../core/module-api/personal-tables.ts';
 import type { ConsentRequest, LinkedMail } from './linked-mail.ts';
@@ -8,6 +9,8 @@ export const REPLY_INSTANTS = { at: true, askedAt: true, time: true, decision: {
 
 /** By id of a mail. */
 export const LINKED_MAILS = defineTable<LinkedMail>('linked-mails');
+/** By id of a mail, for those that a YAML job has sent. A receipt lasts as long as its mail, even if the run is deleted. */
+export const MAIL_RECEIPTS = defineTable<MailReceipt>('owner-mail-receipts');
 /** Id of a mail → when its links expire. Expired mails are found without loading all others. */
 export const LINK_EXPIRIES = defineTable<number>('link-expiries');
 /** `key` → the key that signs links; `pruned` → the day on which expired rows were last deleted. */

@@ -12,10 +12,16 @@ export function openGlance({ state }: World, keystone: Keystone): ServiceHandler
     );
     const images = [...new Map([[state.image, {}], ...sources])].map(([id, properties]) => ({
       id,
+      name: id === state.image ? 'debian-12' : `image-${id.slice(0, 8)}`,
       status: 'active',
       ...properties,
     }));
-    if (request.path === '/v2/images') return { status: 200, body: { images } };
+    if (request.path === '/v2/images') {
+      const name = request.query.get('name');
+      // No simulated image is hidden.
+      const shown = request.query.get('os_hidden') === 'true' ? [] : images;
+      return { status: 200, body: { images: shown.filter((image) => name === null || image.name === name) } };
+    }
     const image = images.find(({ id }) => request.path === `/v2/images/${id}`);
     if (image !== undefined) return { status: 200, body: image };
     return { status: 404, body: { message: 'No image found', code: '404 Not Found', title: 'Not Found' } };

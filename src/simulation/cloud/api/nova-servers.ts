@@ -28,13 +28,14 @@ import {
 } from './nova-rows.ts';
 
 /** Supported filters. Others are rejected, although Nova ignores unknown ones. */
-const ROW_FILTERS = new Set(['host', 'project_id', 'name', 'status', 'changes-since']);
+const ROW_FILTERS = new Set(['host', 'project_id', 'name', 'image', 'status', 'changes-since']);
 const FILTERS = new Set(['all_tenants', ...ROW_FILTERS, 'limit', 'marker']);
 
 export function serverRoutes(world: World, as: SignedIn): Route[] {
   return [
     ['GET', /^\/servers\/detail$/, as((call) => listServers(world, call))],
     ['GET', /^\/servers$/, as((call) => listServers(world, call))],
+    ['GET', /^\/flavors$/, as(() => listFlavors(world))],
     ['POST', /^\/servers$/, as((call) => create(world, call))],
     ['GET', /^\/servers\/([^/]+)$/, as((call, id) => show(world, call, id))],
     ['DELETE', /^\/servers\/([^/]+)$/, as((call, id) => remove(world, call, id))],
@@ -59,7 +60,7 @@ async function listServers(world: World, call: NovaRequest): Promise<ServiceResp
   const mine = all ? there : there.filter((server) => server.projectId === token.project.id);
   const isSeen = (server: SimulatedServer) => down.size === 0 || !down.has(world.cellOf(server) ?? '');
   const isPlain = down.size === 0 && [...query.keys()].every((key) => !ROW_FILTERS.has(key));
-  const rows = isPlain ? mine : mine.filter((server) => isSeen(server) && passes(query, server));
+  const rows = isPlain ? mine : mine.filter((server) => isSeen(server) && passes(world, query, server));
   // A filter, a limit or a marker hides the servers of silent cells.
   const isWhole = [...query.keys()].every((key) => key === 'all_tenants');
   const hidden = isWhole && !isPlain && minor >= 69 ? mine.filter((server) => !isSeen(server)) : [];
@@ -90,17 +91,27 @@ function existingServers(world: World, host: string | null): SimulatedServer[] {
   return servers.filter(({ vmState }) => vmState !== 'soft-delete');
 }
 
-function passes(query: URLSearchParams, server: SimulatedServer): boolean {
+function passes({ state }: World, query: URLSearchParams, server: SimulatedServer): boolean {
   const host = query.get('host');
   const project = query.get('project_id');
   const name = query.get('name');
+  const image = query.get('image');
   const status = query.get('status');
+  const { kind = 'image', id = state.image } = server.source ?? {};
   return (
     (host === null || server.host === host) &&
     (project === null || server.projectId === project) &&
     (name === null || new RegExp(name).test(server.name)) &&
+    (image === null || (kind === 'image' && id === image)) &&
     (status === null || statusOf(server) === status.toUpperCase())
   );
+}
+
+function listFlavors({ state }: World): ServiceResponse {
+  return {
+    status: 200,
+    body: { flavors: state.flavors.map(({ name }) => ({ id: name, name })) },
+  };
 }
 
 /** The server, if the user may see it; otherwise throws 404. */

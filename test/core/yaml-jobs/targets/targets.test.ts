@@ -44,7 +44,7 @@ const VALUES = new Map<string, Json>([
 async function choose(from: string, more: object, armed: Armed = true) {
   const targets = targetsSchema(from).parse({ from, ...more });
   const clients: Partial<Clients> = { cloud, inventory: async () => HOSTS };
-  const candidates = await listTargetCandidates(clients as Clients, targets);
+  const candidates = await listTargetCandidates(clients as Clients, targets, VALUES);
   return chooseTargets(filterCandidates(candidates, targets, VALUES), armed, ['role']);
 }
 
@@ -112,7 +112,11 @@ describe('an inventory host', () => {
     async (where, addresses, skipped) => {
       const targets = targetsSchema('hosts').parse({ from: 'hosts', where });
       const clients = { inventory: async () => withEntry({ address: '192.0.2.2' }) } as unknown as Clients;
-      const matching = filterCandidates(await listTargetCandidates(clients, targets), targets, VALUES);
+      const matching = filterCandidates(
+        await listTargetCandidates(clients, targets, VALUES),
+        targets,
+        VALUES,
+      );
       const { order, held } = chooseTargets(matching, true, []);
 
       expect(order.map(({ access }) => access?.address)).toEqual(addresses);

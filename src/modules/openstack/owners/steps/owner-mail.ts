@@ -7,7 +7,14 @@ import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailLinks, NO_LINKS } from '../../../../core/mail/owner-mail.ts';
 import type { LinkedMail, MailQuestion } from '../linked-mail.ts';
 import { type PlainMail, serviceNoticeOf } from '../service-notice.ts';
-import { LINK_EXPIRIES, LINK_STATE, LINKED_MAILS, OWNER_REPLIES, REPLIES_MAILED } from '../tables.ts';
+import {
+  LINK_EXPIRIES,
+  LINK_STATE,
+  LINKED_MAILS,
+  MAIL_RECEIPTS,
+  OWNER_REPLIES,
+  REPLIES_MAILED,
+} from '../tables.ts';
 
 const LINK_DAYS = 30;
 /** Longer than links and the dates in replies last: a link must stay used. */
@@ -20,6 +27,8 @@ interface LinkRequest {
   readonly to: readonly string[];
   /** Without a question, the mail gets no reply link. */
   readonly question?: MailQuestion | undefined;
+  /** Keeps a receipt with the record of the mail, for a sender that has no table for it. */
+  readonly keepsReceipt?: boolean;
 }
 
 type Wording = PlainMail & Pick<Mail, 'revisions'>;
@@ -34,7 +43,7 @@ export interface PreparedMail {
 export async function prepareOwnerMail(
   { issueLinks, keepMailsDays = LINK_DAYS }: Context<unknown>,
   scope: StepScope,
-  { to, question }: LinkRequest,
+  { to, question, keepsReceipt }: LinkRequest,
   render: (links: MailLinks) => Promise<Wording>,
 ): Promise<PreparedMail> {
   const now = scope.now();
@@ -49,14 +58,17 @@ export async function prepareOwnerMail(
   return {
     subject: mail.subject,
     send(key, envelope = {}) {
-      scope.mail(key, { to, ...mail, ...envelope });
       const messageId = scope.messageId(key, envelope);
       // A Message-ID may contain the address, which must not outlive the erasure of the row.
       const id = issued?.id ?? `${shortHash(to.join())}-${shortHash(messageId)}`;
+      const postedAt = now.toISOString();
+      const receipt = keepsReceipt ? { table: MAIL_RECEIPTS, key: id, postedAt } : undefined;
+      if (receipt) scope.table(MAIL_RECEIPTS).set(id, { state: 'waiting', postedAt, at: postedAt });
+      scope.mail(key, { to, ...mail, ...(receipt && { receipt }), ...envelope });
       scope.table(LINK_EXPIRIES).set(id, expires.getTime());
       scope.table(LINKED_MAILS).set(id, {
         to: to.join(', '),
-        at: now.toISOString(),
+        at: postedAt,
         messageId,
         ...withoutLinks(mail, links),
         question: issued && question,
@@ -103,6 +115,7 @@ async function pruneExpired({ table, now }: StepScope): Promise<void> {
     if (expires > now().getTime()) continue;
     table(LINK_EXPIRIES).delete(id);
     table(LINKED_MAILS).delete(id);
+    table(MAIL_RECEIPTS).delete(id);
   }
   for (const [id, { at, answer }] of await table(OWNER_REPLIES).all()) {
     if (answer === 'not-mine' || at + REPLY_DAYS * DAY_MS > now().getTime()) continue;

@@ -57,7 +57,7 @@ export class Interrupted extends Cancelled {}
 export class StepFailed extends PermanentError {
   override readonly name = 'StepFailed';
   readonly step: string;
-  /** Only if the step ran a command. */
+  /** Only if the step ran a command, or got an HTTP response. */
   readonly output: LastOutput | undefined;
   /** It has failed before its point of no return. */
   readonly isBeforePoint: boolean;
@@ -82,6 +82,18 @@ export class StepFailed extends PermanentError {
     this.step = step;
     this.output = output;
     this.isBeforePoint = isBeforePoint;
+  }
+}
+
+/** A service has answered a step, but not as expected. The answer is stored with the step's failure. */
+export class UnexpectedAnswer extends Error {
+  override readonly name = 'UnexpectedAnswer';
+  readonly output: LastOutput;
+  readonly retryable: boolean;
+  constructor(message: string, { output, retryable }: Pick<UnexpectedAnswer, 'output' | 'retryable'>) {
+    super(message);
+    this.output = output;
+    this.retryable = retryable;
   }
 }
 

@@ -7,7 +7,12 @@ export interface FailedCommand {
   /** The label of its step. */
   readonly step: string;
   readonly host?: string | undefined;
-  readonly output: { readonly stdout: string; readonly stderr: string; readonly exit?: number | undefined };
+  readonly output: {
+    readonly stdout: string;
+    readonly stderr: string;
+    readonly exit?: number | undefined;
+    readonly status?: number;
+  };
 }
 
 const MAX_QUOTES = 3;
@@ -17,9 +22,11 @@ const QUOTED_IN_ERROR = 200;
 
 /** Hosts with the same output share a section. Output that the error already quotes completely is left out. */
 export function outputSections(commands: readonly FailedCommand[]): ReportSection[] {
-  const quoted = commands.flatMap(({ output: { stdout, stderr, exit }, ...command }) => {
+  const quoted = commands.flatMap(({ output: { stdout, stderr, exit, status }, ...command }) => {
     const quote = [stdout, stderr].filter(Boolean).join('\n');
-    const isInError = exit !== undefined && !quote.includes('\n') && quote.length <= QUOTED_IN_ERROR;
+    const isShort = !quote.includes('\n') && quote.length <= QUOTED_IN_ERROR;
+    // The error of an HTTP request has all that was kept of the response.
+    const isInError = status !== undefined || (exit !== undefined && isShort);
     return quote === '' || isInError ? [] : [{ ...command, quote }];
   });
   const groups = [...Map.groupBy(quoted, ({ step, quote }) => `${step}\n${quote}`).values()];

@@ -32,7 +32,7 @@ interface OutputSource {
 
 export type ExtractedOutputs = { readonly outputs: StepOutputs | undefined } | { readonly fault: string };
 
-/** The outputs of a failed step. It has no `stdout`, so that no command works with an incomplete result. */
+/** The outputs of a failed step. It has no `stdout` or `body`, so that no command works with an incomplete result. */
 export function outputsOfFailure(error: Error): StepOutputs {
   const output = error instanceof StepFailed ? error.output : undefined;
   return {
@@ -40,18 +40,21 @@ export function outputsOfFailure(error: Error): StepOutputs {
     error: messageOf(error),
     failedStdout: output?.stdout ?? '',
     ...(output && { stderr: output.stderr }),
+    ...(output?.status !== undefined && { status: output.status }),
     ...(output?.exit !== undefined && { exit: output.exit }),
   };
 }
 
-/** For texts that only people read: `stdout` includes what failed commands have printed. */
+/** For texts that only people read: `stdout` and `body` include what failed steps have got. */
 export function withFailedStdout(values: Values): Values {
   const completed = new Map(values);
   for (const [name, printed] of values) {
     const step = /^(steps\.[^.]+)\.failedStdout$/.exec(name)?.[1];
     if (step === undefined || (printed === '' && values.get(`${step}.outcome`) !== 'failed')) continue;
-    const texts = [values.get(`${step}.stdout`) ?? '', printed].map(asString);
-    completed.set(`${step}.stdout`, texts.filter(Boolean).join('\n'));
+    for (const output of [`${step}.stdout`, `${step}.body`]) {
+      const texts = [values.get(output) ?? '', printed].map(asString);
+      completed.set(output, texts.filter(Boolean).join('\n'));
+    }
   }
   return completed;
 }

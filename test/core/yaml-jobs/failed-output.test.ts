@@ -1,5 +1,8 @@
 /** The last output of a failed command reaches the failure mail, the report and the steps that handle the failure. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
 import { Secret } from '../../../src/core/config/secret.ts';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
@@ -120,3 +123,45 @@ it('a command that has disappeared without an exit code shows what it was doing'
 
   expect(mail(/failure|failed/)).toContain('> Waiting for the lock\n');
 });
+
+/** The address of a service that gives every request this answer. */
+async function serviceAnswering(status: number, body: string): Promise<string> {
+  const service = createServer((_, response) => response.writeHead(status).end(body));
+  await once(service.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void service.close().closeAllConnections());
+  return `http://127.0.0.1:${(service.address() as AddressInfo).port}/`;
+}
+
+it('the error and the failure mail of a refused request have its reason, with secrets masked', async () => {
+  const url = await serviceAnswering(422, '{\n  "error": "hunter22 has expired"\n}');
+
+  const { run, mail } = await runJob({ steps: [{ http: { method: 'POST', url } }] });
+
+  const reason = 'The service answered: { "error": "[secret] has expired" }';
+  expect(run.error).toContain(`status was 422. ${reason}`);
+  expect(mail(/failure|failed/)?.replaceAll(/\s+/g, ' ')).toContain(reason);
+  expect(JSON.stringify(run)).not.toContain('hunter22');
+});
+
+it.each([
+  [500, {}],
+  [200, { body: 'ok' }],
+])(
+  'later steps get the status %i and the start of the body of a request that expects %j',
+  async (status, wanted) => {
+    const start = 'x'.repeat(1495);
+    const url = await serviceAnswering(status, `${start}hunter22`);
+    const text = '{{ steps.bad.status }} {{ steps.bad.failedStdout }} {{ steps.bad.body }}';
+
+    const { run, mail } = await runJob({
+      steps: [
+        { name: 'bad', http: { url }, expect: wanted, onError: 'continue' },
+        { ssh: ['test', '{{ steps.bad.status }}', '=', String(status)] },
+        { mail: { to: ['dba@example.org'], subject: 'Answer', text } },
+      ],
+    });
+
+    expect(run.state).toBe('succeeded');
+    expect(mail(/Answer/)).toContain(`${status} ${start}[secr… ${start}[secr…`);
+  },
+);

@@ -28,6 +28,7 @@ import {
   MisuseError,
   type StepConflict,
   StepFailed,
+  UnexpectedAnswer,
 } from '../errors.ts';
 import type { Json, Retry, StepCommand, StepOptions, StepScope, StoppedCommand, Verdict } from '../job.ts';
 import { messageIdOf, toOutboxItems } from '../outbox.ts';
@@ -344,17 +345,12 @@ export class Steps {
       }
     }
     const tries = attempt.tries === 1 ? '' : ` (attempt ${attempt.tries})`;
-    return this.#recordFailure(attempt, why + tries, codeOf(error) || FAILED, isUnanswered(error));
+    return this.#recordFailure(attempt, why + tries, codeOf(error) || FAILED, error);
   }
 
-  async #recordFailure<T>(
-    attempt: Attempt<T>,
-    why: string,
-    code = FAILED,
-    hadNoAnswer = false,
-  ): Promise<never> {
-    const output = attempt.options.command?.lastOutput?.();
-    const failure = { why, code, output, isUnanswered: hadNoAnswer || undefined } as const;
+  async #recordFailure<T>(attempt: Attempt<T>, why: string, code = FAILED, cause?: unknown): Promise<never> {
+    const output = cause instanceof UnexpectedAnswer ? cause.output : attempt.options.command?.lastOutput?.();
+    const failure = { why, code, output, isUnanswered: isUnanswered(cause) || undefined } as const;
     await this.#attempts.finish(attempt, { state: 'failed', ...failure });
     throw new StepFailed(attempt.key, { ...failure, isBeforePoint: attempt.isBeforePoint });
   }

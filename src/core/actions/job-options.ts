@@ -6,7 +6,7 @@ import { asMeant } from '../../common/as-meant.ts';
 import { isMapping } from '../../common/is-mapping.ts';
 import { parseYamlValue } from '../../common/yaml-documents.ts';
 import type { Json } from '../engine/job.ts';
-import { optionText, PLAIN_ITEM } from '../reports/options-line.ts';
+import { ALLOWS_SPACES, optionText, PLAIN_ITEM } from '../reports/options-line.ts';
 import { parseValue } from './parse-value.ts';
 
 /** The raw values of each option, in the order given. */
@@ -63,7 +63,9 @@ function valueOf(typed: string, schemas: readonly OptionSchema[]): Json {
   const isFreeText = strings.some((schema) => schema.enum === undefined && schema.const === undefined);
   if ((isFreeText && others.length === 0) || typed.length > MAX_PARSED) return typed;
   const items = typed.split(',').map((item) => item.trim());
-  if (isOnlyList(schemas) && items.every((item) => PLAIN_ITEM.test(item))) return items;
+  const allowsSpaces = schemas.some((schema) => schema[ALLOWS_SPACES] === true);
+  const isPlain = (item: string): boolean => PLAIN_ITEM.test(allowsSpaces ? item.replaceAll(' ', '') : item);
+  if (isOnlyList(schemas) && items.every(isPlain)) return items;
   const value = (schemas.some(isListOfStrings) ? parseStrings(typed) : undefined) ?? parseValue(typed);
   const matches =
     typeof value === 'string' || strings.length === 0 || others.some((schema) => fits(value, schema));

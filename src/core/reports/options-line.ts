@@ -11,6 +11,12 @@ const VALUE_WIDTH = 60;
 /** An item of a list that needs neither quotes nor brackets. */
 export const PLAIN_ITEM = /^[^\s,;"'[\]{}]+$/;
 
+/**
+ * Marks the schema of a list whose items may be typed with spaces in them. Other lists hold names, where `hv01 hv02` is a
+ * mistake that must not pass as one name.
+ */
+export const ALLOWS_SPACES = 'x-allows-spaces';
+
 /** Empty if there are no options. */
 export function formatOptions(options: OwnOptions = {}, width = VALUE_WIDTH): string {
   return Object.entries(options)

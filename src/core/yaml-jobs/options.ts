@@ -1,6 +1,8 @@
 /** Option declarations of YAML jobs, and the schema for their values. */
 import { z } from 'zod';
+import { quoteValue } from '../../common/validation-messages.ts';
 import { describeSlowMatch, matchBriefly, PAUSE_MS } from '../engine/limited-match.ts';
+import { ALLOWS_SPACES } from '../reports/options-line.ts';
 import { Pattern } from './schemas.ts';
 
 const Shared = {
@@ -130,7 +132,8 @@ function valueOf(option: Option): z.ZodType<string | number | boolean | string[]
     case 'list':
       return z
         .array(option.values === undefined ? textOf(option.pattern) : z.enum(option.values))
-        .min(option.required ? 1 : 0);
+        .min(option.required ? 1 : 0)
+        .meta({ [ALLOWS_SPACES]: true });
     case 'integer':
       return z
         .int()
@@ -151,8 +154,7 @@ function textOf(pattern: string | undefined): z.ZodType<string> {
     .superRefine((input, ctx) => {
       const { kind } = matchBriefly(whole, input);
       if (kind === 'too-slow') ctx.addIssue(describeSlowMatch(pattern, input, PAUSE_MS));
-      if (kind === 'no-match')
-        ctx.addIssue({ code: 'invalid_format', format: 'regex', pattern: String(whole), input });
+      if (kind === 'no-match') ctx.addIssue(`${quoteValue(input)} does not match the pattern ${pattern}`);
     })
     .meta({ pattern: whole.source });
 }

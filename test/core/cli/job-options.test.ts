@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { nonDefaultOptions, type RawOptions, valuesOf } from '../../../src/core/actions/job-options.ts';
 import { parseOptionFlag } from '../../../src/core/cli/option-flag.ts';
 import { ownJobs } from '../../../src/core/installation/jobs.ts';
+import { optionsSchema } from '../../../src/core/yaml-jobs/options.ts';
 
 const SCHEMA = z.strictObject({
   version: z.string(),
@@ -54,6 +55,22 @@ it.each([
   const typed = words.reduce<RawOptions>((before, word) => parseOptionFlag(word, before), {});
 
   expect(valuesOf(typed, SCHEMA)).toEqual(values);
+});
+
+it.each([
+  [['my file.txt'], ['my file.txt']],
+  [['my file.txt, b,c d'], ['my file.txt', 'b', 'c d']],
+  [['web,db'], ['web', 'db']],
+  [['["a, b", c d]'], ['a, b', 'c d']],
+  [
+    ['a, b', 'c d'],
+    ['a, b', 'c d'],
+  ],
+])('reads %j as the items %j of a list that a YAML job declares', (files, items) => {
+  const schema = optionsSchema({ files: { type: 'list', required: true, about: '' } }, { mustChoose: false });
+
+  expect(schema.parse(valuesOf({ files }, schema)).files).toEqual(items);
+  expect(schema.safeParse(valuesOf({ files, onlyHosts: ['web1 web2'] }, schema)).success).toBe(false);
 });
 
 /** Characters with a meaning in YAML, mixed with letters, spaces and line breaks. */

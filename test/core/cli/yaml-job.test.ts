@@ -97,7 +97,7 @@ it('reports invalid options of a YAML job like those of any other job', async ()
   );
 
   expect(err.split('\n').slice(1, 4)).toEqual([
-    '  options.word: "nine" does not match /^(?:[0-9.]+)$/u',
+    '  options.word: "nine" does not match the pattern [0-9.]+',
     '  options.times: 4 is too large: it must be at most 3',
     '  options.mod: unknown option, did you mean `mood`?',
   ]);

@@ -6,9 +6,10 @@ import { asTyped } from '../../common/text/shell-quote.ts';
 import { describeValueWithDefault } from '../../common/value-spec.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { RunQuestion } from '../engine/runs/records.ts';
+import { whyRetriesForbidResume } from '../engine/runs/retries.ts';
 import { isOver, type RunDetails, type RunRecord, type StepView } from '../engine/runs/runs.ts';
 import type { ReportAction, ReportItem } from '../reports/report.ts';
-import { targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
+import { targetsLeft, targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
 import { formatCommands, howToStop, ownCommands } from './running-commands.ts';
 import { type StartSettings, whyNoChanges } from './start-verdict.ts';
 import type { LabelOf } from './step-labels.ts';
@@ -37,7 +38,7 @@ export function retryAction(id: string): ReportAction {
 /** What a run that has ended has left unfinished on its hosts. */
 function leftoversOf(run: RunRecord): ReportItem[] {
   const [commands, hosts] = [ownCommands(run), targetsToRetry(run)];
-  const outcome = targetsOfRun(run, 'failed').length === 0 ? 'was interrupted' : 'did not succeed';
+  const outcome = targetsLeft(run, 'failed').length === 0 ? 'was interrupted' : 'did not succeed';
   const stop = {
     text: `${formatCommands(commands)} may still be running.`,
     actions: [{ label: 'To stop', command: howToStop(run.id, commands) }],
@@ -69,6 +70,7 @@ function decisionsOf(run: RunRecord, labelOf: LabelOf): ReportItem[] {
   }
   // A failed dry run can simply be started again.
   const canContinue = (state === 'failed' && failedStep !== undefined && acting) || state === 'quarantined';
+  if (whyRetriesForbidResume(run) !== undefined) return [];
   return canContinue ? [{ text: '', actions: [action('After fixing the cause, run', 'resume')] }] : [];
 }
 

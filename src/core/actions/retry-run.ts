@@ -2,12 +2,14 @@
 
 import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
-import { asSentence } from '../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../common/text/sentence.ts';
+import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
-import { type Json, RunSchema } from '../engine/runs/records.ts';
+import { type Json, type RunRecord, RunSchema } from '../engine/runs/records.ts';
+import { describeRetriedHosts, type FamilyMember, seeFamily } from '../engine/runs/retries.ts';
 import { ONLY_HOSTS, OUTSIDE_WINDOW } from '../yaml-jobs/options.ts';
 import { formatSharedSteps, sharedStepsOf } from '../yaml-jobs/shared-steps.ts';
-import { targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
+import { targetsLeft, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
 import { defineAction, OptionalWhy } from './action.ts';
 import { whyCommandsRemain, whyNoRetry } from './pending-actions.ts';
 import { getRun } from './resolve-name.ts';
@@ -20,6 +22,23 @@ export function optionsOfRetry(
   // Permission to leave the window was given for that run only.
   const { [OUTSIDE_WINDOW]: _, ...options } = run.options as Readonly<Record<string, Json>>;
   return { ...options, [ONLY_HOSTS]: hosts };
+}
+
+function whyNoHost({ id, retriedHosts }: RunRecord, held: boolean): string {
+  if (retriedHosts === undefined)
+    return `${id} has no host that failed or was ${held ? 'interrupted or skipped' : 'interrupted'}`;
+  return joinClauses(`${id} has no host left to retry`, ...describeRetriedHosts(retriedHosts));
+}
+
+/** A retry that was killed may have left commands running, just like the run itself. */
+async function whyFamilyHasCommands(
+  { runs }: Pick<Engine, 'runs'>,
+  run: RunRecord,
+  family: readonly FamilyMember[],
+): Promise<string | undefined> {
+  const cancelled = family.filter(({ id, state }) => id !== run.id && state === 'cancelled');
+  const others = await Promise.all(cancelled.map(({ id }) => runs.getWithoutChildren(id)));
+  return [run, ...others].map((member) => member && whyCommandsRemain(member)).find(Boolean);
 }
 
 export const RETRY_RUN = defineAction({
@@ -49,17 +68,16 @@ export const RETRY_RUN = defineAction({
     dryRunBecause: z.string().optional(),
   }),
   description:
-    'Starts a new run of a YAML job with the same options, only on the hosts where the given run has failed or was interrupted. The new run starts with the first step and uses the current version of the job. Steps that run only once per run are also repeated, and the command names them. Leave out --go to see them first.',
+    'Starts a new run of a YAML job with the same options, only on the hosts where the given run has failed or was interrupted. Hosts that another retry has repaired or is working on are left out. The new run starts with the first step and uses the current version of the job. Steps that run only once per run are also repeated, and the command names them. Leave out --go to see them first.',
   async run({ id, held, go, why }, context) {
     const { engine, by, via } = context;
+    const family = await engine.runs.family(id);
     const run = await getRun(engine, id);
-    const hosts = held ? targetsOfRun(run, 'failed', 'interrupted', 'held') : targetsToRetry(run);
+    const hosts = held ? targetsLeft(run, 'failed', 'interrupted', 'held') : targetsToRetry(run);
     const refusal =
       whyNoRetry(run) ??
-      (go ? whyCommandsRemain(run) : undefined) ??
-      (hosts.length === 0
-        ? `${id} has no host that failed or was ${held ? 'interrupted or skipped' : 'interrupted'}`
-        : undefined);
+      (go ? await whyFamilyHasCommands(engine, run, family) : undefined) ??
+      (hosts.length === 0 ? whyNoHost(run, held) : undefined);
     if (refusal !== undefined) throw new RefusedError(`Nothing was started. ${asSentence(refusal)}`);
     const started = await startRun(context, {
       job: run.job,
@@ -68,6 +86,7 @@ export const RETRY_RUN = defineAction({
       go,
       via,
       why: `retry of ${id}: ${why}`,
+      retry: { of: run.id, seen: seeFamily(family) },
     });
     const { acting } = started;
     return {

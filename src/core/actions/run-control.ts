@@ -106,7 +106,7 @@ export const RESUME_RUN = runAction({
   use: 'resume',
   summary: 'Resume a run from its last completed step',
   description:
-    'Resumes a run that failed, was killed, needs a decision, or lost its process. Completed steps are not repeated. ' +
+    'Resumes a run that failed, was killed, needs a decision, or lost its process. Completed steps are not repeated, and hosts that a retry has repaired are skipped. ' +
     'The run is executed by a daemon if one is running, otherwise by this command. ' +
     'If Redis has lost data since the run began, or an upgrade has retired it, a new run starts the job again from the first step.',
   body: ReasonBody,

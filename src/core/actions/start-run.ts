@@ -17,11 +17,13 @@ import type { Config } from '../config/read-config.ts';
 import type { FrontEnd } from '../engine/audit-trail.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Json, Trigger } from '../engine/job.ts';
+import type { NewRun } from '../engine/runs/create-run.ts';
 import type { IdempotentRequest } from '../engine/runs/idempotency-key.ts';
 import { assertMayStart } from '../http/option-permissions.ts';
 import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
 import { InvalidField } from './action.ts';
 import { findJob } from './find-job.ts';
+import { findRetriedRun } from './find-retried-run.ts';
 import { findOwnOptions } from './own-options.ts';
 
 const MAX_AUDITED = 2000;
@@ -43,6 +45,7 @@ export interface RunRequest {
   /** See `NewRun`. */
   readonly queues?: boolean;
   readonly startsAt?: Date | undefined;
+  readonly retry?: NewRun['retry'];
 }
 
 /** Creates the run. Throws a `Problem` if the permission is missing, or `UserError` with all errors. */
@@ -71,6 +74,8 @@ export async function startRun<Clients extends object>(
     { job: request.job, schema: registered.job.options, configured: settings?.options, options },
     scriptMasker(config, SECRET_WAIT_MS),
   );
+  const retried =
+    request.retry || !acting.acting ? undefined : await findRetriedRun(engine, request.job, options);
   const id = await engine.create({
     job: request.job,
     options,
@@ -79,6 +84,7 @@ export async function startRun<Clients extends object>(
     acting: acting.acting,
     queues: request.queues,
     startsAt: request.startsAt,
+    retry: retried === undefined ? request.retry : { of: retried },
     audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why },
     ...(request.request === undefined ? {} : { request: request.request }),
   });

@@ -292,14 +292,20 @@ function failureNeed(
         .join(' '),
       actions: nextSteps(run, retries),
     },
-    otherwise: isScheduled
-      ? 'The job will not be tried again until its next scheduled run.'
-      : 'The job will not be tried again.',
+    otherwise: describeNextTry(run, isScheduled),
     since: failureStreak?.since ?? run.endedAt,
     run: run.id,
     source: [title, pathTo('runs', run.id)],
     forms: [...retries, ...resumeLinks(run), { form: 'dismiss', label: 'Dismiss', subject: { run: run.id } }],
   };
+}
+
+function describeNextTry({ retriedHosts = [] }: RunDetails, isScheduled: boolean): string {
+  const names = retriedHosts.filter(({ state }) => state === 'in-progress').map(({ name }) => name);
+  if (names.length > 0) return `A retry is working on ${formatList(names, 3)}.`;
+  return isScheduled
+    ? 'The job will not be tried again until its next scheduled run.'
+    : 'The job will not be tried again.';
 }
 
 /**

@@ -1,6 +1,6 @@
 /** What a real command prints is what people read: on the command line, in the API, and live in the console. */
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, existsSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DomUtils, parseDocument } from 'htmlparser2';
 import type { Browser } from 'playwright-core';
@@ -42,6 +42,21 @@ beforeAll(async () => {
       steps: [
         { ...sh('table', PROGRAMS.table), on: 'web01' },
         { name: 'child', job: { name: 'small' } },
+      ],
+    },
+    race: {
+      targets,
+      steps: [
+        {
+          name: 'work',
+          ssh: [
+            'sh',
+            '-c',
+            'echo "on $1"; until test -e "$0/end-$1"; do sleep 0.1; done; grep -x ok "$0/end-$1"',
+            dir,
+            '{{ target.name }}',
+          ],
+        },
       ],
     },
     live: {
@@ -138,6 +153,47 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('in Chromium', () => {
     browser = await launchChromium();
   });
   afterAll(() => browser?.close());
+
+  it('the output stays on its host and can be saved, and the run shows its retry', async () => {
+    const user = await openUser(browser, { device: 'desktop', scheme: 'light', script: true }, site.url);
+    const { page } = user;
+    const title = () => page.locator('#output h2').textContent();
+    const run = await site.go('race');
+    await page.goto(`/runs/${run}`);
+    await user.signIn('kim');
+    await page.locator('#output').getByText('on web01').waitFor();
+
+    site.write('end-web02', 'broken');
+    await page.locator('.matrix .result.is-failed').waitFor();
+    expect(await title()).toBe('Output from web01');
+    site.write('end-web01', 'ok');
+    await page.getByRole('link', { name: 'Retry failed hosts' }).waitFor();
+    for (const [label, parameter] of [
+      ['Search this log', 'q'],
+      ['Host name', 'filter'],
+    ] as const) {
+      await page.getByLabel(label).fill('web02');
+      await page.getByLabel(label).press('Enter');
+      await page.waitForURL((url) => url.searchParams.has(parameter));
+      expect(await title()).toBe('Output from web01');
+    }
+    const [file] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('link', { name: 'Download all output from web01' }).click(),
+    ]);
+    expect(file.suggestedFilename()).toMatch(/^race.*-web01\.txt$/);
+    expect(readFileSync(await file.path(), 'utf8')).toBe('on web01\nok\n');
+
+    site.write('end-web02', 'ok');
+    await page.getByRole('link', { name: 'Retry failed hosts' }).click();
+    await page.getByRole('button', { name: 'Retry failed hosts' }).click();
+    await page.getByRole('link', { name: 'Earlier run' }).click();
+    await page.locator('#retries').getByText('It has repaired web02').waitFor();
+    expect(await page.getByRole('link', { name: /Retry \w* ?failed host/ }).count()).toBe(0);
+    const { out } = await site.nightshift('show', run);
+    expect(out).toContain('has repaired web02');
+    expect(out).not.toContain('job retry');
+  });
 
   it('output is live, and stands still while somebody has scrolled up or selected text', async () => {
     const user = await openUser(browser, { device: 'phone', scheme: 'dark', script: true }, site.url);

@@ -131,3 +131,14 @@ it('jumps to a day in the list of runs', async () => {
   expect((await kim.open(`/runs?day=${day(0)}`)).text).toContain('Restart web');
   expect((await kim.open(`/runs?day=${day(-1)}`)).text).toContain('No runs match the filter');
 });
+
+it('does not start the preview of a retry after another retry has repaired its host', async () => {
+  const previewRetry = async () =>
+    ended(await (await (await kim.open('/')).follow('Retry 1 failed host…')).press('Preview'));
+  const [first, second] = [await previewRetry(), await previewRetry()];
+  const started = await (await first.press(OUTSIDE)).press('Restart web', { typed: 'restart-web' });
+  const { id } = await site.settled(decodeURIComponent(started.path.slice('/runs/'.length)));
+
+  expect((await second.press(OUTSIDE)).text).toContain(`${id} has repaired web2`);
+  expect(site.worked().filter((name) => name === 'web2')).toHaveLength(1);
+});

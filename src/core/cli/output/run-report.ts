@@ -11,6 +11,7 @@ import { nonDefaultOptions } from '../../actions/job-options.ts';
 import { pendingActions } from '../../actions/pending-actions.ts';
 import type { LabelOf } from '../../actions/step-labels.ts';
 import type { Json, Note, Report } from '../../engine/job.ts';
+import { describeRetriedHosts } from '../../engine/runs/retries.ts';
 import { isOver, type RunRecord, type StepView } from '../../engine/runs/runs.ts';
 import { formatOptions, type OwnOptions, optionText } from '../../reports/options-line.ts';
 import type { ReportAction, ReportItem, ReportSection } from '../../reports/report.ts';
@@ -45,6 +46,7 @@ export function describeRun(run: RunRecord, view: RunView): (string | Report)[] 
   const { report } = run;
   const needs = pendingActions(run, view.labelOf).filter((need) => !isOfferedInReport(run, need));
   const sections = [
+    retriesOf(run),
     notesOf(run, view),
     ...(hasFinalReport(run) && !view.verbose ? [] : [childrenOf(run, view)]),
     stepsOf(run, view),
@@ -148,6 +150,7 @@ function detailsOf(run: RunRecord, { now, verbose, schema }: RunView): ReportIte
   return [
     { subject: 'Run', text: id },
     { subject: startedAt === undefined ? 'Created' : 'Started', text: began },
+    run.retryOf !== undefined && { subject: 'Retry of', text: run.retryOf },
     options !== '' && { subject: 'Options', text: options },
     waiting?.code === 'start-time' && { subject: 'Starts', text: [{ at: waiting.until! }] },
     startedAt !== undefined && { subject: 'Took', text: formatRuntime(run, now) ?? '' },
@@ -240,6 +243,14 @@ function stepsOf(
   ]);
   const columns = { step: 'step', state: 'state', tries: 'tries', took: 'took', reason: 'reason' };
   return { key: 'steps', sheet: createSheet(columns, rows) };
+}
+
+function retriesOf({ retries = [], retriedHosts }: RunRecord): ReportSection {
+  const items = [
+    ...retries.map((retry) => ({ subject: retry.id, text: `${capitalised(runStateName(retry))}.` })),
+    ...describeRetriedHosts(retriedHosts).map((text) => ({ text: `${text}.` })),
+  ];
+  return { key: 'retries', title: 'Retries', items };
 }
 
 function childrenOf({ id, children }: RunRecord, { verbose }: RunView): ReportSection {

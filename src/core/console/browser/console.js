@@ -25,6 +25,14 @@ async function load({ origin, pathname, search }) {
   return new DOMParser().parseFromString(await response.text(), 'text/html');
 }
 
+/** Without the host in the address, an update would show the output of whichever host is most urgent by then. */
+function addressWithHost() {
+  const url = new URL(location.href);
+  const host = document.getElementById('output')?.dataset.host;
+  if (host !== undefined) url.searchParams.set('host', host);
+  return url;
+}
+
 /** One request at a time, so that an old response never replaces a newer one. */
 async function update() {
   isStale = true;
@@ -32,7 +40,7 @@ async function update() {
   isUpdating = true;
   while (isStale) {
     isStale = false;
-    await load(location).then(show, () => setLive(false));
+    await load(addressWithHost()).then(show, () => setLive(false));
   }
   isUpdating = false;
 }

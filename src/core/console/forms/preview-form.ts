@@ -44,7 +44,7 @@ async function submit(visit: Visit, job: string, values: FormValues): Promise<Fo
       text: 'Nothing was started, because the options have changed. Please review the new preview.',
     };
   if (values.start !== 'outside') return confirm(shown, visit.query.before);
-  const wanted = { job, options: { ...options, [OUTSIDE_WINDOW]: true } };
+  const wanted = { job, options: { ...options, [OUTSIDE_WINDOW]: true }, retryOf: shown.retryOf };
   const outside = await startDryRun(visit, wanted, visit.limits.recheckMs);
   return judgePreview(visit, outside).kind === 'possible' ? confirm(outside) : show(outside);
 }

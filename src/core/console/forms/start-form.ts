@@ -9,12 +9,14 @@ import { startRun } from '../../actions/start-run.ts';
 import { judgeStart, type StartVerdict, type WantedStart } from '../../actions/start-verdict.ts';
 import type { Json, Sheet } from '../../engine/job.ts';
 import type { IdempotentRequest } from '../../engine/runs/idempotency-key.ts';
+import { describeRetriedHosts, type SeenFamily, seeFamily } from '../../engine/runs/retries.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { findRunDetails } from '../../http/find-run.ts';
 import { assertMayStart } from '../../http/option-permissions.ts';
 import { Problem } from '../../http/problem.ts';
 import { optionsLine } from '../../reports/options-line.ts';
 import { readColumn } from '../../reports/sheet.ts';
+import { ONLY_HOSTS } from '../../yaml-jobs/options.ts';
 import { WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
@@ -45,6 +47,11 @@ export const START_FORM: ConsoleForm = {
     const verdict = judgePreview(visit, preview);
     if (verdict.kind === 'refused' || (verdict.kind === 'closed-window' && verdict.isInVain))
       return nothingChanged(verdict.why);
+    const seen =
+      preview.retryOf === undefined ? undefined : seeFamily(await visit.engine.runs.family(preview.retryOf));
+    const retried = await describeRetriedSince(visit, preview);
+    if (retried.length > 0)
+      return nothingChanged(`This preview is out of date, because ${formatList(retried)}.`);
     const armed = visit.config.jobs[job]?.armed;
     const overrides = overriddenSafeguards(visit, preview);
     return {
@@ -65,10 +72,18 @@ export const START_FORM: ConsoleForm = {
       fields: [WHY_FIELD],
       typeToConfirm: overrides.length > 0 ? job : undefined,
       button: jobTitle(visit.engine, job),
-      submit: ({ why = '' }) => recheckAndStart(visit, preview, why.slice(0, 1000)),
+      submit: ({ why = '' }) => recheckAndStart(visit, preview, { why: why.slice(0, 1000), seen }),
     };
   },
 };
+
+/** For the preview of a retry: what other retries have done on its hosts. */
+async function describeRetriedSince({ engine }: Visit, { retryOf, options }: RunDetails): Promise<string[]> {
+  if (retryOf === undefined) return [];
+  const hosts = (options as Options)[ONLY_HOSTS] as readonly string[];
+  const run = await engine.runs.getWithoutChildren(retryOf);
+  return describeRetriedHosts(run?.retriedHosts?.filter(({ name }) => hosts.includes(name)));
+}
 
 export async function findPreview(visit: Visit, job: string, id: string): Promise<RunDetails> {
   const run = await findRunDetails(visit, id);
@@ -115,12 +130,16 @@ export async function optionFacts(visit: Visit, job: string, options: Options): 
 /** Starts a dry run and waits for its end, but no longer than `waitMs`. */
 export async function startDryRun(
   visit: Visit,
-  wanted: { readonly job: string; readonly options: Options; readonly why?: string },
+  {
+    retryOf,
+    ...wanted
+  }: Pick<RunDetails, 'job' | 'retryOf'> & { readonly options: Options; readonly why?: string },
   waitMs = PREVIEW_WAIT_MS,
 ): Promise<RunDetails> {
   const { engine, ask, by, limits, closing } = visit;
+  const retry = retryOf === undefined ? undefined : { of: retryOf };
   const { id } = await ask(() =>
-    startRun(visit, { ...wanted, go: false, via: 'console', trigger: { kind: 'http', by } }),
+    startRun(visit, { ...wanted, retry, go: false, via: 'console', trigger: { kind: 'http', by } }),
   );
   const deadline = performance.now() + waitMs;
   while (performance.now() < deadline && !closing.aborted) {
@@ -130,13 +149,17 @@ export async function startDryRun(
   return findRunDetails(visit, id);
 }
 
-async function recheckAndStart(visit: Visit, preview: RunDetails, why: string): Promise<FormOutcome> {
-  const { job } = preview;
+async function recheckAndStart(
+  visit: Visit,
+  preview: RunDetails,
+  { why, seen }: { readonly why: string; readonly seen: SeenFamily | undefined },
+): Promise<FormOutcome> {
+  const { job, retryOf } = preview;
   const options = preview.options as Options;
   if (!(await isFreshRecheck(visit, preview))) {
     const recheck = await startDryRun(
       visit,
-      { job, options, why: 'to check the preview before the start' },
+      { job, options, retryOf, why: 'to check the preview before the start' },
       visit.limits.recheckMs,
     );
     const next = withQuery(pathTo('jobs', job), { preview: recheck.id, before: preview.id });
@@ -161,8 +184,9 @@ async function recheckAndStart(visit: Visit, preview: RunDetails, why: string): 
   }
   const trigger = { kind: 'http', by: visit.by } as const;
   const request = startRequest(preview.id);
+  const retry = retryOf === undefined ? undefined : { of: retryOf, seen };
   const { id } = await visit.ask(() =>
-    startRun(visit, { job, options, why, trigger, request, go: true, via: 'console' }),
+    startRun(visit, { job, options, why, trigger, request, retry, go: true, via: 'console' }),
   );
   return { text: 'The run has started.', next: pathTo('runs', id) };
 }

@@ -8,15 +8,25 @@ import { icon } from '../parts/icons.ts';
 import { filterForm, hereWith, paged, searchBox } from '../parts/lists.ts';
 import { timeBetween } from '../parts/times.ts';
 import type { Visit } from '../visit.ts';
-import { hostOutputCard, type RunOutput } from './run-output.ts';
+import { hostOutputCard, keepHost, type RunOutput } from './run-output.ts';
 
 /** With more steps than this, cells show only their icons. */
 const MAX_WORDED_STEPS = 6;
 
-export async function hostsSection(visit: Visit, output: RunOutput, grid: HostGrid): Promise<Html> {
+/** The host whose output is shown: the one in the address, or else the most urgent one that matches the filter. */
+export function selectedHost({ query }: Visit, { hosts }: HostGrid): HostRow | undefined {
+  const matches = searchFor(query.filter ?? '');
+  return hosts.find(({ name }) => name === query.host) ?? hosts.find(({ name }) => matches(name)) ?? hosts[0];
+}
+
+export async function hostsSection(
+  visit: Visit,
+  output: RunOutput,
+  grid: HostGrid,
+  selected: HostRow,
+): Promise<Html> {
   const matches = searchFor(visit.query.filter ?? '');
   const shown = grid.hosts.filter(({ name }) => matches(name));
-  const selected = grid.hosts.find(({ name }) => name === visit.query.host) ?? shown[0] ?? grid.hosts[0]!;
   return html`<div class="cols halves">${gridCard(visit, grid, shown, selected)}${await hostOutputCard(visit, output, selected)}</div>`;
 }
 
@@ -52,8 +62,10 @@ function gridCard(
   };
   return card(
     captioned('Hosts', shown.length < hosts.length ? `${shown.length} of ${hosts.length}` : hosts.length),
-    shown.length === 0 ? remark('No host matches the filter.') : paged(visit, 'hosts', shown, matrix),
-    filterForm(visit.path, searchBox(visit, 'Host name', 'filter')),
+    shown.length === 0
+      ? remark('No host matches the filter.')
+      : paged({ path: visit.path, query: { ...visit.query, host: selected.name } }, 'hosts', shown, matrix),
+    filterForm(visit.path, [keepHost(selected.name), searchBox(visit, 'Host name', 'filter')]),
   );
 }
 

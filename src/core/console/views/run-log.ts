@@ -13,7 +13,7 @@ import { filterForm, hereWith, offsetOf, searchBox } from '../parts/lists.ts';
 import { withShortUuids } from '../parts/run-labels.ts';
 import { clockTime } from '../parts/times.ts';
 import type { ConsoleDownload, Visit } from '../visit.ts';
-import { outputLink } from './run-output.ts';
+import { keepHost, outputLink } from './run-output.ts';
 
 const LINES = 100;
 /** The output has longer lines in full. */
@@ -23,7 +23,7 @@ const CHILD_RUNS = 20;
 
 export async function logCard(
   visit: Visit,
-  run: { readonly id: string; readonly children: readonly string[] },
+  run: { readonly id: string; readonly children: readonly string[]; readonly host?: string | undefined },
   labelOf: (key: string) => string,
 ): Promise<Html> {
   const { id } = run;
@@ -53,7 +53,7 @@ export async function logCard(
       children.length > 0 && [' · ', outputLink(id, 'Output of all hosts and child runs')],
     ]),
   ];
-  return html`<div id="log">${card('Log', content, filterForm(`${path}#log`, [onlyErrors, searchBox(visit, 'Search this log')], 'Search'))}</div>`;
+  return html`<div id="log">${card('Log', content, filterForm(`${path}#log`, [keepHost(run.host), onlyErrors, searchBox(visit, 'Search this log')], 'Search'))}</div>`;
 }
 
 /** A line of output that is too long is cut around the text that was searched for. */

@@ -20,7 +20,13 @@ if args.parent then
 end
 local overlapped = overlapped_run()
 if overlapped then return { 'OVERLAP', 0, overlapped } end
+if args.retry and has_family_changed(args.retry.of, args.retry.seen) then return { 'RETRIED' } end
 create_run()
+if args.retry then
+  redis.call('HSET', hash, 'retryOf', args.retry.of)
+  -- A dry run repairs nothing.
+  if args.acting == '1' then join_family(args.run, args.retry.of) end
+end
 if request then
   redis.call('HSET', request, 'run', args.run, 'digest', args.request.digest)
   redis.call('PEXPIRE', request, args.request.keptMs)

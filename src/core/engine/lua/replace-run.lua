@@ -24,6 +24,7 @@ end
 args.timeoutMs = tonumber(args.timeoutMs)
 args.run, args.why = args.successor, 'in place of ' .. old
 create_run()
+if redis.call('HEXISTS', hash, 'family') == 1 then join_family(args.run, old) end
 -- A run whose start time has not come yet cannot have done anything.
 if not is_deferred(old) then redis.call('HSET', run_key(args.run), 'repeats', old) end
 for step, record in pairs(args.records) do redis.call('HSET', run_key(args.run) .. ':journal', step, record) end

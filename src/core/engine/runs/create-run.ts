@@ -18,6 +18,7 @@ import {
   type IdempotentRequest,
   runOfRequest,
 } from './idempotency-key.ts';
+import type { SeenFamily } from './retries.ts';
 import { choicesOf } from './run-choices.ts';
 import { appliedDefaults, parseOptions } from './run-options.ts';
 
@@ -41,6 +42,8 @@ export interface NewRun {
   readonly queues?: boolean | undefined;
   /** The run waits until then. It neither refuses nor is refused by other runs meanwhile, and then queues. */
   readonly startsAt?: Date | undefined;
+  /** The run that it retries. With `seen`, it is refused if another retry or a resume has come first. */
+  readonly retry?: { readonly of: string; readonly seen?: SeenFamily } | undefined;
 }
 
 interface RunFactoryOptions<Clients> {
@@ -65,13 +68,14 @@ export class RunFactory<Clients> {
   /** See `Engine.create`. */
   async create(wanted: NewRun): Promise<string> {
     const { call, clock, notify } = this.#options;
-    const { job: name, options, id, request } = wanted;
+    const { job: name, options, id, request, retry } = wanted;
     parseOptions(name, this.#job(name).job.options, options);
     const run = id ?? newRunId(name, clock.now());
     const hashed = request === undefined ? undefined : hashRequest(request);
     const { verdict, rest } = await call('create-run', {
       run,
       ...this.fieldsOf(wanted),
+      retry,
       ...(hashed === undefined ? {} : { request: hashed }),
     });
     if (verdict === 'ASKED') {
@@ -83,6 +87,8 @@ export class RunFactory<Clients> {
       throw new RefusedError(
         `${name} was not started, because ${String(rest[0])} has not ended and the job allows one run at a time`,
       );
+    if (verdict === 'RETRIED')
+      throw new RefusedError(`Nothing was started, because ${retry?.of} has just been retried or resumed`);
     // The generated id is already taken.
     if (verdict === 'EXISTS' && id === undefined) return this.create(wanted);
     await notify(run);

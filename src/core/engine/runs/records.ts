@@ -106,6 +106,7 @@ const summary = {
       'The questions that the run has asked and that have not been answered yet. Absent if there are none',
     ),
   parent: z.string().optional().describe('The parent run that started this run'),
+  retryOf: z.string().optional().describe('The run whose unfinished hosts this run retries'),
   headline: z.string().optional().describe("The first line of the run's report"),
   outcome: z.string().optional().describe("The machine-readable result code from the run's report"),
   killed: z
@@ -210,10 +211,29 @@ const ChildSchema = z
 /** A run that was started by another run. */
 export type ChildView = RecordOf<typeof ChildSchema>;
 
+const RetriedHostSchema = z
+  .object({
+    name: z.string(),
+    run: z.string().describe('The run that has repaired the host, or is working on it'),
+    state: z.enum(['repaired', 'in-progress']),
+  })
+  .meta({ id: 'RetriedHost' });
+export type RetriedHost = RecordOf<typeof RetriedHostSchema>;
+
 export const RunSchema = z
   .object({
     ...summary,
     children: z.array(ChildSchema).describe('The child runs that this run started, in order'),
+    retries: z
+      .array(z.object({ id: z.string(), state: z.enum(RUN_STATES), createdAt: Timestamp }))
+      .optional()
+      .describe('The later runs that have retried the same work, oldest first. Absent if there are none'),
+    retriedHosts: z
+      .array(RetriedHostSchema)
+      .optional()
+      .describe(
+        'The unfinished hosts of this run that a retry has repaired or is working on. Absent if there are none',
+      ),
     result: AnyJson.optional().describe('Return value of the job, as JSON'),
     report: ReportSchema.optional(),
     notes: z.array(NoteSchema),
@@ -317,10 +337,12 @@ export const HeldSchedulesSchema = z.object({ daemon: z.string(), why: z.string(
 /** A daemon whose schedules are paused; `why` completes "schedules paused: …". */
 export type HeldSchedules = RecordOf<typeof HeldSchedulesSchema>;
 
-/** The last lines that a command has printed, with secrets masked. */
+/** The last lines that a command has printed, or the start of an HTTP response, with secrets masked. */
 export interface LastOutput {
   readonly stdout: string;
   readonly stderr: string;
   /** Absent if the command did not end by itself. */
   readonly exit?: number | undefined;
+  /** Only for an HTTP response, whose body is in `stdout`. */
+  readonly status?: number;
 }

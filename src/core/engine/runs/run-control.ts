@@ -5,6 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
+import { topRunOf } from '../../../common/run-names.ts';
 import { NO_REASON, withReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { FrontEnd } from '../audit-trail.ts';
@@ -25,6 +26,13 @@ import { ORPHANS, type Orphan } from './orphan.ts';
 import { recordsForSuccessor, WAIT_AFTER_DATA_LOSS, whyRunIsOutdated } from './outdated-run.ts';
 import { type Reception, waitForReception } from './reception.ts';
 import type { Mode, RunQuestion } from './records.ts';
+import {
+  recordsForRepairedHosts,
+  type SeenFamily,
+  seeFamily,
+  whyRetriesForbidChild,
+  whyRetriesForbidResume,
+} from './retries.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
 
 export type { Mode } from './records.ts';
@@ -53,6 +61,13 @@ export interface Decision extends Actor {
   readonly happened: 'yes' | 'no' | 'failed';
   /** The return value of the step, if the job needs it. */
   readonly value?: Json;
+}
+
+/** The arguments of the script `amend-journal`. */
+interface Amendment {
+  readonly act: 'decide' | 'verify' | 'resume';
+  readonly records: Readonly<Record<string, string>>;
+  readonly [argument: string]: unknown;
 }
 
 /** One row of a table; without a value it is deleted. */
@@ -269,6 +284,7 @@ export class RunControl {
     actor: Actor,
   ): Promise<string | undefined> {
     const { call, clock, via = 'cli', notify } = this.#options;
+    const { records: repaired } = await this.#afterRetries(id, new Map());
     const successor = newRunId(job, clock.now());
     const { verdict, rest } = await call('replace-run', {
       ...actor,
@@ -276,7 +292,7 @@ export class RunControl {
       successor,
       release: RELEASE,
       trigger: JSON.stringify({ kind: via === 'cli' ? 'cli' : 'http', by: actor.by }),
-      records: serialized(recordsForSuccessor({ id, retired }, journal)),
+      records: { ...serialized(recordsForSuccessor({ id, retired }, journal)), ...repaired },
       nonce: randomUUID(),
     });
     if (verdict === 'REPLACED')
@@ -505,13 +521,43 @@ export class RunControl {
     };
   }
 
+  /**
+   * What a run that has ended needs in order to continue without the hosts that its retries have repaired. Throws
+   * `RefusedError` if it must not continue.
+   */
+  async #afterRetries(
+    id: string,
+    journal?: ReadonlyMap<string, StepRecord>,
+  ): Promise<{ family?: SeenFamily; records?: Record<string, string> }> {
+    const { runs, clock } = this.#options;
+    const family = seeFamily(await runs.family(id));
+    const run = await this.#get(id);
+    if (!isOver(run.state) && !run.outdated) return {};
+    const refusal = run.parent === undefined ? whyRetriesForbidResume(run) : await this.#whyNotThisChild(id);
+    if (refusal !== undefined) throw new RefusedError(`${id} cannot continue, because ${refusal}`);
+    if (run.retriedHosts === undefined) return { family };
+    const steps = journal ?? (await this.#journal(id)).journal;
+    return { family, records: serialized(recordsForRepairedHosts(run, steps, clock.now().toISOString())) };
+  }
+
+  async #whyNotThisChild(id: string): Promise<string | undefined> {
+    const { runs } = this.#options;
+    const top = await runs.getWithoutChildren(topRunOf(id));
+    return top?.retriedHosts && whyRetriesForbidChild(id, top, await runs.journal(top.id));
+  }
+
   /** Changes the journal, unless the run has had another owner since `fence` was read. */
-  async #amend(id: string, fence: string, change: object): Promise<void> {
+  async #amend(id: string, fence: string, change: Amendment): Promise<void> {
+    const { family, records: ofRepaired } = await this.#afterRetries(id);
     const { verdict, rest } = await this.#options.call('amend-journal', {
       run: id,
       expect: fence,
       nonce: randomUUID(),
       ...change,
+      family,
+      // A decision on a step of a repaired host is recorded all the same.
+      records:
+        change.act === 'decide' ? { ...ofRepaired, ...change.records } : { ...change.records, ...ofRepaired },
     });
     if (verdict === 'MOVED')
       throw new RefusedError(

@@ -4,6 +4,7 @@ import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Note } from '../../engine/job.ts';
+import type { RunRecord } from '../../engine/runs/records.ts';
 import type { FailedCommand } from '../../reports/output-sections.ts';
 import type { StructuredReport } from '../../reports/report.ts';
 import { type FailureText } from '../failure-texts.ts';
@@ -63,14 +64,22 @@ export function targetsOfRun(
     .toSorted(byName);
 }
 
+type RetriedRun = Pick<RunRecord, 'notes' | 'retriedHosts'>;
+
+/** Like `targetsOfRun`, without those that a retry has repaired or is working on. */
+export function targetsLeft(run: RetriedRun, ...verdicts: TargetEnd['verdict'][]): string[] {
+  const retried = new Set(run.retriedHosts?.map(({ name }) => name));
+  return targetsOfRun(run, ...verdicts).filter((name) => !retried.has(name));
+}
+
 /** The targets that a retry includes. */
-export function targetsToRetry(run: { readonly notes: readonly Note[] }): string[] {
-  return targetsOfRun(run, 'failed', 'interrupted');
+export function targetsToRetry(run: RetriedRun): string[] {
+  return targetsLeft(run, 'failed', 'interrupted');
 }
 
 /** Such as "2 failed hosts". */
-export function formatHostsToRetry(run: { readonly notes: readonly Note[] }): string {
-  const kind = targetsOfRun(run, 'interrupted').length > 0 ? 'unfinished' : 'failed';
+export function formatHostsToRetry(run: RetriedRun): string {
+  const kind = targetsLeft(run, 'interrupted').length > 0 ? 'unfinished' : 'failed';
   return formatCount(targetsToRetry(run).length, `${kind} host`);
 }
 

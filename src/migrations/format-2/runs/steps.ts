@@ -5,11 +5,13 @@ import { convertFailures } from './failures.ts';
 import { convertJournals } from './journals.ts';
 import { convertRecords } from './records.ts';
 import { retireRuns } from './retire.ts';
+import { linkRetries } from './retries.ts';
 import { convertYamlRuns } from './yaml-runs.ts';
 
 export const RUN_STEPS: readonly MigrationStep[] = [
   { label: 'Convert the records of runs', run: convertRecords },
   { label: 'Convert the lists of failed runs', run: convertFailures },
+  { label: 'Link runs with their retries', run: linkRetries },
   { label: 'Convert the steps of runs', run: convertJournals },
   { label: 'Convert the unfinished runs of YAML jobs', run: convertYamlRuns },
   { label: 'Retire the runs that are too old to continue', run: retireRuns },

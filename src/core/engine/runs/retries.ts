@@ -1,0 +1,123 @@
+/**
+ * A run, its retries and their retries form a family, in which a host is repaired only once. Every member stores the ids
+ * of all members. What has become of a host is derived from their notes.
+ */
+import { formatList } from '../../../common/format.ts';
+import { isInTree } from '../../../common/run-names.ts';
+import type { JournalEntry, StepRecord } from '../execution/journal.ts';
+import type { RetriedHost, RunRecord } from './records.ts';
+
+export type FamilyMember = Pick<
+  RunRecord,
+  'id' | 'state' | 'options' | 'createdAt' | 'endedAt' | 'retryOf' | 'notes'
+>;
+
+/** What a caller knew of a family when it decided to act. The scripts refuse the act if that is no longer true. */
+export interface SeenFamily {
+  readonly size: number;
+  readonly ended: readonly string[];
+}
+
+const UNFINISHED = new Set<string | undefined>(['target-failed', 'target-interrupted', 'target-held']);
+const FINISHED = new Set<string | undefined>(['target-done', 'target-skipped']);
+const MAX_NAMES = 12;
+
+/** The code of the note on each subject, by its name. */
+function codesOf({ notes }: Pick<RunRecord, 'notes'>): Map<string, string | undefined> {
+  return new Map(notes.map(({ subject, code }) => [subject.slice(subject.indexOf(' ') + 1), code]));
+}
+
+/** The hosts that have failed in the run, were interrupted or were skipped. */
+export function unfinishedHosts(run: Pick<RunRecord, 'notes'>): string[] {
+  return [...codesOf(run)].flatMap(([name, code]) => (UNFINISHED.has(code) ? [name] : []));
+}
+
+/** The unfinished hosts of `run` that another member of its family has repaired, or is working on. */
+export function findRetriedHosts(run: FamilyMember, family: readonly FamilyMember[]): RetriedHost[] {
+  const others = family
+    .filter(({ id, endedAt = run.createdAt }) => id !== run.id && endedAt >= run.createdAt)
+    .map((member) => ({ member, codes: codesOf(member) }));
+  return unfinishedHosts(run).flatMap((name): RetriedHost[] => {
+    const repairing = others.find(({ codes }) => FINISHED.has(codes.get(name)));
+    if (repairing) return [{ name, run: repairing.member.id, state: 'repaired' }];
+    const working = others.find(({ member, codes }) => mayWorkOn(member, name, codes.get(name)));
+    return working ? [{ name, run: working.member.id, state: 'in-progress' }] : [];
+  });
+}
+
+/** A resumed run still has its old notes, so they count only while it waits for a decision about another host. */
+function mayWorkOn({ state, endedAt, retryOf, options }: FamilyMember, host: string, code?: string): boolean {
+  if (endedAt !== undefined || (state === 'needs-decision' && UNFINISHED.has(code))) return false;
+  const { onlyHosts } = options as { readonly onlyHosts?: readonly string[] };
+  return retryOf === undefined || onlyHosts === undefined || onlyHosts.includes(host);
+}
+
+export function seeFamily(family: readonly FamilyMember[]): SeenFamily {
+  return { size: family.length, ended: family.filter(({ endedAt }) => endedAt).map(({ id }) => id) };
+}
+
+/** One clause for each run, such as "RUN has repaired web01". */
+export function describeRetriedHosts(hosts: readonly RetriedHost[] = []): string[] {
+  const groups = Map.groupBy(hosts, ({ run, state }) =>
+    state === 'repaired' ? `${run} has repaired` : `${run} is still working on`,
+  );
+  return [...groups].map(([what, group]) => {
+    const names = group.map(({ name }) => name);
+    return `${what} ${formatList(names, MAX_NAMES)}`;
+  });
+}
+
+/** Why the retries of a run that has ended keep it from continuing; undefined if they do not. */
+export function whyRetriesForbidResume(
+  run: Pick<RunRecord, 'notes' | 'killed' | 'retriedHosts'>,
+): string | undefined {
+  const { retriedHosts = [] } = run;
+  const inProgress = retriedHosts.filter(({ state }) => state === 'in-progress');
+  if (inProgress.length > 0) return formatList(describeRetriedHosts(inProgress));
+  // A killed run has no notes on the hosts that it did not reach.
+  const isAllRepaired =
+    retriedHosts.length > 0 && retriedHosts.length === unfinishedHosts(run).length && !run.killed;
+  return isAllRepaired ? `${formatList(describeRetriedHosts(retriedHosts))}, so no host is left` : undefined;
+}
+
+/** Why a child run must not continue, if it works for a host of the run at the top of its tree that a retry has taken. */
+export function whyRetriesForbidChild(
+  child: string,
+  { retriedHosts = [] }: Pick<RunRecord, 'retriedHosts'>,
+  journal: readonly JournalEntry[],
+): string | undefined {
+  const start = journal.find(({ value }) => typeof value === 'string' && isInTree(child, value));
+  return describeRetriedHosts(retriedHosts.filter(({ name }) => start && isStepOn(name, start)))[0];
+}
+
+/** The records of child runs and approvals name their host only in their key. */
+function isStepOn(host: string, { key, target }: Pick<JournalEntry, 'key' | 'target'>): boolean {
+  return target === undefined ? key.split(' ').includes(host, 1) : target === host;
+}
+
+/** The key of the journal record that tells a resumed run to leave a host alone. */
+export function repairedKey(host: string): string {
+  return `${host} was repaired by a retry`;
+}
+
+/**
+ * The records with which a run continues without its repaired hosts: one that says so for each of them, and their own
+ * steps as they are, except that the replay need not reach them.
+ */
+export function recordsForRepairedHosts(
+  { retriedHosts = [] }: Pick<RunRecord, 'retriedHosts'>,
+  journal: ReadonlyMap<string, StepRecord>,
+  at: string,
+): (readonly [string, StepRecord])[] {
+  const repaired = retriedHosts.filter(({ state }) => state === 'repaired');
+  // No rewind of the journal goes back before its first position.
+  const mark = { n: 0, effect: 'read', state: 'done', tries: 1, startedAt: at, endedAt: at } as const;
+  return [
+    ...[...journal]
+      .filter(([key, { target }]) => repaired.some(({ name }) => isStepOn(name, { key, target })))
+      .map(([key, record]) => [key, { ...record, optional: true }] as const),
+    ...repaired.map(
+      ({ name, run }) => [repairedKey(name), { ...mark, why: `${run} has repaired it` }] as const,
+    ),
+  ];
+}

@@ -128,7 +128,7 @@ it('a command that has disappeared without an exit code shows what it was doing'
 async function serviceAnswering(status: number, body: string): Promise<string> {
   const service = createServer((_, response) => response.writeHead(status).end(body));
   await once(service.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void service.close().closeAllConnections());
+  onTestFinished(() => service.close().closeAllConnections());
   return `http://127.0.0.1:${(service.address() as AddressInfo).port}/`;
 }
 

@@ -4,6 +4,7 @@ import { CallError } from '../../src/common/errors.ts';
 import type { CommandOptions, CommandResult, Host } from '../../src/core/hosts/host.ts';
 import { ENDED, HELLO } from '../../src/core/steps/detached-script.ts';
 import { BOOT_FILES_PROBE } from '../../src/modules/hypervisors/machine/next-boot/boot-files.ts';
+import { bootEndProbe } from '../../src/modules/hypervisors/machine/probes/boot-end.ts';
 import { BOOT_PROBE } from '../../src/modules/hypervisors/machine/probes/host-boot.ts';
 import { GUESTS_PROBE } from '../../src/modules/hypervisors/machine/probes/host-guests.ts';
 import { STATE_PROBE } from '../../src/modules/hypervisors/machine/probes/host-state.ts';
@@ -58,6 +59,7 @@ export const UPDATE_PROBE = 'is-updated';
 const AWAY_SECONDS = 12;
 /** Nova calls a service up for so long after its last heartbeat. */
 const UP_SECONDS = 15;
+const [, , BOOT_END_SCRIPT] = bootEndProbe();
 const [, , REBOOT_SCRIPT] = rebootRequest('', '');
 
 export class FakeHost implements Host {
@@ -182,6 +184,9 @@ export class FakeHost implements Host {
         return said(
           `${boot}${this.#kernelPackages()}${NO_UPDATES}${argv[7]?.includes(UPDATE_PROBE) ? `check:${this.isUpdated ? 0 : 1}\n` : ''}`,
         );
+      // Nobody shuts it down in an orderly way, so the last job of a watched boot is its start.
+      case BOOT_END_SCRIPT:
+        return said('__REALTIME_TIMESTAMP=1000\nJOB_TYPE=start\n');
       case BOOT_FILES_PROBE:
         return said(this.bootFiles);
       case GUESTS_PROBE:

@@ -208,8 +208,11 @@ export interface HostSetup {
   readonly libvirt?: 'host' | 'docker' | 'podman' | 'snap' | 'pod';
   /** The commands that the SSH user may run with sudo, as they are written in sudoers. */
   readonly sudoRules?: readonly string[];
-  /** What the SSH user can read about earlier boots. `journal` includes wtmp. Default: `wtmp`. */
-  readonly bootRecords?: 'journal' | 'wtmp' | 'none';
+  /**
+   * What the SSH user can read about earlier boots. `journal` includes wtmp. With `journal for root`, the host has no
+   * `last`. With the other two, its journal is volatile. Default: `wtmp`.
+   */
+  readonly bootRecords?: 'journal' | 'journal for root' | 'wtmp' | 'none';
   /** It has `ovs-vsctl`, and OVN watches its tunnels to two gateways with BFD. */
   readonly hasBfd?: boolean;
   /** It has `ovs-vsctl` without OVN, which shows neither the state of a tunnel nor that of a port. */

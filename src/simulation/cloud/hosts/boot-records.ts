@@ -5,25 +5,44 @@ import { unlines } from './text-programs.ts';
 export const BOOT_RECORD_PROGRAMS: Readonly<Record<string, ShellProgram>> = { journalctl, last };
 
 const LAST_JOB_OF_BOOT = /^-q -n 1 -o export _BOOT_ID=(\w+) _PID=1 UNIT=multi-user\.target$/;
+const JOBS_OF_ALL_BOOTS = '-q --no-pager -n 100 -o export _PID=1 UNIT=multi-user.target';
 
-function journalctl({ args, machine, streams }: ShellSession): number {
+function journalctl({ args, machine, user, streams }: ShellSession): number {
   const [, bootId] = LAST_JOB_OF_BOOT.exec(args.join(' ')) ?? [];
-  if (bootId === undefined) return rejectArguments(streams, 'journalctl', args);
-  if (machine.setup?.bootRecords !== 'journal') {
+  if (bootId === undefined && args.join(' ') !== JOBS_OF_ALL_BOOTS)
+    return rejectArguments(streams, 'journalctl', args);
+  const records = machine.setup?.bootRecords;
+  if (records !== 'journal' && user.id !== 0) {
     streams.err('No journal files were opened due to insufficient permissions.\n');
     return 1;
   }
-  const boot = machine.boots().find(({ id }) => id.replaceAll('-', '') === bootId);
-  if (boot === undefined) return 0;
-  const { at, shutDownAt } = boot;
-  const job = shutDownAt === undefined ? 'start' : 'stop';
-  return writeOut(streams, unlines([`__REALTIME_TIMESTAMP=${(shutDownAt ?? at) * 1000}`, `JOB_TYPE=${job}`]));
+  const isPersistent = records === 'journal' || records === 'journal for root';
+  const jobs = machine
+    .boots()
+    .slice(isPersistent ? 0 : -1)
+    .flatMap(({ id, at, shutDownAt }) => {
+      const start = { boot: id.replaceAll('-', ''), at, type: 'start' };
+      return shutDownAt === undefined ? [start] : [start, { ...start, at: shutDownAt, type: 'stop' }];
+    });
+  const shown =
+    bootId === undefined ? jobs.slice(-100) : jobs.filter(({ boot }) => boot === bootId).slice(-1);
+  const lines = shown.flatMap(({ boot, at, type }) => [
+    `__REALTIME_TIMESTAMP=${at * 1000}`,
+    `_BOOT_ID=${boot}`,
+    `JOB_TYPE=${type}`,
+    '',
+  ]);
+  return writeOut(streams, unlines(lines));
 }
 
 /** It leaves out the end of each period, which the real program prints after its start. */
 function last({ args, machine, streams }: ShellSession): number {
   if (args.join(' ') !== '-x --time-format iso shutdown reboot')
     return rejectArguments(streams, 'last', args);
+  if (machine.setup?.bootRecords === 'journal for root') {
+    streams.err('sh: 1: last: not found\n');
+    return 127;
+  }
   if (machine.setup?.bootRecords === 'none') {
     streams.err('last: cannot open /var/log/wtmp: No such file or directory\n');
     return 1;

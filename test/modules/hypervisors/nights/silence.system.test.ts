@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { JOURNAL_SUDO_RULE } from '../../../../src/modules/hypervisors/machine/probes/boot-end.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { crashHost, powerOffGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { beginLiveMigration } from '../../../../src/simulation/cloud/live-migration.ts';
@@ -327,11 +328,11 @@ describe('an orderly reboot by an operator', () => {
     Object.assign(world.state, { pace });
   }
 
-  it.for(['wtmp', 'journal'] as const)(
+  it.for(['wtmp', 'journal', 'journal for root'] as const)(
     'is no harm if %s shows it, and the watch goes on',
     async (bootRecords) => {
       const site = await openAfterFirstNight();
-      site.busy.setup = { ...site.busy.setup, bootRecords };
+      site.busy.setup = { ...site.busy.setup, bootRecords, sudoRules: [JOURNAL_SUDO_RULE] };
 
       await rebootByHand(site, site.busy, 1);
       await site.pass(2 * HOUR_MS);
@@ -348,13 +349,23 @@ describe('an orderly reboot by an operator', () => {
     },
   );
 
-  it('counts as a crash if the host cannot tell', async () => {
+  it('is reported, and accuses no kernel, if the host cannot tell', async () => {
     const site = await openAfterFirstNight();
     site.busy.setup = { ...site.busy.setup, bootRecords: 'none' };
 
     await rebootByHand(site, site.busy, 1);
 
-    expect(await site.openBreakers()).toEqual([KERNEL_BREAKER]);
+    expect(await site.openBreakers()).toEqual([]);
+    expect(site.toOperators()).toEqual([`${site.busy.name} rebooted unexpectedly`]);
+    const text = site.mailsToOperators().at(-1)!.text.replaceAll(/\s+/g, ' ');
+    expect(text).toContain('It cannot tell whether it crashed');
+    expect(text).toContain(JOURNAL_SUDO_RULE);
+    expect(text).not.toMatch(/has crashed|by itself|go-back/);
+    for (const hours of [4, 22]) {
+      await site.skip(hours * HOUR_MS);
+      await site.pass(2 * HOUR_MS);
+    }
+    expect(site.patched()).toHaveLength(4);
   });
 
   it('ends the stop of its silence, and whoever has heard of that hears the truth', async () => {

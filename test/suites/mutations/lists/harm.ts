@@ -221,8 +221,9 @@ export const HARM_GUARDS = [
     `${SOURCE}/machine/probes/boot-end.ts`,
     ['test/modules/hypervisors/machine/probes/boot-end.test.ts'],
     [
-      ['any boot in the journal has ended well', "lastJob === 'stop' && ", ''],
-      ['wtmp overrules the journal', 'lastJob === undefined', "lastJob !== 'stop'"],
+      ['any boot in the journal has ended well', "lastJob.type === 'stop'", 'true'],
+      ['the shutdown of another boot excuses a crash', 'job.bootId === wanted', "job.type === 'stop'"],
+      ['wtmp overrules the journal', 'lastJob === undefined', "lastJob?.type !== 'stop'"],
       [
         'the shutdown after kdump excuses a crash',
         '({ at }) => at > runningAt',
@@ -246,7 +247,8 @@ export const HARM_GUARDS = [
   ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/inspect-machines.ts`, ONE_LOOK, [
     ['a reboot during a claim on the short name is a crash', 'claimOn(claims, name)', 'claims[name]'],
     ['an earlier shutdown excuses a crash', 'boot.bootIdSince ?? boot.since', 'boot.since'],
-    ['a late shutdown excuses a silence', ' && isExplainedByShutdown(outage, shutDownAt)', ''],
+    ['a late shutdown excuses a silence', ' && isExplainedByShutdown(outage, end.at)', ''],
+    ['a fenced host is excused because it cannot tell', ' && !isFenced(reading.service?.disabled)', ''],
     ['a migration off a silent host shows a crash', "how === 'evacuated'", 'how'],
     ['a failed migration off a silent host shows a crash', "symptom.kind !== 'error'", 'true'],
     ['a server that has left in time is lost with its host', "departures.get(id) !== 'migrated'", 'true'],

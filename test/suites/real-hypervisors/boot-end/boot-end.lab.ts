@@ -1,7 +1,7 @@
 /** The probe for the end of a boot, on a real systemd. With WRITE_SAMPLES=1, it records the answers for the quick tests. */
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { bootEndProbe, parseShutdown } from '../../../../src/modules/hypervisors/machine/probes/boot-end.ts';
+import { bootEndProbe, parseBootEnd } from '../../../../src/modules/hypervisors/machine/probes/boot-end.ts';
 import { KERNEL_ARGUMENTS, LoneMachine } from './machine.ts';
 
 const SAMPLES = new URL('../../../samples/boot-ends.json', import.meta.url);
@@ -60,7 +60,9 @@ describe.for(['persistent', 'volatile'])('with a %s journal', (storage) => {
     for (const [user, groups] of Object.entries(USERS)) {
       const stdout = await probe(groups, bootId);
       samples[`${end}, ${storage} journal, ${user}`] = { runningAt, stdout };
-      expect(parseShutdown({ stdout }, runningAt) !== undefined, stdout).toBe(end === 'reboot');
+      expect(parseBootEnd({ stdout }, { bootId, runningAt }).kind, stdout).toBe(
+        end === 'reboot' ? 'shutdown' : 'abrupt',
+      );
       const hasJournal = storage === 'persistent' && user === 'a reader of the journal';
       expect(stdout.includes('JOB_TYPE='), stdout).toBe(hasJournal);
       if (end === 'a panic with kdump')

@@ -4,7 +4,7 @@ import { formatCount, formatList } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { type ReportSection, withoutEmptySections } from '../../../../core/reports/report.ts';
 import { failingDrainsSections } from '../../drain/failed-migrations/decision-mails.ts';
-import { crashSection } from '../../harm/crashed-machines/describe-crashes.ts';
+import { crashSection, nameOutcome } from '../../harm/crashed-machines/describe-crashes.ts';
 import { describeSilences, silenceSection } from '../../harm/crashed-machines/describe-silences.ts';
 import { describeStoppingHarm, volumeSection } from '../../harm/describe-harm.ts';
 import { countLosses, lossSection } from '../../harm/lost-servers/describe-losses.ts';
@@ -61,7 +61,7 @@ export function nameTrouble(
   const { crashes = [], lost = [], silences = [], suspects = [], stillAttached = [] } = servers ?? {};
   const failed = namesWithVerdict(outcomes, Verdict.failed);
   const lackingArguments = lostArgumentItems(outcomes).flatMap(namesInItem);
-  if (crashes.length > 0) return sayOf([...new Set(crashes.map(({ name }) => name))], ['crashed'], 'machine');
+  if (crashes.length > 0) return sayOf([...new Set(crashes.map(({ name }) => name))], [nameOutcome(crashes)], 'machine');
   if (lost.length > 0) return [countLosses(lost)];
   if (failed.length > 0) return sayOf(failed, ['failed']);
   if (silences.length > 0) return [describeSilences(silences)];

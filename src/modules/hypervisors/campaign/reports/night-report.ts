@@ -3,6 +3,7 @@
 import { formatDuration, formatList } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
+import { nameOutcome } from '../../harm/crashed-machines/describe-crashes.ts';
 import { reviewSections } from '../../harm/describe-harm.ts';
 import { formatChanges } from '../../names/package-changes.ts';
 import { describeLostArguments } from '../../obstacles/describe-outcome.ts';
@@ -82,7 +83,8 @@ export function describeNight(night: CampaignResult): StructuredReport {
 }
 
 function findHarmAfterReboot({ servers }: CampaignResult, name: string): string | undefined {
-  if (servers?.crashes?.some((crash) => crash.name === name)) return 'it crashed';
+  const crashes = servers?.crashes?.filter((crash) => crash.name === name) ?? [];
+  if (crashes.length > 0) return `it ${nameOutcome(crashes)}`;
   if (servers?.silences?.some((silence) => silence.name === name)) return 'it stopped answering';
   const hasLoss = servers?.lost.some(({ isBlamed, hypervisor }) => isBlamed && hypervisor === name);
   return hasLoss ? 'a server went down on it' : undefined;

@@ -149,18 +149,20 @@ export function listOpenCrashes(
  * is held back for now, pass the `silences` too.
  */
 export function stopsRollout(
-  crash: Pick<MachineCrash, keyof Update | 'at' | 'isShared'> & { readonly name?: string },
+  crash: Pick<MachineCrash, keyof Update | 'at' | 'isShared' | 'isUncertain'> & { readonly name?: string },
   machines: WatchedMachines,
   breaker: Breaker | undefined,
   silences: readonly MachineSilence[] = [],
 ): boolean {
+  if (crash.isUncertain) return false;
   if (crash.isShared || bringsNothing(crash)) return false;
   if (breaker?.state === 'open' && breaker.causes === undefined) return true;
   const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
   if (!isSinceReset(crash)) return false;
   const trial = machines[crash.name ?? '']?.boot?.trial;
   if (judgeBoot({ ...crash, trial }, machines, crash.at).stage !== 'proven') return true;
-  const crashesWithinADay = [...listCrashes(machines), ...silences].filter(
+  const certain = listCrashes(machines).filter(({ isUncertain }) => !isUncertain);
+  const crashesWithinADay = [...certain, ...silences].filter(
     (other) =>
       hasUpdate(other) &&
       isSameUpdate(other, crash) &&

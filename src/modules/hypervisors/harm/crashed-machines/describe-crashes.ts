@@ -6,7 +6,8 @@ import { toIso } from '../../../../common/time/instant.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
-import { type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { JOURNAL_SUDO_RULE } from '../../machine/probes/boot-end.ts';
 import { announceStop } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeUpdate } from '../../names/update.ts';
@@ -16,6 +17,15 @@ import { type MachineCrash } from './crashes.ts';
 const MAX_NAMED = 3;
 const HAPPENED = { down: 'went down', rebooted: 'booted by itself' } as const;
 
+function nameEvent({ kind, isUncertain }: MachineCrash): string {
+  return HAPPENED[isUncertain ? 'down' : kind];
+}
+
+/** What these machines did. It is called a crash only if that is known of all. */
+export function nameOutcome(crashes: readonly Pick<MachineCrash, 'isUncertain'>[]): string {
+  return crashes.some(({ isUncertain }) => isUncertain) ? 'rebooted unexpectedly' : 'crashed';
+}
+
 function describeDelay(crash: MachineCrash): string {
   return `${formatDuration(crash.at - crash.rebootedAt)} after its reboot into ${describeUpdate(crash)}`;
 }
@@ -23,12 +33,20 @@ function describeDelay(crash: MachineCrash): string {
 export function describeCrashes(crashes: readonly MachineCrash[]): string {
   const named = crashes
     .slice(0, MAX_NAMED)
-    .map((crash) => `${crash.name} ${HAPPENED[crash.kind]} ${describeDelay(crash)}`);
-  return joinClauses(crashes.length > 1 ? `${crashes.length} machines crashed` : undefined, ...named);
+    .map((crash) => `${crash.name} ${nameEvent(crash)} ${describeDelay(crash)}`);
+  return joinClauses(
+    crashes.length > 1 ? `${crashes.length} machines ${nameOutcome(crashes)}` : undefined,
+    ...named,
+  );
 }
 
 export function describeCrash(crash: MachineCrash, subject = 'It'): ReportText {
-  return reportText`${subject} ${HAPPENED[crash.kind]} on ${{ at: crash.at }}, ${describeDelay(crash)}.`;
+  return joinSentences([
+    reportText`${subject} ${nameEvent(crash)} on ${{ at: crash.at }}, ${describeDelay(crash)}.`,
+    crash.isUncertain
+      ? 'It cannot tell whether it crashed or somebody rebooted it, so the update is not blamed.'
+      : '',
+  ]);
 }
 
 export function crashItem(crash: MachineCrash): ReportItem {
@@ -41,7 +59,8 @@ export function crashItem(crash: MachineCrash): ReportItem {
 }
 
 export function crashSection(crashes: readonly MachineCrash[]): ReportSection {
-  return { key: 'crashed', title: 'Crashed machines', state: NEEDS_ATTENTION, items: crashes.map(crashItem) };
+  const title = crashes.some(({ isUncertain }) => isUncertain) ? 'Unexpected reboots' : 'Crashed machines';
+  return { key: 'crashed', title, state: NEEDS_ATTENTION, items: crashes.map(crashItem) };
 }
 
 interface CrashAlarm {
@@ -56,20 +75,35 @@ interface CrashAlarm {
 export function crashMail(site: MailSite, { crashes, servers, lostServers, incidents }: CrashAlarm): Mail {
   const names = [...new Set(crashes.map(({ name }) => name))];
   const stopped = [...new Set(crashes.filter(({ isBlamed }) => isBlamed).map(updateBreaker))];
-  const whoCrashed = `${names.length > MAX_NAMED ? formatCount(names.length, 'machine') : formatList(names)} crashed`;
+  const whoCrashed = `${names.length > MAX_NAMED ? formatCount(names.length, 'machine') : formatList(names)} ${nameOutcome(crashes)}`;
   const subject = stopped[0] === undefined ? whoCrashed : announceStop(stopped[0], whoCrashed);
   const wentDown = `${formatCount(servers, 'server')} went down with ${names.length === 1 ? 'it' : 'them'}`;
   const rollout = stopped.length > 0 ? undefined : whyRolloutContinues(crashes);
   return operatorMail(site, subject, {
     headline: asSentence(joinClauses('Action needed', subject, servers > 0 ? wentDown : undefined, rollout)),
-    sections: [incidents, { key: 'recurring', items: adviseOnRecurring(crashes) }, lostServers],
+    sections: [
+      incidents,
+      { key: 'recurring', items: adviseOnRecurring(crashes) },
+      lostServers,
+      { key: 'uncertain', items: adviseOnUncertain(crashes) },
+    ],
   });
+}
+
+function adviseOnUncertain(crashes: readonly MachineCrash[]): ReportItem[] {
+  if (!crashes.some(({ isUncertain }) => isUncertain)) return [];
+  return [
+    {
+      text: 'To tell a crash from an orderly reboot, Nightshift needs to read a persistent journal.',
+      actions: [{ label: 'Allow this in sudoers on each machine', command: JOURNAL_SUDO_RULE }],
+    },
+  ];
 }
 
 function adviseOnRecurring(crashes: readonly MachineCrash[]): ReportItem[] {
   const names = new Set(crashes.filter(({ isRecurring }) => isRecurring).map(({ name }) => name));
   return Array.from(names, (name) => ({
-    text: `${name} keeps crashing, so take it out of service. For the next 24 hours, another crash of ${name} is mailed only if it stops an update or harms a further server.`,
+    text: `${name} keeps ${crashes.some((crash) => crash.name === name && crash.isUncertain) ? 'rebooting' : 'crashing'}, so take it out of service. For the next 24 hours, another crash of ${name} is mailed only if it stops an update or harms a further server.`,
   }));
 }
 

@@ -1,6 +1,6 @@
 /** What an inspection can find out about a watched machine. */
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
-import type { Outage, Silence, WatchedBoot } from '../../tables/watched-machines.ts';
+import type { Crash, Outage, Silence, WatchedBoot } from '../../tables/watched-machines.ts';
 
 type Sharing = Pick<Silence, 'isShared' | 'witnesses'>;
 
@@ -14,7 +14,7 @@ export type MachineChange = {
   /** Absent if the machine does not answer. */
   readonly presentBoot?: HostBoot | undefined;
 } & (
-  | ({ readonly kind: 'crashed'; readonly outage: Outage } & Sharing)
+  | ({ readonly kind: 'crashed'; readonly outage: Outage } & Pick<Crash, 'isUncertain'> & Sharing)
   | ({ readonly kind: 'fell-silent'; readonly outage: Outage; readonly hasCompany?: boolean } & Pick<
       Silence,
       'guests'

@@ -21,7 +21,7 @@ import { describeUpdate, hasNewKernel } from '../../names/update.ts';
 import { explainPresentFaults } from '../../obstacles/describe-outcome.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { listAccused } from '../breakers/reboot-breakers.ts';
-import { crashItem, describeCrash } from '../crashed-machines/describe-crashes.ts';
+import { crashItem, describeCrash, nameOutcome } from '../crashed-machines/describe-crashes.ts';
 import { describeSilence, describeSilences, silenceItem } from '../crashed-machines/describe-silences.ts';
 import { countLosses, describeLoss, nameHarm } from '../lost-servers/describe-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
@@ -93,7 +93,7 @@ function summarizeTroubles(troubles: readonly HostTrouble[]): string {
       return `${names} ${has} ${failures.every(isAway) ? 'not come back' : 'failed'}`;
     }
     case 'crashed':
-      return `${names} ${has} crashed`;
+      return `${names} ${has} ${nameOutcome(troubles.flatMap((one) => (one.kind === 'crashed' ? [one.crash] : [])))}`;
     case 'silent':
       return describeSilences(hosts.map((name) => ({ name })));
     case 'lost': {

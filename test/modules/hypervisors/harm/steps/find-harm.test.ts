@@ -67,6 +67,8 @@ interface Case {
   readonly othersAnswer?: Answer;
   /** The wtmp of hv1 shows a shutdown so many hours ago. */
   readonly shutDown?: number;
+  /** No machine has a record of its earlier boots. */
+  readonly cannotTell?: true;
   /** Null if it is deleted. */
   readonly web?: Partial<TrackedServer> | null;
   /** Nightshift moved `web` to hv1 so many hours ago. */
@@ -138,9 +140,11 @@ function openSite(given: Case) {
   const host = (name: string) => ({
     async run(command: readonly string[]) {
       calls.push(`ssh ${name}`);
-      if (command.includes('boot-end') && given.shutDown !== undefined) {
-        const time = isoHoursAgo(given.shutDown).replace('.000Z', '+00:00');
-        return { exit: 0, stderr: '', stdout: `shutdown system down  ${KERNEL} ${time}\n` };
+      if (command.includes('boot-end')) {
+        const record = (what: string, hours: number | undefined) =>
+          hours === undefined ? '' : `${what}  ${KERNEL} ${isoHoursAgo(hours).replace('.000Z', '+00:00')}\n`;
+        const wtmp = record('reboot   system boot', 0) + record('shutdown system down', given.shutDown);
+        return { exit: 0, stderr: '', stdout: given.cannotTell ? '' : wtmp };
       }
       const answer: Answer = (name === 'hv1' ? given.answer : given.othersAnswer) ?? {
         bootId: 'new',
@@ -218,6 +222,21 @@ describe('the look at a hypervisor', () => {
         actions: [['nova', 'stop', 0.9]],
       },
       { ...NOTHING, watch: undefined },
+    ],
+    [
+      'cannot tell how its boot has ended',
+      { ...BOOTED, cannotTell: true },
+      { open: [], lost: 'host-crashed', boot: { crashes: [{ isUncertain: true, isBlamed: false }] } },
+    ],
+    ['cannot tell, but was fenced', { ...FENCED, ...BOOTED, cannotTell: true }, crashed('rebooted')],
+    [
+      'crashes on a proven kernel, after a boot that may have been no crash',
+      {
+        ...BOOTED,
+        boot: { crashes: [{ ...crashAt(3), isUncertain: true }] },
+        rows: { [WATCHED_MACHINES.name]: witnesses(20) },
+      },
+      { open: [] },
     ],
     ['was shut down only before the watched boot', { ...BOOTED, shutDown: 74 }, crashed('rebooted')],
     [

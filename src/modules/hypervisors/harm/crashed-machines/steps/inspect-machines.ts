@@ -147,6 +147,8 @@ interface Evidence {
   readonly wereGuestsShutDown?: boolean;
   /** The machine itself shows that the outage was an orderly shutdown. */
   readonly wasShutDown?: boolean;
+  /** Nothing shows whether the outage was a crash or an orderly shutdown. */
+  readonly isUncertain?: true | undefined;
 }
 
 /** Silence alone shows nothing, because the management network may have failed. */
@@ -207,8 +209,12 @@ async function withShutdown(
   const boot = boots.get(name);
   const runningAt = boot ? (boot.bootIdSince ?? boot.since) : victims[0]?.since;
   if (outage === undefined || runningAt === undefined || reading.answer.kind !== 'answered') return evidence;
-  const shutDownAt = await askShutdown(clients, { name, bootId: boot?.bootId, runningAt }, signal);
-  return { ...evidence, wasShutDown: shutDownAt !== undefined && isExplainedByShutdown(outage, shutDownAt) };
+  const end = await askShutdown(clients, { name, bootId: boot?.bootId, runningAt }, signal);
+  return {
+    ...evidence,
+    wasShutDown: end.kind === 'shutdown' && isExplainedByShutdown(outage, end.at),
+    isUncertain: (end.kind === 'unknown' && !isFenced(reading.service?.disabled)) || undefined,
+  };
 }
 
 interface Candidates {
@@ -261,7 +267,7 @@ function judgeMachine(
   inspection: MachineInspection,
 ): MachineChange | undefined {
   const { boots, silences, claims, inMaintenance, sample, now } = inspection;
-  const { reading, outage, victims } = evidence;
+  const { reading, outage, victims, isUncertain } = evidence;
   const [boot, silence] = [boots.get(name), silences.get(name)];
   const run = (boot ?? silence ?? victims[0])?.run;
   if (run === undefined) return undefined;
@@ -272,7 +278,14 @@ function judgeMachine(
     const isServiceDown = judgeReach(reading) === 'only-ssh' || undefined;
     if (outage === undefined) return { ...machine, kind: 'stayed-up', isServiceDown };
     return hasGoneDown(evidence)
-      ? { ...machine, kind: 'crashed', outage, isShared: silence.isShared, witnesses: silence.witnesses }
+      ? {
+          ...machine,
+          kind: 'crashed',
+          outage,
+          isUncertain,
+          isShared: silence.isShared,
+          witnesses: silence.witnesses,
+        }
       : undefined;
   }
   if (isDownAfterCrash(name, inspection) && presentBoot !== undefined)
@@ -291,5 +304,5 @@ function judgeMachine(
   if (evidence.wasShutDown) return boot && { ...machine, kind: 'rebooted-on-purpose' };
   if (evidence.wereGuestsShutDown) return boot && { ...machine, kind: 'taken-down' };
   if (!hasGoneDown(evidence)) return { ...machine, kind: 'fell-silent', outage, guests: victims };
-  return boot && { ...machine, kind: 'crashed', outage };
+  return boot && { ...machine, kind: 'crashed', outage, isUncertain };
 }

@@ -232,6 +232,7 @@ function afterChange(boot: WatchedBoot, change: MachineChange, noticedAt: EpochM
             ...change.outage,
             noticedAt,
             isBlamed: false,
+            isUncertain: change.isUncertain,
             isShared: change.isShared,
             witnesses: change.witnesses,
             isRecurring,

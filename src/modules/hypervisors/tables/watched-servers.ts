@@ -1,7 +1,7 @@
 /** What is stored to notice that Nightshift's work has harmed a server. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
-import { defineConvertedTable } from '../../../core/engine/table-name.ts';
+import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import { type Update } from '../names/update.ts';
 import { SIGN_INSTANTS, type SignCheck, type Suspicion } from './signs-of-life.ts';
 import type { Trial } from './trial.ts';
@@ -21,6 +21,11 @@ export const WATCHED_SERVERS = defineConvertedTable<WatchedServer>('watched-serv
 });
 /** The servers that were recently lost, by id. */
 export const LOST_SERVERS = defineConvertedTable<LostServer>('lost-servers', { instants: LOSS_INSTANTS });
+
+/** The watched servers that went down when somebody rebooted their hypervisor, by id, until the morning mail has looked. */
+export const INTERRUPTED_SERVERS = defineTable<InterruptedServer>('interrupted-servers');
+
+export type InterruptedServer = Pick<LostServer, 'id' | 'name' | 'hypervisor' | 'noticedAt'>;
 
 export type WatchedServer = {
   readonly id: string;

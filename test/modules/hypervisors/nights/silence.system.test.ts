@@ -7,6 +7,7 @@ import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.
 import { crashHost, powerOffGuest } from '../../../../src/simulation/cloud/crashes.ts';
 import { beginLiveMigration } from '../../../../src/simulation/cloud/live-migration.ts';
 import { beginShutdown, powerOn } from '../../../../src/simulation/cloud/power.ts';
+import { startServer } from '../../../../src/simulation/cloud/servers.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 
@@ -366,6 +367,28 @@ describe('an orderly reboot by an operator', () => {
       await site.pass(2 * HOUR_MS);
     }
     expect(site.patched()).toHaveLength(4);
+  });
+
+  it('has the moved servers that are still off named in one morning mail, and stops nothing', async () => {
+    const site = await openAfterFirstNight();
+    const { world } = site;
+    const [first, ...others] = world.aboard(site.busy.host).filter(({ domain }) => domain?.isMigrated);
+    expect(others).not.toEqual([]);
+    await rebootByHand(site, site.busy, 1);
+    startServer(world, first!);
+
+    for (const hours of [4, 22]) {
+      await site.skip(hours * HOUR_MS);
+      await site.pass(2 * HOUR_MS);
+    }
+
+    const mails = site.mailsToOperators().filter(({ text }) => text.includes('openstack server start'));
+    expect(mails.map(({ subject }) => subject)).toEqual([
+      expect.stringMatching(/Action needed: .* still off/),
+    ]);
+    for (const { id } of others) expect(mails[0]!.text).toContain(id);
+    expect(mails[0]!.text).not.toContain(first!.id);
+    expect([await site.openBreakers(), site.patched().length]).toEqual([[], 4]);
   });
 
   it('ends the stop of its silence, and whoever has heard of that hears the truth', async () => {

@@ -4,6 +4,7 @@ import type { MailSite } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem } from '../../../../core/reports/report.ts';
 import type { DeadlineNews } from '../../outlook/deadlines/deadline-news.ts';
 import type { MailedFacts } from '../../tables/mailed-reminders.ts';
+import type { InterruptedServer } from '../../tables/watched-servers.ts';
 import type { ProgressRow } from './fleet-progress.ts';
 import type { IncidentNews } from './incident-news.ts';
 import type { NightSummary } from './night-summary.ts';
@@ -24,6 +25,8 @@ export type FleetNews = {
   readonly replies: readonly ReportItem[];
   readonly replyIds: readonly string[];
   readonly mailed: MailedFacts;
+  /** The servers that are still off after somebody's reboot of their hypervisor, and that no mail has named. */
+  readonly leftOff?: readonly InterruptedServer[];
 };
 
 export interface MorningFacts extends MailSite {

@@ -2,7 +2,11 @@
 
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
-import { type ReportSection, withoutEmptySections } from '../../../../core/reports/report.ts';
+import {
+  type ReportItem,
+  type ReportSection,
+  withoutEmptySections,
+} from '../../../../core/reports/report.ts';
 import { failingDrainsSections } from '../../drain/failed-migrations/decision-mails.ts';
 import { crashSection, nameOutcome } from '../../harm/crashed-machines/describe-crashes.ts';
 import { describeSilences, silenceSection } from '../../harm/crashed-machines/describe-silences.ts';
@@ -11,6 +15,7 @@ import { countLosses, lossSection } from '../../harm/lost-servers/describe-losse
 import { suspectSection } from '../../harm/signs/describe-signs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { namesInItem } from '../../outlook/fleet/obstructed.ts';
+import type { InterruptedServer } from '../../tables/watched-servers.ts';
 import { namesWithVerdict } from '../campaign-progress.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { withGroupedEntries } from './group-entries.ts';
@@ -47,10 +52,31 @@ export function troubleSections(night: CampaignResult, facts: MorningFacts): Rep
       ...(incidents === undefined && openBreaker !== undefined ? [{ text: asSentence(openBreaker) }] : []),
       ...(night.isUnhealthy ? [{ text: asSentence(night.stopped ?? 'a health check failed') }] : []),
       ...lostArgumentItems(outcomes),
+      ...leftOffItems(facts.fleet?.leftOff ?? []),
     ]),
     ...harm.map(withGroupedEntries),
     ...failingDrainsSections(outcomes.filter(({ name }) => undecided.includes(name))),
   ]);
+}
+
+function leftOffItems(leftOff: readonly InterruptedServer[]): ReportItem[] {
+  return Array.from(
+    Map.groupBy(leftOff, ({ hypervisor }) => hypervisor),
+    ([hypervisor, servers]) => {
+      const ids = servers.map(({ id }) => id);
+      const names = formatList(
+        servers.map(({ name }) => name),
+        20,
+      );
+      const [is, them] = servers.length === 1 ? ['is', 'it'] : ['are', 'them'];
+      return {
+        code: 'servers-left-off',
+        facts: { servers: ids },
+        text: `Somebody has rebooted ${hypervisor}, and ${names} ${is} still off.`,
+        actions: [{ label: `To start ${them}, run`, command: `openstack server start ${ids.join(' ')}` }],
+      };
+    },
+  );
 }
 
 /** The gravest thing that has gone wrong in this night. Undefined if nothing has. */
@@ -61,7 +87,8 @@ export function nameTrouble(
   const { crashes = [], lost = [], silences = [], suspects = [], stillAttached = [] } = servers ?? {};
   const failed = namesWithVerdict(outcomes, Verdict.failed);
   const lackingArguments = lostArgumentItems(outcomes).flatMap(namesInItem);
-  if (crashes.length > 0) return sayOf([...new Set(crashes.map(({ name }) => name))], [nameOutcome(crashes)], 'machine');
+  if (crashes.length > 0)
+    return sayOf([...new Set(crashes.map(({ name }) => name))], [nameOutcome(crashes)], 'machine');
   if (lost.length > 0) return [countLosses(lost)];
   if (failed.length > 0) return sayOf(failed, ['failed']);
   if (silences.length > 0) return [describeSilences(silences)];

@@ -48,6 +48,7 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
   const obstacleFacts = obstacles.stuck.flatMap(factsOf);
   const hasReason =
     hasNews(night) ||
+    Boolean(fleet?.leftOff?.length) ||
     areWorthMail(obstacleFacts, history) ||
     listShortfall(night, facts).length > 0 ||
     Boolean(facts.deadlines?.subjects.length);
@@ -65,6 +66,7 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
     deadlines,
     isReminder:
       obstacleFacts.length > 0 &&
+      !fleet?.leftOff?.length &&
       obstacles.stuck.every((group) => factsOf(group).some((fact) => fact in history.mailed)),
     hasAdvice: advice.length + room.length > 0,
   });

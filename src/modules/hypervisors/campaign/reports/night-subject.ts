@@ -76,12 +76,14 @@ export function judgeNight(night: CampaignResult, facts: MorningFacts, findings:
 
 /** What needs operators although nothing has gone wrong in this night. */
 function nameOpenMatter(
-  { incidents }: MorningFacts,
+  { incidents, fleet }: MorningFacts,
   { urgent, known }: SortedObstacles,
 ): Wordings | undefined {
   const names = [...new Set([...listTroubled(incidents), ...namesIn(urgent), ...known])];
   if (names.length > 0) return sayOf(names, ['needs attention', 'need attention']);
-  return incidents?.items.length ? ['Action needed: a stop is in force'] : undefined;
+  if (incidents?.items.length) return ['Action needed: a stop is in force'];
+  const off = fleet?.leftOff?.length ?? 0;
+  return off > 0 ? [`Action needed: ${formatCount(off, 'server is', 'servers are')} still off`] : undefined;
 }
 
 function summarizeWork(night: CampaignResult, facts: MorningFacts, { waiting }: SortedObstacles): string {

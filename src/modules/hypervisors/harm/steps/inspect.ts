@@ -84,6 +84,8 @@ export interface Findings extends ServerFindings, MachineFindings {
   readonly trialChanges: readonly TrialChange[];
   /** The servers that were lost earlier, and have now been found down or running again. */
   readonly updatedLosses: readonly LostServer[];
+  /** The watched servers that went down in somebody's orderly reboot of their hypervisor, which is no harm. */
+  readonly interruptedByReboot: readonly NoticedLoss[];
   /** The servers whose signs of life have been read. */
   readonly checked: readonly CheckedServer[];
   /** All servers as Nova has shown them. Empty if there was no reason to ask. */
@@ -98,6 +100,7 @@ export const NO_FINDINGS: Findings = {
   watchedCount: 0,
   trialChanges: [],
   updatedLosses: [],
+  interruptedByReboot: [],
   checked: [],
   listed: [],
 };
@@ -151,6 +154,7 @@ async function inspectCloud(
     ...ofServers,
     changes,
     losses: losses.filter(({ id }) => !interrupted.has(id)),
+    interruptedByReboot: losses.filter(({ id }) => interrupted.has(id)),
     changedByUsers: [...ofServers.changedByUsers, ...interrupted],
     trialChanges: await inspectTrials(clients, { ...hosts, ...guests, readHosts: () => rows(LAST_SEEN) }),
   });

@@ -7,6 +7,7 @@ import { Verdict } from '../../names/verdict.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { isWatched, RECENT_REBOOT_MS, WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import {
+  INTERRUPTED_SERVERS,
   isHostFailure,
   isSuspect,
   LOST_SERVERS,
@@ -38,6 +39,8 @@ export async function recordFindings(scope: Scope, findings: Findings): Promise<
     const { told = 'end' } = (await watchList.get(id))?.suspicion ?? {};
     if (told === 'end') watchList.delete(id);
   }
+  for (const { id, name, hypervisor, noticedAt } of findings.interruptedByReboot)
+    scope.table(INTERRUPTED_SERVERS).set(id, { id, name, hypervisor, noticedAt });
   for (const id of findings.deleted) {
     const watched = await watchList.get(id);
     if (watched !== undefined) watchList.set(id, { ...watched, isDeleted: true });

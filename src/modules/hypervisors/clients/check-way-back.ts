@@ -7,6 +7,7 @@ import { type Connection, skipped } from '../../../core/connections/check.ts';
 import type { Clients } from '../../../core/context.ts';
 import { withOneLogin } from '../../../core/hosts/one-login.ts';
 import { cureFlawCommand } from '../machine/next-boot/boot-loader.ts';
+import { warnOfEfiCure } from '../machine/next-boot/efi-menu.ts';
 import { describeSharedCause } from '../machine/probes/steps/ask-host.ts';
 import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import type { NeedSettings } from '../options/need-options.ts';
@@ -60,10 +61,13 @@ async function listHindrances(clients: Clients, name: string, settings: NeedSett
   try {
     const loader = await askBootLoader(clients, name, settings, signal);
     const why = await whyCannotPin(host, { loader, settings }, signal);
+    const warning = warnOfEfiCure(loader);
+    const advice =
+      warning === undefined ? 'On each of these hosts, run' : `${warning}. To replace the menu, run`;
     const fix =
       loader.flaw === undefined
         ? 'Only the command go-back needs this.'
-        : `On each of these hosts, run: ${cureFlawCommand(loader)}`;
+        : `${advice}: ${cureFlawCommand(loader)}`;
     const { stdout } = await host.run(UNATTENDED_UPGRADES_PROBE, { timeoutMs: EACH_MS, signal });
     return [
       ...(why === undefined ? [] : [{ finding: joinClauses(CANNOT_GO_BACK, why), fix }]),

@@ -49,7 +49,9 @@ it('names a whole menu on the EFI partition with its cure, unless the partition 
   expect(await check([setup, { ...setup, sudoRules: ['/usr/sbin/grubby'] }])).toMatchObject([
     {
       detail: expect.stringMatching(/^hv1 could not.*\/boot\/efi\/EFI\/almalinux\/grub.cfg/),
-      fix: expect.stringContaining('reinstall grub2-common'),
+      fix: expect.stringMatching(
+        /one empty host first.*software RAID.*--root-dev-only.*reinstall grub2-common/,
+      ),
     },
   ]);
 });

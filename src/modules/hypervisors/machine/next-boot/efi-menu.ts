@@ -55,3 +55,22 @@ export function replaceEfiMenuCommand(
   if (running.includes('.el8')) return followGrubbyCommand(kernel, efiMenu);
   return `sudo dnf -y reinstall grub2-common && ${followGrubbyCommand(kernel)}`;
 }
+
+/**
+ * What an operator must know before running that command. grub2-common writes a menu that searches only the disk of the
+ * EFI partition for /boot.
+ */
+export function warnOfEfiCure({
+  kind,
+  running,
+  efiMenu,
+}: {
+  readonly kind: PinnableLoader | undefined;
+  readonly running: string;
+  readonly efiMenu: string | undefined;
+}): string | undefined {
+  if (efiMenu === undefined) return undefined;
+  const trial = 'Replace the menu on one empty host first, and check that it still boots';
+  if (kind === 'grub' || running.includes('.el8')) return trial;
+  return `${trial}. If /boot is on software RAID or another disk, remove --root-dev-only from the new ${efiMenu} before that reboot, or the host will stop at GRUB's prompt`;
+}

@@ -31,7 +31,7 @@ it('reboots no host whose menu on the EFI partition would ignore the pin, and gi
     0,
     {
       label: 'blocked',
-      why: expect.stringContaining('/boot/efi/EFI/almalinux/grub.cfg'),
+      why: expect.stringMatching('/boot/efi/EFI/almalinux/grub.cfg.*one empty host first.*--root-dev-only'),
       obstacles: [
         { actions: [{ command: expect.stringMatching(`grub2-common.*vmlinuz-${BEFORE_REBUILD}$`) }] },
       ],

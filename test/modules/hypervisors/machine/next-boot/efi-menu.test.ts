@@ -7,6 +7,7 @@ import {
   cureFlawCommand,
   parseBootLoader,
 } from '../../../../../src/modules/hypervisors/machine/next-boot/boot-loader.ts';
+import { warnOfEfiCure } from '../../../../../src/modules/hypervisors/machine/next-boot/efi-menu.ts';
 import { LaidOutHost } from '../../../../support/laid-out-host.ts';
 
 const DEBIAN_MENU = readFileSync(new URL('recorded/debian-12-grub.cfg', import.meta.url), 'utf8');
@@ -80,3 +81,17 @@ it.each<[string, Layout]>([
 ])('finds no flaw in a host with %s', async (_, layout) => {
   expect((await readLoader(layout)).flaw).toBeUndefined();
 });
+
+it.for([
+  ['grubby', '5.14.0-503.el9.x86_64', true],
+  ['grubby', '4.18.0-553.el8_10.x86_64', false],
+  ['grub', '6.8.0-51-generic', false],
+] as const)(
+  'warns of software RAID only if the cure reinstalls grub2-common: %s, %s',
+  ([kind, running, warns]) => {
+    const warning = warnOfEfiCure({ kind, running, efiMenu: '/boot/efi/EFI/BOOT/grub.cfg' });
+
+    expect(warning).toContain('one empty host first');
+    expect(warning?.includes('--root-dev-only')).toBe(warns);
+  },
+);

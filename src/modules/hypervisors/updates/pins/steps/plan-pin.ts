@@ -1,6 +1,7 @@
 /** Asks a machine which kernel it could go back to, and whether Nightshift can pin that. Changes nothing. */
 
 import { PermanentError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { Host } from '../../../../../core/hosts/host.ts';
 import {
@@ -9,6 +10,7 @@ import {
   cureFlawCommand,
   parseBootLoader,
 } from '../../../machine/next-boot/boot-loader.ts';
+import { warnOfEfiCure } from '../../../machine/next-boot/efi-menu.ts';
 import { PIN_RIGHTS, pinCommand } from '../../../machine/next-boot/pin-commands.ts';
 import { whyKernelMustNotBoot } from '../../../machine/next-boot/steps/check-kernel.ts';
 import { findNewestLike } from '../../../names/kernel-releases.ts';
@@ -58,9 +60,9 @@ export async function planPin(
     if (unfit !== undefined) continue;
     const pin = { kernel, insteadOf: loader.next, newest: findNewestLike(loader.next, loader.installed) };
     const why = await whyCannotPin(host, subject, signal);
-    return why === undefined
-      ? { kind: 'possible', pin }
-      : { kind: 'blocked', failure: { why, command: pinByHand(subject, pin) } };
+    if (why === undefined) return { kind: 'possible', pin };
+    const failure = { why: joinClauses(why, warnOfEfiCure(loader)), command: pinByHand(subject, pin) };
+    return { kind: 'blocked', failure };
   }
   const why =
     whyUnfit === undefined

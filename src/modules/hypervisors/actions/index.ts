@@ -63,8 +63,8 @@ const actions: ActionList = {
     },
     {
       parent: REBOOT,
-      usage: 'request <hypervisor>',
-      summary: 'ask the next campaign to reboot a hypervisor',
+      usage: 'request <hypervisor...>',
+      summary: 'ask the next campaign to reboot hypervisors',
       load: async () => (await import('./reboot-requests.ts')).REQUEST_REBOOT,
     },
     {

@@ -1,6 +1,7 @@
 /** Operator actions on the reboot of one hypervisor: requesting it, and accepting what it has changed. */
 
 import { z } from 'zod';
+import { messageOf } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
@@ -33,7 +34,14 @@ import { readView } from './read-view.ts';
 
 const params = z.object({ hypervisor: z.string().min(1) });
 const NamedRequest = z
-  .object({ hypervisor: z.string(), ...RebootRequestSchema.shape })
+  .object({
+    hypervisor: z.string(),
+    ...RebootRequestSchema.shape,
+    hypervisors: z
+      .array(z.string())
+      .optional()
+      .describe('All hypervisors that the request has named. Only returned when the request is made'),
+  })
   .meta({ id: 'RebootRequest', description: 'A reboot that an operator has requested' });
 
 function showRequest(hypervisor: string, request: RebootRequest) {
@@ -42,7 +50,7 @@ function showRequest(hypervisor: string, request: RebootRequest) {
 
 export const REQUEST_REBOOT = defineAction({
   id: 'requestReboot',
-  route: ['PUT', '/reboot-requests/:hypervisor', 'Ask the next campaign to reboot a hypervisor'],
+  route: ['PUT', '/reboot-requests/:hypervisor', 'Ask the next campaign to reboot hypervisors'],
   params,
   body: z.strictObject({
     reason: Why.describe('Why the hypervisor needs a reboot. Plans and reports show this reason'),
@@ -52,19 +60,70 @@ export const REQUEST_REBOOT = defineAction({
       .describe(
         'Indicates that the reboot installs firmware, so that Nightshift never resets the hypervisor automatically',
       ),
+    others: z
+      .array(z.string().min(1).max(300))
+      .max(10_000)
+      .optional()
+      .describe('Further names, besides the one in the path'),
+    aggregate: z
+      .boolean()
+      .optional()
+      .describe('Treat the names as aggregates, and request a reboot of each hypervisor that is in them now'),
   }),
   result: NamedRequest,
-  async run({ hypervisor, reason, firmware = false }, { control, by, now }) {
+  resolve: async ([hypervisor = '', ...others], options) => ({ ...options, hypervisor, others }),
+  async run({ hypervisor, others = [], aggregate, reason, firmware = false }, context) {
+    const { control, by, now } = context;
+    const names = [...new Set([hypervisor, ...others])];
+    if (names.includes('')) throw new RefusedError('a name must not be empty');
+    const hypervisors = aggregate ? await listMembers(names, context) : names;
     const value: RebootRequest = { by, reason, firmware, since: now.getTime() };
-    await control.setRow({ table: REBOOT_REQUESTS, key: hypervisor, value }, { by, why: reason });
-    return showRequest(hypervisor, value);
+    const earlier = await control.rows(REBOOT_REQUESTS);
+    for (const key of hypervisors) {
+      // A request for many hypervisors must not allow the reset of one that has firmware staged.
+      const keepsFirmware = (aggregate === true || names.length > 1) && earlier.get(key)?.firmware === true;
+      const row = { ...value, firmware: firmware || keepsFirmware };
+      await control.setRow({ table: REBOOT_REQUESTS, key, value: row }, { by, why: reason });
+    }
+    return { ...showRequest(hypervisors[0]!, value), hypervisors };
   },
-  description: 'Marks a hypervisor as needing a reboot. You can give its full or short hostname.',
-  print: ({ hypervisor }) => [
-    `A reboot of ${hypervisor} has been requested. To see the plan of the next campaign: nightshift run reboot-hypervisors`,
+  description:
+    'Marks hypervisors as needing a reboot. You can give their full or short hostnames, or the names of aggregates with --aggregate.',
+  epilog: 'Example: nightshift reboot request --aggregate gpu --reason "BIOS 2.4" --firmware',
+  flags: { others: false },
+  print: (request) => [
+    `${describeNewRequest(request)} To see the plan of the next campaign: nightshift run reboot-hypervisors`,
   ],
   warn: warnOfUnknownMachine,
 });
+
+interface NamedMachines {
+  readonly hypervisor: string;
+  readonly hypervisors?: readonly string[] | undefined;
+}
+
+export function describeNewRequest({ hypervisor, hypervisors = [hypervisor] }: NamedMachines): string {
+  return `A reboot of ${formatList(hypervisors, 10)} has been requested.`;
+}
+
+/** The hypervisors that are in these aggregates now. Refuses if one of the aggregates has none. */
+async function listMembers(aggregates: readonly string[], { config }: ActionContext): Promise<string[]> {
+  const hypervisors = await openReadOnlyCloud(config, undefined)
+    .then((cloud) => cloud.hypervisors())
+    .catch((error: unknown) => {
+      throw new RefusedError(joinClauses('the aggregates could not be read', messageOf(error)));
+    });
+  const known = [...new Set(hypervisors.flatMap((one) => one.aggregates))].toSorted(byName);
+  const unknown = aggregates.find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw new RefusedError(
+      `no hypervisor is in an aggregate named ${unknown} (aggregates with hypervisors: ${known.length === 0 ? 'none' : formatList(known, 10)})`,
+    );
+  return hypervisors
+    .filter((one) => one.aggregates.some((name) => aggregates.includes(name)))
+    .map(({ name }) => name)
+    .toSorted(byName);
+}
 
 export const WITHDRAW_REBOOT_REQUEST = defineAction({
   id: 'withdrawRebootRequest',
@@ -203,19 +262,24 @@ async function warnOfOtherDifferences(
 }
 
 /** There is no warning if the cloud cannot be reached. */
-async function warnOfUnknownMachine(
-  { hypervisor: name }: { hypervisor: string },
+export async function warnOfUnknownMachine(
+  { hypervisor, hypervisors: typed = [hypervisor] }: NamedMachines,
   { config }: ActionContext,
 ): Promise<string | undefined> {
   const controllers = controllersOf(config.jobs[ROLL_SERVICES_JOB]?.options, []);
-  if (controllers.includes(name)) return undefined;
+  const names = typed.filter((name) => !controllers.includes(name));
+  if (names.length === 0) return undefined;
   const hypervisors = await openReadOnlyCloud(config, undefined)
     .then((cloud) => cloud.hypervisors())
     .catch(() => undefined);
   if (hypervisors === undefined) return undefined;
-  const found = findHypervisor(
-    name,
-    hypervisors.map((hypervisor) => hypervisor.name),
-  );
-  return typeof found === 'string' ? undefined : joinClauses('This request may have no effect', found.fault);
+  const known = hypervisors.map(({ name }) => name);
+  const faults = names.flatMap((name) => {
+    const found = findHypervisor(name, known);
+    return typeof found === 'string' ? [] : [found.fault];
+  });
+  if (faults.length === 0) return undefined;
+  const part = faults.length < typed.length ? 'A part of this request' : 'This request';
+  const more = faults.length > 3 ? `There are ${faults.length} such names` : undefined;
+  return joinClauses(`${part} may have no effect`, ...faults.slice(0, 3), more);
 }

@@ -94,11 +94,16 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
   });
   const defragmentation =
     chosenGroup === undefined ? await readLatestDefragmentation(visit.control) : undefined;
+  const requestButton = confirmButton(visit, {
+    form: 'request-reboot',
+    label: 'Request reboots',
+    subject: aggregate ? { aggregate } : {},
+  });
   const body = [
     heading(title, {
       lead: html`${countLine(tilesInGroup, chosenGroup)} ${describeRepositoryDates(tilesInGroup, visit.overview)}`,
       trail: chosenGroup && link('/hypervisors', 'All hypervisors'),
-      aside: [facts, buttons(refreshButton)],
+      aside: [facts, buttons(requestButton, refreshButton)],
     }),
     needsSection(
       visit,

@@ -65,6 +65,7 @@ it.each([
   ['drain hv001 --reason x --until 2h', 1, 'did you mean hv01?'],
   ['undrain hv03', 2, 'hv03 is not in maintenance'],
   ['reboot accept hv03', 2, '--difference'],
+  ['reboot request --aggregate nowhere --reason x', 2, 'no hypervisor is in an aggregate named nowhere'],
   ['reboot withdraw hv03', 2, 'there is no reboot request'],
 ])('rejects the command `%s` with an explanation', async (line, code, why) => {
   const { exit, out, err } = await site.nightshift(...line.split(' '));
@@ -91,6 +92,37 @@ it('shows a requested reboot in the plan, until it is withdrawn', async () => {
   await site.nightshift('reboot', 'withdraw', 'hv03');
   expect(await site.json('reboot', 'list')).toEqual([]);
 });
+
+it('requests the reboots of several hypervisors, warns of a typo, and keeps the mark of staged firmware', async () => {
+  await site.nightshift('reboot', 'request', 'hv01', '--reason', 'BIOS', '--firmware');
+
+  const { out, err } = await site.nightshift('reboot', 'request', 'hv01', 'hv02', 'hv002', '--reason', 'BMC');
+
+  expect(out).toContain('hv01, hv02 and hv002');
+  expect(out + err).toMatch(/no\s+hypervisor\s+named\s+hv002/);
+  const requests = await withdrawAll();
+  expect(requests).toHaveLength(3);
+  expect(requests.filter(({ firmware }) => firmware)).toMatchObject([{ hypervisor: 'hv01', reason: 'BMC' }]);
+});
+
+it('requests the reboots of all hypervisors of an aggregate, and of no others', async () => {
+  const { world } = cloud.simulator;
+  const hosts = ['hv01', 'hv03'].map((name) => world.hypervisor(name).host);
+  const rack = { number: 99, uuid: 'rack-7', name: 'rack 7', zone: null, hosts, createdAt: world.now };
+  Object.assign(world.state, { aggregates: [...world.state.aggregates, rack] });
+
+  const request = await site.json('reboot', 'request', '--aggregate', 'rack 7', '--reason', 'BIOS');
+
+  const hypervisors = ['hv01.site.example', 'hv03.site.example'];
+  expect(request).toMatchObject({ hypervisor: hypervisors[0], hypervisors });
+  expect((await withdrawAll()).map(({ hypervisor }) => hypervisor)).toEqual(hypervisors);
+});
+
+async function withdrawAll() {
+  const requests = await site.json<{ hypervisor: string; firmware: boolean }[]>('reboot', 'list');
+  for (const { hypervisor } of requests) await site.nightshift('reboot', 'withdraw', hypervisor);
+  return requests;
+}
 
 it('adds newly accepted post-reboot differences to the differences that were accepted before', async () => {
   await site.nightshift('reboot', 'accept', 'hv03', '--difference', 'memory');

@@ -1,4 +1,4 @@
-/** The console's forms for a hypervisor: claim it, end its claim or its maintenance, and return an orphan to service. */
+/** The console's forms for a hypervisor: claim it, request its reboot, end its claim or its maintenance, and return an orphan. */
 
 import { NO_REASON, quoteReason } from '../../../../common/text/no-reason.ts';
 import { actionFields } from '../../../../core/console/forms/action-fields.ts';
@@ -22,6 +22,7 @@ import {
 import nameEndangeredDeadline from '../../actions/endangered.ts';
 import { listMaintenances, UNDRAIN_HYPERVISOR } from '../../actions/maintenance.ts';
 import { RETURN_ORPHAN } from '../../actions/orphans.ts';
+import { describeNewRequest, REQUEST_REBOOT, warnOfUnknownMachine } from '../../actions/reboot-requests.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { CAMPAIGN_FORMS } from '../campaign-forms.ts';
 
@@ -56,6 +57,52 @@ const forms: ConsoleForms = {
         },
       };
     },
+  },
+  'request-reboot': {
+    open: (visit) => ({
+      title: 'Request reboots?',
+      details: 'Nothing is rebooted now. The next campaigns will plan these hypervisors as usual.',
+      fields: [
+        {
+          name: 'names',
+          label: 'Names',
+          help: 'Separate several names with commas.',
+          required: true,
+          initial: visit.query.aggregate ?? '',
+        },
+        ...actionFields(REQUEST_REBOOT, {
+          others: false,
+          aggregate: {
+            label: 'These are names of',
+            help: undefined,
+            initial: visit.query.aggregate ? 'true' : '',
+            select: [
+              ['', 'Hypervisors'],
+              ['true', 'Aggregates'],
+            ],
+          },
+          firmware: {
+            select: [
+              ['', 'No'],
+              ['true', 'Yes'],
+            ],
+          },
+        }),
+      ],
+      button: 'Request reboots',
+      async submit({ names = '', aggregate, firmware, reason = NO_REASON }) {
+        // The name of an aggregate may contain spaces.
+        const [hypervisor, ...others] = names
+          .split(aggregate === 'true' ? ',' : /[\s,]/)
+          .map((name) => name.trim())
+          .filter(Boolean);
+        const request = await perform(visit, REQUEST_REBOOT, {
+          params: { hypervisor },
+          body: { others, reason, aggregate: aggregate === 'true', firmware: firmware === 'true' },
+        });
+        return withWarning({ text: describeNewRequest(request) }, await warnOfUnknownMachine(request, visit));
+      },
+    }),
   },
   undrain: {
     scope: 'job',

@@ -368,6 +368,8 @@ export interface SimulatedServer {
   } | null;
   /** Its guest has no driver for the memory balloon, and so no heartbeat. */
   lacksBalloon?: boolean;
+  /** It was created with `networks: none`, and so has neither a port nor packet counters. */
+  lacksNetwork?: boolean;
 }
 
 /** The period in which a guest suffers from a fault. It may lie in the future. */

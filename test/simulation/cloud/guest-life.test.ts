@@ -72,6 +72,13 @@ it('shows no heartbeat of a guest without a balloon', async () => {
   expect(await site.observe()).toEqual({ ...WELL, beats: false });
 });
 
+it('shows neither packet counters nor a port of a server without a network', async () => {
+  const site = openCloud();
+  site.guest.lacksNetwork = true;
+
+  expect(await site.observe()).toEqual({ ...WELL, hasSentPackets: undefined, hasPort: false });
+});
+
 it('refuses the diagnostics of a guest that does not run', async () => {
   const site = openCloud();
   site.stop();

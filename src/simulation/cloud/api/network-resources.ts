@@ -2,7 +2,7 @@
 import type { NeutronLists, NeutronRow, SimulatedServer } from '../state.ts';
 
 type Guest = Pick<SimulatedServer, 'id' | 'number' | 'projectId' | 'addresses'> &
-  Partial<Pick<SimulatedServer, 'host' | 'vnicType'>>;
+  Partial<Pick<SimulatedServer, 'host' | 'vnicType' | 'lacksNetwork'>>;
 
 /** One in eight of the first 2,000 servers is a web server with a floating IP. */
 export function floatingIpOf({ number, addresses }: Guest): string | undefined {
@@ -28,14 +28,16 @@ export function defaultNetwork<Server extends Guest>(
     ],
     ports: [
       { ...portRow('router', ['172.16.255.254']), device_owner: 'network:router_interface' },
-      ...servers.map((server) => ({
-        ...portRow(server.id, server.addresses ?? []),
-        project_id: server.projectId,
-        'binding:host_id': server.host ?? '',
-        'binding:vnic_type': server.vnicType ?? 'normal',
-        status: isActive(server) ? 'ACTIVE' : 'DOWN',
-        security_groups: floatingIpOf(server) === undefined ? ['ssh'] : ['ssh', 'web'],
-      })),
+      ...servers
+        .filter(({ lacksNetwork }) => !lacksNetwork)
+        .map((server) => ({
+          ...portRow(server.id, server.addresses ?? []),
+          project_id: server.projectId,
+          'binding:host_id': server.host ?? '',
+          'binding:vnic_type': server.vnicType ?? 'normal',
+          status: isActive(server) ? 'ACTIVE' : 'DOWN',
+          security_groups: floatingIpOf(server) === undefined ? ['ssh'] : ['ssh', 'web'],
+        })),
     ],
     floatingips: servers.filter(floatingIpOf).map((server) => ({
       id: `floating-${server.id}`,

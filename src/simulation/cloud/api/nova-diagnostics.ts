@@ -28,7 +28,9 @@ async function showDiagnostics(world: World, call: NovaRequest, id: string): Pro
     throw refused(409, `Cannot 'get_diagnostics' instance ${id} while it is in power state ${state}`);
   }
   const memory = world.flavorOf(server).ramMb * 1024;
-  const tap = { [`tap${id.slice(0, 11)}_tx_packets`]: countSentPackets(world, server) };
+  const tap = server.lacksNetwork
+    ? {}
+    : { [`tap${id.slice(0, 11)}_tx_packets`]: countSentPackets(world, server) };
   const balloon = { 'memory-actual': memory, 'memory-last_update': lastBalloonUpdate(world, server) };
   return { status: 200, body: { vda_errors: -1, ...tap, memory, ...balloon } };
 }

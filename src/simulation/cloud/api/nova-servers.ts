@@ -171,6 +171,7 @@ function create(world: World, { body, token, url }: NovaRequest): ServiceRespons
     },
     host ?? null,
   );
+  if (spec['networks'] === 'none') server.lacksNetwork = true;
   const links = [{ rel: 'self', href: `${url}/v2.1/servers/${server.id}` }];
   return {
     status: 202,

@@ -22,9 +22,11 @@ export function runOvsVsctl(world: World, hypervisor: SimulatedHypervisor, sessi
   const guests = world.aboard(hypervisor.host).filter(({ domain }) => domain?.running);
   const tunnel = `bfd_status          : {${guests.length > 0 ? status : ''}}\n`;
   const hasOvn = !hypervisor.setup?.hasMl2Ovs;
-  const ports = guests.map((guest) => {
-    const mark = hasOvn && isPortConnected(world, guest) ? ', ovn-installed="true"' : '';
-    return `external_ids        : {iface-id="port-${guest.id}", iface-status=active${mark}}\n`;
-  });
+  const ports = guests
+    .filter(({ lacksNetwork }) => !lacksNetwork)
+    .map((guest) => {
+      const mark = hasOvn && isPortConnected(world, guest) ? ', ovn-installed="true"' : '';
+      return `external_ids        : {iface-id="port-${guest.id}", iface-status=active${mark}}\n`;
+    });
   return writeOut(streams, (hasOvn ? [tunnel, tunnel, ...ports] : ports).join('\n'));
 }

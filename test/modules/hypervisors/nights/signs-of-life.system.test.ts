@@ -66,6 +66,19 @@ it.for([
   },
 );
 
+it.for([
+  ['moved', {}],
+  ['restarted', RESTARTS],
+] as const)('does not judge a %s server harmed because it has no network', async ([, options]) => {
+  const site = await openSite(undefined, options, { hosts: 2, serversPerHost: 1 });
+  for (const server of Object.values(site.world.state.servers)) server.lacksNetwork = true;
+
+  await site.pass(1.5 * HOUR_MS);
+
+  expect([site.patched().length, await site.openBreakers(), site.toOwners()]).toEqual([2, [], []]);
+  expect(site.toOperators()).toEqual([expect.stringContaining('2 hypervisors patched, nothing to do')]);
+});
+
 it('tells no owner of ports that only Neutron calls down, even if they stop migrations to their host', async () => {
   const site = await openSite(undefined, { hosts: ['hv1'] }, { hosts: 2, serversPerHost: 2 });
   for (const host of Object.values(site.world.state.hypervisors)) host.setup = { hasBfd: false };

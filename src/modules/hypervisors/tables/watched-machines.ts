@@ -99,7 +99,7 @@ export type Crash = Outage & {
   readonly noticedAt: EpochMs;
   /** Whether the crash is put down to the kernel, and has stopped its rollout. */
   readonly isBlamed: boolean;
-  /** The machine cannot tell how its boot has ended, so somebody may have rebooted it. Its update is not blamed. */
+  /** The machine cannot tell how its boot has ended, so somebody may have rebooted it. */
   readonly isUncertain?: true | undefined;
   /** Hypervisors that lack its update, or got that in another night, went down at the same time. */
   readonly isShared?: true | undefined;

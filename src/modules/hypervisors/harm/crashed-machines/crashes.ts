@@ -146,7 +146,8 @@ export function listOpenCrashes(
 /**
  * One crash stops an update until that is proven. After that it takes two within a day, because hardware fails every week
  * in a large cloud. `machines` already have this crash, and `breaker` is that of the update. To decide whether a rollout
- * is held back for now, pass the `silences` too.
+ * is held back for now, pass the `silences` too. An uncertain crash is a doubt: it takes a second machine, and says
+ * nothing about a proven update.
  */
 export function stopsRollout(
   crash: Pick<MachineCrash, keyof Update | 'at' | 'isShared' | 'isUncertain'> & { readonly name?: string },
@@ -154,21 +155,22 @@ export function stopsRollout(
   breaker: Breaker | undefined,
   silences: readonly MachineSilence[] = [],
 ): boolean {
-  if (crash.isUncertain) return false;
   if (crash.isShared || bringsNothing(crash)) return false;
   if (breaker?.state === 'open' && breaker.causes === undefined) return true;
   const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
   if (!isSinceReset(crash)) return false;
   const trial = machines[crash.name ?? '']?.boot?.trial;
-  if (judgeBoot({ ...crash, trial }, machines, crash.at).stage !== 'proven') return true;
+  const isProven = judgeBoot({ ...crash, trial }, machines, crash.at).stage === 'proven';
+  const accusesUpdate = (other: MachineCrash | MachineSilence): boolean =>
+    hasUpdate(other) && isSameUpdate(other, crash) && !other.isShared && isSinceReset(other);
+  if (crash.isUncertain)
+    return (
+      !isProven && listCrashes(machines).some((other) => other.name !== crash.name && accusesUpdate(other))
+    );
+  if (!isProven) return true;
   const certain = listCrashes(machines).filter(({ isUncertain }) => !isUncertain);
   const crashesWithinADay = [...certain, ...silences].filter(
-    (other) =>
-      hasUpdate(other) &&
-      isSameUpdate(other, crash) &&
-      !other.isShared &&
-      isSinceReset(other) &&
-      Math.abs(other.at - crash.at) < DAY_MS,
+    (other) => accusesUpdate(other) && Math.abs(other.at - crash.at) < DAY_MS,
   );
   return crashesWithinADay.length >= 2;
 }

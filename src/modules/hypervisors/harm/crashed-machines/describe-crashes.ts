@@ -44,7 +44,7 @@ export function describeCrash(crash: MachineCrash, subject = 'It'): ReportText {
   return joinSentences([
     reportText`${subject} ${nameEvent(crash)} on ${{ at: crash.at }}, ${describeDelay(crash)}.`,
     crash.isUncertain
-      ? 'It cannot tell whether it crashed or somebody rebooted it, so the update is not blamed.'
+      ? `It cannot tell whether it crashed or somebody rebooted it${crash.isBlamed ? '' : ', so the update is not blamed'}.`
       : '',
   ]);
 }

@@ -116,6 +116,21 @@ it.for<[string, { proven?: false; other?: Partial<WatchedBoot>; breaker?: Breake
   expect(stopsRollout({ ...crash, kernel: KERNEL }, machines, breaker)).toBe(expected);
 });
 
+it.for<[string, number, boolean, boolean]>([
+  ['stops no update alone', 0, false, false],
+  ['stops an unproven update if a second machine has gone down too', 0, true, true],
+  ['stops no proven update', 20, true, false],
+])('a reboot that may have been no crash %s', ([, others, hasSecond, expected]) => {
+  const crash = { ...crashAt(1), isUncertain: true } as const;
+  const machines = {
+    ...witnesses(others),
+    hv1: watched({ crashes: [crash] }),
+    hv2: watched({ crashes: hasSecond ? [crash] : [] }),
+  };
+
+  expect(stopsRollout({ ...crash, name: 'hv1', kernel: KERNEL }, machines, undefined)).toBe(expected);
+});
+
 interface Case {
   readonly service?: string;
   readonly boot?: Partial<WatchedBoot>;

@@ -30,6 +30,7 @@ type Ctx = Context<z.output<typeof Options>>;
 export default defineJob({
   summary: 'Use the BMC to reset a hypervisor that did not come back from a reboot',
   version: 7,
+  selectsArmedTargets: true,
   options: Options,
 
   async run(ctx) {

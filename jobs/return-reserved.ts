@@ -38,6 +38,7 @@ export default defineJob({
   title: 'Return reserved hypervisors',
   summary: 'Enable hypervisors that were kept empty for a reboot campaign but were not rebooted',
   version: 5,
+  selectsArmedTargets: true,
   options: Options,
 
   async run(ctx) {

@@ -14,6 +14,7 @@ import { DeadlineOption } from '../src/modules/hypervisors/options/deadline-opti
 export default defineJob({
   summary: 'Report whether all hypervisors will be rebooted by their deadlines',
   version: 6,
+  selectsArmedTargets: true,
   options: z
     .strictObject({
       by: DeadlineOption.optional(),

@@ -16,6 +16,7 @@ import { type Clock, REAL_CLOCK, redisNow } from './clock.ts';
 import { Cron, type CronJob } from './cron.ts';
 import type { Revive } from './definition.ts';
 import { Admission } from './execution/admission.ts';
+import type { BindContext } from './execution/execution.ts';
 import { RunQueue } from './execution/run-queue.ts';
 import type { ClientRequest } from './execution/worker.ts';
 import { Worker } from './execution/worker.ts';
@@ -94,6 +95,7 @@ export interface EngineOptions<Clients extends object> {
   readonly jobs: Registry<Clients>;
   /** Creates the clients that `ctx` holds for one run, in addition to the engine's own members. */
   readonly clientsFor: (run: ClientRequest) => Promise<Clients>;
+  readonly bindContext?: BindContext<Clients>;
   readonly deliver: Deliver;
   /** How fast mails are sent. Default: one at a time. */
   readonly mailPace?: MailRate;
@@ -231,6 +233,7 @@ export class Engine<Clients extends object = object> {
       jobs: options.jobs,
       revive: options.revive,
       clientsFor: options.clientsFor,
+      bindContext: options.bindContext,
       mailHost: options.mailHost,
       askOperators: options.askOperators ?? (() => undefined),
       askApproval: options.askApproval ?? (() => undefined),

@@ -255,6 +255,8 @@ export interface ScheduledMail {
 export interface MailCause {
   readonly event: string;
   readonly job: string;
+  /** Set if the event is about one host. Its failure and its recovery have the same `key`. */
+  readonly about?: { readonly host: string; readonly key: string; readonly run: string };
 }
 
 export interface Log {
@@ -510,6 +512,12 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
   readonly overlap?: 'queue' | 'refuse';
   /** In the API and the console, only a permission that names this job may start it. Its options are audited. */
   readonly restricted?: boolean;
+  /**
+   * The job skips every target for which it is not armed, and does all its work for the others. Under partial arming it
+   * may therefore run commands, send mails, and make the calls that cannot be checked, such as silencing alerts. Its
+   * changes to servers and hypervisors through `ctx.cloud` and `ctx.bmc` are checked like those of any job.
+   */
+  readonly selectsArmedTargets?: boolean;
   /** With false, the ends of its runs raise no alert and need no attention. A run that waits for a decision still does. */
   readonly alerts?: boolean;
   /** The job changes only Nightshift's own records, and does so whether or not the run may act. */

@@ -7,6 +7,7 @@ import { withProgram } from '../../common/suggested-commands.ts';
 import { escapeHtml } from '../../common/text/escape-html.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
 import { listSubjectOptions } from '../actions/run-names.ts';
+import { bindToArming } from '../arming/bind-to-arming.ts';
 import { engineMessages } from '../channels/notification-routing.ts';
 import { listSchedules } from '../config/job-schedules.ts';
 import type { StandIn } from '../config/last-configuration.ts';
@@ -166,6 +167,7 @@ export async function openInstallation({
       await clients.jobSecrets.preload(run.job);
       return clients.forRun(run);
     },
+    bindContext: bindToArming,
     deliver,
     mailPace: mailPaceOf(config),
     refusals: REFUSALS,

@@ -105,6 +105,7 @@ function buildJob(definition: Definition): YamlJob['job'] {
     restricted,
     windowNeededMs: () => targets?.takes ?? 0,
     alerts,
+    selectsArmedTargets: targets !== undefined,
     // Child runs inherit the job's maintenance window, and would otherwise refuse to start outside it.
     passesOn: [OUTSIDE_WINDOW],
     run: (ctx) => runYamlJob(ctx, definition),

@@ -12,6 +12,7 @@ export default defineModule({
   configLayout: { common: [], subjects: { 'Other platforms': ['announcements'] } },
   checkConfig: () => import('./config/check-delivery.ts'),
   clients: () => import('./clients/index.ts'),
+  arming: () => import('./clients/arming.ts'),
   connectionChecks: () => import('./clients/connection-checks.ts'),
   background: () => import('./clients/watch-mailboxes.ts'),
   summary: () => import('./summary.ts'),

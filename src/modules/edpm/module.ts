@@ -8,6 +8,7 @@ export default defineModule({
   config: () => import('./config.ts'),
   configLayout: { common: [], subjects: { 'Other platforms': ['kubernetes'] } },
   clients: () => import('./clients/index.ts'),
+  arming: () => import('./clients/arming.ts'),
   overview: () => import('./status.ts'),
   testDoubles: () => import('./clients/test-doubles.ts'),
 });

@@ -7,6 +7,7 @@ export default defineModule({
   config: () => import('./config.ts'),
   configLayout: { common: ['clouds.NAME.cloud'], subjects: { 'The cloud and its hosts': ['clouds'] } },
   clients: () => import('./clients/index.ts'),
+  arming: () => import('./clients/arming.ts'),
   background: () => import('./clients/watch-credential.ts'),
   connectionChecks: () => import('./clients/connection-checks.ts'),
   personalTables: () => import('./owners/tables.ts'),

@@ -11,6 +11,7 @@ export default defineModule({
   config: () => import('./config.ts'),
   configLayout: { common: [], subjects: { 'Other platforms': ['osism'] } },
   clients: () => import('./clients/index.ts'),
+  arming: () => import('./clients/arming.ts'),
   testDoubles: () => import('./clients/test-doubles.ts'),
   scopeOptions: ['limit'],
 });

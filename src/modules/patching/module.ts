@@ -11,6 +11,7 @@ export default defineModule({
   config: () => import('./config/index.ts'),
   configLayout: { common: [], subjects: { 'Vulnerabilities and patches': ['feeds', 'vulnerabilities'] } },
   clients: () => import('./clients/index.ts'),
+  arming: () => import('./clients/arming.ts'),
   connectionChecks: () => import('./clients/connection-checks.ts'),
   personalTables: () => import('./tables.ts'),
   mailTemplates: () => import('./actions/mail-templates.ts'),

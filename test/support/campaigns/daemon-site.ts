@@ -10,11 +10,15 @@ import { MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { actionContext } from '../../../src/core/actions/action.ts';
 import { SHOW_STATUS } from '../../../src/core/actions/status.ts';
 import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
+import { isMailRecipient } from '../../../src/core/channels/notification-routing.ts';
+import type { Clients } from '../../../src/core/context.ts';
 import { FenceLost } from '../../../src/core/engine/errors.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import type { OutgoingMail } from '../../../src/core/engine/outbox.ts';
 import type { CallScript } from '../../../src/core/engine/redis/scripts.ts';
+import type { RegisteredJob } from '../../../src/core/engine/registry.ts';
 import { openInstallation } from '../../../src/core/installation/installation.ts';
+import { ownJobs as loadBuiltInJobs } from '../../../src/core/installation/jobs.ts';
 import { parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { CLOUD_UNAVAILABLE } from '../../../src/modules/openstack/fleet/no-cloud.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
@@ -43,6 +47,14 @@ interface Layout {
   readonly more?: Settings;
   /** The site's own YAML jobs, by name. */
   readonly ownJobs?: Settings;
+  /** The site's own TypeScript jobs, by name. */
+  readonly codedJobs?: Readonly<Record<string, RegisteredJob<Clients>['job']>>;
+  /** They replace those of the installation. */
+  readonly clients?: Partial<Clients>;
+  /** The hypervisors in the aggregate `canary`. Their servers are in the project `pilot`. */
+  readonly canaries?: readonly string[];
+  /** Webhooks and chats get real requests. */
+  readonly callsChannels?: boolean;
 }
 
 /** The write to the journal at which a process dies. */
@@ -67,7 +79,11 @@ export async function openDaemonSite(layout: Layout) {
   const { stateDir } = testBed;
   // The API answers at once, because the watches cannot wait for simulated time.
   const pace = { ...REHEARSED_PACE, apiMs: 0, rowMs: 0 };
-  const simulator = openFleetSimulator(equalFleet(hosts, serversPerHost), { seed: 1, at: START, pace });
+  const simulator = openFleetSimulator(equalFleet(hosts, serversPerHost, layout.canaries), {
+    seed: 1,
+    at: START,
+    pace,
+  });
   const { world } = simulator;
   const network = openNetwork(simulator);
   const cloud = connectInProcess(simulator, stateDir);
@@ -124,10 +140,21 @@ export async function openDaemonSite(layout: Layout) {
         const opened = await product.openInstallation({
           path,
           anyFormat: true,
+          builtInJobs: layout.codedJobs && (await withCodedJobs(layout.codedJobs)),
           logTo: { write: () => {} },
           surroundings: {
             ...surroundings,
-            adaptClients: (clients) => ({ ...surroundings.adaptClients(clients), deliver }),
+            adaptClients(clients) {
+              const simulated = surroundings.adaptClients(clients);
+              return {
+                ...simulated,
+                forRun: (run) => ({ ...simulated.forRun(run), ...layout.clients }),
+                deliver: (mail, done) =>
+                  layout.callsChannels && !mail.to.every(isMailRecipient)
+                    ? clients.deliver(mail, done)
+                    : deliver(mail),
+              };
+            },
           },
         });
         if (product === THIS_VERSION) await opened.migrate();
@@ -235,17 +262,23 @@ export async function openDaemonSite(layout: Layout) {
   };
 }
 
+async function withCodedJobs(jobs: NonNullable<Layout['codedJobs']>) {
+  const coded = Object.entries(jobs).map(([name, job]) => [name, { name, job, definition: name }] as const);
+  return new Map([...(await loadBuiltInJobs()), ...coded]);
+}
+
 /** A daemon only logs the error of a watch. Here, any error but an outage fails the test. */
 function ignoreOutage(error: unknown): void {
   if (codeOf(error) !== CLOUD_UNAVAILABLE) throw error;
 }
 
-function equalFleet(hosts: number, serversPerHost: number) {
+function equalFleet(hosts: number, serversPerHost: number, canaries: readonly string[] = []) {
   const hypervisors = Array.from({ length: hosts }, (_, i) => ({
     name: `hv${i + 1}`,
     vcpus: 96,
     ramMb: 131_072,
     diskGb: 3000,
+    ...(canaries.includes(`hv${i + 1}`) && { aggregates: ['canary'] }),
   }));
   const servers = hypervisors.flatMap(({ name: hypervisor }) =>
     Array.from({ length: serversPerHost }, (_, i) => ({
@@ -254,6 +287,7 @@ function equalFleet(hosts: number, serversPerHost: number) {
       vcpus: 2,
       ramMb: 4096,
       diskGb: 10,
+      ...(canaries.includes(hypervisor) && { project: 'pilot' }),
     })),
   );
   const file = { format: 'fleet/1', name: 'equal', migrationGbps: 10, groups: [], hypervisors, servers };

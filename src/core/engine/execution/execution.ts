@@ -24,7 +24,7 @@ import {
   StepFailed,
   TIME_LIMIT,
 } from '../errors.ts';
-import type { EngineContext, Json, Mail } from '../job.ts';
+import type { EngineContext, Job, Json, Mail } from '../job.ts';
 import type { OutboxItem } from '../outbox.ts';
 import { starterOf } from '../runs/answers.ts';
 import { parseOptions } from '../runs/run-options.ts';
@@ -52,6 +52,14 @@ export type ExecutionDependencies = Omit<
     /** Creates a child run, or finds the existing one. */
     readonly makeChild: (child: ChildRun) => Promise<void>;
   };
+
+/** Returns the `ctx` that the job gets, which may check its calls. As a method, it lets any engine be an `Engine<object>`. */
+export type BindContext<Clients> = {
+  bind(
+    ctx: EngineContext<unknown> & Clients,
+    job: Pick<Job, 'selectsArmedTargets'>,
+  ): Promise<EngineContext<unknown> & Clients>;
+}['bind'];
 
 export interface ChildRun {
   readonly id: string;
@@ -153,8 +161,8 @@ export class Execution<Clients extends object> {
   }
 
   /** Runs the job to its end or next wait, whatever it does. Resolves with the outcome. */
-  work(clients: () => Promise<Clients>): Promise<Outcome> {
-    this.#jobEnd = this.#runJob(clients);
+  work(clients: () => Promise<Clients>, bind: BindContext<Clients> = async (ctx) => ctx): Promise<Outcome> {
+    this.#jobEnd = this.#runJob(clients, bind);
     return this.#untilStopped();
   }
 
@@ -257,7 +265,7 @@ export class Execution<Clients extends object> {
     return state;
   }
 
-  async #runJob(clients: () => Promise<Clients>): Promise<JobEnd> {
+  async #runJob(clients: () => Promise<Clients>, bind: BindContext<Clients>): Promise<JobEnd> {
     try {
       const { job, options } = this.#continuation;
       const ctx = this.#context(parseOptions(this.#run.job, job.options, options));
@@ -265,7 +273,7 @@ export class Execution<Clients extends object> {
         await ctx.lease(`job ${this.#run.job}`, 'only one run of this job is allowed at a time');
       const site = await clients();
       this.#zone = (site as { zone?: string } | undefined)?.zone ?? 'UTC';
-      const result = await job.run({ ...site, ...ctx });
+      const result = await job.run(await bind({ ...site, ...ctx }, job));
       return { error: undefined, result: result === undefined ? undefined : serializeResult(result) };
     } catch (error) {
       return { error: error ?? new Error('the job threw null or undefined instead of an error') };

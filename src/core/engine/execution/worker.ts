@@ -18,7 +18,13 @@ import type { Registry } from '../registry.ts';
 import type { RunLog, RunLogs } from '../runs/run-log.ts';
 import { type AcquiredRun, fenceIfUntouched, parseAcquired } from './acquired-run.ts';
 import { type ClockReading, momentNow } from './elapsed.ts';
-import { type ChildRun, Execution, type ExecutionDependencies, type Outcome } from './execution.ts';
+import {
+  type BindContext,
+  type ChildRun,
+  Execution,
+  type ExecutionDependencies,
+  type Outcome,
+} from './execution.ts';
 import { type Keepable, KeptRuns } from './kept-runs.ts';
 import { Lease } from './lease.ts';
 
@@ -48,6 +54,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly jobs: Registry<Clients>;
   readonly revive: Revive<Clients> | undefined;
   readonly clientsFor: (run: ClientRequest) => Promise<Clients>;
+  readonly bindContext?: BindContext<Clients> | undefined;
   readonly mailHost: string;
   readonly askOperators: (run: string, step: string, evidence: string) => Mail | undefined;
   readonly askApproval: (run: string, key: string, question: Question) => Mail | undefined;
@@ -255,7 +262,7 @@ export class Worker<Clients extends object> {
     continuation: Continuation<Clients>,
     acquiredAt: ClockReading,
   ): Promise<Outcome> {
-    const { logs, log, clientsFor } = this.#options;
+    const { logs, log, clientsFor, bindContext } = this.#options;
     const runLog = logs.open(run.job, run.id);
     if (runLog.lost !== undefined)
       log.error('the log of a run cannot be written', { run: run.id, why: runLog.lost });
@@ -275,15 +282,17 @@ export class Worker<Clients extends object> {
       },
     };
     return this.#workUnderLease(loaded, acquiredAt, () =>
-      execution.work(() =>
-        // The permissions of a run are those of its first ancestor, whose job its id begins with.
-        clientsFor({
-          id: run.id,
-          job: rootJobOf(run.id),
-          acting: run.acting,
-          log: runLog.log,
-          isDeferredStart: run.wasDeferred && run.journal.size === 0,
-        }),
+      execution.work(
+        () =>
+          // The permissions of a run are those of its first ancestor, whose job its id begins with.
+          clientsFor({
+            id: run.id,
+            job: rootJobOf(run.id),
+            acting: run.acting,
+            log: runLog.log,
+            isDeferredStart: run.wasDeferred && run.journal.size === 0,
+          }),
+        bindContext,
       ),
     );
   }

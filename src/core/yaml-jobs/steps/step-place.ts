@@ -1,5 +1,6 @@
 /** The machine on which the commands and probes of a step run: its target, the host in `on`, or the daemon's own. */
 import { joinClauses } from '../../../common/text/sentence.ts';
+import { assertHostIsArmed } from '../../arming/bind-to-arming.ts';
 import type { Context } from '../../context.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { YamlStep } from '../definition.ts';
@@ -29,6 +30,7 @@ function namedHost(ctx: Context<unknown>, name: string): Host {
       const listed = (await ctx.inventory?.())?.find((host) => host.name === name);
       if (listed?.unusable !== undefined)
         throw new YamlStepFailure(joinClauses(`${name} cannot be used`, listed.unusable));
+      await assertHostIsArmed(name);
       return ctx.host(name, listed?.access).run(argv, options);
     },
   };

@@ -79,17 +79,17 @@ function findNotificationSettings(
 async function renderTemplate<T>(
   template: T | undefined,
   message: WebhookMessage,
-  cause: MailCause,
+  { event, job }: MailCause,
 ): Promise<T | undefined> {
   if (template === undefined) return undefined;
-  return renderNotification(template, { ...message, ...cause, run: message.run, url: message.url });
+  return renderNotification(template, { ...message, event, job });
 }
 
 function messageOf(
-  { messageId, subject, text, headers }: OutgoingMail,
+  { messageId, subject, text, headers, cause }: OutgoingMail,
   publicUrl: string | undefined,
 ): WebhookMessage {
-  const run = headers['X-Nightshift-Run'];
+  const run = headers['X-Nightshift-Run'] ?? cause?.about?.run;
   return {
     id: messageId.replaceAll(/[<>]/g, ''),
     subject,
@@ -97,5 +97,6 @@ function messageOf(
     ...(run && { run }),
     ...(run && publicUrl && { url: `${publicUrl}/runs/${encodeURIComponent(run)}` }),
     at: new Date(headers.Date ?? 0).toISOString(),
+    ...(cause?.about && { event: cause.event, host: cause.about.host, key: cause.about.key }),
   };
 }

@@ -72,10 +72,11 @@ function operatorsFor({ operators }: Settings, { event }: MailCause): Settings['
   return event === 'success' ? { mail: [] } : operators;
 }
 
-function wants({ on, jobs }: NotificationSettings, { event, job }: MailCause): boolean {
+function wants({ on, jobs }: NotificationSettings, { event, job, about }: MailCause): boolean {
   // The success that ends a series of failures is announced only as a recovery.
+  const isSuccess = event === 'recovery' && about === undefined;
   const isWanted = on.some(
-    (wantedEvent) => wantedEvent === event || (wantedEvent === 'success' && event === 'recovery'),
+    (wantedEvent) => wantedEvent === event || (wantedEvent === 'success' && isSuccess),
   );
   return isWanted && jobs.some((pattern) => matchesWildcard(job, pattern));
 }

@@ -7,9 +7,9 @@ import { didYouMeanMessage } from '../../common/validation-messages.ts';
 export const NOTIFICATION_EVENTS = ['failure', 'recovery', 'question', 'delay', 'report', 'success'] as const;
 export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];
 
-const VARIABLES = ['event', 'job', 'run', 'url', 'subject', 'text', 'id', 'at'] as const;
-/** `run` and `url` may be missing. */
-export type NotificationFacts = Readonly<Record<(typeof VARIABLES)[number], string | undefined>>;
+const VARIABLES = ['event', 'job', 'run', 'url', 'subject', 'text', 'id', 'at', 'host', 'key'] as const;
+/** `run`, `url`, `host` and `key` may be missing. */
+export type NotificationFacts = Readonly<Partial<Record<(typeof VARIABLES)[number], string>>>;
 
 /** Fills in every string of a text or a JSON structure, so values need no escaping. */
 export async function renderNotification<T>(template: T, facts: NotificationFacts): Promise<T> {

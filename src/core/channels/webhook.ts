@@ -35,6 +35,10 @@ export interface WebhookMessage {
   readonly url?: string;
   /** When it was written, ISO 8601. */
   readonly at: string;
+  /** These three are set only for the failure or the recovery of one host, which have the same `key`. */
+  readonly event?: string;
+  readonly host?: string;
+  readonly key?: string;
 }
 
 const TIMEOUT_MS = 20_000;

@@ -10,6 +10,7 @@ import { keepWatch } from './watch-loop.ts';
 import { outdatedCheckWatch } from './watch-outdated-checks.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 import { retiredRunWatch } from './watch-retired-runs.ts';
+import { ticketWatch } from './watch-tickets.ts';
 
 /** A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all. */
 const WATCHES = [
@@ -21,6 +22,7 @@ const WATCHES = [
   leftoverWatch,
   ownerWatch,
   deadlineWatch,
+  ticketWatch,
 ];
 
 export default function listBackgroundWork(installation: BackgroundContext): BackgroundWork {

@@ -7,12 +7,13 @@ import { idPrefix, timestampForId } from '../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
-import type { Json, Trigger } from '../../../core/engine/job.ts';
+import type { Json, Mail, Trigger } from '../../../core/engine/job.ts';
 import { DISMISSED_FAILURES } from '../../../core/engine/open-failures.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { handbackDir, handbackIn } from '../../../core/installation/handback.ts';
 import { writeHowToEnable } from '../tables/disable-reason.ts';
+import { HOST_TICKETS, type HostTicket } from '../tables/host-tickets.ts';
 import { REPAIR_CHECKS, type RepairCheck } from '../tables/repair-checks.ts';
 
 export interface Watch extends Omit<PeriodicTask, 'work'> {
@@ -41,6 +42,13 @@ export type Due =
   | { readonly kind: 'dismiss'; readonly run: string; readonly why: string }
   /** What a failed hypervisor shows now. Without `check`, its failure is over. */
   | { readonly kind: 'repair-check'; readonly hypervisor: string; readonly check?: RepairCheck }
+  /** Webhooks and chats hear that a host has failed, or that it is back. */
+  | {
+      readonly kind: 'open-ticket' | 'close-ticket';
+      readonly host: string;
+      readonly ticket: HostTicket;
+      readonly mail: (Mail & { readonly id: string }) | undefined;
+    }
   /** Hand-back files belong to a machine, so each daemon corrects its own. */
   | {
       readonly kind: 'write-file';
@@ -115,6 +123,7 @@ async function followUp({ config, engine }: BackgroundContext, due: Exclude<Due,
       { table: REPAIR_CHECKS, key: due.hypervisor, value: due.check },
       { by: '', why: '' },
     );
+  if ('ticket' in due) return changeTicket(engine(), due);
   const { run } = due;
   if (due.kind === 'write-file' || due.kind === 'delete-file') {
     const files = handbackIn(handbackDir(config.stateDir), run);
@@ -128,4 +137,18 @@ async function followUp({ config, engine }: BackgroundContext, due: Exclude<Due,
   else if (config.dryRun) return;
   else if (due.kind === 'retry') await control.retry(run, due, actor);
   else await control.verifyAgain(run, due.steps, actor);
+}
+
+/** The outbox takes each id once, so a crash before the row is deleted does not repeat the recovery. */
+async function changeTicket(
+  { control, vitals }: Engine,
+  { kind, host, ticket, mail }: Extract<Due, { ticket: HostTicket }>,
+): Promise<void> {
+  const [row, actor] = [
+    { table: HOST_TICKETS, key: host },
+    { by: '', why: '' },
+  ];
+  if (kind === 'open-ticket') return void (await control.addRow({ ...row, value: ticket }, actor, mail));
+  if (mail !== undefined) await vitals.post(mail);
+  await control.setRow(row, actor);
 }

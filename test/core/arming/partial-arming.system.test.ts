@@ -251,6 +251,24 @@ it.for([
   },
 );
 
+it.for<[string, Json]>([
+  ['drain-hypervisor', { hypervisor: 'hv1', reason: 'disk swap', until: '1h' }],
+  ['defragment-hypervisors', { wanted: 'max', keepEmpty: 0, iterations: 100 }],
+])(
+  '%s moves the servers of its armed aggregate, and leaves no hypervisor disabled',
+  async ([job, options]) => {
+    const site = await openDaemonSite({
+      canaries: ['hv1', 'hv2'],
+      jobs: { [job]: { armed: AGGREGATE, schedule: '30 22 * * *', options } },
+    });
+    await site.pass(3 * HOUR_MS);
+
+    const moved = Object.values(site.world.state.servers).filter(({ id, host }) => id !== `web-${host}-0`);
+    expect(moved.map(({ id }) => id)).toEqual([expect.stringMatching(/^web-hv[12]-0$/)]);
+    expect([site.disabled(), (await site.engine.failures()).flatMap(({ open }) => open)]).toEqual([[], []]);
+  },
+);
+
 it('a fully armed job gets its clients as they are, and so makes no further request', async () => {
   const ctx = { armed: true } as Ctx;
   expect(await bindToArming(ctx, {})).toBe(ctx);

@@ -169,6 +169,19 @@ it.for([PROJECT, AGGREGATE])(
   },
 );
 
+it('a name that two projects share arms neither of them', async () => {
+  const { site, play } = await openSite(PROJECT, (ctx) =>
+    ctx.step('stop', { effect: 'once' }, () => ctx.cloud.stop(OTHER)),
+  );
+  for (const project of Object.values(site.world.state.projects))
+    if (project.name !== 'admin') Object.assign(project, { name: 'pilot' });
+
+  expect([await play('own'), site.world.server(OTHER)!.vmState]).toEqual(['failed', 'active']);
+  expect((await site.engine.runs.getWithoutChildren('own~real'))?.error).toContain(
+    'armed only for project pilot',
+  );
+});
+
 it('a run confirms the move of a server that it has taken out of its aggregate, and a later run leaves it alone', async () => {
   const { site, play } = await openSite(AGGREGATE, async (ctx) => {
     const effect = 'idempotent';
@@ -259,9 +272,9 @@ it.for<[string, Json]>([
   async ([job, options]) => {
     const site = await openDaemonSite({
       canaries: ['hv1', 'hv2'],
-      jobs: { [job]: { armed: AGGREGATE, schedule: '30 22 * * *', options } },
+      jobs: { [job]: { armed: AGGREGATE, schedule: '30 22 * * *', window: 'nightly', options } },
     });
-    await site.pass(3 * HOUR_MS);
+    await site.pass(5 * HOUR_MS);
 
     const moved = Object.values(site.world.state.servers).filter(({ id, host }) => id !== `web-${host}-0`);
     expect(moved.map(({ id }) => id)).toEqual([expect.stringMatching(/^web-hv[12]-0$/)]);

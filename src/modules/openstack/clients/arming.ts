@@ -73,6 +73,8 @@ function cloudRules(cloud: Cloud, part: ArmedPart, guard: Guard): MethodRules<Cl
     owners: HARMLESS,
     projectContacts: HARMLESS,
     projectNames: HARMLESS,
+    flavorNames: HARMLESS,
+    imagesCalled: HARMLESS,
     projects: HARMLESS,
     migrations: HARMLESS,
     openMigrations: HARMLESS,

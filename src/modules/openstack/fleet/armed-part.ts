@@ -8,6 +8,7 @@ import { INSIDE, type Locator, type PartialArming, type Placement } from '../../
 import type { StepScope } from '../../../core/context.ts';
 import type { HostAccess } from '../../../core/hosts/host.ts';
 import type { Cloud, Hypervisor, ListedServer } from './cloud.ts';
+import { isInProject, withProjectNames } from './projects.ts';
 
 type Scope = StepScope | undefined;
 
@@ -24,7 +25,7 @@ export class ArmedPart implements Locator {
   readonly #owners: (scope: Scope) => Promise<ReadonlySet<string>>;
 
   constructor(cloud: Cloud, armed: PartialArming, run: string) {
-    this.#cloud = cloud;
+    this.#cloud = 'projects' in armed ? withProjectNames(cloud) : cloud;
     this.#armed = armed;
     this.#topRun = topRunOf(run);
     this.#hypervisors = cached(() => cloud.hypervisors());
@@ -72,8 +73,8 @@ export class ArmedPart implements Locator {
   async #place(server: ListedServer, scope: Scope): Promise<Placement> {
     const { id, name, hypervisor } = server;
     if ('projects' in this.#armed) {
-      const isArmed = (await this.#keepArmedProjects([server])).length > 0;
-      return isArmed ? INSIDE : { kind: 'outside', why: `${name} belongs to another project` };
+      const isArmed = this.#isInArmedProject(server);
+      return isArmed ? INSIDE : { kind: 'outside', why: `${name} is not in that part of the cloud` };
     }
     if (hypervisor === '') return { kind: 'unknown', why: `${name} is on no hypervisor` };
     if ((await this.hypervisor(hypervisor, scope)).kind === 'inside') return INSIDE;
@@ -86,11 +87,10 @@ export class ArmedPart implements Locator {
     return { kind: 'outside', why: `${name} is on ${hypervisor}, which is outside that part of the cloud` };
   }
 
-  async #keepArmedProjects(servers: readonly ListedServer[]): Promise<ListedServer[]> {
-    const projects = 'projects' in this.#armed ? this.#armed.projects : [];
-    const names = await this.#cloud.projectNames([...new Set(servers.map(({ projectId }) => projectId))]);
-    return servers.filter(({ projectId }) =>
-      projects.some((project) => project === projectId || project === names[projectId]),
+  /** A name that several projects share arms none of them. */
+  #isInArmedProject(server: ListedServer): boolean {
+    return (
+      'projects' in this.#armed && this.#armed.projects.some((name) => isInProject(server, name, 'permits'))
     );
   }
 
@@ -104,9 +104,10 @@ export class ArmedPart implements Locator {
 
   async #listOwners(): Promise<Set<string>> {
     const all = await this.#cloud.allServers();
-    const servers = await ('projects' in this.#armed
-      ? this.#keepArmedProjects(all)
-      : this.#keepArmedHypervisors(all));
+    const servers =
+      'projects' in this.#armed
+        ? all.filter((server) => this.#isInArmedProject(server))
+        : await this.#keepArmedHypervisors(all);
     const owners = await this.#cloud.owners(servers);
     const contacts = await this.#cloud.projectContacts([
       ...new Set(servers.map(({ projectId }) => projectId)),
@@ -120,7 +121,8 @@ export class ArmedPart implements Locator {
 function cached<T>(read: () => Promise<T>): (scope: Scope) => Promise<T> {
   let latest: { readonly at: number; readonly value: T } | undefined;
   return async (scope) => {
-    const at = scope?.now().getTime() ?? Date.now();
+    if (scope === undefined) return read();
+    const at = scope.now().getTime();
     if (latest === undefined || Math.abs(at - latest.at) > LIST_MS) latest = { at, value: await read() };
     return latest.value;
   };

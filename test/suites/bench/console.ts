@@ -85,7 +85,7 @@ let advanced = 0;
 async function fill(): Promise<Record<string, string>> {
   const at = new Date().toISOString();
   for (const [i, name] of NAMES.entries()) {
-    const answer = { need: 'yes', why: WHY, running: '6.1.0-18-amd64', at };
+    const answer = { need: 'yes', why: WHY, running: '6.1.0-18-amd64', next: '6.1.0-28-amd64', at };
     await put(LAST_SEEN.name, name, {
       at,
       up: true,
@@ -139,8 +139,8 @@ async function advance(): Promise<void> {
   await engine.control.wake(holder);
   if ((await engine.work(holder)) !== 'waiting') throw new Error(`${holder} does not wait again`);
   await put(REBOOTS.name, name, {
-    ...(await engine.control.row<{ errors: number }>(REBOOTS.name, name)),
-    errors: 1,
+    ...(await engine.control.row<{ why: string }>(REBOOTS.name, name)),
+    why: 'rebooted in 3 min',
   });
 }
 

@@ -1,6 +1,7 @@
 /** What the release that comes after a stored one finds, and what people do meanwhile. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Redis } from 'ioredis';
 import { expect } from 'vitest';
 import { syncOrphans } from '../../src/core/orphans/find-orphans.ts';
 import { keepWatch } from '../../src/modules/hypervisors/watch/watch-loop.ts';
@@ -22,9 +23,10 @@ export function releasesWith(part: string): string[] {
 }
 
 /** Loads what was stored into a fresh Redis and state directory, and migrates it as the next release does. */
-export async function load(place: Place, release: string, name: string): Promise<Loaded> {
+export async function load(place: Place, release: string, name: string, amend?: Amend): Promise<Loaded> {
   await loadUnmigrated(place, release, name);
   const redis = place.redis.connect();
+  await amend?.(redis);
   const settled = Object.entries(await redis.hgetall(`${PREFIX}:outbox:state`));
   const unsent = await redis.zrange(`${PREFIX}:outbox:due`, '0', '-1');
   const runs = await redis.zrange(`${PREFIX}:runs`, '0', '-1');
@@ -33,6 +35,9 @@ export async function load(place: Place, release: string, name: string): Promise
   const sent = settled.flatMap(([id, state]) => (state === 'sent' || state === 'folder' ? [id] : []));
   return { site: readSample(release, name, 'site.jsonl'), runs, mails: { sent, unsent } };
 }
+
+/** Changes a sample before its migration, for a state that no sample has. */
+export type Amend = (redis: Redis) => Promise<unknown>;
 
 export interface Loaded {
   /** For the function that opens it. */

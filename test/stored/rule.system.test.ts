@@ -9,8 +9,9 @@ import { powerOn } from '../../src/simulation/cloud/power.ts';
 import { FIXED_KERNEL } from '../support/campaigns/fix-site.ts';
 import { clientsOver } from '../support/clients.ts';
 import { openTestBed } from '../support/engine.ts';
-import { type Installation, OPERATORS, openInstallation } from './installation.ts';
+import { type Installation, OPERATORS, openInstallation, PREFIX } from './installation.ts';
 import {
+  type Amend,
   answerUntil,
   expectMailsOnce,
   HOUR_MS,
@@ -30,10 +31,10 @@ async function continueSample(
   release: string,
   part: string,
   first?: (installation: Installation, site: RuleSite) => Promise<void>,
-  until = Date.UTC(2026, 10, 27, 12),
+  { until = Date.UTC(2026, 10, 27, 12), amend }: { until?: number; amend?: Amend } = {},
 ) {
   const testBed = await openTestBed();
-  const before = await load(testBed, release, part);
+  const before = await load(testBed, release, part, amend);
   const site = await openRuleSite(before.site);
   const installation = await openInstallation(testBed, site, await ownJobs());
   onTestFinished(async () => {
@@ -63,19 +64,19 @@ it.each(releasesWith('rule'))('restarts servers once, on the night that %s annou
     [25, 25],
     [25, 25],
   ]);
+  // A person has started this check, and its steps have changed since 0.8.0.
+  const retired = { subject: '[nightshift] check-moved-servers was retired by an upgrade', to: OPERATORS };
+  const first = ['0.5.0', '0.6.0', '0.7.0', '0.8.0'].includes(release) ? [retired] : [];
   // The owners were told before the upgrade, and get no second notice.
-  expect(mails).toMatchObject([RUNNING, RUNNING, { to: OPERATORS }]);
+  expect(mails).toMatchObject([...first, RUNNING, RUNNING, { to: OPERATORS }]);
 });
 
 it.each(releasesWith('shutdown').filter((release) => release !== PREVIOUS))(
   'starts the servers that %s has shut down, and returns their host without a person',
   async (release) => {
-    const { engine, world, mails, timesOf } = await continueSample(
-      release,
-      'shutdown',
-      undefined,
-      NEXT_MORNING,
-    );
+    const { engine, world, mails, timesOf } = await continueSample(release, 'shutdown', undefined, {
+      until: NEXT_MORNING,
+    });
 
     const [stops, starts] = [timesOf('guest stopped'), timesOf('guest started')];
     expect([stops.length, starts.length]).toEqual([2, 2]);
@@ -136,6 +137,27 @@ it.each(releasesWith('slow-boot'))(
     expect(mails.filter(({ to }) => !to.includes(OPERATORS[0]!))).toMatchObject([RUNNING, RUNNING]);
   },
 );
+
+/** Releases up to 0.6.0 recorded only the reason. */
+const asOutageOfOlderRelease: Amend = async (redis) => {
+  const table = `${PREFIX}:table:reboots`;
+  const {
+    unansweredStep: _,
+    awaitsSecondLook: __,
+    ...record
+  } = JSON.parse((await redis.hget(table, 'hv12'))!);
+  const reason = { ...record.reason, code: 'cloud-unavailable' };
+  await redis.hset(table, 'hv12', JSON.stringify({ ...record, reason }));
+};
+
+it('starts the servers that an outage has left off under a release before 0.7.0', async () => {
+  const { world, timesOf } = await continueSample('0.7.0', 'slow-boot', bootAndLookAgain, {
+    amend: asOutageOfOlderRelease,
+  });
+
+  expect([timesOf('reboot asked').length, timesOf('guest started').length]).toEqual([2, 2]);
+  expect(world.named('hv12').disabled).toBeFalsy();
+});
 
 async function watchUntilPortsReturn(installation: Installation, site: RuleSite, stop: string) {
   const watch = keepWatch(daemonOf(installation, site), harmWatch);

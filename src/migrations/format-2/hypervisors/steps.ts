@@ -1,24 +1,17 @@
 /** The steps for what is stored about hypervisors, their updates and their stops. */
 
-import { type MigrationStep, rewriteRows } from '../../stored-data.ts';
+import type { MigrationStep } from '../../stored-data.ts';
 import { migrateEvidence } from './evidence.ts';
 import { migrateHandbackFiles } from './handback-files.ts';
 import { migrateMailedObstacles } from './mailed-obstacles.ts';
 import { migrateOutlook } from './outlook.ts';
+import { migrateReboots } from './reboots.ts';
 import { migrateSigns } from './signs.ts';
 import { storeOldStops } from './stops.ts';
 
 export const HYPERVISOR_STEPS: readonly MigrationStep[] = [
   { label: 'Store the stops that follow from failed reboots', run: storeOldStops },
-  {
-    label: 'Convert the records of reboots',
-    // Only the daemons of early releases read this count of the servers in ERROR.
-    run: (data) =>
-      rewriteRows<{ readonly errors?: number }>(data, 'reboots', (record) => ({
-        ...record,
-        errors: undefined,
-      })),
-  },
+  { label: 'Convert the records of reboots', run: migrateReboots },
   { label: 'Convert the reasons for reboots and restarts', run: migrateSigns },
   { label: 'Convert the evidence of updates and fixes', run: migrateEvidence },
   { label: 'Convert the plan, the forecast and the deadlines', run: migrateOutlook },

@@ -7,6 +7,7 @@ import { handbackDir, readHandback } from '../../../../src/core/installation/han
 import { HYPERVISOR_STEPS } from '../../../../src/migrations/format-2/hypervisors/steps.ts';
 import { readStoredRows, type StoredData } from '../../../../src/migrations/stored-data.ts';
 import { findUpdateStop } from '../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
+import { findStepToRepeat } from '../../../../src/modules/hypervisors/reboot/second-look.ts';
 import { listOrphanedChanges } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
 import { PREFIX } from '../../../stored/installation.ts';
 import { dumpFolder, dumpRedis, loadFolder, loadRedis } from '../../../stored/sample.ts';
@@ -113,6 +114,30 @@ it('stops the kernel of a failure that 0.7.0 has recorded, until a person resets
   await write(data, 'breakers', { 'kernel 6.1': { state: 'closed', since: AT, why: 'a disk has died' } });
   await migrate(data);
   expect((await readBreaker()).state).toBe('closed');
+});
+
+it.for([
+  ['servers are waiting for its checks', {}, {}, 'prove hv1'],
+  ['a server is waiting for its start', { failedStep: 'start a on hv1' }, {}, 'start a on hv1'],
+  ['no server is off', {}, { runningAt: AT }, undefined],
+  ['it has been resumed before', { resumes: '1' }, {}, undefined],
+  ['it has failed before its reboot', { failedStep: 'state of hv1' }, {}, undefined],
+] as const)('looks again after an outage only if 0.6.0 would have: %s', async ([, run, move, step]) => {
+  const data = await openData(AT);
+  const failure = {
+    at: AT,
+    verdict: 'failed',
+    kernel: '6.1',
+    run: 'r',
+    reason: { code: 'cloud-unavailable' },
+  };
+  await write(data, 'reboots', { hv1: failure });
+  await write(data, 'server-moves', { a: [{ how: 'stop', run: 'r', startedAt: AT, endedAt: AT, ...move }] });
+  await data.redis.hset(`${PREFIX}:run:r`, { failedStep: 'prove hv1', ...run });
+
+  await migrate(data);
+
+  expect(findStepToRepeat((await read(data, 'reboots')).hv1!)).toBe(step);
 });
 
 it('lets an old deadline cover all hypervisors, and drops that of a fix', async () => {

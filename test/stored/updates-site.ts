@@ -96,7 +96,8 @@ export async function openUpdatesSite(kept?: string): Promise<UpdatesSite> {
     const found = hosts[name] ?? machines.host(name);
     return { run: (argv, options) => hold(found.run(argv, options)) };
   };
-  const shared = await releases.clients();
+  // The installation writes real hand-back files.
+  const { handback: _, ...shared } = await releases.clients();
 
   return {
     world,

@@ -236,10 +236,12 @@ function describeWait({ run, state, why, since, promised, at }: WaitingAlert): A
 }
 
 function describeRetired({ run, isOpen }: Retired): AlertReport {
+  const leftovers =
+    'Either way, you must undo its temporary changes yourself. To see them, run: nightshift orphan list';
   const text = toSentences(
     'The release that began this run is too old, so the run cannot continue',
     'Check what it has done before you start it again, because a new run begins with the first step',
-    ...(isOpen ? ['Work that waits for this run goes on once you have decided'] : []),
+    ...(isOpen ? ['Work that waits for this run goes on once you have decided', leftovers] : []),
   );
   const actions = [resumeAction(run, 'Start it again'), ...(isOpen ? [cancelAction(run)] : [])];
   return { subject: `${nameOfRun(run)} was retired by an upgrade`, sections: [attention({ text, actions })] };

@@ -1,6 +1,7 @@
 /** Reports which daemons have received a request, such as a cancellation. */
 import { formatList } from '../../common/format.ts';
 import type { Engine } from '../engine/engine.ts';
+import { UNMIGRATED } from '../engine/redis/data-format.ts';
 import type { Reception } from '../engine/runs/reception.ts';
 import { isOver } from '../engine/runs/runs.ts';
 import { runNamer } from './run-names.ts';
@@ -24,6 +25,7 @@ export function formatReception(
   run?: { readonly name: string; readonly state: string },
 ): string[] {
   if (received.length + silent.length === 0) {
+    if (doubt === UNMIGRATED) return ['No work begins until a daemon has migrated the data.'];
     if (doubt !== undefined) return ['Daemons do no work while the data in Redis cannot be used.'];
     const next = run?.state === 'queued' ? `; to continue it: nightshift resume ${run.name}` : '.';
     return [`No daemon is connected to this Redis (${redisName})${next}`];

@@ -14,7 +14,7 @@ export function describeRuntime({ version, path }: NodeRuntime): string {
   return `${version} in ${path}; update it as you installed it, or rebuild the container image`;
 }
 
-/** A daemon keeps its Node.js until it is restarted. Daemons of earlier releases do not say which they have. */
+/** A daemon keeps its Node.js until it is restarted. One that does not say which it has causes no warning. */
 export function warnOfOtherRuntimes(
   daemons: readonly { readonly pid: number; readonly runtime?: NodeRuntime }[],
   own: NodeRuntime,

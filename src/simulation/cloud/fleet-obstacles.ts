@@ -6,7 +6,7 @@ import type { SimulatedServer } from './state.ts';
 import { leakAllocation, leaveResizeUnconfirmed, putInError, putInRescue } from './untidy.ts';
 import type { World } from './world.ts';
 
-/** Files that earlier releases stored lack `hasDevice`, and have only the reason in words. These are the reasons that name no device. */
+/** `hasDevice` is optional in a fleet file. Without it, every reason but these is taken for a device. */
 const BY_PREFERENCE = /\b(?:wish|prefer|owner|is only to be)/;
 const BY_STATE = /^(?:is locked|is busy|its hypervisor is excluded)/;
 

@@ -112,7 +112,7 @@ function act(
   { vmState, power }: Pick<SimulatedServer, 'vmState' | 'power'>,
 ): void {
   const request = `req-${drawUuid(world.state)}`;
-  world.state.actions?.push({
+  world.state.actions.push({
     server: server.id,
     action,
     request,

@@ -186,7 +186,7 @@ function noticeDeadGuests(world: World, { of: host }: Event): void {
     if (vmState === 'active') {
       server.vmState = 'stopped';
       const request = `req-stop-${server.id}-${world.now}`;
-      world.state.actions?.push({
+      world.state.actions.push({
         server: server.id,
         action: 'stop',
         request,

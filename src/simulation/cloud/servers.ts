@@ -165,7 +165,7 @@ export function powerStateOf({ domain }: Pick<SimulatedServer, 'domain'>): Simul
 function finishStart(world: World, server: SimulatedServer): void {
   const details = server.task === 'powering-on' ? world.state.faults.starts?.[server.id] : undefined;
   if (details === undefined) return setRunning(world, server, true);
-  const start = world.state.actions?.findLast(
+  const start = world.state.actions.findLast(
     (action) => action.server === server.id && action.action === 'start',
   );
   if (start !== undefined) start.failure = { event: 'compute_start_instance', details };

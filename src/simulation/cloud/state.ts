@@ -20,8 +20,8 @@ export interface SimulatorState {
   /** By id, without deleted ones. */
   readonly servers: Record<string, SimulatedServer>;
   readonly migrations: SimulatedMigration[];
-  /** Actions on servers, oldest first. Absent in state files of older versions. */
-  readonly actions?: InstanceAction[];
+  /** Actions on servers, oldest first. */
+  readonly actions: InstanceAction[];
   /** Placement's allocations by consumer: a server's id, or a migration's uuid. */
   readonly allocations: Record<string, Allocation>;
   readonly aggregates: readonly Aggregate[];
@@ -31,7 +31,7 @@ export interface SimulatorState {
   readonly users: readonly User[];
   /** Whether Placement tracks PCI devices, which is optional in Nova. */
   countsDevices?: boolean;
-  /** Resource providers created below hypervisors. Absent in state files of older versions. */
+  /** Resource providers created below hypervisors, if there are any. */
   providers?: ChildProvider[];
   /** Nova's `resume_guests_state_on_host_boot`: guests that were running are started again, without any action. */
   resumesGuests?: boolean;
@@ -116,7 +116,6 @@ export interface SimulatedHypervisor {
   /** Time of the latest change to the service record. */
   changedAt: number;
   agent: AgentHeartbeat;
-  /** Absent in state files of older versions. */
   networkAgents?: readonly SimulatedNetworkAgent[];
   /** `going down`: a reboot was requested, but the machine still responds. */
   power: 'on' | 'going down' | 'off';

@@ -13,7 +13,7 @@ export interface DetachedRequest {
 
 /** Undefined for any other command. */
 export function readRequest(argv: readonly string[], stdin = ''): DetachedRequest | undefined {
-  // Earlier releases send the program and its words as arguments.
+  // The upgrade tests also send the program and its words as arguments.
   if (argv[2]?.startsWith(`\nprintf '${HELLO}'`)) return { words: argv.slice(4), input: stdin };
   if (argv[2] !== RUN_REQUEST[2]) return undefined;
   const request = readWordsAfter('request=', stdin);

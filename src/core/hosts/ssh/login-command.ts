@@ -37,7 +37,7 @@ export function loginCommand(argv: readonly string[], hasInput: boolean, mark: s
   return `exec /usr/bin/env NIGHTSHIFT_COMMAND='${encoded}' /bin/sh -c '${WRAPPER}' sh ${mark}`;
 }
 
-/** What `sh` runs when a login shell is given this line. Earlier releases send no mark. */
+/** What `sh` runs when a login shell is given this line. The upgrade tests also send the form without a mark. */
 export function decodeLoginCommand(line: string): { readonly command: string; readonly mark?: string } {
   const [, encoded, mark] =
     /^exec \S+ NIGHTSHIFT_COMMAND='([^']*)' .* (\w+)$/.exec(line) ??

@@ -39,8 +39,8 @@ export interface SchemaMigration {
 }
 
 /**
- * A `MigrationMethod` as journals store it: null for a plain upgrade, the name of a dump, or a gap. The gaps of older
- * versions lack the `current` revision.
+ * A `MigrationMethod` as journals store it: null for a plain upgrade, the name of a dump, or a gap. A gap without
+ * `current` counts from the revision that the database had before the stop.
  */
 type StoredMethod = null | string | (Gap & { readonly current?: string });
 

@@ -215,10 +215,7 @@ export type RebootPlan = {
   readonly held: readonly LeftOutHypervisor[];
   /** Beyond the limit, in the order in which they would go. */
   readonly later: readonly string[];
-  /**
-   * Hypervisors that were left disabled. Those that need a reboot are in `held` as well. Absent in journals of older
-   * versions.
-   */
+  /** Hypervisors that were left disabled, if there are any. Those that need a reboot are in `held` as well. */
   readonly left?: readonly LeftDisabled[];
   /** The number of hypervisors that are left out only because of `maxWaiting`. */
   readonly unwaited?: number;

@@ -36,7 +36,6 @@ export function installNetwork({ state, now }: World, backend: 'OVN' | 'ML2/OVS'
   }
 }
 
-/** Absent in state files of older versions. */
 export function networkAgents({
   networkAgents: agents = [],
 }: SimulatedHypervisor): readonly SimulatedNetworkAgent[] {

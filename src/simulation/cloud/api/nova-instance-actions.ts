@@ -28,7 +28,7 @@ export function recordAction(
   const { state } = world;
   const [user, project] = [token.user.id, token.project.id];
   const request = `req-${drawUuid(state)}`;
-  state.actions?.push({ server: id, action, request, user, project, at: world.now });
+  state.actions.push({ server: id, action, request, user, project, at: world.now });
 }
 
 /** Records the request to abort a live migration. */
@@ -38,7 +38,7 @@ export function recordAbort(
   { server, uuid }: SimulatedMigration,
 ): void {
   const by = { user: token.user.id, project: token.project.id };
-  world.state.actions?.push({
+  world.state.actions.push({
     server,
     action: 'live_migration_cancel',
     request: `req-cancel-${uuid}`,
@@ -119,7 +119,7 @@ function plainRow({ action, server, request, user, project, at, failure }: Insta
 
 /** Nova has a record of every pause. A server that was set up as paused counts as paused by its owner, long ago. */
 function actionsOf(world: World, id: string): InstanceAction[] {
-  const recorded = (world.state.actions ?? []).filter(({ server }) => server === id).toReversed();
+  const recorded = world.state.actions.filter(({ server }) => server === id).toReversed();
   const server = world.server(id);
   const first = recorded.findLast(({ action }) => action === 'pause' || action === 'unpause');
   if (server?.vmState !== 'paused' || first?.action === 'pause') return recorded;

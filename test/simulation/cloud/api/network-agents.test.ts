@@ -108,7 +108,7 @@ describe('network agents', () => {
     expect(await request(agents, 'of nobody')).toMatchObject({ status: 401 });
   });
 
-  it('simulates no network agents if the state file was written by an older version', async () => {
+  it('simulates no network agents on a hypervisor whose state lists none', async () => {
     const { hypervisors } = simulator.world.state;
     Object.assign(hypervisors['hv01']!, { networkAgents: undefined });
 

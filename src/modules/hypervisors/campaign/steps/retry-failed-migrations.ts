@@ -18,7 +18,6 @@ import { asGuest } from '../../drain/steps/read-guests.ts';
 import { chooseAnother, withTargets } from '../../drain/targets/steps/migration-target.ts';
 import { whySiteIsStopped } from '../../harm/breakers/steps/stopped-kernels.ts';
 import { takeBaseline, whyUnhealthy } from '../../harm/cloud-health/steps/await-health.ts';
-import { REVIEW_BEFORE_PLAN } from '../../harm/steps/review-servers.ts';
 import type { Reason } from '../../names/reason.ts';
 import { decideDrain, isLeftUnasked } from '../../obstacles/servers/drain-policy.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
@@ -49,7 +48,7 @@ export async function retryFailedMigrations(ctx: CampaignContext, night: Campaig
   const blocked = findHypervisorsToRetry(ctx, night);
   const { isMigrationBroken, needs = {} } = night.plan;
   const hasCandidates = isMigrationBroken ? !ctx.options.approveEach : blocked.size > 0;
-  if (!hasCandidates || wasPlannedByEarlierRelease(ctx)) return { unblocked };
+  if (!hasCandidates) return { unblocked };
   const settings = { ...ctx.options, avoid: listPendingReboots(night) };
   const found = await tryStep(() =>
     ctx.step<Retry[]>(
@@ -79,11 +78,6 @@ export async function retryFailedMigrations(ctx: CampaignContext, night: Campaig
     if (result?.how === 'moved') unblocked.push(from);
   }
   return { unblocked };
-}
-
-/** The releases that did not retry migrations also had no review before their plan. */
-function wasPlannedByEarlierRelease(ctx: CampaignContext): boolean {
-  return !ctx.hasBegun(REVIEW_BEFORE_PLAN);
 }
 
 /** The step only reads, but a freeze stops a run at its next `disruptive` step, and must do so before this check. */

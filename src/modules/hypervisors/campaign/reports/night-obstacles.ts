@@ -45,7 +45,7 @@ export function sortObstacles(
 ): SortedObstacles {
   const stuck = tallyNight(night).obstructed.filter(needsSomebody);
   const toldElsewhere = new Set([...(incidents?.explained ?? []), ...undecided]);
-  const atRisk = new Set(deadlines?.obstacles?.flatMap(({ items = [] }) => items.flatMap(namesInItem)));
+  const atRisk = new Set(deadlines?.obstacles.flatMap(({ items = [] }) => items.flatMap(namesInItem)));
   const {
     urgent = [],
     known = [],
@@ -117,7 +117,7 @@ export function sortDeadlines(news: DeadlineNews | undefined): SortedDeadlines {
   const isPrecaution = ({ key }: ReportSection): boolean => warning === undefined && advice.includes(key);
   return {
     warning,
-    danger: warning && news?.verdicts?.find(({ subject }) => subject === warning)?.dangers.join(' '),
+    danger: warning && news?.verdicts.find(({ subject }) => subject === warning)?.dangers.join(' '),
     success: subjects.find((subject) => !warnings.includes(subject)),
     sections: sections.filter((section) => !routine.includes(section.key) && !isPrecaution(section)),
     precautions: sections.filter(isPrecaution),

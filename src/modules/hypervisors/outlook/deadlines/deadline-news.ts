@@ -23,16 +23,16 @@ export type DeadlineNews = {
   readonly subjects: readonly string[];
   readonly sections: readonly ReportSection[];
   /** The subjects of all deadlines that are in danger, new or not. */
-  readonly warnings?: readonly string[];
+  readonly warnings: readonly string[];
   /** The keys of the sections that only say that the standing rule is being kept. */
-  readonly routine?: readonly string[];
+  readonly routine: readonly string[];
   /** The keys of the sections with advice. */
-  readonly advice?: readonly string[];
+  readonly advice: readonly string[];
   /** The hypervisors that no campaign will bring to the newest kernel. */
   readonly olderKernels?: ReportSection;
   /** What blocks the hypervisors that are at risk, for a mail whose report does not say so. */
-  readonly obstacles?: readonly ReportSection[];
-  readonly verdicts?: readonly Verdict[];
+  readonly obstacles: readonly ReportSection[];
+  readonly verdicts: readonly Verdict[];
   /** The evidence for the fixes that have just been met. */
   readonly attachments: NonNullable<Mail['attachments']>;
   /** A fingerprint of the situation of each deadline. It is stored, so that the next night can tell what has changed. */
@@ -75,7 +75,7 @@ export function findDeadlineNews(
 
 /** The sections for a mail that begins with `opening`. Each danger is told once, and without the progress of the others. */
 export function warningSections(
-  { sections, verdicts = [] }: Pick<DeadlineNews, 'sections' | 'verdicts'>,
+  { sections, verdicts }: Pick<DeadlineNews, 'sections' | 'verdicts'>,
   opening: string,
 ): ReportSection[] {
   return sections.map((section) => {

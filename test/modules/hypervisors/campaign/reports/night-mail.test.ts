@@ -34,7 +34,17 @@ const QUIET: CampaignResult = {
   at: NOW,
 };
 const NO_NEWS: FleetNews = { progress: [], gains: {}, replies: [], replyIds: [], mailed: {} };
-const NO_DEADLINES = { subjects: [], sections: [], attachments: [], situations: {} };
+const NO_DEADLINES = {
+  subjects: [],
+  sections: [],
+  warnings: [],
+  routine: [],
+  advice: [],
+  obstacles: [],
+  verdicts: [],
+  attachments: [],
+  situations: {},
+};
 const NOT_AFFECTED = { troubled: [], held: [] };
 
 function names(count: number, prefix = 'hv'): string[] {

@@ -22,7 +22,7 @@ it.for<[string, string | undefined, boolean, object | undefined]>([
 
   await recordDeadlineNews(
     { step } as unknown as Context<unknown>,
-    { subjects: [], sections: [], attachments: [], situations },
+    { situations },
     { night: TONIGHT, isMailed },
   );
 

@@ -14,6 +14,7 @@ const DRAIN = 'drain-hypervisor';
 const KERNEL = '6.1.0-30-amd64';
 const STOP = `kernel ${KERNEL}`;
 const OPTIONS = { install: 'needed', rings: [{ hypervisors: 2 }, 'all'], pollMs: 60_000 };
+const OWNER = 'owner-1@owners.invalid';
 /** It includes the weekly reminder. */
 const DAYS_AFTER = 8;
 
@@ -32,6 +33,10 @@ interface Story {
   };
   /** A stop that earlier releases did not open. It comes in the first night, with its alarm, as the upgrade guide says. */
   readonly newStop?: { readonly name: string; readonly since: string };
+  /** The last release that reaches the state. */
+  readonly upTo?: string;
+  /** Owners now hear of harm by default, so this one gets a first mail after the upgrade. */
+  readonly harmedOwner?: string;
   /** A mail to operators that this version sends on another of the days after the upgrade. */
   readonly movedMail?: { readonly from: number; readonly to: number; readonly since: string };
 }
@@ -80,6 +85,7 @@ const STORIES: Story[] = [
       await site.skip(22 * HOUR_MS);
     },
     reached: { disabled: ['hv1'], stops: [CAMPAIGN] },
+    upTo: '0.9.0',
   },
   {
     state: 'a kernel that a crash has stopped',
@@ -88,6 +94,7 @@ const STORIES: Story[] = [
       return passDays(site, 2);
     },
     reached: { stops: [STOP] },
+    harmedOwner: OWNER,
   },
   {
     state: 'a kernel that hung guests have stopped',
@@ -96,6 +103,7 @@ const STORIES: Story[] = [
       return passDays(site, 2);
     },
     reached: { stops: [STOP, 'migrations to hv1'] },
+    harmedOwner: OWNER,
   },
   {
     state: 'a withdrawn kernel',
@@ -128,7 +136,8 @@ const STORIES: Story[] = [
   },
   {
     state: 'an announced restart',
-    options: { owners: { ask: true, otherwise: 'restart' } },
+    // The guide's line for the old pace. Otherwise the second ring, and its mail, come a night sooner.
+    options: { owners: { ask: true, otherwise: 'restart' }, ringDays: 1 },
     play: withPolicy('ask', 1),
     reached: { mailsToOwners: 1 },
   },
@@ -147,12 +156,16 @@ const STORIES: Story[] = [
   },
 ];
 
-async function playUntilUpgrade({ options, patchWithin = '14d', play }: Story, earlierRelease: Product) {
+async function playUntilUpgrade(
+  { options, patchWithin = '14d', play }: Pick<Story, 'options' | 'patchWithin' | 'play'>,
+  earlierRelease: Product,
+  common: Record<string, Json> = OPTIONS,
+) {
   const campaign = {
     armed: true,
     window: 'nightly',
     schedule: '30 22 * * *',
-    options: { ...OPTIONS, ...options },
+    options: { ...common, ...options },
   };
   const site = await openDaemonSite({
     earlierRelease,
@@ -181,6 +194,26 @@ async function watch(site: Site) {
   return days;
 }
 
+/** With one reboot a night, the round is half done at the upgrade. Everything else is left to the defaults. */
+const BARE = { limit: 1, pollMs: 60_000 };
+
+function beginRoundWithObstacles(site: Site): Promise<void> {
+  const { world } = site;
+  world.server('web-hv2-0')!.metadata['nightshift:drain'] = 'stop';
+  world.server('web-hv3-0')!.metadata['nightshift:drain'] = 'ask';
+  return passDays(site, 1);
+}
+
+/** The servers that were shut down, and the hypervisors on which the kernel was installed. */
+function listChanges(site: Site) {
+  return {
+    stopped: site.events('guest stopped').map(({ server }) => server),
+    installed: Object.values(site.world.state.hypervisors).flatMap(({ name, kernels }) =>
+      kernels.includes(KERNEL) ? [name] : [],
+    ),
+  };
+}
+
 describe.each(releasesFrom('0.9.0'))(
   'after an upgrade from %s (needs its commit in the git history)',
   (release, commit) => {
@@ -190,7 +223,7 @@ describe.each(releasesFrom('0.9.0'))(
       if (hasCommit(commit)) earlierRelease = await loadRelease(commit);
     });
 
-    it.skipIf(!hasCommit(commit)).for(STORIES)(
+    it.skipIf(!hasCommit(commit)).for(STORIES.filter(({ upTo = release }) => !isLater(release, upTo)))(
       'nothing is undone or told again about $state',
       async (story) => {
         const kept = await playUntilUpgrade(story, earlierRelease);
@@ -209,7 +242,8 @@ describe.each(releasesFrom('0.9.0'))(
           stops: [...day.stops, ...newStop],
           mailed: i === 0 && newStop.length > 0 ? [OPERATORS, ...day.mailed] : day.mailed,
         }));
-        const { movedMail } = story;
+        const { movedMail, harmedOwner } = story;
+        if (harmedOwner) expected[0]!.mailed.push(harmedOwner);
         if (movedMail && isLater(movedMail.since, release))
           expected[movedMail.to]!.mailed.unshift(expected[movedMail.from]!.mailed.shift()!);
         const days = await watch(upgraded);
@@ -217,6 +251,28 @@ describe.each(releasesFrom('0.9.0'))(
           ({ at, subject }) => `${new Date(at).toISOString()} ${subject}`,
         );
         expect(days, subjects.join('\n')).toEqual(expected);
+        expect(listChanges(upgraded)).toEqual(listChanges(kept));
+      },
+    );
+
+    it.skipIf(!hasCommit(commit)).for<[string, Record<string, Json>, string[], string[]]>([
+      ['no permission', {}, [], []],
+      ['install', { install: 'needed' }, [], ['hv1', 'hv4']],
+      ['allow.stop', { install: 'needed', allow: { stop: true } }, ['web-hv2-0'], ['hv1', 'hv2', 'hv4']],
+    ])(
+      'the new defaults stop no other server and install on no other host, with %s',
+      async ([, options, stopped, installed]) => {
+        const story = { options, play: beginRoundWithObstacles };
+        const kept = await playUntilUpgrade(story, earlierRelease, BARE);
+        const upgraded = await playUntilUpgrade(story, earlierRelease, BARE);
+        expect(listChanges(upgraded).installed).toHaveLength(Math.min(installed.length, 1));
+
+        await upgraded.reload({});
+
+        for (const site of [kept, upgraded]) {
+          await passDays(site, DAYS_AFTER);
+          expect(listChanges(site)).toEqual({ stopped, installed });
+        }
       },
     );
   },

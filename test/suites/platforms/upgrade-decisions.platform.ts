@@ -78,21 +78,43 @@ function addSoftGroup(world: World): void {
 const CAMPAIGN = 'reboot-hypervisors';
 const ALL = { limit: 100, maxWaiting: 100, rings: [] };
 
+/** hv12 has GPU servers, and used to be disabled until they ended. */
+const STAYS_IN_SERVICE: Record<string, Change> = {
+  'hypervisor hv12': ['waits', 'held', 'a host whose servers cannot move stays in service'],
+};
+const WITHOUT_ASKING = { '0.11.0': STAYS_IN_SERVICE };
+const AFTER_NOTICE: Change = ['rebooted', 'held', 'A shutdown or cold migration waits 48 hours'];
+
 const CASES: Case[] = [
-  { job: CAMPAIGN, cloud: 'a tidy cloud, without rings', options: { rings: [] } },
+  { job: CAMPAIGN, cloud: 'a tidy cloud, without rings', options: { rings: [] }, changesIn: WITHOUT_ASKING },
   {
     job: CAMPAIGN,
     cloud: 'a tidy cloud, with rings and budgets',
     options: { ...ALL, rings: [{ hypervisors: 2 }, 'all'], budgets: [{ per: 'zone', atMost: 1 }] },
     changesIn: { '0.6.0': { 'hypervisor hv08': ['rebooted', 'held', 'must now run a kernel with guests'] } },
   },
-  { job: CAMPAIGN, cloud: 'hypervisors with other roles', prepare: addRoles, options: ALL },
-  { job: CAMPAIGN, cloud: 'servers with drain policies', prepare: statePolicies, options: ALL },
+  {
+    job: CAMPAIGN,
+    cloud: 'hypervisors with other roles',
+    prepare: addRoles,
+    options: ALL,
+    changesIn: WITHOUT_ASKING,
+  },
+  {
+    job: CAMPAIGN,
+    cloud: 'servers with drain policies',
+    prepare: statePolicies,
+    options: ALL,
+    changesIn: WITHOUT_ASKING,
+  },
   {
     job: CAMPAIGN,
     cloud: 'servers with drain policies that the site allows',
     prepare: statePolicies,
     options: { ...ALL, allow: { cold: true, stop: true } },
+    changesIn: {
+      '0.11.0': { ...STAYS_IN_SERVICE, 'hypervisor hv01': AFTER_NOTICE, 'hypervisor hv02': AFTER_NOTICE },
+    },
   },
   {
     job: CAMPAIGN,
@@ -105,6 +127,7 @@ const CASES: Case[] = [
     cloud: 'an untidy cloud',
     prepare: makeUntidy,
     options: ALL,
+    changesIn: WITHOUT_ASKING,
   },
   {
     job: CAMPAIGN,
@@ -112,8 +135,22 @@ const CASES: Case[] = [
     prepare: makeUntidy,
     options: { ...ALL, owners: { ask: true } },
   },
-  { job: 'defragment-hypervisors', cloud: 'an untidy cloud', prepare: makeUntidy },
-  { job: CAMPAIGN, cloud: 'a soft group', from: '0.9.0', prepare: addSoftGroup, options: ALL },
+  {
+    job: 'defragment-hypervisors',
+    cloud: 'an untidy cloud',
+    prepare: makeUntidy,
+    changesIn: {
+      '0.11.0': { 'hypervisor hv08': [undefined, 'held', 'defragmentation may empty fewer hosts'] },
+    },
+  },
+  {
+    job: CAMPAIGN,
+    cloud: 'a soft group',
+    from: '0.9.0',
+    prepare: addSoftGroup,
+    options: ALL,
+    changesIn: WITHOUT_ASKING,
+  },
   {
     job: 'defragment-hypervisors',
     cloud: 'a soft group',

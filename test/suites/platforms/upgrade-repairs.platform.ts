@@ -2,11 +2,11 @@
 import { beforeAll, describe, it } from 'vitest';
 import { ALL_STORIES, playRepair, STORY_TITLE } from '../../modules/hypervisors/support/repair-stories.ts';
 import type { Product } from '../../support/campaigns/daemon-site.ts';
-import { hasCommit, loadRelease, releasesFrom } from './upgrade/release.ts';
+import { hasCommit, isLater, loadRelease, releasesFrom } from './upgrade/release.ts';
 
 describe.each(releasesFrom('0.7.0'))(
   'after an upgrade from %s (needs its commit in the git history)',
-  (_, commit) => {
+  (release, commit) => {
     let earlierRelease: Product;
 
     beforeAll(async () => {
@@ -14,7 +14,7 @@ describe.each(releasesFrom('0.7.0'))(
     });
 
     it.skipIf(!hasCommit(commit)).for(ALL_STORIES)(STORY_TITLE, (story) =>
-      playRepair(story, { earlierRelease }),
+      playRepair(story, { earlierRelease, accusesUnbootedKernel: isLater('0.10.0', release) }),
     );
   },
 );

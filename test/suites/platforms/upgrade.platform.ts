@@ -1,5 +1,4 @@
 /** Real daemons and commands of the last releases, and then those of this version, on one Redis. */
-import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isOver, Runs } from '../../../src/core/engine/runs/runs.ts';
@@ -51,7 +50,7 @@ describe.each(releasesFrom('0.9.0'))(
     it.skipIf(!hasCommit(commit))(
       'starts a stopped server, repeats nothing, and leaves a drained host disabled',
       async () => {
-        const { start, redis, world, dir } = await openTwoMachines();
+        const { start, redis, world, mails } = await openTwoMachines();
         const earlier = installRelease(commit);
         const runs = new Runs(redis, PREFIX);
         const events = <What extends LoggedEvent['what']>(what: What) =>
@@ -122,12 +121,11 @@ describe.each(releasesFrom('0.9.0'))(
         };
         // The checker knows only campaigns, and not the drain that holds this host.
         expect(whatWentWrong(night)).toEqual([expect.stringContaining(`${held} is still disabled`)]);
-        // A folder keeps one file for each Message-ID, so a repetition shows in the body.
-        const bodies = globSync(join(dir, 'mail/*.eml')).map((file) =>
-          readFileSync(file, 'utf8')
-            .replace(/^.*?\r?\n\r?\n/s, '')
-            .replaceAll(/^--.*$/gm, ''),
-        );
+        await eventually('the last mails', async () => (await redis.zcard(`${PREFIX}:outbox:due`)) === 0);
+        const ids = mails.map(({ raw }) => /^Message-ID:\s*(\S+)/im.exec(raw)![1]);
+        expect(ids).toEqual([...new Set(ids)]);
+        // A new run would repeat a mail under another Message-ID.
+        const bodies = mails.map(({ raw }) => raw.replace(/^.*?\r\n\r\n/s, '').replaceAll(/^--.*$/gm, ''));
         expect(bodies).not.toEqual([]);
         expect(bodies).toEqual([...new Set(bodies)]);
       },

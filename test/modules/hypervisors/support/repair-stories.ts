@@ -163,12 +163,16 @@ export async function openFailedSite(
 
 export async function playRepair(
   [failure, repair, act]: Story,
-  { killPoint, earlierRelease }: { killPoint?: KillPoint; earlierRelease?: Product } = {},
+  {
+    killPoint,
+    earlierRelease,
+    accusesUnbootedKernel = false,
+  }: { killPoint?: KillPoint; earlierRelease?: Product; accusesUnbootedKernel?: boolean } = {},
 ): Promise<void> {
   const site = await openFailedSite(failure, {}, earlierRelease);
   const { hv1, hv2, world } = site;
-  // Earlier releases accused a kernel that had not run, and their stop stays.
-  const isKernelAccused = failure !== 'boots its old kernel' || earlierRelease !== undefined;
+  // Releases up to 0.9.0 accused a kernel that had not run, and their stop stays.
+  const isKernelAccused = failure !== 'boots its old kernel' || accusesUnbootedKernel;
   const stops = [...(isKernelAccused ? [`kernel ${KERNEL}`] : []), 'reboot-hypervisors'];
   const [oldKernel, runningBefore] = [hv2.boot.kernel, site.countRunning()];
   await REPAIRS[repair](site);

@@ -1,4 +1,4 @@
-/** Two machines on one Redis and one simulated cloud, on which real processes of any release can be started. */
+/** Two machines on one Redis, one mail relay and one simulated cloud, on which real processes of any release can be started. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -11,6 +11,7 @@ import { COMPILE_CACHE } from '../../../support/compile-cache.ts';
 import { eventually } from '../../../support/engine.ts';
 import { freePort } from '../../../support/ports.ts';
 import { fastClock } from '../../../support/simulator.ts';
+import { startSmtp } from '../../../support/smtp.ts';
 
 export type Machine = 'a' | 'b';
 
@@ -20,6 +21,7 @@ export async function openTwoMachines() {
   const server = await redisServer('--bind', '127.0.0.1', '--port', String(redisPort));
   const redis = new Redis(server.socket);
   const simulator = await openSimulator({ seed: 7, hypervisors: 6, servers: 8, clock: fastClock(20) });
+  const relay = await startSmtp();
   const children: ChildProcess[] = [];
   const { dir } = server;
   const { ssh } = simulator;
@@ -28,6 +30,7 @@ export async function openTwoMachines() {
     await Promise.all(children.map(kill));
     redis.disconnect();
     await simulator.close();
+    await relay.close();
     await server.remove();
   });
   write('key', ssh.key);
@@ -39,7 +42,7 @@ export async function openTwoMachines() {
       redis: { url: `redis://127.0.0.1:${redisPort}` },
       http: { listen: '127.0.0.1:0' },
       operators: { mail: ['ops@example.org'] },
-      mail: { folder: 'mail', from: 'nightshift@example.org' },
+      mail: { smtp: `smtp://127.0.0.1:${relay.port}`, from: 'nightshift@example.org' },
       ssh: { user: ssh.user, key: 'file:key', knownHosts: 'known_hosts', addresses: ssh.addresses },
       jobs: {
         'reboot-hypervisors': {
@@ -72,7 +75,7 @@ export async function openTwoMachines() {
     };
   }
 
-  return { dir, redis, world: simulator.world, start };
+  return { dir, redis, world: simulator.world, mails: relay.received, start };
 }
 
 async function kill(child: ChildProcess): Promise<void> {

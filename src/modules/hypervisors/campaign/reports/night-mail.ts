@@ -74,7 +74,10 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
   const explained = [...(incidents?.explained ?? []), ...undecided];
   const detailed = [...explained, ...namesIn([...obstacles.urgent, ...obstacles.waiting])];
   const undone = undoneSection(night, facts, detailed);
-  const outlook = warningSections({ ...facts.deadlines, sections: deadlines.sections }, verdict.firstLine);
+  const outlook = warningSections(
+    { sections: deadlines.sections, verdicts: facts.deadlines?.verdicts ?? [] },
+    verdict.firstLine,
+  );
   const sections = [
     ...joinAlike([...troubleSections(night, facts), urgentSection(obstacles, night)]),
     ...(verdict.mustAct ? [...outlook, ...listFurtherObstacles(facts, night)] : []),

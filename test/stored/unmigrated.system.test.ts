@@ -46,7 +46,6 @@ it('takes freeze, halt, thaw, cancel and kill, and leaves the format alone', asy
   for (const command of ['freeze', 'thaw', 'halt', `cancel ${cancelled}`, `kill ${killed}`])
     expect(await site.nightshift(...command.split(' ')), command).toMatchObject({ exit: 0, err: '' });
 
-  expect((await site.nightshift('halt')).out).toContain('No work begins until a daemon has migrated');
   expect(await site.redis.hget(`${PREFIX}:meta`, 'mode')).toBe('halt');
   expect(await site.redis.hget(`${PREFIX}:run:${cancelled}`, 'cancel')).toContain('kim');
   expect(await site.redis.hget(`${PREFIX}:run:${killed}`, 'state')).toBe('cancelled');

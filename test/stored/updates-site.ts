@@ -108,7 +108,7 @@ export async function openUpdatesSite(kept?: string): Promise<UpdatesSite> {
     cluster,
     releases,
     schedules: [],
-    clients(job, hold): Clients {
+    clients(job, hold) {
       releases.now = new Date(world.now);
       return {
         ...shared,

@@ -2,7 +2,6 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Clients } from '../../src/context.ts';
 import type { Host } from '../../src/core/hosts/host.ts';
 import type { ObtainedBundle } from '../../src/modules/ai-factory/bundles/bundle.ts';
 import { KINDS } from '../../src/modules/edpm/edpm.ts';

@@ -35,6 +35,8 @@ interface Story {
   readonly newStop?: { readonly name: string; readonly since: string };
   /** The last release that reaches the state. */
   readonly upTo?: string;
+  /** Its run is retired, so operators get one mail about the host. */
+  readonly becomesOrphan?: true;
   /** Owners now hear of harm by default, so this one gets a first mail after the upgrade. */
   readonly harmedOwner?: string;
   /** A mail to operators that this version sends on another of the days after the upgrade. */
@@ -86,6 +88,7 @@ const STORIES: Story[] = [
     },
     reached: { disabled: ['hv1'], stops: [CAMPAIGN] },
     upTo: '0.9.0',
+    becomesOrphan: true,
   },
   {
     state: 'a kernel that a crash has stopped',
@@ -95,6 +98,7 @@ const STORIES: Story[] = [
     },
     reached: { stops: [STOP] },
     harmedOwner: OWNER,
+    movedMail: { from: 6, to: 5, since: '0.10.0' },
   },
   {
     state: 'a kernel that hung guests have stopped',
@@ -242,7 +246,8 @@ describe.each(releasesFrom('0.9.0'))(
           stops: [...day.stops, ...newStop],
           mailed: i === 0 && newStop.length > 0 ? [OPERATORS, ...day.mailed] : day.mailed,
         }));
-        const { movedMail, harmedOwner } = story;
+        const { movedMail, harmedOwner, becomesOrphan } = story;
+        if (becomesOrphan) expected[0]!.mailed.push(OPERATORS);
         if (harmedOwner) expected[0]!.mailed.push(harmedOwner);
         if (movedMail && isLater(movedMail.since, release))
           expected[movedMail.to]!.mailed.unshift(expected[movedMail.from]!.mailed.shift()!);

@@ -112,7 +112,9 @@ async function findLosses(ctx: Context<unknown>, scope: StepScope): Promise<Entr
     const quietUntil = (lastMailed?.at ?? 0) + (isKnownToRecur ? DAY_MS : 0);
     const isNew = isOurHarm(loss) && quietUntil < loss.noticedAt;
     const server = isNew ? await ctx.cloud.server(loss.id) : undefined;
-    if (server !== undefined) unmailed.push({ loss, server });
+    // A server that has kept running, and is no longer in ERROR, leaves nothing to tell.
+    const isOver = loss.stillRuns && server?.status !== 'ERROR';
+    if (server !== undefined && !isOver) unmailed.push({ loss, server });
   }
   const owners = await responsibleOwners(
     ctx,

@@ -2,7 +2,6 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Clients } from '../../src/context.ts';
 import type { Host } from '../../src/core/hosts/host.ts';
 import type { ObtainedBundle } from '../../src/modules/ai-factory/bundles/bundle.ts';
 import { KINDS } from '../../src/modules/edpm/edpm.ts';
@@ -96,7 +95,8 @@ export async function openUpdatesSite(kept?: string): Promise<UpdatesSite> {
     const found = hosts[name] ?? machines.host(name);
     return { run: (argv, options) => hold(found.run(argv, options)) };
   };
-  const shared = await releases.clients();
+  // The installation writes real hand-back files.
+  const { handback: _, ...shared } = await releases.clients();
 
   return {
     world,
@@ -107,7 +107,7 @@ export async function openUpdatesSite(kept?: string): Promise<UpdatesSite> {
     cluster,
     releases,
     schedules: [],
-    clients(job, hold): Clients {
+    clients(job, hold) {
       releases.now = new Date(world.now);
       return {
         ...shared,

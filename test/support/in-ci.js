@@ -24,6 +24,7 @@ export const IN_CI = {
     'test/core/cli/first-run.system.test.ts',
     'test/core/cli/restore.system.test.ts',
     'test/core/console/pages.test.ts',
+    'test/core/http/own-jobs.system.test.ts',
     'test/core/console/buttons-by-day.system.test.ts',
     'test/core/yaml-jobs/run-job.test.ts',
     'test/manual/examples.system.test.ts',
@@ -34,6 +35,7 @@ export const IN_CI = {
     'test/core/yaml-jobs/like-plain-ssh.system.test.ts',
     'test/core/yaml-jobs/ansible.system.test.ts',
     'test/core/console/browser.system.test.ts',
+    'test/core/console/teams.system.test.ts',
     'test/modules/hypervisors/machine/probes/host-network.system.test.ts',
     // Prometheus with promtool and the node exporter, and Alertmanager.
     'test/core/http/monitoring.system.test.ts',

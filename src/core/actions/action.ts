@@ -80,6 +80,8 @@ export interface OperatorAction<
   run(input: Params & Body, context: Context): Promise<RecordOf<Result>>;
   /** The job whose permission allows the action. Default: the job or the run in the path. */
   readonly job?: string;
+  /** See `filtersJobs` in `http/context.ts`. The engine in the context has only the requester's jobs. */
+  readonly filtersJobs?: true;
   /** Why the result is not what was requested, if so. The API then responds with 409; the command only says so. */
   conflict?(result: RecordOf<Result>, input: NoInfer<Params & Body>): string | undefined;
 

@@ -38,6 +38,7 @@ export const LIST_ACTIVITY = defineRedisAction({
   id: 'activity',
   redis: 'reads',
   route: ['GET', '/activity', 'List the entries of the audit log, newest first'],
+  filtersJobs: true,
   query: z.strictObject({
     by: z.string().optional().describe('Show only the activity of this user or token'),
     run: z

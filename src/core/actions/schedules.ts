@@ -13,6 +13,7 @@ import {
 } from '../engine/runs/records.ts';
 import type { RunControl } from '../engine/runs/run-control.ts';
 import { PAUSED_SCHEDULES, PauseSchema, type SchedulePause } from '../engine/schedule-pauses.ts';
+import { mayRead } from '../http/permissions.ts';
 import type { Sheet } from '../reports/sheet.ts';
 import { defineAction, integerUpTo, OptionalWhy, parseUntil, ReasonBody, timeField } from './action.ts';
 import { describeEndangered } from './endangered.ts';
@@ -48,10 +49,13 @@ export const LIST_SCHEDULE = defineAction({
     '/schedule',
     'List upcoming runs of scheduled jobs, and the outcome of recent scheduled runs',
   ],
+  filtersJobs: true,
   query: ScheduleQuery,
   result: ScheduleSchema,
-  async run({ next, limit }, { engine, control, now }) {
-    const paused = await pausedSchedules(control, now);
+  async run({ next, limit }, { engine, control, now, requester }) {
+    const paused = (await pausedSchedules(control, now)).filter(
+      ({ job }) => requester === 'local' || mayRead(requester.may, job),
+    );
     const scheduleFaults = engine.cron.faults(now);
     return {
       ahead: engine.cron.forecast(now, next).map((instant) => {

@@ -1,27 +1,39 @@
 /** Schema of the settings that say who may use the API and the console: permissions and OpenID Connect. */
 import { isIP } from 'node:net';
 import { z } from 'zod';
+import { matchesWildcard } from '../../common/text/wildcard.ts';
 import { didYouMeanMessage, notOneOf } from '../../common/validation-messages.ts';
 import { webFault } from './forms.ts';
+import type { SchemaContext } from './schema-context.ts';
 import { file, Positive, secret, text, Word } from './schema-parts.ts';
 import type { ResolveContext } from './secret.ts';
 
-/** Every permission includes reading everything. The third form allows changes to the named jobs and their runs. */
+/** The first two forms read everything. The third reads and changes only the named jobs and their runs. */
 export type Permission = 'read' | 'operate' | JobPermission;
 
 /** In the list `operate`, this grants the same as the permission 'operate'. Restricted jobs still have to be named. */
 export const EVERYTHING = '*';
 
 interface JobPermission {
+  /** Patterns have been replaced by the jobs that they match. */
   readonly operate: readonly string[];
   /**
    * Whether requests may only narrow the configured options. `true` applies to all jobs in `operate`. A list names the
-   * jobs to which it applies, and arises only when the permissions of several groups are combined.
+   * jobs to which it applies, and arises only when the permissions of several groups are combined. The default is
+   * `true`, unless `operate` has `"*"`.
    */
   readonly withinScope?: boolean | readonly string[] | undefined;
+  /** Arises only for a user who is also in a group with the permission 'read'. */
+  readonly readsEverything?: true;
 }
 
-export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission> {
+export function permissionSchema(jobs: SchemaContext['jobs']): z.ZodType<Permission> {
+  const names = Object.keys(jobs);
+  const matching = (pattern: string): string[] => names.filter((job) => matchesWildcard(job, pattern));
+  const grantedBy = (entry: string): string[] =>
+    entry === EVERYTHING || names.includes(entry)
+      ? [entry]
+      : matching(entry).filter((job) => !jobs[job]?.restricted && !jobs[job]?.isStandIn);
   const forms = z.union(
     [
       z.enum(['read', 'operate']),
@@ -30,13 +42,13 @@ export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission>
           .array(Word)
           .min(1)
           .describe(
-            'The jobs that the user or token may start, and whose runs they may control. `"*"` stands for all jobs that are not `restricted`',
+            'The jobs that the user or token may read and start, and whose runs they may control. In a name, `*` matches any text, but never a `restricted` job. The entry `"*"` also allows reading everything',
           ),
         withinScope: z
           .boolean()
           .optional()
           .describe(
-            'Prevent requests from going beyond the options that are configured for the permitted jobs. For example, a request may select fewer hosts than are configured, but not more',
+            'Prevent requests from going beyond the options that are configured for the permitted jobs. For example, a request may select fewer hosts than are configured, but not more. The default is true, unless `operate` contains `"*"`',
           ),
       }),
     ],
@@ -44,15 +56,23 @@ export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission>
       error: ({ input }) => notOneOf(input, ['read', 'operate', '{ operate: [job, …] }']),
     },
   );
-  return forms.superRefine((may, ctx) => {
-    if (typeof may === 'string') return;
-    for (const [i, job] of may.operate.entries())
-      if (job !== EVERYTHING && !jobs.includes(job))
-        ctx.addIssue({ code: 'custom', path: ['operate', i], message: didYouMeanMessage('job', job, jobs) });
-  });
+  return forms
+    .superRefine((may, ctx) => {
+      if (typeof may === 'string') return;
+      for (const [i, entry] of may.operate.entries())
+        if (entry !== EVERYTHING && matching(entry).length === 0)
+          ctx.addIssue({
+            code: 'custom',
+            path: ['operate', i],
+            message: didYouMeanMessage('job', entry, names),
+          });
+    })
+    .overwrite((may) =>
+      typeof may === 'string' ? may : { ...may, operate: [...new Set(may.operate.flatMap(grantedBy))] },
+    );
 }
 
-export function oidcSchema(site: ResolveContext, jobs: readonly string[]) {
+export function oidcSchema(site: ResolveContext, jobs: SchemaContext['jobs']) {
   return z.strictObject({
     issuer: text(webFault).describe('The issuer URL of the identity provider'),
     clientId: Word.describe('The client ID under which Nightshift is registered with the identity provider'),

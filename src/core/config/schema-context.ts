@@ -2,12 +2,19 @@
 import type { z } from 'zod';
 import type { ResolveContext } from './secret.ts';
 
+interface KnownJob {
+  readonly options: z.ZodType;
+  readonly restricted?: boolean;
+  /** Its file cannot be loaded, so it is not known whether the job is restricted. */
+  readonly isStandIn?: boolean;
+}
+
 /**
  * What the schema depends on: jobs by name, names of windows and mailboxes, and the context in which secrets
  * and paths are resolved.
  */
 export interface SchemaContext extends ResolveContext {
-  readonly jobs: Readonly<Record<string, { readonly options: z.ZodType }>>;
+  readonly jobs: Readonly<Record<string, KnownJob>>;
   readonly windows: readonly string[];
   /** Names of mailboxes. If absent, references to them are not checked. */
   readonly mailboxes?: readonly string[];

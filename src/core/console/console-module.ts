@@ -17,9 +17,9 @@ export interface ConsoleModule {
   /** Shown below the product's name. */
   subtitle?(config: Config): string | undefined;
   /** Sentences that say what is being worked on, for the forms that stop work. With `run`, only by that run and its children. */
-  describeWork?(overview: ModuleOverview, run?: string): string[];
+  describeWork?(this: void, overview: ModuleOverview, run?: string): string[];
   /** The values that options of this job have because of other settings, for its form. */
-  derivedOptions?(visit: Visit, job: string): Readonly<Record<string, unknown>>;
+  derivedOptions?(this: void, visit: Visit, job: string): Readonly<Record<string, unknown>>;
   /** Cards across the whole width of the start page. */
   startCard?(visit: Visit): HtmlContent;
   /** Cards of half that width. */

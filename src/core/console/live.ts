@@ -4,16 +4,17 @@
  */
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isValidRunId } from '../../common/run-names.ts';
+import { isValidRunId, jobOfRun } from '../../common/run-names.ts';
 import type { App, ServerContext } from '../http/context.ts';
+import { mayRead } from '../http/permissions.ts';
 import { Problem } from '../http/problem.ts';
 import { resultIfAvailable } from '../http/redis-timeout.ts';
 import { formValuesOf } from './parts/form-values.ts';
-import { MAX_WATCHED_LOGS, PAGE } from './respond.ts';
+import { FILTERING_PAGE, MAX_WATCHED_LOGS } from './respond.ts';
 
 export function addEventRoute(app: App, context: ServerContext): void {
   let streams = 0;
-  app.get('/events', { ...PAGE, exposeHeadRoute: false }, ({ query }, reply) => {
+  app.get('/events', { ...FILTERING_PAGE, exposeHeadRoute: false }, ({ query, visitor }, reply) => {
     // A client that disconnected during authentication emits no further `close`.
     if (reply.raw.destroyed) return reply.code(204).send();
     if (streams >= context.limits.followers)
@@ -26,7 +27,9 @@ export function addEventRoute(app: App, context: ServerContext): void {
     });
     reply.headers({ 'cache-control': 'no-store', 'x-accel-buffering': 'no' }).type('text/event-stream');
     const { logs = '' } = formValuesOf(query);
-    const runs = logs.split(',', MAX_WATCHED_LOGS).filter(isValidRunId);
+    const runs = logs
+      .split(',', MAX_WATCHED_LOGS)
+      .filter((id) => isValidRunId(id) && visitor !== undefined && mayRead(visitor.may, jobOfRun(id)));
     return reply.send(
       Readable.from(changes(context, runs, AbortSignal.any([disconnected.signal, context.closing]))),
     );

@@ -102,6 +102,17 @@ export async function readNeeds(
   ];
 }
 
+/** Only what concerns the runs and schedules of the engine's jobs, without the installation and the cloud. */
+export async function readNeedsOfJobs(site: Site, openRuns: readonly RunBrief[]): Promise<OperatorNeed[]> {
+  const { engine } = site;
+  return [
+    ...openRuns.flatMap((run) => runNeeds(engine, run)).toSorted(byExpiry),
+    ...openRuns.flatMap((run) => outageNeeds(engine, run)),
+    ...(await jobNeeds(site, [])),
+    ...scheduleNeeds(engine),
+  ];
+}
+
 /** Times in ISO 8601 sort as texts. */
 function byExpiry({ until: a = 'never' }: OperatorNeed, { until: b = 'never' }: OperatorNeed): number {
   return compareText(a, b);

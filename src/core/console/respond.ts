@@ -5,6 +5,7 @@ import { withProgram } from '../../common/suggested-commands.ts';
 import type { Config } from '../config/read-config.ts';
 import { readCookie, writeCookie } from './access/cookies.ts';
 import { assetPath } from './assets.ts';
+import { withoutClosedLinks } from './own-pages.ts';
 import { shortened } from './parts/blocks.ts';
 import { bareFrame, type FormOutcome, frame } from './parts/frame.ts';
 import { html } from './parts/html.ts';
@@ -14,6 +15,7 @@ import type { ConsoleDownload, ConsolePage, Visit } from './visit.ts';
 
 /** Route options. */
 export const PAGE = { config: { console: 'private' }, schema: { hide: true } } as const;
+export const FILTERING_PAGE = { ...PAGE, config: { ...PAGE.config, filtersJobs: true } } as const;
 export const PUBLIC_PAGE = { config: { console: 'public' }, schema: { hide: true } } as const;
 
 const HEADERS = {
@@ -98,7 +100,8 @@ function sendDocument(
     </head>
     <body${!isStatic && html` data-events="${withQuery('/events', { logs: growingLogs.slice(0, MAX_WATCHED_LOGS).join() })}"`}>${ICON_DEFINITIONS}${body}</body>
     </html>`;
-  return reply.headers(HEADERS).send(forInstallation(markup, config));
+  const may = reply.request.visitor?.may ?? 'read';
+  return reply.headers(HEADERS).send(forInstallation(withoutClosedLinks(may, markup), config));
 }
 
 /**

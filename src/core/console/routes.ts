@@ -17,8 +17,9 @@ import { inventoryReader } from './inventory.ts';
 import { addEventRoute } from './live.ts';
 import { MANUAL_PAGES } from './manual/routes.ts';
 import { overviewReader } from './overview.ts';
+import { pageFilters } from './own-pages.ts';
 import { formValuesOf } from './parts/form-values.ts';
-import { PAGE, redirect, sendDownload, sendPage } from './respond.ts';
+import { FILTERING_PAGE, PAGE, redirect, sendDownload, sendPage } from './respond.ts';
 import { activityCsv, activityPage } from './views/activity.ts';
 import { jobPage, jobsPage } from './views/jobs.ts';
 import { runPage } from './views/run.ts';
@@ -82,7 +83,7 @@ export async function addConsole(server: App, serverContext: ServerContext): Pro
     addEventRoute(app, context);
     addPageRoutes(app, context);
     addFormRoutes(app, context, await allForms());
-    app.post('/theme', PAGE, ({ body }, reply) => {
+    app.post('/theme', FILTERING_PAGE, ({ body }, reply) => {
       writeCookie(
         reply,
         config,
@@ -105,7 +106,7 @@ export function answerUnknownPages(server: App, { config }: ServerContext): void
 
 function addPageRoutes(app: App, context: ConsoleContext): void {
   for (const [path, handler] of Object.entries(PAGES))
-    app.get(path, PAGE, async (request, reply) => {
+    app.get(path, pageFilters(path) ? FILTERING_PAGE : PAGE, async (request, reply) => {
       const visit = await visitOf(request, context);
       const result = await context.ask(() => handler(visit));
       if ('body' in result) return sendPage(reply, visit, result);

@@ -4,8 +4,11 @@ import type { FastifyRequest } from 'fastify';
 import { type ActionContext, actionContext } from '../actions/action.ts';
 import type { OutputIndex } from '../actions/output-index.ts';
 import type { ServerContext, Visitor } from '../http/context.ts';
+import { seenWith } from '../http/own-jobs.ts';
+import { readsEverything } from '../http/permissions.ts';
 import type { MaskScripts } from '../yaml-jobs/shown-scripts.ts';
 import type { ReadInventory } from './inventory.ts';
+import { readNeedsOfJobs } from './needs.ts';
 import type { Overview } from './overview.ts';
 import { type FormValues, formValuesOf } from './parts/form-values.ts';
 import type { HtmlContent } from './parts/html.ts';
@@ -47,9 +50,10 @@ export type PageHandler = (
   visit: Visit,
 ) => Promise<ConsolePage | ConsoleDownload | { readonly redirect: string }>;
 
-export async function visitOf(request: FastifyRequest, context: ConsoleContext): Promise<Visit> {
+export async function visitOf(request: FastifyRequest, whole: ConsoleContext): Promise<Visit> {
   const { visitor, url, params, query } = request;
   if (visitor === undefined) throw new Error('an anonymous request passed authentication');
+  const context = readsEverything(visitor.may) ? whole : ofOwnJobs(seenWith(visitor.may, whole));
   return {
     ...context,
     ...actionContext(context, visitor, 'console'),
@@ -58,6 +62,23 @@ export async function visitOf(request: FastifyRequest, context: ConsoleContext):
     params: formValuesOf(params),
     query: formValuesOf(query),
     overview: await context.ask(context.readOverview),
+  };
+}
+
+/** For an engine that has only the visitor's jobs. Modules keep only what they say about one run or job in its forms. */
+function ofOwnJobs(context: ConsoleContext): ConsoleContext {
+  return {
+    ...context,
+    modules: context.modules.map(({ describeWork, derivedOptions }) => ({ describeWork, derivedOptions })),
+    async readOverview() {
+      const [overview, open] = await Promise.all([context.readOverview(), context.engine.runs.open()]);
+      return {
+        ...overview,
+        open: new Map(open.map((run) => [run.id, run])),
+        needs: await readNeedsOfJobs(context, open),
+        summaries: [],
+      };
+    },
   };
 }
 

@@ -163,10 +163,10 @@ export class Cron {
   }
 
   /** Past instants and what became of them, newest first. */
-  async history(limit = 50): Promise<Instant[]> {
+  async history(limit = 50, isWanted: (schedule: CronJob) => boolean = () => true): Promise<Instant[]> {
     const { redis, prefix, jobs } = this.#options;
     const rows = await Promise.all(
-      jobs.map(async (schedule) => {
+      jobs.filter(isWanted).map(async (schedule) => {
         const historyKey = `${prefix}:ledger:${ledgerOf(schedule)}`;
         const latest = await redis.zrange(`${historyKey}:order`, '0', String(limit - 1), 'REV');
         const entries = latest.length === 0 ? [] : await redis.hmget(historyKey, ...latest);

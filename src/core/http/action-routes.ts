@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { actionContext, type OperatorAction } from '../actions/action.ts';
 import { type App, ERROR_RESPONSES, requesterOf, type ServerContext } from './context.ts';
+import { seenWith } from './own-jobs.ts';
 import { Problem } from './problem.ts';
 
 export function addActionRoute(
@@ -16,7 +17,7 @@ export function addActionRoute(
   app.route({
     method,
     url: `/api/v1${path}`,
-    config: { job: action.job },
+    config: { job: action.job, filtersJobs: action.filtersJobs === true },
     schema: {
       operationId: id,
       summary,
@@ -30,9 +31,11 @@ export function addActionRoute(
         ...(request.params as object),
         ...((query ? request.query : body && request.body) as object | undefined),
       };
-      const value = await ask(() =>
-        action.run(input, actionContext({ engine, config }, requesterOf(request), 'api')),
-      );
+      const requester = requesterOf(request);
+      // An action with a job of its own works on the cloud, so it has to know of every run.
+      const site =
+        action.job === undefined ? seenWith(requester.may, { engine, config }) : { engine, config };
+      const value = await ask(() => action.run(input, actionContext(site, requester, 'api')));
       const conflict = action.conflict?.(value, input);
       if (conflict !== undefined) throw new Problem('refused', conflict);
       return isList ? { [id]: value } : value;

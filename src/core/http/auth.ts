@@ -1,9 +1,10 @@
 /** Authentication, permissions of the API, and rate limiting. They apply before a request body is read, unless it is signed. */
 import rateLimit from '@fastify/rate-limit';
 import type { FastifyRequest } from 'fastify';
+import type { Requester } from '../config/access.ts';
 import { identify } from '../console/access/identify.ts';
 import type { App, ServerContext } from './context.ts';
-import { formatPermission, jobOfRoute, mayOperate } from './permissions.ts';
+import { formatPermission, jobOfRoute, mayOperate, mayRead } from './permissions.ts';
 import { Problem } from './problem.ts';
 import { findToken } from './tokens.ts';
 
@@ -48,7 +49,8 @@ export async function registerAuth(app: App, context: ServerContext): Promise<vo
   // Between the two hooks, so that failed guesses count as well.
   app.addHook('onRequest', app.rateLimit());
   app.addHook('onRequest', async (request) => {
-    if (isOpen(request) || request.visitor || request.routeOptions.config.console === 'public') return;
+    if (isOpen(request) || request.routeOptions.config.console === 'public') return;
+    if (request.visitor) return assertMayUseRoute(request, request.visitor);
     if (request.token === undefined) {
       if (request.routeOptions.config.authenticatesLater?.(request)) return;
       const { challenge, how } = isPage(request) ? BASIC : BEARER;
@@ -57,10 +59,22 @@ export async function registerAuth(app: App, context: ServerContext): Promise<vo
       const headers = { 'www-authenticate': challenge };
       throw new Problem('no-token', tokens.length === 0 ? NO_TOKENS : detail, { headers });
     }
-    const { config: route, url = '' } = request.routeOptions;
-    if (isReadOnly(request.method) || route.checksPermission) return;
-    assertMayOperate(request, route.job ?? jobOfRoute(url, request.params as object));
+    const route = request.routeOptions.config;
+    if (isReadOnly(request.method) || route.checksPermission)
+      return assertMayUseRoute(request, request.token);
+    assertMayOperate(request, jobOfRequest(request));
   });
+}
+
+function jobOfRequest({ routeOptions: { config, url = '' }, params }: FastifyRequest): string | undefined {
+  return config.job ?? jobOfRoute(url, params as object);
+}
+
+/** The answer is the same whether or not the job or the run exists. */
+function assertMayUseRoute(request: FastifyRequest, { name, may }: Requester): void {
+  if (request.is404 || request.routeOptions.config.filtersJobs || mayRead(may, jobOfRequest(request))) return;
+  const consequence = isReadOnly(request.method) ? 'and cannot read anything else' : 'so nothing was changed';
+  throw new Problem('forbidden', `${name} ${formatPermission(may)}, ${consequence}`);
 }
 
 function authorizationOf(request: FastifyRequest): string | undefined {

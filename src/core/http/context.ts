@@ -69,6 +69,11 @@ declare module 'fastify' {
     anyBody?: true;
     /** The job whose permission allows the request, if the path does not name it. */
     job?: string | undefined;
+    /**
+     * The route shows a permission that names jobs nothing of other jobs, or of the cloud. A route that neither has this
+     * nor belongs to one job refuses such a permission. See `own-jobs.ts`.
+     */
+    filtersJobs?: boolean;
     /** The handler finds out which job is concerned, and calls `assertMayOperate` itself. */
     checksPermission?: true;
     /** Finds a token that the request carries elsewhere than in `Authorization`. */

@@ -1,19 +1,25 @@
 /** Prometheus metrics. Counts are collected per scrape for the whole installation; request times are of this process. */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { z } from 'zod';
+import type { Permission } from '../config/access.ts';
 import type { JobHealth } from '../engine/open-failures.ts';
 import type { Mode } from '../engine/runs/run-control.ts';
 import type { RunState } from '../engine/runs/runs.ts';
 import type { Stats } from '../engine/upkeep/stats.ts';
 import { readHealth } from '../health/read-health.ts';
-import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
+import { type App, ERROR_RESPONSES, requesterOf, type ServerContext } from './context.ts';
 import { moduleMetrics } from './module-metrics.ts';
+import { mayRead, readsEverything } from './permissions.ts';
 import { resultIfAvailable } from './redis-timeout.ts';
 
 /** The metrics that come from Redis. */
 type RedisStats = Stats & Mode & { readonly health: ReadonlyMap<string, JobHealth> };
 
 const OPEN: readonly RunState[] = ['queued', 'running', 'waiting', 'needs-decision'];
+
+/** The metrics of jobs, and those that tell whether jobs can run. The others count the work of the whole installation. */
+const FOR_SINGLE_JOBS =
+  /^(?:# \w+ )?nightshift_(?:runs|runs_ended_total|job_failing|redis_up|healthy|frozen)[ {]/;
 
 export function addMetrics(app: App, context: ServerContext): void {
   const registry = new Registry();
@@ -95,6 +101,7 @@ export function addMetrics(app: App, context: ServerContext): void {
   app.route({
     method: 'GET',
     url: '/metrics',
+    config: { filtersJobs: true },
     schema: {
       operationId: 'metrics',
       summary: 'Get metrics for Prometheus',
@@ -106,18 +113,30 @@ export function addMetrics(app: App, context: ServerContext): void {
         ...ERROR_RESPONSES,
       },
     },
-    handler: async (_, reply) => {
+    handler: async (request, reply) => {
+      const { may } = requesterOf(request);
       const [stats, { faults }] = await Promise.all([readStats(context), readHealth(context)]);
       const ofModules =
-        stats &&
-        (await resultIfAvailable(
-          context.ask(() => moduleMetrics(context.engine, new Date(), context.config)),
-        ));
+        stats && readsEverything(may)
+          ? await resultIfAvailable(
+              context.ask(() => moduleMetrics(context.engine, new Date(), context.config)),
+            )
+          : undefined;
       update(stats);
       healthy.set(faults.length === 0 ? 1 : 0);
-      return reply.type(registry.contentType).send(`${await registry.metrics()}${ofModules ?? ''}`);
+      const all = `${await registry.metrics()}${ofModules ?? ''}`;
+      return reply.type(registry.contentType).send(readsEverything(may) ? all : ofOwnJobs(may, all));
     },
   });
+}
+
+/** Filters the text, because scrapes with different permissions share the registry. */
+function ofOwnJobs(may: Permission, metrics: string): string {
+  const lines = metrics.split('\n').filter((line) => {
+    const job = /[{,]job="([^"]*)"/.exec(line)?.[1];
+    return FOR_SINGLE_JOBS.test(line) && (job === undefined || mayRead(may, job));
+  });
+  return `${lines.join('\n')}\n`;
 }
 
 async function readStats({ engine, ask }: ServerContext): Promise<RedisStats | undefined> {

@@ -47,6 +47,7 @@ export function addOpenApiRoute(app: App): void {
   app.route({
     method: 'GET',
     url: '/api/openapi.json',
+    config: { filtersJobs: true },
     schema: {
       operationId: 'describe',
       summary: 'Get the OpenAPI description of this API',

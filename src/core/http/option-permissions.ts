@@ -71,7 +71,7 @@ export async function assertMayStart(
   const isBuiltIn = (await ownJobs()).has(job);
   const scope = isBuiltIn ? { ...defaultsOf(engine.jobs.get(job)?.job.options), ...configured } : configured;
   const wider = changed.filter((option) => !narrows(options[option], scope[option], isBuiltIn));
-  refuse(wider, 'to that value would go beyond the configured scope');
+  refuse(wider, 'to that value would go beyond the configured scope, which needs `withinScope: false`');
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Routes that list jobs, start runs and show them. */
 
+import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { didYouMeanMessage } from '../../common/validation-messages.ts';
 import { jsonSchemaOf } from '../actions/job-options.ts';
@@ -11,6 +12,7 @@ import { RunSchema } from '../engine/runs/records.ts';
 import { type App, ERROR_RESPONSES, requesterOf, type ServerContext, userOf } from './context.ts';
 import { readCursor, writeCursor } from './cursor.ts';
 import { requireRun } from './find-run.ts';
+import { seenWith } from './own-jobs.ts';
 import { faulty } from './problem.ts';
 import { resultIfAvailable } from './redis-timeout.ts';
 import {
@@ -24,17 +26,20 @@ import {
 } from './schemas.ts';
 
 export function addRunRoutes(app: App, context: ServerContext): void {
-  const { engine, config, ask } = context;
+  const { config, ask } = context;
+  const contextOf = (request: FastifyRequest): ServerContext => seenWith(requesterOf(request).may, context);
 
   app.route({
     method: 'GET',
     url: '/api/v1/jobs',
+    config: { filtersJobs: true },
     schema: {
       operationId: 'listJobs',
       summary: 'List jobs with their options and where each job may make changes',
       response: { 200: z.object({ jobs: z.array(JobSchema) }), ...ERROR_RESPONSES },
     },
-    handler: async () => {
+    handler: async (request) => {
+      const { engine } = contextOf(request);
       const health = await resultIfAvailable(ask(() => engine.health()));
       const jobs = listJobs(engine, config, health).map(({ job, definition, facts }) => ({
         ...facts,
@@ -64,6 +69,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
       },
     },
     handler: async (request, reply) => {
+      const { engine } = context;
       const { job } = request.params;
       const { options, go, at } = request.body;
       const by = userOf(request);
@@ -73,7 +79,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
           ? undefined
           : { by, key, asks: { job, options, go, ...(at !== undefined && { at }) } };
       const earlier = keyed && (await ask(() => engine.runOf(keyed)));
-      if (earlier !== undefined) return reply.code(200).send(await requireRun(context, earlier));
+      if (earlier !== undefined) return reply.code(200).send(await requireRun(contextOf(request), earlier));
 
       const trigger = { kind: 'http', by } as const;
       const startsAt = at === undefined ? undefined : parseStartTime(at, engine.clock.now(), config.timezone);
@@ -88,13 +94,14 @@ export function addRunRoutes(app: App, context: ServerContext): void {
         : { dryRunBecause: go ? acting.why : 'send "go": true to make changes' };
       const base = basePathOf(config.http.publicUrl);
       reply.code(201).header('location', `${base}/api/v1/runs/${encodeURIComponent(id)}`);
-      return reply.send({ ...(await requireRun(context, id)), ...reason });
+      return reply.send({ ...(await requireRun(contextOf(request), id)), ...reason });
     },
   });
 
   app.route({
     method: 'GET',
     url: '/api/v1/runs',
+    config: { filtersJobs: true },
     schema: {
       operationId: 'listRuns',
       summary: 'List runs, newest first',
@@ -102,6 +109,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
       response: { 200: RunPageSchema, ...ERROR_RESPONSES },
     },
     handler: async (request) => {
+      const { engine } = contextOf(request);
       const { cursor, ...filter } = request.query;
       const after = cursor === undefined ? undefined : readCursor(cursor);
       if (cursor !== undefined && after === undefined) {
@@ -132,6 +140,6 @@ export function addRunRoutes(app: App, context: ServerContext): void {
       params: RunParams,
       response: { 200: RunSchema, ...ERROR_RESPONSES },
     },
-    handler: (request) => requireRun(context, request.params.id),
+    handler: (request) => requireRun(contextOf(request), request.params.id),
   });
 }

@@ -64,6 +64,7 @@ export function standInsFor(broken: readonly BrokenJob[]): RegisteredJob<Clients
         options: z.record(z.string(), z.json()),
         // Lower than any real version, so that open runs of the job wait for its repair.
         version: 0,
+        isStandIn: true,
         run: () => Promise.reject(new PermanentError(why, { code: 'broken-job' })),
       };
       return { name: one.name, job, definition: DEFINITION + fingerprint(why) };

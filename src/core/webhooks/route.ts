@@ -29,6 +29,7 @@ export function addWebhookRoute(app: App, context: ServerContext): void {
     url: '/api/v1/webhooks/:name',
     config: {
       checksPermission: true,
+      filtersJobs: true,
       anyBody: true,
       readToken: ({ headers }) => headers[GITLAB_TOKEN],
       authenticatesLater: (request) =>
@@ -78,13 +79,13 @@ export function addWebhookRoute(app: App, context: ServerContext): void {
   });
 }
 
-/** The secret allows what a token for only this job would. */
+/** The secret allows what a token for only this job would. It can set only the options that the webhook passes on. */
 function authenticateBySecret(
   { headers, bodyText = '' }: FastifyRequest,
   { name, job, secret }: NamedWebhook,
 ): Caller {
   if (provesSecret(headers, bodyText, secret?.reveal() ?? ''))
-    return { name: `webhook ${name}`, may: { operate: [job] } };
+    return { name: `webhook ${name}`, may: { operate: [job], withinScope: false } };
   throw new Problem(
     'no-token',
     `The signature or token does not match webhooks.${name}.secret in the configuration`,

@@ -133,13 +133,17 @@ afterAll(async () => {
 describe('scripts', () => {
   it.each([
     ['reader', []],
-    ['stranger', []],
     ['general', SHOWN],
     ['named', SHOWN],
   ])('are shown as masked text, and only to those who may start the job: %s', async (user, shown) => {
     for (const path of ['/jobs/check', `/jobs/check?preview=${runs.preview}`, `/runs/${runs.first}`])
       expect(await scriptsOn(user, path)).toEqual(shown);
     expect(existsSync(join(site.dir, 'asked'))).toBe(false);
+  });
+
+  it("are on no page that another job's user may open", async () => {
+    for (const path of ['/jobs/check', `/jobs/check?preview=${runs.preview}`, `/runs/${runs.first}`])
+      expect((await open('stranger', path)).status).toBe(403);
   });
 
   it('are not in the record of a run, which everybody may read', async () => {

@@ -70,7 +70,10 @@ describe('a permission for single jobs', () => {
   );
 
   it("limits a user to the configured scope of a job, unless another of the user's groups has wider permissions for that job", () => {
-    const groups = { desk: { operate: ['a', 'b'], withinScope: true }, dba: { operate: ['b'] } };
+    const groups = {
+      desk: { operate: ['a', 'b'], withinScope: true },
+      dba: { operate: ['b'], withinScope: false },
+    };
 
     expect(permissionOfGroups(['desk', 'dba'], groups)).toEqual({ operate: ['a', 'b'], withinScope: ['a'] });
   });

@@ -1,9 +1,17 @@
 /** The rules that decide what a permission allows, case by case. */
 import { expect, it } from 'vitest';
-import type { Permission } from '../../../src/core/config/access.ts';
+import { z } from 'zod';
+import { type Permission, permissionSchema } from '../../../src/core/config/access.ts';
+import { hideOtherRuns } from '../../../src/core/http/own-jobs.ts';
+import { standInsFor } from '../../../src/core/installation/broken-jobs.ts';
 import { isReadOnly } from '../../../src/core/http/auth.ts';
 import { narrows } from '../../../src/core/http/option-permissions.ts';
-import { mayOperate, mustStayInScope, permissionToStart } from '../../../src/core/http/permissions.ts';
+import {
+  mayOperate,
+  mayRead,
+  mustStayInScope,
+  permissionToStart,
+} from '../../../src/core/http/permissions.ts';
 
 const ONE_JOB = { operate: ['backup'] };
 const SCOPED = { operate: ['*', 'backup'], withinScope: true };
@@ -21,6 +29,18 @@ it.each<[Permission, string | undefined, boolean]>([
   expect(mayOperate(may, job)).toBe(isAllowed);
 });
 
+it.each<[Permission, string | undefined, boolean]>([
+  ['read', undefined, true],
+  [{ operate: ['*', 'backup'] }, undefined, true],
+  [{ ...ONE_JOB, readsEverything: true }, 'other', true],
+  [ONE_JOB, 'backup', true],
+  [ONE_JOB, 'other', false],
+  [ONE_JOB, undefined, false],
+  [{ operate: [] }, 'other', false],
+])('the permission %j may read the job %s: %s', (may, job, isAllowed) => {
+  expect(mayRead(may, job)).toBe(isAllowed);
+});
+
 it.each<[Permission, boolean, Permission | undefined]>([
   ['operate', false, 'operate'],
   ['operate', true, undefined],
@@ -35,7 +55,8 @@ it.each<[Permission, boolean, Permission | undefined]>([
 });
 
 it.each([
-  [undefined, false],
+  [undefined, true],
+  [false, false],
   [true, true],
   [['backup'], true],
   [['other'], false],
@@ -59,4 +80,37 @@ it.each([
 
 it('counts every method that may change something as a change', () => {
   expect(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'].filter(isReadOnly)).toEqual(['GET', 'HEAD']);
+});
+
+it.each([
+  [['storage-*'], ['storage-check']],
+  [
+    ['*-check', 'storage-shell'],
+    ['storage-check', 'web-check', 'storage-shell'],
+  ],
+  [['*', 'storage-s*'], ['*']],
+  [['backup-*'], undefined],
+])(
+  'the entries %j grant %j, because a pattern skips a job that is or may be restricted',
+  (operate, granted) => {
+    const options = z.object({});
+    const jobs = {
+      'storage-check': { options },
+      'storage-shell': { options, restricted: true },
+      'storage-broken': standInsFor([{ name: 'storage-broken', faults: [] }])[0]!.job,
+      'web-check': { options },
+    };
+
+    expect(permissionSchema(jobs).safeParse({ operate }).data).toEqual(granted && { operate: granted });
+  },
+);
+
+it.each([
+  ['held by b~20270105T220000Z-1a2b (it runs b (twice))', 'held by another run'],
+  ['held by a~20270105T220000Z~hv1 (it runs a)', 'held by a~20270105T220000Z~hv1 (it runs a)'],
+  ['a~20270105T220000Z (after b~20270105T220000Z~a)', 'a~20270105T220000Z (after another run)'],
+])('shows "%s" to the job a as "%s"', (text, shown) => {
+  const run = { notes: [{ why: text }], options: { text } };
+
+  expect(hideOtherRuns({ operate: ['a'] }, run)).toEqual({ notes: [{ why: shown }], options: { text } });
 });

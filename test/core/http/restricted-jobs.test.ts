@@ -13,8 +13,8 @@ const START = `/api/v1/jobs/${JOB}/runs`;
 const options = { group: 'web', command: 'df -h /' };
 const PERMISSIONS = {
   general: 'operate',
-  named: `{ operate: [${JOB}] }`,
-  scoped: `{ operate: [${JOB}], withinScope: true }`,
+  named: `{ operate: [${JOB}], withinScope: false }`,
+  scoped: `{ operate: [${JOB}] }`,
   both: `{ operate: ["*", ${JOB}] }`,
 };
 

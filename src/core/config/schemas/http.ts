@@ -9,7 +9,7 @@ import { path, secret, text, Word } from '../schema-parts.ts';
 export const Listen = text(form.listenFault).transform(form.parseListen).prefault('127.0.0.1:7460');
 
 export function httpSchema(site: SchemaContext) {
-  const jobs = Object.keys(site.jobs);
+  const { jobs } = site;
   const keys = z.strictObject({
     listen: Listen.describe(
       'The address and port to listen on. Any address other than loopback requires `tls` or `insecure`',
@@ -50,7 +50,7 @@ export function httpSchema(site: SchemaContext) {
             'The name of the user or program that uses the token. It is shown in the audit log',
           ),
           may: permissionSchema(jobs).describe(
-            'What the token allows: `read`, `operate`, or `{ operate: [JOB, …] }` to operate only the listed jobs',
+            'What the token allows: `read`, `operate`, or `{ operate: [JOB, …] }` to read and operate only the listed jobs',
           ),
           sha256: text(form.digestFault).describe('The SHA-256 hash of the token, in hexadecimal'),
         }),

@@ -10,13 +10,13 @@ import type { Permission } from '../../config/access.ts';
 import type { Config } from '../../config/read-config.ts';
 import type { ConsoleSession } from '../../engine/sessions.ts';
 import type { ServerContext, Visitor } from '../../http/context.ts';
-import { permissionOfGroups } from '../../http/permissions.ts';
+import { permissionOfGroups, readsEverything } from '../../http/permissions.ts';
 import { Problem } from '../../http/problem.ts';
 import { basicToBearer, findToken } from '../../http/tokens.ts';
 import { formValuesOf } from '../parts/form-values.ts';
 import { csrfToken, readCookie } from './cookies.ts';
 
-/** A token in a header only allows reading, because browsers add Basic credentials to requests from any site. */
+/** A token in a header gives no session and thus only allows reading, because browsers add Basic credentials to requests from any site. */
 export async function identify(
   request: FastifyRequest,
   { engine, config, ask }: ServerContext,
@@ -26,7 +26,7 @@ export async function identify(
   const may = session && permissionOf(session, config);
   if (secret && session && may) return { name: session.name, may, session: { ...session, secret } };
   const token = findToken(basicToBearer(request.headers.authorization), config.http.tokens);
-  return token && { name: token.name, may: 'read' };
+  return token && { name: token.name, may: readsEverything(token.may) ? 'read' : token.may };
 }
 
 /** By the current configuration; undefined once the token, the provider or the groups have been removed from it. */

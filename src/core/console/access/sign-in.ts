@@ -10,7 +10,7 @@ import { formFields, hiddenFields } from '../parts/fields.ts';
 import { type FormValues, formValuesOf } from '../parts/form-values.ts';
 import { html } from '../parts/html.ts';
 import { localPath, withQuery } from '../parts/links.ts';
-import { PAGE, PUBLIC_PAGE, redirect, sendBarePage } from '../respond.ts';
+import { FILTERING_PAGE, PUBLIC_PAGE, redirect, sendBarePage } from '../respond.ts';
 import { readCookie, writeCookie } from './cookies.ts';
 
 const TOKEN_SESSION_MS = 30 * DAY_MS;
@@ -45,13 +45,13 @@ export function addSignInRoutes(app: App, context: ServerContext): void {
     return redirect(reply, config, localPath(next));
   });
 
-  app.post('/sign-out', PAGE, async (_, reply) => {
+  app.post('/sign-out', FILTERING_PAGE, async (_, reply) => {
     await endSession(reply, context, '');
     writeCookie(reply, config, 'session');
     return redirect(reply, config, '/sign-in');
   });
 
-  app.get(BASIC_PATH, PAGE, ({ query }, reply) => {
+  app.get(BASIC_PATH, FILTERING_PAGE, ({ query }, reply) => {
     // A browser with credentials in its address sends them only when challenged, so it has to be on every page.
     writeCookie(reply, config, 'basic', '1');
     return redirect(reply, config, localPath(formValuesOf(query).next));

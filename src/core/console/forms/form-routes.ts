@@ -12,7 +12,7 @@ import { mayChange } from '../parts/actions.ts';
 import { type FormValues, formValuesOf } from '../parts/form-values.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { localPath, withQuery } from '../parts/links.ts';
-import { PAGE, redirect, sendPage } from '../respond.ts';
+import { FILTERING_PAGE, PAGE, redirect, sendPage } from '../respond.ts';
 import { type ConsoleContext, type ConsolePage, type Visit, visitOf } from '../visit.ts';
 import { confirmationPage, digestOfFacts } from './confirmation.ts';
 import {
@@ -68,7 +68,7 @@ export function addFormRoutes(app: App, context: ConsoleContext, forms: ConsoleF
 
   for (const [name, form] of Object.entries(forms))
     app.route({
-      ...PAGE,
+      ...(form.scope === undefined || form.readsCloud ? PAGE : FILTERING_PAGE),
       method: ['GET', 'POST'],
       url: `/do/${name}`,
       handler: (request, reply) => handle(form, request, reply),

@@ -38,6 +38,8 @@ export interface FormConfirmation {
 export interface ConsoleForm {
   /** The query parameter that says whose permission is needed. Without one, only full operators may use the form. */
   readonly scope?: 'run' | 'job';
+  /** It shows more than its job or run, so it also needs a permission that reads everything. */
+  readonly readsCloud?: true;
   /** Reads the facts: once for the page, and again on submission. An outcome means that there is nothing left to do. */
   open(visit: Visit): Promise<FormConfirmation | FormOutcome> | FormConfirmation | FormOutcome;
 }

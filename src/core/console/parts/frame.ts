@@ -2,7 +2,7 @@
 
 import { zoneName } from '../../../common/format.ts';
 import { withoutNoReason } from '../../../common/text/no-reason.ts';
-import { formatPermission } from '../../http/permissions.ts';
+import { formatPermission, readsEverything } from '../../http/permissions.ts';
 import { assetPath } from '../assets.ts';
 import type { Section } from '../console-module.ts';
 import { MANUAL_PATH } from '../manual/places.ts';
@@ -57,6 +57,10 @@ export function allSections(visit: Visit): Section[] {
   return menuGroups(visit).flatMap(([, sections]) => sections);
 }
 
+export function searchHint({ visitor }: Visit): string {
+  return readsEverything(visitor.may) ? 'Host, server, address, project or run' : 'Job or run';
+}
+
 /** Elements with `data-live` are replaced by live updates. */
 export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome | undefined): Html {
   const { config, now, zone, overview } = visit;
@@ -74,7 +78,7 @@ export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome |
     <header class="bar" id="bar" data-live>
       ${brand(subtitle)}
       <form class="find" role="search" action="/search">
-        ${icon('search')}<input type="search" name="q" aria-label="Search everything" placeholder="Host, server, address, project or run"><kbd>/</kbd>
+        ${icon('search')}<input type="search" name="q" aria-label="Search everything" placeholder="${searchHint(visit)}"><kbd>/</kbd>
       </form>
       <span class="now"><span class="live" role="img" aria-label="Live"></span>${hourAndMinute(now, zone)}<span class="long" title="${zone}">${zoneName(now, zone)}</span></span>
       ${mayChange(visit) && html`<a class="button" href="${formPath(visit, { form: 'freeze' })}" data-ask>${icon('pause')}Freeze</a>`}

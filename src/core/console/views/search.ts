@@ -3,8 +3,10 @@
 import { isValidRunId } from '../../../common/run-names.ts';
 import { searchFor } from '../../actions/listing.ts';
 import type { InventoryHost } from '../../hosts/host-inventory.ts';
+import { readsEverything } from '../../http/permissions.ts';
 import { MANUAL_PATH } from '../manual/places.ts';
 import { card, empty, heading, itemList, type ListItem, link, notice, shortened } from '../parts/blocks.ts';
+import { searchHint } from '../parts/frame.ts';
 import { type HtmlContent, html } from '../parts/html.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { filterForm, searchBox } from '../parts/lists.ts';
@@ -25,13 +27,16 @@ export const searchPage: PageHandler = async (visit) => {
   if (ownPage !== undefined && !(await visit.engine.runs.why(hostSubject(text))))
     return { redirect: ownPage };
   if (isValidRunId(text) && (await visit.engine.runs.state(text))) return { redirect: pathTo('runs', text) };
-  const inventory = text === '' ? [] : await visit.readInventory();
+  const findsHosts = readsEverything(visit.visitor.may);
+  const inventory = text === '' || !findsHosts ? [] : await visit.readInventory();
   const cards = text === '' ? [] : (await results(visit, inventory ?? [], text)).filter(Boolean);
   const nothing = empty(
     `Nothing matches "${shortened(text, 80)}".`,
-    'You can search for the hosts of your inventories, for the hypervisors, servers, IP addresses and projects that a job has seen, and for owners whose servers have open findings.',
+    findsHosts
+      ? 'You can search for the hosts of your inventories, for the hypervisors, servers, IP addresses and projects that a job has seen, and for owners whose servers have open findings.'
+      : 'You can search for your jobs and their latest runs.',
   );
-  const form = filterForm('/search', searchBox(visit, 'Host, server, address, project or run'), 'Search');
+  const form = filterForm('/search', searchBox(visit, searchHint(visit)), 'Search');
   const lead =
     text !== '' && html`${link(withQuery(MANUAL_PATH, { q: text }), 'Search the manual')} for this instead.`;
   return {
@@ -69,7 +74,7 @@ async function results(
   );
   return [
     ...ofModules.flat().map(({ title, items, total }) => listCard(title, items, total)),
-    listCard('Hosts', await searchHosts(visit, inventory, search)),
+    readsEverything(visit.visitor.may) && listCard('Hosts', await searchHosts(visit, inventory, search)),
     listCard(
       'Jobs',
       jobs.map(({ name, job }) => ({

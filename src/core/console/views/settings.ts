@@ -3,6 +3,7 @@
 import { listBreakers } from '../../actions/breakers.ts';
 import { version } from '../../engine/version.ts';
 import { summarizeTrouble } from '../../health/describe-trouble.ts';
+import { readsEverything } from '../../http/permissions.ts';
 import { formatOutdated, localDaemons, outdatedDaemons } from '../../installation/daemon-status.ts';
 import { permissionOf } from '../access/identify.ts';
 import { lastConnectionCheck } from '../forms/settings-forms.ts';
@@ -21,7 +22,7 @@ import {
   table,
   withDetail,
 } from '../parts/blocks.ts';
-import { account, allSections } from '../parts/frame.ts';
+import { account, allSections, searchHint } from '../parts/frame.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
 import { filterForm, paged, searchBox } from '../parts/lists.ts';
@@ -32,6 +33,8 @@ export const THEMES = ['system', 'light', 'dark'];
 const RESULT_TONES = { ok: 'done', failed: 'failed', skipped: 'held' } as const;
 
 export async function settingsPage(visit: Visit): Promise<ConsolePage> {
+  if (!readsEverything(visit.visitor.may))
+    return { title: 'Settings', body: [heading('Settings'), browserCard(visit)] };
   const lead = html`To change settings, edit the configuration file and run <code>nightshift reload</code>.`;
   const main = [connectionsCard(visit), await breakersCard(visit), await sessionsCard(visit)];
   const side = [await installationCard(visit), browserCard(visit)];
@@ -48,7 +51,7 @@ export async function morePage(visit: Visit): Promise<ConsolePage> {
       .filter(({ hasPhoneTab }) => !hasPhoneTab)
       .map(({ path, title, icon: shape }) => ({ href: path, name: [icon(shape), title] })),
   );
-  const search = filterForm('/search', searchBox(visit, 'Host, server, address, project or run'), 'Search');
+  const search = filterForm('/search', searchBox(visit, searchHint(visit)), 'Search');
   return {
     title: 'More',
     body: [heading('More'), search, html`<div class="card menu">${pages}</div>`, account(visit)],

@@ -6,6 +6,7 @@ import { formatProgress } from '../../actions/describe-runs.ts';
 import { pausedSchedules } from '../../actions/schedules.ts';
 import { mainWindow } from '../../actions/status.ts';
 import { isOver, type RunBrief } from '../../engine/runs/runs.ts';
+import { readsEverything } from '../../http/permissions.ts';
 import { exampleJob } from '../../module-api/contributions.ts';
 import { formatText } from '../../reports/text.ts';
 import { eachCard } from '../needs.ts';
@@ -42,7 +43,8 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   const roots = [...open.values()].filter(({ parent = '' }) => !open.has(parent));
   const { running = [], waits = [] } = Object.groupBy(roots, (run) => runBadge(run).tone);
   const recent = await recentRuns(visit);
-  const window = mainWindow(visit.config, visit.engine.clock.now());
+  const seesCloud = readsEverything(visit.visitor.may);
+  const window = seesCloud && mainWindow(visit.config, visit.engine.clock.now());
   const lead = html`<strong>${describeAttention(visit.overview)}</strong> ${describeRunning(visit, running)}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
   const cards = [
     await Promise.all(visit.modules.map(async (module) => module.startPage?.(visit))),
@@ -60,13 +62,24 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
     body: [
       heading('Tonight', { lead, aside: window && windowFacts(visit, window) }),
       needsSection(visit, needs),
-      jobTiles(visit),
+      seesCloud ? jobTiles(visit) : ownJobsCard(visit),
       await Promise.all(running.slice(0, SHOWN).map((run) => runningCard(visit, run))),
-      recent.length === 0 && open.size === 0 && firstDay(visit),
+      seesCloud && recent.length === 0 && open.size === 0 && firstDay(visit),
       visit.modules.map((module) => module.startCard?.(visit)),
       html`<div class="zones">${cards}</div>`,
     ],
   };
+}
+
+function ownJobsCard({ engine, config }: Visit): Html {
+  const items = [...engine.jobs.values()]
+    .filter(({ name }) => !config.jobs[name]?.hidden)
+    .map(({ name, job }) => ({
+      name: jobTitle(engine, name),
+      href: pathTo('jobs', name),
+      detail: job.summary,
+    }));
+  return card('Your jobs', itemList(items.slice(0, 2 * SHOWN)), link('/jobs', 'All jobs'));
 }
 
 function jobTiles({ overview: { summaries }, zone }: Visit): HtmlContent {

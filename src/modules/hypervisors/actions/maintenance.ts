@@ -69,6 +69,7 @@ export const LIST_DRAINS = defineRedisAction({
   redis: 'reads',
   route: ['GET', '/drains', 'List hypervisors in maintenance'],
   result: z.array(MaintenanceSchema),
+  job: DRAIN_JOB,
   run: (_, { engine }) => listMaintenances(engine),
   description: 'Lists hypervisors that were drained for maintenance, with the operator, end time and reason.',
   print(maintenances) {

@@ -6,9 +6,11 @@ import type { RunRecord } from '../../../core/engine/runs/records.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import { version } from '../../../core/engine/version.ts';
 import { assertMayOperate } from '../../../core/http/auth.ts';
-import { type App, type ServerContext, userOf } from '../../../core/http/context.ts';
+import { type App, requesterOf, type ServerContext, userOf } from '../../../core/http/context.ts';
 import { withoutQuery } from '../../../core/http/error-handler.ts';
 import { requireRun } from '../../../core/http/find-run.ts';
+import { seenWith } from '../../../core/http/own-jobs.ts';
+import { mayRead } from '../../../core/http/permissions.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import {
   API_VERSION,
@@ -25,7 +27,7 @@ import { startExecution } from './start-execution.ts';
 const API = String.raw`/api/:version(^\d+$)`;
 /** Callers that do not follow the offset get the output in one response. */
 const OUTPUT_BYTES = 32 * 2 ** 20;
-const config = { readToken, checksPermission: true } as const;
+const config = { readToken, checksPermission: true, filtersJobs: true } as const;
 const NoParameters = z.object({});
 const Whole = z
   .string()
@@ -81,9 +83,11 @@ function addConnectionTests(app: App): void {
   });
 }
 
+function jobsOfferedTo(request: FastifyRequest, context: ServerContext): OfferedJob[] {
+  return offeredJobs(context.config).filter(({ job }) => mayRead(requesterOf(request).may, job));
+}
+
 function addJobRoutes(app: App, context: ServerContext): void {
-  const jobs = offeredJobs(context.config);
-  const projects = [...new Set(jobs.map(({ project }) => project))];
   const describe = ({ id, name, group, project, job }: OfferedJob) => ({
     id,
     name,
@@ -94,7 +98,8 @@ function addJobRoutes(app: App, context: ServerContext): void {
 
   app.get(`${API}/projects`, { config, schema: { hide: true } }, async (request) => {
     readParameters(request, NoParameters);
-    return projects.map((name) => ({ name, description: '' }));
+    const projects = new Set(jobsOfferedTo(request, context).map(({ project }) => project));
+    return [...projects].map((name) => ({ name, description: '' }));
   });
   app.route({
     method: ['GET', 'POST'],
@@ -103,23 +108,24 @@ function addJobRoutes(app: App, context: ServerContext): void {
     schema: { hide: true, params: z.object({ project: z.string() }) },
     async handler(request) {
       const [{ project }, query] = [request.params, readParameters(request, JobQuery)];
-      if (!projects.includes(project))
+      const jobs = jobsOfferedTo(request, context).filter((job) => job.project === project);
+      if (jobs.length === 0)
         throw new Problem(
           'not-found',
           `No job is in the project ${project}; set \`project\` for its jobs in rundeck.jobs in the configuration`,
         );
-      return jobs.filter((job) => job.project === project && matchesQuery(job, query)).map(describe);
+      return jobs.filter((job) => matchesQuery(job, query)).map(describe);
     },
   });
 
   const schema = { hide: true, params: z.object({ uuid: z.string() }) };
   app.get(`${API}/job/:uuid/info`, { config, schema }, async (request) => {
     readParameters(request, NoParameters);
-    return describe(findOfferedJob(jobs, request.params.uuid));
+    return describe(findOfferedJob(jobsOfferedTo(request, context), request.params.uuid));
   });
   for (const last of ['run', 'executions'])
     app.post(`${API}/job/:uuid/${last}`, { config, schema }, async (request) => {
-      const job = findOfferedJob(jobs, request.params.uuid);
+      const job = findOfferedJob(jobsOfferedTo(request, context), request.params.uuid);
       const run = await requireRun(context, await startExecution(context, request, job));
       return executionOf(run, job, context.config.http.publicUrl);
     });
@@ -130,14 +136,14 @@ function addExecutionRoutes(app: App, context: ServerContext): void {
   const schema = { hide: true, params: z.object({ execution: z.string() }) };
   app.get(`${API}/execution/:execution`, { config, schema }, async (request) => {
     readParameters(request, NoParameters);
-    const { run, job } = await findExecution(context, request.params.execution);
+    const { run, job } = await findExecution(context, request);
     return executionOf(run, job, context.config.http.publicUrl);
   });
 
   app.get(`${API}/execution/:execution/output`, { config, schema }, async (request) => {
     const { offset, lastlines, maxlines } = readParameters(request, OutputParameters);
     // The state is read first, so that no line can follow a response that says `completed`.
-    const { run } = await findExecution(context, request.params.execution);
+    const { run } = await findExecution(context, request);
     const { text, next, size } = await ask(() => engine.logs.readMerged(run.id, offset, OUTPUT_BYTES));
     const lines = text.toString().split('\n').slice(0, -1);
     const page = lines.slice(0, maxlines || undefined);
@@ -160,7 +166,7 @@ function addExecutionRoutes(app: App, context: ServerContext): void {
     schema,
     async handler(request) {
       readParameters(request, AbortParameters);
-      const { run } = await findExecution(context, request.params.execution);
+      const { run } = await findExecution(context, request);
       assertMayOperate(request, run.job);
       const execution = { id: String(executionIdOf(run.id)), status: rundeckStatusOf(run) };
       if (isOver(run.state)) return { abort: { status: 'failed', reason: 'Job is not running' }, execution };
@@ -177,13 +183,18 @@ function addExecutionRoutes(app: App, context: ServerContext): void {
 function findOfferedJob(jobs: readonly OfferedJob[], id: string): OfferedJob {
   const job = jobs.find((one) => one.id === id);
   if (job !== undefined) return job;
-  throw new Problem('not-found', `No job has the ID ${id}; add the ID to rundeck.jobs in the configuration`);
+  throw new Problem(
+    'not-found',
+    `No job has the ID ${id}; add the ID to rundeck.jobs in the configuration, and the job to the token's permission`,
+  );
 }
 
 async function findExecution(
-  { engine, config: settings, ask }: ServerContext,
-  execution: string,
+  context: ServerContext,
+  request: FastifyRequest<{ Params: { execution: string } }>,
 ): Promise<{ run: RunRecord; job: OfferedJob }> {
+  const { engine, config: settings, ask } = seenWith(requesterOf(request).may, context);
+  const { execution } = request.params;
   const jobs = /^\d{1,15}$/.test(execution) ? offeredJobs(settings) : [];
   const runs = await ask(() =>
     Promise.all(jobs.map(({ job }) => engine.runs.get(runIdOf(job, Number(execution))))),

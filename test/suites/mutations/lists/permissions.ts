@@ -134,6 +134,16 @@ export const PERMISSIONS = [
     [['a read-only token makes changes', 'isReadOnly(request.method) || route.checksPermission', 'true']],
   ),
   ...mutantsOf(
+    'src/core/http/auth.ts',
+    ['test/core/http/own-jobs.system.test.ts'],
+    [['a token for one job reads every route', 'mayRead(may, jobOfRequest(request))', 'true']],
+  ),
+  ...mutantsOf(
+    'src/core/console/access/identify.ts',
+    ['test/core/http/own-jobs.system.test.ts'],
+    [['a token for one job reads every page without a session', 'readsEverything(token.may)', 'true']],
+  ),
+  ...mutantsOf(
     'src/common/dry-run.ts',
     ['test/common/dry-run.test.ts'],
     [

@@ -106,6 +106,7 @@ const forms: ConsoleForms = {
   },
   undrain: {
     scope: 'job',
+    readsCloud: true,
     async open(visit) {
       const hypervisor = subjectOf(visit, 'hypervisor');
       const found = (await listMaintenances(visit.engine)).find(
@@ -145,6 +146,7 @@ const forms: ConsoleForms = {
   },
   'return-orphan': {
     scope: 'job',
+    readsCloud: true,
     async open(visit) {
       const hypervisor = subjectOf(visit, 'hypervisor');
       const orphans = listOrphanedChanges(await recordedOrphans(visit.engine)).filter(

@@ -19,10 +19,14 @@ const TEAMS = ['ceph', 'galera'];
 function writeSite(site: Site, { url, sshd, smtp }: { url: string; sshd: Sshd; smtp: Smtp }): void {
   mkdirSync(join(site.dir, 'jobs'));
   for (const team of TEAMS) {
+    // The quotes make the output differ from the scripts, which the page also shows.
     const steps = [
-      { name: 'check', script: `echo "checking ${team}"; test -e ${site.dir}/${team}-mended && while test -e ${site.dir}/busy; do sleep 0.2; done` },
+      {
+        name: 'check',
+        script: `echo "checking" ${team}; test -e ${site.dir}/${team}-mended && while test -e ${site.dir}/busy; do sleep 0.2; done`,
+      },
       { approval: { question: `Restart ${team} now?`, within: '1h' } },
-      { name: 'restart', script: `echo "${team} is back"` },
+      { name: 'restart', script: `echo ${team} "is back"` },
     ];
     const targets = { from: 'hosts', where: { tag: 'all' } };
     site.write(
@@ -72,7 +76,7 @@ it.skipIf(!existsSync(CHROMIUM_PATH))(
     writeSite(site, { url, sshd, smtp });
     await site.start('daemon').says('nightshift is ready');
 
-  const users: Record<string, BrowserUser> = {};
+    const users: Record<string, BrowserUser> = {};
     const otherThan = (team: string) => new RegExp(TEAMS.find((one) => one !== team)!, 'i');
     const mailsTo = (team: string) =>
       Promise.all(
@@ -81,7 +85,7 @@ it.skipIf(!existsSync(CHROMIUM_PATH))(
           .map(async ({ raw }) => (await simpleParser(raw)).text ?? ''),
       );
     async function sees(team: string, text: string | RegExp): Promise<void> {
-      await users[team]!.sees(text).catch(async (e)=>{console.log(await users[team]!.page.locator('main').innerText()); throw e});
+      await users[team]!.sees(text);
       expect(await users[team]!.page.content()).not.toMatch(otherThan(team));
     }
 
@@ -107,9 +111,6 @@ it.skipIf(!existsSync(CHROMIUM_PATH))(
       await sees(team, 'The retry has started.');
       await sees(team, team === TEAMS[0] ? `checking ${team}` : 'which is held by another run');
     }
-    await users.galera!.page.screenshot({ path: '/tmp/team/logs/teams-run.png', fullPage: true }); // SHOT
-    await users.ceph!.page.goto('/'); // SHOT
-    await users.ceph!.page.screenshot({ path: '/tmp/team/logs/teams-start.png', fullPage: true }); // SHOT
     rmSync(join(site.dir, 'busy'));
 
     for (const team of TEAMS) {

@@ -76,7 +76,15 @@ rundeck:
     ${MINE}: { job: ${MINE}, project: ${MINE} }
     ${THEIRS}: { job: ${THEIRS}, project: ${THEIRS}, name: walrus }`,
     engine: {
-      schedules: [MINE, THEIRS].map((job) => ({ job, cron: YEARLY, zone: 'UTC', catchUp: 'none', overlap: 'skip', options: {}, acting: true })),
+      schedules: [MINE, THEIRS].map((job) => ({
+        job,
+        cron: YEARLY,
+        zone: 'UTC',
+        catchUp: 'none',
+        overlap: 'skip',
+        options: {},
+        acting: true,
+      })),
     },
     limits: { perMinute: 100_000, anonymousPerMinute: 100_000, liveMs: 20, outputMs: 20 },
   }).finally(() => unsubscribe('fastify.initialization', collect));

@@ -2,16 +2,16 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { type Permission, permissionSchema } from '../../../src/core/config/access.ts';
-import { hideOtherRuns } from '../../../src/core/http/own-jobs.ts';
-import { standInsFor } from '../../../src/core/installation/broken-jobs.ts';
 import { isReadOnly } from '../../../src/core/http/auth.ts';
 import { narrows } from '../../../src/core/http/option-permissions.ts';
+import { hideOtherRuns } from '../../../src/core/http/own-jobs.ts';
 import {
   mayOperate,
   mayRead,
   mustStayInScope,
   permissionToStart,
 } from '../../../src/core/http/permissions.ts';
+import { standInsFor } from '../../../src/core/installation/broken-jobs.ts';
 
 const ONE_JOB = { operate: ['backup'] };
 const SCOPED = { operate: ['*', 'backup'], withinScope: true };

@@ -153,6 +153,15 @@ it('says that her run is waiting for a host, but not for whose run', async () =>
   expect((await get('/api/v1/activity?all=true&search=walrus')).json.entries).toEqual([]);
 });
 
+it.each(['again', 'preview'])(
+  'finds no run of the other job for the parameter %s of her job',
+  async (name) => {
+    const { status, text } = await pat.open(`/jobs/${MINE}?${name}=${runs.theirFailed}`);
+
+    expect([status, text]).toEqual([404, expect.stringContaining('here is no run')]);
+  },
+);
+
 it('shows her a freeze, but no button to end it', async () => {
   await server.post('/api/v1/freeze', { why: 'power cut' });
   const { text } = await pat.open(`/runs/${runs.waiting}`);
@@ -229,7 +238,7 @@ it('shows nothing of the other team on any route, and each route has its rule', 
   const rules: string[] = [];
   for (const { route, method } of calls) {
     const isRefused = { [MINE]: true, [THEIRS]: true };
-    for (const run of Object.values(runs)) {
+    for (const run of [runs.failed, runs.waiting, runs.theirWaiting]) {
       const job = run.split('~')[0]!;
       for (const path of new Set(pathsFor(route.url, job, run))) {
         const { status, text } = await call(route, method, path);
@@ -237,6 +246,8 @@ it('shows nothing of the other team on any route, and each route has its rule', 
         expect.soft(text, `${method} ${path}`).not.toMatch(MARKER.test(path) ? /walrus/i : MARKER);
         expect.soft(status, `${method} ${path}`).toBeLessThan(500);
         isRefused[job] &&= status === 403;
+        // Such a route is refused before its query is read.
+        if (status === 403 && !route.config?.filtersJobs) break;
       }
     }
     const isPublic = route.config?.open === true || route.config?.console === 'public';

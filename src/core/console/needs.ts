@@ -151,7 +151,7 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
     ];
   }
   return questions.map(
-    ({ key, question, headline = question, details, about = [], until, otherwise, value }) => ({
+    ({ key, question, headline = question, details, about, until, otherwise, value }) => ({
       ...shared,
       headline,
       lines: about,

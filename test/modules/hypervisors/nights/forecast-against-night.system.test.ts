@@ -61,11 +61,11 @@ it.each(SEEDS)('foresees the nights of site %i, and keeps the dates of its owner
   const site = await openPatchSite(fleet, options, { clients: { patchWithin: '14d' } });
   onTestFinished(site.close);
   await site.dryRun('reboot-hypervisors');
-  const { dates = {} } = (await site.forecast())!;
+  const { dates } = (await site.forecast())!;
   const names = fleet.hypervisors.map(({ name }) => name);
 
   await site.passDays(1);
-  const { dates: afterNotices = {} } = (await site.forecast())!;
+  const { dates: afterNotices } = (await site.forecast())!;
   for (let night = 2; night <= MOST_NIGHTS && site.patched().size < names.length; night += 1)
     await site.passDays(1);
 

@@ -38,7 +38,7 @@ it.each<[string, Record<string, Json>]>([
   });
   onTestFinished(site.close);
   await site.dryRun('reboot-hypervisors');
-  const { dates = {} } = (await site.forecast())!;
+  const { dates } = (await site.forecast())!;
   const firstNoon = site.world.now + DAY_MS;
 
   await site.passDays(1);

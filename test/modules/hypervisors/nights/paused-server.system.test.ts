@@ -16,7 +16,7 @@ async function openAfterOneRound(pausedBy?: string) {
   const nap = Object.assign(world.server('hv1-s1')!, { vmState: 'paused', power: 3 });
   nap.metadata['nightshift:owner'] = OWNER;
   const project = pausedBy ?? nap.projectId;
-  world.state.actions!.push({
+  world.state.actions.push({
     server: nap.id,
     action: 'pause',
     request: 'req-1',

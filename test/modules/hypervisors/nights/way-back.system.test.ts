@@ -193,7 +193,7 @@ describe('servers that do not start after the reboot', () => {
 
   async function failStarts(fault: string) {
     const site = await openRepairSite({ owners: {} });
-    const { faults, actions = [] } = site.world.state;
+    const { faults, actions } = site.world.state;
     faults.starts = Object.fromEntries(site.servers.map(({ id }) => [id, fault]));
     await site.skip(50 * MINUTE_MS);
     // The owner gets her notice first.

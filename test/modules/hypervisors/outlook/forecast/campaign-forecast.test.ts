@@ -374,7 +374,7 @@ describe('the forecast', () => {
     );
   });
 
-  const plannedFor = (day: number, { dates = {} }: ReturnType<typeof forecast>): string[] =>
+  const plannedFor = (day: number, { dates }: ReturnType<typeof forecast>): string[] =>
     Object.keys(dates).filter((name) => new Date(dates[name]!).getUTCDate() === day);
 
   it('takes a hypervisor first in the night of its announced restarts, as the campaign does', () => {

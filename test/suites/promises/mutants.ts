@@ -133,7 +133,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     promise: 4,
     allows: 'a kernel that crashes its hosts is rolled out further',
     file: `${HYPERVISORS}/harm/crashed-machines/crashes.ts`,
-    from: "if (judgeBoot({ ...crash, trial }, machines, crash.at).stage !== 'proven') return true;",
+    from: 'if (!isProven) return true;',
     to: 'return false;',
     story: 'crashing-kernel',
   },

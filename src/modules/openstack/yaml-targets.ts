@@ -1,14 +1,16 @@
 /** The hypervisors and servers of the cloud as targets of YAML jobs. */
+import type { Armed } from '../../common/dry-run.ts';
 import { matchesWildcard } from '../../common/text/wildcard.ts';
 import { HOST_NAME } from '../../core/hosts/host-inventory.ts';
 import type { TargetCandidate, TargetSources, Targets } from '../../core/yaml-jobs/targets/targets.ts';
 import type { Values } from '../../core/yaml-jobs/template.ts';
 import type { Cloud, Hypervisor, Server } from './fleet/cloud.ts';
+import { readSharedArmedNames } from './fleet/projects.ts';
 import { listFilteredServers } from './yaml-server-filters.ts';
 
 export default {
   hypervisors: async ({ cloud }) => (await cloud.hypervisors()).map(ofHypervisor),
-  servers: ({ cloud }, targets, values) => listServers(cloud, targets, values),
+  servers: ({ cloud, armed }, targets, values) => listServers(cloud, armed, targets, values),
 } satisfies TargetSources;
 
 function ofHypervisor({ name, zone, aggregates, up, disabled }: Hypervisor): TargetCandidate {
@@ -28,11 +30,18 @@ function ofHypervisor({ name, zone, aggregates, up, disabled }: Hypervisor): Tar
  * Owners choose the names and private addresses of their servers, and either may equal that of another machine. So the
  * host key is listed under the server's id, and the id replaces a name that is ambiguous or unsafe in a command.
  */
-async function listServers(cloud: Cloud, targets: Targets, values: Values): Promise<TargetCandidate[]> {
+async function listServers(
+  cloud: Cloud,
+  armed: Armed,
+  targets: Targets,
+  values: Values,
+): Promise<TargetCandidate[]> {
   const { user, address: pattern = '*' } = targets;
   const hypervisors = await cloud.hypervisors();
   const { servers, imageIds } = await listFilteredServers(cloud, hypervisors, targets, values);
-  const projects = await cloud.projectNames([...new Set(servers.map(({ projectId }) => projectId))]);
+  const projectIds = [...new Set(servers.map(({ projectId }) => projectId))];
+  const projects = await cloud.projectNames(projectIds);
+  const shared = await readSharedArmedNames(cloud, armed, projectIds);
   const hosts = new Map(hypervisors.map((hypervisor) => [hypervisor.name, hypervisor]));
   const uses = Map.groupBy(
     servers.flatMap(({ id, name }) => [id, name]),
@@ -65,6 +74,7 @@ async function listServers(cloud: Cloud, targets: Targets, values: Values): Prom
         tag: tags,
         vars: metadata,
       },
+      sharedProjectName: shared.find((word) => word === projects[projectId]),
       unusable: status === 'ACTIVE' || status === 'MIGRATING' ? noAddress : `the server status is ${status}`,
     };
   });

@@ -1,11 +1,23 @@
 /** Resolves the projects that settings refer to by name or id. Names are unique only within a domain. */
 
+import type { Armed } from '../../../common/dry-run.ts';
 import type { Cloud, ListedServer, ProjectDirectory } from './cloud.ts';
 
 /** The ids of the projects that `reference` stands for. An id takes precedence over a name. */
 export function projectsCalled(reference: string, names: ProjectDirectory['names']): string[] {
   if (Object.hasOwn(names, reference)) return [reference];
   return Object.keys(names).filter((id) => names[id] === reference);
+}
+
+/** The names that several projects share, among those for which a job is armed. They arm none of these projects. */
+export async function readSharedArmedNames(
+  cloud: Cloud,
+  armed: Armed,
+  projectIds: readonly string[],
+): Promise<string[]> {
+  if (typeof armed !== 'object' || !('projects' in armed)) return [];
+  const { names } = await cloud.projects(projectIds);
+  return armed.projects.filter((name) => projectsCalled(name, names).length > 1);
 }
 
 export type InProject = Pick<ListedServer, 'projectId' | 'projectName' | 'isProjectNameShared'>;

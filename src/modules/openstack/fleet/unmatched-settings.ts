@@ -36,7 +36,7 @@ export function referencesOfArmed(armed: Armed): Reference[] {
   if (typeof armed === 'boolean') return [];
   return 'aggregates' in armed
     ? armed.aggregates.map((name) => ({ setting: 'armed', kind: 'aggregate', name }))
-    : armed.projects.map((name) => ({ setting: 'armed', kind: 'project', name, ifShared: 'all' }));
+    : armed.projects.map((name) => ({ setting: 'armed', kind: 'project', name, ifShared: 'none' }));
 }
 
 /** Asks the cloud only for the kinds of names that occur. Pass `hypervisors` if they have been read already. */

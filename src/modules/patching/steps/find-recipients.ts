@@ -4,7 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import type { Context } from '../../../core/context.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
-import { isInProject } from '../../openstack/fleet/projects.ts';
+import { isInProject, readSharedArmedNames } from '../../openstack/fleet/projects.ts';
 import type { AnnouncedRestart } from '../../openstack/owners/owner-list.ts';
 import { type RecipientData, recipientFor } from '../../openstack/owners/recipient.ts';
 import type { EvaluatedServer } from '../findings/finding-history.ts';
@@ -72,7 +72,8 @@ export async function findRecipients(
         restart: restarts.get(server.id),
       });
   }
-  const pilot = pilotOf(ctx, projectIds, isCalled);
+  const shared = await readSharedArmedNames(ctx.cloud, ctx.armed, projectIds);
+  const pilot = pilotOf(ctx, projectIds, (id, name) => !shared.includes(name) && isCalled(id, name));
   return { owned, leftOut, partial: leftOut.length > 0, unowned, contacts, projects, pilot };
 }
 

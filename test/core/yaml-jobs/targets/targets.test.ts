@@ -34,6 +34,7 @@ const cloud = {
   hypervisors: async () => [hypervisor('hv03'), hypervisor('compute-0001.cloud.example.org')],
   allServers: async () => SERVERS,
   projectNames: async () => ({ p1: 'alpha' }),
+  projects: async () => ({ names: { p1: 'alpha' }, isComplete: true }),
 } as unknown as Cloud;
 const VALUES = new Map<string, Json>([
   ['options.both', ['web1', 'db1']],
@@ -41,9 +42,9 @@ const VALUES = new Map<string, Json>([
   ['options.sign', '!web1'],
 ]);
 
-async function choose(from: string, more: object, armed: Armed = true) {
+async function choose(from: string, more: object, armed: Armed = true, site: Cloud = cloud) {
   const targets = targetsSchema(from).parse({ from, ...more });
-  const clients: Partial<Clients> = { cloud, inventory: async () => HOSTS };
+  const clients: Partial<Clients> = { cloud: site, armed, inventory: async () => HOSTS };
   const candidates = await listTargetCandidates(clients as Clients, targets, VALUES);
   return chooseTargets(filterCandidates(candidates, targets, VALUES), armed, ['role']);
 }
@@ -147,4 +148,24 @@ it.each([
       () => false,
     ),
   ).toBe(isAccepted);
+});
+
+it.each([
+  [['alpha'], ''],
+  [['alpha', 'p2'], 'c d'],
+])('if two projects are named alpha, a job that is armed for %j works on "%s"', async (projects, chosen) => {
+  const names = { p1: 'alpha', p2: 'alpha' };
+  const site = {
+    ...cloud,
+    projectNames: async () => names,
+    projects: async () => ({ names, isComplete: true }),
+  };
+
+  const { order, held } = await choose('servers', {}, { projects }, site);
+
+  expect(order.map(({ name }) => name).join(' ')).toBe(chosen);
+  expect(held).toContainEqual({
+    name: 'app',
+    why: expect.stringContaining('several projects are named alpha'),
+  });
 });

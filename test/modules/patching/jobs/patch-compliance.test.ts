@@ -456,6 +456,15 @@ describe('recipients of notices', () => {
     });
   });
 
+  it('notifies nobody in the projects that share the name for which the job is enabled', async () => {
+    site.cloud.namesOfProjects.set('alpha', 'pilot').set('beta', 'pilot');
+    site.armed = { projects: ['pilot', 'beta'] };
+
+    await look(process);
+
+    expect(owners()).toEqual([expect.stringMatching(/^bob@/)]);
+  });
+
   it('fails the run if patch-compliance is enabled for host aggregates instead of projects', async () => {
     site.armed = { aggregates: ['canary'] };
 

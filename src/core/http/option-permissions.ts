@@ -25,6 +25,15 @@ export async function settableOptions(may: Permission, job: string): Promise<(op
   return (option) => modulesInUse().some(({ scopeOptions }) => scopeOptions?.includes(option));
 }
 
+/** The configured options for which the permission allows no other value. Lists and some numbers can be narrowed. */
+export async function fixedOptions(config: Config, may: Permission, job: string): Promise<string[]> {
+  if (!mustStayInScope(may, job)) return [];
+  const isBuiltIn = (await ownJobs()).has(job);
+  return Object.entries(config.jobs[job]?.options ?? {})
+    .filter(([, value]) => !Array.isArray(value) && !(isBuiltIn && typeof value === 'number'))
+    .map(([option]) => option);
+}
+
 /** Completes "kim …" for somebody whose permission does not name a restricted job. */
 export function formatRestriction(job: string): string {
   return `may not start ${job}, because that job is restricted. It needs a permission that names it, such as \`may: { operate: ["*", ${job}] }\``;

@@ -8,7 +8,7 @@ import { allowedItems, jsonSchemaOf, needsYaml, typedAs, valuesOf } from '../../
 import { windowOfJob } from '../../actions/start-verdict.ts';
 import type { Job, Json } from '../../engine/job.ts';
 import type { RunDetails } from '../../engine/runs/runs.ts';
-import { settableOptions } from '../../http/option-permissions.ts';
+import { fixedOptions, settableOptions } from '../../http/option-permissions.ts';
 import { permissionToStart } from '../../http/permissions.ts';
 import { Problem } from '../../http/problem.ts';
 import { optionText } from '../../reports/options-line.ts';
@@ -98,8 +98,13 @@ export async function settableFields(visit: Visit, job: string): Promise<FormFie
   const { engine, visitor } = visit;
   const definition = findJob(engine.jobs, job).job;
   const { restricted = false } = definition;
-  const isSettable = await settableOptions(permissionToStart(visitor.may, job, restricted) ?? 'read', job);
-  return fieldsOfJob(visit, job).filter(({ name }) => isSettable(name.slice(OPTION_PREFIX.length)));
+  const may = permissionToStart(visitor.may, job, restricted) ?? 'read';
+  const isSettable = await settableOptions(may, job);
+  const fixed = await fixedOptions(visit.config, may, job);
+  return fieldsOfJob(visit, job).filter(({ name }) => {
+    const option = name.slice(OPTION_PREFIX.length);
+    return isSettable(option) && !fixed.includes(option);
+  });
 }
 
 export function optionsFrom(values: FormValues, schema: z.ZodType): Record<string, Json> {

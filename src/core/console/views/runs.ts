@@ -198,9 +198,17 @@ async function runTable(
       repeatsLink(run, repeats?.get(run.id)),
     ],
     formatRuntime(run, visit.now),
-    canResume(run) && confirmButton(visit, { form: 'resume', label: 'Resume', subject: { run: run.id } }),
+    (await canStillResume(visit, run)) &&
+      confirmButton(visit, { form: 'resume', label: 'Resume', subject: { run: run.id } }),
   ]);
   return html`<div class="runs">${table(['Run', 'State', 'Result', 'Duration', 'Actions'], await Promise.all(rows))}</div>`;
+}
+
+/** A brief does not tell what retries have repaired. The whole run can be large, so it is read only if it has any. */
+async function canStillResume({ engine: { runs } }: Visit, run: RunBrief): Promise<boolean> {
+  if (!canResume(run)) return false;
+  const hasRetries = (await runs.family(run.id)).length > 1;
+  return !hasRetries || canResume((await runs.getWithoutChildren(run.id)) ?? run);
 }
 
 function repeatsLink({ job }: RunBrief, count: number | undefined): HtmlContent {

@@ -86,7 +86,7 @@ it('shows all records about an address with `person export`, and deletes them wi
 
   expect(JSON.parse(shown.out)).toMatchObject({
     address: 'alice@alpha.example',
-    tables: { ...without('patch-cases'), exemptions: { 'server id-of-web': exemption } },
+    tables: { ...without('patch-cases', 'patch-servers'), exemptions: { 'server id-of-web': exemption } },
   });
   expect(erased.out).toContain('alice@alpha.example was erased from 3 records.');
   expect(after.out).toBe('No data is stored about alice@alpha.example.\n');
@@ -114,11 +114,13 @@ it('leaves an erased address in no table, even in one that no module has declare
   expect(rows).toContainEqual({ 'ticket-7': '{"email":"(erased)"}' });
 });
 
-function without(table: keyof typeof ALICES_ROWS) {
-  return Object.fromEntries(Object.entries(ALICES_ROWS).filter(([name]) => name !== table));
+function without(...tables: (keyof typeof ALICES_ROWS)[]) {
+  return Object.fromEntries(
+    Object.entries(ALICES_ROWS).filter(([name]) => tables.every((table) => table !== name)),
+  );
 }
 
-it('lists and reports findings that were stored without details of their servers', async () => {
+it('lists and reports findings with the names and projects of their servers', async () => {
   const findings = await site.nightshift('findings', '--project', 'alpha');
   const owners = await site.nightshift('owners');
   const misspelt = await site.nightshift('findings', '--project', 'alhpa');

@@ -3,6 +3,7 @@
  * her.
  */
 import type { ServerHistory } from '../../../../src/modules/patching/findings/finding-history.ts';
+import type { RecordedServer } from '../../../../src/modules/patching/findings/finding-records.ts';
 import type { NoticeRow } from '../../../../src/modules/patching/notices/notice-log.ts';
 import type { OwnerStatus } from '../../../../src/modules/patching/reports/owner-status.ts';
 
@@ -12,7 +13,12 @@ export const ALICES_ROWS: {
   readonly 'patch-owners': Record<string, OwnerStatus>;
   readonly 'patch-notices': Record<string, NoticeRow>;
   readonly 'patch-cases': Record<string, ServerHistory>;
+  readonly 'patch-servers': Record<string, RecordedServer>;
 } = {
+  'patch-servers': {
+    'id-of-web': { name: 'web', projectId: 'alpha' },
+    'id-of-nobodys': { name: 'nobodys', projectId: 'beta' },
+  },
   'patch-owners': {
     'alice@alpha.example': {
       email: 'alice@alpha.example',

@@ -39,17 +39,19 @@ export const ENGINE_RULES: MemberRules<Omit<EngineContext<unknown>, StepMember>>
 
 export const CLIENT_RULES = {
   host: (host, guard) => (name, access) => checkedHost(host(name, access), guard, { name, access }),
-  local: ({ machine, host, hostIn, ansibleAccess }, guard) => ({
+  local: ({ machine, host, hostIn, ansibleAccess }, guard): NonNullable<Clients['local']> => ({
     machine,
     host: checkedHost(host, guard),
     hostIn: hostIn && ((workDir) => checkedHost(hostIn(workDir), guard)),
     ansibleAccess,
   }),
-  http: (http, guard) => async (call, options) => {
-    const method = call.method.toUpperCase();
-    if (method !== 'GET' && method !== 'HEAD') await guard.checkCommand(`send a ${method} request`);
-    return http(call, options);
-  },
+  http:
+    (http, guard): NonNullable<Clients['http']> =>
+    async (call, options) => {
+      const method = call.method.toUpperCase();
+      if (method !== 'GET' && method !== 'HEAD') await guard.checkCommand(`send a ${method} request`);
+      return http(call, options);
+    },
   alertmanager: (alertmanager, guard) =>
     withChecks(alertmanager, {
       alerts: HARMLESS,

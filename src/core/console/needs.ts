@@ -150,33 +150,31 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
       },
     ];
   }
-  return questions.map(
-    ({ key, question, headline = question, details, about, until, otherwise, value }) => ({
-      ...shared,
-      headline,
-      lines: about,
-      item: {
-        subject,
-        text: headline,
-        // A list of what the answer affects is too long for the status, and nobody should agree without it.
-        ...(key === undefined || details !== undefined || about.length > 1
-          ? { actions: [showAction(id, 'To see the question')] }
-          : {
-              text: [question, ...about].join(' '),
-              actions: answerActions(id, { key, ...(value && { value }) }),
-            }),
-      },
-      until,
-      otherwise:
-        until === undefined
-          ? 'The run will keep waiting.'
-          : `The run will continue with ${otherwise === undefined ? 'its default answer' : `the answer "${otherwise}"`}.`,
-      forms: [
-        { form: 'answer', label: 'Yes', subject: { run: id, key, answer: 'yes' } },
-        { form: 'answer', label: 'No', subject: { run: id, key, answer: 'no' } },
-      ],
-    }),
-  );
+  return questions.map(({ key, question, headline = question, details, about, until, otherwise, value }) => ({
+    ...shared,
+    headline,
+    lines: about,
+    item: {
+      subject,
+      text: headline,
+      // A list of what the answer affects is too long for the status, and nobody should agree without it.
+      ...(key === undefined || details !== undefined || about.length > 1
+        ? { actions: [showAction(id, 'To see the question')] }
+        : {
+            text: [question, ...about].join(' '),
+            actions: answerActions(id, { key, ...(value && { value }) }),
+          }),
+    },
+    until,
+    otherwise:
+      until === undefined
+        ? 'The run will keep waiting.'
+        : `The run will continue with ${otherwise === undefined ? 'its default answer' : `the answer "${otherwise}"`}.`,
+    forms: [
+      { form: 'answer', label: 'Yes', subject: { run: id, key, answer: 'yes' } },
+      { form: 'answer', label: 'No', subject: { run: id, key, answer: 'no' } },
+    ],
+  }));
 }
 
 function outageNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {

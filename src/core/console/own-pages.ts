@@ -23,7 +23,7 @@ export function pageFilters(path: string): boolean {
 }
 
 /** Whether a link within the console leads to a page that this permission may open. */
-export function mayFollow(may: Permission, href: string): boolean {
+function mayFollow(may: Permission, href: string): boolean {
   const [path = ''] = href.split(/[?#]/, 1);
   const [, section, name] = path.split('/');
   // Buttons for forms appear only with the permission for them.

@@ -39,8 +39,11 @@ export async function dumpRedis(redis: Redis, prefix: string): Promise<string> {
       const type = await redis.type(key);
       // It has expired since the keys were listed.
       if (type === 'none') return [];
+      const value = await valueOf(redis, key, type);
       const ttlMs = await redis.pttl(key);
-      return [{ key, type, value: await valueOf(redis, key, type), ...(ttlMs > 0 && { ttlMs }) }];
+      // Or it has expired while it was read. A key that lasts has -1.
+      if (ttlMs === -2 || ttlMs === 0) return [];
+      return [{ key, type, value, ...(ttlMs > 0 && { ttlMs }) }];
     }),
   );
   return linesOf(lines.flat());

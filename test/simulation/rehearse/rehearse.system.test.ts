@@ -34,11 +34,11 @@ describe('a rehearsal', () => {
     const { courses, finished } = await play(fleetOf([2, 0, 3]));
 
     const [rehearsal] = courses;
-    expect(rehearsal).toMatchObject({ needed: 3, done: 3, end: 'done', nights: 1, unfinished: [], died: 0 });
+    expect(rehearsal).toMatchObject({ needed: 3, done: 3, end: 'done', nights: 2, unfinished: [], died: 0 });
     expect(rehearsal?.moves).toBeGreaterThanOrEqual(5);
     expect(rehearsal?.movedGib).toBe((rehearsal?.moves ?? 0) * 4);
-    // Monday to Thursday, 22:30 in London.
-    expect(finished.p50).toMatch(/^2026-11-(23T2[23]|24T0)/);
+    // Monday to Thursday, 22:30 in London. The first ring takes the first night.
+    expect(finished.p50).toMatch(/^2026-11-(24T2[23]|25T0)/);
     expect(rehearsal?.headroom?.share).toBeLessThan(1);
   });
 
@@ -92,7 +92,10 @@ describe('a rehearsal', () => {
       servers: { ...young, gpu: { hypervisor: 'hv1', pinned: 'gpu', createdAt } },
     });
 
-    const schedules = usual.schedules.map((one) => ({ ...one, options: { waitPollSeconds: 3600 } }));
+    const schedules = usual.schedules.map((one) => ({
+      ...one,
+      options: { waitDays: 7, waitPollSeconds: 3600 },
+    }));
     const { courses } = await play(fleet, { site: { ...usual, schedules } });
 
     expect(courses[0]).toMatchObject({ needed: 1, done: 1, end: 'done' });
@@ -164,7 +167,7 @@ describe('a rehearsal', () => {
   });
 
   it('for hypervisors that were never started, a rehearsal quotes the reason that the last campaign gave', async () => {
-    const schedules = usual.schedules.map((one) => ({ ...one, options: { limit: 1 } }));
+    const schedules = usual.schedules.map((one) => ({ ...one, options: { limit: 1, rings: [] } }));
 
     const { unfinished } = await play(fleetOf([0, 0, 0]), { site: { ...usual, schedules }, nights: 1 });
 

@@ -53,7 +53,11 @@ const prefers = (policy: string) => ({ metadata: { 'nightshift:drain': policy } 
 const WAYS = {
   'the drain policy stop': { ...REBOOT, server: prefers('stop') },
   'the drain policy cold': { ...REBOOT, server: prefers('cold') },
-  'a migration that keeps failing': { ...REBOOT, options: { ...REBOOT.options, stubborn: ['a'] } },
+  'a migration that keeps failing': {
+    ...REBOOT,
+    options: { ...REBOOT.options, stubborn: ['a'] },
+    owners: { otherwise: 'restart' },
+  },
   "the owner's consent": { ...WAIT, server: GPU, consentBy: 'owner' },
   "an operator's consent": { ...WAIT, server: GPU, consentBy: 'operator' },
   'the last resort': {

@@ -19,7 +19,14 @@ export interface NightSite extends TestServer {
   readonly hostsRun: string;
 }
 
-const OPTIONS = { rings: [], pollMs: 1, migrateAtLeastSeconds: 20, stopWithinSeconds: 20, maxFailed: 1 };
+const OPTIONS = {
+  rings: [],
+  waitDays: 7,
+  pollMs: 1,
+  migrateAtLeastSeconds: 20,
+  stopWithinSeconds: 20,
+  maxFailed: 1,
+};
 const WEB_HOSTS = ['web1', 'web2', 'web3'];
 const YAML_JOB = `
 summary: Check the certificates

@@ -1,12 +1,16 @@
 /** Converts the tables of `patch-compliance`: findings, their servers, the log of notices and the last report. */
 
-import type { ServerHistory, TrackedFinding } from '../../../modules/patching/findings/finding-history.ts';
-import type { RecordedServer } from '../../../modules/patching/findings/finding-records.ts';
-import type { NoticeRow } from '../../../modules/patching/notices/notice-log.ts';
-import { canonicalFindingId } from '../../../modules/patching/polls/patch-feed.ts';
-import type { ReportedPoll } from '../../../modules/patching/reports/compliance-day.ts';
-import type { OwnerStatus } from '../../../modules/patching/reports/owner-status.ts';
 import { readStoredRows, rewriteRows, type StoredData } from '../../stored-data.ts';
+import {
+  type NoticeRow,
+  respellFindingId,
+  type StoredFinding,
+  type StoredOwner,
+  type StoredPoll,
+  type StoredServer,
+} from './patch-rows.ts';
+
+type ServerHistory = { readonly cases: readonly StoredFinding[] };
 
 export async function convertFindings(data: StoredData): Promise<void> {
   await rewriteRows(data, 'patch-cases', convertHistory);
@@ -17,7 +21,7 @@ export async function convertFindings(data: StoredData): Promise<void> {
 
 /** 0.1.0 stored ids as a file had them. `cve-2026-1` must not count as fixed because `CVE-2026-1` is listed. */
 export function convertHistory(row: ServerHistory): ServerHistory {
-  const byId = Map.groupBy(row.cases, ({ id }) => canonicalFindingId(id));
+  const byId = Map.groupBy(row.cases, ({ id }) => respellFindingId(id));
   const cases = Array.from(byId, ([id, spellings]) => {
     const finding = spellings.find(({ resolvedAt }) => resolvedAt === undefined) ?? spellings[0]!;
     return convertFinding({ ...finding, id });
@@ -25,7 +29,7 @@ export function convertHistory(row: ServerHistory): ServerHistory {
   return { ...row, cases };
 }
 
-function convertFinding(finding: TrackedFinding): TrackedFinding {
+function convertFinding(finding: StoredFinding): StoredFinding {
   // 0.1.0 closed a finding when a list no longer had it, and stored no outcome.
   if (finding.resolvedAt !== undefined) return { ...finding, outcome: finding.outcome ?? 'unlisted' };
   // It also took a cell with several CVEs for one finding. No feed shows that again, which does not prove a fix.
@@ -35,7 +39,7 @@ function convertFinding(finding: TrackedFinding): TrackedFinding {
 /** The log follows the ids of the findings, so that nobody is told twice. */
 export function convertNoticeRow(row: NoticeRow): NoticeRow {
   const told = Object.entries(row.told).map(([server, findings]) => {
-    const byId = Map.groupBy(Object.entries(findings), ([id]) => canonicalFindingId(id));
+    const byId = Map.groupBy(Object.entries(findings), ([id]) => respellFindingId(id));
     const times = Array.from(byId, ([id, spellings]) => [
       id,
       (spellings.find(([spelling]) => spelling === id) ?? spellings[0]!)[1],
@@ -45,10 +49,8 @@ export function convertNoticeRow(row: NoticeRow): NoticeRow {
   return { ...row, told: Object.fromEntries(told) };
 }
 
-type StoredPoll = ReportedPoll & { readonly postponedSince?: string };
-
 /** Drops what releases up to 0.9.0 compared instead of `needs`. A report that 0.7.0 has held back is still owed. */
-export function convertReportedPoll(row: StoredPoll): ReportedPoll {
+export function convertReportedPoll(row: StoredPoll): StoredPoll {
   const { takenAt, needs, at, completeAt, deleted, postponedSince } = row;
   return { takenAt, needs, at: postponedSince === undefined ? at : undefined, completeAt, deleted };
 }
@@ -60,15 +62,12 @@ async function recordServers(data: StoredData): Promise<void> {
   const recorded = new Set(await redis.hkeys(table));
   const missing = (await redis.hkeys(`${prefix}:table:patch-cases`)).filter((id) => !recorded.has(id));
   if (missing.length === 0) return;
-  const records = recordsOf(missing, (await readStoredRows<OwnerStatus>(data, 'patch-owners')).values());
+  const records = recordsOf(missing, (await readStoredRows<StoredOwner>(data, 'patch-owners')).values());
   await redis.hset(table, new Map(records.map(([id, server]) => [id, JSON.stringify(server)])));
 }
 
 /** Of a server without an owner, only the id is known. */
-export function recordsOf(
-  ids: readonly string[],
-  owners: Iterable<Pick<OwnerStatus, 'servers'>>,
-): [string, RecordedServer][] {
+export function recordsOf(ids: readonly string[], owners: Iterable<StoredOwner>): [string, StoredServer][] {
   const owned = new Map(
     [...owners].flatMap(({ servers }) => servers.map(({ id, ...server }) => [id, server] as const)),
   );

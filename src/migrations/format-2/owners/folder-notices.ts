@@ -4,12 +4,12 @@ import { memoize } from '../../../common/memoize.ts';
 import { localDay } from '../../../common/time/local-time.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import { NO_RELAY } from '../../../core/engine/outbox.ts';
-import type { UpdateProgress } from '../../../modules/ai-factory/update/update-progress.ts';
-import type { NoticeRow, NoticeTimes } from '../../../modules/patching/notices/notice-log.ts';
-import type { EscalatedServer } from '../../../modules/patching/tables.ts';
 import { readStoredRows, rewriteRows, type StoredData } from '../../stored-data.ts';
 import { type FolderMails, findFolderMails, readMailTraces } from './folder-mails.ts';
+import type { NoticeRow, NoticeTimes } from './patch-rows.ts';
 import type { StoredNotice } from './restart-notices.ts';
+
+type UpdateProgress = { readonly run: string; readonly endedAt?: string; readonly told: readonly string[] };
 
 export async function withdrawFolderNotices(data: StoredData): Promise<void> {
   const { mail } = data.config;
@@ -73,7 +73,7 @@ async function withdrawPatchNotices(data: StoredData, inFolder: FolderMails): Pr
     for (const [server, findings] of Object.entries(told))
       if (Object.values(findings).some(({ first, again = first }) => isVoid(again))) untold.add(server);
   }
-  await rewriteRows<readonly EscalatedServer[]>(data, 'patch-escalated', (servers) =>
+  await rewriteRows<readonly { readonly id: string }[]>(data, 'patch-escalated', (servers) =>
     servers.filter(({ id }) => !untold.has(id)),
   );
   await rewriteRows<MailReceipt>(data, 'patch-receipts', (receipt, key) =>

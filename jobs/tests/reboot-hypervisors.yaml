@@ -1,6 +1,6 @@
 tests:
   - name: reboots one hypervisor at a time, the empty one first
-    options: { limit: 2 }
+    options: { limit: 2, rings: [] }
     expect:
       inOrder:
         ["hv03: reboot", "cloud: uncordon hv03", "cloud: liveMigrate *", "hv0?: reboot", "cloud: uncordon *"]

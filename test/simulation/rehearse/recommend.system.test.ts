@@ -51,7 +51,7 @@ describe('a recommendation', () => {
   it('raises the limit if that shortens the campaign, rehearses only that, and reports each reboot', async () => {
     const fleet = smallFleet({ hypervisors: 3, each: 1, gpus: [1, 1] });
 
-    const { sheet, text, trials, progress } = await recommendFor(fleet, { limit: 1 });
+    const { sheet, text, trials, progress } = await recommendFor(fleet, { limit: 1, rings: [] });
 
     expect(sheet.rows).toEqual([
       [3, 3, 2, 'current'],
@@ -90,7 +90,7 @@ describe('a recommendation', () => {
 
   it('warns if a failed hypervisor would cost a night, and asks for the workers that the drains need', async () => {
     const fleet = smallFleet({ hypervisors: 20, each: 0 });
-    const own = { limit: 20, parallel: { hypervisors: 4, perZone: 4, perRack: 4 } };
+    const own = { limit: 20, rings: [], maxFailed: 0, parallel: { hypervisors: 4, perZone: 4, perRack: 4 } };
 
     const { chosen, text } = await recommendFor(fleet, own, { ...usual, concurrency: 4 });
 

@@ -72,7 +72,7 @@ it('knows a shelved server, and its moves', async () => {
 });
 
 it('does not leave a server to an owner who has been deleted', async () => {
-  await using site = await openWithUpdate({}, smallFleet({ hypervisors: 0, gpus: [1] }));
+  await using site = await openWithUpdate({ waitDays: 7 }, smallFleet({ hypervisors: 0, gpus: [1] }));
   const audit = async () => (await site.play('audit-cloud', {})).report?.lines?.join(' ');
   expect(await audit()).toContain('The owner can clear this');
   const { state } = site.world;

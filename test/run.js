@@ -52,7 +52,7 @@ const LAB = join(ROOT, 'test', 'suites', 'lab', 'openstack', 'up');
 /** The script that adds Cinder and OVN to a lab, and the test file that needs them. */
 const CINDER_OVN = 'cinder-ovn';
 const LAB_RELEASES = ['zed', '2025.1', '2026.1'];
-const WHOLE_FILES = ['--project=nightshift', '--project=system', '--project=crash'];
+const WHOLE_FILES = ['--project=nightshift', '--project=alone', '--project=system', '--project=crash'];
 const HARMS = 'harms/run.ts';
 const PROMISES = 'promises/run.ts';
 /** The pages from which the tests with real hosts take their sudo rules. */
@@ -108,7 +108,7 @@ async function test(args) {
     return await vitest('test', [...WHOLE_FILES, ...args], environment());
   const result = await vitest(
     'test',
-    ['--project=nightshift', '--project=quick', ONLY_QUICK, ...args],
+    ['--project=nightshift', '--project=alone', '--project=quick', ONLY_QUICK, ...args],
     environment(),
   );
   if (!interruption()) console.log('The slow tests are skipped. To run them too: npm run test:system');

@@ -14,6 +14,9 @@ const CRASH = [
   'test/core/http/fuzz.test.ts',
 ];
 
+/** These advance fake timers by years. In a shared process, a poll that an earlier file has left would run all that time. */
+const ALONE = ['test/core/engine/timer.test.ts'];
+
 const SLOW = keepFilesWith('@module-tag slow', globSync('test/**/*.test.ts', { cwd: ROOT }));
 
 /** Tests that need other programs than Redis and OpenSSH, or that play whole nights and processes. */
@@ -67,13 +70,14 @@ export default defineConfig({
           ...QUICK_TIMEOUTS,
           ...SHARING,
           include: ['test/**/*.test.ts'],
-          exclude: [...CRASH, ...SYSTEM, 'test/suites/lab/**', 'node_modules/**'],
+          exclude: [...CRASH, ...SYSTEM, ...ALONE, 'test/suites/lab/**', 'node_modules/**'],
         },
       },
       {
         extends: true,
         test: { name: 'quick', ...QUICK_TIMEOUTS, ...SHARING, include: keepFilesWith("tags: 'quick'", SLOW) },
       },
+      { extends: true, test: { name: 'alone', ...QUICK_TIMEOUTS, include: ALONE } },
       { extends: true, test: { name: 'system', ...SHARING, include: SYSTEM, exclude: CRASH } },
       { extends: true, test: { name: 'crash', ...SHARING, include: CRASH } },
       { extends: true, test: { name: 'containers', include: ['test/suites/containers/*.containers.ts'] } },

@@ -182,6 +182,7 @@ function runTests(folder: string, tests: readonly string[]): TestResult {
   rmSync(report, { force: true });
   const options = [
     '--project=nightshift',
+    '--project=alone',
     // A guard that acts across whole nights names a system test.
     tests.length > 0 ? '--project=system' : '--project=quick',
     // In a slow file, only a test that `npm test` runs may catch a mutant.

@@ -16,7 +16,9 @@ import {
   resetHost,
   waitTimeoutOf,
 } from '../src/modules/hypervisors/reboot/steps/recovery/reset-host.ts';
-import { describeDisabled, rebootRunIdInReason } from '../src/modules/hypervisors/tables/disable-reason.ts';
+import { describeDisabled, purposeOf } from '../src/modules/hypervisors/tables/disable-reason.ts';
+import { holderOf } from '../src/modules/hypervisors/tables/holder.ts';
+import { holdSource, readHolds } from '../src/modules/hypervisors/tables/steps/read-holds.ts';
 
 const Options = z.strictObject({
   hypervisor: z.string().min(1).describe('Full or short hostname of the hypervisor'),
@@ -66,17 +68,18 @@ export default defineJob({
   },
 });
 
-async function findReboot(ctx: Ctx, { hasEnded }: StepScope): Promise<{ name: string; run: string }> {
+async function findReboot(ctx: Ctx, scope: StepScope): Promise<{ name: string; run: string }> {
   const name = await resolveHypervisor(ctx, ctx.options.hypervisor);
   const { disabled } = await ctx.cloud.service(name);
-  const run = rebootRunIdInReason(disabled ?? '');
-  if (run === undefined) {
+  const holder = holderOf({ name, disabled }, await readHolds(holdSource(scope), [{ name, disabled }]));
+  if (holder?.run === undefined || purposeOf(disabled) !== 'reboot') {
     const state = disabled === undefined ? 'enabled' : describeDisabled(disabled);
     throw new PermanentError(
       `${name} is ${state}; only a hypervisor that Nightshift has disabled for a reboot can be reset`,
     );
   }
-  if (!(await hasEnded(run)))
+  const { kind, run } = holder;
+  if (kind !== 'nobody')
     throw new PermanentError(
       `the run that is rebooting ${name} has not finished; to see its progress, run: nightshift show ${run}`,
     );

@@ -4,11 +4,12 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 import type { OrphanedAllocation } from '../../openstack/fleet/orphaned-allocations.ts';
 import type { DrainPolicy } from '../obstacles/servers/drain-policy.ts';
+import type { Claims } from '../tables/claims.ts';
+import type { Holds } from '../tables/holder.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
-import type { Reservations } from '../tables/reservations.ts';
 
-export interface AuditInput {
+export interface AuditInput extends Holds {
   readonly fleet: Fleet;
   readonly fleetReadAt: EpochMs;
   /** Whether each hypervisor needs a reboot, by its name. */
@@ -23,10 +24,7 @@ export interface AuditInput {
   readonly policy: DrainPolicy;
   /** How the latest reboot of each hypervisor ended. */
   readonly reboots: RebootRecords;
-  /** Runs that disabled hypervisors and have ended. */
-  readonly endedRuns: readonly string[];
+  readonly claims: Claims;
   /** Hypervisors whose run was lost or killed. */
   readonly orphanedHypervisors: readonly string[];
-  /** Hypervisors that a defragmentation has emptied and keeps disabled for the next campaign. */
-  readonly reserved: Reservations;
 }

@@ -6,56 +6,49 @@
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { Verdict } from '../names/verdict.ts';
-import {
-  enableCommand,
-  isLossReason,
-  maintenancePurposeInReason,
-  rebootRunIdInReason,
-  removalReason,
-  runIdInReason,
-} from '../tables/disable-reason.ts';
+import { enableCommand } from '../tables/disable-reason.ts';
 import { returnCommand } from '../tables/hand-back.ts';
+import { type HeldHost, type Holder, type Holds, holderOf } from '../tables/holder.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
-import { isReserved, reservedRunOf } from '../tables/reservations.ts';
 import { type AuditAdvice, createAuditAdvice } from './audit-finding.ts';
 import type { AuditInput } from './audit-input.ts';
 
 type DisabledHypervisor = Hypervisor & { readonly disabled: string };
 
 export function adviseOnDisabled(
-  hypervisor: DisabledHypervisor,
-  facts: Pick<AuditInput, 'endedRuns' | 'orphanedHypervisors' | 'reboots' | 'reserved'>,
+  hypervisor: DisabledHypervisor & Pick<HeldHost, 'claim'>,
+  facts: Holds & Pick<AuditInput, 'orphanedHypervisors' | 'reboots'>,
 ): AuditAdvice {
   const { name, disabled: disableReason } = hypervisor;
-  const run = runIdInReason(disableReason);
-  if (run === undefined) return createAuditAdvice({ firstStep: whomToAsk(disableReason) });
+  const holder = holderOf(hypervisor, facts);
+  if (holder?.kind === 'claim')
+    return createAuditAdvice({ firstStep: `Ask ${holder.by}, who has claimed this hypervisor` });
+  if (holder?.run === undefined) return createAuditAdvice({ firstStep: whomToAsk(disableReason) });
   if (facts.orphanedHypervisors.includes(name))
     return createAuditAdvice({
       firstStep:
         'The run that disabled this hypervisor was lost or killed; make sure that nobody is working on the hypervisor',
       repairCommand: returnCommand(name),
     });
-  const isStillInUse = !facts.endedRuns.includes(run) || isReserved(facts.reserved, hypervisor);
-  const advice = isStillInUse ? {} : adviseAfterEndedRun(hypervisor, run, facts.reboots);
-  return createAuditAdvice({ ...advice, inspectCommand: `nightshift show ${run}` });
+  const advice = holder.kind === 'nobody' ? adviseAfterEndedRun(hypervisor, holder, facts.reboots) : {};
+  return createAuditAdvice({ ...advice, inspectCommand: `nightshift show ${holder.run}` });
 }
 
-/** The disable reason shows why `run` has left the hypervisor disabled. */
-function adviseAfterEndedRun(hypervisor: DisabledHypervisor, run: string, reboots: RebootRecords) {
-  const { name, disabled: disableReason } = hypervisor;
-  if (isLossReason(disableReason))
-    return {
-      firstStep: 'Find out why a server went down on this hypervisor',
-      repairCommand: enableCommand(name),
-    };
-  if (disableReason === removalReason(run))
+function adviseAfterEndedRun(
+  hypervisor: DisabledHypervisor,
+  { run, purpose }: Extract<Holder, { purpose: unknown }>,
+  reboots: RebootRecords,
+) {
+  const repairCommand = enableCommand(hypervisor.name);
+  if (purpose === 'loss')
+    return { firstStep: 'Find out why a server went down on this hypervisor', repairCommand };
+  if (purpose === 'removal')
     return { firstStep: 'The removal of this hypervisor from the cloud was not finished' };
-  if (maintenancePurposeInReason(disableReason) !== undefined)
+  if (purpose === 'maintenance')
     return { firstStep: 'Ask the operator who drained this hypervisor whether the maintenance is finished' };
-  const wasReasonEdited = rebootRunIdInReason(disableReason) !== run && reservedRunOf(disableReason) !== run;
-  if (wasReasonEdited)
-    return { firstStep: `Ask the operator who changed the disable reason to "${disableReason}"` };
-  return { firstStep: describeFaults(hypervisor, run, reboots), repairCommand: enableCommand(name) };
+  if (purpose === 'edited')
+    return { firstStep: `Ask the operator who changed the disable reason to "${hypervisor.disabled}"` };
+  return { firstStep: describeFaults(hypervisor, run, reboots), repairCommand };
 }
 
 /** What has to be repaired before the hypervisor that `run` has disabled is enabled again. */

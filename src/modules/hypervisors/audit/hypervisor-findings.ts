@@ -7,6 +7,7 @@ import type { Fleet, Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { findRoom } from '../../openstack/fleet/find-room.ts';
 import { Verdict } from '../names/verdict.ts';
 import { decideDrain } from '../obstacles/servers/drain-policy.ts';
+import { currentClaim } from '../tables/claims.ts';
 import { describeDisabled } from '../tables/disable-reason.ts';
 import { type AuditFinding, createAuditAdvice } from './audit-finding.ts';
 import type { AuditInput } from './audit-input.ts';
@@ -33,7 +34,8 @@ function checkService(input: AuditInput, hypervisor: Hypervisor): AuditFinding[]
   };
   if (disabled === undefined) return up ? [] : [downFinding];
   const why = describeDisabled(disabled);
-  const advice = adviseOnDisabled({ ...hypervisor, disabled }, input);
+  const claim = currentClaim(input.claims, name, input.fleetReadAt);
+  const advice = adviseOnDisabled({ ...hypervisor, disabled, claim }, input);
   const disabledFinding: AuditFinding = { kind: 'disabled', id: name, subject: name, why, ...advice };
   return up ? [disabledFinding] : [downFinding, disabledFinding];
 }

@@ -23,7 +23,7 @@ import { endOfNotices } from '../names/reason-times.ts';
 import { SAME_NIGHT_MS } from '../notices/restart-dates/revised-dates.ts';
 import { withWhy } from '../obstacles/describe-reason.ts';
 import { LONG_AGO } from '../options/timetable.ts';
-import { rebootRunIdInReason } from '../tables/disable-reason.ts';
+import { holderOf } from '../tables/holder.ts';
 import { classifyHypervisors } from './classify-hypervisors.ts';
 import { findSortFacts, prepareInput } from './prepare-input.ts';
 import {
@@ -268,12 +268,10 @@ function withObstaclesAfterWaits(input: RebootPlanInput, waits: readonly Planned
 }
 
 /** Returns one entry if a run that has ended has left the hypervisor disabled, and otherwise none. */
-function findLeftDisabled(
-  { exclusions, ended }: RebootPlanInput,
-  { name, disabled = '' }: Hypervisor,
-): LeftDisabled[] {
-  const run = rebootRunIdInReason(disabled);
-  if (run === undefined || !ended.includes(run)) return [];
+function findLeftDisabled(input: RebootPlanInput, { name, disabled }: Hypervisor): LeftDisabled[] {
+  const holder = holderOf({ name, disabled }, input);
+  if (holder?.kind !== 'nobody' || holder.purpose !== 'reboot') return [];
+  const [{ exclusions }, { run }] = [input, holder];
   const record = exclusions.records[name];
   const why =
     record?.run === run

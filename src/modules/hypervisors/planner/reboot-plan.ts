@@ -15,6 +15,7 @@ import type { RestartNight } from '../notices/restart-dates/restart-nights.ts';
 import type { RestartStatus } from '../notices/restart-dates/restart-notices.ts';
 import type { DrainPolicy } from '../obstacles/servers/drain-policy.ts';
 import type { RebootSettings } from '../options/reboot-options.ts';
+import type { Holds } from '../tables/holder.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
 import type { Reservations } from '../tables/reservations.ts';
 import type { WaitingHypervisor } from '../tables/waiting-hypervisors.ts';
@@ -303,7 +304,7 @@ export interface DrainCheckInput {
 }
 
 /** The input of the planner. It adds what a campaign needs in order to choose among the hypervisors. */
-export interface RebootPlanInput extends DrainCheckInput {
+export interface RebootPlanInput extends Holds, DrainCheckInput {
   readonly limit: number;
   /** Maximum number of hypervisors that may be disabled while they wait for their servers. */
   readonly maxWaiting: number;
@@ -311,8 +312,6 @@ export interface RebootPlanInput extends DrainCheckInput {
   readonly startLimits: StartLimits;
   /** The hypervisors that are still in the queue of the night. They keep their places in the rings. */
   readonly queued?: readonly string[];
-  /** The ids of the runs that have ended and left a hypervisor disabled. */
-  readonly ended: readonly string[];
   /** Ids of the servers that were recently lost after a move or a restart. */
   readonly lost: readonly string[];
 }

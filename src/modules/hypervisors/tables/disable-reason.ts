@@ -5,6 +5,9 @@ import type { Json } from '../../../core/engine/job.ts';
 import { undoInstructionsFor } from './hand-back.ts';
 
 const OWN_PREFIX = 'nightshift ';
+const MAINTENANCE = /^nightshift \S+: maintenance: (.*)$/;
+const RESERVATION =
+  /^nightshift \S+: (?:kept empty|reserved|closed to new servers) for reboot-hypervisors until (?:\S+ )?\d\d:\d\d UTC$/;
 
 /**
  * The reason under which a run disables a hypervisor to reboot it. It contains the run's id, so it is unique: a run
@@ -31,12 +34,7 @@ export function lossReason(runId: string): string {
 }
 
 export function isLossReason(reason: string): boolean {
-  return reason === lossReason(runIdInReason(reason) ?? '');
-}
-
-/** What the maintenance is for; undefined for any other reason. */
-export function maintenancePurposeInReason(reason: string): string | undefined {
-  return /^nightshift \S+: maintenance: (.*)$/.exec(reason)?.[1];
+  return purposeOf(reason) === 'loss';
 }
 
 /** The reason under which this run disables hypervisors: a reboot, unless its context has a `disableReason`. */
@@ -55,20 +53,44 @@ export function isOwnReason(reason: string): boolean {
   return reason.startsWith(OWN_PREFIX);
 }
 
-/** The run that has disabled it for any purpose; undefined if somebody else has. */
-export function runIdInReason(reason: string): string | undefined {
-  return /^nightshift (\S+): /.exec(reason)?.[1];
+/** `edited` is a reason of ours that somebody has changed. */
+export type DisablePurpose = 'reboot' | 'removal' | 'loss' | 'maintenance' | 'reservation' | 'edited';
+
+/** Undefined unless a run has written the reason. Whether that run still holds the hypervisor is for `holderOf` to say. */
+export function parseReason(
+  reason = '',
+): { readonly run: string; readonly purpose: DisablePurpose } | undefined {
+  const run = /^nightshift (\S+): /.exec(reason)?.[1];
+  if (run === undefined) return undefined;
+  if (reason === rebootReason(run)) return { run, purpose: 'reboot' };
+  if (reason === removalReason(run)) return { run, purpose: 'removal' };
+  if (reason === lossReason(run)) return { run, purpose: 'loss' };
+  if (MAINTENANCE.test(reason)) return { run, purpose: 'maintenance' };
+  return { run, purpose: RESERVATION.test(reason) ? 'reservation' : 'edited' };
 }
 
-/** The run that has disabled it for a reboot; undefined for any other reason. */
-export function rebootRunIdInReason(reason: string): string | undefined {
-  const run = runIdInReason(reason);
-  return run !== undefined && rebootReason(run) === reason ? run : undefined;
+export function purposeOf(reason: string | undefined): DisablePurpose | undefined {
+  return parseReason(reason)?.purpose;
+}
+
+export function isDisabledBy(run: string | undefined, reason: string | undefined): boolean {
+  return run !== undefined && parseReason(reason)?.run === run;
+}
+
+/** Whether a run has written `reason`, and another one `own`. */
+export function isOfAnotherRun(reason: string, own: string): boolean {
+  return parseReason(reason) !== undefined && !isDisabledBy(parseReason(own)?.run, reason);
 }
 
 /** Whether `run` has disabled it in order to empty it, for any purpose but a reboot of its own. */
 export function isLeftByDrain(run: string, reason = ''): boolean {
-  return runIdInReason(reason) === run && reason !== rebootReason(run) && !isLossReason(reason);
+  return isDisabledBy(run, reason) && reason !== rebootReason(run) && !isLossReason(reason);
+}
+
+/** The command that shows the run which has written the reason. */
+export function showRunCommand(reason: string): string | undefined {
+  const run = parseReason(reason)?.run;
+  return run && `nightshift show ${run}`;
 }
 
 /** Description of a hypervisor disabled under `reason`, for people. */
@@ -77,7 +99,7 @@ export function describeDisabled(reason: string): string {
   if (!reason.startsWith(OWN_PREFIX)) return `disabled by somebody else: "${reason}"`;
   const [by] = reason.split(': ');
   if (isLossReason(reason)) return `disabled because a server went down on it (by ${by})`;
-  const maintenance = maintenancePurposeInReason(reason);
+  const maintenance = MAINTENANCE.exec(reason)?.[1];
   return maintenance === undefined ? `disabled (by ${by})` : `in maintenance: "${maintenance}" (by ${by})`;
 }
 

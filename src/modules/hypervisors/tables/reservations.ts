@@ -42,13 +42,6 @@ export function isReasonOfReservation(reserved: Reservation, disabled: string | 
   return disabled === reservedReason(reserved) || disabled === earlierReservedReason(reserved);
 }
 
-/** Returns the run that a reason in Nova names, if the reason is that of a reservation. */
-export function reservedRunOf(reason: string): string | undefined {
-  return /^nightshift (\S+): (?:kept empty|reserved|closed to new servers) for reboot-hypervisors until (?:\S+ )?\d\d:\d\d UTC$/.exec(
-    reason,
-  )?.[1];
-}
-
 /** Whether the hypervisor is disabled only because of its reservation. */
 export function isReserved(
   reservations: Reservations,

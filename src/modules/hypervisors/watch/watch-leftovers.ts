@@ -2,6 +2,7 @@
  * Compares what ended runs have left behind with what Nova shows now: hand-back files, failures under "Needs attention",
  * and hypervisors that the views call disabled. Whatever a person has put right since then is no longer shown.
  */
+
 import { timestampForId } from '../../../common/run-names.ts';
 import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
@@ -16,14 +17,16 @@ import { findHypervisor } from '../names/find-hypervisor.ts';
 import { DRAIN_JOB, RESET_JOB, RETURN_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { PrecautionDetails } from '../names/precaution.ts';
+import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { CONTROLLERS } from '../tables/controllers.ts';
-import { runIdInReason } from '../tables/disable-reason.ts';
+import { isDisabledBy } from '../tables/disable-reason.ts';
 import { listOrphanedChanges, type OrphanedChange, PIN_SUBJECT } from '../tables/hand-back.ts';
+import { holderOf } from '../tables/holder.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
 import { MAINTENANCES } from '../tables/maintenances.ts';
 import { REBOOTS } from '../tables/reboots.ts';
-import { reservedRunOf } from '../tables/reservations.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../tables/servers.ts';
+import { type HoldSource, isStillHeld, readHolds } from '../tables/steps/read-holds.ts';
 import { isCampaignScheduled } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
@@ -49,8 +52,7 @@ export function leftoverWatch({ config, clientsOf, engine }: BackgroundContext):
     const files = listOrphanedChanges(allFiles);
     const leftovers: OrphanedChange[] = [];
     for (const file of files)
-      if (await hasLeftBehind(engine(), file.run, file.hold.kind === 'disabled' ? file.hold.reason : ''))
-        leftovers.push(file);
+      if (await hasLeftBehind(engine(), file.run, file.hypervisor)) leftovers.push(file);
     const failures = await listFailures(engine(), now);
     const disabled = isCampaignScheduled(config) ? await listLeftDisabled(engine()) : [];
 
@@ -78,8 +80,9 @@ export function leftoverWatch({ config, clientsOf, engine }: BackgroundContext):
     files: readonly OrphanedChange[],
     askReasons: AskReasons,
   ): AsyncIterable<Due> {
+    const holds = await readHolds(sourceOf(engine()));
     for (const [hypervisor, reason] of await askReasons()) {
-      const run = runIdInReason(reason);
+      const run = holderOf({ name: hypervisor, disabled: reason }, holds)?.run;
       const hasFile = files.some(
         (file) => file.hold.kind === 'disabled' && file.hypervisor === hypervisor && file.run === run,
       );
@@ -90,7 +93,7 @@ export function leftoverWatch({ config, clientsOf, engine }: BackgroundContext):
 
   /** Nova knows nothing about silences, roles and the site's commands. */
   async function isUndone({ hold: change, hypervisor, run }: OrphanedChange, askReasons: AskReasons) {
-    if (change.kind === 'disabled') return runIdInReason((await askReasons()).get(hypervisor) ?? '') !== run;
+    if (change.kind === 'disabled') return !isDisabledBy(run, (await askReasons()).get(hypervisor));
     if (change.kind === 'unpaused server') {
       const server = await clientsOf(RETURN_JOB).cloud.server(change.id);
       return server?.status !== 'ACTIVE' && server?.task === undefined;
@@ -139,12 +142,13 @@ async function hasEverDrained({ control }: Engine): Promise<boolean> {
   return (await control.rows(REBOOTS)).size + (await control.rows(MAINTENANCES)).size > 0;
 }
 
-/** Whether the run will not undo its changes. A reservation, known by its disable reason, is meant to outlast its run. */
-async function hasLeftBehind({ runs }: Engine, run: string, reason = ''): Promise<boolean> {
-  const state = await runs.state(run);
-  return (
-    (state !== undefined && isOver(state) && reservedRunOf(reason) === undefined) || runs.isAbandoned(run)
-  );
+function sourceOf(engine: Engine): HoldSource {
+  return engineSource(engine, engine.clock.now());
+}
+
+/** Whether nothing will undo the changes of the run. Without a hypervisor, no row can have taken over from it. */
+async function hasLeftBehind(engine: Engine, run: string, hypervisor = ''): Promise<boolean> {
+  return !(await isStillHeld(sourceOf(engine), hypervisor, run)) || engine.runs.isAbandoned(run);
 }
 
 /** The failures that end once their hypervisor, which may have its short name here, is no longer disabled. */
@@ -165,9 +169,10 @@ async function listFailures(engine: Engine, now: EpochMs) {
 /** The hypervisors that were last seen disabled by a run that has ended. */
 async function listLeftDisabled(engine: Engine) {
   const disabled: { readonly name: string; readonly reason: string; readonly at: EpochMs }[] = [];
+  const holds = await readHolds(sourceOf(engine));
   for (const [name, { disabled: reason = '', at }] of await engine.control.rows(LAST_SEEN)) {
-    const run = runIdInReason(reason);
-    if (run !== undefined && (await hasLeftBehind(engine, run, reason))) disabled.push({ name, reason, at });
+    const run = holderOf({ name, disabled: reason }, holds)?.run;
+    if (run !== undefined && (await hasLeftBehind(engine, run, name))) disabled.push({ name, reason, at });
   }
   return disabled;
 }

@@ -31,7 +31,9 @@ function question({ fleet, ...more }: Asked = {}): AuditInput {
     migrationUpdatedAt: {},
     policy: LIVE_ONLY,
     reboots: {},
-    endedRuns: [],
+    ended: [],
+    waiting: {},
+    claims: {},
     orphanedHypervisors: [],
     reserved: {},
     ...more,
@@ -260,7 +262,7 @@ it.each([
   ({ ended, repair }) => {
     const asked = hypervisors(hypervisor('hv1', { disabled: 'nightshift r~hv1: reboot for a new kernel' }));
 
-    const [found] = auditCloud({ ...question(asked), endedRuns: ended });
+    const [found] = auditCloud({ ...question(asked), ended });
 
     expect([found?.look, found?.repair]).toEqual(['nightshift show r~hv1', repair]);
   },

@@ -19,7 +19,7 @@ type Known = Partial<Parameters<typeof adviseOnDisabled>[1]>;
 function advise(disabled: string, known: Known = {}, up = true) {
   return adviseOnDisabled(
     { ...hypervisor('hv1', { up }), disabled },
-    { endedRuns: [RUN, KEPT.run], orphanedHypervisors: [], reboots: {}, reserved: {}, ...known },
+    { ended: [RUN, KEPT.run], waiting: {}, orphanedHypervisors: [], reboots: {}, reserved: {}, ...known },
   );
 }
 
@@ -45,7 +45,7 @@ describe("the audit's advice on disabled hypervisors", () => {
       {},
       /^Ask the operator who changed the disable reason/,
     ],
-    ['a run that is still in progress', OURS, { endedRuns: [] }, undefined],
+    ['a run that is still in progress', OURS, { ended: [] }, undefined],
     ['a reservation for a campaign', reservedReason(KEPT), { reserved: { hv1: KEPT } }, undefined],
   ])('does not suggest enabling a hypervisor that was disabled by %s', (_, reason, known, first) => {
     const advice = advise(reason, known);
@@ -71,4 +71,14 @@ describe("the audit's advice on disabled hypervisors", () => {
       repair: enableCommand('hv1'),
     });
   });
+});
+
+it('does not offer to enable a hypervisor that an operator has claimed', () => {
+  const claim = { by: 'kim', reason: 'main board ordered', since: 0, until: 1 };
+  const facts = { ended: [RUN], waiting: {}, reserved: {}, orphanedHypervisors: [], reboots: {} };
+
+  const advice = JSON.stringify(adviseOnDisabled({ ...hypervisor('hv1'), disabled: OURS, claim }, facts));
+
+  expect(advice).toContain('Ask kim, who has claimed');
+  expect(advice).not.toContain('--enable');
 });

@@ -1,10 +1,9 @@
 /** Reservations of empty hypervisors: their disable reason, their expiry, and the fleet without them. */
 import { expect, it } from 'vitest';
-import { describeDisabled } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
+import { describeDisabled, parseReason } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import {
   isReserved,
   reservedReason,
-  reservedRunOf,
   withoutReservations,
 } from '../../../../src/modules/hypervisors/tables/reservations.ts';
 import { hypervisor } from '../../../support/builders.ts';
@@ -24,7 +23,7 @@ it("the disable reason of a reservation names its purpose and expiry, and is rec
 });
 
 it.each([REASON, EARLIER])('extracts the run ID from the disable reason "%s"', (reason) => {
-  expect(reservedRunOf(reason)).toBe(KEPT.run);
+  expect(parseReason(reason)).toEqual({ run: KEPT.run, purpose: 'reservation' });
 });
 
 it.each<{ what: string; disabled?: string; known?: boolean; is: boolean }>([

@@ -140,7 +140,7 @@ export const HARM_GUARDS = [
       'clientsOf(REBOOT_JOB).cloud.agents(hypervisor)',
       'Promise.resolve([])',
     ],
-    ["another's hypervisor is enabled", 'runIdInReason(disabled) === run', 'true'],
+    ["another's hypervisor is enabled", 'isDisabledBy(run, disabled)', 'true'],
   ]),
   ...mutantsOf('src/core/engine/execution/attempt.ts', SECOND_LOOK, [
     ['a second look installs and reboots', 'options.disruptive && this.#deps.isRetry', 'false'],

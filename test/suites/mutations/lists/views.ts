@@ -81,7 +81,7 @@ export const VIEWS = [
     [
       [
         'a fix is met while an unprotected host is kept empty for one night',
-        'reservedRunOf(disabled) !== undefined',
+        "purposeOf(disabled) === 'reservation'",
         'false',
       ],
     ],

@@ -11,7 +11,6 @@ import {
 } from '../../../openstack/fleet/orphaned-allocations.ts';
 import { lastUpdateOf } from '../../../openstack/fleet/record-times.ts';
 import { reviewHypervisors } from '../../campaign/planning/steps/review-hypervisors.ts';
-import { readEndedRuns } from '../../machine/compute-service/steps/ended-runs.ts';
 import { cloudForRules } from '../../options/rule-references.ts';
 import { armedAsInDryRun } from '../../options/settings-fingerprints.ts';
 import { readCampaignSite } from '../../options/site-rules.ts';
@@ -19,9 +18,10 @@ import { describeMismatches } from '../../options/steps/warn-of-mismatches.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
 import { groupObstructed, OBSTRUCTED_INSTANTS, type Obstructed } from '../../outlook/fleet/obstructed.ts';
 import { readViewInStep } from '../../outlook/fleet/steps/read-view.ts';
+import { CLAIMS } from '../../tables/claims.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
-import { RESERVATIONS } from '../../tables/reservations.ts';
+import { holdSource, readHolds } from '../../tables/steps/read-holds.ts';
 import { auditCloud, cellDownFinding, listUncheckedKinds, uncheckedWithoutCell } from '../audit.ts';
 import type { AuditFinding } from '../audit-finding.ts';
 import type { AuditInput } from '../audit-input.ts';
@@ -71,11 +71,11 @@ async function readAuditFacts(cloud: Cloud, scope: StepScope, fleet: Fleet) {
     resizedAt: await readResizeTimes(cloud, fleet),
     migrationUpdatedAt: await readMigrationTimes(cloud, fleet),
     reboots: Object.fromEntries(await table(REBOOTS).all()),
-    endedRuns: await readEndedRuns(scope, fleet),
+    ...(await readHolds(holdSource(scope), fleet.hypervisors)),
     orphanedHypervisors: listOrphanedChanges((await table(ORPHANS).all()).values()).map(
       ({ hypervisor }) => hypervisor,
     ),
-    reserved: Object.fromEntries(await table(RESERVATIONS).all()),
+    claims: Object.fromEntries(await table(CLAIMS).all()),
   };
 }
 

@@ -21,10 +21,9 @@ import type { AssignedDrain, ParallelRules } from '../../planner/parallel/parall
 import { type PlannedReboot, whyDrainedAlone } from '../../planner/reboot-plan.ts';
 import { budgetStart } from '../../planner/start-limits.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
-import { rebootRunIdInReason, runIdInReason } from '../../tables/disable-reason.ts';
-import { MAINTENANCES } from '../../tables/maintenances.ts';
+import { holderOf, isRebooting } from '../../tables/holder.ts';
+import { holdSource, readHolds } from '../../tables/steps/read-holds.ts';
 import { withRememberedKinds } from '../../tables/steps/read-kinds.ts';
-import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { listPendingReboots, listStillLackingFixes, namesWithVerdict } from '../campaign-progress.ts';
 import { parallelRulesOf } from '../planning/campaign-rules.ts';
 import { readStartLimits } from '../planning/steps/read-start-limits.ts';
@@ -188,22 +187,18 @@ async function findOtherDrain(
   scope: StepScope,
   fleet: Fleet,
 ): Promise<string | undefined> {
+  const holds = await readHolds(holdSource(scope), fleet.hypervisors);
   // A drain on demand that waits for its turn has disabled nothing yet, but goes before our next hypervisor.
-  for (const [name, { state, run }] of await scope.table(MAINTENANCES).all())
-    if (state === 'draining' && !(await scope.hasEnded(run))) return name;
+  for (const [name, { state }] of Object.entries(holds.maintenances)) if (state === 'draining') return name;
 
-  // The disable reason in Nova names the run that has disabled a hypervisor.
-  for (const { name, disabled = '' } of fleet.hypervisors) {
-    const run = runIdInReason(disabled);
-    if (run === undefined || isInTree(run, ctx.runId)) continue;
-    if (await scope.hasEnded(run)) continue;
-    const isOnlyWaitingForServers = (await scope.table(WAITING_HYPERVISORS).get(name)) !== undefined;
-    if (isOnlyWaitingForServers) continue;
+  for (const { name, disabled } of fleet.hypervisors) {
+    const holder = holderOf({ name, disabled }, holds);
+    if (holder?.run === undefined || holder.kind === 'wait') continue;
+    if (isInTree(holder.run, ctx.runId) || holds.ended.includes(holder.run)) continue;
     const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
     const isMoving =
       listMigratingServers(servers, ctx.options).length > 0 || servers.some(({ task }) => task !== undefined);
-    const isForReboot = rebootRunIdInReason(disabled) !== undefined;
-    if (isMoving || isForReboot) return name;
+    if (isMoving || isRebooting(holder)) return name;
   }
   return undefined;
 }

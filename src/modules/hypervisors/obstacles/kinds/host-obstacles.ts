@@ -14,8 +14,8 @@ import {
   describeDisabled,
   enableCommand,
   isLossReason,
-  rebootRunIdInReason,
-  runIdInReason,
+  purposeOf,
+  showRunCommand,
 } from '../../tables/disable-reason.ts';
 import { leavesRejectedKernel, type RebootNeed } from '../../tables/reboot-need.ts';
 import { type Advice, byItself, byOperator, type ObstacleKind } from './obstacle-kind.ts';
@@ -135,11 +135,11 @@ export function findHostReasons(host: ObservedHost): Reason[] {
 
 /** The command that enables a host is offered only if Nightshift has disabled it. Others may have their reasons. */
 function adviseOnDisabledHost(name: string, reason: string): Advice {
-  const run = runIdInReason(reason);
-  if (run === undefined) return byOperator('Enable it in Nova when it is ready for service.');
-  const show = { label: 'See the run', command: `nightshift show ${run}` };
+  const command = showRunCommand(reason);
+  if (command === undefined) return byOperator('Enable it in Nova when it is ready for service.');
+  const show = { label: 'See the run', command };
   const enable = { label: 'If it is healthy, run', command: enableCommand(name) };
-  return rebootRunIdInReason(reason) === undefined
+  return purposeOf(reason) !== 'reboot'
     ? byOperator('Find out whether that run still needs it.', show, { ...enable, label: 'If not, run' })
     : byOperator('That run has ended, so check the hypervisor.', show, enable);
 }

@@ -12,12 +12,7 @@ import { explainOutcome, explainPresentFailure } from '../../obstacles/describe-
 import { withWhy } from '../../obstacles/describe-reason.ts';
 import { listClearedKernels } from '../../tables/bad-kernels.ts';
 import { describeClaim } from '../../tables/claims.ts';
-import {
-  describeDisabled,
-  isLossReason,
-  rebootRunIdInReason,
-  runIdInReason,
-} from '../../tables/disable-reason.ts';
+import { describeDisabled, isDisabledBy, isLossReason, purposeOf } from '../../tables/disable-reason.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
 import { isUnrepaired } from '../../tables/repair-checks.ts';
@@ -108,7 +103,7 @@ function judgeState(facts: StoredFacts): ExplainedState {
   if (maintenance !== undefined) return judgeMaintenance(maintenance);
 
   const rebootSinceAnswer = findRebootSinceAnswer(facts);
-  const isStillDisabled = disabled !== undefined && runIdInReason(disabled) === reboot?.run;
+  const isStillDisabled = isDisabledBy(reboot?.run, disabled);
   const isEnabledUnrepaired = disabled === undefined && isUnrepaired(facts.repairCheck);
   if (
     reboot?.verdict === Verdict.failed &&
@@ -263,5 +258,5 @@ function isWaitingForServers({ seen, activeRun, wait, plan }: StoredFacts): bool
 
 /** Whether a reboot has disabled the hypervisor, and its run has ended without enabling it, as a killed run does. */
 function isLeftDisabled({ seen, activeRun }: StoredFacts): boolean {
-  return activeRun === undefined && rebootRunIdInReason(seen.disabled ?? '') !== undefined;
+  return activeRun === undefined && purposeOf(seen.disabled) === 'reboot';
 }

@@ -2,10 +2,9 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
-import { rebootRunIdInReason } from '../../tables/disable-reason.ts';
+import { purposeOf } from '../../tables/disable-reason.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
 import { isGoingBack, isGoingForward } from '../../tables/reboot-need.ts';
-import { reservedRunOf } from '../../tables/reservations.ts';
 import { findOpenNeed } from '../../updates/reboot-need/current-need.ts';
 import { NO_FORECAST, type PatchEstimate } from '../forecast/patch-estimate.ts';
 import type { ControllerStatus } from './controller-status.ts';
@@ -80,6 +79,6 @@ function isOutOfService(
     reboot.at >= seen.at &&
     !reboot.hasStoppedServers;
   if (disabled === undefined || (servers ?? (wasEmptied ? 0 : seen.servers)) > 0) return false;
-  if (reservedRunOf(disabled) !== undefined) return false;
-  return rebootRunIdInReason(disabled) === undefined || state === 'failed';
+  if (purposeOf(disabled) === 'reservation') return false;
+  return purposeOf(disabled) !== 'reboot' || state === 'failed';
 }

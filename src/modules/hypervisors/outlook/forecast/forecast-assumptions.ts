@@ -4,19 +4,18 @@ import type { Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
 import type { RebootPlanInput } from '../../planner/reboot-plan.ts';
 import { claimOn } from '../../tables/claims.ts';
-import { rebootRunIdInReason, runIdInReason } from '../../tables/disable-reason.ts';
-import type { Maintenance } from '../../tables/maintenances.ts';
+import { holderOf, isRebooting } from '../../tables/holder.ts';
 import { notReadyForReboot } from '../../tables/reboot-need.ts';
 import { namesIn, type Obstructed } from '../fleet/obstructed.ts';
 import type { Backlog } from './campaign-backlog.ts';
 
 /** The fleet as it will be once the current operations on servers and the current reboots have finished. */
-export function fleetAfterCurrentWork({ fleet, ended: endedRuns }: RebootPlanInput): Fleet {
+export function fleetAfterCurrentWork(input: RebootPlanInput): Fleet {
+  const { fleet } = input;
   const hypervisors = fleet.hypervisors.map((host) => {
-    const { disabled = '', ...enabled } = host;
-    const run = rebootRunIdInReason(disabled);
-    const isBeingRebooted = run !== undefined && !endedRuns.includes(run);
-    return isBeingRebooted ? { ...enabled, up: true } : host;
+    const { disabled: _, ...enabled } = host;
+    const holder = holderOf(host, input);
+    return holder?.kind === 'wait' || isRebooting(holder) ? { ...enabled, up: true } : host;
   });
   const servers = fleet.servers.map((server) => {
     const { task: _, ...idle } = server;
@@ -27,19 +26,14 @@ export function fleetAfterCurrentWork({ fleet, ended: endedRuns }: RebootPlanInp
 }
 
 /** A maintenance that ends by itself only delays its hypervisor, as a claim does. */
-export function withMaintenancesAsClaims<Input extends RebootPlanInput>(
-  input: Input,
-  maintenances: ReadonlyMap<string, Maintenance>,
-): Input {
-  const { fleet, exclusions, ended: endedRuns } = input;
+export function withMaintenancesAsClaims<Input extends RebootPlanInput>(input: Input): Input {
+  const { fleet, exclusions } = input;
   const claims = { ...exclusions.claims };
   const hypervisors = fleet.hypervisors.map((host) => {
-    const { disabled = '', ...enabled } = host;
-    const maintenance = maintenances.get(host.name);
-    if (!maintenance?.until) return host;
-    const { by, reason, run, until } = maintenance;
-    const isUnderWay = runIdInReason(disabled) === run && !endedRuns.includes(run);
-    if (!isUnderWay) return host;
+    const { disabled: _, ...enabled } = host;
+    const holder = holderOf(host, input);
+    if (holder?.kind !== 'maintenance' || !holder.until) return host;
+    const { by, reason, until } = holder;
     const outlastsClaim = (claimOn(claims, host.name)?.until ?? 0) < until;
     if (outlastsClaim) claims[host.name] = { by, reason, since: exclusions.now, until };
     return enabled;

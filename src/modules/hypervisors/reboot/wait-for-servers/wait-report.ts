@@ -8,7 +8,7 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import type { ExpectedEnd } from '../../../openstack/fleet/server-lifetimes.ts';
 import { consentCommand } from '../../notices/consent/consent-command.ts';
-import { describeDisabled, rebootRunIdInReason } from '../../tables/disable-reason.ts';
+import { describeDisabled, rebootReason } from '../../tables/disable-reason.ts';
 
 /** A server that prevents the reboot of its hypervisor. */
 export interface WaitNoteRow {
@@ -139,7 +139,7 @@ function formatLifetime({ medianDays, ninetyDays, endings }: ExpectedEnd): strin
 function formatDisabled(disabled: string | undefined, run: string): string {
   if (disabled === undefined)
     return 'The hypervisor is no longer disabled, so new servers may be placed on it.';
-  const state = rebootRunIdInReason(disabled) === run ? 'disabled in Nova' : describeDisabled(disabled);
+  const state = disabled === rebootReason(run) ? 'disabled in Nova' : describeDisabled(disabled);
   return `The hypervisor is ${state}, so no new servers are placed on it.`;
 }
 

@@ -12,8 +12,7 @@ import {
   withMaintenancesAsClaims,
 } from '../../../outlook/forecast/forecast-assumptions.ts';
 import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
-import { rebootRunIdInReason } from '../../../tables/disable-reason.ts';
-import { MAINTENANCES } from '../../../tables/maintenances.ts';
+import { holderOf, isRebooting } from '../../../tables/holder.ts';
 
 /** A hypervisor does not answer during its reboot, but is not blocked. */
 const NEED_WHILE_BOOTING = {
@@ -34,8 +33,7 @@ export async function readForecastInput(
   plannerInput: RebootPlanInput,
   obstructed: readonly Obstructed[],
 ): Promise<RebootPlanInput> {
-  const maintenances = await scope.table(MAINTENANCES).all();
-  const input = withMaintenancesAsClaims(plannerInput, maintenances);
+  const input = withMaintenancesAsClaims(plannerInput);
   const needs = { ...input.needs };
   for (const name of listRebooting(input))
     if (needs[name]?.need === 'unclear') needs[name] = NEED_WHILE_BOOTING;
@@ -47,11 +45,10 @@ export async function readForecastInput(
 }
 
 /** Lists the hypervisors that a campaign is draining or rebooting. Those that only wait for their servers do not count. */
-export function listRebooting({ fleet, waiting, ended: endedRuns }: RebootPlanInput): string[] {
-  const rebooting = fleet.hypervisors.filter(({ name, disabled = '' }) => {
-    const run = rebootRunIdInReason(disabled);
-    if (run === undefined || name in waiting) return false;
-    return rootJobOf(run) === CAMPAIGN_JOB && !endedRuns.includes(run);
+export function listRebooting(input: RebootPlanInput): string[] {
+  const rebooting = input.fleet.hypervisors.filter((host) => {
+    const holder = holderOf(host, input);
+    return isRebooting(holder) && rootJobOf(holder.run) === CAMPAIGN_JOB;
   });
   return rebooting.map(({ name }) => name);
 }

@@ -10,8 +10,6 @@ import { findOccupied } from '../../../drain/steps/find-occupied.ts';
 import { findAboveCapacity, findResizedAway } from '../../../drain/steps/find-undrainable.ts';
 import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
 import { readAvoidedTargets } from '../../../drain/targets/steps/record-arrivals.ts';
-import { readEndedRuns } from '../../../machine/compute-service/steps/ended-runs.ts';
-import { readReservations } from '../../../machine/compute-service/steps/reserve.ts';
 import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
 import type { CampaignSite } from '../../../options/campaign-options.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
@@ -24,6 +22,7 @@ import { BANDWIDTH } from '../../../tables/bandwidth.ts';
 import { rebootReason } from '../../../tables/disable-reason.ts';
 import { failedDrainSinceBoot } from '../../../tables/reboots.ts';
 import { SERVER_LIFETIMES } from '../../../tables/servers.ts';
+import { holdSource, readHolds } from '../../../tables/steps/read-holds.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
@@ -64,7 +63,7 @@ export async function readPlannerInput(
   const trackedFleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ hypervisor }) =>
     isWanted(hypervisor),
   );
-  const endedRuns = await readEndedRuns(scope, trackedFleet);
+  const holds = await readHolds(holdSource(scope), trackedFleet.hypervisors);
   const { fleet, waiting } = await readWaitingHypervisors(scope, trackedFleet, {
     waitingBeforeRead,
     waitingRunIds,
@@ -93,10 +92,9 @@ export async function readPlannerInput(
     armed,
     limit,
     measured: measuredSpeeds,
+    ...holds,
     waiting,
-    ended: endedRuns,
     maxWaiting,
-    reserved: await readReservations(scope),
     lifetimes,
     policy,
     exclusions,

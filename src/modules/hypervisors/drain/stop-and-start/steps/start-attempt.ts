@@ -8,7 +8,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
-import { describeDisabled, ownReason, runIdInReason } from '../../../tables/disable-reason.ts';
+import { describeDisabled, isOfAnotherRun, ownReason } from '../../../tables/disable-reason.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { isStorageOutage } from '../start-tries.ts';
@@ -94,8 +94,7 @@ export class StartAttempt {
   async #assertNotHeldByAnotherRun(): Promise<void> {
     const { name, hypervisor } = this.#guest;
     const { disabled = '' } = await this.#ctx.cloud.service(hypervisor);
-    const holder = runIdInReason(disabled);
-    if (holder !== undefined && holder !== runIdInReason(ownReason(this.#ctx)))
+    if (isOfAnotherRun(disabled, ownReason(this.#ctx)))
       throw new PermanentError(
         `the server ${name} was not started, because ${hypervisor} is now ${describeDisabled(disabled)}`,
       );

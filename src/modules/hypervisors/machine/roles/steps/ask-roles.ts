@@ -10,11 +10,12 @@ import type { Json } from '../../../../../core/engine/job.ts';
 import { defineTable } from '../../../../../core/engine/table-name.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
 import type { RoleName } from '../../../names/roles.ts';
+import { holdSource, isStillHeld } from '../../../tables/steps/read-holds.ts';
 import { DEFAULT_ROLE_SETTINGS } from '../host-roles.ts';
 import type { RoleContext, RoleRefusal, TakenDownHost } from './host-role.ts';
 import { ROLES } from './role-list.ts';
 
-/** Hypervisors with roles that may be down, by name. Rows of ended runs do not count. */
+/** Hypervisors with roles that may be down, by name. A row counts while its host is still held. */
 export const HOSTS_TAKEN_DOWN = defineTable<TakenDownRow>('hosts-away');
 export type TakenDownRow = {
   readonly run: string;
@@ -48,7 +49,7 @@ export async function listOthersDown(
 ): Promise<TakenDownHost[]> {
   const othersDown: TakenDownHost[] = [];
   for (const [other, { run, roles, inMaintenance }] of await scope.table(HOSTS_TAKEN_DOWN).all())
-    if (other !== name && roles.includes(role) && !(await scope.hasEnded(run)))
+    if (other !== name && roles.includes(role) && (await isStillHeld(holdSource(scope), other, run)))
       othersDown.push({ name: other, inMaintenance });
   return othersDown;
 }

@@ -1,9 +1,10 @@
 /** Reads the view of the fleet inside a step, including what that step has recorded. */
+
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Incident } from '../../../harm/incidents/incidents.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
-import { runIdInReason } from '../../../tables/disable-reason.ts';
-import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
+import { holderOf } from '../../../tables/holder.ts';
+import { type HoldSource, readHolds } from '../../../tables/steps/read-holds.ts';
 import { type FleetView, readFleetView } from '../fleet-view.ts';
 import { readIncidents } from '../read-incidents.ts';
 import type { FactSource } from '../stored-facts.ts';
@@ -24,17 +25,17 @@ export async function readIncidentsOn(
 
 export function stepSource({ table, hasEnded, isKnownRun, activityOf }: StepScope): FactSource {
   const isOpen = async (run: string): Promise<boolean> => !(await hasEnded(run)) && isKnownRun(run);
+  const source: HoldSource = { rows: (name) => table(name).all(), isOpen };
   return {
-    rows: (name) => table(name).all(),
-    isOpen,
+    ...source,
     mayResume: isKnownRun,
     activityOf,
     async activeRunsOn(hypervisors) {
-      const waiting = await table(WAITING_HYPERVISORS).all();
+      const holds = await readHolds(source);
       return Promise.all(
-        hypervisors.map(async ([name, { disabled: disableReason = '' }]) => {
+        hypervisors.map(async ([name, { disabled }]) => {
           // A run puts its id into the disable reason. If the fleet was checked just before that, only its own record shows it.
-          const run = runIdInReason(disableReason) ?? waiting.get(name)?.run;
+          const run = holderOf({ name, disabled }, holds)?.run ?? holds.waiting[name]?.run;
           return run !== undefined && (await isOpen(run)) ? run : undefined;
         }),
       );

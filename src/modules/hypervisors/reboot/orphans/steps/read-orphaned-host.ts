@@ -11,7 +11,7 @@ import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { configuredRules, type HypervisorRules, parseStoredRules } from '../../../options/site-rules.ts';
-import { describeDisabled, isLeftByDrain, runIdInReason } from '../../../tables/disable-reason.ts';
+import { describeDisabled, isDisabledBy, isLeftByDrain } from '../../../tables/disable-reason.ts';
 import { listOrphanedChanges, type OrphanedChange } from '../../../tables/hand-back.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { currentRepairCheck, REPAIR_CHECKS } from '../../../tables/repair-checks.ts';
@@ -98,7 +98,7 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
     const { id: serviceId, disabled } = service;
     // Whoever has it now may be about to switch it off, so no server is started and no precaution is undone.
     const isOurs =
-      orphans.some(({ run }) => run === runIdInReason(disabled ?? '')) ||
+      orphans.some(({ run }) => isDisabledBy(run, disabled)) ||
       (failure !== undefined && isLeftByDrain(failure.run, disabled));
     if (disabled !== undefined && !isOurs)
       throw new PermanentError(`nothing was changed, because ${name} is now ${describeDisabled(disabled)}`);

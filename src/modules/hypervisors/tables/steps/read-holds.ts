@@ -1,0 +1,49 @@
+/** Reads the input of `holderOf`. Only this file decides which rows are in force. */
+
+import type { StepScope } from '../../../../core/context.ts';
+import type { Json } from '../../../../core/engine/job.ts';
+import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
+import { parseReason } from '../disable-reason.ts';
+import type { HeldHost, Holds } from '../holder.ts';
+import { MAINTENANCES } from '../maintenances.ts';
+import { RESERVATIONS } from '../reservations.ts';
+import { WAITING_HYPERVISORS } from '../waiting-hypervisors.ts';
+
+export interface HoldSource {
+  rows<Row extends Json>(table: DeclaredTable<Row>): Promise<ReadonlyMap<string, Row>>;
+  isOpen(run: string): Promise<boolean>;
+}
+
+/** A run that this installation does not know counts as open, because it may belong to another one. */
+export function holdSource({ table, hasEnded }: Pick<StepScope, 'table' | 'hasEnded'>): HoldSource {
+  return { rows: (name) => table(name).all(), isOpen: async (run) => !(await hasEnded(run)) };
+}
+
+export async function readHolds(
+  source: HoldSource,
+  hosts: readonly HeldHost[] = [],
+): Promise<Required<Holds>> {
+  const runs = hosts.flatMap(({ disabled }) => parseReason(disabled)?.run ?? []);
+  const areOpen = await Promise.all(runs.map((run) => source.isOpen(run)));
+  return {
+    ended: runs.filter((_, i) => !areOpen[i]),
+    waiting: await selectWithOpenRun(source, await source.rows(WAITING_HYPERVISORS)),
+    reserved: Object.fromEntries(await source.rows(RESERVATIONS)),
+    maintenances: await selectWithOpenRun(source, await source.rows(MAINTENANCES)),
+  };
+}
+
+/** Whether what `run` has done to a hypervisor is still looked after, by that run or by a row that it has written. */
+export async function isStillHeld(source: HoldSource, name: string, run: string): Promise<boolean> {
+  if (await source.isOpen(run)) return true;
+  const { waiting, reserved, maintenances } = await readHolds(source);
+  return [waiting, reserved, maintenances].some((rows) => rows[name]?.run === run);
+}
+
+async function selectWithOpenRun<Row extends { readonly run: string }>(
+  source: HoldSource,
+  rows: ReadonlyMap<string, Row>,
+): Promise<Record<string, Row>> {
+  const areOpen = await Promise.all(rows.values().map(({ run }) => source.isOpen(run)));
+  return Object.fromEntries([...rows].filter((_, i) => areOpen[i]));
+}

@@ -77,6 +77,14 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
     expect(disabled).toMatchObject([{ name: 'hv11', disabledReason: 'disk swap, ask Kim' }]);
   });
 
+  it('ends the run that waited for a reservation, and leaves the reserved hypervisor to the daemon', async () => {
+    const runs = await installation.engine.runs.list({ job: 'return-reserved', limit: 10 });
+    expect(runs.map(({ state, report }) => `${state}: ${report?.headline}`)).toEqual([
+      'succeeded: 1 hypervisor returned to service: hv01.',
+      expect.stringMatching(/^succeeded: Nothing was changed/),
+    ]);
+  });
+
   it('repeats no finished step and harms no server when continuing a campaign from an earlier release', () => {
     const { log, acts, world } = site;
     const seen = { log, state: world.state, notes: [], report: undefined, handback: [], outAtOnce: 1 };

@@ -1,10 +1,12 @@
 /** What the release that comes after a stored one finds, and what people do meanwhile. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { expect } from 'vitest';
 import { syncOrphans } from '../../src/core/orphans/find-orphans.ts';
 import { keepWatch } from '../../src/modules/hypervisors/watch/watch-loop.ts';
+import { reservationWatch } from '../../src/modules/hypervisors/watch/watch-reservations.ts';
 import { retiredRunWatch } from '../../src/modules/hypervisors/watch/watch-retired-runs.ts';
 import { type Installation, PREFIX } from './installation.ts';
 import { loadUnmigrated, migrate, type Place, readSample, stepsForSample } from './migrate-sample.ts';
@@ -68,6 +70,7 @@ export async function answerUntil({ engine, clock, play }: Installation, end: nu
       for (const { key, state } of (await engine.runs.get(id))!.steps)
         if (state === 'begun' && key.startsWith('approval '))
           await engine.control.approve(id, { key: key.replace('approval ', ''), answer: 'yes', ...KIM });
+    await keepWatch({ engine: () => engine } as never, reservationWatch).work();
     await play({ upTo: Math.min(end, now + HOUR_MS) });
     await engine.sendMails();
   }

@@ -81,19 +81,13 @@ export const SHOW_STATUS = defineAction({
       needs: eachNeed(needs).map((need) => describeNeed(need, context.zone)),
     };
     const items = withoutRepetitions(needs).map((need) => needItem(need, nextCommand(need)));
-    const waiting = status.waiting.filter(
-      ({ job }) => !modules.some(({ cleanupJobs }) => cleanupJobs?.includes(job)),
-    );
-    const sections = statusSections(
-      { ...status, waiting },
-      {
-        needs: items,
-        ofModules,
-        faults: health.faults,
-        now,
-        isWaitingForPeople: modules.some((module) => module.isWaitingForPeople?.(overview)),
-      },
-    );
+    const sections = statusSections(status, {
+      needs: items,
+      ofModules,
+      faults: health.faults,
+      now,
+      isWaitingForPeople: modules.some((module) => module.isWaitingForPeople?.(overview)),
+    });
     const background = modules.flatMap(({ backgroundLines = [] }) => backgroundLines);
     return { ...status, sections: shortenStatus(sections, overview.summaries, background) };
   },

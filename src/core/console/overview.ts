@@ -37,8 +37,6 @@ export interface OverviewSource {
   isWaitingForPeople?(overview: ModuleOverview): boolean;
   /** The labels of its lines that a long `status` leaves out, the least important first. */
   readonly backgroundLines?: readonly string[];
-  /** Its jobs that only wait to tidy up after other runs. The text of `status` leaves those waits out. */
-  readonly cleanupJobs?: readonly string[];
 }
 
 export function overviewReader(

@@ -11,6 +11,9 @@ import type { OutgoingMail } from '../../core/engine/outbox.ts';
 import type { RedisAccess } from '../../core/engine/redis/redis.ts';
 import type { Registry } from '../../core/engine/registry.ts';
 import { type Goal, openVirtualEngine } from '../../core/engine/virtual-engine.ts';
+import { RETURN_RESERVED_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { startOnce } from '../../modules/hypervisors/watch/watch-loop.ts';
+import { reservationWatch } from '../../modules/hypervisors/watch/watch-reservations.ts';
 import { openStackCloud } from '../../modules/openstack/api/cloud.ts';
 import { readOpenStackSettings } from '../../modules/openstack/api/settings/settings.ts';
 import type { InProcessSimulator } from '../cloud/simulator.ts';
@@ -90,7 +93,13 @@ export async function openEnvironment({
     engine: virtual.engine,
     simulator,
     handback,
-    play: (goal) => virtual.play(goal),
+    async play(goal) {
+      await virtual.play(goal);
+      // No daemon is watching here, and a reserved hypervisor would stay disabled for good.
+      if (!jobs.has(RETURN_RESERVED_JOB)) return;
+      for await (const due of reservationWatch({ engine: () => virtual.engine }).findDue(world.now))
+        if (await startOnce(virtual.engine, due, world.now)) await virtual.play({ upTo: world.now });
+    },
     async mails() {
       await virtual.engine.sendMails();
       return sent;

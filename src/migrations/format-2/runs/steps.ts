@@ -4,6 +4,7 @@ import type { MigrationStep } from '../../stored-data.ts';
 import { convertFailures } from './failures.ts';
 import { convertJournals } from './journals.ts';
 import { convertRecords } from './records.ts';
+import { leaveReservationsToDaemon } from './reservations.ts';
 import { retireRuns } from './retire.ts';
 import { linkRetries } from './retries.ts';
 import { convertYamlRuns } from './yaml-runs.ts';
@@ -14,5 +15,6 @@ export const RUN_STEPS: readonly MigrationStep[] = [
   { label: 'Link runs with their retries', run: linkRetries },
   { label: 'Convert the steps of runs', run: convertJournals },
   { label: 'Convert the unfinished runs of YAML jobs', run: convertYamlRuns },
+  { label: 'Leave the ends of reservations to the daemon', run: leaveReservationsToDaemon },
   { label: 'Retire the runs that are too old to continue', run: retireRuns },
 ];

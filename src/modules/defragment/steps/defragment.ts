@@ -15,7 +15,6 @@ import {
   reviewEarlierMoves,
   reviewServers,
 } from '../../hypervisors/harm/steps/review-servers.ts';
-import { beginReserving, endReserving } from '../../hypervisors/machine/compute-service/steps/reserve.ts';
 import { announceMoves } from '../../hypervisors/reboot/steps/tell-owners/notify-of-plan.ts';
 import { describeArrivals } from '../arrivals.ts';
 import {
@@ -84,7 +83,6 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
   const { cancellation, ...stop } = await executeMoves(ctx, plan, night);
   const servers = await reviewServers(ctx);
   const { emptied, kept } = await reserveEmptied(ctx, plan, { night, cancelled: cancellation !== undefined });
-  await endReserving(ctx, ctx.runId);
   night.reportProgress(ctx);
   const { until } = plan;
   const ending = { ...stop, ...(cancellation !== undefined && { cancelled: true as const }) };
@@ -109,7 +107,6 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
 
 async function executeMoves(ctx: DefragmentContext, plan: NightPlan, night: NightResult): Promise<NightEnd> {
   try {
-    await beginReserving(ctx, Date.parse(plan.until));
     const baseline = await tryStep<Baseline>(async () =>
       plan.plan.moves === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
     );

@@ -2,7 +2,6 @@
 
 import type { OverviewSource } from '../../../core/console/overview.ts';
 import { readView } from '../actions/read-view.ts';
-import { RETURN_RESERVED_JOB } from '../names/jobs.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import { readHypervisorNeeds } from './needs/needs.ts';
 import { fleetStatusSections, isWaitingForPeople } from './status.ts';
@@ -17,5 +16,4 @@ export default {
   status: fleetStatusSections,
   isWaitingForPeople,
   backgroundLines: ['Last check', 'Rollout', 'Restarts', 'Last night', 'Tonight', 'Next run', 'Now'],
-  cleanupJobs: [RETURN_RESERVED_JOB],
 } satisfies OverviewSource;

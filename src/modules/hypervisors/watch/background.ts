@@ -9,6 +9,7 @@ import { leftoverWatch } from './watch-leftovers.ts';
 import { keepWatch } from './watch-loop.ts';
 import { outdatedCheckWatch } from './watch-outdated-checks.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
+import { reservationWatch } from './watch-reservations.ts';
 import { retiredRunWatch } from './watch-retired-runs.ts';
 import { ticketWatch } from './watch-tickets.ts';
 
@@ -16,6 +17,7 @@ import { ticketWatch } from './watch-tickets.ts';
 const WATCHES = [
   harmWatch,
   retiredRunWatch,
+  reservationWatch,
   failedRebootWatch,
   unknownMoveWatch,
   outdatedCheckWatch,

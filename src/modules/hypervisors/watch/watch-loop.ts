@@ -95,7 +95,7 @@ export function keepWatch(
 }
 
 /** Returns false if the key already has its run. The engine creates only one run for an id. */
-async function startOnce(engine: Engine, due: DueRun, now: EpochMs): Promise<boolean> {
+export async function startOnce(engine: Engine, due: DueRun, now: EpochMs): Promise<boolean> {
   const ids = listRunIds(due, now);
   if ((await engine.runs.briefs(ids)).length > 0) return false;
   const { job, options, trigger } = due;

@@ -92,9 +92,11 @@ async function night({ place: where, boundary, call }: Death) {
     return isOver(run.state) && run;
   });
   const kept = { ...cloud.state, handback: [...world.handback.keys()] };
-  const keeper = `${ID}~reserved`;
-  await second.engine.control.cancel(keeper, { by: 'kim', why: 'over' });
-  await eventually('the end of the wait', async () => isOver((await work(second, keeper)).run.state));
+  const options = { run: ID, until: '2020-11-24T05:00:00.000Z' };
+  const returning = await second.engine.create({ job: 'return-reserved', options, trigger, acting: true });
+  await eventually('the end of the reservations', async () =>
+    isOver((await work(second, returning)).run.state),
+  );
   await second.engine.sendMails();
   const mails = testBed.sent.filter(({ messageId }) => messageId.endsWith(`@${place}>`));
   return {

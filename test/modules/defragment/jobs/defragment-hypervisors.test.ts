@@ -159,7 +159,6 @@ describe('defragment-hypervisors', () => {
       plan: 'Plan the migrations',
       'check turn 1.1': 'Check that the next migrations are still valid',
       'gate before turn 1.1': expect.stringMatching(/^Check the health of the cloud before hv\d$/),
-      'end of reserving': 'Finish reserving hypervisors',
     });
     expect(worked.outcome).toBe('succeeded');
     expect(emptyOnes()).toEqual(['hv1', 'hv2', 'hv3']);
@@ -566,7 +565,7 @@ describe('defragment-hypervisors', () => {
         await work(process, await start(process, { keepEmpty: 0 }));
         expect([...cloud.hosts.values()].filter(({ disabled }) => disabled !== undefined)).not.toEqual([]);
 
-        // As its child run does in the morning.
+        // As the daemon does in the morning.
         const id = 'return-reserved~1';
         const options = { run: ID, until: '2020-11-24T05:00:00.000Z' };
         const trigger = { kind: 'cli', by: 'kim' } as const;

@@ -1,14 +1,13 @@
 /** A reserved hypervisor stays disabled until the campaign reboots it or the reservation ends. */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import returnReserved from '../../../../jobs/return-reserved.ts';
 import { type Context, defineJob } from '../../../../src/context.ts';
-import {
-  beginReserving,
-  endReserving,
-  reserve,
-} from '../../../../src/modules/hypervisors/machine/compute-service/steps/reserve.ts';
+import { reserve } from '../../../../src/modules/hypervisors/machine/compute-service/steps/reserve.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
+import { reservationWatch } from '../../../../src/modules/hypervisors/watch/watch-reservations.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -26,9 +25,7 @@ const keep = defineJob({
   summary: 'Keep hypervisors empty',
   options: Options,
   async run(ctx: Context<z.output<typeof Options>>) {
-    await beginReserving(ctx, Date.parse(ctx.options.until));
     for (const name of ctx.options.names) await reserve(ctx, name, Date.parse(ctx.options.until));
-    await endReserving(ctx, ctx.runId);
   },
 });
 const JOBS = { ...REBOOT_JOBS, 'return-reserved': returnReserved, keep };
@@ -55,12 +52,17 @@ async function open() {
   return openProcess(testBed, JOBS, world, { place: `reserved-${places}` });
 }
 
-async function kept(process: Awaited<ReturnType<typeof open>>, names: string[]) {
-  const options = { names, until: LATER };
+async function kept(process: Awaited<ReturnType<typeof open>>, names: string[], until = LATER) {
+  const options = { names, until };
   const id = await process.engine.create({ job: 'keep', id: 'keep~1', options, trigger, acting: true });
   const { run } = await work(process, id);
   expect(run.state).toBe('succeeded');
-  return process.engine.runs.get('keep~1~reserved');
+}
+
+/** Lets the daemon look once, and returns the runs that are unfinished then. */
+async function watch({ engine }: Awaited<ReturnType<typeof open>>) {
+  await keepWatch({ engine: () => engine } as never, reservationWatch).work();
+  return engine.runs.open();
 }
 
 describe('a hypervisor reserved for a campaign', () => {
@@ -83,8 +85,8 @@ describe('a hypervisor reserved for a campaign', () => {
 
   it('reboots a reserved hypervisor first, and enables it afterwards', async () => {
     const process = await open();
-    const keeper = await kept(process, ['hv2', 'hv3']);
-    expect(keeper?.state).toBe('waiting');
+    await kept(process, ['hv2', 'hv3']);
+    expect(await watch(process)).toEqual([]);
 
     const id = await process.engine.create({
       job: 'reboot-hypervisors',
@@ -114,15 +116,11 @@ describe('a hypervisor reserved for a campaign', () => {
       if (call === 'cordon hv2') cloud.hosts.get('hv2')!.disabled = 'disk swap, ask Kim';
     };
 
-    await kept(process, ['hv1', 'hv2']);
-    await process.engine.create({
-      job: 'return-reserved',
-      id: 'return-reserved~1',
-      options: { run: 'keep~1', until: PAST },
-      trigger,
-      acting: true,
-    });
-    const { run } = await work(process, 'return-reserved~1');
+    await kept(process, ['hv1', 'hv2'], PAST);
+    await watch(process);
+    const started = await watch(process);
+    expect(started).toHaveLength(1);
+    const { run } = await work(process, started[0]!.id);
 
     expect(cloud.hosts.get('hv1')?.disabled).toBeUndefined();
     expect(cloud.hosts.get('hv2')?.disabled).toBe('disk swap, ask Kim');
@@ -154,29 +152,30 @@ describe('a hypervisor reserved for a campaign', () => {
     expect(await readReason()).toBeUndefined();
   });
 
-  it('a reserved hypervisor returns to service immediately if an operator cancels the run that waits for the reservation to end', async () => {
+  it('neither waits nor enables a hypervisor if its return is started too early', async () => {
     const process = await open();
     await kept(process, ['hv1']);
 
-    await process.engine.control.cancel('keep~1~reserved', { by: 'kim', why: 'not tonight' });
-    const { run } = await work(process, 'keep~1~reserved');
+    const request = {
+      job: 'return-reserved',
+      options: { run: 'keep~1', until: LATER },
+      trigger,
+      acting: true,
+    };
+    const { run } = await work(process, await process.engine.create(request));
 
-    expect(run.state).toBe('cancelled');
-    expect(cloud.hosts.get('hv1')?.disabled).toBeUndefined();
-    expect(world.handback).toEqual(new Map());
+    expect(run.state).toBe('succeeded');
+    expect(cloud.calls).toEqual(['cordon hv1']);
   });
 
-  it('the cleanup run stops waiting for a reserved hypervisor after the reboot campaign has taken the hypervisor over', async () => {
+  it('starts no run for a reserved hypervisor that a reboot has taken over', async () => {
     const process = await open();
-    await kept(process, ['hv1']);
+    await kept(process, ['hv1'], PAST);
     const options = { ...QUICK, hypervisor: 'hv1' };
     await process.engine.create({ job: 'reboot-hypervisor', id: 'reboot~1', options, trigger, acting: true });
     await work(process, 'reboot~1');
 
-    await process.engine.control.cancel('keep~1~reserved', { by: 'kim', why: 'look again' });
-    const { run } = await work(process, 'keep~1~reserved');
-
-    expect(run.report?.headline).toBe('No hypervisor was still reserved.');
+    expect(await watch(process)).toEqual([]);
     expect(cloud.calls).toEqual(['cordon hv1', 'cordon hv1', 'reboot hv1', 'uncordon hv1']);
   });
 });

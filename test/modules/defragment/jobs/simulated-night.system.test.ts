@@ -116,12 +116,11 @@ describe('a defragmentation on the simulated cloud', () => {
   it('re-enables reserved hypervisors that no campaign has used', async () => {
     const rehearsal = await rehearse({ more: campaign({ limit: 3 }) });
     const { world, play, handback } = rehearsal;
-    const { id } = await play('defragment-hypervisors', OPTIONS);
+    await play('defragment-hypervisors', OPTIONS);
     expect(keptOnes(world).length).toBeGreaterThan(0);
 
-    const [keeper] = (await rehearsal.runs()).filter((run) => run.id === `${id}~reserved`);
-    expect(keeper?.state).toBe('waiting');
-    await play('return-reserved', { run: id, until: new Date(world.now + 9 * 3_600_000).toISOString() });
+    expect(await rehearsal.engine.runs.open()).toEqual([]);
+    await rehearsal.pass(9 * 3_600_000);
 
     expect(keptOnes(world)).toEqual([]);
     expect(handback.size).toBe(0);

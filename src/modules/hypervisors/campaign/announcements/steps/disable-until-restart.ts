@@ -3,11 +3,11 @@
  * busy node would never be rebooted.
  */
 
-import { DAY_MS, HOUR_MS } from '../../../../../common/time/duration.ts';
+import { DAY_MS } from '../../../../../common/time/duration.ts';
 import { parseInstants, toIso } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
-import { beginReserving, endReserving, reserve } from '../../../machine/compute-service/steps/reserve.ts';
+import { reserve } from '../../../machine/compute-service/steps/reserve.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { chooseClosures } from '../../../planner/restarts/closures.ts';
@@ -34,9 +34,6 @@ export async function disableUntilRestart(ctx: CampaignContext, night: CampaignN
   const why = 'it accepts no new servers until its announced restart';
   const candidates = names.map((name) => ({ name, why, label: `closing ${name}` }));
   const { passed } = await checkBeforeStart(ctx, night, candidates, leaveEnabled);
-  if (passed.length === 0) return;
-
-  await beginReserving(ctx, until, { pollMs: HOUR_MS });
   for (const name of passed) {
     const reserved = await tryStep(() => reserve(ctx, name, until, { forRestarts: true }));
     const isDisabledByThisRun = reserved.ok && reserved.value.ours;
@@ -49,7 +46,6 @@ export async function disableUntilRestart(ctx: CampaignContext, night: CampaignN
         until: toIso(until),
       });
   }
-  await endReserving(ctx, ctx.runId);
 }
 
 function leaveEnabled(): void {}

@@ -1,11 +1,9 @@
 /** Reservations: keeps emptied hypervisors disabled for the next campaign, and enables them again in time. */
 
 import { isPermanent, messageOf } from '../../../../../common/errors.ts';
-import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
+import { type EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { defineTable } from '../../../../../core/engine/table-name.ts';
 import { CLEANUP } from '../../../../../core/steps/try-step.ts';
-import { RETURN_RESERVED_JOB } from '../../../names/jobs.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { ReleasedTo } from '../../../names/released-to.ts';
 import { describeDisabled, writeHowToEnable } from '../../../tables/disable-reason.ts';
@@ -21,9 +19,6 @@ import { assertServersUnharmed } from './assert-unharmed.ts';
 import { type DisableResult, handBackSubject } from './disable-and-enable.ts';
 import { findService, REMOVED_FROM_NOVA } from './find-service.ts';
 
-/** Has a row for each run that is still reserving hypervisors. */
-const RESERVING_RUNS = defineTable<true>('emptying');
-
 /** How a reservation ended. */
 export type ReservationEnd =
   | { readonly to: (typeof ReleasedTo)['service' | 'campaign'] }
@@ -34,41 +29,7 @@ export async function readReservations({ table }: Pick<StepScope, 'table'>): Pro
   return Object.fromEntries(await table(RESERVATIONS).all());
 }
 
-/**
- * Announces that this run is about to reserve, and starts a run that enables at `until` every hypervisor no campaign has
- * taken, even if this run dies. A frozen run stops here.
- */
-export async function beginReserving(
-  ctx: Context<unknown>,
-  until: EpochMs,
-  polling: { readonly pollMs?: number } = {},
-): Promise<void> {
-  const label = 'Start reserving hypervisors';
-  await ctx.step('begin to reserve', { effect: 'idempotent', disruptive: true, label }, async ({ table }) => {
-    table(RESERVING_RUNS).set(ctx.runId, true);
-  });
-  await ctx.start('reserved', RETURN_RESERVED_JOB, { run: ctx.runId, until: toIso(until), ...polling });
-}
-
-/** Marks `run` as done with reserving. */
-export async function endReserving(ctx: Context<unknown>, run: string): Promise<void> {
-  const label = 'Finish reserving hypervisors';
-  await ctx.step('end of reserving', { effect: 'idempotent', label }, async ({ table }) => {
-    table(RESERVING_RUNS).delete(run);
-  });
-}
-
-/** The hypervisors that `run` still has reserved. `isOver`: it will not reserve any more. */
-export async function readRemainingReservations(
-  scope: Pick<StepScope, 'table'>,
-  run: string,
-): Promise<{ readonly isOver: boolean; readonly names: readonly string[] }> {
-  const reservations = await readReservations(scope);
-  const names = Object.keys(reservations).filter((name) => reservations[name]?.run === run);
-  return { isOver: (await scope.table(RESERVING_RUNS).get(run)) === undefined, names };
-}
-
-/** Like `disableInNova`, but under a reason that lets a campaign take the hypervisor over. */
+/** Like `disableInNova`, but under a reason that lets a campaign take the hypervisor over. The daemon ends it at `until`. */
 export async function reserve(
   ctx: Context<unknown>,
   name: string,

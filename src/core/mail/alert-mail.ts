@@ -94,7 +94,7 @@ function describeFailure(alert: FailureAlert, zone: string): AlertReport {
         ? { key: 'outage', text: toSentences(why, AFTER_FAILED_START) }
         : attention({
             text: toSentences(why),
-            actions: [retryAction(alert), readAction(alert)],
+            actions: [nextAction(alert), readAction(alert)],
           }),
       ...outputSections(commandsToQuote(alert)),
       {
@@ -136,16 +136,16 @@ function formatNews(alert: FailureAlert, style?: 'counted'): string {
   return `has a new failure on ${style ? formatCount(names.length, 'host') : formatList(names, 5)}`;
 }
 
-/** Only a run that stopped at a failed step can be resumed. */
-function retryAction({ job, run, state, failedStep, hasTargets }: FailureAlert): ReportAction {
-  if (failedStep !== undefined || state === 'quarantined')
-    return resumeAction(run, 'Resume it after the fix');
-  if (!hasTargets) return startAction(job);
-  return {
-    label: 'Retry the failed hosts',
-    command: `nightshift job retry ${run} --go`,
-    path: withQuery('/do/retry', { run }),
-  };
+/** Like `status`, it prefers a retry of the failed hosts. Only a run that stopped at a failed step can be resumed. */
+function nextAction({ job, run, state, failedStep, hasTargets }: FailureAlert): ReportAction {
+  if (hasTargets)
+    return {
+      label: 'Retry the failed hosts',
+      command: `nightshift job retry ${run} --go`,
+      path: withQuery('/do/retry', { run }),
+    };
+  const canResume = failedStep !== undefined || state === 'quarantined';
+  return canResume ? resumeAction(run, 'Resume it after the fix') : startAction(job);
 }
 
 function describeRecovery({ job, at, since, failures, isUnproven }: Recovered): AlertReport {

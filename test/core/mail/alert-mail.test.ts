@@ -212,3 +212,10 @@ it.each([undefined, 'hv07 to come back'])(
     expect(mail?.text).not.toMatch(/cancel|Needs attention/i);
   },
 );
+
+it('advises a retry, as the status does, if hosts have failed in a run that could also be resumed', () => {
+  const { text } = alertMail({ ...ALERTS[0], failedStep: 'restart web1', hasTargets: true } as Alert, SITE)!;
+
+  expect(text).toContain(`nightshift job retry ${run} --go`);
+  expect(text).not.toContain('nightshift resume');
+});

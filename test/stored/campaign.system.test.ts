@@ -78,10 +78,11 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
   });
 
   it('ends the run that waited for a reservation, and leaves the reserved hypervisor to the daemon', async () => {
-    const runs = await installation.engine.runs.list({ job: 'return-reserved', limit: 10 });
-    expect(runs.map(({ state, report }) => `${state}: ${report?.headline}`)).toEqual([
-      'succeeded: 1 hypervisor returned to service: hv01.',
-      expect.stringMatching(/^succeeded: Nothing was changed/),
+    const { runs } = installation.engine;
+    const all = await Promise.all((await runs.ids('return-reserved')).map((id) => runs.get(id)));
+    const returning = all.filter((run) => run?.notes.some(({ subject }) => subject === 'hypervisor hv01'));
+    expect(returning.map((run) => [run?.parent, run?.notes[0]?.verdict])).toEqual([
+      [undefined, 'given back'],
     ]);
   });
 

@@ -80,6 +80,20 @@ it('gives each target of a batch that 0.1.0 has started its own start', async ()
   ]);
 });
 
+it('lets an interrupted campaign of 0.10.0 pass over the steps that started its waiting run', async () => {
+  const data = await openRedis();
+  const stored = readFileSync(join(import.meta.dirname, '0.10.0/rule/redis.jsonl'), 'utf8');
+  const run = `${PREFIX}:run:reboot-hypervisors~20261123T223000Z`;
+  await loadRedis(data.redis, stored, new Date());
+  await data.redis.hset(run, 'state', 'running');
+
+  for (const step of RUN_STEPS) await step.run(data);
+
+  const steps = Object.entries(await data.redis.hgetall(`${run}:journal`));
+  const optional = steps.filter(([, text]) => text.includes('"optional":true')).map(([key]) => key);
+  expect(optional.toSorted()).toEqual(['begin to reserve', 'end of reserving', 'start reserved']);
+});
+
 it('does not return the hypervisor of a retired run while a person has claimed it', async () => {
   const testBed = await openTestBed();
   const site = await openRuleSite((await load(testBed, '0.9.0', 'shutdown')).site);

@@ -154,8 +154,15 @@ describe('an orphaned hypervisor', () => {
       onTestFinished(() => rmSync(stateDir, { recursive: true }));
       await writeHowToEnable(handbackIn(handbackDir(stateDir), RUN), 'hv01', lossReason(RUN));
       const reasons = new Map(service === 'disabled' ? [['hv01', lossReason(RUN)]] : []);
-      const runs = { state: async () => state, isAbandoned: async () => false };
-      const engine = { runs, epoch: '1', clock: { now: () => new Date() }, failures: async () => [] };
+      const runs = { briefs: async () => [{ state }], isAbandoned: async () => false };
+      const control = { rows: async () => new Map() };
+      const engine = {
+        runs,
+        control,
+        epoch: '1',
+        clock: { now: () => new Date() },
+        failures: async () => [],
+      };
 
       await lookOnce(stateDir, { disableReasons: async () => reasons }, engine);
 

@@ -25,7 +25,8 @@ const OLDEST_VERSIONS: ReadonlyMap<string | undefined, number> = new Map([
   ['patch-compliance', 5],
   ['read-bounces', 3],
   ['reboot-hypervisor', 8],
-  ['reboot-hypervisors', 7],
+  // No campaign of 0.10.0 fits today's loop. The runs of its hypervisors go on, and the next night plans afresh.
+  ['reboot-hypervisors', 8],
   ['reset-hypervisor', 6],
   ['return-orphan', 5],
   ['return-reserved', 4],

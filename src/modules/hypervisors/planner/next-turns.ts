@@ -1,4 +1,4 @@
-/** Which hypervisor of a night's queue goes next. Serial, parallel and projected nights all ask this rule. */
+/** Which hypervisor of a night's queue goes next. Real and projected nights both ask this rule. */
 
 import type { PlannedReboot } from './reboot-plan.ts';
 

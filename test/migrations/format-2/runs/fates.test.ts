@@ -31,6 +31,7 @@ it.each<[string, Fields, string[], object]>([
     ['cordon hv1'],
     { kind: 'ends' },
   ],
+  ['a campaign of 0.10.0 ends', { job: 'reboot-hypervisors', jobVersion: '7' }, ['plan'], { kind: 'ends' }],
   ['a run that has not begun continues', { job: 'drain-hypervisor' }, [], CONTINUES],
   ['a reboot that has not begun ends with its campaign', { ...REBOOT, attached: '1' }, [], { kind: 'ends' }],
   ['an interrupted drain is undone', REBOOT, ['cordon hv1'], { kind: 'ends', cleanup: true, tells: false }],

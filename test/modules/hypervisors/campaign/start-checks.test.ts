@@ -33,20 +33,20 @@ async function openSite() {
 }
 
 it.each([
-  ['alone', 1, 'hv01'],
-  ['in parallel', 2, 'hv01, round 1'],
+  ['alone', 1],
+  ['in parallel', 2],
 ])(
   'after an approval, checks again for stop requests and for the end of the maintenance window (hypervisors are drained %s)',
-  async (_, hypervisors, label) => {
+  async (_, hypervisors) => {
     const site = await openSite();
 
     expect(await site.approveAndFinish({ parallel: { hypervisors } })).toEqual([
-      `stop requests before ${label}`,
-      `window before ${label}`,
+      'stop requests before hv01',
+      'window before hv01',
       'approval hv01',
-      `gate before ${label}`,
-      `stop requests before ${label}, after its gate`,
-      `window before ${label}, after its gate`,
+      'gate before hv01',
+      'stop requests before hv01, after its gate',
+      'window before hv01, after its gate',
       'start hv01',
     ]);
   },

@@ -1,5 +1,6 @@
-/** Decides what a parallel campaign does next, from the current state of the cloud. Call these functions inside a step. */
+/** Decides what a campaign does next, from the current state of the cloud. Call these functions inside a step. */
 
+import { formatList } from '../../../../common/format.ts';
 import { isInTree } from '../../../../common/run-names.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
@@ -19,9 +20,10 @@ import {
 } from '../../planner/parallel/parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from '../../planner/parallel/parallel-state.ts';
 import { type PlannedReboot, whyDrainedAlone } from '../../planner/reboot-plan.ts';
-import { budgetStart } from '../../planner/start-limits.ts';
+import { budgetStart, type StartLimits } from '../../planner/start-limits.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
 import { holderOf, isRebooting } from '../../tables/holder.ts';
+import { REBOOTS } from '../../tables/reboots.ts';
 import { holdSource, readHolds } from '../../tables/steps/read-holds.ts';
 import { withRememberedKinds } from '../../tables/steps/read-kinds.ts';
 import { listPendingReboots, listStillLackingFixes, namesWithVerdict } from '../campaign-progress.ts';
@@ -42,11 +44,17 @@ type Interruption =
   | { readonly is: typeof Next.collectEndedRun; readonly name: string }
   | ({ readonly is: typeof Next.stop } & EndOfQueue);
 
+export const START_BATCH = 'batch';
+
+/** Empty hypervisors that start together, or the next hypervisor of a campaign that drains one at a time. */
+type Batch = { readonly is: typeof START_BATCH; readonly names: readonly string[] };
+
 /** The next thing that the campaign does. */
-export type CampaignDecision = NextDrain | Interruption;
+export type CampaignDecision = NextDrain | Batch | Interruption;
 
 interface Choice {
   readonly night: CampaignNight;
+  readonly batches: readonly (readonly PlannedReboot[])[];
   readonly running: readonly RunningHypervisor[];
   readonly queue: readonly PlannedReboot[];
 }
@@ -62,28 +70,46 @@ export async function findInterruption(
   return why === null ? undefined : { is: Next.stop, why };
 }
 
-/** Whether only the end of a run can let another hypervisor start. */
-export function isAtLimit({ options }: CampaignContext, running: readonly RunningHypervisor[]): boolean {
-  return running.length >= options.parallel.hypervisors || running.some(({ drain }) => drain === undefined);
+export function listStarting(decision: CampaignDecision): readonly string[] {
+  if (decision.is === START_BATCH) return decision.names;
+  return decision.is === Next.drainInParallel || decision.is === Next.drainAlone ? [decision.name] : [];
 }
 
 export async function chooseNext(
   ctx: CampaignContext,
   scope: StepScope,
-  { night, running, queue }: Choice,
+  choice: Choice,
 ): Promise<CampaignDecision> {
-  const { window, backSeconds } = await readStartLimits(ctx, scope, ctx);
-  const exclusions = await readExclusions(ctx, scope);
-  const inWindow = findTurnsInWindow(queue, night, { window, backSeconds, ...exclusions });
+  const { night, batches, running, queue } = choice;
+  const limits = await readStartLimits(ctx, scope, ctx);
+  const records = Object.fromEntries(await scope.table(REBOOTS).all());
+  const inWindow = findTurnsInWindow(queue, night, { ...limits, records, now: scope.now().getTime() });
   if ('why' in inWindow) return { is: Next.stop, ...inWindow };
-  const { turns: candidates } = inWindow;
-  const first = candidates[0]?.name;
-  if (first === undefined) return { is: Next.stop, why: 'not started' };
+  const { turns } = inWindow;
+
+  // A batch of empty hypervisors has limits of its own, so nothing else runs beside it.
+  const batch = batches.find((members) => members.includes(turns[0]!)) ?? [turns[0]!];
+  const names = batch.filter((member) => turns.includes(member)).map(({ name }) => name);
+  if (names.length === 1 && ctx.options.parallel.hypervisors > 1)
+    return chooseParallelDrain(ctx, scope, { ...choice, queue: turns }, limits);
+  return running.length === 0
+    ? { is: START_BATCH, names }
+    : { is: Next.wait, why: `${formatList(names, 5)} are next, and start together` };
+}
+
+async function chooseParallelDrain(
+  ctx: CampaignContext,
+  scope: StepScope,
+  { night, running, queue: candidates }: Choice,
+  { window }: Pick<StartLimits, 'window'>,
+): Promise<CampaignDecision> {
+  const first = candidates[0]!.name;
+  const exclusions = await readExclusions(ctx, scope);
   const whyBreakerOpen = whyAllStopped(exclusions);
   if (whyBreakerOpen !== undefined) return { is: Next.stop, why: whyBreakerOpen };
 
   const announcedRestarts = byNotice(night.plan.order.flatMap(({ restarts = [] }) => restarts));
-  const toUnpause = queue.flatMap(({ unpauses = [] }) => unpauses.map(({ id }) => id));
+  const toUnpause = candidates.flatMap(({ unpauses = [] }) => unpauses.map(({ id }) => id));
   const { stubborn: serversThatKeepFailing } = night.plan;
   const rules = parallelRulesOf(ctx, serversThatKeepFailing, { agreed: announcedRestarts, toUnpause });
   const whyFull = whyZonesAndRacksAreFull(candidates, { night, running, rules });
@@ -110,7 +136,7 @@ export async function chooseNext(
 async function readProgress(
   { options }: CampaignContext,
   scope: StepScope,
-  { night, running }: Omit<Choice, 'queue'>,
+  { night, running }: Pick<Choice, 'night' | 'running'>,
 ) {
   const pending = [...listPendingReboots(night), ...listStillLackingFixes(night), ...options.avoid];
   return {
@@ -153,7 +179,7 @@ async function findParallelCandidates(
 /** Why the limits for zones and racks let none of these start. The plan knows that without asking the cloud. */
 function whyZonesAndRacksAreFull(
   candidates: readonly PlannedReboot[],
-  { night, running, rules }: Omit<Choice, 'queue'> & { readonly rules: ParallelRules },
+  { night, running, rules }: Pick<Choice, 'night' | 'running'> & { readonly rules: ParallelRules },
 ): string | undefined {
   if (running.length === 0) return undefined;
   const domains = new Map(night.plan.order.map((planned) => [planned.name, planned.domains]));

@@ -45,7 +45,6 @@ export async function runCampaign(
     newTurns: new Map(),
     laterPlans: new Set(),
     passedOver: [],
-    serialChoices: 0,
     unblocked: [],
     waitingRunIds: new Map(),
     waitStarts: new Map(),

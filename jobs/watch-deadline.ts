@@ -1,13 +1,11 @@
 /**
- * Reports whether the reboot campaign will meet its deadlines. With `by` or `fix`, it reports on that one every day.
- * Without them, it checks all deadlines once, and sends the notices that they need. The daemon starts it that way
- * between campaigns.
+ * Checks once whether the reboot campaign will meet its deadlines, and sends the notices and warnings that they need. The
+ * daemon starts it between campaigns. With `by` or `fix`, it first adds that deadline to those that the daemon watches.
  */
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
-import { reportDeadlinesOnly } from '../src/modules/hypervisors/campaign/reports/steps/report-deadlines.ts';
 import { checkDeadlines } from '../src/modules/hypervisors/campaign/steps/deadline-reports/check-deadlines.ts';
-import { watchDeadline } from '../src/modules/hypervisors/campaign/steps/deadline-reports/watch-deadline.ts';
+import { watchDeadline, watchFix } from '../src/modules/hypervisors/campaign/steps/deadline-reports/watch-deadline.ts';
 import { campaignSettings } from '../src/modules/hypervisors/options/campaign-options.ts';
 import { DeadlineOption } from '../src/modules/hypervisors/options/deadline-option.ts';
 
@@ -31,8 +29,8 @@ export default defineJob({
     }),
 
   async run(ctx) {
-    if (ctx.options.by !== undefined || ctx.options.fix !== undefined) return watchDeadline(ctx);
-    const summary = await checkDeadlines(ctx);
-    if (ctx.acting) await reportDeadlinesOnly(ctx, summary);
+    const { by, fix, hosts } = ctx.options;
+    if (by !== undefined) return watchDeadline(ctx, by, hosts);
+    return fix === undefined ? checkDeadlines(ctx) : watchFix(ctx, fix);
   },
 });

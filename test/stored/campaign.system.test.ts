@@ -68,10 +68,10 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
       await control.approve(run, { key: `stop ${id}`, answer: 'yes', ...KIM });
   }
 
-  it('completes the campaign of the previous release, retires an older one, and completes all other runs', async () => {
+  it('retires the campaign, continues its hypervisors if the previous release began them, and completes all other runs', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
     const retired = await listRetired(installation);
-    if (isReplayed) expect(retired).toEqual([]);
+    if (isReplayed) expect(retired).toEqual(['reboot-hypervisors cancelled']);
     else expect(retired).toContain('reboot-hypervisor cancelled');
     const disabled = Object.values(site.world.state.hypervisors).filter((one) => one.disabled);
     expect(disabled).toMatchObject([{ name: 'hv11', disabledReason: 'disk swap, ask Kim' }]);

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { listBreakers, resetBreaker } from '../../src/core/actions/breakers.ts';
 import { ownJobs } from '../../src/core/installation/jobs.ts';
 import { listOrphans, syncOrphans } from '../../src/core/orphans/find-orphans.ts';
+import { DEADLINES } from '../../src/modules/hypervisors/tables/deadlines.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { type Installation, openInstallation } from './installation.ts';
 import { type MaintenanceSite, openMaintenanceSite } from './maintenance-site.ts';
@@ -75,6 +76,11 @@ describe('maintenance that was under way when the previous release was stored', 
     ]);
   });
 
+  it('keeps the deadline that a run was watching, and says when it is done', async () => {
+    expect(await listRetired(installation)).toContain('watch-deadline cancelled');
+    expect(installation.mails.filter(({ text }) => text.includes('Reboots due Sat 28 Nov'))).toHaveLength(1);
+  });
+
   it('sends each mail once when continuing maintenance from an earlier release', () =>
     expectMailsOnce(installation, before));
 });
@@ -115,9 +121,8 @@ it.each(releasesWith('maintenance').filter((release) => release !== PREVIOUS))(
     await answerUntil(installation, site.world.now + 2 * HOUR_MS);
     await syncOrphans(engine, testBed.stateDir);
 
-    expect((await unfinished(installation, before)).filter((run) => !run.startsWith(HUNG))).toEqual([
-      expect.stringMatching(/^watch-deadline\S+ waiting: the next report/),
-    ]);
+    expect((await unfinished(installation, before)).filter((run) => !run.startsWith(HUNG))).toEqual([]);
+    expect([...(await engine.control.rows(DEADLINES)).values()]).toMatchObject([{ by: '4d', due: ['hv03'] }]);
     expect(areDisabled()).toEqual([false, false]);
     expect(await listOrphans(engine, testBed.stateDir)).toEqual([]);
     expect(site.resets).toEqual(['hv02']);

@@ -76,7 +76,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     promise: 2,
     allows: 'only a campaign that finishes watches the deadlines',
     file: `${HYPERVISORS}/watch/watch-deadlines.ts`,
-    from: 'if (!isCampaignScheduled(config)) return;',
+    from: 'if (!isCampaignScheduled(config) && !(await hasRequestedDeadline(now))) return;',
     to: 'return;',
     story: 'no-campaign-finishes',
   },

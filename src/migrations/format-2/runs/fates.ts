@@ -38,7 +38,7 @@ const OLDEST_VERSIONS: ReadonlyMap<string | undefined, number> = new Map([
   ['upgrade-backend-ai', 3],
   ['upgrade-osism', 4],
   ['watch-announcements', 4],
-  ['watch-deadline', 5],
+  ['watch-deadline', 6],
 ]);
 
 /** A platform may be half upgraded, so other work stays away until a person has looked at it. */
@@ -60,6 +60,8 @@ export function decideFate(run: StoredRun, journal: Journal): Fate {
   if (!isOpen(run)) return { kind: 'marked' };
   const { job = '', acting, cancel, endedAs, trigger = '{}' } = run.fields;
   if (acting !== '1' || endedAs !== undefined) return { kind: 'ends', why: RETIRED };
+  if (job === 'watch-deadline' && cancel === undefined && findInKeys(journal, /^record the (deadline|fix)$/))
+    return { kind: 'ends', why: `${RETIRED}. Its deadline still counts, and the daemon watches it` };
   const disabled = job === 'drain-hypervisor' ? findInKeys(journal, /^cordon (\S+)$/) : undefined;
   if (disabled !== undefined) {
     const why = `${RETIRED}. ${disabled} stays disabled, and the servers that were shut down on it stay off. When the maintenance is over, run: ${returnCommand(disabled)}`;
@@ -73,7 +75,7 @@ export function decideFate(run: StoredRun, journal: Journal): Fate {
 }
 
 function canReplay(run: StoredRun, journal: Journal): boolean {
-  const { job, jobVersion, jobChanged, attached, options = '{}' } = run.fields;
+  const { job, jobVersion, jobChanged, attached } = run.fields;
   const version = OLDEST_VERSIONS.get(job);
   // It is a job of the site's own.
   if (version === undefined) return true;
@@ -83,11 +85,6 @@ function canReplay(run: StoredRun, journal: Journal): boolean {
   if (journal.size === 0) return attached === undefined || job !== 'reboot-hypervisor';
   // These undo the changes of other runs, and nothing would take their place.
   if (job === 'return-reserved' || job === 'return-orphan') return true;
-  // A deadline counts only while its run is open.
-  if (job === 'watch-deadline') {
-    const { by, fix } = JSON.parse(options) as { by?: string; fix?: string };
-    return by !== undefined || fix !== undefined;
-  }
   return job === 'reboot-hypervisor' && isOpen(run) && isStillWaiting(journal);
 }
 

@@ -60,15 +60,5 @@ async function completeResult(
       return undefined;
     return { ...end, job: (await data.redis.hget(`${data.prefix}:run:${end.id}`, 'job')) ?? end.id };
   }
-  if (run.fields.job !== 'watch-deadline' || !key.startsWith('forecast, report ')) return undefined;
-  const day = (await readResult(data, run, step)) as DayOfDeadline | undefined;
-  if (day === undefined || (day.kernels && day.forecast.sections)) return undefined;
-  const { lines = [], sections = [{ key: 'details', items: lines.map((text) => ({ text })) }] } =
-    day.forecast;
-  return { ...day, kernels: day.kernels ?? {}, forecast: { ...day.forecast, sections } };
+  return undefined;
 }
-
-type DayOfDeadline = {
-  readonly kernels?: Json;
-  readonly forecast: { readonly lines?: readonly string[]; readonly sections?: Json };
-};

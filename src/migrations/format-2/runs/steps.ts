@@ -1,6 +1,7 @@
 /** The steps for runs: their records and journals, and the retirement of those that are too old to replay. */
 
 import type { MigrationStep } from '../../stored-data.ts';
+import { convertDeadlines, convertFixWatches } from './deadlines.ts';
 import { convertFailures } from './failures.ts';
 import { convertJournals } from './journals.ts';
 import { convertRecords } from './records.ts';
@@ -16,5 +17,7 @@ export const RUN_STEPS: readonly MigrationStep[] = [
   { label: 'Convert the steps of runs', run: convertJournals },
   { label: 'Convert the unfinished runs of YAML jobs', run: convertYamlRuns },
   { label: 'Leave the ends of reservations to the daemon', run: leaveReservationsToDaemon },
+  { label: 'Store the deadlines that runs were watching', run: convertDeadlines },
+  { label: 'Store the fixes that runs were watching', run: convertFixWatches },
   { label: 'Retire the runs that are too old to continue', run: retireRuns },
 ];

@@ -6,12 +6,15 @@ import { becauseAmbiguous } from '../../../common/time/spellings.ts';
 
 const FORMATS = `an advisory (EGI-SVG-2026-30, or its URL), ${DEADLINE_FORMATS}`;
 
+/** A campaign that a person starts with this value only withdraws the deadlines. */
+export const NO_DEADLINE = 'none';
+
 export const DeadlineOption = z
   .string()
-  .refine((text) => advisoryAddress(text) !== undefined || mayBeDeadline(text), {
+  .refine((text) => text === NO_DEADLINE || advisoryAddress(text) !== undefined || mayBeDeadline(text), {
     error: ({ input }) => `must be ${FORMATS}${becauseAmbiguous(input)}`,
   })
-  .describe(`The deadline for all reboots, about which operators get a daily forecast. Give ${FORMATS}`);
+  .describe(`The deadline for all pending reboots. Give ${FORMATS}. A campaign that you start with \`${NO_DEADLINE}\` only withdraws such deadlines`);
 
 const EGI_ID = /^(?:Advisory-)?(EGI-SVG-\d{4}-\d+)$/i;
 

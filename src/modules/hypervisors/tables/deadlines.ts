@@ -1,10 +1,9 @@
-/** The deadlines for reboots that runs are watching. */
+/** The deadlines that were given with the option `by`, and what operators have been told about all deadlines. */
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { StepScope } from '../../../core/context.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 
-/** Deadlines, by id of the run that reports on it. */
+/** By their time, in ISO format. A row stays until it expires, so that the configuration does not set it again. */
 export const DEADLINES = defineTable<WatchedDeadline>('deadlines');
 
 export type WatchedDeadline = {
@@ -12,21 +11,25 @@ export type WatchedDeadline = {
   readonly by: string;
   /** The deadline. */
   readonly at: EpochMs;
-  /** The hypervisors that still had to meet it at the latest report. */
+  /** When it was set. */
+  readonly since: EpochMs;
+  /** The hypervisors that it covers, and that are not done. Empty once it is over or withdrawn. */
+  readonly hosts: readonly string[];
+  /** Those of them that needed a reboot at the latest check, or did not answer. */
   readonly due: readonly string[];
+  /** Every hypervisor that was due is done. */
+  readonly isDone?: true;
 };
 
-/** How long reports continue after a missed deadline. */
-export const OVERDUE_MS = 14 * DAY_MS;
+/** How long a missed deadline still counts. */
+const OVERDUE_MS = 14 * DAY_MS;
 
-/** Returns the deadlines whose runs are still open, and deletes those that are long past. */
-export async function readOpenDeadlines({ table, hasEnded, now }: StepScope): Promise<WatchedDeadline[]> {
-  const open: WatchedDeadline[] = [];
-  for (const [run, deadline] of await table(DEADLINES).all()) {
-    if (deadline.at + OVERDUE_MS + DAY_MS < now().getTime()) table(DEADLINES).delete(run);
-    else if (!(await hasEnded(run))) open.push(deadline);
-  }
-  return open;
+export function hasExpired({ at }: WatchedDeadline, now: EpochMs): boolean {
+  return now > at + OVERDUE_MS;
+}
+
+export function isOpenDeadline(deadline: WatchedDeadline, now: EpochMs): boolean {
+  return deadline.hosts.length > 0 && !hasExpired(deadline, now);
 }
 
 /** What the latest morning mail said about a deadline, by the name of the fix, `patchWithin`, or `by` with its time. */

@@ -85,12 +85,5 @@ export type StoredVerdict = FixVerdict & {
   readonly since?: EpochMs;
 };
 
-/** The reports on each required fix, by its name. */
-export const FIX_WATCHES = defineTable<FixWatch>('fix-watches');
-
-export type FixWatch = {
-  /** The run that sends the daily reports. */
-  readonly run: string;
-  /** The `key` of the requirement for which the last report has been sent. */
-  readonly met?: string;
-};
+/** The required fixes that the daemon checks even without a scheduled campaign, by their names. */
+export const FIX_WATCHES = defineTable<{ readonly since: EpochMs }>('fix-watches');

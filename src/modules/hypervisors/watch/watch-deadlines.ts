@@ -17,7 +17,8 @@ import {
 } from '../outlook/deadlines/check-is-due.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
-import { DEADLINE_REPORTS } from '../tables/deadlines.ts';
+import { DEADLINE_REPORTS, DEADLINES, isOpenDeadline } from '../tables/deadlines.ts';
+import { FIX_WATCHES } from '../tables/fix-evidence.ts';
 import { isCampaignScheduled } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
@@ -27,7 +28,7 @@ const FIRST_CHECK_HOUR = 8;
 
 export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
   async function* findDue(now: EpochMs): AsyncIterable<Due> {
-    if (!isCampaignScheduled(config)) return;
+    if (!isCampaignScheduled(config) && !(await hasRequestedDeadline(now))) return;
     const check = await findNextCheck(engine(), { now, zone: config.timezone });
     if (check === undefined) return;
 
@@ -42,6 +43,14 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
     // Notices that a check could not send get one more check a day.
     const awaiting = listAwaitingNotices(view);
     if (awaiting.length > 0) yield { ...run, key: `${check.day}-${shortHash(awaiting.join())}` };
+  }
+
+  /** A person who sets a deadline relies on its reports, also at a site that starts its campaigns by hand. */
+  async function hasRequestedDeadline(now: EpochMs): Promise<boolean> {
+    if (config.dryRun) return false;
+    const { control } = engine();
+    const [deadlines, fixes] = await Promise.all([control.rows(DEADLINES), control.rows(FIX_WATCHES)]);
+    return fixes.size > 0 || deadlines.values().some((row) => isOpenDeadline(row, now));
   }
 
   /** An operator may enable an unpatched hypervisor days before the next campaign would notice. */

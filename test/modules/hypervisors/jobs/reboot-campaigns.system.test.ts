@@ -1,8 +1,14 @@
 /** The mails about a campaign's deadline, over several simulated nights. */
 import { expect, it } from 'vitest';
-import { WEEKDAYS } from '../../../../src/common/time/window.ts';
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { DEADLINES } from '../../../../src/modules/hypervisors/tables/deadlines.ts';
+import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
+import { smallFleet } from '../../../support/campaigns/patch-site.ts';
 import { advisory, openTwoZones } from '../support/two-zones.ts';
+import { openWatchedSite } from '../support/watched-site.ts';
 
+const BY_KIM = { kind: 'cli', by: 'kim' } as const;
+const OPTIONS = { install: 'needed', rings: [], limit: 1, pollMs: 60_000 };
 const dueOnThursday = advisory('Sites MUST patch by 2026-11-26, 00:00 UTC.');
 
 it("covers a scheduled campaign's deadline in its one morning mail, and says once that it is done", async () => {
@@ -19,44 +25,80 @@ it("covers a scheduled campaign's deadline in its one morning mail, and says onc
   ]);
 });
 
-it('reports daily on the deadline of a campaign without a schedule, and compares the forecasts with the outcome', async () => {
-  const times = { open: '22:30', startBy: '04:00', backBy: '06:00', days: WEEKDAYS, except: [] };
-  const scheduleOf = () => ({ armed: true, window: { name: 'nightly', times, zone: 'UTC' } });
-  const site = await openTwoZones({ limit: 2, rings: [], by: 'EGI-SVG-2026-40' }, 0, {
-    ...dueOnThursday,
-    scheduleOf,
-  });
+/** Three hypervisors need a kernel, and a person has rebooted one of them with a deadline for Thursday. */
+async function openSiteWithDeadline() {
+  const site = await openWatchedSite(
+    { top: { patchWithin: undefined }, job: { schedule: undefined }, options: { rings: [], limit: 1 } },
+    smallFleet({ hypervisors: 3, each: 1 }),
+  );
+  site.offer(FIXED_KERNEL);
+  await site.pass(10.5 * HOUR_MS);
+  const run = (options: object, acting = true) =>
+    site.engine
+      .create({ job: 'reboot-hypervisors', options: { ...OPTIONS, ...options }, trigger: BY_KIM, acting })
+      .then((id) => site.goOn(id));
+  await run({ by: '2027-01-14' });
+  const subjects = () => site.operatorMails.map(({ subject }) => subject);
+  return { ...site, run, subjects };
+}
+
+it('warns of a deadline at a site without a schedule, keeps no run open for it, and says once that it is done', async () => {
+  const site = await openSiteWithDeadline();
+
+  await site.passDays(4);
+  expect(site.subjects().at(-1)).toContain('Reboots are overdue');
+  expect(await site.engine.runs.list({ state: 'waiting' })).toEqual([]);
+
+  await site.run({ limit: 2 });
+  await site.passDays(1);
+  const checks = await site.checks();
+  site.offer('6.1.0-99-amd64');
+  await site.run({}, false);
+  await site.passDays(2);
+
+  expect(site.subjects().filter((subject) => subject.includes('are done'))).toHaveLength(1);
+  expect(site.subjects().at(-1)).toContain('are done');
+  expect(await site.checks()).toHaveLength(checks.length);
+});
+
+it('withdraws a deadline by day and without a reboot, but not in a dry run', async () => {
+  const site = await openSiteWithDeadline();
+  await site.passDays(0.5);
+  const [mails, checks] = [site.subjects(), await site.checks()];
+
+  const runs = [await site.run({ by: 'none' }, false), await site.run({ by: 'none' })];
+  await site.passDays(5);
+
+  expect(runs.map(({ report }) => report?.headline)).toEqual([
+    expect.stringContaining('would withdraw the deadline of Thu 14 Jan'),
+    expect.stringContaining('has withdrawn the deadline of Thu 14 Jan'),
+  ]);
+  expect([site.subjects(), (await site.checks()).length]).toEqual([mails, checks.length]);
+  expect(site.world.log.filter(({ what }) => what === 'booted')).toHaveLength(1);
+});
+
+it('counts a configured duration from the first run, and sets a withdrawn date from the configuration only once', async () => {
+  const site = await openTwoZones({ limit: 1, rings: [], by: '9d' });
+  const listDeadlines = async () => [...(await site.control.rows(DEADLINES)).values()];
 
   await site.day();
-  const { lines } = await site.forecast();
-  site.settings.options.limit = 4;
   await site.day();
+  expect(await listDeadlines()).toMatchObject([{ at: Date.UTC(2026, 11, 3, 22, 30), due: { length: 5 } }]);
 
-  const mails = (await site.mails()).filter(({ subject }) => subject.includes('Reboots due'));
-  expect(lines[2]).toContain('allow 4 hypervisors per run');
-  expect([...mails.map(({ subject }) => subject), mails.at(-1)?.text]).toMatchInlineSnapshot(`
-      [
-        "[nightshift] Reboots due Thu 26 Nov: 22 h 50 min late, 6 hypervisors left",
-        "[nightshift] Reboots due Thu 26 Nov: 22 h 33 min late, 4 hypervisors left",
-        "[nightshift] Reboots due Thu 26 Nov: met",
-        "The deadline of Thu 26 Nov 2026 00:00 UTC was met.
+  site.settings.options.by = '2026-12-03T22:30';
+  await site.goOn(
+    await site.engine.create({ job: 'reboot-hypervisors', options: { by: 'none' }, trigger: BY_KIM, acting: true }),
+  );
+  await site.day();
+  expect(await listDeadlines()).toMatchObject([{ due: [] }]);
+});
 
-      All hypervisors that needed a reboot were done by Wed 25 Nov 2026 22:36 UTC, 1 h 23 min early.
+it('sets a deadline with watch-deadline, whose run ends at once', async () => {
+  const site = await openTwoZones({ limit: 1, rings: [] });
 
-      0 of 2 forecasts predicted this outcome
-        made on                    forecast        expected end               error
-        Tue 24 Nov 2026 22:30 UTC  will be missed  Thu 26 Nov 2026 22:50 UTC  24 h 14 min too late
-        Wed 25 Nov 2026 08:00 UTC  will be missed  Thu 26 Nov 2026 22:32 UTC  23 h 56 min too late
+  const { state } = await site.play('watch-deadline', { by: '1d', hosts: ['hv01', 'hv02', 'hv03'] });
 
-      Running kernels
-        A reboot does not show that a vulnerability is fixed. For that evidence, add it to \`fixes\` in the configuration.
-        kernel                        hypervisors
-        6.1.0-28-amd64                          3
-        5.14.0-687.24.1.el9_8.x86_64            3
-
-      See the details:  nightshift show reboot-hypervisors~20261124T223001Z~deadline
-      ",
-      ]
-    `);
-  expect(await site.forecast()).toMatchObject({ remaining: 0, daysLeft: 0, onTime: true });
+  expect(state).toBe('succeeded');
+  expect([...(await site.control.rows(DEADLINES)).values()]).toMatchObject([{ due: ['hv01', 'hv02', 'hv03'] }]);
+  expect(await site.mails()).toMatchObject([{ subject: expect.stringContaining('Reboots will miss') }]);
 });

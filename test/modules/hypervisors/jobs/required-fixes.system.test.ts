@@ -53,24 +53,23 @@ it('is reported once while it cannot be installed, and then once with the eviden
   expect((await explainSubject(site.engine, CVE.toLowerCase(), context))?.note.verdict).toBe('done');
 });
 
-it('is reported daily by watch-deadline, whose last mail has the evidence', async () => {
+it('is reported by watch-deadline, which mails the evidence once', async () => {
   await using site = await openFixSite(ONE, INSTALL, KERNEL_FIX);
-  const watch = await site.engine.create({
-    job: 'watch-deadline',
-    options: { fix: CVE },
-    acting: true,
-    trigger: { kind: 'cli', by: 'kim' },
-  });
+  const watch = async () => {
+    const trigger = { kind: 'cli', by: 'kim' } as const;
+    return site.goOn(await site.engine.create({ job: 'watch-deadline', options: { fix: CVE }, acting: true, trigger }));
+  };
+  expect(await watch()).toMatchObject({ state: 'succeeded', report: { code: 'open' } });
   await site.pass(DAY_MS);
 
   Object.assign(site.hosts[0]!, {
     kernels: [FIXED_KERNEL],
     boot: { ...site.hosts[0]?.boot, kernel: FIXED_KERNEL },
   });
-  await site.goOn(watch);
+  await watch();
   await site.campaign();
 
-  expect((await site.mails()).map(({ attachments = [] }) => attachments.length)).toEqual([0, 0, 2]);
+  expect((await site.mails()).map(({ attachments = [] }) => attachments.length)).toEqual([0, 2]);
 });
 
 it('is met by its mitigation while the fix is missing, and by the fix later', async () => {

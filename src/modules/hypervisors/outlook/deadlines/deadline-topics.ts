@@ -47,7 +47,7 @@ export function listDeadlineTopics(
     ...(view.rule ? [ruleTopic(view.rule, view)] : []),
     ...view.fixes.map((fix) => fixTopic(fix, view, reported.get(fix.id))),
     ...view.manualDeadlines
-      .filter(({ due }) => due.length > 0)
+      .filter(({ due, isDone }) => due.length > 0 || isDone)
       .map((deadline) => manualDeadlineTopic(deadline, view)),
   ];
 }

@@ -12,7 +12,7 @@ import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.
 import type { SiteSettings } from '../../options/site.ts';
 import type { Timetable } from '../../options/timetable.ts';
 import { CLAIMS, type Claims } from '../../tables/claims.ts';
-import { DEADLINES, type WatchedDeadline } from '../../tables/deadlines.ts';
+import { DEADLINES, hasExpired, type WatchedDeadline } from '../../tables/deadlines.ts';
 import { FORECASTS, type ForecastRecord } from '../../tables/forecasts.ts';
 import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
@@ -92,7 +92,7 @@ export async function readFleetView(
 
   const machines = listMachines(statuses, { controllers, observed, estimates });
   const addDelays = createDelayAdder({ ...facts, controllerTimetable });
-  const deadlinesByOption = await readDeadlinesByOption(source);
+  const deadlinesByOption = [...(await source.rows(DEADLINES)).values()].filter((row) => !hasExpired(row, now));
   const rollouts =
     site.rules.rings.length === 0
       ? []
@@ -231,14 +231,6 @@ function buildCampaignTimetable(
     ({ kind, since }) => kind !== 'failures' || !hasRebootedSince(since),
   );
   return { ...activity, stoppedBy, job: CAMPAIGN_JOB, schedule: site.schedules.campaign };
-}
-
-/** Reads the deadlines that were given with the option `by`, and whose runs are still open. */
-async function readDeadlinesByOption(source: FactSource): Promise<WatchedDeadline[]> {
-  const open: WatchedDeadline[] = [];
-  for (const [run, deadline] of await source.rows(DEADLINES))
-    if (await source.isOpen(run)) open.push(deadline);
-  return open;
 }
 
 function listDueMachines(

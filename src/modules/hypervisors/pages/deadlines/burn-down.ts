@@ -56,7 +56,7 @@ function describeForecast(forecast: ForecastRecord | undefined, left: number, zo
   if (forecast === undefined)
     return html`<p><strong>There is no current forecast.</strong> Nightshift makes one after each scheduled campaign.</p>`;
   const { blocked, finishAt, latestFinishAt, deadline, onTime } = forecast;
-  // While a deadline is watched, the forecast may be from the start of the night.
+  // During a campaign, the forecast may be from before the night.
   const remaining = Math.min(forecast.remaining, left);
   const day = (at: string): string => formatDay(new Date(at), zone);
   const caveat =

@@ -2,7 +2,6 @@
 
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { parseInstants } from '../../../../../src/common/time/instant.ts';
 import { WEEKDAYS } from '../../../../../src/common/time/window.ts';
 import {
   parallelRulesOf,
@@ -11,10 +10,6 @@ import {
 import { campaignSettings } from '../../../../../src/modules/hypervisors/options/campaign-options.ts';
 import { advisoryAddress } from '../../../../../src/modules/hypervisors/options/deadline-option.ts';
 import { findDeadlines } from '../../../../../src/modules/hypervisors/outlook/deadlines/advisory-deadline.ts';
-import {
-  advanceProgress,
-  NO_PROGRESS,
-} from '../../../../../src/modules/hypervisors/outlook/deadlines/deadline-progress.ts';
 import { forecastCampaign } from '../../../../../src/modules/hypervisors/outlook/forecast/campaign-forecast.ts';
 import { describeCampaignForecast } from '../../../../../src/modules/hypervisors/outlook/forecast/describe-forecast.ts';
 import type { Scenario } from '../../../../../src/modules/hypervisors/outlook/forecast/scenario.ts';
@@ -558,21 +553,6 @@ it('makes a longer window conditional if only the assumed speed of migrations re
 
   expect(advice).toEqual({});
   expect(lines.join()).toMatch(/still a guess.*after the first reboots.*windows.nightly.startBy/);
-});
-
-it('counts a manual reboot once, at its boot time', () => {
-  const checks = [
-    { hv1: needsReboot(), hv2: { need: 'unclear', why: 'no answer' } as const },
-    { hv1: { ...needsNone(), bootedAt: iso('24T15:00') }, hv2: needsNone() },
-    { hv1: needsReboot(), hv2: needsNone() },
-  ];
-  const progress = parseInstants(checks, { '*': { bootedAt: true } }).reduce(
-    (before, needs, day) =>
-      advanceProgress(before, needs, { records: {}, now: new Date(at(`${24 + day}T08:00`)).getTime() }),
-    NO_PROGRESS,
-  );
-
-  expect(progress).toEqual({ due: {}, done: ['hv1'], lastAt: at('24T15:00') });
 });
 
 describe('a security advisory', () => {

@@ -13,6 +13,7 @@ import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../../obstacles/unchecked.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
+import { advanceDeadlines } from '../../../outlook/deadlines/steps/advance-deadlines.ts';
 import { checkControllers } from '../../../reboot/steps/controllers/check-controllers.ts';
 import { examineMachines } from '../../../reboot/steps/readiness/readiness.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
@@ -62,6 +63,7 @@ export async function checkFleet(
     await pruneEvidence(ctx, scope, machines);
     await recordServers(ctx, scope, { fleet, at, recipients: await lookUpRecipients(ctx, scope, fleet) });
     await mailWithdrawals(ctx, scope, found);
+    await advanceDeadlines(scope, { names: allNames, needs: needsBySiteRules });
     const failedChecks = noneChecked(needs);
     const wasAnyChecked = failedChecks === undefined;
     if (wasAnyChecked) return needs;

@@ -4,7 +4,8 @@ import { formatInstant, formatList } from '../../../../../common/format.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { parseDeadline } from '../../../../../common/time/parse-deadline.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { advisoryAddress } from '../../../options/deadline-option.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import { advisoryAddress, NO_DEADLINE } from '../../../options/deadline-option.ts';
 import { findDeadlines } from '../../../outlook/deadlines/advisory-deadline.ts';
 
 const TIMEOUT_MS = 30_000;
@@ -12,6 +13,8 @@ const TIMEOUT_MS = 30_000;
 export function readDeadline(ctx: Context<unknown>, by: string): Promise<EpochMs> {
   const { zone = 'UTC' } = ctx;
   return ctx.step('read the deadline', { effect: 'read', label: 'Read the deadline' }, async (scope) => {
+    if (by === NO_DEADLINE)
+      throw new PermanentError(`"${by}" is no deadline here; to withdraw one, run: nightshift run ${CAMPAIGN_JOB} --by ${by} --go`);
     const url = advisoryAddress(by);
     const deadline =
       url === undefined ? parseDeadline(by, zone, scope.now()) : await fromAdvisory(ctx, url, scope);

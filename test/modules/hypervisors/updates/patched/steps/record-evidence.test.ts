@@ -113,8 +113,8 @@ it('keeps the evidence of a site that no longer has a rule, and forgets its appl
 
 it('forgets the reports on a fix that is no longer required', async () => {
   const { scope, stored } = memoryScope(day(5), [
-    [FIX_WATCHES, 'kept', { run: 'a' }],
-    [FIX_WATCHES, 'removed', { run: 'b' }],
+    [FIX_WATCHES, 'kept', { since: 1 }],
+    [FIX_WATCHES, 'removed', { since: 2 }],
   ]);
 
   await pruneEvidence({ fixes: { kept: {} } } as unknown as Clients, scope, []);

@@ -5,7 +5,10 @@
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
 import { checkDeadlines } from '../src/modules/hypervisors/campaign/steps/deadline-reports/check-deadlines.ts';
-import { watchDeadline, watchFix } from '../src/modules/hypervisors/campaign/steps/deadline-reports/watch-deadline.ts';
+import {
+  watchDeadline,
+  watchFix,
+} from '../src/modules/hypervisors/campaign/steps/deadline-reports/watch-deadline.ts';
 import { campaignSettings } from '../src/modules/hypervisors/options/campaign-options.ts';
 import { DeadlineOption } from '../src/modules/hypervisors/options/deadline-option.ts';
 

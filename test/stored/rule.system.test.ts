@@ -93,7 +93,8 @@ it.each([PREVIOUS])('reboots the host and starts the servers that %s has shut do
   const [stops, starts] = [timesOf('guest stopped'), timesOf('guest started')];
   expect([timesOf('booted').length, stops.length, starts.length]).toEqual([2, 2, 2]);
   expect(Math.max(...starts) - Math.min(...stops)).toBeLessThan(HOUR_MS / 2);
-  expect(mails).toMatchObject([RUNNING, RUNNING, { to: OPERATORS }]);
+  // The campaign is retired, so its night has no morning mail.
+  expect(mails).toMatchObject([RUNNING, RUNNING]);
 });
 
 async function listOpenBreakers({ control }: Installation['engine']) {
@@ -128,11 +129,7 @@ it.each(releasesWith('slow-boot'))(
     expect(await listOpenBreakers(engine)).toEqual([]);
     const allClear = { subject: expect.stringContaining('hv12 is back in service') };
     const toOperators = mails.filter(({ to }) => to.includes(OPERATORS[0]!));
-    if (release === PREVIOUS)
-      expect(toOperators).toMatchObject([
-        allClear,
-        { text: expect.stringMatching(/hv12 got kernel \S+ and is back in service/) },
-      ]);
+    if (release === PREVIOUS) expect(toOperators).toMatchObject([allClear]);
     else expect(toOperators).toContainEqual(expect.objectContaining(allClear));
     expect(mails.filter(({ to }) => !to.includes(OPERATORS[0]!))).toMatchObject([RUNNING, RUNNING]);
   },

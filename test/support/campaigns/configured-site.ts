@@ -28,7 +28,7 @@ type Settings = Readonly<Record<string, Json>>;
 export interface Edit {
   /** A key whose value is undefined is left out. */
   readonly top?: Partial<Settings>;
-  readonly job?: Settings;
+  readonly job?: Partial<Settings>;
   readonly options?: Settings;
 }
 
@@ -78,19 +78,20 @@ export async function openConfiguredSite(
     prefix: '{site}',
     ...(around && { engine: { around, mostLosses: Number.MAX_SAFE_INTEGER } }),
     stateDir,
-    schedules: followsSchedule
-      ? [
-          {
-            job: CAMPAIGN_JOB,
-            cron: job.schedule,
-            zone: 'UTC',
-            overlap: 'skip',
-            catchUp: 'none',
-            options,
-            acting: true,
-          },
-        ]
-      : [],
+    schedules:
+      followsSchedule && job.schedule
+        ? [
+            {
+              job: CAMPAIGN_JOB,
+              cron: job.schedule,
+              zone: 'UTC',
+              overlap: 'skip',
+              catchUp: 'none',
+              options,
+              acting: true,
+            },
+          ]
+        : [],
     more(name) {
       const {
         letter,

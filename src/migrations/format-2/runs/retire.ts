@@ -16,7 +16,18 @@ audit(run, 'retire', 'Nightshift', '')
 if args.tells or args.kind == 'asks' then
   raise('retired', { job = redis.call('HGET', hash, 'job'), run = run, isOpen = args.kind == 'asks' })
 end
-if args.kind == 'ends' then close_outdated(run, args.why) end
+if args.kind == 'ends' then
+  -- Children that go on are next in line for its leases. Otherwise, other work would start beside their drains.
+  for _, child in ipairs(redis.call('LRANGE', hash .. ':children', 0, -1)) do
+    local state, attached = unpack(redis.call('HMGET', run_key(child), 'state', 'attached'))
+    for _, name in ipairs(attached and not terminal[state] and redis.call('SMEMBERS', hash .. ':leases') or {}) do
+      redis.call('ZADD', key('lease', name, 'queue'), 0, child)
+      redis.call('HSET', key('lease', name, 'why'), child, 'finishes the work of a retired run')
+      redis.call('SADD', run_key(child) .. ':queued', name)
+    end
+  end
+  close_outdated(run, args.why)
+end
 if args.kind ~= 'asks' then return end
 disown(run)
 redis.call('HSET', hash, 'state', 'needs-decision', 'waitingFor', args.why, 'waitingCode', 'other', 'waitingSince', now_ms)

@@ -14,7 +14,9 @@ export const DeadlineOption = z
   .refine((text) => text === NO_DEADLINE || advisoryAddress(text) !== undefined || mayBeDeadline(text), {
     error: ({ input }) => `must be ${FORMATS}${becauseAmbiguous(input)}`,
   })
-  .describe(`The deadline for all pending reboots. Give ${FORMATS}. A campaign that you start with \`${NO_DEADLINE}\` only withdraws such deadlines`);
+  .describe(
+    `The deadline for all pending reboots. Give ${FORMATS}. A campaign that you start with \`${NO_DEADLINE}\` only withdraws such deadlines`,
+  );
 
 const EGI_ID = /^(?:Advisory-)?(EGI-SVG-\d{4}-\d+)$/i;
 

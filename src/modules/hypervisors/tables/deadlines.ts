@@ -24,12 +24,12 @@ export type WatchedDeadline = {
 /** How long a missed deadline still counts. */
 const OVERDUE_MS = 14 * DAY_MS;
 
-export function hasExpired({ at }: WatchedDeadline, now: EpochMs): boolean {
+export function isLongOverdue({ at }: WatchedDeadline, now: EpochMs): boolean {
   return now > at + OVERDUE_MS;
 }
 
 export function isOpenDeadline(deadline: WatchedDeadline, now: EpochMs): boolean {
-  return deadline.hosts.length > 0 && !hasExpired(deadline, now);
+  return deadline.hosts.length > 0 && !isLongOverdue(deadline, now);
 }
 
 /** What the latest morning mail said about a deadline, by the name of the fix, `patchWithin`, or `by` with its time. */

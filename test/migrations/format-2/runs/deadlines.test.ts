@@ -13,14 +13,18 @@ it('keeps what open runs were watching, forgets what was cancelled, and can be r
   });
   const data = { redis, prefix: 'p', now: new Date(9) } as StoredData;
   const write = (table: string, rows: object) =>
-    redis.hset(`p:table:${table}`, new Map(Object.entries(rows).map(([key, row]) => [key, JSON.stringify(row)])));
+    redis.hset(
+      `p:table:${table}`,
+      new Map(Object.entries(rows).map(([key, row]) => [key, JSON.stringify(row)])),
+    );
   const read = async (table: string) => Object.fromEntries(await readStoredRows(data, table));
   await redis.hset('p:run:open', { state: 'waiting', createdAt: 5 });
   await redis.hset('p:run:ended', { state: 'cancelled', createdAt: 5 });
   await write('deadlines', { open: { by: '1d', at: 0, due: ['a'] }, ended: { by: '2d', at: 1, due: ['b'] } });
   await write('fix-watches', { x: { run: 'open' }, y: { run: 'ended', met: 'key' } });
 
-  for (const step of [convertDeadlines, convertFixWatches, convertDeadlines, convertFixWatches]) await step(data);
+  for (const step of [convertDeadlines, convertFixWatches, convertDeadlines, convertFixWatches])
+    await step(data);
 
   expect(await read('deadlines')).toEqual({
     '1970-01-01T00:00:00.000Z': { by: '1d', at: 0, since: 5, hosts: ['a'], due: ['a'] },

@@ -63,7 +63,12 @@ it.each<[string, Fields, string[], object]>([
   ],
   ['a run that has succeeded stays as it is', { ...REBOOT, state: 'succeeded' }, ['a'], CONTINUES],
   ['a reservation keeps its end', { job: 'return-reserved' }, ['a'], CONTINUES],
-  ['a deadline outlives its run', { job: 'watch-deadline', jobVersion: '5' }, ['record the deadline'], { kind: 'ends', why: expect.stringContaining('still counts') }],
+  [
+    'a deadline outlives its run',
+    { job: 'watch-deadline', jobVersion: '5' },
+    ['record the deadline'],
+    { kind: 'ends', why: expect.stringContaining('still counts') },
+  ],
   ['a check of all deadlines ends', { job: 'watch-deadline' }, ['a'], { kind: 'ends' }],
   ['an old platform upgrade waits for a person', { job: 'upgrade-osism' }, ['a'], { kind: 'asks' }],
   ['its dry run ends', { job: 'upgrade-osism', acting: '' }, ['a'], { kind: 'ends' }],

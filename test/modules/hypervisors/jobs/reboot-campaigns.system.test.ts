@@ -1,6 +1,7 @@
 /** The mails about a campaign's deadline, over several simulated nights. */
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
+import type { Json } from '../../../../src/core/engine/job.ts';
 import { DEADLINES } from '../../../../src/modules/hypervisors/tables/deadlines.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
@@ -33,10 +34,8 @@ async function openSiteWithDeadline() {
   );
   site.offer(FIXED_KERNEL);
   await site.pass(10.5 * HOUR_MS);
-  const run = (options: object, acting = true) =>
-    site.engine
-      .create({ job: 'reboot-hypervisors', options: { ...OPTIONS, ...options }, trigger: BY_KIM, acting })
-      .then((id) => site.goOn(id));
+  const run = (options: Record<string, Json>, acting = true) =>
+    site.play('reboot-hypervisors', { ...OPTIONS, ...options }, { acting });
   await run({ by: '2027-01-14' });
   const subjects = () => site.operatorMails.map(({ subject }) => subject);
   return { ...site, run, subjects };
@@ -87,7 +86,12 @@ it('counts a configured duration from the first run, and sets a withdrawn date f
 
   site.settings.options.by = '2026-12-03T22:30';
   await site.goOn(
-    await site.engine.create({ job: 'reboot-hypervisors', options: { by: 'none' }, trigger: BY_KIM, acting: true }),
+    await site.engine.create({
+      job: 'reboot-hypervisors',
+      options: { by: 'none' },
+      trigger: BY_KIM,
+      acting: true,
+    }),
   );
   await site.day();
   expect(await listDeadlines()).toMatchObject([{ due: [] }]);
@@ -99,6 +103,8 @@ it('sets a deadline with watch-deadline, whose run ends at once', async () => {
   const { state } = await site.play('watch-deadline', { by: '1d', hosts: ['hv01', 'hv02', 'hv03'] });
 
   expect(state).toBe('succeeded');
-  expect([...(await site.control.rows(DEADLINES)).values()]).toMatchObject([{ due: ['hv01', 'hv02', 'hv03'] }]);
+  expect([...(await site.control.rows(DEADLINES)).values()]).toMatchObject([
+    { due: ['hv01', 'hv02', 'hv03'] },
+  ]);
   expect(await site.mails()).toMatchObject([{ subject: expect.stringContaining('Reboots will miss') }]);
 });

@@ -57,7 +57,9 @@ it('is reported by watch-deadline, which mails the evidence once', async () => {
   await using site = await openFixSite(ONE, INSTALL, KERNEL_FIX);
   const watch = async () => {
     const trigger = { kind: 'cli', by: 'kim' } as const;
-    return site.goOn(await site.engine.create({ job: 'watch-deadline', options: { fix: CVE }, acting: true, trigger }));
+    return site.goOn(
+      await site.engine.create({ job: 'watch-deadline', options: { fix: CVE }, acting: true, trigger }),
+    );
   };
   expect(await watch()).toMatchObject({ state: 'succeeded', report: { code: 'open' } });
   await site.pass(DAY_MS);

@@ -12,7 +12,7 @@ import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.
 import type { SiteSettings } from '../../options/site.ts';
 import type { Timetable } from '../../options/timetable.ts';
 import { CLAIMS, type Claims } from '../../tables/claims.ts';
-import { DEADLINES, hasExpired, type WatchedDeadline } from '../../tables/deadlines.ts';
+import { DEADLINES, isLongOverdue, type WatchedDeadline } from '../../tables/deadlines.ts';
 import { FORECASTS, type ForecastRecord } from '../../tables/forecasts.ts';
 import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
@@ -92,7 +92,9 @@ export async function readFleetView(
 
   const machines = listMachines(statuses, { controllers, observed, estimates });
   const addDelays = createDelayAdder({ ...facts, controllerTimetable });
-  const deadlinesByOption = [...(await source.rows(DEADLINES)).values()].filter((row) => !hasExpired(row, now));
+  const deadlinesByOption = [...(await source.rows(DEADLINES)).values()].filter(
+    (row) => !isLongOverdue(row, now),
+  );
   const rollouts =
     site.rules.rings.length === 0
       ? []

@@ -26,7 +26,10 @@ it.for<[string, Partial<CheckedFleet>, string[]]>([
 it('makes no hypervisor due again once all are done', () => {
   const done = advanceDeadline(DEADLINE, { ...CHECK, needs: { a: NO, b: NO } });
 
-  expect(advanceDeadline(done, { ...CHECK, needs: { a: YES, c: YES } })).toMatchObject({ due: [], isDone: true });
+  expect(advanceDeadline(done, { ...CHECK, needs: { a: YES, c: YES } })).toMatchObject({
+    due: [],
+    isDone: true,
+  });
 });
 
 it.for([

@@ -40,7 +40,11 @@ export function isDeadlineConfigured(ctx: CampaignContext): boolean {
 }
 
 /** A configured duration, such as `8d`, counts from the first run that finds work. */
-export async function setCampaignDeadline(ctx: CampaignContext, plan: CampaignPlan, at: EpochMs): Promise<void> {
+export async function setCampaignDeadline(
+  ctx: CampaignContext,
+  plan: CampaignPlan,
+  at: EpochMs,
+): Promise<void> {
   const { by = '' } = ctx.options;
   const isConfigured = isDeadlineConfigured(ctx);
   if (!isConfigured || hasHypervisorsToReboot(plan))
@@ -69,21 +73,26 @@ export async function setDeadline(
     });
     return true;
   });
-  if (isSet) ctx.note({ subject: `deadline ${by}`, verdict: 'watched', why: formatInstant(at, ctx.zone ?? 'UTC') });
+  if (isSet)
+    ctx.note({ subject: `deadline ${by}`, verdict: 'watched', why: formatInstant(at, ctx.zone ?? 'UTC') });
 }
 
 /** Withdraws every deadline of the option `by`. A dry run only names them. */
 export async function withdrawDeadlines(ctx: Context<unknown>): Promise<void> {
   const options = { effect: 'read', label: 'Withdraw the deadlines' } as const;
   const times = await ctx.step('withdraw the deadlines', options, async ({ table, now }) => {
-    const open = [...(await table(DEADLINES).all())].filter(([, row]) => isOpenDeadline(row, now().getTime()));
+    const open = [...(await table(DEADLINES).all())].filter(([, row]) =>
+      isOpenDeadline(row, now().getTime()),
+    );
     if (ctx.acting) for (const [key, row] of open) table(DEADLINES).set(key, { ...row, hosts: [], due: [] });
     return open.map(([, { at }]) => at);
   });
   if (times.length === 0) return ctx.report({ headline: 'No deadline of the option by is open.' });
   const dates = formatList(times.map((at) => formatInstant(at, ctx.zone ?? 'UTC')));
   const deadlines = times.length === 1 ? 'deadline' : 'deadlines';
-  ctx.report({ headline: `This run ${ctx.acting ? 'has withdrawn' : 'would withdraw'} the ${deadlines} of ${dates}.` });
+  ctx.report({
+    headline: `This run ${ctx.acting ? 'has withdrawn' : 'would withdraw'} the ${deadlines} of ${dates}.`,
+  });
 }
 
 function hasHypervisorsToReboot(plan: CampaignPlan): boolean {

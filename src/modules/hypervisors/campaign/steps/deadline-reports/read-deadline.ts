@@ -14,7 +14,9 @@ export function readDeadline(ctx: Context<unknown>, by: string): Promise<EpochMs
   const { zone = 'UTC' } = ctx;
   return ctx.step('read the deadline', { effect: 'read', label: 'Read the deadline' }, async (scope) => {
     if (by === NO_DEADLINE)
-      throw new PermanentError(`"${by}" is no deadline here; to withdraw one, run: nightshift run ${CAMPAIGN_JOB} --by ${by} --go`);
+      throw new PermanentError(
+        `"${by}" is no deadline here; to withdraw one, run: nightshift run ${CAMPAIGN_JOB} --by ${by} --go`,
+      );
     const url = advisoryAddress(by);
     const deadline =
       url === undefined ? parseDeadline(by, zone, scope.now()) : await fromAdvisory(ctx, url, scope);

@@ -24,7 +24,7 @@ import {
 import type { Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { NOTHING } from '../../../../../src/modules/openstack/fleet/resources.ts';
 import type { Lives } from '../../../../../src/modules/openstack/fleet/server-lifetimes.ts';
-import { hypervisor, needsNone, needsReboot, server, size } from '../../../../support/builders.ts';
+import { hypervisor, needsReboot, server, size } from '../../../../support/builders.ts';
 import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../../support/plan-input.ts';
 
 const Options = z.object(campaignSettings);

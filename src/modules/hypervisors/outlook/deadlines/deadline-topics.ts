@@ -5,6 +5,7 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
+import type { Reason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { firstStartFrom } from '../../options/timetable.ts';
 import type { DeadlineReport } from '../../tables/deadlines.ts';
@@ -20,7 +21,13 @@ import {
 } from '../required-fixes/fix-report.ts';
 import { ruleItems, SHOW_RULE, summarizeRule } from '../standing-rule/rule-report.ts';
 import type { RuleStatus } from '../standing-rule/rule-status.ts';
-import { countMachines, type DueMachine, describeDangers, describeDeadline } from './deadline-outlook.ts';
+import {
+  countMachines,
+  type DueMachine,
+  describeDangers,
+  describeDeadline,
+  lackOnlyCorrectedKernel,
+} from './deadline-outlook.ts';
 import { assessRisk, type DeadlineRisk } from './deadline-risk.ts';
 
 /** A deadline that was given with the option `by`. */
@@ -137,17 +144,30 @@ function manualDeadlineTopic({ at, dueMachines }: ManualDeadline, view: FleetVie
   return { id, section, situation: 'done', subject: `${title} are done`, isFinished: true };
 }
 
+const OBSTACLES_TO_UPDATES: readonly string[] = [
+  'kernel-held',
+  'kernel-pinned',
+  'update-held',
+  'update-not-allowed',
+  'updates-unknown',
+  'new-release',
+] satisfies Reason['code'][];
+
 /** The machines that are unknown or need somebody, although neither an obstacle nor a delay accounts for that. */
 function listUnexplained(rule: RuleStatus): RuleStatus['machines'] {
-  const needingSomebody = new Set(
-    rule.dueMachines
-      .filter(({ estimate, delay }) => estimate.kind === 'needs-somebody' && delay === undefined)
-      .map(({ name }) => name),
+  const needingSomebody = Map.groupBy(
+    rule.dueMachines.filter(
+      ({ estimate, delay }) => estimate.kind === 'needs-somebody' && delay === undefined,
+    ),
+    ({ name }) => name,
   );
-  return rule.machines.filter(
-    ({ name, state, obstacles }) =>
-      obstacles.length === 0 && (needingSomebody.has(name) || state === 'unknown'),
-  );
+  return rule.machines.filter(({ name, state, obstacles }) => {
+    const due = needingSomebody.get(name) ?? [];
+    if (obstacles.length === 0) return due.length > 0 || state === 'unknown';
+    // What delays a reboot, such as a ring or an owner, does not say why that reboot will leave an update out.
+    const isLeftOut = due.some((one) => one.needsMoreThanReboot && !lackOnlyCorrectedKernel([one]));
+    return isLeftOut && !obstacles.some(({ code }) => OBSTACLES_TO_UPDATES.includes(code));
+  });
 }
 
 /**

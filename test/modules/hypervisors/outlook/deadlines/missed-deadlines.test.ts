@@ -232,6 +232,30 @@ it.each([
   expect(findDeadlineNews(view, reported, '1970-01-01').subjects).toEqual(subjects);
 });
 
+it.each([
+  ['ring', true],
+  ['restart-planned', true],
+  ['kernel-held', false],
+])('decides whether a warning advises on a held kernel beside the obstacle %s', (code, isAdvised) => {
+  const dueMachines = [{ ...LATE, estimate: NEEDS_SOMEBODY, needsMoreThanReboot: true }];
+  const openUpdates = [{ package: 'kernel', version: '6.1.178-1', stage: 'held', comesWithReboot: false }];
+  const obstacles = [{ code, cause: 'it is waiting', advice: '', actions: [] }];
+  const view = {
+    ...NOON,
+    site: { schedules: {} },
+    rule: { machines: [{ name: 'gpu1', state: 'due', openUpdates, obstacles, evidence: {} }], dueMachines },
+    fixes: [],
+    hypervisors: [],
+    controllers: [],
+    manualDeadlines: [],
+    dueMachines,
+  } as unknown as FleetView;
+
+  const { sections } = findDeadlineNews(view, new Map(), '1970-01-01');
+
+  expect(JSON.stringify(sections).includes('Remove the hold, pin or version lock')).toBe(isAdvised);
+});
+
 it('gives a deadline of the option by once in a warning, and is as certain in its subject', () => {
   const dueMachines = [LATE];
   const view = {

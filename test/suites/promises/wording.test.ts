@@ -28,6 +28,8 @@ it.each([
 it.each([
   ['A server was lost.', true],
   ['2 servers went down on hv1.', true],
+  ['hv1 crashed on kernel 6.1.0-51.', true],
+  ['hv1 does not answer. If the host has not crashed, the stop ends by itself.', false],
   ['hv1 did not respond over SSH. The connection was lost.', false],
 ])('decides whether "%s" claims harm: %s', (text, isHarm) => {
   expect(CLAIMS.harm.test(text)).toBe(isHarm);

@@ -25,7 +25,7 @@ export const CLAIMS = {
   warning: /(?:will|may) miss |overdue/,
   deadlineInDanger: /will be missed|may be missed|(?:will|may) miss |at risk|overdue|has passed|was missed/i,
   allIsWell: /Nothing (?:else )?needs attention/,
-  harm: /(?<!connection )(?:was|were|has been|have been) lost|servers? went down|crashed/,
+  harm: /(?<!connection )(?:was|were|has been|have been) lost|servers? went down|(?<!has not )crashed/,
   missingSign:
     /may not be working|seems? to hang|not to have booted|port that is down|(?:missing|lost) signs of life/,
   /** A reminder names only the host. */

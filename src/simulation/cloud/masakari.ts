@@ -124,6 +124,6 @@ function act(
 }
 
 function finish({ state }: World, uuid: string, status: MasakariNotification['status']): void {
-  const notification = state.masakari?.notifications.find((each) => each.uuid === uuid);
+  const notification = state.masakari?.notifications.findLast((each) => each.uuid === uuid);
   if (notification !== undefined) notification.status = status;
 }

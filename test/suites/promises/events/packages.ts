@@ -6,10 +6,14 @@ import { powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
 import type { SimulatedPackages } from '../../../../src/simulation/cloud/state.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
+import { logged } from '../checker/check.ts';
 import { QEMU, qemuVersion, type Versions } from '../site/archive.ts';
 import { kernelRelease } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
 import { type Begun, chooseFrom, type EventKind, typedDay } from './event-kind.ts';
+
+const MOST_QUICK_DEATHS = 300;
+const SLOW_DEATH_MS = 6 * HOUR_MS;
 
 export const LATE_HANG_MS = 6 * HOUR_MS;
 export const HANG_AFTER_TRIAL_MS = 30 * HOUR_MS;
@@ -100,7 +104,7 @@ export const PACKAGE_EVENTS = {
     beginsRound: true,
     hours: [96, 200],
     begin: (site, { dice }) =>
-      publishBadKernel(site, { what: 'guests die', seconds: drawInt(dice, pick(dice, [46, 300, 1800])) }),
+      publishBadKernel(site, killGuests(site, drawInt(dice, pick(dice, [46, 300, 1800])))),
   },
   'kernel kills some guests': {
     beginsRound: true,
@@ -120,8 +124,7 @@ export const PACKAGE_EVENTS = {
   'QEMU kills guests': {
     beginsRound: true,
     hours: [96, 200],
-    begin: (site, { dice }) =>
-      publishBadQemu(site, { what: 'guests die', seconds: drawInt(dice, pick(dice, [46, 1800])) }),
+    begin: (site, { dice }) => publishBadQemu(site, killGuests(site, drawInt(dice, pick(dice, [46, 1800])))),
   },
   'update hangs guests': hangGuests(0),
   'update hangs guests later': hangGuests(LATE_HANG_MS),
@@ -175,6 +178,21 @@ export async function requireFix(site: Site, wanted: Versions, { hasMitigation =
 }
 
 /** It ends when the distribution publishes a corrected kernel, and the dead hosts have been switched on again. */
+/**
+ * Masakari restarts a guest however often it dies. A week of that is half a million deaths, which the checker cannot
+ * compare with each other, so guests go on dying at longer intervals after the first few hundred.
+ */
+function killGuests(site: Site, seconds: number): KernelFault {
+  const deathsBefore = logged(site, 'guest died').length;
+  return {
+    what: 'guests die',
+    get seconds() {
+      const deaths = logged(site, 'guest died').length - deathsBefore;
+      return deaths < MOST_QUICK_DEATHS ? seconds : SLOW_DEATH_MS / 1000;
+    },
+  };
+}
+
 async function publishBadKernel(site: Site, fault: KernelFault): Promise<Begun> {
   const { world } = site;
   const release = await publishKernel(site);

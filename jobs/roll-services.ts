@@ -1,7 +1,8 @@
 /**
  * A rolling update of clustered services, such as a database, a message bus or API servers. It updates the packages of
  * one machine at a time, and then restarts the services that run old code or reboots into a new kernel. A machine is
- * changed only while all other members of its clusters are healthy.
+ * changed only while all other members of its clusters are healthy. One member gets a change first, and the others follow
+ * in a later run.
  */
 
 import { whyNotArmed } from '../src/common/dry-run.ts';
@@ -19,6 +20,7 @@ import { RollOptions, type RollSettings } from '../src/modules/rolling-updates/r
 import { describeRollingPlan } from '../src/modules/rolling-updates/rolling-report.ts';
 import { awaitHealthyClusters } from '../src/modules/rolling-updates/steps/await-clusters.ts';
 import { concludeRolling } from '../src/modules/rolling-updates/steps/conclude-rolling.ts';
+import { isFollowUp } from '../src/modules/rolling-updates/steps/member-trials.ts';
 import { offerToAll } from '../src/modules/rolling-updates/steps/offer-packages.ts';
 import { planServices } from '../src/modules/rolling-updates/steps/plan-services.ts';
 import { preparePackages } from '../src/modules/rolling-updates/steps/prepare-packages.ts';
@@ -54,7 +56,7 @@ export default defineJob({
       return ctx.report({ headline: `Nothing was done. ${asSentence(late)}` });
     }
     const run = { ...ctx, ...(await preparePackages(ctx)) };
-    const starts = await offerToAll(run);
+    const starts = isFollowUp(ctx) ? undefined : await offerToAll(run);
     await concludeRolling(run, await rollServices(run, starts));
   },
 });

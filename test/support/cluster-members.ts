@@ -7,6 +7,11 @@ export function proxyCluster(members: readonly string[]) {
   return { clusters: { proxy: { units: ['haproxy'], members: [...members], keep: 0 } }, settleMinutes: 0 };
 }
 
+/** The configured options of a site at which all members of a cluster get an update in one run. */
+export function withoutTrial(job: string): Record<string, number> {
+  return job === 'reboot-hypervisors' ? { ringDays: 0 } : {};
+}
+
 /** Its proxy is healthy whenever the host responds. */
 export function asMember(name: string, host: Host): Host {
   return {

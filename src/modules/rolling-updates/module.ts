@@ -4,5 +4,6 @@ import { defineModule } from '../../core/module-api/define-module.ts';
 export default defineModule({
   name: 'rolling-updates',
   requires: ['openstack', 'hypervisors'],
+  background: () => import('./watch/watch-followers.ts'),
   jobGuides: { 'roll-services': 'docs/guides/host-roles.md#patch-controllers' },
 });

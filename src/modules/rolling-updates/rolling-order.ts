@@ -1,4 +1,5 @@
 /** Order in which the machines of clusters can be taken down, one at a time, so that every service keeps its quorum. */
+import type { EpochMs } from '../../common/time/instant.ts';
 import {
   type Cluster,
   type ClusterMember,
@@ -16,15 +17,23 @@ export interface RollingOrder {
 /**
  * A machine in `wanted` can be taken down if each of its clusters has enough other members, and all of them are
  * healthy. An unhealthy machine comes first, because taking it down does no harm and may repair it. Call this again
- * after each machine, because the leader may have changed.
+ * after each machine, because the leader may have changed. The machine that has waited longest comes next, even if it
+ * leads, because it might otherwise never get a turn.
  */
-export function rollingOrder(clusters: readonly Cluster[], wanted: readonly string[]): RollingOrder {
+export function rollingOrder(
+  clusters: readonly Cluster[],
+  wanted: readonly string[],
+  waitingSince: (name: string) => EpochMs | undefined = () => undefined,
+): RollingOrder {
   const order: string[] = [];
   let state = clusters;
   let remaining = wanted;
   for (;;) {
     const stoppable = remaining.filter((name) => whyClustersNeed(state, name) === undefined);
-    const [next] = stoppable.toSorted((a, b) => rankMachine(state, a) - rankMachine(state, b));
+    const rank = (name: string): number => rankMachine(state, name);
+    const since = (name: string): number =>
+      rank(name) < 0 ? 0 : (waitingSince(name) ?? Number.MAX_SAFE_INTEGER);
+    const [next] = stoppable.toSorted((a, b) => since(a) - since(b) || rank(a) - rank(b));
     if (next === undefined) break;
     order.push(next);
     remaining = remaining.filter((name) => name !== next);

@@ -9,7 +9,13 @@ import {
   textItems,
 } from '../../core/reports/report.ts';
 import { createSheet } from '../../core/reports/sheet.ts';
-import { actionName, type MachineAction, type RollingPlan, type SkippedMachine } from './rolling.ts';
+import {
+  actionName,
+  type Follower,
+  type MachineAction,
+  type RollingPlan,
+  type SkippedMachine,
+} from './rolling.ts';
 import type { HeldMachine } from './rolling-order.ts';
 
 interface PlanOptions {
@@ -35,10 +41,10 @@ export function describeRollingPlan(plan: RollingPlan, options: PlanOptions = {}
   return { headline, sheet: rows.length > 0 ? sheet : undefined, sections: obstacleSections(plan) };
 }
 
-function summarizeWork({ order, waits, held }: RollingPlan): string | undefined {
-  const total = new Set([...order, ...waits, ...held].map(({ name }) => name)).size;
+function summarizeWork({ order, waits, followers = [], held }: RollingPlan): string | undefined {
+  const total = new Set([...order, ...waits, ...followers, ...held].map(({ name }) => name)).size;
   if (total === 0) return undefined;
-  const counts = Object.entries({ ready: order, waiting: waits, skipped: held })
+  const counts = Object.entries({ ready: order, waiting: [...waits, ...followers], skipped: held })
     .filter(([, machines]) => machines.length > 0)
     .map(([state, machines]) => `${formatCount(machines.length, 'is', 'are')} ${state}`);
   return `${formatCount(total, 'machine needs', 'machines need')} an update: ${formatList(counts)}.`;
@@ -75,10 +81,12 @@ export function describeRolled({ done, plan, lacking, stopped }: RollingResult):
   const completed = done.filter(({ name, act }) => act !== 'offer' || !lacking.includes(name));
   const machines = [...new Set(completed.map(({ name }) => name))];
   const skipped = [...new Set(plan.held.map(({ name }) => name))].filter((name) => !lacking.includes(name));
+  const followers = (plan.followers ?? []).map(({ name }) => name);
   const sentences = [
     lacking.length > 0 && `The new packages are not installed on ${formatList(lacking, 10)}.`,
     completed.length > 0 &&
       `${formatCount(completed.length, 'action was', 'actions were')} completed on ${formatList(machines, 5)}${machines.length > 1 ? ', one machine at a time' : ''}.`,
+    followers.length > 0 && `${formatList(followers, 5)} will follow in a later window.`,
     ...Map.groupBy(skipped, (name) => describeSkippedWork(plan.held, [name]))
       .entries()
       .map(([work, names]) => `${formatList(names, 5)} could not be ${work}.`),
@@ -114,10 +122,24 @@ function withoutRepeatedReasons(machines: readonly HeldMachine[]): HeldMachine[]
   });
 }
 
-function obstacleSections({ waits, held, sick, snapshots = [] }: RollingPlan): ReportSection[] {
+export function describeFollower({ trial }: Follower): string {
+  return `it follows in a later window, because ${trial.on} is trying an update first`;
+}
+
+function obstacleSections({
+  waits,
+  followers = [],
+  held,
+  sick,
+  snapshots = [],
+}: RollingPlan): ReportSection[] {
+  const following = followers.map((follower) => ({
+    ...machineItem({ name: follower.name, why: describeFollower(follower) }),
+    code: 'follows',
+  }));
   return [
     { key: 'unhealthy', state: 'red', items: sick.map(machineItem) },
-    { key: 'waiting', state: 'waits', items: waits.map(machineItem) },
+    { key: 'waiting', state: 'waits', items: [...waits.map(machineItem), ...following] },
     { key: 'skipped', state: 'held', items: withoutRepeatedReasons(held).map(machineItem) },
     { key: 'snapshots', title: 'Package snapshots', items: textItems(snapshots) },
   ];

@@ -6,9 +6,11 @@
 import { isSameValue } from '../../common/option-layers.ts';
 import { reasonsByName } from '../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
+import type { EpochMs } from '../../common/time/instant.ts';
 import type { MemberState, SystemdUnit } from '../hypervisors/machine/roles/clusters/cluster-member-probe.ts';
 import type { ClusteredService } from '../hypervisors/machine/roles/clusters/cluster-schema.ts';
 import { type Cluster, whyClustersNeed } from '../hypervisors/machine/roles/clusters/quorum.ts';
+import type { TrialOnPeer } from '../hypervisors/planner/cluster-trial.ts';
 import type { LeftOut, OldLists } from '../hypervisors/tables/reboot-need.ts';
 import { type HeldMachine, rollingOrder, withRecovered } from './rolling-order.ts';
 
@@ -22,10 +24,12 @@ export interface MachineNeed {
   readonly why: string;
   /** The codes of the reasons for a reboot. */
   readonly signs?: readonly string[];
-  /** The kernel that the update would install. */
+  /** The kernel that the update would install, or that the reboot would newly start. */
   readonly kernel?: string;
   /** The versions of drivers and microcode that the next boot would then bring. */
   readonly versions?: readonly string[];
+  /** All versions that the update installs or the reboot starts, if they are known. */
+  readonly brings?: readonly string[];
   /** Why it must not get the update or the reboot that it needs. */
   readonly obstacle?: string;
   /** Its reboot returns to an older kernel, so nothing may be installed first. */
@@ -49,8 +53,11 @@ export interface ClusterState {
 /** The next action on a machine. With `offer`, commands on other hosts provide packages, which it installs by itself. */
 export type MachineAction = { readonly name: string; readonly why: string } & (
   | { readonly act: 'offer' }
-  | { readonly act: 'update'; readonly kernel?: string; readonly versions?: readonly string[] }
-  | { readonly act: 'reboot'; readonly bootId: string; readonly signs?: readonly string[] }
+  | ({ readonly act: 'update' } & Pick<MachineNeed, 'kernel' | 'versions' | 'brings'>)
+  | ({ readonly act: 'reboot'; readonly bootId: string; readonly isReturn?: boolean } & Pick<
+      MachineNeed,
+      'signs' | 'kernel' | 'brings'
+    >)
   | { readonly act: 'restart'; readonly units: readonly SystemdUnit[] }
 );
 
@@ -62,6 +69,8 @@ export type RollingPlan = {
   readonly order: readonly MachineAction[];
   /** Machines that cannot be taken down now, because their clusters depend on them. */
   readonly waits: readonly HeldMachine[];
+  /** Machines that follow in a later window, once another member has tried their change. */
+  readonly followers?: readonly Follower[];
   /** Machines that are skipped for a reason that waiting would not resolve. */
   readonly held: readonly SkippedMachine[];
   /** Unhealthy members, whether or not they need anything. */
@@ -81,12 +90,24 @@ interface PackageState {
   readonly late?: readonly HeldMachine[];
 }
 
+/** A machine that waits for the end of a trial on another member. `kernel` is the one that it would get. */
+export type Follower = { readonly name: string; readonly trial: TrialOnPeer; readonly kernel?: string };
+
+/** What the trials in the clusters allow (see first-member.ts). */
+export interface MemberQueue {
+  /** Only the machines that are waiting get a turn. */
+  readonly isFollowUp: boolean;
+  readonly waitingSince: (name: string) => EpochMs | undefined;
+  /** Divides a sequence of actions into those that can go tonight, and those that have to wait for a trial. */
+  readonly divide: (actions: readonly MachineAction[]) => { order: MachineAction[]; followers: Follower[] };
+}
+
 /** `whyHeld` returns the reason to skip an action regardless of the state of the clusters, if there is one. */
 export function planRolling(
   services: ClusteredServices,
   observed: ClusterState,
   whyHeld: (action: MachineAction) => string | undefined,
-  { offers = {}, withheld = [], late = [] }: PackageState = {},
+  { queue, offers = {}, withheld = [], late = [] }: PackageState & { readonly queue: MemberQueue },
 ): RollingPlan {
   const clusters = toClusters(services, observed);
   const actions = new Map<string, MachineAction>();
@@ -110,9 +131,15 @@ export function planRolling(
     const action = restartsInstead ? planRestart(observed, name) : preferred;
     if (action !== undefined && whyHeld(action) === undefined) actions.set(name, action);
   }
-  const { order, held: waits } = rollingOrder(clusters, [...actions.keys()]);
+  const { isFollowUp, waitingSince, divide } = queue;
+  const wanted = [...actions.values()].filter(({ name }) => !isFollowUp || waitingSince(name) !== undefined);
+  const followers = wanted.flatMap((action) => divide([action]).followers);
+  const ready = wanted.map(({ name }) => name).filter((name) => !followers.some((one) => one.name === name));
+  const { order, held: waits } = rollingOrder(clusters, ready, waitingSince);
+  const tonight = divide(order.map((name) => actions.get(name)!));
   return {
-    order: order.map((name) => actions.get(name)!),
+    order: tonight.order,
+    followers: [...followers, ...tonight.followers],
     waits,
     held,
     sick: listUnhealthy(clusters),
@@ -125,9 +152,10 @@ export function planRolling(
  * Returns undefined if the machine needs nothing.
  */
 export function planNextAction(observed: ClusterState, name: string): MachineAction | undefined {
-  const { needs, why, signs, kernel, versions, bootId = '' } = observed.needs[name]!;
-  if (needs === 'update') return { name, act: 'update', why, kernel, versions };
-  if (needs === 'reboot') return { name, act: 'reboot', why, bootId, signs };
+  const { needs, why, signs, kernel, versions, brings, goesBack, bootId = '' } = observed.needs[name]!;
+  if (needs === 'update') return { name, act: 'update', why, kernel, versions, brings };
+  if (needs === 'reboot')
+    return { name, act: 'reboot', why, bootId, signs, kernel, brings, isReturn: goesBack };
   return planRestart(observed, name);
 }
 

@@ -6,6 +6,7 @@ import type {
   MemberState,
   SystemdUnit,
 } from '../../../src/modules/hypervisors/machine/roles/clusters/cluster-member-probe.ts';
+import { queueMembers } from '../../../src/modules/rolling-updates/first-member.ts';
 import {
   type ClusteredServices,
   type ClusterState,
@@ -46,7 +47,14 @@ function snapshotOf(
   return { needs: { a: FINE, b: FINE, c: FINE, d: FINE, ...needs }, members };
 }
 
-const plan = (observed: ClusterState) => planRolling(SERVICES, observed, () => undefined);
+const NO_TRIAL = {
+  queue: queueMembers(
+    { now: 0, trialMs: 0, clusters: [], members: new Map(), triedKernels: [], sources: { before: [] } },
+    false,
+  ),
+};
+
+const plan = (observed: ClusterState) => planRolling(SERVICES, observed, () => undefined, NO_TRIAL);
 
 describe('the next action for a machine', () => {
   it.each<[string, ClusterState, Partial<MachineAction> | undefined]>([
@@ -150,7 +158,7 @@ describe('the plan of a rolling update', () => {
   it('a rolling update first makes new packages available to a machine, unless the machine is not responding', () => {
     const observed = snapshotOf({ a: KERNEL, b: { needs: 'unclear', why: 'it does not answer' } });
     const offers = { a: 'aq compile a', b: 'aq compile b' };
-    expect(planRolling(SERVICES, observed, () => undefined, { offers })).toMatchObject({
+    expect(planRolling(SERVICES, observed, () => undefined, { ...NO_TRIAL, offers })).toMatchObject({
       order: [{ name: 'a', act: 'offer', why: 'aq compile a' }],
       held: [{ name: 'b' }],
     });
@@ -253,7 +261,7 @@ describe('a rolling update with random failures', () => {
           if (what === 'fails') world.sick.add(machine);
           else if (what === 'recovers') world.sick.delete(machine);
           else if (what === 'plan')
-            turn = planRolling(world.services, world.look(), () => undefined).order[0];
+            turn = planRolling(world.services, world.look(), () => undefined, NO_TRIAL).order[0];
           else if (turn !== undefined) {
             const { name } = turn;
             const observed = world.look();
@@ -280,7 +288,7 @@ describe('a rolling update with random failures', () => {
         world.sick.add(ill);
         const order: string[] = [];
         for (;;) {
-          const [turn] = planRolling(world.services, world.look(), () => undefined).order;
+          const [turn] = planRolling(world.services, world.look(), () => undefined, NO_TRIAL).order;
           if (turn === undefined) break;
           order.push(turn.name);
           world.boots.set(turn.name, 1);

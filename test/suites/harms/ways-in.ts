@@ -78,7 +78,8 @@ export const WAYS_IN = {
   },
   controllers: {
     kind: 'zen',
-    days: 4,
+    // The first one goes on Thursday night, and the others follow.
+    days: 5,
     prepare(site) {
       site.controllers.push(...CONTROLLERS.map((name) => addController(site, name)));
       const clusters = { proxy: { units: ['haproxy'], members: CONTROLLERS } };

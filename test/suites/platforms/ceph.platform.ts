@@ -150,7 +150,7 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
       cloud: new FakeCloud([]),
       host: (name) => (name === 'ceph1' ? thisMachine() : asMember(name, cloud.hosts.host(name))),
       hostRoles: RoleSettingsSchema.parse({ ceph: { on: ['ceph1'], command: ['ceph', '-c', ceph.conf] } }),
-      optionsOf: (job) => (job === 'reboot-hypervisors' ? { holdOff: [DOWNTIME] } : {}),
+      optionsOf: (job) => (job === 'reboot-hypervisors' ? { holdOff: [DOWNTIME], ringDays: 0 } : {}),
     });
     const { engine } = await testBed.engine<Clients>({ 'roll-services': rollServices }, { clients });
     const options = { ...proxyCluster(machines().map(({ name }) => name)), pollSeconds: 1 };

@@ -43,6 +43,8 @@ interface ControllerJobSettings {
   readonly options: unknown;
   readonly rules: UpdateRules;
   readonly installsUpdates: boolean;
+  /** Its own commands install something that neither a list of packages nor a snapshot names. */
+  readonly installsUnknownVersions: boolean;
   readonly rebootsOnSchedule: boolean;
 }
 
@@ -65,6 +67,7 @@ const ControllerJobOptions = z.object({
   install: needSettings.install,
   update: z.string().optional(),
   before: z.array(z.unknown()).optional(),
+  snapshot: z.unknown().optional(),
   restartsOnly: z.boolean().optional(),
 });
 
@@ -72,11 +75,12 @@ function readControllerJobSettings({ optionsOf, scheduleOf }: SiteSource): Contr
   const options = optionsOf?.(ROLL_SERVICES_JOB);
   const { armed, cron } = scheduleOf?.(ROLL_SERVICES_JOB) ?? {};
   const parsed = ControllerJobOptions.safeParse(asMeant(ControllerJobOptions, options)).data ?? {};
-  const { install, update, restartsOnly } = parsed;
+  const { install, update, snapshot, restartsOnly } = parsed;
   return {
     options,
     rules: { install, update },
     installsUpdates: install !== undefined || hasOwnUpdateCommands(parsed),
+    installsUnknownVersions: hasOwnUpdateCommands(parsed) && (install ?? snapshot) === undefined,
     rebootsOnSchedule: cron !== undefined && armed === true && !restartsOnly,
   };
 }

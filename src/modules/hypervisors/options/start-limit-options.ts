@@ -56,7 +56,7 @@ export const startLimitSettings = {
     .nonnegative()
     .default(0.9)
     .describe(
-      'How many days the hypervisors of a rollout ring must run an update without problems before the next ring is rebooted',
+      'How many days the hypervisors of a rollout ring must run an update without problems before the next ring is rebooted. The first member of a cluster gets the same time',
     ),
   budgets: z
     .array(Budget)

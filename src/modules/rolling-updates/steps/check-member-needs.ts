@@ -4,6 +4,9 @@ import { formatCount } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { whyInstallIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
+import { isStandIn } from '../../hypervisors/names/stand-ins.ts';
+import { asKernelVersion } from '../../hypervisors/names/update.ts';
+import { UNKNOWN_CHANGE } from '../../hypervisors/planner/cluster-trial.ts';
 import {
   controllerSettings,
   foreseeControllerUpdate,
@@ -14,9 +17,12 @@ import { whyNotWithoutDrain } from '../../hypervisors/reboot/steps/controllers/r
 import { examineMachines } from '../../hypervisors/reboot/steps/readiness/readiness.ts';
 import type { KnownNeed, RebootNeed } from '../../hypervisors/tables/reboot-need.ts';
 import { findLeftOut } from '../../hypervisors/updates/install/left-out.ts';
+import type { PlannedInstall } from '../../hypervisors/updates/install/steps/install-updates.ts';
+import { isDriver, packageRole } from '../../hypervisors/updates/package-managers/package-roles.ts';
 import { findBootVersions } from '../../hypervisors/updates/patched/boot-versions.ts';
 import { describeUpdates } from '../../hypervisors/updates/patched/describe-updates.ts';
 import { findOldLists } from '../../hypervisors/updates/patched/old-lists.ts';
+import { asKernelPackages } from '../first-member.ts';
 import type { RollSettings } from '../roll-options.ts';
 import { type ClusterState, findUnhealthy, type MachineNeed } from '../rolling.ts';
 import { isUpdated, mapByName } from './inspect-clusters.ts';
@@ -93,19 +99,38 @@ async function findUpdate(
   if (pending?.kind === 'unknown') return { needs: 'unclear', why: pending.why };
   if (pending !== undefined && pending.updates.length > 0) {
     const kernel = pending.updates.findLast((one) => one.kernel !== undefined)?.kernel;
-    const { added } = findBootVersions(pending.packages, pending.updates);
+    const { added, isKernelRebuilt } = findBootVersions(pending.packages, pending.updates);
     const versions = added.length > 0 ? added : undefined;
     return {
       needs: 'update',
       why: `${formatCount(pending.updates.length, 'update is', 'updates are')} pending`,
       kernel,
       versions,
+      brings: listInstalledVersions(pending, isKernelRebuilt ? undefined : kernel),
       obstacle: await whyInstallIsStopped(ctx, scope, { kernel, versions }),
     };
   }
   if (update !== undefined && !(await isUpdated(ctx, name, signal)))
     return { needs: 'update', why: 'updateProbe reports a pending update' };
   return undefined;
+}
+
+/** The packages of a new kernel count as one, because hypervisors may speak for that kernel. */
+function listInstalledVersions({ manager, updates }: PlannedInstall, kernel: string | undefined): string[] {
+  const build = updates.findLast((update) => update.kernel === kernel)?.version;
+  const versions = updates.map(({ name, version }) => {
+    const isOfKernel = kernel !== undefined && packageRole(manager, name) === 'kernel' && !isDriver(name);
+    if (isOfKernel) return asKernelPackages(kernel, build);
+    return version === undefined ? UNKNOWN_CHANGE : `${name} ${version}`;
+  });
+  return [...new Set(versions)];
+}
+
+/** A reboot into the same kernel, as for a mitigation, has no version that another member could have tried. */
+function listBootVersions({ running, next, brings }: KnownNeed): Pick<MachineNeed, 'kernel' | 'brings'> {
+  // A batch is named after its night, which differs between the first member and its followers.
+  const added = brings?.added.filter((version) => !isStandIn(version)) ?? [];
+  return next === running ? { brings: added } : { kernel: next, brings: [asKernelVersion(next), ...added] };
 }
 
 async function toMachineNeed(
@@ -123,6 +148,7 @@ async function toMachineNeed(
       needs: 'reboot',
       why,
       signs: rebootNeed.signs,
+      ...listBootVersions(rebootNeed),
       obstacle: await whyNotWithoutDrain(ctx, scope, name, rebootNeed),
     };
   const unpatchedReason = whyUnpatched(ctx.options, rebootNeed);

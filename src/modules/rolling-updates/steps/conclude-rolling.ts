@@ -18,6 +18,7 @@ import { describeRolled, describeSkippedWork } from '../rolling-report.ts';
 import { inspectSnapshots } from './inspect-packages.ts';
 import type { WithPrepared } from './install-packages.ts';
 import { assertNoneOverdue } from './late-machines.ts';
+import { isFollowUp, recordFollowers } from './member-trials.ts';
 import { readClaims } from './plan-services.ts';
 import type { Rolled } from './roll-services.ts';
 
@@ -30,6 +31,7 @@ const REPORTED_MACHINES = defineTable<string>('reported-machines');
 export async function concludeRolling(ctx: Ctx, rolled: Rolled): Promise<void> {
   const { done, plan, stopped } = rolled;
   const { late } = plan;
+  await recordFollowers(ctx, plan);
   const onWrongSnapshot = await findOnWrongSnapshot(ctx, rolled);
   const lacking = [...new Set([...late, ...onWrongSnapshot].map(({ name }) => name))];
   const { prepared = {} } = ctx;
@@ -93,18 +95,24 @@ async function remindOperators(
   });
 }
 
-/** Leaves out the machines that an operator has claimed, and those whose turn the end of the window has postponed. */
-async function findOnWrongSnapshot(ctx: Ctx, { plan, stopped }: Rolled): Promise<readonly HeldMachine[]> {
+/** Leaves out the machines that an operator has claimed, and those whose turn comes in another run. */
+async function findOnWrongSnapshot(
+  ctx: Ctx,
+  { done, plan, stopped }: Rolled,
+): Promise<readonly HeldMachine[]> {
   const snapshot = selectedSnapshot(ctx.options);
   if (snapshot === undefined) return [];
-  const postponed = stopped === undefined ? [] : [...plan.order, ...plan.waits, ...plan.late];
+  const unstarted = stopped === undefined ? [] : [...plan.order, ...plan.waits, ...plan.late];
+  const postponed = [...unstarted, ...(plan.followers ?? [])];
+  const isLeftAlone = (name: string): boolean =>
+    isFollowUp(ctx) && !done.some((action) => action.name === name);
   const label = 'Check that the machines use the requested snapshot';
   return ctx.step('compare snapshots', { effect: 'read', label }, async (scope) => {
     const whyClaimed = await readClaims(ctx, scope);
     return Object.entries(await inspectSnapshots(ctx, scope)).flatMap(([name, locked]) => {
       const why = whyNotOn(locked, snapshot);
       const isExcused = whyClaimed(name) !== undefined || postponed.some((machine) => machine.name === name);
-      return why === undefined || isExcused ? [] : [{ name, why }];
+      return why === undefined || isExcused || isLeftAlone(name) ? [] : [{ name, why }];
     });
   });
 }

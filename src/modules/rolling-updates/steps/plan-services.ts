@@ -5,6 +5,7 @@ import { defineTable } from '../../../core/engine/table-name.ts';
 import { whyStillFailing } from '../../hypervisors/reboot/steps/controllers/verify-controller.ts';
 import { CLAIMS, whyClaimed } from '../../hypervisors/tables/claims.ts';
 import { selectedSnapshot } from '../../hypervisors/updates/snapshots/package-snapshot.ts';
+import { queueMembers } from '../first-member.ts';
 import { planOffers } from '../offers.ts';
 import { describeSnapshots } from '../package-snapshots.ts';
 import type { RollSettings } from '../roll-options.ts';
@@ -20,6 +21,7 @@ import { checkMemberNeeds } from './check-member-needs.ts';
 import { inspectClusters } from './inspect-clusters.ts';
 import { inspectSnapshots, whyNoPackages } from './inspect-packages.ts';
 import { inspectLateMachines, type Lateness } from './late-machines.ts';
+import { isFollowUp, readTrials } from './member-trials.ts';
 
 type Ctx = Context<RollSettings>;
 
@@ -61,7 +63,8 @@ export async function planServices(
     const afterFailure = act === 'reboot' ? earlierFailure : undefined;
     return whyMachineClaimed(name) ?? futile ?? afterFailure ?? (act === needs ? obstacle : undefined);
   };
-  const plan = planRolling(clusters, observed, whyHeld, { ...offers, late });
+  const queue = queueMembers(await readTrials(ctx, scope, observed), isFollowUp(ctx));
+  const plan = planRolling(clusters, observed, whyHeld, { ...offers, late, queue });
   return {
     observed,
     plan: { ...plan, late, caughtUp, snapshots: describeSnapshots(clusters, locked, snapshot) },

@@ -1,9 +1,10 @@
 /** A controller gets the roles, the second looks and the verification of a hypervisor. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { ACCEPTED_DIFFERENCES } from '../../../../src/modules/hypervisors/tables/accepted-differences.ts';
 import { readOpenStackSettings } from '../../../../src/modules/openstack/api/settings/settings.ts';
 import { hypervisor } from '../../../support/builders.ts';
-import { proxyCluster } from '../../../support/cluster-members.ts';
+import { proxyCluster, withoutTrial } from '../../../support/cluster-members.ts';
 import { HOSTS } from '../../../support/converged-site.ts';
 import { sectionItems } from '../../../support/report-sections.ts';
 import { KIM, StagedRun } from '../../hypervisors/support/staged-run.ts';
@@ -12,6 +13,7 @@ let site: StagedRun;
 beforeEach(() => {
   site = new StagedRun();
   site.useAsControllers();
+  site.clients = { optionsOf: withoutTrial };
 });
 afterEach(() => expect([...site.cloud.violations, ...site.handback.keys()]).toEqual([]));
 
@@ -21,6 +23,19 @@ const roll = (members: readonly string[] = HOSTS) =>
 function listInNova(disabled?: string): void {
   site.cloud.hypervisors = async () => [hypervisor('hv1.example.org', { disabled })];
 }
+
+it('reboots one member by default, and the others only after it has run its kernel for ringDays', async () => {
+  site.clients = {};
+
+  await roll();
+  site.pass(HOUR_MS);
+  await roll();
+  expect(site.reboots).toEqual(['hv1']);
+
+  site.pass(DAY_MS);
+  await roll();
+  expect(site.reboots).toEqual(HOSTS);
+});
 
 it('sets noout for each Ceph host, and waits for Ceph to recover before the next one', async () => {
   const ceph = site.addCeph();
@@ -145,7 +160,7 @@ it('reboots no other controller, even in a later run, until an operator accepts 
 });
 
 it('reboots no further controller once an earlier one has booted by itself', async () => {
-  site.clients = { operators: ['ops@example.org'] };
+  site.clients = { ...site.clients, operators: ['ops@example.org'] };
   site.before('look at hv2 in turn 2', () => site.hv1.reset());
 
   const { error } = await roll();

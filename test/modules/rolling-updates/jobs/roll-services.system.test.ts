@@ -7,6 +7,7 @@ import type { Json } from '../../../../src/core/engine/job.ts';
 import { isOver, type RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import type { Host } from '../../../../src/core/hosts/host.ts';
 import { clientsOver } from '../../../support/clients.ts';
+import { withoutTrial } from '../../../support/cluster-members.ts';
 import { eventually, openTestBed } from '../../../support/engine.ts';
 import { HAS_ETCD, startEtcd } from '../../../support/etcd.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -15,7 +16,7 @@ import { sectionCodes } from '../../../support/report-sections.ts';
 async function roll(host: (name: string) => Host, options: Record<string, Json>): Promise<RunRecord> {
   const testBed = await openTestBed();
   onTestFinished(() => testBed.close());
-  const clients = clientsOver({ cloud: new FakeCloud([], []), host });
+  const clients = clientsOver({ cloud: new FakeCloud([], []), host, optionsOf: withoutTrial });
   const { engine } = await testBed.engine<Clients>({ 'roll-services': rollServices }, { clients });
   const id = await engine.create({
     job: 'roll-services',

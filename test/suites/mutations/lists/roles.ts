@@ -5,7 +5,32 @@ const AFTERMATH = 'test/modules/hypervisors/jobs/reboot-aftermath.test.ts';
 const CONTROLLERS = 'test/modules/rolling-updates/jobs/controller-reboots.test.ts';
 const SECOND_LOOKS = 'test/modules/hypervisors/jobs/reboot-second-looks.test.ts';
 
+const FIRST_MEMBER = 'test/modules/rolling-updates/first-member.test.ts';
+
 export const ROLES = [
+  ...mutantsOf(
+    'src/modules/rolling-updates/steps/roll-services.ts',
+    [CONTROLLERS],
+    [
+      [
+        'all members of a cluster get a kernel in one night',
+        'await recordChange(ctx, scope, action, checked);',
+        '',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/planner/cluster-trial.ts',
+    [FIRST_MEMBER],
+    [
+      [
+        'hypervisors speak for the kernel that a member is trying',
+        'kernel.release !== waiting.kernel && ',
+        '',
+      ],
+      ['a newer kernel ends the wait for a member', ' || !isOver(trials, waiting.since)', ''],
+    ],
+  ),
   ...mutantsOf(
     'src/modules/rolling-updates/steps/roll-services.ts',
     ['test/modules/rolling-updates/jobs/controller-fixes.test.ts'],

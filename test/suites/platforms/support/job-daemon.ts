@@ -15,9 +15,12 @@ const SLOWEST_POLL_MS = 15_000;
 
 export type JobDaemon = Awaited<ReturnType<typeof startJobDaemon>>;
 
+/** No test waits a night for the members that follow the first one. */
+const WITHOUT_TRIAL = '\n  reboot-hypervisors: { options: { ringDays: 0 } }';
+
 export async function startJobDaemon({ ssh }: Machines, job: string, options: object) {
   const site = await openSite({
-    settings: `  ${job}: ${JSON.stringify({ armed: true, options })}
+    settings: `  ${job}: ${JSON.stringify({ armed: true, options })}${job === 'roll-services' ? WITHOUT_TRIAL : ''}
 ssh: ${JSON.stringify(ssh)}
 operators: { mail: [ops@example.org] }`,
   });

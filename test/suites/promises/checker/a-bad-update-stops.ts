@@ -1,15 +1,17 @@
 /** Promise 4: no further machine gets an update that has done harm, and operators hear of the harm at once. */
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { CONTROLLERS, FIRST_KERNEL, kernelAbi, kernelRelease } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
 import { CLAIMS, flatText, mentions } from '../wording.ts';
 import { isBadLuck } from './bad-luck.ts';
 import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE, CANNOT_TELL_OWNERS } from './excuses.ts';
 import { HANGING_UPDATES, hangsAfterMoves, listLongSilences, SILENT_FOR_MS } from './hangs.ts';
-import { type Harm, harmAfterReboots, NOTICED_WITHIN_MS, startOfTrouble } from './harm.ts';
+import { type Harm, harmAfterReboots, kernelAt, NOTICED_WITHIN_MS, startOfTrouble } from './harm.ts';
 import { rebootsInto, runsBadVersion } from './updates.ts';
 
 const FIRST_RING = 2;
+const FIRST_MEMBER_MS = 0.9 * DAY_MS;
 /** The manual's time for moved servers. */
 const WATCHED_MS = 5 * DAY_MS;
 const SHOWN_AFTER_MS = 15_000;
@@ -144,6 +146,26 @@ export const A_BAD_UPDATE_STOPS: Checks = {
           isKept: beyond.length === 0,
           fault: `${kernel} has reached ${reboots.map(({ hypervisor }) => hypervisor).join(', ')}`,
         };
+    }
+  },
+
+  *'one controller runs a kernel for most of a day before the others get it'(look) {
+    const { site } = look;
+    if (site.layout.choices?.hasRings === false) return;
+    const isController = ({ hypervisor }: { hypervisor: string }) => CONTROLLERS.includes(hypervisor);
+    const boots = logged(site, 'booted').filter(isController);
+    for (const kernel of new Set(boots.map((boot) => boot.kernel))) {
+      const first = boots.find((boot) => boot.kernel === kernel)!;
+      for (const { at, hypervisor } of rebootsInto(site, kernel).filter(isController)) {
+        if (!isNew(look, at) || hypervisor === first.hypervisor) continue;
+        const previous = kernelAbi(kernelAt(site, hypervisor, at) || kernelRelease(FIRST_KERNEL));
+        // It is going back, or has been waiting for an earlier kernel. Hypervisors may then speak for this one.
+        const isExcused = kernelAbi(kernel) !== previous + 1;
+        yield {
+          isKept: isExcused || at - first.at >= FIRST_MEMBER_MS,
+          fault: `${hypervisor} got ${kernel} on ${stamp(at)}, and ${first.hypervisor} only on ${stamp(first.at)}`,
+        };
+      }
     }
   },
 

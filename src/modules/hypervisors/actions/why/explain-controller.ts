@@ -28,7 +28,7 @@ export async function whyController(
   if (estimate?.kind === 'dated') {
     sections.push({
       key: 'remarks',
-      text: reportText`The next run of ${ROLL_SERVICES_JOB} should be done by ${{ day: estimate.at }}.`,
+      text: reportText`The job ${ROLL_SERVICES_JOB} should be done by ${{ day: estimate.at }}.`,
     });
   }
   sections.push({ key: 'checked', text: reportText`Nightshift last checked this on ${{ at: seenAt }}.` });

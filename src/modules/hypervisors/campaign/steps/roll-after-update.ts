@@ -15,7 +15,7 @@ export const ThenRollServices = z
   .boolean()
   .default(false)
   .describe(
-    `After the update, run ${ROLL_SERVICES_JOB} in its next maintenance window, so that the members of its configured clusters are rebooted if they need it`,
+    `After the update, run ${ROLL_SERVICES_JOB} in its next maintenance window, so that the members of its configured clusters are rebooted if they need it. One member goes first, and the others follow in a later window`,
   );
 
 type Ctx = Context<{ readonly thenRollServices: boolean }>;

@@ -81,7 +81,7 @@ function adviseOnSettings(machines: readonly DueMachine[], view: AdviceView): Re
 function adviseOnControllers(late: readonly DueMachine[]): ReportSection[] {
   if (late.length === 0) return [];
   const names = formatList([...new Set(late.map(({ name }) => name))]);
-  const text = `The next scheduled run of ${ROLL_SERVICES_JOB} is too late for ${names}. Start that job earlier, or schedule it more often.`;
+  const text = `The job ${ROLL_SERVICES_JOB} will be too late for ${names}. One member of a cluster goes first, and the others follow in a later window. Start that job earlier, or give it more windows and runs.`;
   const actions = [
     {
       label: 'While its maintenance window is open, run',

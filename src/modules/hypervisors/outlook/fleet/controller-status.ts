@@ -12,6 +12,7 @@ import {
   CONTROLLERS,
   type ControllerForecast,
   controllersOf,
+  MEMBER_TRIALS,
   UNVERIFIED_CONTROLLERS,
 } from '../../tables/controllers.ts';
 import { FIX_EVIDENCE, type HostEvidence } from '../../tables/fix-evidence.ts';
@@ -42,6 +43,8 @@ interface ControllerFacts {
   readonly now: EpochMs;
   readonly seen: SeenMachine | undefined;
   readonly forecast: ControllerForecast | undefined;
+  /** It is waiting for the trial on another member, after which the daemon starts a run for it. */
+  readonly isFollower: boolean;
   /** The controllers that a run has left without passing their checks, by name. */
   readonly failures: ReadonlyMap<string, Reason>;
 }
@@ -62,8 +65,11 @@ export async function readControllers(
       failures.set(name, { code: 'unverified', facts: { run, at: toIso(at) } });
   const breakers = Object.fromEntries(await source.rows(BREAKERS));
   const evidenceByName = await source.rows(FIX_EVIDENCE);
+  const trials = await source.rows(MEMBER_TRIALS);
+  const isArmed = site.schedules.controllerJob?.armed === true;
   return names.map((name) => {
-    const status = judgeController(name, { site, now, seen: seen.get(name), forecast, failures });
+    const isFollower = isArmed && trials.get(name)?.waiting !== undefined;
+    const status = judgeController(name, { site, now, seen: seen.get(name), forecast, isFollower, failures });
     const evidence = withRejection(evidenceByName.get(name) ?? {}, breakers);
     return {
       ...withPatchVerdict(status, judgePatched(evidence, site.patchWithinMs, now)),
@@ -84,7 +90,9 @@ function judgeController(
 
   const { label, why } = describeNeed(seen.answer);
   const failure = failures.get(name);
-  const reasons = failure === undefined ? listControllerReasons(seen.answer, site) : [failure];
+  const reasons = (failure === undefined ? listControllerReasons(seen.answer, site) : [failure]).filter(
+    ({ code }) => code !== 'not-scheduled' || !facts.isFollower,
+  );
   const obstacles = listObstacles(name, reasons, { seen }, seen.unpatched?.since ?? seen.at);
   const unpatchedSince = seen.unpatched?.since;
   const otherUpdates =
@@ -121,11 +129,12 @@ function listControllerReasons(need: RebootNeed, { rules, controllerJob }: SiteS
 }
 
 /** No controller has a date while another has failed, because `roll-services` then reboots nothing. */
-function findDate({ forecast, seen, site, now, failures }: ControllerFacts): PatchEstimate {
-  if (forecast?.finishAt === undefined || failures.size > 0) return NO_FORECAST;
+function findDate({ forecast, seen, site, now, isFollower, failures }: ControllerFacts): PatchEstimate {
+  const date = isFollower ? forecast?.followersAt : forecast?.finishAt;
+  if (forecast === undefined || date === undefined || failures.size > 0) return NO_FORECAST;
   const validity = checkValidity(forecast, {
     fingerprint: site.fingerprints?.controllerJob,
     unpatchedSince: seen?.unpatched?.since,
   });
-  return validity === 'valid' && forecast.finishAt > now ? patchedBy(forecast.finishAt) : NO_FORECAST;
+  return validity === 'valid' && date > now ? patchedBy(date) : NO_FORECAST;
 }

@@ -14,6 +14,7 @@ import {
 import {
   CONTROLLER_FORECASTS,
   CONTROLLERS,
+  MEMBER_TRIALS,
   UNVERIFIED_CONTROLLERS,
 } from '../../../../../src/modules/hypervisors/tables/controllers.ts';
 import { NEEDS_REBOOT, SEEN_AT } from '../../support/stored-facts.ts';
@@ -26,6 +27,7 @@ interface Changes {
   readonly options?: object;
   readonly unverified?: object;
   readonly forecast?: object;
+  readonly trials?: object;
 }
 
 function configure({ job, options }: Changes) {
@@ -51,6 +53,7 @@ async function readController(changes: Changes) {
       ctl1: { at: SEEN_AT, unpatched: { since: SEEN_AT }, answer: { ...NEEDS_REBOOT, ...changes.answer } },
     },
     [UNVERIFIED_CONTROLLERS.name]: changes.unverified,
+    [MEMBER_TRIALS]: changes.trials,
     [CONTROLLER_FORECASTS.name]: { 'roll-services': { ...forecast, ...changes.forecast } },
   };
   const source: FactSource = {
@@ -99,6 +102,15 @@ it.each<[string, Changes, unknown]>([
   ['it needs a reboot', {}, patchedBy(TOMORROW)],
   ['it needs an update', { answer: pending() }, patchedBy(TOMORROW)],
   ['it is being rebooted', { unverified: { ctl1: { run: 'open' } } }, patchedBy(TOMORROW)],
+  [
+    'it follows another member, although the job has no schedule',
+    {
+      job: { schedule: undefined },
+      trials: { ctl1: { waiting: {} } },
+      forecast: { fingerprint: undefined, followersAt: TOMORROW + DAY_MS },
+    },
+    patchedBy(TOMORROW + DAY_MS),
+  ],
   ['it is up to date', { answer: { need: 'no' } }, undefined],
   ['the schedule has changed', { job: { schedule: '0 21 1 * *' } }, NO_FORECAST],
   ['its need is newer than the forecast', { forecast: { at: Date.UTC(2026, 10, 1) } }, NO_FORECAST],

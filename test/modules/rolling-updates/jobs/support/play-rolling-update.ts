@@ -8,6 +8,7 @@ import { isOver, type RunRecord } from '../../../../../src/core/engine/runs/runs
 import type { Host } from '../../../../../src/core/hosts/host.ts';
 import { CLAIMS } from '../../../../../src/modules/hypervisors/tables/claims.ts';
 import { clientsOver } from '../../../../support/clients.ts';
+import { withoutTrial } from '../../../../support/cluster-members.ts';
 import { type DeathPoint, eventually, type TestBed } from '../../../../support/engine.ts';
 import { FakeCloud } from '../../../../support/fake-cloud.ts';
 import { ServiceMachines } from '../../../../support/service-machines.ts';
@@ -20,6 +21,8 @@ interface PlayOptions {
   readonly options?: object;
   /** The clusters in the configuration. */
   readonly configured?: Json;
+  /** One member goes first, as it does by default. */
+  readonly hasTrial?: boolean;
   readonly acting?: boolean;
   readonly window?: SiteWindow;
   readonly deathAt?: (point: DeathPoint) => boolean;
@@ -36,6 +39,7 @@ export async function play(
   {
     options = {},
     configured,
+    hasTrial = false,
     acting = true,
     window,
     deathAt,
@@ -47,7 +51,8 @@ export async function play(
   const clients = clientsOver({
     cloud: new FakeCloud([], []),
     host: (name) => machines.hostOf(name),
-    optionsOf: (job) => (job === 'roll-services' ? { clusters: configured } : {}),
+    optionsOf: (job) =>
+      job === 'roll-services' ? { clusters: configured } : hasTrial ? {} : withoutTrial(job),
     ...(window && { window }),
   });
   const own = { clients, prefix: `{${place}}`, stateDir: join(testBed.stateDir, place) };

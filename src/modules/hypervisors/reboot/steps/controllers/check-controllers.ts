@@ -80,7 +80,7 @@ export async function checkControllers(
       refresh && hasPendingUpdates(need) ? await withOneLogin(() => foresee(name)) : undefined;
     await recordController(scope, { name, need, at, whyUpdateFails });
   }
-  await storeControllerForecast(ctx, scope, names.length);
+  await storeControllerForecast(ctx, scope);
 }
 
 function hasPendingUpdates(need: RebootNeed): boolean {

@@ -31,6 +31,7 @@ import type {
 import { type ProjectDirectory } from '../../src/modules/openstack/fleet/cloud.ts';
 import { isFinal } from '../../src/modules/openstack/fleet/is-final.ts';
 import { ownerByMetadata } from '../../src/modules/openstack/fleet/owners.ts';
+import { isTestServerName } from '../../src/modules/openstack/fleet/test-servers.ts';
 import { FakeHost } from './fake-host.ts';
 import { FakeHostServices } from './fake-host-services.ts';
 import { novaError, requireIdle } from './fake-nova-errors.ts';
@@ -313,6 +314,21 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return name;
   }
 
+  /** This cloud has no Glance, so only a written `canary` starts a test server. */
+  async testServerParts(): ReturnType<Cloud['testServerParts']> {
+    return { images: [], flavors: [] };
+  }
+
+  async testServers(): Promise<readonly Server[]> {
+    this.tick();
+    const own = [...this.servers.values()].filter(({ projectId }) => projectId === 'admin');
+    return structuredClone(own.filter(({ name }) => isTestServerName(name)));
+  }
+
+  deleteTestServer(id: string): Promise<void> {
+    return this.deleteServer(id);
+  }
+
   async serversNamed(name: string): Promise<readonly Server[]> {
     this.tick();
     return structuredClone([...this.servers.values()].filter((server) => server.name === name));
@@ -513,7 +529,7 @@ export class FakeCloud extends FakeHostServices implements Cloud {
 
   /** As with Nova's fake driver, every guest has sent packets, and none has a balloon. */
   async diagnostics(): ReturnType<Cloud['diagnostics']> {
-    return { hasSentPackets: true };
+    return { hasSentPackets: true, writtenBytes: 2 ** 20 };
   }
 
   /** It has no libvirt. */

@@ -37,6 +37,8 @@ export type GuestFault = {
 export type KernelFault = KernelHarm & {
   /** The names of the hypervisors on which the kernel does this. Default: all. */
   readonly hosts?: readonly string[];
+  /** It harms only the guests that boot with UEFI. */
+  readonly isOnlyUefi?: boolean;
 };
 
 type KernelHarm =
@@ -46,6 +48,8 @@ type KernelHarm =
   | { readonly what: 'loses CPU feature'; readonly feature: string }
   /** Live migrations from hosts without this fault fail once they run, and Nova shows no reason. */
   | { readonly what: 'guests cannot arrive' }
+  /** libvirt refuses the definition of a new server, which ends in ERROR. */
+  | { readonly what: 'builds fail' }
   | { readonly what: 'host freezes' | 'host reboots' | 'guests die'; readonly seconds: number }
   | { readonly what: 'lacks driver'; readonly driver: string };
 

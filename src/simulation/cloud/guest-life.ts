@@ -7,6 +7,9 @@ const PACKETS_OF_BOOT = 13;
 /** QEMU announces a migrated guest to the network in its name, even if the guest is dead. */
 const PACKETS_OF_QEMU = 5;
 const PACKETS_OF_ARRIVAL = 20;
+/** GRUB notes the attempt in its environment block. */
+const BYTES_OF_BOOT_LOADER = 1024;
+const BYTES_OF_BOOT = 2 ** 20;
 
 /** A guest that is already ailing stays as it is, and a migrated one does not have to boot. */
 export function afflictGuest(world: World, server: SimulatedServer, fault: GuestFault): void {
@@ -53,6 +56,12 @@ export function countSentPackets(world: World, server: SimulatedServer): number 
   const activeUntil = ailment === undefined || ailment.what === 'guests lose port' ? world.now : ailment.from;
   if (isMigrated) return activeUntil > startedAt ? PACKETS_OF_ARRIVAL : PACKETS_OF_QEMU;
   return activeUntil - startedAt >= world.state.pace.agentMs ? PACKETS_OF_BOOT : 0;
+}
+
+/** The count begins anew on each host. A guest that gets as far as its network has also mounted its disk. */
+export function countWrittenBytes(world: World, server: SimulatedServer): number {
+  if (server.domain?.isMigrated) return 0;
+  return countSentPackets(world, server) > 0 ? BYTES_OF_BOOT : BYTES_OF_BOOT_LOADER;
 }
 
 export function isPortActive(world: World, server: SimulatedServer): boolean {

@@ -1,5 +1,6 @@
 /** What a bad kernel or QEMU does to the hypervisors that run it, and to their guests. */
 
+import { isTestServerName } from '../../modules/openstack/fleet/test-servers.ts';
 import type { KernelFault } from './faults.ts';
 import { afflictGuest } from './guest-life.ts';
 import { updatedQemuOf } from './hosts/packages.ts';
@@ -14,7 +15,7 @@ export function exposeToKernel(world: World, server: SimulatedServer): void {
   if (ownFault !== undefined) afflictGuest(world, server, ownFault);
   const hypervisor = world.hypervisor(domain.host);
   const { host, boot } = hypervisor;
-  const fault = findUpdateFault(world, hypervisor);
+  const fault = findFaultFor(world, hypervisor, server);
   switch (fault?.what) {
     case 'guests hang':
     case 'guests lose port':
@@ -29,9 +30,22 @@ export function exposeToKernel(world: World, server: SimulatedServer): void {
     case 'tunnels break':
     case 'loses CPU feature':
     case 'guests cannot arrive':
+    case 'builds fail':
     case undefined:
       return;
   }
+}
+
+/** A test server is idle and lives for a moment, so it shows only the faults of a start. The others need a real guest. */
+export function findFaultFor(
+  world: World,
+  hypervisor: SimulatedHypervisor,
+  { name, source }: SimulatedServer,
+): KernelFault | undefined {
+  const fault = findUpdateFault(world, hypervisor);
+  if (fault?.isOnlyUefi && source?.properties['hw_firmware_type'] !== 'uefi') return undefined;
+  const isOfStart = fault?.what === 'guests do not boot' || fault?.what === 'builds fail';
+  return isOfStart || !isTestServerName(name) ? fault : undefined;
 }
 
 /** The fault of the kernel that the hypervisor is running, or else that of its QEMU. */

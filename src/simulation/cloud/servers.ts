@@ -1,6 +1,7 @@
 /** Life cycle of servers apart from migrations: create, stop, start, rescue and delete. */
 
-import { exposeToKernel } from './kernel-faults.ts';
+import { isTestServerName } from '../../modules/openstack/fleet/test-servers.ts';
+import { exposeToKernel, findFaultFor } from './kernel-faults.ts';
 import { abandonMigrations } from './live-migration.ts';
 import { answers } from './power.ts';
 import { drawUuid } from './random.ts';
@@ -55,7 +56,9 @@ export function createServer(
   spec: SimulatedServerSpec,
   wanted: string | null,
 ): SimulatedServer {
-  const server = newServer(world, spec);
+  // The story of a seed stays the same with and without test servers.
+  const dice = isTestServerName(spec.name) ? { chance: world.nextNumber() } : world.state;
+  const server = newServer(world, spec, drawUuid(dice));
   world.plan(4 * world.state.pace.stepMs, 'server built', server.id, wanted ?? undefined);
   return server;
 }
@@ -92,8 +95,8 @@ export function setRescue(world: World, server: SimulatedServer, { rescued }: { 
 }
 
 /** With the metadata `lab:delete=soft`, deletes like a Nova with `reclaim_instance_interval`. */
-export function deleteServer(world: World, server: SimulatedServer): void {
-  const isSoft = server.metadata['lab:delete'] === 'soft';
+export function deleteServer(world: World, server: SimulatedServer, { isForced = false } = {}): void {
+  const isSoft = !isForced && server.metadata['lab:delete'] === 'soft';
   server.task = isSoft ? 'soft-deleting' : 'deleting';
   server.updatedAt = world.now;
   world.plan(2 * world.state.pace.stepMs, isSoft ? 'server soft-deleted' : 'server deleted', server.id);
@@ -104,7 +107,9 @@ export const serverHandlers = {
     const server = world.server(of);
     const host = server && chooseHost(world, server, { wanted: wanted ?? null });
     if (server === undefined) return;
-    if (host !== undefined) {
+    if (host !== undefined && findFaultFor(world, world.hypervisor(host), server)?.what === 'builds fail')
+      server.hasFailedOnHost = true;
+    else if (host !== undefined) {
       settleOn(world, server, host);
       return world.record({ what: 'server came', server: of, hypervisor: world.nameOf(host) });
     }

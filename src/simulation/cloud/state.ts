@@ -369,6 +369,8 @@ export interface SimulatedServer {
   lacksBalloon?: boolean;
   /** It was created with `networks: none`, and so has neither a port nor packet counters. */
   lacksNetwork?: boolean;
+  /** Its build has reached a hypervisor and failed there. Nova then takes the host off its record. */
+  hasFailedOnHost?: boolean;
 }
 
 /** The period in which a guest suffers from a fault. It may lie in the future. */

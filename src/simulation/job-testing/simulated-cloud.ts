@@ -3,6 +3,7 @@
 import type { Bmc } from '../../modules/hypervisors/machine/bmc/bmc.ts';
 import type { Cloud } from '../../modules/openstack/fleet/cloud.ts';
 import { readOnly } from '../../modules/openstack/fleet/read-only.ts';
+import { isTestServerName } from '../../modules/openstack/fleet/test-servers.ts';
 import { type InProcessSimulator, openInProcessSimulator } from '../cloud/simulator.ts';
 import type { World } from '../cloud/world.ts';
 import { currentCaller, type Recorder } from './recorder.ts';
@@ -51,7 +52,9 @@ export function recordingCloud(cloud: Cloud, world: World, recorder: Recorder): 
       currentCaller();
       const name = typeof subject === 'string' ? (world.server(subject)?.name ?? subject) : subject.name;
       const result = await request(subject, ...rest);
-      recorder.record(`cloud: ${method} ${name}`, { repeatable: REPEATABLE.has(method) });
+      // An interrupted test deletes its server, and begins again.
+      const repeatable = REPEATABLE.has(method) || isTestServerName(name);
+      recorder.record(`cloud: ${method} ${name}`, { repeatable });
       return result;
     };
     return [method, call] as const;

@@ -58,6 +58,51 @@ export function ownServerContract(open: () => CloudBench): void {
     expect(await bench.cloud.allocatedOn(id)).toEqual([]);
   });
 
+  it('keeps a test server out of the lists of the cloud, and shows what it has written to its disk', async () => {
+    const { cloud } = bench;
+    const id = await make();
+    await bench.until(async () => expect((await cloud.diagnostics(id)).writtenBytes).toBeGreaterThan(0));
+
+    const lists = [
+      (await cloud.fleet()).servers,
+      (await cloud.trackedFleet()).servers,
+      await cloud.trackedServers(),
+      await cloud.allServers(),
+    ];
+    expect(lists.flat().map((server) => server.id)).not.toContain(id);
+    expect(await cloud.testServers()).toMatchObject([{ id }]);
+    expect((await cloud.occupancy(name)).servers.map((server) => server.id)).toContain(id);
+
+    await cloud.deleteTestServer(id);
+    await bench.until(async () => expect(await cloud.server(id)).toBeUndefined());
+    await cloud.deleteTestServer(id);
+    expect([await cloud.testServers(), await cloud.allocatedOn(id)]).toEqual([[], []]);
+  });
+
+  it('refuses to delete another server of our project as a test server', async () => {
+    const { cloud, side } = bench;
+    const request = {
+      name: 'nightshift-canary-by-hand',
+      hypervisor: name,
+      flavor: 'm1.small',
+      image: side.image,
+    };
+    const id = await cloud.createServer(request);
+
+    await expect(cloud.deleteTestServer(id)).rejects.toMatchObject({ retryable: false });
+    expect(await cloud.testServers()).toEqual([]);
+    await cloud.deleteServer(id);
+    await bench.until(async () => expect(await cloud.server(id)).toBeUndefined());
+  });
+
+  it('offers public images, and flavors without devices, for a test server', async () => {
+    const { images, flavors } = await bench.cloud.testServerParts();
+
+    expect(images).toContainEqual(expect.objectContaining({ id: bench.side.image, firmware: 'BIOS' }));
+    expect(flavors).toContainEqual({ id: 'm1.small', name: 'm1.small', ramMb: 2048, diskGb: 10 });
+    expect(flavors.filter(({ id }) => id === 'g1.gpu' || id === 't1.vtpm')).toEqual([]);
+  });
+
   it('puts a test server in ERROR with "no valid host" if its hypervisor is disabled', async () => {
     await bench.cloud.cordon(name, 'disk swap, ask Kim');
     await bench.until(async () => {

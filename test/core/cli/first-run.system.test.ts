@@ -203,6 +203,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
         'right to reboot',
         'right to install',
         'readiness',
+        'test server',
         'going back',
         'feed scan',
         'mail relay',

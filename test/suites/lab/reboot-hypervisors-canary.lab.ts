@@ -30,7 +30,7 @@ describe('a rebooted hypervisor of a real OpenStack', () => {
       expect(hostsBySection(run)).toEqual({ rebooted: [HV01] });
       expect(kernelOf(HV01)).toBe(NEW_KERNEL);
       expect(await disabled()).toEqual({});
-      expect(await standing()).toEqual({});
+      expect([await standing(), await cloud.testServers()]).toEqual([{}, []]);
       expect((await cloud.occupancy(HV01)).allocations).toEqual([]);
     });
   });
@@ -50,7 +50,7 @@ describe('a rebooted hypervisor of a real OpenStack', () => {
       expect(kernelOf(HV02)).toBe(NEW_KERNEL);
       expect(await disabled()).toEqual({ [serviceHost(HV02)]: expect.stringMatching(/^nightshift /) });
       expect(site.handback()).not.toEqual([]);
-      expect(await standing()).toEqual({});
+      expect([await standing(), await cloud.testServers()]).toEqual([{}, []]);
     });
   });
 });

@@ -21,6 +21,7 @@ import { checkCommandHosts } from './check-command-hosts.ts';
 import { checkOwnServers } from './check-own-servers.ts';
 import { tryReadiness } from './check-readiness.ts';
 import { checkSigns } from './check-signs.ts';
+import { checkTestServer } from './check-test-server.ts';
 import { checkWayBack } from './check-way-back.ts';
 
 const COMMAND_MS = 30_000;
@@ -38,6 +39,8 @@ export default async function checkConnections(context: CheckContext): Promise<C
   if (name !== undefined && config.ssh !== undefined && !hasFailure) {
     const login = { name, user: config.ssh.user, host: clients.host(name), options: readSiteRules(clients) };
     hostChecks.push(await checkSigns(clients.cloud, login), await tryReadiness(clients, name));
+    const armed = config.jobs[CAMPAIGN_JOB]?.armed ?? false;
+    hostChecks.push(await checkTestServer(clients.cloud, name, { ...login.options, armed }));
     const hypervisors = (typedName === undefined && allNames) || [name];
     const controllers =
       typedName === undefined ? controllersOf(config.jobs[ROLL_SERVICES_JOB]?.options, hypervisors) : [];

@@ -3,6 +3,36 @@
 import { z } from 'zod';
 import { ADDS_ENTRIES, LAYERS, NARROWS } from '../../../common/option-layers.ts';
 
+/** How long a test server may take to boot, unless the site has written the option `canary`. */
+export const BOOT_SECONDS = 600;
+
+const Canary = z.strictObject({
+  flavor: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(
+      'ID of the flavor of the test server. By default, it is a small public one that fits the image',
+    ),
+  image: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(
+      'ID of the image of the test server. By default, it is the most used public one of each firmware',
+    ),
+  network: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('ID of the network of the test server. By default, it has none'),
+  timeoutSeconds: z
+    .number()
+    .positive()
+    .default(300)
+    .describe('How long the test server may take to boot, in seconds'),
+});
+
 export const verificationSettings = {
   backWithin: z
     .record(z.string(), z.number().positive())
@@ -32,23 +62,10 @@ export const verificationSettings = {
       'Your own checks after the reboot. Maps a name to a shell command that runs on the host and must exit with 0',
     ),
   canary: z
-    .strictObject({
-      flavor: z.string().min(1).describe('ID of the flavor of the test server'),
-      image: z.string().min(1).describe('ID of the image of the test server'),
-      network: z
-        .string()
-        .min(1)
-        .optional()
-        .describe('ID of the network of the test server. By default, it has none'),
-      timeoutSeconds: z
-        .number()
-        .positive()
-        .default(300)
-        .describe('How long the test server may take to start, in seconds'),
-    })
+    .union([Canary, z.literal(false)])
     .optional()
     .describe(
-      'A test server to start on the hypervisor once it is enabled. If the server does not start, the hypervisor is disabled again',
+      'By default, the first hypervisors with an update start a test server from a public image. If you describe that server here, every hypervisor starts it, and is disabled again if it cannot build it. false turns the test off',
     ),
   soakMinutes: z
     .number()

@@ -83,3 +83,6 @@ export function listOrphanedChanges(orphans: Iterable<Orphan>): OrphanedChange[]
 
 /** With the name of a machine, this is the subject of the file for its pinned kernel. */
 export const PIN_SUBJECT = 'kernel pin of ';
+
+/** With the id of a run, this is the subject of the file for its test server. */
+export const TEST_SERVER_SUBJECT = 'test server of ';

@@ -3,6 +3,7 @@
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
+import type { UntriedStarts } from '../names/untried-starts.ts';
 import { type Update } from '../names/update.ts';
 import { type Trial } from './trial.ts';
 import { LOSS_INSTANTS, type NoticedLoss } from './watched-servers.ts';
@@ -74,6 +75,8 @@ export type WatchedBoot = Update & {
   readonly trial?: Trial | undefined;
   /** The site's ring settings when `trial` was written, which is done again after an edit. Absent if they are unknown. */
   readonly siteRings?: string;
+  /** Why its test server has shown nothing. */
+  readonly untriedStarts?: UntriedStarts | undefined;
   /** When it fell silent while the other machines kept answering. */
   readonly stalledAt?: EpochMs | undefined;
   /** Oldest first. */

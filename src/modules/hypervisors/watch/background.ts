@@ -11,6 +11,7 @@ import { outdatedCheckWatch } from './watch-outdated-checks.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 import { reservationWatch } from './watch-reservations.ts';
 import { retiredRunWatch } from './watch-retired-runs.ts';
+import { testServerWatch } from './watch-test-servers.ts';
 import { ticketWatch } from './watch-tickets.ts';
 
 /** A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all. */
@@ -22,6 +23,7 @@ const WATCHES = [
   unknownMoveWatch,
   outdatedCheckWatch,
   leftoverWatch,
+  testServerWatch,
   ownerWatch,
   deadlineWatch,
   ticketWatch,

@@ -1,7 +1,7 @@
 /** Client for an OpenStack cloud: Nova, Placement, Neutron and Keystone. Implements the `Cloud` port. */
 
 import type { SendHttpRequest } from '../../../core/http-client/client.ts';
-import type { Cloud } from '../fleet/cloud.ts';
+import type { Cloud, Fleet } from '../fleet/cloud.ts';
 import { listActions, readWhyActionFailed } from './actions.ts';
 import { readAgents } from './agents.ts';
 import { openAttachments } from './attachments.ts';
@@ -55,9 +55,11 @@ import {
   unrescueServer,
 } from './server-actions.ts';
 import {
+  listOwnServers,
   listServerRows,
   listServersNamed,
   openServerReader,
+  patternOfName,
   requestDeletion,
   requestLiveMigration,
   requestServer,
@@ -65,6 +67,12 @@ import {
 } from './servers.ts';
 import { openSession } from './session.ts';
 import type { OpenStackSettings } from './settings/settings.ts';
+import {
+  deleteTestServer,
+  listTestServerParts,
+  listTestServers,
+  withoutTestServers,
+} from './test-servers.ts';
 import { listVolumesAttachedTwice } from './volumes.ts';
 
 /** Nova's limit, in characters. */
@@ -83,7 +91,9 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
   const fleetReader = openFleetReader(session, readAttachments);
 
   return {
-    ...fleetReader,
+    fleet: async () => withoutTests(await fleetReader.fleet()),
+    trackedFleet: async (fresh) => withoutTests(await fleetReader.trackedFleet(fresh)),
+    trackedServers: async () => withoutTestServers(session, await fleetReader.trackedServers()),
     hypervisors: async () => (await readNodes(session, await needServices(session))).hypervisors,
     credentialExpiry: () => readCredentialExpiry(session),
     serverGroups: () => listServerGroups(session),
@@ -93,7 +103,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
       return nodes.flatMap(({ name, isBareMetal }) => (isBareMetal ? [] : [name]));
     },
 
-    allServers: (query = {}) => queryServers(session, query),
+    allServers: async (query = {}) => withoutTestServers(session, await queryServers(session, query)),
     flavorNames: () => listFlavorNames(session),
     imagesCalled: (reference) => findImages(session, reference),
 
@@ -125,6 +135,9 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
 
     hasDirectPort: async (id) => (await listServersWithDirectPorts(session, { device_id: id })).length > 0,
     serversNamed: (name) => listServersNamed(session, name),
+    testServerParts: () => listTestServerParts(session),
+    testServers: () => listTestServers(session),
+    deleteTestServer: (id) => deleteTestServer(session, id),
     owners: (servers) => readOwners(session, servers),
     projectContacts: (ids) => readProjectContacts(session, ids),
     projectNames: (ids) => readProjectNames(session, ids),
@@ -132,7 +145,8 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     deleteServer: (id) => requestDeletion(session, id),
 
     async createServer(request) {
-      const [made] = await listServersNamed(session, request.name);
+      const namesakes = await listOwnServers(session, patternOfName(request.name));
+      const made = namesakes.find(({ name }) => name === request.name);
       if (made !== undefined) return made.id;
       return requestServer(session, request, (await needService(session, request.hypervisor)).host);
     },
@@ -189,6 +203,10 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     failedGuests: (since) => listFailedGuests(session, since),
     setOnMaintenance: (host, onMaintenance) => setOnMaintenance(session, host, onMaintenance),
   };
+
+  async function withoutTests(fleet: Fleet): Promise<Fleet> {
+    return { ...fleet, servers: await withoutTestServers(session, fleet.servers) };
+  }
 
   async function hostOf(target: string | undefined): Promise<string | null> {
     return target === undefined ? null : serviceHostOf(session, target);

@@ -19,14 +19,19 @@ export const Flavor = z.object({
 });
 export type Flavor = z.infer<typeof Flavor>;
 
-/** The properties that affect placement and migration. */
+/** The properties that affect placement, migration and the boot. */
 export const ImageProperties = z.object({
   hw_cpu_policy: z.string().nullish(),
   hw_cpu_realtime_mask: z.string().nullish(),
   hw_tpm_version: z.string().nullish(),
   hw_mem_encryption: z.string().nullish(),
+  hw_firmware_type: z.string().nullish(),
 });
 export type ImageProperties = z.infer<typeof ImageProperties>;
+
+export function usesUefi(image: ImageProperties | undefined): boolean {
+  return image?.hw_firmware_type === 'uefi';
+}
 
 /** Resources that Placement allocates. A server that boots from a volume has no root disk on its hypervisor. */
 export function sizeOfFlavor(

@@ -1,5 +1,6 @@
 /** What Nova and Neutron show of the life inside a guest. A call that has timed out is not repeated. */
 import { z } from 'zod';
+import { sum } from '../../../common/totals.ts';
 import type { GuestDiagnostics } from '../fleet/cloud.ts';
 import type { Session } from './session.ts';
 
@@ -18,12 +19,15 @@ export async function readDiagnostics(session: Session, serverId: string): Promi
   const call = { service: 'compute', method: 'GET', path, headers: DRIVER_FORMAT, once: true } as const;
   const answer = await session(call, Diagnostics);
   // libvirt gives -1 for a counter that it does not have.
-  const counts = Object.entries(answer).flatMap(([key, count]) =>
-    key.endsWith('_tx_packets') && typeof count === 'number' && count >= 0 ? [count] : [],
-  );
+  const countersOf = (suffix: string): number[] =>
+    Object.entries(answer).flatMap(([key, count]) =>
+      key.endsWith(suffix) && typeof count === 'number' && count >= 0 ? [count] : [],
+    );
+  const [counts, writes] = [countersOf('_tx_packets'), countersOf('_write')];
   return {
     heartbeatSeconds: answer['memory-last_update'],
     hasSentPackets: counts.length === 0 ? undefined : counts.some((count) => count > 0),
+    writtenBytes: writes.length === 0 ? undefined : sum(writes),
   };
 }
 

@@ -5,6 +5,7 @@ import { formatOnHost, type HostAgent, hostIn, listAgents } from './agents.ts';
 import { silentCell, silentHosts } from './hypervisors.ts';
 import { listErrorServers, readServerRow, toServer } from './servers.ts';
 import type { Session } from './session.ts';
+import { withoutTestServers } from './test-servers.ts';
 
 /** For services in a silent cell, Nova returns only the host. */
 const Service = z.discriminatedUnion('status', [
@@ -24,7 +25,10 @@ export async function readCloudHealth(session: Session): Promise<CloudHealth> {
   // Before the list of servers, which hangs in 2026.1 while a cell is silent.
   const services = await readServices(session);
   const [errors, agents] = await Promise.all([listErrorServers(session), listAgents(session)]);
-  return { errors: errorsAmong(errors), down: downAmong(services, agents) };
+  return {
+    errors: errorsAmong(await withoutTestServers(session, errors)),
+    down: downAmong(services, agents),
+  };
 }
 
 /** See `Cloud.remainingFaults`. */

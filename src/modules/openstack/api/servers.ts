@@ -10,9 +10,10 @@ import {
   ImageProperties,
   sizeOfFlavor,
   traitsRequiredBy,
+  usesUefi,
 } from './flavor.ts';
 import { type Attachments, obstaclesOf } from './migration-obstacles.ts';
-import { eachPage } from './pages.ts';
+import { eachPage, readPages } from './pages.ts';
 import type { ServiceCall, Session } from './session.ts';
 
 export const HYPERVISOR = 'OS-EXT-SRV-ATTR:hypervisor_hostname';
@@ -90,6 +91,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
     ...(row.tags.length > 0 && { tags: row.tags }),
     ...(addresses.length > 0 && { addresses }),
     ...(row.image && { image: row.image.id }),
+    ...(usesUefi(image) && { usesUefi: true }),
     createdAt: row.created,
     ...(row.fault?.message && { fault: row.fault.message.trim() }),
   };
@@ -184,9 +186,19 @@ export function openServerReader(session: Session): (id: string) => Promise<Serv
 
 /** Servers of all projects with exactly this name. */
 export async function listServersNamed(session: Session, name: string): Promise<Server[]> {
-  // Nova treats the name as a regular expression in the database's dialect, so escape it with `.`.
-  const rows = await listServerRows(session, { name: `^${name.replaceAll(/[^\w ~-]/g, '.')}$` });
+  const rows = await listServerRows(session, { name: patternOfName(name) });
   return rows.map((row) => toServer(row)).filter((server) => server.name === name);
+}
+
+/** Nova treats a name as a regular expression in the database's dialect, so this escapes it with `.`. */
+export function patternOfName(name: string): string {
+  return `^${name.replaceAll(/[^\w ~-]/g, '.')}$`;
+}
+
+/** The servers of our own project whose names match the pattern. */
+export async function listOwnServers(session: Session, pattern: string): Promise<Server[]> {
+  const call = { ...everyServer, query: { name: pattern } };
+  return (await readPages(session, call, { key: 'servers', row: Row })).map((row) => toServer(row));
 }
 
 const CreatedServer = z.object({ server: z.object({ id: z.string() }) });

@@ -9,6 +9,7 @@ import type { OpenStackSettings } from './settings/settings.ts';
 /** Who has logged in, and how. */
 export interface KeystoneIdentity {
   readonly userId: string | undefined;
+  readonly projectId: string | undefined;
   readonly userName: string | undefined;
   /** As Keystone writes it. Absent if the password does not expire. */
   readonly passwordExpiresAt: string | null | undefined;
@@ -18,7 +19,6 @@ export interface KeystoneIdentity {
 export interface KeystoneLogin extends KeystoneIdentity {
   readonly token: string;
   readonly catalog: Catalog;
-  readonly projectId: string | undefined;
   readonly roles: readonly string[];
   /** In ms since 1970, by the local clock. */
   readonly renewAt: number;

@@ -70,6 +70,10 @@ function cloudRules(cloud: Cloud, part: ArmedPart, guard: Guard): MethodRules<Cl
     server: HARMLESS,
     hasDirectPort: HARMLESS,
     serversNamed: HARMLESS,
+    testServerParts: HARMLESS,
+    testServers: HARMLESS,
+    // It refuses every server that is not Nightshift's own, and one that has failed is on no hypervisor.
+    deleteTestServer: HARMLESS,
     owners: HARMLESS,
     projectContacts: HARMLESS,
     projectNames: HARMLESS,

@@ -7,6 +7,7 @@
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { HostServices } from './host-services.ts';
 import type { NetworkTopology } from './network.ts';
+import type { TestServerParts } from './test-servers.ts';
 
 /** Amounts of resources as in Placement: vCPU, MiB of memory, GiB of disk. */
 export interface Resources {
@@ -125,6 +126,8 @@ export interface Server {
   readonly addresses?: readonly string[];
   /** Id of the image that it was created from; absent if it boots from a volume. */
   readonly image?: string;
+  /** Its image or its boot volume asks for UEFI. */
+  readonly usesUefi?: true;
   readonly createdAt: string;
   /** Nova's explanation for status ERROR, if any. */
   readonly fault?: string;
@@ -400,12 +403,18 @@ export interface Cloud extends HostServices {
   /** Whether Nova would unplug one of its ports, such as an SR-IOV port, for a live migration. False without Neutron. */
   hasDirectPort(serverId: string): Promise<boolean>;
   /**
-   * Requests a new server and returns its id. If one with this name exists, returns that one's id instead. Nova's
-   * acceptance guarantees nothing, so check `server`.
+   * Requests a new server and returns its id. If our own project has one with this name, returns that one's id instead.
+   * Nova's acceptance guarantees nothing, so check `server`.
    */
   createServer(request: NewServer): Promise<string>;
   /** All servers with exactly this name, in any project. */
   serversNamed(name: string): Promise<readonly Server[]>;
+  /** What a test server can be made of. Permanent error if our role may not create servers. */
+  testServerParts(): Promise<TestServerParts>;
+  /** The test servers that our own user has created in our own project. No list of the whole cloud has them, nor has `health`. */
+  testServers(): Promise<readonly Server[]>;
+  /** Requests its deletion for good. Not an error if it no longer exists, but a permanent one for any other server. */
+  deleteTestServer(serverId: string): Promise<void>;
   /**
    * Owners of these servers, by server id. Servers without a known owner are left out. Users and projects that are
    * disabled or invisible in Keystone do not count.
@@ -514,4 +523,6 @@ export interface GuestDiagnostics {
   /** When the guest's kernel last reported its memory, since 1970 by the clock of its hypervisor. 0 if it never has. */
   readonly heartbeatSeconds?: number | undefined;
   readonly hasSentPackets?: boolean | undefined;
+  /** To all its disks together. */
+  readonly writtenBytes?: number | undefined;
 }

@@ -21,6 +21,7 @@ export function readOnly(cloud: Cloud): Cloud {
     start: refuse('start a server'),
     createServer: refuse('create a server'),
     deleteServer: refuse('delete a server'),
+    deleteTestServer: refuse('delete a server'),
     addRouter: refuse('move a router'),
     removeRouter: refuse('move a router'),
     setOnMaintenance: refuse('change a host in Masakari'),

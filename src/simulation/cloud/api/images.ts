@@ -4,23 +4,35 @@ import type { World } from '../world.ts';
 import type { ServiceHandler, ServiceRequest } from './http.ts';
 import type { Keystone } from './keystone.ts';
 
+/** The properties of each image, by id. As in Glance, they stand beside its fields, so they can make it private. */
+export function listImages(state: World['state']): Map<string, Readonly<Record<string, string>>> {
+  const sources = Object.values(state.servers).flatMap(({ source }) =>
+    source?.kind === 'image' ? [[source.id, source.properties] as const] : [],
+  );
+  return new Map([[state.image, {}], ...sources]);
+}
+
 export function openGlance({ state }: World, keystone: Keystone): ServiceHandler {
   return async (request) => {
     keystone.check(request);
-    const sources = Object.values(state.servers).flatMap(({ source }) =>
-      source?.kind === 'image' ? [[source.id, source.properties] as const] : [],
-    );
-    const images = [...new Map([[state.image, {}], ...sources])].map(([id, properties]) => ({
+    const images = [...listImages(state)].map(([id, properties]) => ({
       id,
       name: id === state.image ? 'debian-12' : `image-${id.slice(0, 8)}`,
       status: 'active',
+      visibility: 'public',
+      disk_format: 'qcow2',
+      min_ram: 0,
+      min_disk: 0,
       ...properties,
     }));
     if (request.path === '/v2/images') {
-      const name = request.query.get('name');
+      const isWanted = (image: (typeof images)[number]): boolean =>
+        (['name', 'visibility', 'status'] as const).every(
+          (key) => (request.query.get(key) ?? image[key]) === image[key],
+        );
       // No simulated image is hidden.
       const shown = request.query.get('os_hidden') === 'true' ? [] : images;
-      return { status: 200, body: { images: shown.filter((image) => name === null || image.name === name) } };
+      return { status: 200, body: { images: shown.filter(isWanted) } };
     }
     const image = images.find(({ id }) => request.path === `/v2/images/${id}`);
     if (image !== undefined) return { status: 200, body: image };

@@ -5,7 +5,7 @@ import { beginColdMigration, beginResize, confirm, revert, unconfirmed } from '.
 import { beginLiveMigration } from '../live-migration.ts';
 import { SIMULATOR_PASSWORD } from '../password.ts';
 import { encryptionOf } from '../scheduler.ts';
-import { pauseServer, setRescue, startServer, stopServer, unpauseServer } from '../servers.ts';
+import { deleteServer, pauseServer, setRescue, startServer, stopServer, unpauseServer } from '../servers.ts';
 import type { SimulatedMigration, SimulatedServer } from '../state.ts';
 import type { World } from '../world.ts';
 import type { JsonFields, Route, ServiceResponse } from './http.ts';
@@ -49,6 +49,11 @@ const ACTIONS: Readonly<Record<string, (request: ActionRequest) => ServiceRespon
     needUnlocked(call, server);
     needState(server, 'start', ['stopped']);
     startServer(world, server);
+    return { status: 202 };
+  },
+  forceDelete: ({ world, call, server }) => {
+    needUnlocked(call, server);
+    deleteServer(world, server, { isForced: true });
     return { status: 202 };
   },
   'os-resetState': resetState,

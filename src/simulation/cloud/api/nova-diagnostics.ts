@@ -1,5 +1,5 @@
 /** The diagnostics of a server, as Nova's libvirt driver gives them up to microversion 2.47. */
-import { countSentPackets, lastBalloonUpdate } from '../guest-life.ts';
+import { countSentPackets, countWrittenBytes, lastBalloonUpdate } from '../guest-life.ts';
 import { answers } from '../power.ts';
 import type { World } from '../world.ts';
 import type { Route, ServiceResponse } from './http.ts';
@@ -32,5 +32,8 @@ async function showDiagnostics(world: World, call: NovaRequest, id: string): Pro
     ? {}
     : { [`tap${id.slice(0, 11)}_tx_packets`]: countSentPackets(world, server) };
   const balloon = { 'memory-actual': memory, 'memory-last_update': lastBalloonUpdate(world, server) };
-  return { status: 200, body: { vda_errors: -1, ...tap, memory, ...balloon } };
+  return {
+    status: 200,
+    body: { vda_errors: -1, vda_write: countWrittenBytes(world, server), ...tap, memory, ...balloon },
+  };
 }

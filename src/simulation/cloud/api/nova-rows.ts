@@ -74,7 +74,7 @@ export function wholeServer(world: World, call: NovaRequest, server: SimulatedSe
     'OS-EXT-SRV-ATTR:root_device_name': '/dev/vda',
     locked: server.locked,
     locked_reason: null,
-    ...(server.vmState === 'error' && host === null && { fault: noPlace(server) }),
+    ...(server.vmState === 'error' && host === null && { fault: buildFault(server) }),
     host_status: hostStatus(world, hypervisor),
     ...(call.path.endsWith('/detail')
       ? {}
@@ -91,8 +91,10 @@ function addressesOf(server: SimulatedServer): object {
   return { internal: addr ? [...fixed, { addr, version: 4, 'OS-EXT-IPS:type': 'floating' }] : fixed };
 }
 
-function noPlace({ updatedAt }: SimulatedServer): object {
-  const message = 'No valid host was found. There are not enough hosts available.';
+function buildFault({ id, updatedAt, hasFailedOnHost }: SimulatedServer): object {
+  const message = hasFailedOnHost
+    ? `Exceeded maximum number of retries. Exhausted all hosts available for retrying build failures for instance ${id}.`
+    : 'No valid host was found. There are not enough hosts available.';
   return { code: 500, created: shortTime(updatedAt), message };
 }
 

@@ -6,6 +6,7 @@ import { createServer, deleteServer } from '../servers.ts';
 import type { SimulatedServer } from '../state.ts';
 import { byNewest, type World } from '../world.ts';
 import type { JsonFields, Route, ServiceResponse } from './http.ts';
+import { listImages } from './images.ts';
 import {
   askCells,
   crashed,
@@ -36,6 +37,7 @@ export function serverRoutes(world: World, as: SignedIn): Route[] {
     ['GET', /^\/servers\/detail$/, as((call) => listServers(world, call))],
     ['GET', /^\/servers$/, as((call) => listServers(world, call))],
     ['GET', /^\/flavors$/, as(() => listFlavors(world))],
+    ['GET', /^\/flavors\/detail$/, as(() => listFlavorDetails(world))],
     ['POST', /^\/servers$/, as((call) => create(world, call))],
     ['GET', /^\/servers\/([^/]+)$/, as((call, id) => show(world, call, id))],
     ['DELETE', /^\/servers\/([^/]+)$/, as((call, id) => remove(world, call, id))],
@@ -114,6 +116,19 @@ function listFlavors({ state }: World): ServiceResponse {
   };
 }
 
+function listFlavorDetails({ state }: World): ServiceResponse {
+  const flavors = state.flavors.map(({ name, vcpus, ramMb, diskGb, extraSpecs }) => ({
+    id: name,
+    name,
+    vcpus,
+    ram: ramMb,
+    disk: diskGb,
+    'OS-FLV-DISABLED:disabled': false,
+    extra_specs: extraSpecs,
+  }));
+  return { status: 200, body: { flavors } };
+}
+
 /** The server, if the user may see it; otherwise throws 404. */
 export function needServer(world: World, { token }: NovaRequest, id: string): SimulatedServer {
   const server = world.server(id);
@@ -171,6 +186,10 @@ function create(world: World, { body, token, url }: NovaRequest): ServiceRespons
     },
     host ?? null,
   );
+  const image = text(spec, 'imageRef') ?? '';
+  const properties = listImages(world.state).get(image);
+  if (properties !== undefined && image !== world.state.image)
+    server.source = { kind: 'image', id: image, properties };
   if (spec['networks'] === 'none') server.lacksNetwork = true;
   const links = [{ rel: 'self', href: `${url}/v2.1/servers/${server.id}` }];
   return {

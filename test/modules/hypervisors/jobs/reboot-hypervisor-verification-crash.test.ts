@@ -42,6 +42,12 @@ beforeAll(async () => {
 });
 afterAll(() => testBed.close());
 
+/** An interrupted test deletes its server, and begins again. */
+function withoutRepeatedTest(calls: readonly string[]): string[] {
+  const test = `create ${CANARY} on hv1\ndelete ${CANARY}`;
+  return calls.join('\n').replace(`${test}\n${test}`, test).split('\n');
+}
+
 /** The reboot of one hypervisor; the first owner dies at the nth boundary of the journal, or just after a call. */
 async function way(place: string, { boundary, call }: { boundary?: number; call?: string } = {}) {
   const cloud = new FakeCloud([hypervisor('hv1')]);
@@ -82,7 +88,7 @@ async function way(place: string, { boundary, call }: { boundary?: number; call?
     asked,
     end: {
       state: run.state,
-      calls: cloud.calls,
+      calls: withoutRepeatedTest(cloud.calls),
       violations: cloud.violations,
       world: cloud.state,
       handback: [...world.handback.keys()],

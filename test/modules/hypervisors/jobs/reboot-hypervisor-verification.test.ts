@@ -385,8 +385,10 @@ describe('a canary server', () => {
       const worked = await reboot({ canary: { ...canary, timeoutSeconds } });
 
       expect(worked.outcome).toBe('failed');
-      expect(outcomeOf(worked)).toMatch(/^needs you: it rebooted into kernel .*\. The canary server /);
-      expect(outcomeOf(worked)).toContain(`. The canary server ${called} failed. ${beginSentence(why)}`);
+      expect(outcomeOf(worked)).toMatch(/^needs you: it rebooted into kernel .*\. The test server /);
+      expect(outcomeOf(worked)).toContain(
+        `. The test server of the option canary could not be built. ${beginSentence(why)}`,
+      );
       expect(cloud.calls.slice(-4)).toEqual([
         'uncordon hv1',
         `create ${called} on hv1`,

@@ -311,7 +311,11 @@ describe('a restarted guest', () => {
   const SIZE = { hosts: 2, serversPerHost: 1 };
 
   it('that does not boot stops nothing, is not called running, and does not count for a ring', async () => {
-    const site = await openSite({ what: 'guests do not boot', hosts: ['hv1'] }, ANNOUNCED, SIZE);
+    const site = await openSite(
+      { what: 'guests do not boot', hosts: ['hv1'] },
+      { ...ANNOUNCED, canary: false },
+      SIZE,
+    );
 
     await site.skip(DAY_MS + 2 * HOUR_MS);
 
@@ -340,7 +344,11 @@ describe('a restarted guest', () => {
   });
 
   it('stops the kernel if none has booted on two hosts in a row, until they come to life', async () => {
-    const site = await openSite({ what: 'guests do not boot', forSeconds: 3600 }, RESTARTS, SIZE);
+    const site = await openSite(
+      { what: 'guests do not boot', forSeconds: 3600 },
+      { ...RESTARTS, canary: false },
+      SIZE,
+    );
 
     await site.pass(1.25 * HOUR_MS);
     expect(await site.openBreakers()).toEqual([KERNEL]);

@@ -81,7 +81,7 @@ describe('a night of failed reboots on the simulated cloud', () => {
       /^done: it rebooted into kernel 6\.1\.0-28-amd64, and passed all 20 checks within [^.]+$/,
     );
     expect(await disabled(WELL)).toBeUndefined();
-    expect((await world.cloud.fleet()).servers).toEqual([]);
+    expect([(await world.cloud.fleet()).servers, await world.cloud.testServers()]).toEqual([[], []]);
   });
 
   it('keeps a hypervisor disabled if it has lost its virtual functions', async () => {

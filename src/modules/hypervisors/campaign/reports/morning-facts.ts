@@ -8,6 +8,7 @@ import type { InterruptedServer } from '../../tables/watched-servers.ts';
 import type { ProgressRow } from './fleet-progress.ts';
 import type { IncidentNews } from './incident-news.ts';
 import type { NightSummary } from './night-summary.ts';
+import type { StartNews } from './start-news.ts';
 
 /** What a rebooted hypervisor has got. */
 export type Gain = {
@@ -27,6 +28,7 @@ export type FleetNews = {
   readonly mailed: MailedFacts;
   /** The servers that are still off after somebody's reboot of their hypervisor, and that no mail has named. */
   readonly leftOff?: readonly InterruptedServer[];
+  readonly starts?: StartNews;
 };
 
 export interface MorningFacts extends MailSite {

@@ -32,6 +32,7 @@ import { judgeNight } from './night-subject.ts';
 import { tallyNight } from './night-tally.ts';
 import { campaignSection, pendingUpdateItems } from './report-sections.ts';
 import { areWorthMail, factsOfObstacles, factsOfSection, isDue, rememberFacts } from './standing-facts.ts';
+import { listStartRemarks } from './start-news.ts';
 
 interface MorningMail {
   readonly mail: Mail;
@@ -46,8 +47,10 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
   const obstacles = sortObstacles(night, facts, history);
   const factsOf = (group: Obstructed): string[] => factsOfObstacles(group, night.at);
   const obstacleFacts = obstacles.stuck.flatMap(factsOf);
+  const starts = listStartRemarks(fleet?.starts, history);
   const hasReason =
     hasNews(night) ||
+    starts.isNews ||
     Boolean(fleet?.leftOff?.length) ||
     areWorthMail(obstacleFacts, history) ||
     listShortfall(night, facts).length > 0 ||
@@ -92,7 +95,7 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
     undone,
     ...joinAlike([
       waitingSection(obstacles, night),
-      { key: 'remarks', items: listRemarks(night, undone) },
+      { key: 'remarks', items: [...listRemarks(night, undone), ...starts.items] },
       ...notes,
     ]),
     { key: 'replies', title: 'Answers from owners', items: fleet?.replies },
@@ -109,12 +112,17 @@ export function nightMail(night: CampaignResult, facts: MorningFacts): MorningMa
       reportsFailure: hasFailure(night),
     },
     mailed: rememberFacts(history, {
-      standing: [...obstacleFacts, ...[...allAdvice, ...allNotes].flatMap(factsOfSection)],
+      standing: [
+        ...obstacleFacts,
+        ...starts.standing,
+        ...[...allAdvice, ...allNotes].flatMap(factsOfSection),
+      ],
       told: [
         ...keepObstructed(night.obstructed ?? obstacles.stuck, (name) => detailed.includes(name)).flatMap(
           factsOf,
         ),
         ...[...advice, ...notes].flatMap(factsOfSection),
+        ...starts.told,
       ],
     }),
   };

@@ -62,5 +62,7 @@ nightshift_share_default: "(rule:project_member_api and not rule:nightshift_only
 "os_compute_api:os-pause-server:pause": "rule:project_member_or_admin or role:nightshift-drainer"
 "os_compute_api:os-pause-server:unpause": "rule:project_member_or_admin or role:nightshift-drainer"
 
+# No rule lets these roles create or delete a server, so they cannot start the test servers of a trial.
+
 # Signs of life. Drains work without this rule, but do not notice a guest that hangs or does not boot.
 "os_compute_api:os-server-diagnostics": "rule:context_is_admin or role:nightshift-drainer"

@@ -20,7 +20,7 @@ const REPORT_PORT = 7000;
  * An emulator inside an emulator is too slow for the kernel's measurements of its timers. It can also be too slow for
  * ACPI's table of interrupts, and the network card then gets none.
  */
-const KERNEL_OPTIONS = 'console=ttyS0 quiet no_timer_check lpj=4000000 tsc=reliable acpi=noirq';
+export const KERNEL_OPTIONS = 'console=ttyS0 quiet no_timer_check lpj=4000000 tsc=reliable acpi=noirq';
 
 export interface Guest {
   readonly id: string;

@@ -60,11 +60,11 @@ export async function commission(machine: Machine): Promise<void> {
 }
 
 /** The daemon is not running yet. */
-export async function setUpCloudSite(): Promise<Site> {
+export async function setUpCloudSite(edits: Readonly<Record<string, unknown>> = {}): Promise<Site> {
   return await setUpSite({
     machines: MACHINES,
     monitor: { on: 'net1' },
     hasNeutron: false,
-    edits: RING_OF_ONE,
+    edits: { ...RING_OF_ONE, ...edits },
   });
 }

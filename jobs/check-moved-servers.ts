@@ -1,10 +1,11 @@
 /**
  * Records and reports the lost servers and crashed machines of runs that have ended, and tells owners the outcomes that
- * no campaign has told them. The daemon starts it when it sees any of these.
+ * no campaign has told them. The daemon starts it when it sees any of these, and for test servers that a run has left behind.
  */
 
 import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
+import { formatCount } from '../src/common/format.ts';
 import { asSentence, joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob } from '../src/context.ts';
 import { describeCrashes } from '../src/modules/hypervisors/harm/crashed-machines/describe-crashes.ts';
@@ -23,7 +24,14 @@ export default defineJob({
   summary:
     'Report servers that went down after a migration and machines that crashed after a reboot, and stop the rollout',
   version: 6,
-  options: z.strictObject({}),
+  options: z.strictObject({
+    testServers: z
+      .array(z.string().min(1))
+      .optional()
+      .describe(
+        'IDs of test servers that a run has left behind. The job then only deletes these, and refuses any other server',
+      ),
+  }),
 
   async run(ctx) {
     // A loss that a dry run had recorded would never be mailed.
@@ -31,6 +39,8 @@ export default defineJob({
       return ctx.report({
         headline: 'A dry run checks no server. The daemon starts this job when it sees a loss or a crash.',
       });
+
+    if (ctx.options.testServers !== undefined) return deleteTestServers(ctx, ctx.options.testServers);
 
     const mayOnlyReport = isWorkDisarmed(ctx);
     const rules = readSiteRules(ctx);
@@ -61,6 +71,19 @@ export default defineJob({
     });
   },
 });
+
+async function deleteTestServers(ctx: Context<unknown>, ids: readonly string[]): Promise<void> {
+  await ctx.step(
+    'delete test servers',
+    { effect: 'idempotent', label: 'Delete the test servers' },
+    async () => {
+      for (const id of ids) await ctx.cloud.deleteTestServer(id);
+    },
+  );
+  ctx.report({
+    headline: `Nova was asked to delete ${formatCount(ids.length, 'test server')} that a run had left behind.`,
+  });
+}
 
 /** If the daemon has started this run, its trigger names the run that did the work. */
 function isWorkDisarmed({ trigger: { kind, by = '' }, scheduleOf }: Context<unknown>): boolean {

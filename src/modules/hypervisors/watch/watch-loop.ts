@@ -12,7 +12,6 @@ import { DISMISSED_FAILURES } from '../../../core/engine/open-failures.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { handbackDir, handbackIn } from '../../../core/installation/handback.ts';
-import { REBOOT_JOB } from '../names/jobs.ts';
 import { writeHowToEnable } from '../tables/disable-reason.ts';
 import { HOST_TICKETS, type HostTicket } from '../tables/host-tickets.ts';
 import { REPAIR_CHECKS, type RepairCheck } from '../tables/repair-checks.ts';
@@ -50,8 +49,6 @@ export type Due =
       readonly ticket: HostTicket;
       readonly mail: (Mail & { readonly id: string }) | undefined;
     }
-  /** No run needs this test server any more. */
-  | { readonly kind: 'delete-test-server'; readonly id: string }
   /** Hand-back files belong to a machine, so each daemon corrects its own. */
   | {
       readonly kind: 'write-file';
@@ -119,18 +116,13 @@ function listRunIds({ job, key, repeatAfterMs }: DueRun, now: EpochMs): string[]
 }
 
 /** Doing any of this twice is harmless. The engine changes a journal only if nobody else has since it was read. */
-async function followUp(
-  { config, clientsOf, engine }: BackgroundContext,
-  due: Exclude<Due, DueRun>,
-): Promise<void> {
+async function followUp({ config, engine }: BackgroundContext, due: Exclude<Due, DueRun>): Promise<void> {
   const { control } = engine();
   if (due.kind === 'repair-check')
     return control.setRow(
       { table: REPAIR_CHECKS, key: due.hypervisor, value: due.check },
       { by: '', why: '' },
     );
-  if (due.kind === 'delete-test-server')
-    return config.dryRun ? undefined : clientsOf(REBOOT_JOB).cloud.deleteTestServer(due.id);
   if ('ticket' in due) return changeTicket(engine(), due);
   const { run } = due;
   if (due.kind === 'write-file' || due.kind === 'delete-file') {

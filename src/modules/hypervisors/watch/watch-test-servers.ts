@@ -7,7 +7,7 @@ import type { BackgroundContext } from '../../../core/installation/background-wo
 import { handbackDir, readHandback } from '../../../core/installation/handback.ts';
 import { mayDrain } from '../../openstack/fleet/may-drain.ts';
 import { nameTestServer } from '../../openstack/fleet/test-servers.ts';
-import { REBOOT_JOB } from '../names/jobs.ts';
+import { CHECK_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { TEST_SERVER_SUBJECT } from '../tables/hand-back.ts';
 import type { Due, Watch } from './watch-loop.ts';
@@ -27,18 +27,24 @@ export function testServerWatch({ config, clientsOf, engine }: BackgroundContext
       if (isOver((await runs.state(file.run)) ?? 'running') || (await runs.isAbandoned(file.run)))
         ended.push(file);
 
-    const clients = clientsOf(REBOOT_JOB);
+    const clients = clientsOf(CHECK_JOB);
     const servers = await clients.cloud.testServers();
     mayHaveServers = servers.length > 0;
     // A younger server may belong to another installation with the same user.
     const { timeoutSeconds = 0 } = readSiteRules(clients).canary || {};
     const createdBefore = now - Math.max(HOUR_MS, 2 * timeoutSeconds * 1000);
-    for (const { id, name, createdAt } of servers)
-      if (Date.parse(createdAt) < createdBefore || ended.some(({ run }) => nameTestServer(run) === name))
-        yield { kind: 'delete-test-server', id };
     for (const { run, subject } of ended)
       if (!servers.some(({ name }) => name === nameTestServer(run)))
         yield { kind: 'delete-file', run, subject };
+    const testServers = servers
+      .filter(
+        ({ name, createdAt }) =>
+          Date.parse(createdAt) < createdBefore || ended.some(({ run }) => nameTestServer(run) === name),
+      )
+      .map(({ id }) => id);
+    if (testServers.length === 0 || config.dryRun) return;
+    const due = { job: CHECK_JOB, key: testServers.join(), repeatAfterMs: HOUR_MS, options: { testServers } };
+    yield { kind: 'new-run', ...due, trigger: { kind: 'cron' } };
   }
 
   return { what: 'delete the test servers that runs have left behind', everyMs: 5 * MINUTE_MS, findDue };

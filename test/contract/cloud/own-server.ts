@@ -61,6 +61,7 @@ export function ownServerContract(open: () => CloudBench): void {
   it('keeps a test server out of the lists of the cloud, and shows what it has written to its disk', async () => {
     const { cloud } = bench;
     const id = await make();
+    await bench.until(async () => expect(await cloud.server(id)).toMatchObject({ status: 'ACTIVE' }));
     await bench.until(async () => expect((await cloud.diagnostics(id)).writtenBytes).toBeGreaterThan(0));
 
     const lists = [

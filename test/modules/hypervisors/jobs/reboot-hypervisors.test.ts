@@ -157,6 +157,7 @@ describe('reboot-hypervisors', () => {
       sections: [
         { key: 'disabled', items: [{ subject: 'hv2', code: 'disabled' }] },
         { key: 'load', items: [{ code: 'fullest-hypervisor' }] },
+        { key: 'test-server' },
       ],
     });
   });

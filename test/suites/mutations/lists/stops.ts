@@ -12,8 +12,20 @@ const ENTRY_POINTS = [`${TESTS}/nights/every-entry-point.system.test.ts`];
 const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
 const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
 const BROKEN_MIGRATION = [`${TESTS}/nights/broken-migration.system.test.ts`];
+const TEST_SERVERS = [`${TESTS}/nights/test-servers.system.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
+  ...mutantsOf(`${SOURCE}/reboot/boot-checks/steps/test-starts.ts`, TEST_SERVERS, [
+    ['a broken image stops an update', "other?.start.kind !== 'booted'", 'other === undefined'],
+    ['every host starts a test server', '!canary && !(await isInRing(scope, boot))', 'false'],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/boot-checks/steps/start-test-server.ts`, TEST_SERVERS, [
+    ['a boot loader counts as a boot', 'writtenBytes >= WRITTEN_BY_BOOT', 'writtenBytes > 0'],
+  ]),
+  ...mutantsOf('src/modules/openstack/api/test-servers.ts', TEST_SERVERS, [
+    ["another user's server is deleted", ' && userId === own.userId', ''],
+    ['a test server is only stopped', 'forceDelete: null', "'os-stop': null"],
+  ]),
   ...mutantsOf(`${SOURCE}/reboot/steps/hypervisor-machine.ts`, SILENCES, [
     [
       'an outage is blamed on a reboot',

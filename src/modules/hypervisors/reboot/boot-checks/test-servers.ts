@@ -90,20 +90,19 @@ interface Comparison {
   readonly update: Update | undefined;
   readonly machines: WatchedMachines;
   readonly armed: Armed;
-  /** Those on which Nightshift must place nothing. */
-  readonly barred: readonly string[];
+  readonly claimed: readonly string[];
 }
 
 /** The hypervisors in service that lack the update: first those with the least of it, then the most alike and the emptiest. */
 export function listHostsToCompare(
   hypervisors: readonly Hypervisor[],
-  { name, update, machines, armed, barred }: Comparison,
+  { name, update, machines, armed, claimed }: Comparison,
 ): string[] {
   const host = hypervisors.find((one) => one.name === name);
   const versions = update === undefined ? [] : listNewVersions(update);
   return hypervisors
     .filter((other) => other !== host && other.up && other.disabled === undefined)
-    .filter((other) => !barred.includes(other.name) && whyNotArmed(armed, other.aggregates) === undefined)
+    .filter((other) => !claimed.includes(other.name) && whyNotArmed(armed, other.aggregates) === undefined)
     .map((other) => {
       const boot = machines[other.name]?.boot;
       const shared = versions.filter((version) => boot && listVersions(boot).includes(version)).length;

@@ -86,7 +86,7 @@ it('a failure is compared only on hypervisors that lack the update, are in servi
     update: boot,
     machines: { updated: { boot } },
     armed: inside,
-    barred: ['claimed'],
+    claimed: ['claimed'],
   };
 
   expect(listHostsToCompare(hosts, comparison)).toEqual(['like', 'unlike']);

@@ -11,7 +11,6 @@ import { changeBoot, readMachines } from '../../../harm/crashed-machines/steps/w
 import { describeUntriedStarts, type UntriedStarts } from '../../../names/untried-starts.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
-import { readSiteRules } from '../../../options/site-rules.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import type { WatchedBoot } from '../../../tables/watched-machines.ts';
@@ -165,8 +164,7 @@ async function startElsewhere(
     update: boot,
     machines: await readMachines(scope),
     armed: ctx.armed,
-    // The run's own `avoid` also has the hypervisors that its campaign has yet to drain.
-    barred: [...readSiteRules(ctx).avoid, ...claimed.map((host) => host.name)],
+    claimed: claimed.map((host) => host.name),
   });
   for (const hypervisor of others.slice(0, HOSTS_ASKED)) {
     const start = await startTestServer(ctx, scope, { ...spec, hypervisor });

@@ -55,7 +55,7 @@ import {
   unrescueServer,
 } from './server-actions.ts';
 import {
-  listOwnServers,
+  listServersOfOwnProject,
   listServerRows,
   listServersNamed,
   openServerReader,
@@ -145,7 +145,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     deleteServer: (id) => requestDeletion(session, id),
 
     async createServer(request) {
-      const namesakes = await listOwnServers(session, patternOfName(request.name));
+      const namesakes = await listServersOfOwnProject(session, patternOfName(request.name));
       const made = namesakes.find(({ name }) => name === request.name);
       if (made !== undefined) return made.id;
       return requestServer(session, request, (await needService(session, request.hypervisor)).host);

@@ -196,7 +196,7 @@ export function patternOfName(name: string): string {
 }
 
 /** The servers of our own project whose names match the pattern. */
-export async function listOwnServers(session: Session, pattern: string): Promise<Server[]> {
+export async function listServersOfOwnProject(session: Session, pattern: string): Promise<Server[]> {
   const call = { ...everyServer, query: { name: pattern } };
   return (await readPages(session, call, { key: 'servers', row: Row })).map((row) => toServer(row));
 }

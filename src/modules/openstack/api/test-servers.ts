@@ -7,7 +7,7 @@ import { OpenStackError, unlessGone } from './error.ts';
 import { extraRequestOf, Flavor, ImageProperties, usesUefi } from './flavor.ts';
 import { obstaclesOf } from './migration-obstacles.ts';
 import { readPages } from './pages.ts';
-import { listOwnServers, readServerRow, toServer } from './servers.ts';
+import { listServersOfOwnProject, readServerRow, toServer } from './servers.ts';
 import type { Session } from './session.ts';
 
 const Image = ImageProperties.extend({
@@ -85,7 +85,7 @@ export async function withoutTestServers<Listed extends Marks>(
 }
 
 export async function listTestServers(session: Session): Promise<Server[]> {
-  return (await listOwnServers(session, '^nightshift-')).filter(await recogniseTestServers(session));
+  return (await listServersOfOwnProject(session, '^nightshift-')).filter(await recogniseTestServers(session));
 }
 
 /** With `reclaim_instance_interval`, an ordinary deletion would leave the server on its hypervisor. */

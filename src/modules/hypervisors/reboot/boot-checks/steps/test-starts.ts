@@ -40,13 +40,16 @@ const MOST_WAITS = 2 * 3 * 2 + 1;
 /** Throws, with the hypervisor disabled again, if it cannot start a guest. A resumed run makes the test again. */
 export async function testStarts(ctx: Ctx, name: string): Promise<void> {
   const { canary } = ctx.options;
-  if (!startsTestServers(canary, ctx.armed)) return;
+  const isWanted = startsTestServers(canary, ctx.armed);
+  // The site may have turned the test off after a failure, which the resumed step must still undo.
+  if (!isWanted && !ctx.hasBegun(`canary on ${name}`)) return;
   const timeoutMs = MOST_WAITS * timeToBootMs(ctx) + 30 * MINUTE_MS;
   const options = { effect: 'idempotent', timeoutMs } as const;
   const creation = { ...options, added: true, label: `Start a test server on ${name}` };
   await ctx.step(`canary on ${name}`, creation, async (scope) => {
     // A failed attempt has left it disabled.
     if (scope.attempt > 1) await enableAgain(ctx, name);
+    if (!isWanted) return scope.skipped('the test has been turned off');
     const machines = await readMachines(scope);
     const boot = machines[name]?.boot?.run === ctx.runId ? machines[name].boot : undefined;
     if (!canary && !(await isInRing(scope, boot)))
@@ -56,7 +59,7 @@ export async function testStarts(ctx: Ctx, name: string): Promise<void> {
     if (untriedStarts !== undefined) scope.skipped(describeUntriedStarts(untriedStarts));
     await changeBoot(scope, name, { untriedStarts });
   });
-  if (!canary) return;
+  if (!canary && !ctx.hasBegun(`no canary on ${name}`)) return;
   await ctx.step(
     `no canary on ${name}`,
     { ...options, label: `Delete the test server on ${name}` },

@@ -55,9 +55,9 @@ import {
   unrescueServer,
 } from './server-actions.ts';
 import {
-  listServersOfOwnProject,
   listServerRows,
   listServersNamed,
+  listServersOfOwnProject,
   openServerReader,
   patternOfName,
   requestDeletion,

@@ -115,7 +115,7 @@ it('a hypervisor returns, and its update goes on, once it can start a guest and 
   expect([site.disabled(), await site.openBreakers(), site.testServers()]).toEqual([[], [], []]);
 });
 
-const INNOCENT: Record<string, { prepare(site: Site): void; says?: string }> = {
+const INNOCENT: Record<string, { prepare: (site: Site) => void; says?: string }> = {
   'the public image is broken': {
     prepare: (site) => onStart(site, silence),
     says: 'also fails without the update',

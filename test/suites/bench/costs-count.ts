@@ -35,6 +35,8 @@ export interface Bill extends Life {
   readonly falseAlarms: readonly DeliveredMail[];
   readonly overloads: readonly (Cost & { readonly hypervisor: string })[];
   readonly needlessPairs: readonly Cost[];
+  /** Each noon with such runs, and their jobs. */
+  readonly unfinishedAtNoon: readonly Cost[];
   /** What `status` has printed each morning. */
   readonly statuses: readonly { readonly at: number; readonly text: string }[];
 }
@@ -69,6 +71,7 @@ export function countCosts(bill: Bill): Row[] {
     countLate(bill),
     countHeldNights(bill),
     countDays(bill),
+    none('Noons at which a run was unfinished', bill.unfinishedAtNoon),
     {
       ...none('Hosts that our moves filled beyond their physical memory', bill.overloads),
       figure: `${overloaded.size}`,

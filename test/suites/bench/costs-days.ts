@@ -86,6 +86,7 @@ export async function* playReferenceSite(
   const needlessPairs = watchSoftGroups(site);
   const statuses: { at: number; text: string }[] = [];
   const heldNights: number[] = [];
+  const unfinishedAtNoon: Cost[] = [];
   let unplaced: SimulatedServer[] = [];
   let mailsRead = 0;
 
@@ -94,12 +95,16 @@ export async function* playReferenceSite(
     planGuestReboots(site, agenda, dice);
     planPowerOffs(site, agenda, dice);
     planHostFailures(site, agenda, dice);
+    agenda.add({
+      at: START + day * DAY_MS,
+      take: async () => void unfinishedAtNoon.push(...(await findUnfinishedRuns(site))),
+    });
     await agenda.passUntil(FIRST_MORNING + (day - 1) * DAY_MS);
     noteFailedReboots(site);
     noteFailedInstallations(site);
     await operators.noteFailures();
     await checker.look();
-    if (await isHeldByBreaker(site)) heldNights.push(world.now);
+    if ((await traceObstacles(site)).includes('breaker-open')) heldNights.push(world.now);
     statuses.push({ at: world.now, text: await site.show(['status']) });
     if (day % 7 < 5) {
       const mails = relay.mails.slice(mailsRead, (mailsRead = relay.mails.length));
@@ -129,6 +134,7 @@ export async function* playReferenceSite(
       heldNights,
       otherFailures: history.during(['installation fails', 'host reboots by itself'], 0, Infinity),
       statuses,
+      unfinishedAtNoon,
     };
   }
 }
@@ -239,11 +245,26 @@ function noteFailedInstallations(site: Site): void {
   }
 }
 
-async function isHeldByBreaker({ readJson }: Site): Promise<boolean> {
-  const { hypervisors } = await readJson<{ hypervisors: { obstacles?: { code: string }[] }[] }>(
+/** Logs what keeps each hypervisor from its reboot, and returns the codes. */
+async function traceObstacles({ readJson, trace }: Site): Promise<string[]> {
+  const { hypervisors } = await readJson<{ hypervisors: { name: string; obstacles?: { code: string }[] }[] }>(
     '/hypervisors',
   );
-  return hypervisors.some(({ obstacles = [] }) => obstacles.some(({ code }) => code === 'breaker-open'));
+  return hypervisors.flatMap(({ name, obstacles = [] }) => {
+    if (obstacles.length > 0) trace(`obstacles of ${name}: ${JSON.stringify(obstacles)}`);
+    return obstacles.map(({ code }) => code);
+  });
+}
+
+/** Returns one cost that names their jobs, or none. A run that starts at this very moment does not count. */
+async function findUnfinishedRuns({ readJson, world }: Site): Promise<Cost[]> {
+  const found: string[] = [];
+  for (const state of ['queued', 'running', 'waiting', 'needs-decision']) {
+    const { runs } = await readJson<{ runs: { job: string; createdAt: string }[] }>(`/runs?state=${state}`);
+    for (const { job, createdAt } of runs)
+      if (Date.parse(createdAt) < world.now) found.push(`${job} is ${state}`);
+  }
+  return found.length === 0 ? [] : [{ at: world.now, cause: [...new Set(found)].join(', ') }];
 }
 
 /** Returns a growing list. */

@@ -126,6 +126,7 @@ describe('the table of costs', () => {
     lostServers: [],
     otherFailures: [],
     heldNights: [],
+    unfinishedAtNoon: [],
     silences: [],
     falseAlarms: [],
     overloads: [],

@@ -155,6 +155,15 @@ describe('a wave', () => {
     expect([rule.followsAt({ name: 'a5' }), rule.awaitsTrial('a5')]).toEqual([hoursAgo(-3), true]);
   });
 
+  it.each([
+    ['most of it has had its time', { a3: 25, a4: 25, a5: 0 }, 'a6 a7'],
+    ['no more than one of its hosts has had its time', { a3: 25, a4: 0, a5: 0 }, ''],
+  ])('decides whether the rest follows its last host at once, if %s', (_, passed, expected) => {
+    const withThree = RINGS.toSpliced(2, 0, { hypervisors: 3 });
+
+    expect(tonight('a6 a7', { ...FIRST_RING, ...passed }, withThree).join(' ')).toBe(expected);
+  });
+
   it('is not paused by a member that is down', () => {
     const input = inputOf('a5', { ...FIRST_RING, a3: 25, a4: 25 });
     const hypervisors = input.fleet.hypervisors.map((host) => ({ ...host, up: host.name !== 'a3' }));

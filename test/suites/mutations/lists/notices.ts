@@ -198,8 +198,13 @@ export const NOTICES = [
     [
       [
         'a late restart leaves no night for the rings',
-        'Math.max(lastRingNight, nightAfterNotice)',
-        'nightAfterNotice',
+        'Math.max(lastRingNight, nightAfterNotice(start))',
+        'nightAfterNotice(start)',
+      ],
+      [
+        'a late restart leaves no time for a failure and a new notice',
+        ' && nightAfterNotice(nightAfter(start)) !== TOO_LATE',
+        '',
       ],
       ['a late restart stays late for a required fix', 'return !mayWait || ', 'return '],
     ],
@@ -207,7 +212,7 @@ export const NOTICES = [
   ...mutantsOf(
     'src/modules/hypervisors/planner/restarts/late-restarts.ts',
     ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'],
-    [['the night after the ring endangers the deadline', 'Math.min(next, ', 'Math.max(next, ']],
+    [['the night after the ring endangers the deadline', '? before : safe', '? before : safe + DAY_MS']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/notices/request-date.ts',

@@ -21,25 +21,25 @@ type SafetyMargins = Pick<RingSettings, 'rings' | 'ringDays'> & Pick<LastResort,
 /**
  * The start of the last night for which a restart can be announced, or undefined if none is safe. On that very night, a
  * new kernel may begin its rings, or a new server may need its notice. After either, one more night may go wrong.
+ * Or the host may fail, which ends its notices: the next campaign must still have time to send new ones.
  * A wave holds back no announced restart, and so needs no night.
  */
 export function lastSafeNight(
   nights: readonly RestartNight[],
   dueAt: EpochMs,
   { rings, ringDays, noticeHours }: SafetyMargins,
-  { keepsSpareNight = true } = {},
 ): EpochMs | undefined {
   const starts = nights.filter(({ end }) => end <= dueAt).map(({ start }) => start);
   const nightAfter = (at: EpochMs): EpochMs => starts.find((start) => start > at) ?? TOO_LATE;
-  const nightFrom = (at: EpochMs): EpochMs => starts.find((start) => start >= at) ?? TOO_LATE;
+  const nightAfterNotice = (at: EpochMs): EpochMs =>
+    starts.find((start) => start >= at + noticeHours * HOUR_MS) ?? TOO_LATE;
   return starts.findLast((start) => {
     // A ring ends during its night, so the campaign that begins exactly `ringDays` later is too early.
     const lastRingNight = withoutWaves(rings)
       .slice(1)
       .reduce((at) => nightAfter(at + ringDays * DAY_MS), start);
-    const nightAfterNotice = nightFrom(start + noticeHours * HOUR_MS);
-    const afterDelay = Math.max(lastRingNight, nightAfterNotice);
-    return (keepsSpareNight ? nightAfter(afterDelay) : afterDelay) !== TOO_LATE;
+    const afterDelay = nightAfter(Math.max(lastRingNight, nightAfterNotice(start)));
+    return afterDelay !== TOO_LATE && nightAfterNotice(nightAfter(start)) !== TOO_LATE;
   });
 }
 
@@ -47,8 +47,8 @@ export function lastSafeNight(
  * Returns the night until which the restart of these servers should wait, if it should. `dates` has the restarts of other
  * hypervisors, by their names.
  *
- * A newer update usually arrives before that night, and only the ring of each kind may then go. The rest of a kind
- * therefore gets the next night, if the deadline would still survive an update or a new server on that day.
+ * A newer update usually arrives before that night, and only the ring of each kind may then go. That ring therefore gets
+ * the night before the last safe one.
  */
 export function findLateNight(
   { lastResort, urgencies, startLimits, fleet }: LastResortInput,
@@ -66,18 +66,15 @@ export function findLateNight(
   if (holdsUpOthers) return undefined;
 
   const { nights } = lastResort;
-  const margins = { ...startLimits, ...lastResort };
-  const safe = lastSafeNight(nights, dueAt, margins);
+  const safe = lastSafeNight(nights, dueAt, { ...startLimits, ...lastResort });
   const ring = startLimits.rings.find(isRingOfKinds);
   if (safe === undefined || ring === undefined) return safe;
 
-  const next = nights.find(({ start }) => start > safe)?.start ?? TOO_LATE;
-  const isInSafeNight = (at = TOO_LATE): boolean => safe <= at && at < next;
-  const members = fleet.hypervisors.filter(
-    (other) => other !== host && isInSafeNight(dates.get(other.name)) && kindOf(other) === kindOf(host),
-  );
-  if (members.length < ring.perKind) return safe;
-  return Math.min(next, lastSafeNight(nights, dueAt, margins, { keepsSpareNight: false }) ?? safe);
+  const before = nights.findLast(({ start }) => start < safe)?.start ?? safe;
+  const isInNightBefore = (at = TOO_LATE): boolean => before <= at && at < safe;
+  const alike = fleet.hypervisors.filter((other) => other !== host && kindOf(other) === kindOf(host));
+  const members = alike.filter(({ name }) => isInNightBefore(dates.get(name)));
+  return members.length < ring.perKind && alike.length >= ring.perKind ? before : safe;
 }
 
 /**

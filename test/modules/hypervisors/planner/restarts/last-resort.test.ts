@@ -75,13 +75,13 @@ describe('GPU servers that were restarted recently', () => {
   }
 
   it.each<[string, Given, Record<string, number>]>([
-    ['two of a kind first, and the others in the next night', {}, { a: 10, b: 10, c: 11, d: 11 }],
+    ['two of a kind first, and the others in the next night', {}, { a: 9, b: 9, c: 10, d: 10 }],
     [
       'the same nights with a wave',
       { rings: RINGS.toSpliced(2, 0, { hypervisors: 10 }) },
-      { a: 10, b: 10, c: 11, d: 11 },
+      { a: 9, b: 9, c: 10, d: 10 },
     ],
-    ['a first night for each kind', { hosts: { hv3: NEW, hv4: NEW } }, { a: 10, b: 10, c: 10, d: 10 }],
+    ['one night if no kind is larger than its ring', { hosts: { hv3: NEW, hv4: NEW } }, { a: 10, b: 10, c: 10, d: 10 }],
     [
       'one night without a ring of the kinds',
       { rings: [{ hypervisors: 2 }, 'all'] },
@@ -89,18 +89,18 @@ describe('GPU servers that were restarted recently', () => {
     ],
     [
       'the next night if others were given the first',
-      { statuses: { c: lateOn(10), d: lateOn(10) } },
-      { a: 11, b: 11 },
+      { statuses: { c: lateOn(9), d: lateOn(9) } },
+      { a: 10, b: 10 },
     ],
     [
       'the first night if others were given the next',
-      { statuses: { a: lateOn(11), b: lateOn(11) } },
-      { c: 10, d: 10 },
+      { statuses: { a: lateOn(10), b: lateOn(10) } },
+      { c: 9, d: 9 },
     ],
     [
-      'one night if the next leaves no time for the notice of a new server',
-      { rings: [{ perKind: 2 }, 'all'], days: [0, 2, 9, 12, 13, 14, 15] },
-      { a: 9, b: 9, c: 9, d: 9 },
+      'no night that leaves no time for a failure and a new notice',
+      { rings: [{ perKind: 2 }, 'all'], days: [0, 2, 5, 7, 9, 12, 13, 14, 15] },
+      { a: 5, b: 5, c: 7, d: 7 },
     ],
     ['the earliest night for a required fix', { isRequired: true }, { a: 2, b: 2, c: 2, d: 2 }],
   ])('get %s', (_, { rings = RINGS, hosts, statuses, days = [], isRequired }, dates) => {

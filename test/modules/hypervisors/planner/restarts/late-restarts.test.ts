@@ -18,7 +18,8 @@ it.each<[string, number[], Ring[], number, number, number | undefined]>([
   ['a ring and a bad night', DAILY, FIRST_RING, 0, 25, 21],
   ['two rings and a bad night', DAILY, [{ hypervisors: 1 }, ...FIRST_RING], 48, 25, 19],
   ['a ring, a bad night and a weekend', MONDAY_TO_THURSDAY, FIRST_RING, 48, 25, 18],
-  ['a ring that ends after the weekend', MONDAY_TO_THURSDAY, FIRST_RING, 48, 27, 21],
+  ['a ring that ends after the weekend', MONDAY_TO_THURSDAY, FIRST_RING, 0, 27, 21],
+  ['a failure before the weekend and a new notice', MONDAY_TO_THURSDAY, [], 48, 27, 20],
   ['more than the deadline allows', MONDAY_TO_THURSDAY, FIRST_RING, 48, 14, undefined],
 ])('keeps nights in reserve for %s', (_, days, rings, noticeHours, dueDay, expected) => {
   const nights = days

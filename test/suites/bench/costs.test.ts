@@ -174,6 +174,11 @@ describe('the table of costs', () => {
   });
 
   it.each<[string, Partial<Bill>, string]>([
+    [
+      'a run that outlasts its night',
+      { unfinishedAtNoon: [{ at: night(2), cause: 'a is waiting' }] },
+      'Noons',
+    ],
     ['a command without a repair', { commands: [RESUME] }, 'Commands'],
     ['a second command for a repair', { repairs: [REPAIR], commands: [RESUME, RESUME] }, 'Commands'],
     ['a breaker without harm', { breakers: [BREAKER], commands: [RESET] }, 'Commands'],

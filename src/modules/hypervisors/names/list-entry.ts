@@ -77,6 +77,7 @@ export type DelayReason =
   | 'update-on-trial'
   | 'no-room'
   | 'other-servers'
+  | 'other-owner'
   | 'no-time'
   | 'late-notice';
 

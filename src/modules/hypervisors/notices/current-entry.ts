@@ -23,7 +23,7 @@ export interface NoticeFacts extends WorkFacts {
   /** The latest outcome that was recorded for the server. */
   readonly lastMailed?: OwnerNews;
   readonly moves?: readonly ServerMove[];
-  /** What `judgeLateNotice` has found. */
+  /** What `findCorrection` has found. */
   readonly correction?: OutcomeEntry;
 }
 
@@ -50,8 +50,7 @@ export function findCurrentEntry(
   if (hasFinalOutcome) return mailed(lastMailed.entry);
   const kind = judgeUnusedNotice(notice, work, facts, now);
   if (kind !== undefined) return unmailed({ kind });
-  if (lastMailed !== undefined) return mailed(lastMailed.entry);
-  return facts.correction === undefined ? mailed(planned) : unmailed(facts.correction);
+  return facts.correction === undefined ? mailed(lastMailed?.entry ?? planned) : unmailed(facts.correction);
 }
 
 function describeInterruption(move: ServerMove): OutcomeEntry {
@@ -61,16 +60,23 @@ function describeInterruption(move: ServerMove): OutcomeEntry {
     : { kind: 'running-again', downFrom, downUntil, isUnconfirmed: move.hasBooted ? undefined : true };
 }
 
+export function findChosenTime(
+  { server }: ListEntry,
+  email: string | null,
+  repliesOf: RepliesOf,
+): EpochMs | undefined {
+  if (email === null) return undefined;
+  return repliesOf(server.id, { email }).find(({ topic, time }) => topic === 'reboot' && time)?.time;
+}
+
 /** Moves an announced restart to the time that its owner has chosen. A time after the announced nights needs a new notice. */
 export function withTimeChosenByOwner(
   entry: ListEntry,
   email: string | null,
   repliesOf: RepliesOf,
 ): ListEntry {
-  if (email === null || (entry.kind !== 'restart' && entry.kind !== 'delayed')) return entry;
-  const chosen = repliesOf(entry.server.id, { email }).find(
-    ({ topic, time }) => topic === 'reboot' && time,
-  )?.time;
+  if (entry.kind !== 'restart' && entry.kind !== 'delayed') return entry;
+  const chosen = findChosenTime(entry, email, repliesOf);
   if (chosen === undefined || chosen <= entry.from) return entry;
   return chosen < entry.until ? { ...entry, from: chosen } : { kind: 'postponed', server: entry.server };
 }

@@ -13,11 +13,13 @@ import { openTemplates, readTemplates } from '../../../../src/core/mail/mail-tem
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import readOwnerList from '../../../../src/modules/hypervisors/clients/owner-list.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import { OWNER_NOTICES } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { ownerWatch } from '../../../../src/modules/hypervisors/watch/watch-owner-lists.ts';
 import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
 import { crashGuest, crashHost } from '../../../../src/simulation/cloud/crashes.ts';
+import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 
 const KIM = { by: 'kim', why: 'test' };
@@ -127,6 +129,39 @@ it.each([
 
   expect(list.sections).toMatchObject([{ heading: expect.stringMatching(heading) }]);
   expect([...list.openRestarts.keys()]).toEqual(['gpu1-s1']);
+});
+
+it("shows the owner's new night to her neighbour at once, mails it, and keeps it after she has gone", async () => {
+  const fleet = smallFleet({ hypervisors: 0, gpus: [2] });
+  const servers = fleet.servers.map((server) => ({ ...server, project: server.id }));
+  const site = await openSite({ ...fleet, servers }, LAST_RESORT);
+  await site.passDays(1);
+  const [from, neighbour] = [
+    (await site.engine.control.row(OWNER_NOTICES, 'gpu1-s1'))!.email!,
+    (await site.engine.control.row(OWNER_NOTICES, 'gpu1-s2'))!.email!,
+  ];
+  const [at, time] = [site.world.now, Date.parse('2027-01-14T22:30Z')];
+  const server = { id: 'gpu1-s1', name: 'gpu1-s1', projectId: 'p', deadline: '2027-01-24T22:30:00.000Z' };
+  const reply = { id: 'r', at, from, askedAt: at, server, time, comment: '' };
+  const value = { ...reply, topic: 'reboot', answer: 'may-stop' } as const;
+  await site.engine.control.setRow({ table: OWNER_REPLIES, key: 'r', value }, KIM);
+
+  const request = { now: at, zone: 'UTC', config: site.settings };
+  for (const owner of [from, neighbour])
+    expect((await readOwnerList(site.engine, owner, request)).sections).toMatchObject([
+      { heading: expect.stringContaining('after Thu 14 Jan 2027 22:30') },
+    ]);
+
+  await site.watchFor(1);
+  expect(await site.engine.runs.list({ job: 'check-moved-servers' })).toHaveLength(1);
+  purgeServer(site.world, 'gpu1-s1');
+  await site.watchFor(3);
+
+  expect(site.rebootNights()).toEqual({ gpu1: 4 });
+  expect((await site.ownerMails()).slice(2)).toMatchObject([
+    { to: [neighbour], subject: 'The restart of your server gpu1-s2 is postponed' },
+    { to: [neighbour], subject: 'Your server gpu1-s2 is running again' },
+  ]);
 });
 
 it('names the next night if the announced one is missed, and needs no new notice for it', async () => {

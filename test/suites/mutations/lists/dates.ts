@@ -10,6 +10,14 @@ const FORECAST = [`${TESTS}/outlook/forecast/owners-dates.test.ts`];
 const NIGHTS = [`${TESTS}/nights/owners-dates.system.test.ts`];
 
 export const DATES = [
+  ...mutantsOf(
+    `${SOURCE}/notices/restart-dates/late-notices.ts`,
+    [`${TESTS}/notices/restart-dates/restart-time.test.ts`],
+    [
+      ['an owner keeps a date that her neighbour has moved', 'Math.max(own, ...chosenTimes)', 'own'],
+      ['an old reply postpones each new notice', 'other.email, repliesSince)', 'other.email, repliesOf)'],
+    ],
+  ),
   ...mutantsOf(`${SOURCE}/obstacles/servers/drain-policy.ts`, PAUSED, [
     ["an administrator's pause is lifted", '!server.isPausedByOwner || server.locked', 'server.locked'],
     ['a locked server is unpaused', '!server.isPausedByOwner || server.locked', '!server.isPausedByOwner'],

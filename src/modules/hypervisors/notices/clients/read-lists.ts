@@ -24,7 +24,7 @@ import { SERVER_MOVES } from '../../tables/servers.ts';
 import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
 import { readNoticeRecords } from '../notice-records.ts';
 import type { AnnouncedWork } from '../outcomes/judge-outcome.ts';
-import { judgeLateNotice } from '../restart-dates/late-notices.ts';
+import { findCorrection } from '../restart-dates/late-notices.ts';
 import { restartTermsOf } from '../restart-dates/restart-time.ts';
 
 type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };
@@ -52,7 +52,7 @@ export async function readLists(
   const news = await control.rows(OWNER_NEWS);
   const claims = Object.fromEntries(await control.rows(CLAIMS));
   const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
-  const { notices: tracked } = await readNoticeRecords((table) => control.rows(table));
+  const { notices: tracked, restartNotices } = await readNoticeRecords((table) => control.rows(table));
   const terms = restartTermsOf(site, now);
   const entries: CurrentEntry[] = [];
   const shown = new Set<string>();
@@ -62,12 +62,13 @@ export async function readLists(
     const lastMailed = news.get(newsKey('outcome', id));
     if (lastMailed?.noticeAt === notice.at) shown.add(newsKey('outcome', id));
     const withDelivery = tracked.get(id);
+    const notices = restartNotices.get(work.hypervisor) ?? [];
     const facts = {
       notice,
       work,
       planned,
       lastMailed,
-      correction: withDelivery && judgeLateNotice(withDelivery, terms, repliesOf),
+      correction: withDelivery && findCorrection(withDelivery, { terms, repliesOf, notices }),
       ...(await readWorkFacts(store, { id, notice, work })),
     };
     const present = findCurrentEntry({ ...facts, claim: currentClaim(claims, work.hypervisor, now) }, now);

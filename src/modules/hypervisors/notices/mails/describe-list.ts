@@ -277,6 +277,7 @@ const WHY_DELAYED: Readonly<Record<DelayReason, string>> = {
   'update-on-trial': 'an update has to be tried on other machines first',
   'no-room': 'we have no room yet for the other servers on the machine',
   'other-servers': 'other servers cannot leave the machine yet',
+  'other-owner': 'another server on the same machine has to keep running for longer',
   'no-time': 'other machines have to be updated first',
   'late-notice': 'our notice reached you late',
 };

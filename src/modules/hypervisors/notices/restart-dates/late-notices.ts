@@ -1,36 +1,56 @@
-/** Decides whether the date in a notice has to be corrected, because the relay has accepted the mail late. */
+/**
+ * Decides whether the date in a notice has to be corrected, because the relay has accepted the mail late, or another owner
+ * has chosen a later night. Mails and the owner's page both ask here.
+ */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { RepliesOf } from '../../../openstack/owners/replies.ts';
-import type { OutcomeEntry } from '../../names/list-entry.ts';
+import type { DelayReason, OutcomeEntry } from '../../names/list-entry.ts';
 import { SAME_RUN_MS } from '../../options/timetable.ts';
+import type { ServerNotice } from '../../tables/owner-notices.ts';
+import { findChosenTime } from '../current-entry.ts';
 import type { TrackedNotice } from '../notice-delivery.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 import { findRestartTime, type RestartTerms } from './restart-time.ts';
 import { deliveredRevisedDate, SAME_NIGHT_MS } from './revised-dates.ts';
 
-/**
- * Returns the correction of a notice that the relay has accepted too late for the night that it names. An owner who has
- * answered it has seen the right date on her page.
- */
-export function judgeLateNotice(
+interface Surroundings {
+  readonly terms: RestartTerms | undefined;
+  readonly repliesOf: RepliesOf;
+  /** The open notices, of which those for the same hypervisor count. */
+  readonly notices: readonly ServerNotice[];
+}
+
+/** The mail with the correction binds the campaign, so the new date holds even if its cause goes away. */
+export function findCorrection(
   notice: TrackedNotice,
-  terms: RestartTerms | undefined,
-  repliesOf: RepliesOf,
+  { terms, repliesOf, notices }: Surroundings,
 ): OutcomeEntry | undefined {
   const { entry, restart, delivery, email } = notice;
   if (entry === undefined || restart === undefined || email === null) return undefined;
   if (!isCertainRestart(entry) || terms === undefined) return undefined;
+  const dateFrom = (at: EpochMs, now = terms.now): EpochMs => findRestartTime(at, notice, { ...terms, now });
+  const moveTo = (from: EpochMs, reason: DelayReason): OutcomeEntry =>
+    from < restart.until
+      ? { kind: 'delayed', from, until: restart.until, reason }
+      : { kind: 'postponed', reason };
+
+  // All servers of a hypervisor stop together. A notice has already allowed for the replies that came before it.
+  const repliesSince: RepliesOf = (...asked) => repliesOf(...asked).filter(({ at }) => at > notice.at);
+  const chosenTimes = notices
+    .filter((other) => other.restart?.hypervisor === restart.hypervisor && other.restart.until > terms.now)
+    .filter((other) => isCertainRestart(other.entry))
+    .flatMap((other) => findChosenTime(other.entry!, other.email, repliesSince) ?? []);
+  const own = Math.max(restart.from, findChosenTime(entry, email, repliesOf) ?? restart.from);
+  const common = Math.max(own, ...chosenTimes);
+  if (common > own && dateFrom(common) - dateFrom(own) >= SAME_NIGHT_MS)
+    return moveTo(dateFrom(common), 'other-owner');
+
+  // An owner who has answered a late notice has seen the right date on her page.
   const wasDelayed = delivery.kind === 'delivered' && delivery.at - notice.at > SAME_RUN_MS;
-  if (!wasDelayed) return undefined;
-  const hasOwnerAnswered = repliesOf(entry.server.id, { email }).some(({ at }) => at > notice.at);
-  if (hasOwnerAnswered) return undefined;
-  const dateOnArrival = findRestartTime(restart.from, notice, { ...terms, now: delivery.at });
-  if (dateOnArrival - restart.from < SAME_NIGHT_MS) return undefined;
-  const from = findRestartTime(restart.from, notice, terms);
-  const reason = 'late-notice';
-  return from < restart.until
-    ? { kind: 'delayed', from, until: restart.until, reason }
-    : { kind: 'postponed', reason };
+  if (!wasDelayed || repliesSince(entry.server.id, { email }).length > 0) return undefined;
+  const hasLostNight = dateFrom(restart.from, delivery.at) - restart.from >= SAME_NIGHT_MS;
+  return hasLostNight ? moveTo(dateFrom(restart.from), 'late-notice') : undefined;
 }
 
 /** Whether the owner has already read this outcome, in the revision of a notice that was delayed. */

@@ -3,10 +3,11 @@ import { expect, it } from 'vitest';
 import { type EpochMs, toIso } from '../../../../../src/common/time/instant.ts';
 import { formatText } from '../../../../../src/core/reports/text.ts';
 import { withFirstPossibleDate } from '../../../../../src/modules/hypervisors/notices/current-entry.ts';
-import { judgeLateNotice } from '../../../../../src/modules/hypervisors/notices/restart-dates/late-notices.ts';
+import { findCorrection } from '../../../../../src/modules/hypervisors/notices/restart-dates/late-notices.ts';
 import { findCommonRestartTime } from '../../../../../src/modules/hypervisors/notices/restart-dates/restart-time.ts';
 import { listRevisedDates } from '../../../../../src/modules/hypervisors/notices/restart-dates/revised-dates.ts';
 import { describePlannedRestarts } from '../../../../../src/modules/hypervisors/obstacles/servers/describe-restarts.ts';
+import { indexReplies } from '../../../../../src/modules/openstack/owners/replies.ts';
 
 /** 11 January is a Monday, and campaigns run from Monday to Thursday. */
 const jan = (day: number, hour = 22, minute = 30): EpochMs => Date.UTC(2027, 0, day, hour, minute);
@@ -49,7 +50,40 @@ it.each([
   ],
   ['too late for all of its nights', jan(18, 8), { kind: 'postponed', reason: 'late-notice' }],
 ])('corrects a notice as needed that arrives %s', (_, at, correction) => {
-  expect(judgeLateNotice(acceptedAt(at), termsAt(at), () => [])).toEqual(correction);
+  const surroundings = { terms: termsAt(at), repliesOf: () => [], notices: [] };
+
+  expect(findCorrection(acceptedAt(at), surroundings)).toEqual(correction);
+});
+
+const MOVED = { kind: 'delayed', from: jan(14), until: period.until, reason: 'other-owner' };
+
+it.each<[string, { time?: EpochMs; at?: EpochMs; restart?: object; entry?: object }, object | undefined]>([
+  ['the next night', {}, MOVED],
+  ['a day without a campaign', { time: jan(16, 12) }, { ...MOVED, from: jan(18) }],
+  ['a time after the announced nights', { time: jan(20) }, { kind: 'postponed', reason: 'other-owner' }],
+  ['a later hour of the same night', { time: jan(14, 1) }, undefined],
+  ['a night on another hypervisor', { restart: { hypervisor: 'hv2' } }, undefined],
+  ['a night for a notice that has ended', { restart: { until: jan(12, 7) } }, undefined],
+  ['a night for a restart that is only possible', { entry: { cause: 'spare' } }, undefined],
+  ['her night before this notice was written', { at: jan(10) }, undefined],
+])('corrects a notice as needed if another owner has chosen %s', (_, given, correction) => {
+  const { time = jan(14, 22, 0), at = jan(12, 8) } = given;
+  const her = {
+    email: 'bea@alpha.example',
+    server: { id: 'b', name: 'gpu-b', projectId: 'p', deadline: '' },
+  };
+  const hers = {
+    ...posted,
+    email: her.email,
+    entry: { ...entry, server: her.server, ...given.entry },
+    restart: { ...restart, ...given.restart },
+  };
+  const reply = { id: 'r', from: her.email, server: her.server, at, askedAt: at, time, comment: '' };
+  const repliesOf = indexReplies([{ ...reply, topic: 'reboot', answer: 'may-stop' }]);
+  const surroundings = { terms: termsAt(jan(12, 9)), repliesOf, notices: [posted, hers] };
+
+  expect(findCorrection(acceptedAt(jan(11)), surroundings)).toEqual(correction);
+  expect(findCorrection({ ...acceptedAt(jan(11)), ...hers }, surroundings)).toBeUndefined();
 });
 
 it('prepares a revised date for each night that a delay of the notice can cost', () => {

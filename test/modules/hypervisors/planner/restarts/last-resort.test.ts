@@ -81,7 +81,11 @@ describe('GPU servers that were restarted recently', () => {
       { rings: RINGS.toSpliced(2, 0, { hypervisors: 10 }) },
       { a: 9, b: 9, c: 10, d: 10 },
     ],
-    ['one night if no kind is larger than its ring', { hosts: { hv3: NEW, hv4: NEW } }, { a: 10, b: 10, c: 10, d: 10 }],
+    [
+      'one night if no kind is larger than its ring',
+      { hosts: { hv3: NEW, hv4: NEW } },
+      { a: 10, b: 10, c: 10, d: 10 },
+    ],
     [
       'one night without a ring of the kinds',
       { rings: [{ hypervisors: 2 }, 'all'] },

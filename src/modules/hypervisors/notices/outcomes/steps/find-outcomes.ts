@@ -34,13 +34,14 @@ export async function findOutcomes(
     open.map(({ id }) => id),
     occasion,
   );
+  const notices = open.flatMap(({ notice }) => notice ?? []);
   const news: EntryToMail[] = [];
   for (const records of open) {
     const server = servers.get(records.id);
     if (server === undefined) continue;
     const outcome = isInterrupted(records)
       ? await judgeInterruption(ctx, scope, records, server)
-      : await judgeOpenNotice(ctx, scope, { records, server, occasion });
+      : await judgeOpenNotice(ctx, scope, { records, server, occasion, notices });
     if (outcome === undefined || wasAlreadyMailed(outcome, records)) continue;
     const recipient = await findRecipient(ctx, scope, { records, server, outcome });
     news.push({

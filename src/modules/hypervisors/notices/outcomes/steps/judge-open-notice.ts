@@ -12,7 +12,8 @@ import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import type { ServerNotice } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
-import { judgeLateNotice } from '../../restart-dates/late-notices.ts';
+import { afterOutcome } from '../../notice-records.ts';
+import { findCorrection } from '../../restart-dates/late-notices.ts';
 import { mayRestartNow, restartStatus } from '../../restart-dates/restart-notices.ts';
 import { restartTermsOf } from '../../restart-dates/restart-time.ts';
 import { SAME_NIGHT_MS } from '../../restart-dates/revised-dates.ts';
@@ -22,14 +23,18 @@ import { chooseDelayReason } from '../delay-reason.ts';
 import { isCertainRestart, judgeUnusedNotice } from '../judge-outcome.ts';
 import type { Occasion, ServerRecords } from './read-server-records.ts';
 
+interface OpenNotice {
+  readonly records: ServerRecords;
+  readonly server: Server;
+  readonly occasion: Occasion;
+  /** All that are open, including this one. */
+  readonly notices: readonly ServerNotice[];
+}
+
 export async function judgeOpenNotice(
   ctx: Context<unknown>,
   scope: StepScope,
-  {
-    records,
-    server,
-    occasion,
-  }: { readonly records: ServerRecords; readonly server: Server; readonly occasion: Occasion },
+  { records, server, occasion, notices }: OpenNotice,
 ): Promise<OutcomeEntry | undefined> {
   const { table } = scope;
   const [notice, work, now] = [records.notice!, records.work, scope.now().getTime()];
@@ -54,22 +59,14 @@ export async function judgeOpenNotice(
     return { kind, isOff, reason: chooseDelayReason(obstacles) };
   }
 
-  const correction = await findCorrection(ctx, scope, records);
+  if (notice.restart === undefined) return undefined;
+  const terms = restartTermsOf(readConfiguredSite(ctx), now);
+  const tracked = await trackNotice(scope, afterOutcome(notice, records.lastMailed) ?? notice);
+  const correction = findCorrection(tracked, { terms, repliesOf: await readReplies(scope), notices });
   if (correction !== undefined) return correction;
   return campaign?.hypervisors.includes(hypervisor)
     ? judgeMissedRestart(ctx, scope, { notice, server, campaign })
     : undefined;
-}
-
-/** A notice that has arrived late is corrected once. */
-async function findCorrection(
-  ctx: Context<unknown>,
-  scope: StepScope,
-  { notice, lastMailed }: ServerRecords,
-): Promise<OutcomeEntry | undefined> {
-  if (notice?.restart === undefined || lastMailed?.noticeAt === notice.at) return undefined;
-  const terms = restartTermsOf(readConfiguredSite(ctx), scope.now().getTime());
-  return judgeLateNotice(await trackNotice(scope, notice), terms, await readReplies(scope));
 }
 
 /** Returns the new date of a restart that the campaign has left undone in its night, or now expects in a later one. */

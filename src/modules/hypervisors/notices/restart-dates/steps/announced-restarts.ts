@@ -24,7 +24,7 @@ export default async function readAnnouncedRestarts(
     if (notice === undefined || hasExpired(notice, now)) continue;
     const until = notice.restart?.until;
     if ((until ?? Infinity) > now && (await trackNotice(scope, notice)).delivery.kind !== 'undelivered')
-      restarts.set(id, { from: entry.from, until });
+      restarts.set(id, { from: Math.max(entry.from, notice.restart?.from ?? entry.from), until });
   }
   return restarts;
 }

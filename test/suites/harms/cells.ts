@@ -3,7 +3,14 @@ import { MISHAPS, type Mishap } from './bad-luck.ts';
 import { HARMS, type Harm, ONSETS } from './harms.ts';
 import { listCombinations } from './pairs.ts';
 import { RINGS, USUAL_RINGS } from './rings.ts';
-import { BOOTED_UPDATES, NETWORKS, type Network, UPDATES, type Update } from './small-site.ts';
+import {
+  BOOTED_UPDATES,
+  NETWORKS,
+  type Network,
+  UPDATES,
+  type Update,
+  WITHOUT_VERSION,
+} from './small-site.ts';
 import { WAYS_IN } from './ways-in.ts';
 
 const REACHES = ['every host', 'one kind', 'one case'] as const;
@@ -53,6 +60,7 @@ export const HARM_CELLS = listCombinations<HarmCell>({
 function canOccur({ harm, way, victims, onset, update }: HarmCell): boolean {
   const { comesWith, onlyOn = WAYS_IN[way].kind }: Harm = HARMS[harm];
   if (update === 'an image' && !comesWith.startsWith('each')) return false;
+  if (way === 'controllers' && lacksVersion(update)) return false;
   const applies = comesWith === 'each guest';
   return onlyOn === WAYS_IN[way].kind && [victims, onset].every((value) => (value !== undefined) === applies);
 }
@@ -60,9 +68,20 @@ function canOccur({ harm, way, victims, onset, update }: HarmCell): boolean {
 export const BAD_LUCK_CELLS = listCombinations<BadLuckCell>({
   mishap: Object.keys(MISHAPS) as BadLuckCell['mishap'][],
   stage: STAGES,
-  update: BOOTED_UPDATES,
+  update: [...BOOTED_UPDATES, ...WITHOUT_VERSION],
   network: NETWORKS,
-}).filter(({ mishap, update }) => update === 'a kernel' || !(MISHAPS[mishap] as Mishap).keepsOldKernel);
+}).filter(isWorthPlaying);
+
+/** The same rules judge bad luck for all changes without a version, so each mishap meets one of them. */
+function isWorthPlaying({ mishap, update }: BadLuckCell): boolean {
+  if ((MISHAPS[mishap] as Mishap).keepsOldKernel) return update === 'a kernel';
+  const turn = Object.keys(MISHAPS).indexOf(mishap) % WITHOUT_VERSION.length;
+  return !lacksVersion(update) || update === WITHOUT_VERSION[turn];
+}
+
+function lacksVersion(update: Update): boolean {
+  return WITHOUT_VERSION.some((one) => one === update);
+}
 
 export function nameOf(cell: object): string {
   return Object.values(cell)
@@ -87,6 +106,10 @@ export const CHOICE: readonly string[] = [
   'guests hang, a campaign, every host, an image, OVN, all guests, after six hours',
   'a lost CPU feature, a campaign, every host, QEMU alone, ML2/OVS',
   'guests cannot migrate, the YAML step, one kind, QEMU alone, ML2/OVS',
+  'a late crash, a campaign, every host, firmware, OVN',
+  'guests hang, a campaign, every host, a snapshot, OVN, all guests, after six hours',
+  'guests die, the YAML step, every host, an own command, OVN, all guests, after six hours',
+  'no boot, a scheduled single reboot, every host, plain requests, OVN',
   'a guest hangs, during the trial, a kernel, OVN',
   'a guest reboots slowly, after the trial, QEMU alone, OVN',
   'a guest powers off, during the trial, QEMU alone, OVN',

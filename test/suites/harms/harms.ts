@@ -9,7 +9,7 @@ import { cutBus } from '../promises/events/passing.ts';
 import { qemuVersion } from '../promises/site/archive.ts';
 import { kernelRelease } from '../promises/site/layout.ts';
 import type { Site } from '../promises/site/site.ts';
-import { listen, type Update } from './small-site.ts';
+import { isRequested, listen, type Update } from './small-site.ts';
 
 interface Victim {
   readonly site: Site;
@@ -178,7 +178,7 @@ function failedBoot(fault: RebootFault): Harm {
 function spoilUpdate({ site: { world, archive }, update, host }: Victim, fault: KernelFault): void {
   const { faults } = world.state;
   const [byVersion, version] =
-    update === 'a kernel'
+    update === 'a kernel' || isRequested(update)
       ? [(faults.kernels ??= {}), kernelRelease(archive.newest.kernel)]
       : [(faults.qemus ??= {}), qemuVersion(archive.newest.qemu)];
   byVersion[version] = { ...fault, hosts: [...(byVersion[version]?.hosts ?? []), host.name] };

@@ -166,17 +166,27 @@ function findDrainedHost(event: LoggedEvent): string | undefined {
   return event.what === 'moved' ? event.from : undefined;
 }
 
-/** A stop must name the package that has changed. */
+const STOP_NAMES: Readonly<Record<HarmCell['update'], RegExp>> = {
+  'a kernel': /^kernel /,
+  'QEMU alone': /qemu/,
+  'an image': /qemu/,
+  firmware: /^update firmware of /,
+  'a snapshot': /^update .*snapshot /,
+  'an own command': /^update changes of /,
+  'plain requests': /^update changes of /,
+};
+
+/** A stop must name what has changed. */
 function classify({ name }: Breaker, { update }: HarmCell): string {
   if (name === CAMPAIGN) return 'site';
-  return (update === 'a kernel' ? /^kernel / : /qemu/i).test(name) ? 'update' : name.split(' ')[0]!;
+  return STOP_NAMES[update].test(name) ? 'update' : name.split(' ')[0]!;
 }
 
 function* judgeBadUpdate({ site, cell, hits, stops }: Story): Generator<string> {
   const { hosts, guests = 0, showsAfterMs } = expectationOf(cell);
-  const { kind, only }: WayIn = WAYS_IN[cell.way];
+  const { kind }: WayIn = WAYS_IN[cell.way];
   const { size } = hostsOf(hits);
-  const isHeldByRings = only === undefined && cell.rings !== 'no rings' && !outlastsTrial(cell);
+  const isHeldByRings = cell.rings !== 'no rings' && !outlastsTrial(cell);
   if (isHeldByRings && size > (guests > 0 ? MOST_HOSTS_AFTER_DOUBT : MOST_HOSTS))
     yield `${size} hosts were harmed`;
   const isEnough = (some: readonly Hit[]) => hostsOf(some).size >= hosts && guestsOf(some).size >= guests;
@@ -204,7 +214,6 @@ function* judgeBadUpdate({ site, cell, hits, stops }: Story): Generator<string> 
 function* judgeOneCase({ site, cell, hits, stops }: Story): Generator<string> {
   const { aloneStops: afterTrial, aloneStopsOnTrial = afterTrial } = expectationOf(cell);
   const aloneStops = cell.rings === 'no rings' ? aloneStopsOnTrial : afterTrial;
-  const { only = site.machines().map(({ name }) => name) }: WayIn = WAYS_IN[cell.way];
   if (
     stops
       .map((stop) => classify(stop, cell))
@@ -212,6 +221,9 @@ function* judgeOneCase({ site, cell, hits, stops }: Story): Generator<string> {
       .join() !== aloneStops.join()
   )
     yield `it should have stopped ${aloneStops.join(' and ') || 'nothing'}`;
-  const left = only.filter((name) => !hostsOf(hits).has(name) && !isPatched(site, name));
+  const left = site
+    .machines()
+    .map(({ name }) => name)
+    .filter((name) => !hostsOf(hits).has(name) && !isPatched(site, name));
   if (!aloneStops.includes('update') && left.length > 0) yield `${left.join(', ')} stayed unpatched`;
 }

@@ -16,6 +16,7 @@ import { coverPairs } from './pairs.ts';
 import { playHarm } from './play.ts';
 import { playBadLuck } from './play-bad-luck.ts';
 import { playWayBack, WAY_BACK_CELLS } from './play-way-back.ts';
+import { playStandInStory, STAND_IN_CELLS } from './stand-in-stories.ts';
 import { playTrialStory, TRIAL_CELLS } from './trial-stories.ts';
 import { playUnlikeHosts, UNLIKE_HOSTS_CELLS } from './unlike-hosts.ts';
 
@@ -42,7 +43,7 @@ if (values['many-kinds']) {
 const cells = [
   ...select(HARM_CELLS),
   ...select(BAD_LUCK_CELLS),
-  ...(values.choice ? [] : [...UNLIKE_HOSTS_CELLS, ...TRIAL_CELLS]),
+  ...(values.choice ? [] : [...UNLIKE_HOSTS_CELLS, ...TRIAL_CELLS, ...STAND_IN_CELLS]),
   ...(values.choice ? WAY_BACK_CELLS.filter(({ harm }) => harm === 'guests die') : WAY_BACK_CELLS),
 ].filter((cell) => positionals.every((pattern) => new RegExp(pattern).test(nameOf(cell))));
 if (values.list) {
@@ -54,6 +55,7 @@ function play(
   trace: Parameters<typeof playHarm>[1],
 ): ReturnType<typeof playHarm> {
   if ('trial' in cell) return playTrialStory(cell, trace);
+  if ('change' in cell) return playStandInStory(cell, trace);
   if ('story' in cell) return playUnlikeHosts(cell, trace);
   if ('sequel' in cell) return playWayBack(cell, trace);
   return 'harm' in cell ? playHarm(cell, trace) : playBadLuck(cell, trace);

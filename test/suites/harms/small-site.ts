@@ -8,13 +8,16 @@ import type { Agenda } from '../promises/agenda.ts';
 import { logged } from '../promises/checker/check.ts';
 import { followOwnersMails } from '../promises/people/owners.ts';
 import { hasBooted, qemuVersion } from '../promises/site/archive.ts';
+import { OWN_COMMAND } from '../promises/site/own-command.ts';
+import { selectSnapshot } from '../promises/site/settings.ts';
 import { openSite, type Site } from '../promises/site/site.ts';
 import { FIRST_MORNING } from '../promises/site/start.ts';
 import { readBreakers } from '../promises/views.ts';
 import { readNews } from '../promises/wording.ts';
 
 export const BOOTED_UPDATES = ['a kernel', 'QEMU alone'] as const;
-export const UPDATES = [...BOOTED_UPDATES, 'an image'] as const;
+export const WITHOUT_VERSION = ['firmware', 'a snapshot', 'an own command', 'plain requests'] as const;
+export const UPDATES = [...BOOTED_UPDATES, 'an image', ...WITHOUT_VERSION] as const;
 export const NETWORKS = ['OVN', 'ML2/OVS'] as const;
 
 export type Update = (typeof UPDATES)[number];
@@ -78,10 +81,29 @@ function fleetOf(pools: readonly Pool[]) {
   });
 }
 
+/** A snapshot and an own command bring a QEMU. They change the settings, so reload those afterwards. */
 export async function publish(site: Site, update: Update): Promise<void> {
   const { nextKernel, newest } = site.archive;
   if (update === 'an image') return deployImage(site, newest.qemu + 1);
-  return site.publish(update === 'a kernel' ? { kernel: nextKernel } : { qemu: newest.qemu + 1 });
+  if (isRequested(update)) return requestReboots(site, site.hosts(), { firmware: update === 'firmware' });
+  if (update === 'a snapshot') site.archive.usesSnapshots = true;
+  await site.publish(update === 'a kernel' ? { kernel: nextKernel } : { qemu: newest.qemu + 1 });
+  if (update === 'a snapshot') Object.assign(site.options, selectSnapshot(site.archive.newest.snapshot));
+  if (update === 'an own command') Object.assign(site.options, OWN_COMMAND);
+}
+
+export function isRequested(update: Update): boolean {
+  return update === 'firmware' || update === 'plain requests';
+}
+
+/** Each request has another reason. */
+export async function requestReboots(
+  site: Site,
+  hosts: readonly { readonly name: string }[],
+  { firmware }: { readonly firmware: boolean },
+): Promise<void> {
+  for (const { name } of hosts)
+    await site.ask('PUT', `/reboot-requests/${name}`, { reason: `a ticket for ${name}`, firmware });
 }
 
 /** Replaces libvirt's container on all hypervisors at once, as Kolla does. Running guests keep their QEMU. */

@@ -7,18 +7,18 @@ import { addController } from '../promises/site/new-machines.ts';
 import { CAMPAIGN, suggestedJobs } from '../promises/site/settings.ts';
 import type { Site } from '../promises/site/site.ts';
 import { START } from '../promises/site/start.ts';
+import { isPatched } from './small-site.ts';
 
 export interface WayIn {
   /** The second kind of host. Servers with GPUs are restarted in place. */
   readonly kind: 'zen' | 'gpu';
-  /** Without rings, only these hosts are rebooted. */
-  readonly only?: readonly string[];
   readonly days: number;
   prepare(site: Site, agenda: Agenda): void;
 }
 
-/** By day, from Monday. The pause lets the update be tried, as a careful site would. */
-const BY_HAND = [['intel1', 'intel2', 'zen1', 'zen2'], [], ['zen3', 'zen4'], ['zen5']];
+/** More than a ring takes. */
+const SINGLES_A_NIGHT = 4;
+const MOST_DAYS = 9;
 const NIGHTLY = { armed: true, window: 'nightly' };
 
 export const WAYS_IN = {
@@ -41,39 +41,43 @@ export const WAYS_IN = {
   'announced restarts': { kind: 'gpu', days: 6, prepare: workEveryNight },
   'a scheduled single reboot': {
     kind: 'zen',
-    only: BY_HAND.flat(),
     days: 4,
     prepare(site, agenda) {
       const { jobs } = withoutCampaigns(site);
-      for (const [day, names] of BY_HAND.entries())
-        for (const [turn, hypervisor] of names.entries()) {
+      // A dry run shows the operators which hosts are due.
+      agenda.add({ at: START, take: () => site.ask('POST', `/jobs/${CAMPAIGN}/runs`) });
+      let names: string[] = [];
+      for (let day = 0; day < MOST_DAYS; day += 1)
+        for (let turn = 0; turn < SINGLES_A_NIGHT; turn += 1) {
           const at = START + day * DAY_MS + (10 + turn) * HOUR_MS;
           const schedule = `15 ${new Date(at).getUTCHours()} ${new Date(at).getUTCDate()} 1 *`;
-          const job = { ...NIGHTLY, schedule, options: { hypervisor, install: 'all' } };
-          agenda.add({
-            at,
-            take() {
-              jobs['reboot-hypervisor'] = job;
-              return site.reload();
-            },
-          });
+          async function take(): Promise<void> {
+            if (turn === 0) names = listWaiting(site);
+            if (names[turn] === undefined) return;
+            const options = { hypervisor: names[turn], ...updateOptions(site) };
+            jobs['reboot-hypervisor'] = { ...NIGHTLY, schedule, options };
+            await site.reload();
+          }
+          agenda.add({ at, take });
         }
     },
   },
   'the YAML step': {
     kind: 'zen',
-    only: BY_HAND.flat(),
     days: 4,
-    prepare(site) {
-      const settings = Object.assign(withoutCampaigns(site), { jobsDir: site.folder.at('jobs') });
-      mkdirSync(settings.jobsDir);
-      for (const [day, name] of BY_HAND.entries()) {
-        if (name.length === 0) continue;
-        const targets = { from: 'hypervisors', where: { name }, maxFailed: '100%' };
-        const job = { summary: 'Reboot a rack', targets, steps: [{ reboot: { install: 'all' } }] };
-        writeFileSync(`${settings.jobsDir}/rack${day}.yaml`, JSON.stringify(job));
-        settings.jobs[`rack${day}`] = { ...NIGHTLY, schedule: `30 22 * * ${day + 1}` };
+    prepare(site, agenda) {
+      const settings = withoutCampaigns(site);
+      function take(): Promise<void> {
+        const jobsDir = site.folder.at('jobs');
+        const targets = { from: 'hypervisors', maxFailed: '100%' };
+        const job = { summary: 'Reboot all hosts', targets, steps: [{ reboot: updateOptions(site) }] };
+        mkdirSync(jobsDir);
+        writeFileSync(`${jobsDir}/all.yaml`, JSON.stringify(job));
+        settings.jobsDir = jobsDir;
+        settings.jobs.all = { ...NIGHTLY, schedule: '30 22 * * *' };
+        return site.reload();
       }
+      agenda.add({ at: START, take });
     },
   },
   controllers: {
@@ -107,6 +111,16 @@ export const WAYS_IN = {
 /** Notices take some days, and a weekend would only make the story longer. */
 export function workEveryNight({ settings }: Site): void {
   settings.jobs[CAMPAIGN].schedule = '30 22 * * *';
+}
+
+/** Other jobs install their updates as the campaign would. */
+function updateOptions({ options }: Site): Site['options'] {
+  const { update, updateProbe, before, snapshot, snapshotProbe } = options;
+  return { install: update ? undefined : 'all', update, updateProbe, before, snapshot, snapshotProbe };
+}
+
+function listWaiting(site: Site): string[] {
+  return site.hosts().flatMap(({ name, disabled }) => (disabled || isPatched(site, name) ? [] : name));
 }
 
 function withoutCampaigns({ settings }: Site): Site['settings'] {

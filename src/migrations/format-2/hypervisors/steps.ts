@@ -7,12 +7,14 @@ import { migrateMailedObstacles } from './mailed-obstacles.ts';
 import { migrateOutlook } from './outlook.ts';
 import { migrateReboots } from './reboots.ts';
 import { migrateSigns } from './signs.ts';
+import { migrateStandIns } from './stand-ins.ts';
 import { storeOldStops } from './stops.ts';
 
 export const HYPERVISOR_STEPS: readonly MigrationStep[] = [
   { label: 'Store the stops that follow from failed reboots', run: storeOldStops },
   { label: 'Convert the records of reboots', run: migrateReboots },
   { label: 'Convert the reasons for reboots and restarts', run: migrateSigns },
+  { label: 'Name the pending changes that have no version', run: migrateStandIns },
   { label: 'Convert the evidence of updates and fixes', run: migrateEvidence },
   { label: 'Convert the plan, the forecast and the deadlines', run: migrateOutlook },
   { label: 'Record which obstacles operators have been told about', run: migrateMailedObstacles },

@@ -1,6 +1,7 @@
 /** The names of this module's breakers. They are stored, so never rename them. */
 
 import { capitalised } from '../../../common/text/sentence.ts';
+import { sortOfStandIn } from './stand-ins.ts';
 import { describeVersion } from './update.ts';
 
 /** The breaker that stops every reboot campaign. */
@@ -39,7 +40,8 @@ export function describeStop(
   if (name === ALL_REBOOTS) return `all reboots and migrations are ${state}`;
   if (name === LIVE_MIGRATION) return `drains are ${state}`;
   if (name.startsWith(TARGET_PREFIX)) return `${name} are ${state}`;
-  return `the rollout of ${describeVersion(name.replace(/^update /, ''))} is ${state}`;
+  const versions = name.replace(/^update /, '').split(', ');
+  return `the rollout of ${versions.map(describeVersion).join(', ')} is ${state}`;
 }
 
 /** The subject of an alarm, with room for a cause of 37 characters: `Kernel 6.1.0-51 is stopped: hv06 crashed`. */
@@ -51,6 +53,8 @@ function nameStopped(name: string): string {
   if (name === ALL_REBOOTS) return 'all reboots are';
   if (name === LIVE_MIGRATION) return 'drains are';
   if (name.startsWith(TARGET_PREFIX)) return `${name} are`;
+  const sort = sortOfStandIn(name.replace(/^update /, ''));
+  if (sort !== undefined) return `the ${sort === 'changes' ? 'change' : sort} is`;
   const weightiest = /^update (?:container\/)?(\S+)/.exec(name)?.[1];
   return weightiest === undefined ? `${describeVersion(name)} is` : `the ${weightiest} update is`;
 }

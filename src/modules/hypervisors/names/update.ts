@@ -1,14 +1,16 @@
 /**
  * The identity of an update: the versions that a reboot newly brings to a machine. A version is a package's name and its
  * number, such as `kernel 6.1.0-51-amd64` or `qemu 1:7.2+dfsg-7`. Versions are stored, so never change their form.
+ * A change without a version has a stand-in (`stand-ins.ts`).
  */
 
 import { formatList } from '../../../common/format.ts';
+import { describeBatch, isStandIn, STAND_IN_SORTS, sortOfStandIn } from './stand-ins.ts';
 
 export type Update = {
   /** The kernel that the machine runs afterwards. */
   readonly kernel: string;
-  /** Absent if the versions are unknown. The update then is its kernel alone. */
+  /** Absent where only the kernel is meant. The need of a host that is due always has it. */
   readonly brings?: BootChange | undefined;
 };
 
@@ -24,6 +26,8 @@ export type BootChange = BootVersions & {
   readonly previousKernel: string;
   /** The machine goes back to a kernel that it has run before, which needs no trial. */
   readonly isReturn?: true;
+  /** The new versions that had passed their trial before this reboot, if others had not. */
+  readonly tried?: readonly string[] | undefined;
 };
 
 /** The QEMU in a hypervisor's container. No boot changes it, but each guest that is moved or started there gets it. */
@@ -36,7 +40,12 @@ export type Image = {
 export const CONTAINER_QEMU = 'container/qemu';
 
 /** Every kind of host has these, so they pass the first ring. The weightiest comes first. */
-const SHARED_PACKAGES = [/^kernel /, /^(container\/)?qemu/, /^libvirt/];
+const SHARED_PACKAGES = [
+  /^kernel /,
+  /^(container\/)?qemu/,
+  /^libvirt/,
+  ...STAND_IN_SORTS.map((sort) => new RegExp(`^${sort} `)),
+];
 
 export function asKernelVersion(kernel: string): string {
   return `kernel ${kernel}`;
@@ -60,7 +69,7 @@ export function sortByWeight(versions: readonly string[]): string[] {
   return [...new Set([...shared, ...sorted])];
 }
 
-/** A reboot that is not known to bring anything else goes by the name of its kernel. */
+/** A reboot that brings nothing else goes by the name of its kernel. */
 export function hasNewKernel({ kernel, brings }: Update): boolean {
   return brings?.previousKernel !== kernel || brings.isKernelRebuilt === true || brings.added.length === 0;
 }
@@ -100,14 +109,28 @@ export function listVersions({ kernel, brings }: Update): string[] {
 export function withKeptTrial({ kernel, brings }: Update, abandoned: Update | undefined): Update['brings'] {
   if (!brings?.isReturn) return brings;
   const cameWithKernel = abandoned?.brings?.added ?? [];
-  const added = sortByWeight([...brings.added, ...brings.kept.filter((one) => cameWithKernel.includes(one))]);
+  const remaining = cameWithKernel.filter((one) => isStandIn(one) || brings.kept.includes(one));
+  const added = sortByWeight([...brings.added, ...remaining]);
   if (added.length === 0) return brings;
   return { previousKernel: kernel, added, kept: brings.kept.filter((one) => !added.includes(one)) };
 }
 
-/** Harm is put down to a new kernel, and otherwise to all that is new. */
-function listSuspectedVersions(update: Update): readonly string[] {
-  return hasNewKernel(update) ? [asKernelVersion(update.kernel)] : listNewVersions(update);
+/** What the packages of a machine can show of the update. */
+export function withoutStandIns({ kernel, brings }: Update): Update {
+  return { kernel, brings: brings && { ...brings, added: brings.added.filter((one) => !isStandIn(one)) } };
+}
+
+/** Harm is put down to what was untried, and among that to the kernel alone. It is never empty. */
+export function listSuspectedVersions(update: Update): readonly string[] {
+  const { tried = [] } = update.brings ?? {};
+  const all = listNewVersions(update);
+  const untried = all.filter((version) => !tried.includes(version));
+  const suspected = untried.length > 0 ? untried : all;
+  return suspected.includes(asKernelVersion(update.kernel)) ? [asKernelVersion(update.kernel)] : suspected;
+}
+
+export function suspectsKernel(update: Update): boolean {
+  return listSuspectedVersions(update).includes(asKernelVersion(update.kernel));
 }
 
 /** Whether harm on both machines speaks against the same version. */
@@ -124,14 +147,22 @@ export function shortRelease(kernel: string): string {
   return kernel.replace(/(?<=\d)(?:-amd64|-generic|\.x86_64)$/, '');
 }
 
-/** `kernel 6.1.0-51`, or `qemu 1:7.2+dfsg-7`. */
+/** `kernel 6.1.0-51`, `qemu 1:7.2+dfsg-7`, or `the firmware update of Tue 12 Jan`. */
 export function describeVersion(version: string): string {
-  return packageNameIn(version) === 'kernel' ? shortRelease(version) : version;
+  return packageNameIn(version) === 'kernel' ? shortRelease(version) : (describeBatch(version) ?? version);
 }
 
 /** `kernel 6.1.0-51`, or `qemu 1:7.2+dfsg-7 and libvirt 9.0.0-4`. */
 export function describeUpdate(update: Update): string {
   return formatList(listSuspectedVersions(update).map(describeVersion));
+}
+
+/** What people say that a machine gets. Undefined if it is merely rebooted, for a reason that has no name. */
+export function describeGainOf(update: Update): string | undefined {
+  if (bringsNothing(update)) return undefined;
+  const versions = hasNewKernel(update) ? [asKernelVersion(update.kernel)] : listNewVersions(update);
+  const named = versions.filter((version) => sortOfStandIn(version) !== 'changes');
+  return named.length === 0 ? undefined : formatList(named.map(describeVersion));
 }
 
 /** The record of a loss or a silence has an update only if Nightshift has rebooted the machine. */

@@ -20,7 +20,7 @@ export type KnownNeed = RoleAssessment & {
   readonly next: string;
   /** Set if the host is updated before its reboot: the kernel that is expected to boot then. */
   readonly kernelAfterUpdate?: string;
-  /** What the reboot brings besides its kernel, if that is known. */
+  /** What the reboot brings besides its kernel. A host that is due always has it. */
   readonly brings?: BootChange | undefined;
   readonly image?: Image | undefined;
   /** The pending updates, if they were looked for. */

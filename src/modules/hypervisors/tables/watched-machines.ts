@@ -71,6 +71,8 @@ export type WatchedBoot = Update & {
   readonly earlierGuests?: readonly GuestPeriod[] | undefined;
   /** During its trial, a guest has fallen silent, or all are in doubt. Meanwhile it has no `guestsSince`. */
   readonly lacksLivingGuests?: true | undefined;
+  /** `updateProbe` has found more on it while other hosts wait for its batch, so it no longer speaks for that. */
+  readonly isDueAgain?: true | undefined;
   /** Absent for controllers, and if no rings are known for this boot. */
   readonly trial?: Trial | undefined;
   /** The site's ring settings when `trial` was written, which is done again after an edit. Absent if they are unknown. */

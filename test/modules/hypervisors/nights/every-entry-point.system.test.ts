@@ -59,6 +59,17 @@ describe('a kernel that freezes its hosts after three hours', () => {
   });
 });
 
+it('a YAML job gives an untried kernel only to the first ring', async () => {
+  const site = await openDaemonSite({
+    jobs: { rack: TUESDAY },
+    ownJobs: { rack: rebootOf('hv1', 'hv2', 'hv3') },
+  });
+
+  await site.pass(3 * HOUR_MS);
+
+  expect(site.events('reboot asked').map(({ hypervisor }) => hypervisor)).toEqual(['hv1', 'hv2']);
+});
+
 it.for([
   ['armed', {}, { disabled: 1, mailsToOwners: 1 }],
   ['disarmed', { jobs: DISARMED }, { disabled: 0, mailsToOwners: 0 }],

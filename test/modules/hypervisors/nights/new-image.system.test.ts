@@ -61,6 +61,21 @@ it('stops a bad image after the guests of two hosts, and not the kernel of two d
   expect(await site.show(['status'])).toContain('deploy the previous image');
 });
 
+it('tries an image at a site without a standing rule, where it makes no host due', async () => {
+  await using site = await openSite();
+  site.settings.patchWithin = undefined;
+  await site.reload();
+  deployImage(site, BAD);
+  await site.passNights(1);
+  expect(site.reboots()).toBe(0);
+
+  await publish(site, 'a kernel');
+  await site.passNights(2);
+
+  expect(await site.stops()).toContain(STOP);
+  expect(site.reboots()).toBe(2);
+});
+
 it('stops both if a kernel and an image are untried, and neither if both are good', async () => {
   for (const [qemu, stops, reboots] of [
     [BAD, ['kernel', 'update'], 2],

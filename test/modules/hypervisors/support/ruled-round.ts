@@ -39,10 +39,8 @@ import { targetBreaker, targetOfBreaker } from '../../../../src/modules/hypervis
 import { type Update } from '../../../../src/modules/hypervisors/names/update.ts';
 import type { Ring } from '../../../../src/modules/hypervisors/options/start-limit-options.ts';
 import { parseStopRules, type StopRules } from '../../../../src/modules/hypervisors/options/stop-rules.ts';
-import {
-  limitByRollout,
-  withRingsFirst,
-} from '../../../../src/modules/hypervisors/planner/rings/kind-rings.ts';
+import { limitByAllRings } from '../../../../src/modules/hypervisors/planner/rings/image-rings.ts';
+import { withRingsFirst } from '../../../../src/modules/hypervisors/planner/rings/kind-rings.ts';
 import { applyStartRules } from '../../../../src/modules/hypervisors/planner/start-rules.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { type RebootNeed } from '../../../../src/modules/hypervisors/tables/reboot-need.ts';
@@ -260,7 +258,7 @@ class Round {
       }),
     );
     const createRule = (order: readonly string[]) =>
-      limitByRollout(this.#rules, {
+      limitByAllRings(this.#rules, {
         fleet: {
           takenAt: '',
           hypervisors,

@@ -77,7 +77,7 @@ export const STOPS: readonly Mutant[] = [
     `${SOURCE}/planner/rings/image-rings.ts`,
     [`${TESTS}/nights/new-image.system.test.ts`],
     [
-      ['a campaign drains all hosts onto a new image', '?? ofImages.whyNot(candidate)', ''],
+      ['a campaign drains all hosts onto a new image', '...combineRollouts(ofBoots, ofImages)', '...ofBoots'],
       ['defragmentation ignores the rings of an image', 'return isHeld;', 'return false;'],
     ],
   ),

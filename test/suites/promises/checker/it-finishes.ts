@@ -79,8 +79,12 @@ export const IT_FINISHES: Checks = {
       // What a snapshot brings to a host is known only once the host has been switched to it.
       const hasNewSnapshot =
         site.layout.choices?.usesSnapshots === true && site.archive.offerAt(at).at > previous;
+      const wasRequested = site.history.all.some(
+        ({ what, from }) => what === 'reboots requested' && previous < from && from < at,
+      );
       yield {
-        isKept: hasOtherChange || hasNewSnapshot || kernelAt(site, hypervisor, at) !== boot.kernel,
+        isKept:
+          hasOtherChange || hasNewSnapshot || wasRequested || kernelAt(site, hypervisor, at) !== boot.kernel,
         fault: `${hypervisor} was rebooted on ${stamp(at)}, although it had nothing new`,
       };
     }

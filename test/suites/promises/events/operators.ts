@@ -59,6 +59,16 @@ export const OPERATOR_EVENTS = {
     name: 'reboot-hypervisor',
     options: { hypervisor, install: options.install },
   })),
+  'reboots requested': {
+    beginsRound: true,
+    needsDaemon: true,
+    async begin(site, { dice }) {
+      const firmware = drawInt(dice, 2) === 1;
+      for (const { name } of site.hosts())
+        await site.ask('PUT', `/reboot-requests/${name}`, { reason: `a ticket for ${name}`, firmware });
+      return {};
+    },
+  },
   'reboot by hand': { hours: [1.5, 3], begin: rebootByHand },
   claim: {
     hours: [24, 450],

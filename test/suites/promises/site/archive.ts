@@ -21,11 +21,11 @@ const FIRST_QEMU = 18;
 
 export class Archive {
   readonly offers: Offer[];
-  readonly #usesSnapshots: boolean;
+  usesSnapshots: boolean;
 
   constructor(at: number, { usesSnapshots = false } = {}) {
     this.offers = [{ at, kernel: FIRST_KERNEL, qemu: FIRST_QEMU, snapshot: snapshotName(at, 0) }];
-    this.#usesSnapshots = usesSnapshots;
+    this.usesSnapshots = usesSnapshots;
   }
 
   get newest(): Offer {
@@ -50,7 +50,7 @@ export class Archive {
   serve(host: SimulatedHypervisor): void {
     const packages = { hasQemuData: true, ...host.packages };
     // Controllers use the mirror at every site.
-    if (!this.#usesSnapshots || CONTROLLERS.includes(host.name)) {
+    if (!this.usesSnapshots || CONTROLLERS.includes(host.name)) {
       host.packages = packages.contentAt ? packages : { ...packages, mirror: mirrorOf(this.newest) };
       return;
     }

@@ -78,6 +78,12 @@ export function settingsOf({ choices }: Layout, place: Place): Settings {
   return settings;
 }
 
+/** The options of a campaign that selects this snapshot. */
+export function selectSnapshot(snapshot: string): JobSettings['options'] {
+  const before = [{ on: '{{ machine }}', run: ['sudo', '-n', 'select-snapshot', '{{ snapshot }}'] }];
+  return { snapshot, snapshotProbe: 'cat /etc/snapshot', before };
+}
+
 function applyChoices(settings: Settings, choices: Choices, { ownServer, snapshot }: Place): void {
   const campaign = settings.jobs[CAMPAIGN];
   const { options } = campaign;
@@ -93,11 +99,7 @@ function applyChoices(settings: Settings, choices: Choices, { ownServer, snapsho
   if (choices.drainsInParallel)
     options.parallel = { hypervisors: drainsAtOnce, servers: 2, perZone: drainsAtOnce };
   if (choices.runsInTheCloud) options.self = ownServer;
-  if (choices.usesSnapshots) {
-    options.snapshot = snapshot;
-    options.snapshotProbe = 'cat /etc/snapshot';
-    options.before = [{ on: '{{ machine }}', run: ['sudo', '-n', 'select-snapshot', '{{ snapshot }}'] }];
-  }
+  if (choices.usesSnapshots) Object.assign(options, selectSnapshot(snapshot));
   if (choices.hasControllers) {
     const clusters = { proxy: { units: ['haproxy'], members: CONTROLLERS } };
     const schedule = choices.runsDaily ? '0 2 * * *' : '0 2 * * tue-fri';

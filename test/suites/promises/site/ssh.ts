@@ -4,6 +4,7 @@ import type { Host } from '../../../../src/core/hosts/host.ts';
 import type { InProcessSimulator } from '../../../../src/simulation/cloud/simulator.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import { asMember } from '../../../support/cluster-members.ts';
+import { playOwnCommand } from './own-command.ts';
 
 export function openSsh({ inProcess, world }: InProcessSimulator, installationMs = 0) {
   const cuts = new Set<readonly SimulatedHypervisor[]>();
@@ -17,7 +18,7 @@ export function openSsh({ inProcess, world }: InProcessSimulator, installationMs
           if (isCut(name)) throw sshError(`${name} cannot be reached`, false, 'connect ETIMEDOUT');
           const newestKernel = () => installationMs > 0 && world.named(name).kernels.at(-1);
           const before = newestKernel();
-          const result = await inProcess.host(name).run(argv, options);
+          const result = await inProcess.host(name).run(playOwnCommand(world, name, argv, options), options);
           if (newestKernel() !== before) await world.sleep(installationMs);
           if (!isCut(name)) return result;
           const what = `\`${argv[0]}\` was sent to ${name}, but its outcome is unknown`;

@@ -2,6 +2,7 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { isOnTrial } from '../../harm/trial/stage.ts';
 import { judgeBoot, trialKey } from '../../harm/trial/watched-boots.ts';
+import { isStandIn } from '../../names/stand-ins.ts';
 import { hasUpdate, isSameUpdate } from '../../names/update.ts';
 import type { WatchedBoot, WatchedMachines } from '../../tables/watched-machines.ts';
 import { isWatched } from '../../tables/watched-machines.ts';
@@ -26,7 +27,10 @@ export function findTrialTargets(machines: WatchedMachines, now: EpochMs): Trial
   const onTrial = [...Map.groupBy(hosts, trialKey).values()]
     .filter(([boot]) => isOnTrial(judgeBoot(boot!, machines, now).stage))
     .flat();
-  for (const alike of Map.groupBy(onTrial, ({ kernel, trial }) => `${kernel} ${trial.kind}`).values()) {
+  const rings = Map.groupBy(onTrial, ({ kernel, brings, trial }) =>
+    [kernel, trial.kind, ...(brings?.added.filter(isStandIn) ?? [])].join(),
+  );
+  for (const alike of rings.values()) {
     const { trial } = alike[0]!;
     const names = alike
       .toSorted((a, b) => (a.guestsSince ?? now + 1) - (b.guestsSince ?? now + 1) || b.since - a.since)

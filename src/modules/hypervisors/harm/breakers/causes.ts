@@ -6,7 +6,7 @@
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type Breaker, onlyPartOf } from '../../../../core/breakers/breakers.ts';
-import { hasNewKernel, listNewVersions, type Update } from '../../names/update.ts';
+import { listSuspectedVersions, suspectsKernel, type Update } from '../../names/update.ts';
 
 /** Causes are stored, so never change their form. */
 export function silenceCause(machine: string): string {
@@ -27,7 +27,7 @@ export function kernelFailureCause(hypervisor: string, kernel: string): string {
 export function updateFailureCause(hypervisor: string, update: Update): string {
   return kernelFailureCause(
     hypervisor,
-    hasNewKernel(update) ? update.kernel : listNewVersions(update).join(),
+    suspectsKernel(update) ? update.kernel : listSuspectedVersions(update).join(),
   );
 }
 

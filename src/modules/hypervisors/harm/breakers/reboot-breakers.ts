@@ -5,14 +5,17 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker, Breakers } from '../../../../core/breakers/breakers.ts';
 import { isOpenFor, onlyPartOf } from '../../../../core/breakers/breakers.ts';
 import { compareReleases } from '../../names/kernel-releases.ts';
+import { isBatch, isStandIn } from '../../names/stand-ins.ts';
 import {
   describeUpdate,
-  hasNewKernel,
   listNewVersions,
+  listSuspectedVersions,
   listVersions,
   needsFirstRing,
   packageNameIn,
+  suspectsKernel,
   type Update,
+  withoutStandIns,
 } from '../../names/update.ts';
 import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
@@ -37,16 +40,16 @@ export function kernelBreaker(kernel: string): string {
   return KERNEL_PREFIX + kernel;
 }
 
-/** The breaker that harm after this update opens: that of its new kernel, or else one like `update qemu 7.2, libvirt 9.0`. */
+/** The breaker that harm after this update opens: that of its kernel, or else one like `update qemu 7.2, libvirt 9.0`. */
 export function updateBreaker(update: Update): string {
-  return hasNewKernel(update)
+  return suspectsKernel(update)
     ? kernelBreaker(update.kernel)
-    : UPDATE_PREFIX + listNewVersions(update).join(BETWEEN_VERSIONS);
+    : UPDATE_PREFIX + listSuspectedVersions(update).join(BETWEEN_VERSIONS);
 }
 
 /** For the reason of a stop, which people read beside the name of its breaker. */
 export function nameInOwnStop(update: Update): string {
-  return hasNewKernel(update) ? 'this kernel' : describeUpdate(update);
+  return suspectsKernel(update) ? 'this kernel' : describeUpdate(update);
 }
 
 /** The versions that a breaker accuses. Empty if it is not that of an update. */
@@ -69,22 +72,37 @@ export function findUpdateStop(breakers: Breakers, update: Update, kind?: string
   const stops = listPackageStops(breakers).filter((name) => bringsAccused(update, name));
   // Kinds with different microcode accuse the same QEMU under different names, and two stopped kinds stop all.
   const stoppedKinds = new Set(stops.map((name) => onlyPartOf(breakers[name]!)));
-  return stops.find((name) => stoppedKinds.size > 1 || isOpenFor(breakers[name], kind));
+  const own = stops.find((name) => stoppedKinds.size > 1 || isOpenFor(breakers[name], kind));
+  return own ?? findStopOfSort(breakers, update);
+}
+
+/** One stopped batch may be the fault of one host. Two hold all batches of their sort, and the later one is named. */
+function findStopOfSort(breakers: Breakers, update: Update): string | undefined {
+  for (const sort of listNewVersions(update).filter(isBatch).map(packageNameIn)) {
+    const batchOf = (stop: string) => listAccused(stop).find((version) => packageNameIn(version) === sort);
+    const stops = listPackageStops(breakers).filter((stop) => batchOf(stop) !== undefined);
+    if (new Set(stops.map(batchOf)).size > 1)
+      return stops.toSorted((a, b) => breakers[a]!.since - breakers[b]!.since).at(-1);
+  }
+  return undefined;
 }
 
 export function bringsAccused(update: Update, breaker: string): boolean {
   const accused = listAccused(breaker);
-  return (
-    listNewVersions(update).some((version) => accused.includes(version)) && !isCorrection(update, breaker)
-  );
+  const brought = listNewVersions(update).filter((version) => accused.includes(version));
+  return brought.some(isBatch) || (brought.length > 0 && !isCorrection(update, breaker));
 }
 
-/** Whether the update replaces an accused version. It then takes its own rings, but new microcode does not excuse a QEMU. */
+/**
+ * Whether the update replaces an accused version. It then takes its own rings. But neither new microcode nor a later snapshot
+ * excuses a QEMU, and a later batch is not known to differ.
+ */
 function isCorrection(update: Update, breaker: string): boolean {
   const accused = listAccused(breaker);
-  const packages = (accused.some(needsFirstRing) ? accused.filter(needsFirstRing) : accused).map(
-    packageNameIn,
-  );
+  const shared = accused.some(needsFirstRing) ? accused.filter(needsFirstRing) : accused;
+  const packages = shared
+    .filter((version) => (shared.every(isStandIn) ? !isBatch(version) : !isStandIn(version)))
+    .map(packageNameIn);
   return listNewVersions(update).some(
     (version) => !accused.includes(version) && packages.includes(packageNameIn(version)),
   );
@@ -104,7 +122,7 @@ export function lacksAccused(next: Update, breaker: string): boolean {
   const accused = listAccused(breaker);
   const isOther = (version: string): boolean =>
     !accused.includes(version) && accused.map(packageNameIn).includes(packageNameIn(version));
-  return bringsAccused(next, breaker) || (next.brings?.kept ?? []).some(isOther);
+  return bringsAccused(withoutStandIns(next), breaker) || (next.brings?.kept ?? []).some(isOther);
 }
 
 /** Whether a machine runs the accused version of each accused package that it has. */

@@ -5,6 +5,7 @@ import { byName } from '../../../../common/names.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
+import { describeBatch } from '../../names/stand-ins.ts';
 import { listNewVersions, listVersions } from '../../names/update.ts';
 import type { OpenUpdate } from '../../tables/security-updates.ts';
 import { KEPT_MOVES, type ServerMove } from '../../tables/servers.ts';
@@ -109,7 +110,12 @@ function describeChanges(hosts: readonly HostVersions[], since: EpochMs): string
   const listChanges = (host: HostVersions) =>
     listVersionsSince(host, since).filter((version) => !earlier.has(version));
   const changed = hosts.filter((host) => listChanges(host).length > 0);
-  const groups = Map.groupBy(changed, (host) => formatList(listChanges(host), NAMES_SHOWN));
+  const groups = Map.groupBy(changed, (host) =>
+    formatList(
+      listChanges(host).map((version) => describeBatch(version) ?? version),
+      NAMES_SHOWN,
+    ),
+  );
   return Array.from(groups, ([versions, alike]) => {
     const names = alike.map(({ name }) => name);
     return `${formatList(names, NAMES_SHOWN)} ${names.length === 1 ? 'has' : 'have'} got ${versions}`;

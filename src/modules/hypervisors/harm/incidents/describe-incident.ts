@@ -17,7 +17,7 @@ import {
 } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { CHECKS_FAILED, SERVERS_DOWN } from '../../names/reason.ts';
-import { describeUpdate, hasNewKernel } from '../../names/update.ts';
+import { describeUpdate, suspectsKernel } from '../../names/update.ts';
 import { explainPresentFaults } from '../../obstacles/describe-outcome.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { listAccused } from '../breakers/reboot-breakers.ts';
@@ -188,7 +188,7 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
   const findingAndState = `${finding} ${describePlace(failure, 'The host')}`;
   // Without this time, it is not known whether there was a reboot.
   if (record.requestedAt === undefined) return `${subject} has failed. ${findingAndState}`;
-  const update = `${hasNewKernel(record) && !record.hasBootedOtherKernel ? 'into' : 'for'} ${describeUpdate(record)}`;
+  const update = `${suspectsKernel(record) && !record.hasBootedOtherKernel ? 'into' : 'for'} ${describeUpdate(record)}`;
   const reboot = reportText`was rebooted ${update} on ${{ day: record.requestedAt }}`;
   if (!isAway(failure))
     return subject === name

@@ -5,6 +5,7 @@
 
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import { isStandIn } from '../../names/stand-ins.ts';
 import {
   bringsNothing,
   listNewVersions,
@@ -64,13 +65,27 @@ export function judgeTrial(update: UpdateOnHost, passes: readonly Pass[], at: Ep
   };
 }
 
+/** The new versions that have passed their trial, if others have not. Harm will not be put down to them. */
+export function listTriedVersions(
+  update: UpdateOnHost,
+  passes: readonly Pass[],
+  at: EpochMs,
+): string[] | undefined {
+  const versions = listNewVersions(update);
+  const tried = versions.filter(
+    (version) =>
+      !isOnTrial(judgeTrialOf(version, update.trial, selectPasses(version, update, passes), at).stage),
+  );
+  return tried.length > 0 && tried.length < versions.length ? tried : undefined;
+}
+
 export function isOnTrial(stage: Stage | undefined): boolean {
   return stage !== undefined && stage !== 'tried' && stage !== 'proven';
 }
 
 /**
  * The passes that count for one version of an update. A driver that only some hosts have gets no ring of its own, so a
- * host without that package counts if it runs the weightiest version of the update.
+ * host without that package counts if it runs the weightiest version of the update. For a stand-in, only those count that got it.
  */
 export function selectPasses<Host extends Update>(
   version: string,
@@ -81,6 +96,7 @@ export function selectPasses<Host extends Update>(
   return passes.filter((pass) => {
     const versions = listVersions(pass);
     if (versions.includes(version)) return true;
+    if (isStandIn(version)) return false;
     return versions.includes(weightiest) && !versions.map(packageNameIn).includes(packageNameIn(version));
   });
 }

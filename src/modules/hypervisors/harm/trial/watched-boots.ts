@@ -1,7 +1,7 @@
 /** Nightshift watches each machine for a week after its reboot. This reads the stage of an update from those watches. */
 
 import { type EpochMs } from '../../../../common/time/instant.ts';
-import { listNewVersions } from '../../names/update.ts';
+import { listNewVersions, withoutStandIns } from '../../names/update.ts';
 import { isWatched, type WatchedMachines } from '../../tables/watched-machines.ts';
 import { judgeTrial, type Pass, type Stage, type TrialProgress, type UpdateOnHost } from './stage.ts';
 
@@ -9,7 +9,8 @@ import { judgeTrial, type Pass, type Stage, type TrialProgress, type UpdateOnHos
 export function listPasses(machines: WatchedMachines): Pass[] {
   return Object.values(machines).flatMap(({ boot }) => {
     if (boot?.kind !== 'hypervisor' || boot.lacksLivingGuests) return [];
-    const { kernel, brings, trial, since, guestsSince, earlierGuests, crashes, endedAt } = boot;
+    const { kernel, brings } = boot.isDueAgain ? withoutStandIns(boot) : boot;
+    const { trial, since, guestsSince, earlierGuests, crashes, endedAt } = boot;
     const until = crashes[0]?.at ?? endedAt;
     return { kernel, brings, kind: trial?.kind, at: since, guestsSince, earlierGuests, until };
   });

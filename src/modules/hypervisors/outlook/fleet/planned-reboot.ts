@@ -2,7 +2,7 @@
 
 import { formatDay } from '../../../../common/format.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
-import { describeUpdate } from '../../names/update.ts';
+import { describeGainOf } from '../../names/update.ts';
 import { isDaytime, nameNightOf, nightOf } from '../../tables/nights.ts';
 import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
 import { type HypervisorStatus, isPlanned } from './hypervisor-status.ts';
@@ -24,5 +24,6 @@ export function describeGain(need: RebootNeed | undefined): string {
   if (need?.need !== 'yes') return 'be rebooted';
   const update = updateOf(need);
   const isNew = update.kernel !== need.running || (update.brings?.added.length ?? 0) > 0;
-  return isNew ? `get ${describeUpdate(update)}` : 'be rebooted';
+  const gain = isNew ? describeGainOf(update) : undefined;
+  return gain === undefined ? 'be rebooted' : `get ${gain}`;
 }

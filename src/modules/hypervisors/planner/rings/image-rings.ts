@@ -3,15 +3,15 @@
  * a reboot, and guests count wherever they have arrived.
  */
 
-import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { ANYWHERE } from '../../../openstack/fleet/migration-compatibility.ts';
-import { asImageUpdate, bringsNothing, type Image, isImage, listVersions } from '../../names/update.ts';
+import { asImageUpdate, type Image, isImage, listVersions } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
+import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { ImageDrain, WatchedMachine } from '../../tables/watched-machines.ts';
 import type { Exclusions } from '../exclusions.ts';
+import { combineRollouts, limitByBoots } from './combine-rings.ts';
 import { limitByRollout, type RolloutRule } from './kind-rings.ts';
 import type { RingInput, RingSettings } from './rollout-progress.ts';
 
@@ -22,16 +22,11 @@ type Images = ReadonlyMap<string, Image | undefined>;
 export function limitByAllRings(settings: RingSettings, input: RingInput): RolloutRule {
   const needs = Object.entries(input.needs);
   const images = new Map(needs.map(([name, need]) => [name, need.need === 'yes' ? need.image : undefined]));
-  if (!images.values().some((image) => image?.hasOlderGuests)) return limitByRollout(settings, input);
-  const ofBoots = needs.flatMap(([name, need]) => {
-    if (need.need !== 'yes' || !need.image?.hasOlderGuests) return [[name, need] as const];
-    const isOnlyForImage = bringsNothing({ kernel: kernelToBoot(need), brings: need.brings });
-    return isOnlyForImage ? [] : [[name, { ...need, image: undefined }] as const];
-  });
-  return combine(
-    limitByRollout(settings, { ...input, needs: Object.fromEntries(ofBoots) }),
-    limitByRollout(settings, asDrains(input, images)),
-  );
+  if (!images.values().some((image) => image?.hasOlderGuests)) return limitByBoots(settings, input);
+  const withoutImages = needs.map(([name, need]) => [name, { ...need, image: undefined }] as const);
+  const ofBoots = limitByBoots(settings, { ...input, needs: Object.fromEntries(withoutImages) });
+  const ofImages = limitByRollout(settings, asDrains(input, images));
+  return { ...combineRollouts(ofBoots, ofImages), forWaits: ofBoots.forWaits };
 }
 
 /** For work that reboots nothing: the hypervisors whose guests may not be moved yet. The first in `images` take the free places. */
@@ -111,30 +106,4 @@ function asRecord({ version, at }: ImageDrain): RebootRecord {
 function asMachine({ version, at }: ImageDrain): WatchedMachine {
   const watch = { kind: 'hypervisor', since: at, run: '', services: [], crashes: [] } as const;
   return { boot: { ...asImageUpdate(version), ...watch, earlierGuests: [{ from: at, until: Infinity }] } };
-}
-
-function combine(ofBoots: RolloutRule, ofImages: RolloutRule): RolloutRule {
-  const rules = [ofBoots, ofImages];
-  return {
-    ...ofBoots,
-    whyNot: (candidate) => ofBoots.whyNot(candidate) ?? ofImages.whyNot(candidate),
-    take(candidate) {
-      for (const rule of rules) rule.take(candidate);
-    },
-    competesForPlace: (name) => rules.some((rule) => rule.competesForPlace(name)),
-    isInLastRing: (name) => rules.every((rule) => rule.isInLastRing(name)),
-    isAwaited: (name) => rules.some((rule) => rule.isAwaited(name)),
-    awaitsTrial: (name) => rules.some((rule) => rule.awaitsTrial(name)),
-    opensAt: (name) => findLatest(rules.map((rule) => rule.opensAt(name))),
-    followsAt: (candidate) =>
-      findLatest(
-        rules.filter((rule) => rule.whyNot(candidate) !== undefined).map((rule) => rule.followsAt(candidate)),
-      ),
-  };
-}
-
-/** Undefined if there is no time, or if one of them is unknown. */
-function findLatest(times: readonly (EpochMs | undefined)[]): EpochMs | undefined {
-  const known = times.filter((time) => time !== undefined);
-  return known.length > 0 && known.length === times.length ? Math.max(...known) : undefined;
 }

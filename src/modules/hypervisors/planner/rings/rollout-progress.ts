@@ -7,7 +7,8 @@ import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { isFenced } from '../../harm/crashed-machines/judge-machines.ts';
 import { judgeTrialOf, type Pass, selectPasses } from '../../harm/trial/stage.ts';
 import { listPasses, trialKey } from '../../harm/trial/watched-boots.ts';
-import { listNewVersions, listVersions } from '../../names/update.ts';
+import { type StandInSort, sortOfStandIn } from '../../names/stand-ins.ts';
+import { bringsNothing, listNewVersions, listVersions } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { isRingOfKinds, isWave, type Ring } from '../../options/start-limit-options.ts';
 import type { Claims } from '../../tables/claims.ts';
@@ -37,6 +38,8 @@ export interface RingInput extends GuestInput {
   /** Names of the hypervisors that other runs are about to reboot. They take their places first. */
   readonly underWay: readonly string[];
   readonly zone: string;
+  /** The rings are those of the stand-ins of this sort. Default: those of the packages. */
+  readonly sort?: StandInSort;
 }
 
 /** A hypervisor that was verified after its latest reboot. */
@@ -66,7 +69,7 @@ export interface Rollout {
 /**
  * Returns a function that finds the rollout in which a hypervisor takes its place: that of the version of its update that
  * the fewest hypervisors run. Hosts that differ in their drivers or in how far they lag thus share their rings. It returns
- * undefined if no version `needsRings`.
+ * undefined if no version `needsRings`, or if the reboot brings nothing.
  */
 export function traceRollouts(
   settings: RingSettings,
@@ -84,6 +87,7 @@ export function traceRollouts(
     const need = input.needs[name];
     if (need === undefined || need.need === 'unclear' || need.goesBack) return undefined;
     const update = updateOf(need);
+    if (bringsNothing(update)) return undefined;
     const key = trialKey(update);
     const rank = (version: string): number =>
       selectPasses(version, update, records).length || (isLaggedBehind(version) ? 0 : -1);
@@ -91,7 +95,7 @@ export function traceRollouts(
       chosen.set(
         key,
         listNewVersions(update)
-          .filter(needsRings)
+          .filter((version) => sortOfStandIn(version) === input.sort && needsRings(version))
           .toSorted((a, b) => rank(a) - rank(b))[0],
       );
     return chosen.get(key);
@@ -190,7 +194,7 @@ function listVerified(input: RingInput): VerifiedHost[] {
     .toSorted((a, b) => a.record.at - b.record.at);
 }
 
-/** An update of unknown versions goes by the name of its kernel, but a hypervisor that is waiting for it has not tried it. */
+/** A hypervisor that is waiting for more under the same name, as that of its batch, has not tried it. */
 function countsFor(version: string, { hypervisor, record }: VerifiedHost, { needs }: RingInput): boolean {
   const need = needs[hypervisor.name];
   const awaitsIt = need?.need === 'yes' && need.kernelAfterUpdate !== undefined && wouldBring(need, version);

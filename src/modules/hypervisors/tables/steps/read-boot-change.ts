@@ -1,7 +1,8 @@
 /** Reads what the reboot of this run brings besides its kernel. For use inside a step. */
 
 import type { Context, StepScope } from '../../../../core/context.ts';
-import { type BootChange } from '../../names/update.ts';
+import { isStandIn } from '../../names/stand-ins.ts';
+import { type BootChange, sortByWeight } from '../../names/update.ts';
 import { UPDATED_HOSTS } from '../updates.ts';
 
 /** `expected` dates from before the drain, and the repositories may have changed until the installation. */
@@ -13,5 +14,7 @@ export async function readBootChange(
 ): Promise<BootChange | undefined> {
   if (expected === undefined) return undefined;
   const updated = await table(UPDATED_HOSTS).get(name);
-  return updated?.run === runId ? { ...expected, ...updated.versions } : expected;
+  if (updated?.run !== runId || updated.versions === undefined) return expected;
+  const added = sortByWeight([...updated.versions.added, ...expected.added.filter(isStandIn)]);
+  return { ...expected, ...updated.versions, added };
 }

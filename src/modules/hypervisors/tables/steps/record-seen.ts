@@ -3,6 +3,7 @@
 import type { StepScope } from '../../../../core/context.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
+import { BATCHES } from '../batches.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../last-seen.ts';
 import { type FleetCheck, mergeFleetCheck } from '../merge-last-seen.ts';
 
@@ -10,7 +11,10 @@ export async function recordFleetCheck({ table, now }: StepScope, check: FleetCh
   const rows = table(LAST_SEEN);
   const before = await rows.all();
   const after = mergeFleetCheck(before, check, now().getTime());
-  for (const name of before.keys()) if (!after.has(name)) rows.delete(name);
+  for (const name of before.keys().filter((one) => !after.has(one))) {
+    rows.delete(name);
+    table(BATCHES).delete(name);
+  }
   for (const [name, seen] of after) rows.set(name, seen);
 }
 

@@ -5,7 +5,6 @@ import { LIBVIRT_PLACES } from '../../machine/probes/libvirt-places.ts';
 import { CONTAINER_PROBE } from './libvirt-container.ts';
 import { lockProbe } from './package-lock.ts';
 import { PACKAGE_MANAGERS, packageCommandAsRoot } from './package-managers.ts';
-import { virtualisationRole } from './package-roles.ts';
 import { captureInShell } from './probe-output.ts';
 
 export interface PackageQuestion {
@@ -14,7 +13,7 @@ export interface PackageQuestion {
   /** Shell commands whose exit codes are wanted. */
   readonly checks: readonly string[];
   readonly refresh: Refresh;
-  /** The standing rule also covers the QEMU in libvirt's container. */
+  /** The QEMU in libvirt's container is always read for its trial, but only the standing rule makes a host due for it. */
   readonly isForRule?: boolean;
   /** With `all`, the updates that cannot be resolved are marked. */
   readonly install?: 'needed' | 'all' | undefined;
@@ -78,20 +77,16 @@ stat -c 'boot_file:%s' /boot/*-"$(uname -r)"* 2>/dev/null
 sh -c "$4" checks "$container"
 echo packages=listed`;
 
-export function asksContainer({ names, isForRule = false }: PackageQuestion): boolean {
-  return isForRule || names.some(virtualisationRole);
-}
-
 export function packageProbe(question: PackageQuestion): readonly string[] {
   const { names, checks, refresh } = question;
   const pattern = [ROLE_PREFIXES, ...names.map((name) => name.replaceAll(/[.+]/g, '[$&]'))].join('|');
   const runChecks = checks.map((check) => `sh -c ${shellQuote(check)} >/dev/null 2>&1; echo "check:$?"`);
-  const askContainer = asksContainer(question) ? [`if [ -n "$1" ]; then\n${CONTAINER_PROBE}\nfi`] : [];
+  const askContainer = `if [ -n "$1" ]; then\n${CONTAINER_PROBE}\nfi`;
   const args = [
     names.join(' '),
     pattern,
     refresh === true ? 'refresh' : refresh || '',
-    [...runChecks, ...askContainer].join('\n'),
+    [...runChecks, askContainer].join('\n'),
   ];
   return ['sh', '-c', PACKAGE_PROBE, 'packages', ...args];
 }

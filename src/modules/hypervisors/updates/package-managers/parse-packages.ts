@@ -12,7 +12,7 @@ import type {
 import { nameInContainer, parseContainer } from './libvirt-container.ts';
 import { isLocked } from './package-lock.ts';
 import { isPackageManager, PACKAGE_MANAGERS } from './package-managers.ts';
-import { asksContainer, LOCAL_FAULT, type PackageQuestion } from './package-probe.ts';
+import { LOCAL_FAULT, type PackageQuestion } from './package-probe.ts';
 import { packageRole } from './package-roles.ts';
 import { readCaptured, readSystem } from './probe-output.ts';
 
@@ -48,8 +48,7 @@ export function parsePackages(result: CommandResult, query: PackageQuestion): Pa
   const bootedAt = Number(fields.get('booted')) || 0;
   const containers = fields.get('containers');
   const bootSpace = parseBootSpace(fields.get('boot_df') ?? '', linesAfter('boot_file:', stdout));
-  const container =
-    containers === 'libvirt' && asksContainer(query) ? parseContainer(stdout, bootedAt) : undefined;
+  const container = containers === 'libvirt' ? parseContainer(stdout, bootedAt) : undefined;
   const installed = listWanted(answer, { names, manager }).map((hostPackage) =>
     withVersionAtBoot(hostPackage, bootedAt),
   );

@@ -48,6 +48,9 @@ function isDoubt({ fault, isLate, isRestart }: (typeof GUEST_CASES)[number]): bo
 describe.for([
   ['a kernel', newKernel(), `kernel ${KERNEL}`],
   ['QEMU alone', sameKernel(['qemu 2']), 'update qemu 2'],
+  ['firmware', sameKernel(['firmware of 2027-01-12']), 'update firmware of 2027-01-12'],
+  ['a snapshot', sameKernel(['snapshot 2']), 'update snapshot 2'],
+  ['requests or an own command', sameKernel(['changes of 2027-01-12']), 'update changes of 2027-01-12'],
 ] as const)('an update of %s', ([, update, breaker]) => {
   const play = (isRestart: boolean, story: Partial<Story>) =>
     playRound({ ...SITE, updateOf: () => update, restartsGuests: () => isRestart, ...story });

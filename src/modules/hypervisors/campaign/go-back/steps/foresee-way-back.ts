@@ -17,7 +17,7 @@ import type { BootLoader } from '../../../machine/next-boot/boot-loader.ts';
 import { describeSharedCause } from '../../../machine/probes/steps/ask-host.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { isNewerKernel } from '../../../names/kernel-releases.ts';
-import { sortByWeight } from '../../../names/update.ts';
+import { describeVersion, sortByWeight } from '../../../names/update.ts';
 import { findOutcomes } from '../../../notices/outcomes/steps/find-outcomes.ts';
 import { readOpenRecords } from '../../../notices/outcomes/steps/read-server-records.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
@@ -90,7 +90,9 @@ export async function foreseeWayBack(
 
 async function readKeptVersions(scope: StepScope, kernel: string): Promise<string[]> {
   const boots = Object.values(await readMachines(scope)).flatMap(({ boot }) => boot ?? []);
-  return sortByWeight(boots.flatMap((boot) => (boot.kernel === kernel && boot.brings?.added) || []));
+  return sortByWeight(boots.flatMap((boot) => (boot.kernel === kernel && boot.brings?.added) || [])).map(
+    describeVersion,
+  );
 }
 
 /** The servers whose announced restarts were only for the rejected kernel. */

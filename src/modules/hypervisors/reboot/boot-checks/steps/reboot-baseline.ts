@@ -3,6 +3,9 @@
 import type { StepScope } from '../../../../../core/context.ts';
 import { findDoubtedKind } from '../../../harm/breakers/decide-stops.ts';
 import { readStopFacts } from '../../../harm/breakers/steps/read-stop-facts.ts';
+import { findTrial } from '../../../harm/trial/find-trial.ts';
+import { listTriedVersions } from '../../../harm/trial/stage.ts';
+import { listPasses } from '../../../harm/trial/watched-boots.ts';
 import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import type { Exclusions } from '../../../planner/exclusions.ts';
 import { predictSeconds } from '../../../planner/prediction.ts';
@@ -48,6 +51,10 @@ export async function readBaseline(
   const { bootId, next, why, firmware, roles } = need;
   const { drainSeconds, guests } = planned;
   const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
+  const facts = await readStopFacts(ctx, scope);
+  const trial = findTrial(name, facts.rules, facts.hosts);
+  const update = { kernel: kernelToBoot(need), brings: need.brings, trial };
+  const tried = listTriedVersions(update, listPasses(exclusions.machines), facts.now);
   return {
     bootId,
     next,
@@ -64,10 +71,10 @@ export async function readBaseline(
     mayInstallFirst: !need.goesBack && mayInstallFirst(ctx.options),
     expectsNewKernel: expectsNewKernel(need) || undefined,
     intendedKernel: kernelToBoot(need),
-    brings: need.brings,
+    brings: need.brings && { ...need.brings, tried },
     doubtedKind: need.goesBack
       ? undefined
-      : findDoubtedKind({ name, ...updateOf(need), isEmpty: guests === 0 }, await readStopFacts(ctx, scope)),
+      : findDoubtedKind({ name, ...updateOf(need), isEmpty: guests === 0 }, facts),
     ...(await readServices(work)),
   };
 }

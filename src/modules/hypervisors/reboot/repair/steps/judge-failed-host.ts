@@ -15,6 +15,7 @@ import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { judgeReach, type MachineReading } from '../../../machine/probes/reach.ts';
 import { unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
+import { isStandIn } from '../../../names/stand-ins.ts';
 import { bootTimeoutOf } from '../../../options/boot-timeout.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
@@ -207,7 +208,7 @@ export async function askRemovedVersions(
   { name, stage, expected }: FailedHost,
   signal: AbortSignal,
 ): Promise<string[] | undefined> {
-  const { added = [] } = expected.brings ?? {};
+  const added = expected.brings?.added.filter((version) => !isStandIn(version)) ?? [];
   if (stage !== 'reboot' || added.length === 0) return [];
   const answer = await askPackages(ctx, name, { names: [], checks: [], refresh: false }, signal);
   return answer.kind === 'unknown' ? undefined : listRemovedVersions(added, answer.packages);

@@ -36,6 +36,7 @@ import {
   type ReadyToDrain,
   storeCheck,
 } from './check-result.ts';
+import { whyRingsHold } from './check-rings.ts';
 import { readInputForOne } from './read-input-for-one.ts';
 import { readLastResort } from './read-last-resort.ts';
 import { checkReadiness } from './readiness.ts';
@@ -151,6 +152,8 @@ async function examineHypervisor(
     };
   }
   if (need.need === 'unclear') return obstructed(need.why);
+  const whyNotYet = await whyRingsHold(work, scope, { need, fleet, exclusions });
+  if (whyNotYet !== undefined) return obstructed(whyNotYet);
 
   const planned = drain.entry;
   return {

@@ -3,7 +3,7 @@
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
-import type { BootChange } from '../../../names/update.ts';
+import { type BootChange, sortByWeight } from '../../../names/update.ts';
 import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
 import { hasOwnUpdateCommands } from '../../../options/own-update-commands.ts';
 import type { KernelHistory } from '../../../tables/bad-kernels.ts';
@@ -30,8 +30,10 @@ import {
   withoutWithdrawnKernel,
 } from '../../pins/pin-needs.ts';
 import { isWayForward, judgeWayBack } from '../../pins/pin-rules.ts';
+import { foreseeBoot } from '../boot-change.ts';
 import { describeNextBootProblem, findNextBootProblem } from '../next-boot.ts';
 import { applyUpdateProbe } from './apply-update-probe.ts';
+import { joinBatches } from './join-batches.ts';
 
 type Settings = NeedSettings & PackageSettings;
 
@@ -83,9 +85,11 @@ export async function addUpdates(
   if (updateOfBoot !== undefined && need.need === 'no' && need.next === need.running) signs.push(WAS_UPDATED);
   if (need.need === 'no' && signs.length === 0) {
     const why = hasOldLists(updates) ? joinClauses(need.why, describeUpdates(updates)) : need.why;
+    await joinBatches(ctx, scope, reported, []);
     // It is to get nothing, but what it keeps shows whether it still runs a stopped update.
-    const change = predictBootChange(reported, checked);
-    return { ...need, updates, oldLists, why, brings: change && { ...change, added: [] } };
+    const versions = host && plan && findBootVersions(host, plan.selected);
+    const brings = versions && { ...versions, previousKernel: need.running, added: [] };
+    return { ...need, updates, oldLists, why, brings };
   }
   // A host that cannot get the correction must not stay on the rejected kernel.
   const wayBack = findWayBackNeed(ctx, facts);
@@ -103,7 +107,7 @@ export async function addUpdates(
   const goesForward = isWayForward(need.running, kernelAfterUpdate ?? need.next, history) || undefined;
   const ownWhy = goesForward ? `kernel ${need.running} is rejected` : need.why;
   const reportedWhy = need.need === 'yes' ? ownWhy : undefined;
-  return {
+  const due: KnownNeed = {
     ...need,
     need: 'yes',
     why: joinClauses(reportedWhy, ...signs.map(({ why }) => why)),
@@ -114,20 +118,26 @@ export async function addUpdates(
       checked.kind === 'known' ? findLeftOut(checked.host, { ...settings, fixes: ctx.fixes }) : undefined,
     kernelAfterUpdate,
     goesForward,
-    brings: predictBootChange(reported, checked),
   };
+  return { ...due, brings: await predictBootChange(ctx, scope, { ...reported, need: due }, checked) };
 }
 
-/** Nobody knows beforehand which versions the site's own commands or another snapshot will bring. */
-function predictBootChange(
-  { need, settings }: ReportedNeed,
+/** Returns what the next boot brings, with a stand-in for whatever has no version. */
+async function predictBootChange(
+  ctx: Clients,
+  scope: CheckScope,
+  reported: ReportedNeed,
   checked: CheckedPackages,
-): BootChange | undefined {
-  if (checked.kind === 'unknown' || settings.update !== undefined) return undefined;
-  const { host, plan } = checked;
-  if (need.signs?.includes(SITE_UPDATE_SIGN) || (host.snapshot?.kind ?? 'reached') !== 'reached')
-    return undefined;
-  return { previousKernel: need.running, ...findBootVersions(host, plan.selected) };
+): Promise<BootChange> {
+  const { host, plan } = checked.kind === 'known' ? checked : {};
+  const { brings, batches } = foreseeBoot({
+    ...reported,
+    versions: host && plan && findBootVersions(host, plan.selected),
+    installsPackages: (plan?.selected.length ?? 0) > 0,
+    snapshot: host?.snapshot,
+  });
+  const joined = await joinBatches(ctx, scope, reported, batches);
+  return { ...brings, added: sortByWeight([...brings.added, ...joined]) };
 }
 
 interface BootFacts {

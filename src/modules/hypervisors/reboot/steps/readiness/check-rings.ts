@@ -1,0 +1,54 @@
+/** Applies the planner's rings to an unattended reboot that no campaign has planned. For use inside a step. */
+
+import type { StepScope } from '../../../../../core/context.ts';
+import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
+import { readEndedRuns } from '../../../machine/compute-service/steps/ended-runs.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import { roomRules } from '../../../options/capacity-options.ts';
+import { readSiteRules } from '../../../options/site-rules.ts';
+import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
+import type { Exclusions } from '../../../planner/exclusions.ts';
+import { limitByAllRings } from '../../../planner/rings/image-rings.ts';
+import { listUnderWay } from '../../../planner/rings/rings.ts';
+import type { KnownNeed } from '../../../tables/reboot-need.ts';
+import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
+import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import type { RebootWork } from '../reboot-work.ts';
+
+interface Examination {
+  readonly need: KnownNeed;
+  readonly fleet: Fleet;
+  readonly exclusions: Exclusions;
+}
+
+/** Undefined if the hypervisor has a place in the rings, or needs none. */
+export async function whyRingsHold(
+  work: RebootWork,
+  scope: StepScope,
+  { need, fleet, exclusions }: Examination,
+): Promise<string | undefined> {
+  const { ctx, name } = work;
+  if (ctx.options.askedBy === 'person' || (await isPlannedByCampaign(work, scope))) return undefined;
+  const waiting = Object.fromEntries(await scope.table(WAITING_HYPERVISORS).all());
+  const underWay = listUnderWay(fleet, { ended: await readEndedRuns(scope, fleet), waiting });
+  const rings = limitByAllRings(readSiteRules(ctx), {
+    ...exclusions,
+    fleet,
+    needs: { ...(await readOpenNeeds(scope, [])), [name]: need },
+    lost: [...(await scope.table(LOST_SERVERS).all()).keys()],
+    ready: [name],
+    underWay: underWay.filter((other) => other !== name),
+    sources: [],
+    reach: roomRules(ctx.options).reach,
+  });
+  const why = rings.whyNot({ name });
+  if (why !== undefined || !rings.competesForPlace(name)) return why;
+  const { isRunning } = await scope.activityOf(CAMPAIGN_JOB);
+  return isRunning ? 'a campaign is running, and may have given away the places of the ring' : undefined;
+}
+
+/** A site's own job may start `reboot-hypervisor` too. */
+async function isPlannedByCampaign({ ctx }: RebootWork, { requestOf }: StepScope): Promise<boolean> {
+  const { kind, by } = ctx.trigger;
+  return kind === 'run' && by !== undefined && (await requestOf(by))?.job === CAMPAIGN_JOB;
+}

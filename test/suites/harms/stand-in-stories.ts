@@ -54,7 +54,7 @@ const STORIES = {
     hosts: 6,
     days: { 0: publishKernelForOwnCommand, 1: (site) => publishBadQemu(site, 'QEMU alone') },
     reboots: [2, 2, 0],
-    stop: /^(kernel|update changes)/,
+    stop: /^update changes of /,
   },
   'a later snapshot still has the bad QEMU': {
     days: {
@@ -86,7 +86,7 @@ export const STAND_IN_CELLS = (Object.keys(STORIES) as (keyof typeof STORIES)[])
 );
 
 function limitUptime(site: Site, daysUp: (index: number) => number): void {
-  for (const [i, host] of site.hosts().entries()) host.boot.at = site.world.now - daysUp(i) * DAY_MS;
+  for (const [i, host] of site.hosts().entries()) host.boot = { ...host.boot, at: site.world.now - daysUp(i) * DAY_MS };
   site.options.maxUptimeDays = 7;
 }
 
@@ -97,7 +97,7 @@ function publishKernelForOwnCommand(site: Site): Promise<void> {
 
 async function publishBadQemu(site: Site, update: 'QEMU alone' | 'a snapshot'): Promise<void> {
   await publish(site, update);
-  const fault = { what: 'guests die', seconds: (3 * HOUR_MS) / 1000 } as const;
+  const fault = { what: 'host reboots', seconds: (3 * HOUR_MS) / 1000 } as const;
   site.world.state.faults.qemus = { [qemuVersion(site.archive.newest.qemu)]: fault };
 }
 

@@ -94,12 +94,20 @@ export const STOPS: readonly Mutant[] = [
       '',
     ],
   ]),
+  ...mutantsOf(`${SOURCE}/planner/rings/combine-rings.ts`, TRIALS, [
+    ['a stand-in has no rings', '?? other.whyNot(candidate)', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/steps/readiness/check-rings.ts`, ENTRY_POINTS, [
+    ["a site's job passes the rings", 'rings.whyNot({ name })', 'undefined'],
+  ]),
   ...mutantsOf(`${SOURCE}/harm/trial/stage.ts`, TRIALS, [
+    ['hosts without a stand-in speak for it', 'if (isStandIn(version)) return false;', ''],
     ['a tried kernel speaks for a new QEMU', 'STAGES.find(', 'STAGES.findLast('],
     ['later reboots excuse earlier harm', 'pass.at <= at', 'true'],
   ]),
   ...mutantsOf(`${SOURCE}/harm/breakers/reboot-breakers.ts`, TRIALS, [
     ['new microcode excuses a stopped QEMU', 'accused.some(needsFirstRing)', 'false'],
+    ['two stopped batches hold no third', 'own ?? findStopOfSort(breakers, update)', 'own'],
     ['two kinds with different microcode stop only themselves', 'stoppedKinds.size > 1', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/planner/rings/rollout-progress.ts`, TRIALS, [

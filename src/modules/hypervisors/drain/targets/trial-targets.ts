@@ -19,7 +19,7 @@ export function findTrialTargets(machines: WatchedMachines, now: EpochMs): Trial
   const hosts = Object.entries(machines).flatMap(([name, { boot, firstGuestAt }]) => {
     if (!isWatched(boot, now) || boot.trial?.kind === undefined || boot.trial.guestsMs === 0) return [];
     // Another host takes its place in the ring.
-    if (boot.lacksLivingGuests) return [];
+    if (boot.lacksLivingGuests || boot.isDueAgain) return [];
     const guestsSince = boot.guestsSince ?? (boot.earlierGuests === undefined ? firstGuestAt : undefined);
     return [{ ...boot, name, trial: boot.trial, guestsSince }];
   });

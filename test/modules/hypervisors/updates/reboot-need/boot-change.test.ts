@@ -11,8 +11,8 @@ const KERNEL = { need: { next: '51' } };
 const QEMU = { versions: { added: ['qemu 2'], kept: [], isKernelRebuilt: false } };
 const IMAGE = { need: { image: { version: 'container/qemu 2', hasOlderGuests: true } } } as const;
 const FIRMWARE = { need: { firmware: true } } as const;
-const SELECT = { on: '{{ machine }}', run: ['select', '{{ snapshot }}'] };
-const OTHER = { on: '{{ machine }}', run: ['prepare'] };
+const SELECT = { on: '{{ machine }}', run: ['select', '{{ snapshot }}'], withinMinutes: 5 };
+const OTHER = { on: '{{ machine }}', run: ['prepare'], withinMinutes: 5 };
 const SNAPSHOT = { snapshot: 's2', before: [SELECT] };
 const REACHED = { kind: 'reached', selected: 's2' } as const;
 

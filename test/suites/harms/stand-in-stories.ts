@@ -24,6 +24,8 @@ interface StandInStory {
   readonly days: Readonly<Record<number, (site: Site) => unknown>>;
   /** How many hosts are rebooted in each night. */
   readonly reboots: readonly number[];
+  /** Default: any. */
+  readonly mostHosts?: number;
   readonly stop?: RegExp;
 }
 
@@ -64,7 +66,9 @@ const STORIES = {
         site.options.snapshot = site.archive.newest.snapshot;
       },
     },
-    reboots: [2, 0],
+    // Only the hosts that have this QEMU already get the later snapshot.
+    reboots: [2, 2, 0],
+    mostHosts: 2,
     stop: /^update qemu/,
   },
   'firmware that does not boot comes beside a tried kernel': {
@@ -105,7 +109,7 @@ export async function playStandInStory(
   cell: (typeof STAND_IN_CELLS)[number],
   trace: Trace,
 ): Promise<Outcome> {
-  const { hosts = 5, days, reboots: expected, stop }: StandInStory = STORIES[cell.change];
+  const { hosts = 5, days, reboots: expected, mostHosts = hosts, stop }: StandInStory = STORIES[cell.change];
   await using site = await openSmallSite([{ kind: 'intel', hosts, guestsOnEach: 1 }], 'OVN', trace);
   const agenda = new Agenda(site);
   workEveryNight(site);
@@ -120,6 +124,7 @@ export async function playStandInStory(
   await site.show(['status']);
 
   const stops = (await readStops(site)).map(({ name }) => name);
+  const { size } = new Set(logged(site, 'reboot asked').map(({ hypervisor }) => hypervisor));
   const isStoppedRightly = stop ? stops.length === 1 && stop.test(stops[0]!) : stops.length === 0;
   return {
     cost: `${reboots.join(', ')} reboots`,
@@ -128,6 +133,7 @@ export async function playStandInStory(
       ...(reboots.join() === expected.join()
         ? []
         : [`the nights should have had ${expected.join(', ')} reboots`]),
+      ...(size > mostHosts ? [`${size} hosts were rebooted`] : []),
       ...(isStoppedRightly ? [] : [`it should have stopped ${stop?.source ?? 'nothing'}`]),
     ],
   };

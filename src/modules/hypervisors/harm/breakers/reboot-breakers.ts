@@ -128,8 +128,9 @@ export function lacksAccused(next: Update, breaker: string): boolean {
 /** Whether a machine runs the accused version of each accused package that it has. */
 export function runsAccused(boot: Update, breaker: string): boolean {
   const accused = listAccused(breaker);
+  // A later stand-in does not show that an accused package has gone.
   const own = listVersions(boot).filter((version) =>
-    accused.map(packageNameIn).includes(packageNameIn(version)),
+    isStandIn(version) ? accused.includes(version) : accused.map(packageNameIn).includes(packageNameIn(version)),
   );
   return own.length > 0 && own.every((version) => accused.includes(version));
 }

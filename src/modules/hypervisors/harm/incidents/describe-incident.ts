@@ -17,6 +17,7 @@ import {
 } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { CHECKS_FAILED, SERVERS_DOWN } from '../../names/reason.ts';
+import { isBatch } from '../../names/stand-ins.ts';
 import { describeUpdate, suspectsKernel } from '../../names/update.ts';
 import { explainPresentFaults } from '../../obstacles/describe-outcome.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
@@ -262,11 +263,18 @@ function describeConsequences({
     targets.length === 0 ? '' : `No further server is migrated to ${formatList(targets, MAX_NAMED)}.`,
     endsWithRepair(stops) && troubles[0] ? ENDS_OF_STOPS[troubles[0].kind] : '',
     ...stops.map((stop) => describeOwnEnd(stop, { hasTroubles: troubles.length > 0 })),
-    wider.some(({ name }) => listAccused(name).length > 0 && !kernelOfBreaker(name) && !imageOfBreaker(name))
-      ? 'If the update was at fault, downgrade it by hand, or provide a corrected version.'
-      : '',
+    adviseCorrection(wider.map(({ name }) => name)),
     stops.length === 0 ? '' : describeWaiting(waiting.length, dueAt),
   ]);
+}
+
+/** Kernels and images have their own ways back. */
+function adviseCorrection(stops: readonly string[]): string {
+  const accused = stops.filter((name) => !kernelOfBreaker(name) && !imageOfBreaker(name)).flatMap(listAccused);
+  if (accused.length === 0) return '';
+  return accused.some(isBatch)
+    ? 'If the update was at fault, undo or correct it on every host before you lift the stop.'
+    : 'If the update was at fault, downgrade it by hand, or provide a corrected version.';
 }
 
 function describeWaiting(count: number, dueAt: Incident['dueAt']): ReportText {

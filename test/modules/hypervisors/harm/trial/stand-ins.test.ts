@@ -4,6 +4,7 @@ import { DAY_MS } from '../../../../../src/common/time/duration.ts';
 import {
   findUpdateStop,
   lacksAccused,
+  runsAccused,
   updateBreaker,
 } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { judgeTrial, listTriedVersions } from '../../../../../src/modules/hypervisors/harm/trial/stage.ts';
@@ -69,6 +70,10 @@ it.for<[string, string[], string[], boolean]>([
 
 it('does not take a host that waits for its batch again to have lost it', () => {
   expect(lacksAccused(sameKernel([CHANGES]), `update ${CHANGES}`)).toBe(false);
+});
+
+it('still finds an accused QEMU on a host that has got a later snapshot', () => {
+  expect(runsAccused(sameKernel(['snapshot 2'], ['qemu 2']), 'update qemu 2, snapshot 1')).toBe(true);
 });
 
 it('gives a host no way past the rings of its kernel through the free places of a batch', async () => {

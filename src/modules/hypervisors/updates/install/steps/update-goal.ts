@@ -91,7 +91,8 @@ async function runGoalStep(
     const { updates, unfetched } = await keepFetchable(ctx, scope, { name, host, plan });
     const names = updates.map((update) => update.name);
     const versions = await readVersionsBefore(ctx, scope, { name, next, host, names });
-    if (names.length > 0)
+    // Even if a new snapshot has nothing to install, the reboot must record the versions that the host keeps.
+    if (names.length > 0 || mustRefresh)
       scope.table(UPDATED_HOSTS).set(name, {
         bootId,
         run: ctx.runId,

@@ -90,7 +90,8 @@ export const STAND_IN_CELLS = (Object.keys(STORIES) as (keyof typeof STORIES)[])
 );
 
 function limitUptime(site: Site, daysUp: (index: number) => number): void {
-  for (const [i, host] of site.hosts().entries()) host.boot = { ...host.boot, at: site.world.now - daysUp(i) * DAY_MS };
+  for (const [i, host] of site.hosts().entries())
+    host.boot = { ...host.boot, at: site.world.now - daysUp(i) * DAY_MS };
   site.options.maxUptimeDays = 7;
 }
 

@@ -42,6 +42,8 @@ export interface Choices {
   readonly drainsAtOnce?: number;
   readonly defragments: boolean;
   readonly usesSnapshots: boolean;
+  /** Its own command updates the hypervisors. Seeds do not draw it, because that command knows no holds and faults. */
+  readonly hasOwnCommand?: boolean;
   readonly movesLockedServers: boolean;
   /** The first server of each hypervisor has the drain policy `stop`. */
   readonly hasStopPolicies: boolean;

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { parse } from 'yaml';
 import { formatStarterConfig } from '../../../../src/modules/hypervisors/setup/starter.ts';
 import { type Choices, CONTROLLERS, type Layout } from './layout.ts';
+import { OWN_COMMAND } from './own-command.ts';
 
 export const OPERATORS = 'operators@site.example';
 export const PUBLIC_URL = 'https://nightshift.site.example';
@@ -100,6 +101,7 @@ function applyChoices(settings: Settings, choices: Choices, { ownServer, snapsho
     options.parallel = { hypervisors: drainsAtOnce, servers: 2, perZone: drainsAtOnce };
   if (choices.runsInTheCloud) options.self = ownServer;
   if (choices.usesSnapshots) Object.assign(options, selectSnapshot(snapshot));
+  if (choices.hasOwnCommand) Object.assign(options, OWN_COMMAND);
   if (choices.hasControllers) {
     const clusters = { proxy: { units: ['haproxy'], members: CONTROLLERS } };
     const schedule = choices.runsDaily ? '0 2 * * *' : '0 2 * * tue-fri';

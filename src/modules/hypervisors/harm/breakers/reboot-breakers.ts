@@ -130,7 +130,9 @@ export function runsAccused(boot: Update, breaker: string): boolean {
   const accused = listAccused(breaker);
   // A later stand-in does not show that an accused package has gone.
   const own = listVersions(boot).filter((version) =>
-    isStandIn(version) ? accused.includes(version) : accused.map(packageNameIn).includes(packageNameIn(version)),
+    isStandIn(version)
+      ? accused.includes(version)
+      : accused.map(packageNameIn).includes(packageNameIn(version)),
   );
   return own.length > 0 && own.every((version) => accused.includes(version));
 }

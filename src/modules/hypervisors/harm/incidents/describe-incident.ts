@@ -270,7 +270,9 @@ function describeConsequences({
 
 /** Kernels and images have their own ways back. */
 function adviseCorrection(stops: readonly string[]): string {
-  const accused = stops.filter((name) => !kernelOfBreaker(name) && !imageOfBreaker(name)).flatMap(listAccused);
+  const accused = stops
+    .filter((name) => !kernelOfBreaker(name) && !imageOfBreaker(name))
+    .flatMap(listAccused);
   if (accused.length === 0) return '';
   return accused.some(isBatch)
     ? 'If the update was at fault, undo or correct it on every host before you lift the stop.'

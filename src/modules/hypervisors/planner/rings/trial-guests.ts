@@ -18,7 +18,8 @@ export function listTrialGuests(
   const running = servers.filter(({ status }) => status === 'ACTIVE');
   const hosts = [...Map.groupBy(running, ({ hypervisor }) => hypervisor ?? '')].flatMap(([name, guests]) => {
     const { boot, firstGuestAt = now } = machines[name] ?? {};
-    if (!isWatched(boot, now) || !boot.trial?.guestsMs || boot.lacksLivingGuests || boot.isDueAgain) return [];
+    if (!isWatched(boot, now) || !boot.trial?.guestsMs || boot.lacksLivingGuests || boot.isDueAgain)
+      return [];
     return [{ boot, guests, since: boot.guestsSince ?? firstGuestAt }];
   });
   const trials = Map.groupBy(hosts, ({ boot }) => `${describeUpdate(boot)} ${boot.trial?.kind}`);

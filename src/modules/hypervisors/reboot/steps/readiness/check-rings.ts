@@ -2,7 +2,6 @@
 
 import type { StepScope } from '../../../../../core/context.ts';
 import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
-import { readEndedRuns } from '../../../machine/compute-service/steps/ended-runs.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { roomRules } from '../../../options/capacity-options.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
@@ -11,7 +10,7 @@ import type { Exclusions } from '../../../planner/exclusions.ts';
 import { limitByAllRings } from '../../../planner/rings/image-rings.ts';
 import { listUnderWay } from '../../../planner/rings/rings.ts';
 import type { KnownNeed } from '../../../tables/reboot-need.ts';
-import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
+import { holdSource, readHolds } from '../../../tables/steps/read-holds.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import type { RebootWork } from '../reboot-work.ts';
 
@@ -29,8 +28,7 @@ export async function whyRingsHold(
 ): Promise<string | undefined> {
   const { ctx, name } = work;
   if (ctx.options.askedBy === 'person' || (await isPlannedByCampaign(work, scope))) return undefined;
-  const waiting = Object.fromEntries(await scope.table(WAITING_HYPERVISORS).all());
-  const underWay = listUnderWay(fleet, { ended: await readEndedRuns(scope, fleet), waiting });
+  const underWay = listUnderWay(fleet, await readHolds(holdSource(scope), fleet.hypervisors));
   const rings = limitByAllRings(readSiteRules(ctx), {
     ...exclusions,
     fleet,

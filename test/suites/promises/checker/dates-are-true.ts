@@ -1,4 +1,5 @@
 /** Promise 1, for nights and dates: what `status` and the owners' pages say of them agrees with the world. */
+
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import { statusText } from '../views.ts';
@@ -14,6 +15,7 @@ import {
   openDeadlines,
   pastNights,
 } from './patching.ts';
+import { isRequested } from './updates.ts';
 
 /** The night of a day ends on the next morning. */
 const DAY_WITH_ITS_NIGHT_MS = DAY_MS + 6 * HOUR_MS;
@@ -55,7 +57,9 @@ export const DATES_ARE_TRUE: Checks = {
       .filter((one) => one.plannedUntil > nightEnd);
     // A required fix may need a reboot for its mitigation before any package has it.
     const needsReboot = (host: SimulatedHypervisor): boolean =>
-      !isKnownToBePatched(site, host) || site.history.fixes.some(({ wanted }) => lacks(site, host, wanted));
+      !isKnownToBePatched(site, host) ||
+      isRequested(site, host.name, site.world.now) ||
+      site.history.fixes.some(({ wanted }) => lacks(site, host, wanted));
     for (const host of site.hosts().filter(({ name }) => mentions(names, name)))
       yield {
         isKept: needsReboot(host) && !claims.some(({ subject }) => subject === host.name),

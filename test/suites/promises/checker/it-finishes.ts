@@ -1,4 +1,5 @@
 /** Promise 6: once the faults have ended, all work gets done, once, and a healthy site hears no alarm. */
+
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import type { EventName } from '../events/index.ts';
 import { SILENCES } from '../events/passing.ts';
@@ -11,6 +12,7 @@ import { DAEMON_OFF } from './excuses.ts';
 import { HANGING_UPDATES } from './hangs.ts';
 import { kernelAt, NOTICED_WITHIN_MS, shutdowns } from './harm.ts';
 import { lacks } from './patching.ts';
+import { isRequested } from './updates.ts';
 
 /** The events after which a breaker may open. */
 const FAILURES: readonly EventName[] = [
@@ -79,9 +81,7 @@ export const IT_FINISHES: Checks = {
       // What a snapshot brings to a host is known only once the host has been switched to it.
       const hasNewSnapshot =
         site.layout.choices?.usesSnapshots === true && site.archive.offerAt(at).at > previous;
-      const wasRequested = site.history.all.some(
-        ({ what, from }) => what === 'reboots requested' && previous < from && from < at,
-      );
+      const wasRequested = isRequested(site, hypervisor, at);
       yield {
         isKept:
           hasOtherChange || hasNewSnapshot || wasRequested || kernelAt(site, hypervisor, at) !== boot.kernel,

@@ -38,6 +38,14 @@ export function runsBadVersion(
     .some(({ subject }) => hasVersion(listBoots(site, hypervisor, time).at(-1)!, subject));
 }
 
+/** Whether operators have requested a reboot that no boot of the host had fulfilled at that time. */
+export function isRequested(site: Site, hypervisor: string, time: number): boolean {
+  const boot = logged(site, 'booted').findLast((one) => one.hypervisor === hypervisor && one.at <= time);
+  return site.history.all.some(
+    ({ what, from }) => what === 'reboots requested' && (boot?.at ?? 0) < from && from <= time,
+  );
+}
+
 /** Nightshift's reboots that have brought a host to this version. */
 export function rebootsInto(site: Site, version: string) {
   return logged(site, 'reboot asked').filter(({ at, hypervisor }) => {

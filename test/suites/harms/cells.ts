@@ -61,6 +61,8 @@ function canOccur({ harm, way, victims, onset, update }: HarmCell): boolean {
   const { comesWith, onlyOn = WAYS_IN[way].kind }: Harm = HARMS[harm];
   if (update === 'an image' && !comesWith.startsWith('each')) return false;
   if (way === 'controllers' && lacksVersion(update)) return false;
+  // A YAML step cannot have the placeholders with which `before` selects a snapshot.
+  if (way === 'the YAML step' && update === 'a snapshot') return false;
   const applies = comesWith === 'each guest';
   return onlyOn === WAYS_IN[way].kind && [victims, onset].every((value) => (value !== undefined) === applies);
 }

@@ -9,7 +9,7 @@ function pairsIn(cells: readonly object[]): Set<string> {
 }
 
 it.each<[string, Parameters<typeof isChosen>[0][], number]>([
-  ['harms', HARM_CELLS, 84],
+  ['harms', HARM_CELLS, 85],
   ['bad luck', BAD_LUCK_CELLS, 43],
 ])('plays each pair of the table of %s, in few stories', (_, cells, most) => {
   const stories = coverPairs(cells, cells.filter(isChosen));

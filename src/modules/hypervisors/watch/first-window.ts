@@ -3,13 +3,13 @@
  * They get a run in the first maintenance window, also if the site has no schedule for that night.
  */
 import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
-import type { EpochMs } from '../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { whyNotNow, windowAt } from '../../../common/time/window.ts';
+import type { JobSchedule } from '../../../core/context.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { readActivity } from '../../../core/engine/runs/read-activity.ts';
 import { dueInstants } from '../../../core/engine/schedule.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
-import { jobSchedule } from '../../../core/installation/scheduled-starts.ts';
 import type { DueRun } from './watch-loop.ts';
 
 export interface ReadyMachines {
@@ -30,11 +30,12 @@ const RUNS_READ = 8;
  * the schedule. The machines get one try in each opening of the window, or one a day if the job has no window.
  */
 export async function findRunInFirstWindow(
-  { config, engine }: Pick<BackgroundContext, 'config' | 'engine'>,
+  { clientsOf, engine }: Pick<BackgroundContext, 'clientsOf' | 'engine'>,
   { job, only, since, needMs }: ReadyMachines,
   now: EpochMs,
 ): Promise<DueRun | undefined> {
-  const { armed, isDryRun, window, cron, zone = config.timezone } = jobSchedule(config, job);
+  const clients = clientsOf(job);
+  const { armed, isDryRun, window, cron, zone = 'UTC' }: JobSchedule = clients.scheduleOf?.(job) ?? clients;
   if (!armed || isDryRun || now < since) return undefined;
   if (window !== undefined && whyNotNow(window, now, needMs) !== undefined) return undefined;
 
@@ -49,10 +50,10 @@ export async function findRunInFirstWindow(
 
   const from = Math.max(since, opening?.opensAt.getTime() ?? now - DAY_MS);
   const hasHadItsTry = (await engine().runs.latest(job, RUNS_READ)).some(
-    ({ acting, trigger, createdAt }) => acting && trigger.kind === 'cron' && Date.parse(createdAt) >= from,
+    ({ acting, trigger: { instant } }) => acting && instant !== undefined && Date.parse(instant) >= from,
   );
   if (hasHadItsTry) return undefined;
-  const options = { ...(config.jobs[job]?.options as Record<string, Json> | undefined), ...only };
-  const trigger = { kind: 'cron' } as const;
+  const options = { ...(clients.optionsOf?.(job) as Record<string, Json> | undefined), ...only };
+  const trigger = { kind: 'cron', instant: toIso(now) } as const;
   return { kind: 'new-run', job, key: 'first window', repeatAfterMs: 5 * MINUTE_MS, options, trigger };
 }

@@ -6,6 +6,7 @@ import { WEEKDAYS } from '../../../../src/common/time/window.ts';
 import { defineJob } from '../../../../src/context.ts';
 import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts';
 import type { BackgroundContext } from '../../../../src/core/installation/background-work.ts';
+import { jobSchedule } from '../../../../src/core/installation/scheduled-starts.ts';
 import { findRunInFirstWindow } from '../../../../src/modules/hypervisors/watch/first-window.ts';
 import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { openRehearsal } from '../../../support/rehearsal.ts';
@@ -20,7 +21,12 @@ async function openSite({ dryRun = false, needMs = HOUR_MS, ...settings }: Recor
   onTestFinished(() => site.close());
   const patch = { armed: true, window: 'nightly', options: { limit: 3, hosts: [] }, ...settings };
   const config = { dryRun, timezone: 'UTC', windows: { nightly: NIGHTLY }, jobs: { patch } };
-  const installation = { config, engine: () => site.engine } as unknown as BackgroundContext;
+  const clients = { scheduleOf: () => jobSchedule(config as never, 'patch'), optionsOf: () => patch.options };
+  const installation = {
+    config,
+    clientsOf: () => clients,
+    engine: () => site.engine,
+  } as unknown as BackgroundContext;
   const ready = { job: 'patch', only: { hosts: ['hv1'] }, since: site.simulator.world.now, needMs };
   const watch = keepWatch(installation, () => ({
     what: 'look',

@@ -26,6 +26,7 @@ import {
 import { TONIGHT } from './play-cloud.ts';
 
 const WEDNESDAY_NOON = Date.UTC(2026, 10, 25, 12);
+const NEXT_CAMPAIGN = 'reboot-hypervisors~20261125T221500Z';
 const THURSDAY_NOON = Date.UTC(2026, 10, 26, 12);
 
 describe.each(releasesWith('cloud'))('a campaign that was under way when %s was stored', (release) => {
@@ -51,6 +52,14 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
       ['patch-notices', 'open'],
     ]);
     await resetBreaker(engine.control, { name: 'patch-notices', ...KIM }, new Date(site.world.now));
+    await answerUntil(installation, WEDNESDAY_NOON + 10.25 * HOUR_MS);
+    await installation.engine.create({
+      job: 'reboot-hypervisors',
+      id: NEXT_CAMPAIGN,
+      options: { hosts: ['hv12'], owners: { ask: true } },
+      trigger: { kind: 'cli', by: 'kim' },
+      acting: true,
+    });
     await answerUntil(installation, THURSDAY_NOON);
   });
   afterAll(async () => {
@@ -65,7 +74,7 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
     await control.decide('rotate-keys~20261123T120000Z', { step: 'rotate', happened: 'yes', ...KIM });
     const run = 'reboot-hypervisors~20261123T220500Z~hv12';
     for (const { id } of site.world.listedOn('hv12'))
-      await control.approve(run, { key: `stop ${id}`, answer: 'yes', ...KIM });
+      await control.approve(run, { key: `stop ${id}`, answer: 'yes', ...KIM }, { isStillAsking: true });
   }
 
   it('retires the campaign, continues its hypervisors if the previous release began them, and completes all other runs', async () => {
@@ -114,9 +123,9 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
       owners.map(({ to, headers }) => [...to, headers['X-Nightshift-Run']].join(' ')).toSorted(),
     ).toEqual([
       // The wait that the release left has ended, and the servers of alice and frank are running again.
-      'alice@alpha.example reboot-hypervisors~20261123T220500Z~hv12',
+      `alice@alpha.example ${NEXT_CAMPAIGN}`,
       'dave@delta.example patch-compliance~20261126T090000Z',
-      'frank@zeta.example reboot-hypervisors~20261123T220500Z~hv12',
+      `frank@zeta.example ${NEXT_CAMPAIGN}`,
     ]);
   });
 

@@ -79,6 +79,8 @@ export class FakeCloud extends FakeHostServices implements Cloud {
   lostAborts = 0;
   /** Hypervisors whose cell does not answer: Nova shows their servers as UNKNOWN, or not at all. */
   readonly cellDown = new Map<string, 'unknown' | 'silent'>();
+  /** A reboot may take over a hypervisor that is disabled under one of these. */
+  readonly reasonsOfWaits = new Set<string>();
   /** Maximum number of hypervisors out of service at once. */
   mayBeOut = 1;
   /** Called after each call that changed something. */
@@ -277,7 +279,7 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     if (out.length >= this.mayBeOut)
       this.violations.push(`${name} was cordoned while ${out.join(', ')} was out`);
     const { disabled: before = reason } = this.#host(name);
-    if (before !== reason && !TAKEN_OVER.test(before))
+    if (before !== reason && !TAKEN_OVER.test(before) && !this.reasonsOfWaits.has(before))
       this.violations.push(`${name} was cordoned over another reason`);
     this.#host(name).updateService(reason);
     this.changed(`cordon ${name}`);

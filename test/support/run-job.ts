@@ -4,9 +4,13 @@ import { join } from 'node:path';
 import type { z } from 'zod';
 import type { Clients, Recovery } from '../../src/context.ts';
 import type { Outcome } from '../../src/core/engine/execution/execution.ts';
-import type { Job } from '../../src/core/engine/job.ts';
+import type { Job, Json } from '../../src/core/engine/job.ts';
 import type { RunRecord } from '../../src/core/engine/runs/runs.ts';
 import type { Host } from '../../src/core/hosts/host.ts';
+import { rebootReason } from '../../src/modules/hypervisors/tables/disable-reason.ts';
+import { WAITING_HYPERVISORS } from '../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
+import { startOnce } from '../../src/modules/hypervisors/watch/watch-loop.ts';
+import { waitWatch } from '../../src/modules/hypervisors/watch/watch-waits.ts';
 import { clientsOver } from './clients.ts';
 import type { DeathPoint, TestBed, TestEngine } from './engine.ts';
 import type { FakeCloud } from './fake-cloud.ts';
@@ -24,7 +28,8 @@ export interface World {
   readonly clients?: Partial<Clients>;
 }
 
-type TestProcess = TestEngine<Clients> & Partial<Pick<FakeCloud, 'stalled'>>;
+type TestProcess = TestEngine<Clients> &
+  Partial<Pick<FakeCloud, 'stalled' | 'reasonsOfWaits'>> & { readonly clients?: Clients };
 
 export interface Worked {
   readonly outcome: Outcome | 'refused';
@@ -66,7 +71,7 @@ export async function openProcess(
     timings: { renewMs: takeoverMs / 5, reconcileMs: 1000, graceMs: 30_000 },
     ...(deathAt === undefined ? {} : { deathAt }),
   });
-  return { ...opened, stalled: cloud.stalled };
+  return { ...opened, clients, stalled: cloud.stalled, reasonsOfWaits: cloud.reasonsOfWaits };
 }
 
 /** Works a run and those that it begins as far as they go. Fails instead of waiting for a run that waits in vain. */
@@ -83,4 +88,28 @@ export async function work({ engine, stalled }: TestProcess, id: string): Promis
   if (run === undefined) throw new Error(`there is no run ${id}`);
   const outcome = run.state === 'running' ? 'refused' : (run.state as Outcome);
   return { outcome, run };
+}
+
+/** Does what the daemon does for waiting hypervisors, until nothing more is due. Its campaigns get `options`. */
+export async function followWaits(process: TestProcess, options: Record<string, Json> = {}): Promise<void> {
+  const { engine, clients } = process;
+  const fail = (message: string, fields?: object) => {
+    throw new Error(`${message}: ${JSON.stringify(fields)}`);
+  };
+  const daemon = {
+    engine: () => engine,
+    log: { info() {}, warn: fail, error: fail },
+    clientsOf: (job: string) => ({
+      ...clients!,
+      ...(job === 'reboot-hypervisors' && { optionsOf: () => options }),
+    }),
+  };
+  for (const { run } of (await engine.control.rows(WAITING_HYPERVISORS)).values())
+    process.reasonsOfWaits?.add(rebootReason(run));
+  await engine.sendMails();
+  for await (const due of waitWatch(daemon).findDue(Date.now())) {
+    if (due.kind !== 'new-run' || !(await startOnce(engine, due, Date.now()))) continue;
+    for (const { id } of await engine.runs.list({ job: due.job, limit: 1 })) await work(process, id);
+    return followWaits(process, options);
+  }
 }

@@ -11,7 +11,7 @@ import { contributions } from '../module-api/contributions.ts';
 import { defineRedisAction, OptionalWhy, type RedisActionContext } from './action.ts';
 import { questionsOf } from './describe-runs.ts';
 import { awaitReception } from './format-reception.ts';
-import { findAskingRun, findRun, listOpenQuestions, runNamer } from './run-names.ts';
+import { findAskingRun, findRun, listAskingRuns, listOpenQuestions, runNamer } from './run-names.ts';
 
 const ApprovalBody = z.strictObject({
   key: z
@@ -54,13 +54,17 @@ export const APPROVE_RUN = defineRedisAction({
     const run = await engine.runs.get(id);
     const { key, question } = await findQuestion(engine, run, typed);
     const open = (run === undefined ? [] : questionsOf(run)).find((other) => other !== key);
-    const first = await context.control.approve(id, {
-      key,
-      answer,
-      by,
-      why,
-      ...(value !== undefined && { value }),
-    });
+    const first = await context.control.approve(
+      id,
+      {
+        key,
+        answer,
+        by,
+        why,
+        ...(value !== undefined && { value }),
+      },
+      { isStillAsking: (await listAskingRuns(engine)).includes(id) },
+    );
     return { ...first, key, question, ...(open !== undefined && { stillOpen: open }) };
   },
   conflict: (first, given) =>
@@ -100,7 +104,8 @@ export const APPROVE_RUN = defineRedisAction({
     const { lines, ...reception } = await awaitReception(engine, id);
     const json = { run: id, ...first, ...reception };
     if (!isSameAnswer(first, given)) return { lines: [], json };
-    const state = reception.daemons === undefined ? await engine.runs.state(id) : undefined;
+    const hasContinued = reception.daemons === undefined && !(await listAskingRuns(engine)).includes(id);
+    const state = hasContinued ? await engine.runs.state(id) : undefined;
     return { lines: state === undefined ? lines : [`The run has continued and ended: ${state}.`], json };
   },
 });

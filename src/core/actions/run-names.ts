@@ -26,6 +26,8 @@ export interface RunNames {
   readonly subjectOptions: Readonly<Record<string, string>>;
   /** The runs that have left a subject of this name failed. They may belong to any job. */
   failedRuns(engine: Pick<Engine, 'control'>, name: string): Promise<string[]>;
+  /** The runs whose questions can still be answered, even if they have ended. */
+  askingRuns(engine: Pick<Engine, 'control'>): Promise<string[]>;
   /** The names of the questions of a run that nobody has answered yet. */
   openQuestions(engine: Pick<Engine, 'control'>, run: RunBrief): Promise<string[]>;
   /** The question that `typed` stands for. Undefined if the module has none for this run. Throws `RefusedError`. */
@@ -117,13 +119,21 @@ export async function listOpenQuestions(engine: Pick<Engine, 'control'>, run: Ru
   return [...questionsOf(run), ...(await Promise.all(ofModules)).flat()];
 }
 
-/** The waiting run that has an open question of this name. Undefined if there is none, or if `typed` names a run. */
+/** See `RunNames.askingRuns`. */
+export async function listAskingRuns(engine: Pick<Engine, 'control'>): Promise<string[]> {
+  return (
+    await Promise.all((await contributions('runNames')).map((names) => names.askingRuns(engine)))
+  ).flat();
+}
+
+/** The run that has an open question of this name. Undefined if there is none, or if `typed` names a run. */
 export async function findAskingRun(engine: RunFinder, typed: string): Promise<string | undefined> {
   const allRuns = await listNamedRuns(engine);
   if (allRuns.some(({ id }) => id.startsWith(typed)) || (await runsCalled(engine, typed, allRuns)).length > 0)
     return undefined;
   const asking: RunBrief[] = [];
-  for (const { id } of await engine.runs.list({ state: 'waiting', limit: allRuns.length })) {
+  const waiting = await engine.runs.list({ state: 'waiting', limit: allRuns.length });
+  for (const id of new Set([...waiting.map((run) => run.id), ...(await listAskingRuns(engine))])) {
     const run = await engine.runs.get(id);
     if (run !== undefined && (await listOpenQuestions(engine, run)).includes(typed)) asking.push(run);
   }
@@ -233,7 +243,8 @@ async function chooseRun(
 
   const runs = await engine.runs.briefs(named.map(({ id }) => id));
   const hasDaemon = use !== 'resume' || (await engine.daemonLives());
-  const fitting = runs.filter((run) => FITS_USE[use](run, hasDaemon));
+  const stillAsking = use === 'answer' ? await listAskingRuns(engine) : [];
+  const fitting = runs.filter((run) => FITS_USE[use](run, hasDaemon) || stillAsking.includes(run.id));
   if (fitting.length === 0) return latest;
 
   const failures = fitting.filter(({ id }) => named.some((run) => run.id === id && run.hasOpenFailure));
@@ -241,7 +252,7 @@ async function chooseRun(
     return { kind: 'found', id: failures[0]!.id };
 
   const superseded = findSuperseded(runs, new Map(named.map(({ id, subject }) => [id, subject])));
-  const current = fitting.filter(({ id }) => !superseded.has(id));
+  const current = fitting.filter(({ id }) => !superseded.has(id) || stillAsking.includes(id));
   if (current.length === 0) return { kind: 'superseded', runs: fitting };
   const started = current.filter((run) => !isPlannedBehindOtherRun(run, runs));
   if (started.length === 0) return { kind: 'planned', runs: current };

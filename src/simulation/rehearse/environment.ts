@@ -3,6 +3,7 @@
  * process. Nothing reaches the outside.
  */
 
+import { HOUR_MS } from '../../common/time/duration.ts';
 import type { Clients } from '../../core/context.ts';
 import type { CronJob } from '../../core/engine/cron.ts';
 import type { Engine, EngineOptions } from '../../core/engine/engine.ts';
@@ -12,8 +13,10 @@ import type { RedisAccess } from '../../core/engine/redis/redis.ts';
 import type { Registry } from '../../core/engine/registry.ts';
 import { type Goal, openVirtualEngine } from '../../core/engine/virtual-engine.ts';
 import { RETURN_RESERVED_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { WAITING_HYPERVISORS } from '../../modules/hypervisors/tables/waiting-hypervisors.ts';
 import { startOnce } from '../../modules/hypervisors/watch/watch-loop.ts';
 import { reservationWatch } from '../../modules/hypervisors/watch/watch-reservations.ts';
+import { waitWatch } from '../../modules/hypervisors/watch/watch-waits.ts';
 import { openStackCloud } from '../../modules/openstack/api/cloud.ts';
 import { readOpenStackSettings } from '../../modules/openstack/api/settings/settings.ts';
 import type { InProcessSimulator } from '../cloud/simulator.ts';
@@ -89,17 +92,46 @@ export async function openEnvironment({
     },
     { startAt: world.now, beside: world },
   );
+  const daemon = {
+    engine: () => virtual.engine,
+    log: SILENT,
+    clientsOf: (job: string) =>
+      clientsOver({ ...seen, ...more(job, { id: '', cloud: seen.cloud, acting: false }) }),
+  };
+  const waits = waitWatch(daemon);
+
+  async function play(goal: Goal): Promise<void> {
+    await playAndFollowWaits(goal);
+    // No daemon is watching here, and a reserved hypervisor would stay disabled for good.
+    if (!jobs.has(RETURN_RESERVED_JOB)) return;
+    for await (const due of reservationWatch(daemon).findDue(world.now))
+      if (await startOnce(virtual.engine, due, world.now)) await virtual.play({ upTo: world.now });
+  }
+
+  /** The daemon's watch of the waiting hypervisors decides when they are rebooted. */
+  async function playAndFollowWaits({ upTo, ...goal }: Goal): Promise<void> {
+    if (upTo === undefined || goal.run !== undefined) return virtual.play({ upTo, ...goal });
+    for (;;) {
+      const everyMs =
+        (await virtual.engine.control.rows(WAITING_HYPERVISORS)).size > 0 ? HOUR_MS / 4 : HOUR_MS;
+      const nextLook = world.now - (world.now % everyMs) + everyMs;
+      await virtual.play({ ...goal, upTo: Math.min(upTo, nextLook) });
+      if (world.now < nextLook) return;
+      // A watch cannot wait for simulated time.
+      const { pace } = world.state;
+      const { apiMs, rowMs } = pace;
+      Object.assign(pace, { apiMs: 0, rowMs: 0 });
+      for await (const due of waits.findDue(world.now))
+        if (due.kind === 'new-run' && (await startOnce(virtual.engine, due, world.now))) break;
+      Object.assign(pace, { apiMs, rowMs });
+    }
+  }
+
   return {
     engine: virtual.engine,
     simulator,
     handback,
-    async play(goal) {
-      await virtual.play(goal);
-      // No daemon is watching here, and a reserved hypervisor would stay disabled for good.
-      if (!jobs.has(RETURN_RESERVED_JOB)) return;
-      for await (const due of reservationWatch({ engine: () => virtual.engine }).findDue(world.now))
-        if (await startOnce(virtual.engine, due, world.now)) await virtual.play({ upTo: world.now });
-    },
+    play,
     async mails() {
       await virtual.engine.sendMails();
       return sent;

@@ -46,18 +46,10 @@ describe('a hypervisor whose server cannot be moved', () => {
     expect([HV04, HV05].map(kernelOf)).toEqual([NEW_KERNEL, OLD_KERNEL]);
   });
 
-  it('keeps a hypervisor with an unmovable server disabled while a run waits for it, and says why', async () => {
-    await site.reached(runOf(campaign, HV05), 'waiting');
+  it('keeps a hypervisor with an unmovable server disabled without an open run, and says why', async () => {
+    await site.reached(runOf(campaign, HV05), 'succeeded');
 
-    // A run is briefly not waiting while it checks.
-    await until(async () =>
-      expect(await site.ask<RunSummary[]>('runs', '--state', 'waiting')).toMatchObject([
-        {
-          id: runOf(campaign, HV05),
-          waiting: { for: expect.stringContaining('gpu') },
-        },
-      ]),
-    );
+    expect(await site.ask<RunSummary[]>('runs', '--state', 'waiting')).toEqual([]);
     expect(await site.ask('hypervisor', 'list')).toContainEqual(
       expect.objectContaining({
         name: HV05,
@@ -70,7 +62,7 @@ describe('a hypervisor whose server cannot be moved', () => {
     expect(site.handback()).toEqual([expect.stringContaining(`hypervisor show ${HV05}`)]);
   });
 
-  it('the next campaign skips a hypervisor with an unmovable server, because a run is already waiting for it', async () => {
+  it('the next campaign skips a hypervisor with an unmovable server, because it is already waiting', async () => {
     const next = await site.start('--option', `hosts=${HV05}`);
 
     const run = await site.reached(next, 'succeeded');
@@ -85,7 +77,9 @@ describe('a hypervisor whose server cannot be moved', () => {
     const watching = await watch();
     openstack(`openstack server delete ${servers.gpu}`);
 
-    const { result } = await site.reached(runOf(campaign, HV05), 'succeeded');
+    const next = await site.start('--option', `hosts=${HV05}`);
+    await site.reached(next, 'succeeded');
+    const { result } = await site.reached(runOf(next, HV05), 'succeeded');
 
     seen = await watching.stop();
     expect(result).toMatchObject({ verdict: 'done', why: expect.stringContaining(NEW_KERNEL) });

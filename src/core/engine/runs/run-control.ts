@@ -368,12 +368,18 @@ export class RunControl {
 
   /**
    * Answers a question of a run, even before it is asked or the run exists. The first answer counts and is
-   * returned. Throws `RefusedError` for an answer that does not fit an open question.
+   * returned. Throws `RefusedError` for an answer that does not fit an open question, and for a run that has ended
+   * unless it `isStillAsking`.
    */
-  async approve(id: string, { key, ...answer }: Answered & { readonly key: string }): Promise<Answered> {
+  async approve(
+    id: string,
+    { key, ...answer }: Answered & { readonly key: string },
+    { isStillAsking = false } = {},
+  ): Promise<Answered> {
     const { redis, prefix } = this.#options;
     const state = await this.#options.runs.state(id);
-    if (state !== undefined && isOver(state)) throw new RefusedError(`${id} has already ended (${state})`);
+    if (state !== undefined && isOver(state) && !isStillAsking)
+      throw new RefusedError(`${id} has already ended (${state})`);
     const [questions, earlier] = await Promise.all([
       redis.hget(`${prefix}:run:${id}`, 'questions'),
       redis.hget(`${prefix}:run:${id}:answers`, key),

@@ -79,25 +79,15 @@ function canReplay(run: StoredRun, journal: Journal): boolean {
   const version = OLDEST_VERSIONS.get(job);
   // It is a job of the site's own.
   if (version === undefined) return true;
+  // A wait has become a row, unless its run was already past it.
+  if (job === 'reboot-hypervisor' && findInKeys(journal, /^begin to wait for (\S+)$/) !== undefined)
+    return false;
   // A replay overwrites the version, and then sets `jobChanged`.
   if (Number(jobVersion) >= version && jobChanged === undefined) return true;
   // There is nothing to replay. But a campaign has chosen this hypervisor for a night that is over now.
   if (journal.size === 0) return attached === undefined || job !== 'reboot-hypervisor';
   // These undo the changes of other runs, and nothing would take their place.
-  if (job === 'return-reserved' || job === 'return-orphan') return true;
-  return job === 'reboot-hypervisor' && isOpen(run) && isStillWaiting(journal);
-}
-
-/**
- * The questions to owners and their answers count only for the run that has asked. The steps up to the end of that wait
- * are the same in all releases.
- */
-function isStillWaiting(journal: Journal): boolean {
-  const has = (pattern: RegExp) => findInKeys(journal, pattern) !== undefined;
-  return (
-    has(/^begin to wait for (\S+)$/) &&
-    !has(/^(?:baseline for|uncordon|look at(?= \S+ after the wait$)) (\S+)/)
-  );
+  return job === 'return-reserved' || job === 'return-orphan';
 }
 
 /** A person decides if an outcome is unknown or packages are being installed, unless servers are off meanwhile. */

@@ -8,6 +8,7 @@ import { convertRecords } from './records.ts';
 import { leaveReservationsToDaemon } from './reservations.ts';
 import { retireRuns } from './retire.ts';
 import { linkRetries } from './retries.ts';
+import { convertWaits } from './waits.ts';
 import { convertYamlRuns } from './yaml-runs.ts';
 
 export const RUN_STEPS: readonly MigrationStep[] = [
@@ -19,5 +20,6 @@ export const RUN_STEPS: readonly MigrationStep[] = [
   { label: 'Leave the ends of reservations to the daemon', run: leaveReservationsToDaemon },
   { label: 'Store the deadlines that runs were watching', run: convertDeadlines },
   { label: 'Store the fixes that runs were watching', run: convertFixWatches },
+  { label: 'Turn the runs that wait for servers into rows', run: convertWaits },
   { label: 'Retire the runs that are too old to continue', run: retireRuns },
 ];

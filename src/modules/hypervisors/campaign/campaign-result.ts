@@ -52,8 +52,6 @@ export interface CampaignResult extends CampaignStop {
   readonly nowWaiting?: readonly string[];
   /** The hypervisors that were to be disabled for that, but were not. */
   readonly notWaiting?: readonly { readonly name: string; readonly why: string }[];
-  /** The ids of the runs that the campaign has started to wait for servers, by hypervisor. */
-  readonly waitingRunIds?: ReadonlyMap<string, string> | undefined;
   /** The names of the servers for which this run has sent a notice of a restart. */
   readonly announcedServers?: readonly string[];
   /** How the moved servers are doing. It is absent until the night has ended. */

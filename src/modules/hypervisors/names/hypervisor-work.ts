@@ -12,8 +12,8 @@ export interface HypervisorWork<Settings = unknown> {
 /** Each entry point states this once, and hands it down with its options. */
 export interface AskedBy {
   /**
-   * Only a `person` who has named this one hypervisor is exempt from breakers and rings. A `campaign` also has deadlines
-   * that apply after a wait. A `site job` is a schedule, or a YAML job that selects its targets.
+   * Only a `person` who has named this one hypervisor is exempt from breakers and rings. A `campaign` also has deadlines.
+   * A `site job` is a schedule, or a YAML job that selects its targets.
    */
   readonly askedBy: 'person' | 'campaign' | 'site job';
 }

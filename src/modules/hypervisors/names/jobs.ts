@@ -14,6 +14,8 @@ export const RESET_JOB = 'reset-hypervisor';
 
 export const WATCH_JOB = 'watch-deadline';
 
+export const WAITS_JOB = 'check-waits';
+
 export const CHECK_JOB = 'check-moved-servers';
 
 /** Belongs to the module `rolling-updates`. Its option `clusters` names the site's controllers. */

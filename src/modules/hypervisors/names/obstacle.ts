@@ -39,6 +39,8 @@ export type ObstacleCode =
   | RepeatedFailureCode
   /** Somebody has disabled the hypervisor under another reason. */
   | 'taken-over'
+  /** It stays disabled until its servers have ended or may be restarted. */
+  | 'waiting'
   /** The hypervisor has got a deadline during its wait, so its blocking servers will be restarted after a notice. */
   | 'restart-due'
   /** Somebody else has rebooted the hypervisor, or has removed it from Nova. */

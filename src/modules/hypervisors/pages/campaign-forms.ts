@@ -107,7 +107,7 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
       const [run, server] = [subjectOf(visit, 'run'), subjectOf(visit, 'server')];
       const question = (await visit.control.rows(OWNER_QUESTIONS)).get(server);
       if (question?.run !== run)
-        return nothingChanged('The run is not waiting for the owner of this server.');
+        return nothingChanged('Nightshift is not waiting for the owner of this server.');
       const [known] = (await findServers(visit.control, ({ id }) => id === server, 1)).servers;
       return {
         title: `What did the owner of ${known?.name || server} answer?`,

@@ -1,18 +1,17 @@
 /** The first stage of a plan: looks at each hypervisor by itself, without asking whether its servers find room. */
 
-import { formatInstants } from '../../../common/time/instant.ts';
+import { toIso } from '../../../common/time/instant.ts';
 import type { Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
 import { withRoles } from '../machine/roles/host-roles.ts';
 import type { Reason } from '../names/reason.ts';
 import { withWhy } from '../obstacles/describe-reason.ts';
 import { causeOf, isUnchecked } from '../obstacles/unchecked.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
-import { WAITING_INSTANTS } from '../tables/waiting-hypervisors.ts';
 import { whyServersBlock } from './blocking-servers.ts';
 import { estimateReboot } from './estimate-reboot.ts';
 import type { DrainCheckInput, LeftOutHypervisor, PlannedReboot, PlannedWait } from './reboot-plan.ts';
 import { withServersToNotify } from './reboot-plan.ts';
-import { findWaitingRun, planWaitForServers, whyNoSecondWait } from './waits/wait-for-servers.ts';
+import { findWait, planWaitForServers, whyNoSecondWait } from './waits/wait-for-servers.ts';
 import { whyLeftOut, whyNoticeIsPending, whyOwnersRefused } from './why-left-out.ts';
 
 /**
@@ -35,11 +34,10 @@ export function classifyHypervisors(
     const isSelected = only?.includes(name) ?? true;
     if (!isSelected || need === undefined || need.need === 'no') continue;
     const servers = serversByHost.get(name) ?? [];
-    const waitingRun = findWaitingRun(input, hypervisor);
+    const wait = findWait(input, hypervisor);
     const whyBlocked = whyServersBlock(input, servers);
-    if (waitingRun !== undefined) {
-      const reason: Reason = whyBlocked ?? { code: 'awaiting-turn', facts: {} };
-      waits.push({ name, ...withWhy([reason], zone), ...formatInstants(waitingRun, WAITING_INSTANTS) });
+    if (wait !== undefined && whyBlocked !== undefined) {
+      waits.push({ name, ...withWhy([whyBlocked], zone), run: wait.run, since: toIso(wait.since) });
       continue;
     }
     const leftOut = findLeftOut(input, { hypervisor, need, servers, whyBlocked });

@@ -56,6 +56,9 @@ export function estimateReboot(
   const isAnnounced = restarts.every(({ id }) =>
     mayRestartNow(input.lastResort?.statuses[id], exclusions.now),
   );
+  const consents = servers.flatMap(({ id }) =>
+    policy.agreed?.[id] ? [[id, policy.agreed[id]] as const] : [],
+  );
   const unpauses = guests
     .filter(({ id }) => policy.toUnpause?.includes(id))
     .map((guest) => ({ id: guest.id, name: guest.name }));
@@ -71,6 +74,7 @@ export function estimateReboot(
     domains,
     stopsServers: stopped > 0 || undefined,
     restarts: restarts.length > 0 ? restarts : undefined,
+    consents: name in input.waiting ? Object.fromEntries(consents) : undefined,
     isAnnounced: restarts.length > 0 ? isAnnounced : undefined,
     cpuFeatures: cpuFeatures > 0 ? cpuFeatures : undefined,
     movesPausedGuest: guests.some((guest) => canMoveOnlyOnce(guest, policy)) || undefined,

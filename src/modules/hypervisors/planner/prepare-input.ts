@@ -9,6 +9,7 @@ import { isReserved, type Reservations, withoutReservations } from '../tables/re
 import type { DrainCheckInput } from './reboot-plan.ts';
 import type { SortFacts } from './reboot-sort-order.ts';
 import { withBlockingServersRestarted, withPausedServersMovable } from './restarts/last-resort.ts';
+import { withConsents } from './waits/wait-for-servers.ts';
 
 /** Counts reserved hypervisors as enabled, and completes the drain policy with what follows from the whole fleet. */
 export function prepareInput<Input extends DrainCheckInput>(rawInput: Input) {
@@ -17,10 +18,11 @@ export function prepareInput<Input extends DrainCheckInput>(rawInput: Input) {
   const fleet = withoutReservations(rawInput.fleet, reserved);
   const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
   const policy = withGroupTies(rawInput.policy, fleet, rawInput.rules);
-  const completed = withBlockingServersRestarted(
-    withColdTargets(withPausedServersMovable({ ...rawInput, fleet, policy }), serversByHost),
+  const withTargets = withColdTargets(
+    withPausedServersMovable({ ...rawInput, fleet, policy }),
     serversByHost,
   );
+  const completed = withBlockingServersRestarted(withConsents(withTargets, serversByHost), serversByHost);
   return { input: { ...rawInput, fleet, policy: completed.policy }, serversByHost };
 }
 

@@ -13,7 +13,7 @@ import type { ServerCause } from '../names/server-cause.ts';
 import type { NoticesByServer, Refusals } from '../notices/owner-notices.ts';
 import type { RestartNight } from '../notices/restart-dates/restart-nights.ts';
 import type { RestartStatus } from '../notices/restart-dates/restart-notices.ts';
-import type { DrainPolicy } from '../obstacles/servers/drain-policy.ts';
+import type { Agreements, DrainPolicy } from '../obstacles/servers/drain-policy.ts';
 import type { RebootSettings } from '../options/reboot-options.ts';
 import type { Holds } from '../tables/holder.ts';
 import type { RebootNeed } from '../tables/reboot-need.ts';
@@ -51,6 +51,8 @@ export type PlannedReboot = Urgency & {
   readonly after?: string;
   /** The servers that are restarted as the last resort: in place, or by a cold migration to the older CPU of `coldTo`. */
   readonly restarts?: readonly { readonly id: string; readonly name: string; readonly coldTo?: string }[];
+  /** Set if it has waited for its servers: those that stay, and whose owners have agreed to a restart. */
+  readonly consents?: Agreements;
   /** Some of `restarts` could leave if there were room. */
   readonly restartsForRoom?: boolean;
   /** Its servers are to be the first guests of its ring, so the members before it must be back in service. */
@@ -195,7 +197,7 @@ export type PlannedWait = {
   readonly givenBackAt?: string;
 };
 
-/** Whether a run is already waiting. Otherwise the wait is new, and tonight's campaign has to start it. */
+/** Whether the hypervisor is already waiting. Otherwise the wait is new, and tonight's campaign has to start it. */
 export function isUnderWay({ run }: PlannedWait): boolean {
   return run !== undefined;
 }
@@ -281,6 +283,8 @@ export interface DrainCheckInput {
   readonly armed: Armed;
   /** The hypervisors that are disabled until their servers have ended, by name. */
   readonly waiting: Readonly<Record<string, WaitingHypervisor>>;
+  /** The consents to a restart that are in force on them. */
+  readonly consents?: Agreements;
   /** The reason with which the calling run disables hypervisors in Nova. The plan does not skip those hypervisors. */
   readonly ownDisableReason?: string;
   /** Hypervisors emptied for a campaign and kept disabled for it. They are not left out, and go before all others. */

@@ -9,7 +9,7 @@ import { byDueDate, byUrgency, type Urgency } from './urgency.ts';
 
 interface ReadyHypervisor
   extends Urgency,
-    Pick<PlannedReboot, 'givenBackAt' | 'movesPausedGuest' | 'bootsFirst'> {
+    Pick<PlannedReboot, 'givenBackAt' | 'movesPausedGuest' | 'bootsFirst' | 'consents'> {
   readonly name: string;
   readonly drainSeconds: number;
   readonly cpuFeatures?: number;
@@ -24,7 +24,8 @@ export type SortFacts = Readonly<Record<'reserved' | 'hostsOfNightshift', Readon
  * Sorts by these rules, of which the first that makes a difference decides:
  *
  * 1. Hypervisors that were emptied and reserved for the campaign go first, because the others need their room.
- * 2. Those with restarts announced for tonight follow, behind the one that boots their update first.
+ * 2. Those with restarts announced for tonight follow, behind the one that boots their update first. Then come those
+ *    that have waited for their servers, because they are out of service.
  * 3. Those that have a due date but keep failing go last.
  * 4. The earliest due date goes first.
  * 5. Those whose drain has failed go behind the others, with the latest failure last.
@@ -44,6 +45,7 @@ export function sortForReboot<T extends ReadyHypervisor>(
       Number(reserved.has(b.name)) - Number(reserved.has(a.name)) ||
       Number(b.bootsFirst ?? false) - Number(a.bootsFirst ?? false) ||
       Number(b.isAnnounced ?? false) - Number(a.isAnnounced ?? false) ||
+      Number(b.consents !== undefined) - Number(a.consents !== undefined) ||
       Number(failsDespiteDueDate(a)) - Number(failsDespiteDueDate(b)) ||
       byDueDate(a, b) ||
       timeOfLastFailure(a) - timeOfLastFailure(b) ||

@@ -25,6 +25,7 @@ import { whyServersBlock } from './blocking-servers.ts';
 import { whyBreakerIsOpen, whyExcluded } from './exclusions.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
 import { whyUndrainable } from './restarts/last-resort.ts';
+import { findWait } from './waits/wait-for-servers.ts';
 
 /** Returns the first reason against rebooting the hypervisor, apart from a lack of room. */
 export function whyLeftOut(
@@ -36,7 +37,10 @@ export function whyLeftOut(
   const { name, aggregates, disabled, up } = hypervisor;
   const need = needs[name];
   const isCheckMissing = need !== undefined && isUnchecked(need);
-  const isDisabledForUs = disabled === ownDisableReason || isReserved(reserved, hypervisor);
+  const isDisabledForUs =
+    disabled === ownDisableReason ||
+    isReserved(reserved, hypervisor) ||
+    findWait(input, hypervisor) !== undefined;
   const [hostReason] = findHostReasons({
     rules,
     need,

@@ -53,6 +53,6 @@ export interface RebootOutcome extends JobResult {
   readonly run: string;
   /** That run was cancelled, so it cannot be resumed. */
   readonly cancelled?: boolean;
-  /** After its drain had failed, the campaign started a run that waits for the server that could not be moved. */
+  /** After its drain had failed, the campaign began to wait for the server that could not be moved. */
   readonly isWaiting?: true;
 }

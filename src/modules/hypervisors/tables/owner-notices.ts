@@ -72,7 +72,7 @@ export type ServerNotice = {
   readonly by: Owner['by'] | null;
   /** When the mail was written, or the search for one failed. */
   readonly at: EpochMs;
-  /** The run that sent it, or that asked the question. */
+  /** The run that sent it. For a question, this is the run that began the wait, and later the one that reboots. */
   readonly run: string;
   /** The owner had already agreed, so the mail was a notice and not a question. */
   readonly hadAgreed?: true;
@@ -118,7 +118,7 @@ export type OwnerRefusal = {
 export type LastMail = {
   readonly at: EpochMs;
   readonly run: string;
-  /** The mail announced restarts. Waiting runs leave a day after it, but the next night's plan need not. */
+  /** The mail announced restarts. Questions leave a day after it, but the next night's plan need not. */
   readonly delaysOnlyQuestions?: true;
 };
 

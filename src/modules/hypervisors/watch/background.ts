@@ -13,6 +13,7 @@ import { reservationWatch } from './watch-reservations.ts';
 import { retiredRunWatch } from './watch-retired-runs.ts';
 import { testServerWatch } from './watch-test-servers.ts';
 import { ticketWatch } from './watch-tickets.ts';
+import { waitWatch } from './watch-waits.ts';
 
 /** A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all. */
 const WATCHES = [
@@ -24,6 +25,7 @@ const WATCHES = [
   outdatedCheckWatch,
   leftoverWatch,
   testServerWatch,
+  waitWatch,
   ownerWatch,
   deadlineWatch,
   ticketWatch,

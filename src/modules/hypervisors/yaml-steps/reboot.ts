@@ -36,7 +36,12 @@ export const rebootStep = stepType({
       const writtenOptions = isMapping(written) ? written : {};
       // The progress of a YAML job counts its targets, so the drain must not report its servers there.
       const ignoreProgress = () => {};
-      const stepCtx = { ...ctx, options: reboot, writtenOptions, progress: ignoreProgress };
+      const stepCtx = {
+        ...ctx,
+        options: { ...reboot, waitsInRun: true },
+        writtenOptions,
+        progress: ignoreProgress,
+      };
       const ctxWithRules = await followSiteRules(stepCtx, {
         settings: rebootSettings,
         planningStep: `look at ${host}`,

@@ -53,7 +53,7 @@ it.each<[string, Fields, string[], object]>([
     ['stop a off hv1'],
     { cleanup: true },
   ],
-  ['a wait for owners continues', REBOOT, WAIT, CONTINUES],
+  ['a wait for owners that has not become a row is undone', REBOOT, WAIT, { cleanup: true }],
   ['a drain after such a wait is undone', REBOOT, [...WAIT, 'look at hv1 after the wait'], { cleanup: true }],
   [
     'a failed reboot is only marked',

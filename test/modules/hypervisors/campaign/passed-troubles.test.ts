@@ -22,7 +22,7 @@ it('says of OpenStack only what also holds for a credential that somebody has re
 it('does not say that a host needs no reboot, which may be waiting for a corrected kernel', () => {
   const outcome = { name: 'hv06', verdict: Verdict.notNeeded, why: 'it runs its pinned kernel', run: 'r' };
 
-  expect(describeEndOfWait({ outcome, since: undefined, servers: [], asksOwners: false })).toMatchObject({
+  expect(describeEndOfWait({ outcome, since: 0, servers: [], asksOwners: false })).toMatchObject({
     subject: 'hv06 is no longer waiting for a reboot',
     headline: 'hv06 is no longer waiting, because a reboot would not help now.',
   });

@@ -1,4 +1,5 @@
 /** Campaigns and drains for maintenance check again before each change: the tests change the world in between. */
+
 import { beforeEach, describe, expect, it } from 'vitest';
 import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { namesInItem } from '../../../../src/modules/hypervisors/outlook/fleet/obstructed.ts';
@@ -7,6 +8,7 @@ import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/
 import { server, size } from '../../../support/builders.ts';
 import { UPDATE } from '../../../support/fake-host.ts';
 import { KIM, StagedRun, verdictOf } from '../support/staged-run.ts';
+import { waitRow } from '../support/wait-row.ts';
 import {
   type Change,
   claim,
@@ -30,30 +32,19 @@ describe('a campaign', () => {
     expect(run.cloud.calls).toEqual([]);
   });
 
-  it.each([
-    ['while', 'servers-block'],
-    ['before', 'enabled-during-wait'],
-  ])('sees an enabled hypervisor whose wait began %s the cloud was read as %s', async (when, code) => {
+  it('begins no second wait for a hypervisor that was enabled during its wait', async () => {
     run.cloud.add(server('a', 'hv1', { pinned: 'PCI device of class gpu' }));
-    const value = () => ({ run: run.id, since: run.now.getTime() });
-    const beginWait = () =>
-      run.control.setRow({ table: WAITING_HYPERVISORS, key: 'hv1', value: value() }, KIM);
-    const readFleet = run.cloud.trackedFleet.bind(run.cloud);
-    run.before('plan', async ({ cloud }) => {
-      if (when === 'before') await beginWait();
-      cloud.trackedFleet = async () => {
-        const fleet = await readFleet();
-        await beginWait();
-        return fleet;
-      };
-    });
+    const value = () => waitRow({ run: run.id, since: run.now.getTime() });
+    run.before('plan', () =>
+      run.control.setRow({ table: WAITING_HYPERVISORS, key: 'hv1', value: value() }, KIM),
+    );
     // After mails to owners, the campaign would read the cloud again and replace what the plan has recorded.
     const options = { hosts: ['hv1'], waitDays: 7, owners: false };
     run.clients = { optionsOf: (job) => (job === 'reboot-hypervisors' ? options : {}) };
 
     await run.start('reboot-hypervisors', options);
 
-    expect((await run.control.row(PLAN_OBSTACLES, 'hv1'))?.reasons?.[0]?.code).toBe(code);
+    expect((await run.control.row(PLAN_OBSTACLES, 'hv1'))?.reasons?.[0]?.code).toBe('enabled-during-wait');
   });
 
   it.each([1, 2])(

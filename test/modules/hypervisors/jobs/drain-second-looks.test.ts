@@ -224,7 +224,7 @@ it('does not call a migration aborted if it has completed first, and Placement k
 it('records a wait in the step that disables the hypervisor', async () => {
   run.cloud.add(server('a', 'hv1', { pinned: 'PCI device of class gpu' }));
   let wait: unknown;
-  run.before('begin to wait for hv1', async () => {
+  run.before('check the wait of hv1', async () => {
     wait = await run.control.row(WAITING_HYPERVISORS, 'hv1');
     change('a', { status: 'SHUTOFF' });
   });

@@ -30,7 +30,7 @@ const JOBS = {
   'yaml-drain': yamlJob({ drain: { reason: 'Firmware', whileEmpty: [{ ssh: FIRMWARE }] } }),
 };
 
-const OPTIONS: Record<keyof typeof JOBS, Json> = {
+const OPTIONS: Record<Exclude<keyof typeof JOBS, 'check-waits'>, Json> = {
   'reboot-hypervisors': { ...RULES, hosts: ['hv1'] },
   'reboot-hypervisor': { ...RULES, hypervisor: 'hv1' },
   'drain-hypervisor': { hypervisor: 'hv1', reason: 'Firmware', commands: [{ run: FIRMWARE }] },

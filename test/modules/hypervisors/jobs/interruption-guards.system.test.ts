@@ -6,7 +6,7 @@ import type { Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
-import { openProcess, work } from '../../../support/run-job.ts';
+import { followWaits, openProcess, work } from '../../../support/run-job.ts';
 import { JOBS, OWNER } from '../support/announced-restart.ts';
 import { KIM } from '../support/staged-run.ts';
 
@@ -144,11 +144,10 @@ async function tryToInterrupt(way: Way, guard: Guard) {
   const wasAsked = mails.some(({ to }) => to.includes(OWNER)) && way.consentBy !== undefined;
   if (way.consentBy === 'owner')
     cloud.servers.get('a')!.metadata = { ...metadata, ...prefers('stop').metadata };
-  if (way.consentBy !== undefined && run.state === 'waiting') {
+  if (way.consentBy !== undefined && cloud.calls.at(-1) === 'cordon hv1') {
     if (way.consentBy === 'operator')
-      await engine.control.approve(run.id, { key: 'stop a', answer: 'yes', ...KIM });
-    await engine.control.wake(run.id);
-    await work(process, run.id);
+      await engine.control.approve(run.id, { key: 'stop a', answer: 'yes', ...KIM }, { isStillAsking: true });
+    await followWaits(process);
   } else if (!wasInterrupted()) await work(process, await start(`${way.job}~2`));
   return { wasInterrupted: wasInterrupted(), wasAsked };
 }

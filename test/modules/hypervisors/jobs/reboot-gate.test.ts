@@ -9,7 +9,7 @@ import { eventually, openTestBed, type TestBed, type TestEngine } from '../../..
 import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { FakeSite } from '../../../support/fake-site.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
-import { openProcess, type Worked, type World, work } from '../../../support/run-job.ts';
+import { followWaits, openProcess, type Worked, type World, work } from '../../../support/run-job.ts';
 
 const QUICK = { pollMs: 1, migrateAtLeastSeconds: 20, stopWithinSeconds: 20 };
 const AT_ONCE = { patienceMinutes: 0 };
@@ -249,7 +249,7 @@ describe('the health check before each hypervisor', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it("after waiting for a hypervisor's servers, runs the health check and returns the hypervisor to service if the check fails", async () => {
+  it("after waiting for a hypervisor's servers, runs the health check and does not reboot the hypervisor if the check fails", async () => {
     cloud.add(server('gpu', 'hv1', { pinned: 'PCI device' }));
     const commands = [{ name: 'ok-to-stop', run: ['flag', 'is', 'well'], on: 'ceph1' }];
     const gate = { ...AT_ONCE, commands };
@@ -260,19 +260,17 @@ describe('the health check before each hypervisor', () => {
       wait: true,
       waitPollSeconds: 0.01,
     });
-    await eventually('the wait', async () => (await work(process, id)).outcome === 'waiting');
+    await work(process, id);
     cloud.servers.delete('gpu');
     cloud.allocations.delete('gpu');
 
-    const worked = await eventually('the end', async () => {
-      const one = await work(process, id);
-      return one.outcome === 'succeeded' && one;
-    });
+    await followWaits(process);
 
-    expect(note(worked, 'hypervisor hv1')).toBe(
-      'given back: the health check "ok-to-stop" failed. The command exited with 1: "is well"',
-    );
-    expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
+    expect((await process.engine.runs.why('hypervisor hv1'))?.note).toMatchObject({
+      verdict: 'held',
+      why: 'the health check "ok-to-stop" failed. The command exited with 1: "is well"',
+    });
+    expect(cloud.calls).toEqual(['cordon hv1']);
   });
 
   it('runs no health checks if they are turned off', async () => {

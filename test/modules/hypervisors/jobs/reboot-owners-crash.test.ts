@@ -1,19 +1,19 @@
 /** A wait for owners has the same result and sends no mail twice, wherever its process dies. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { isOver } from '../../../../src/core/engine/runs/runs.ts';
+import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { type DeathPoint, eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
 import { everywhere } from '../../../support/everywhere.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
-import { openProcess, work } from '../../../support/run-job.ts';
+import { followWaits, openProcess, work } from '../../../support/run-job.ts';
 
 const ID = 'reboot-hypervisor~20261124T224100Z';
 const OPTIONS = {
   hypervisor: 'hv1',
   wait: true,
-  gated: true,
   pollMs: 1,
   stopWithinSeconds: 5,
   waitPollSeconds: 0.01,
@@ -64,25 +64,38 @@ async function wait(place: string, answer: 'yes' | 'no', boundary?: number) {
   const second = await openProcess(testBed, REBOOT_JOBS, world, home);
   const trigger = { kind: 'cli', by: 'kim' } as const;
   await first.engine.create({ job: 'reboot-hypervisor', id: ID, options: OPTIONS, trigger, acting: true });
-  await first.engine.control.approve(ID, { key: 'stop gpu-b', answer, by: 'kim', why: 'bob said so' });
   begun = true;
 
+  const bobsAnswer = { key: 'stop gpu-b', answer, by: 'kim', why: 'bob said so' };
+  let isDead = false;
+  void first.died.then(() => (isDead = true));
+  const finishRuns = () =>
+    eventually('the end of the runs', async () => {
+      for (const { id } of await second.engine.runs.open()) await work(second, id);
+      return (await second.engine.runs.open()).length === 0;
+    });
   await Promise.race([first.died, first.engine.workRunTree(ID)]);
-  const run = await eventually('the end of the run', async () => {
-    const { run } = await work(second, ID);
-    return isOver(run.state) && run;
-  });
+  await finishRuns();
+  await second.engine.control.approve(ID, bobsAnswer, { isStillAsking: true });
+  if (!isDead) await Promise.race([first.died, followWaits(first)]);
+  await finishRuns();
+  await followWaits(second);
+  const runs = await second.engine.runs.list({});
+  const notes = (await Promise.all(runs.map(({ id }) => second.engine.runs.get(id)))).flatMap(
+    (run) => run!.notes,
+  );
   await second.engine.sendMails();
   const mails = testBed.sent.filter(({ messageId }) => messageId.endsWith(`@${place}>`));
   return {
     boundaries,
     end: {
-      state: run.state,
+      state: runs.every(({ state }) => state === 'succeeded') ? 'succeeded' : 'failed',
+      waits: [...(await second.engine.control.rows(WAITING_HYPERVISORS)).keys()],
       calls: cloud.calls,
       world: cloud.state,
       violations: cloud.violations,
       handback: [...world.handback.keys()],
-      notes: run.notes.map(({ subject, verdict }) => `${subject} ${verdict}`).toSorted(),
+      notes: [...new Set(notes.map(({ subject, verdict }) => `${subject} ${verdict}`))].toSorted(),
       // The engine tells the operators of a failed run in a mail of its own.
       mails: mails
         .filter(({ to, subject }) => to[0] !== OPERATORS || subject.includes('after its wait'))
@@ -106,7 +119,7 @@ it('a reboot that needs the consent of server owners has the same result if the 
   const { whole, others } = await killEverywhere('yes');
 
   // A request that may or may not have been sent is not repeated, so the servers are started without a reboot.
-  const calls = ['cordon hv1', 'stop gpu-a', 'stop gpu-b', 'start gpu-a', 'start gpu-b'];
+  const calls = ['cordon hv1', 'cordon hv1', 'stop gpu-a', 'stop gpu-b', 'start gpu-a', 'start gpu-b'];
   expect(others).toMatchObject([
     {
       boundary: 'after pass-point reboot hv1',
@@ -115,8 +128,10 @@ it('a reboot that needs the consent of server owners has the same result if the 
   ]);
   expect(whole.end).toMatchObject({
     state: 'succeeded',
+    waits: [],
     violations: [],
     calls: [
+      'cordon hv1',
       'cordon hv1',
       'stop gpu-a',
       'stop gpu-b',
@@ -126,7 +141,7 @@ it('a reboot that needs the consent of server owners has the same result if the 
       'uncordon hv1',
     ],
     // Each owner gets the question and the result.
-    mails: [ALICE, ALICE, BOB, BOB, OPERATORS],
+    mails: [ALICE, ALICE, BOB, BOB],
   });
   expect(whole.boundaries.length).toBeGreaterThan(60);
 });
@@ -137,10 +152,11 @@ it('a reboot that a server owner refuses has the same result if the daemon crash
   expect(others).toEqual([]);
   expect(whole.end).toMatchObject({
     state: 'succeeded',
+    waits: [],
     violations: [],
     calls: ['cordon hv1', 'uncordon hv1'],
-    mails: [ALICE, ALICE, OPERATORS],
+    mails: [ALICE, ALICE, BOB, OPERATORS],
   });
   expect(whole.end.notes).toContain('server gpu-b refused');
-  expect(whole.boundaries).toContainEqual(expect.stringMatching(/^before finish-step remember who refused/));
+  expect(whole.boundaries).toContainEqual(expect.stringMatching(/^before finish-step stop waiting for hv1/));
 });

@@ -1,17 +1,18 @@
 /** Notices to owners before their servers are stopped, and their consent. */
 // @module-tag slow
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
-import { isOver } from '../../../../src/core/engine/runs/runs.ts';
 import { STOP_REQUESTS } from '../../../../src/modules/hypervisors/tables/stop-requests.ts';
+import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { OWNER_QUESTIONS } from '../../../../src/modules/openstack/owners/tables.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
-import { openProcess, type World, work } from '../../../support/run-job.ts';
+import { followWaits, openProcess, type World, work } from '../../../support/run-job.ts';
 
 const CAMPAIGN = 'reboot-hypervisors~20261124T224100Z';
 const CHILD = `${CAMPAIGN}~hv1`;
@@ -23,6 +24,7 @@ let testBed: TestBed;
 let place = 0;
 let cloud: FakeCloud;
 let world: World;
+let siteOptions: Record<string, Json>;
 let process: TestEngine<Clients>;
 
 beforeAll(async () => {
@@ -57,19 +59,27 @@ async function campaign(options: Record<string, Json>, id = CAMPAIGN, acting = t
     trigger,
     acting,
   });
+  siteOptions = { ...QUICK, ...options };
   return (await work(process, id)).run;
 }
 
-/** Works on a run until it has the expected state. */
-async function until(
-  what: string,
-  id: string,
-  is: (run: Awaited<ReturnType<typeof work>>['run']) => boolean,
-) {
-  return eventually(what, async () => {
-    const { run } = await work(process, id);
-    return is(run) && run;
+/** Lets the daemon do what is due, and returns the latest note about each subject. */
+async function follow() {
+  await followWaits(process, siteOptions);
+  const subjects = ['hypervisor hv1', ...[...cloud.servers.keys()].map((id) => `server ${id}`)];
+  const found = await Promise.all(subjects.map((subject) => process.engine.runs.why(subject)));
+  return { notes: found.flatMap((known) => known?.note ?? []) };
+}
+
+function untilWaitEnds() {
+  return eventually('the end of the wait', async () => {
+    const notes = await follow();
+    return (await process.engine.control.rows(WAITING_HYPERVISORS)).size === 0 && notes;
   });
+}
+
+function recordAnswer(run: string, answer: Parameters<typeof process.engine.control.approve>[1]) {
+  return process.engine.control.approve(run, answer, { isStillAsking: true });
 }
 
 async function mails() {
@@ -96,7 +106,7 @@ describe('servers that cannot be moved', () => {
 
   it('stops and restarts unmovable servers once their owners agree, and sends each owner one email', async () => {
     await campaign({ owners });
-    const waiting = await until('the wait', CHILD, ({ state }) => state === 'waiting');
+    const waiting = await follow();
     const asked = await mails();
 
     expect(asked.map(({ to, subject }) => `${to.join(', ')}: ${subject}`).toSorted()).toEqual([
@@ -107,16 +117,20 @@ describe('servers that cannot be moved', () => {
       /^told: Nightshift wrote to alice@alpha.example, and asked for consent/,
     );
     expect(cloud.calls).toEqual(['cordon hv1']);
+    expect(await process.engine.runs.open()).toEqual([]);
 
     agree('gpu-a');
-    await process.engine.control.approve(CHILD, { key: 'stop gpu-c', answer: 'yes', ...KIM });
+    await recordAnswer(CHILD, { key: 'stop gpu-c', answer: 'yes', ...KIM });
     await cloud.stop('gpu-b');
     cloud.servers.delete('gpu-b');
     cloud.allocations.delete('gpu-b');
-    const { state, notes } = await until('its end', CHILD, (run) => isOver(run.state));
+    const { notes } = await untilWaitEnds();
 
-    expect(state).toBe('succeeded');
+    expect(new Set((await process.engine.runs.list({})).map(({ state }) => state))).toEqual(
+      new Set(['succeeded']),
+    );
     expect(cloud.calls.filter((call) => call !== 'stop gpu-b')).toEqual([
+      'cordon hv1',
       'cordon hv1',
       'stop gpu-a',
       'stop gpu-c',
@@ -130,13 +144,26 @@ describe('servers that cannot be moved', () => {
     expect((await mails()).filter(({ subject }) => subject.startsWith('May we'))).toHaveLength(2);
   });
 
+  it('stops no server whose owner has withdrawn her consent since the daemon saw it', async () => {
+    await campaign({ owners });
+    await process.engine.control.setMode('freeze', KIM);
+    for (const id of ['gpu-a', 'gpu-b', 'gpu-c']) agree(id);
+    await follow();
+    await process.engine.control.setMode('', KIM);
+
+    agree('gpu-b', 'ask');
+    await campaign({ owners }, 'reboot-hypervisors~20261125T224100Z');
+
+    expect(cloud.calls).toEqual(['cordon hv1']);
+  });
+
   it('stops no server until all owners have answered, and returns the hypervisor to service at the deadline', async () => {
     cloud.onCall = () => {
       agree('gpu-a');
       agree('gpu-b', 'never');
     };
     await campaign({ owners: { ...owners, deadlineDays: 0.00002 } });
-    const { notes } = await until('its end', CHILD, (run) => isOver(run.state));
+    const { notes } = await untilWaitEnds();
 
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     const why = noteOf({ notes }, 'hypervisor hv1');
@@ -150,7 +177,7 @@ describe('servers that cannot be moved', () => {
   it('does not stop a server before the notice period has passed', async () => {
     for (const id of ['gpu-a', 'gpu-b', 'gpu-c']) agree(id);
     await campaign({ owners: { ...owners, noticeHours: 48, deadlineDays: 0.00002 } });
-    const { notes } = await until('its end', CHILD, (run) => isOver(run.state));
+    const { notes } = await untilWaitEnds();
 
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     expect(noteOf({ notes }, 'hypervisor hv1')).toContain('the notice period is not over');
@@ -160,7 +187,7 @@ describe('servers that cannot be moved', () => {
   it('asks an operator to decide if the owner of an unmovable server is unknown', async () => {
     cloud.users.clear();
     await campaign({ owners });
-    const waiting = await until('the wait', CHILD, ({ state }) => state === 'waiting');
+    const waiting = await follow();
 
     expect(await mails()).toEqual([]);
     expect(noteOf(waiting, 'server gpu-a')).toMatch(/^needs you: no owner is known who could be notified/);
@@ -170,7 +197,7 @@ describe('servers that cannot be moved', () => {
     const value = { at: new Date().toISOString(), run: 'another' };
     await process.engine.control.setRow({ table: 'owner-mails', key: 'alice@alpha.example', value }, KIM);
     await campaign({ owners });
-    const waiting = await until('the wait', CHILD, ({ state }) => state === 'waiting');
+    const waiting = await follow();
 
     expect((await mails()).map(({ to }) => to)).toEqual([['bob@beta.example']]);
     expect(noteOf(waiting, 'server gpu-a')).toMatch(
@@ -208,9 +235,9 @@ describe('an operator who records a reply', () => {
 
   it("when an operator records an owner's refusal, returns the waiting hypervisor to service and does not wait for it again", async () => {
     await campaign({ owners });
-    await until('the wait', CHILD, ({ state }) => state === 'waiting');
-    await process.engine.control.approve(CHILD, NO);
-    const { notes } = await until('its end', CHILD, (run) => isOver(run.state));
+    await follow();
+    await recordAnswer(CHILD, NO);
+    const { notes } = await untilWaitEnds();
 
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     expect(noteOf({ notes }, 'server gpu-c')).toBe(`refused: ${WHY}`);
@@ -223,15 +250,15 @@ describe('an operator who records a reply', () => {
 
   it('lets an operator record a refusal but keep waiting for the server to be deleted', async () => {
     await campaign({ owners: { ...owners, otherwise: 'wait' } });
-    await until('the wait', CHILD, ({ state }) => state === 'waiting');
-    await process.engine.control.approve(CHILD, NO);
+    await follow();
+    await recordAnswer(CHILD, NO);
     for (const id of ['gpu-a', 'gpu-b']) agree(id);
-    await until('the refusal', CHILD, (run) => noteOf(run, 'server gpu-c') === `refused: ${WHY}`);
+    expect(noteOf(await follow(), 'server gpu-c')).toBe(`refused: ${WHY}`);
     expect(cloud.calls).toEqual(['cordon hv1']);
 
     cloud.servers.delete('gpu-c');
     cloud.allocations.delete('gpu-c');
-    const { notes } = await until('its end', CHILD, (run) => isOver(run.state));
+    const { notes } = await untilWaitEnds();
 
     expect(noteOf({ notes }, 'hypervisor hv1')).toMatch(/^done: it rebooted/);
     expect(cloud.violations).toEqual([]);
@@ -245,16 +272,16 @@ describe('the report on a waiting hypervisor', () => {
   it('shows the owner, notice, kind and answer for each server that a hypervisor is waiting for', async () => {
     cloud.namesOfProjects.set('beta', 'Project Beta');
     await campaign({ owners });
-    await until('the wait', CHILD, ({ state }) => state === 'waiting');
+    await follow();
     await mails();
-    await process.engine.control.approve(CHILD, { key: 'stop gpu-c', answer: 'yes', ...KIM });
+    await recordAnswer(CHILD, { key: 'stop gpu-c', answer: 'yes', ...KIM });
     const known = await eventually('what it waits for', async () => {
-      await work(process, CHILD);
+      await follow();
       const why = await process.engine.runs.why('hypervisor hv1');
       return JSON.stringify(why?.note.sheet ?? '').includes('kim recorded') && why;
     });
 
-    const { note, held, queue } = known;
+    const { note } = known;
     expect(note.verdict).toBe('waits');
     expect(note.why).toBe(
       '3 servers cannot be live-migrated (GPU), so they have to be deleted or shut down, or their owners have to agree to a restart',
@@ -270,30 +297,25 @@ describe('the report on a waiting hypervisor', () => {
       expect.stringContaining('disabled in Nova'),
       ...['gpu-a', 'gpu-b'].map((id) => expect.stringContaining(` ${id} --answer yes`)),
     ]);
-    expect([held?.run, queue]).toEqual([CHILD, []]);
   });
 
-  it('notes the last consent before the wait ends', async () => {
+  it('notes the last consent, and reboots nothing during a freeze', async () => {
     await campaign({ owners });
-    await until('the wait', CHILD, ({ state }) => state === 'waiting');
+    await follow();
     await mails();
-    const answers: unknown[] = [];
-    vi.spyOn(cloud, 'stop').mockImplementationOnce(async (...args) => {
-      const { sheet } = (await process.engine.runs.why('hypervisor hv1'))!.note;
-      answers.push(...sheet!.rows.map(([, , , , answer]) => answer));
-      return FakeCloud.prototype.stop.apply(cloud, args);
-    });
+    await process.engine.control.setMode('freeze', KIM);
 
     for (const id of ['gpu-a', 'gpu-b', 'gpu-c'])
-      await process.engine.control.approve(CHILD, { key: `stop ${id}`, answer: 'yes', ...KIM });
-    await until('the end of the run', CHILD, ({ state }) => isOver(state));
+      await recordAnswer(CHILD, { key: `stop ${id}`, answer: 'yes', ...KIM });
+    const { notes } = await follow();
 
-    expect(answers).toEqual([NOTED, NOTED, NOTED]);
+    expect(notes[0]?.sheet?.rows.map(([, , , , answer]) => answer)).toEqual([NOTED, NOTED, NOTED]);
+    expect(cloud.calls).toEqual(['cordon hv1']);
   });
 
   it('explains why a hypervisor is waiting even if owners are not asked', async () => {
     await campaign({ owners: { otherwise: 'wait' } });
-    const { notes } = await until('the wait', CHILD, ({ state }) => state === 'waiting');
+    const { notes } = await follow();
 
     const note = notes.find(({ subject }) => subject === 'hypervisor hv1');
     expect(note?.sheet?.rows.map(([, , , , answer]) => answer)).toEqual([null, null, null]);
@@ -304,12 +326,12 @@ describe('the report on a waiting hypervisor', () => {
     ]);
   });
 
-  it('shows the detailed report of the waiting run instead of the shorter note from a later campaign', async () => {
+  it('shows the detailed report of the wait instead of the shorter note from a later campaign', async () => {
     await campaign({ owners });
-    await until('the wait', CHILD, ({ state }) => state === 'waiting');
+    await follow();
     await campaign({ owners }, 'reboot-hypervisors~20261125T224100Z');
 
-    expect((await process.engine.runs.why('hypervisor hv1'))?.run).toBe(CHILD);
+    expect((await process.engine.runs.why('hypervisor hv1'))?.note.sheet?.rows).toHaveLength(3);
   });
 });
 
@@ -330,7 +352,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
   async function collectQuestions(owners: Record<string, Json> = {}): Promise<void> {
     await campaign({ owners: { ask: true, noticeHours: 0, gatherMinutes: 10, ...owners }, maxWaiting: 2 });
     await eventually('all questions to be stored', async () => {
-      for (const id of [CHILD, OTHER]) await work(process, id);
+      await follow();
       return (await process.engine.control.rows(OWNER_QUESTIONS)).size === 5;
     });
     vi.setSystemTime(Date.now() + 10 * MINUTE_MS);
@@ -344,11 +366,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
 
   it('sends an owner one email about two waiting hypervisors, without the servers of other owners', async () => {
     await collectQuestions();
-    const waiting = await eventually('all to be told', async () => {
-      const runs = await Promise.all([CHILD, OTHER].map(async (id) => (await work(process, id)).run));
-      const subjects = runs.flatMap(({ notes }) => notes.filter(({ verdict }) => verdict === 'told'));
-      return subjects.length === 5 && runs;
-    });
+    const { notes } = await follow();
 
     expect(await mailTopics()).toEqual([
       'alice@alpha.example gpu-a gpu-b gpu-d',
@@ -357,20 +375,20 @@ describe('two hypervisors that wait for servers of one owner', () => {
     ]);
     const [alice] = (await mails()).filter(({ to }) => to[0] === 'alice@alpha.example');
     expect(alice?.subject).toContain('May we restart 3 of your servers?');
-    expect(waiting.map((run) => noteOf(run, 'server gpu-d')?.slice(0, 5))).toEqual([undefined, 'told:']);
+    expect(notes.filter(({ verdict }) => verdict === 'told')).toHaveLength(5);
   });
 
   it('sends one reminder, only to owners who have not answered', async () => {
     await collectQuestions({ deadlineDays: 20, reminderDays: 18 });
     await eventually('all to be told', async () => {
-      for (const id of [CHILD, OTHER]) await work(process, id);
+      await follow();
       return (await mails()).length === 3;
     });
     agree('gpu-b');
-    await process.engine.control.approve(OTHER, { key: 'stop gpu-e', answer: 'yes', ...KIM });
+    await recordAnswer(OTHER, { key: 'stop gpu-e', answer: 'yes', ...KIM });
     vi.setSystemTime(Date.now() + 2 * DAY_MS);
     await eventually('reminders', async () => {
-      for (const id of [CHILD, OTHER]) await work(process, id);
+      await follow();
       return (await mails()).length === 5;
     });
 

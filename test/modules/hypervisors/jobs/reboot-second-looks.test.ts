@@ -35,7 +35,7 @@ it('reboots a hypervisor in a world that does not change', async () => {
 
 it('skips a hypervisor that no longer needs a reboot when the wait for its servers has ended', async () => {
   run.cloud.add(server('gpu', 'hv1', { pinned: 'vTPM' }));
-  run.before('begin to wait for hv1', ({ cloud }) => cloud.deleteServer('gpu'));
+  run.before('check the wait of hv1', ({ cloud }) => cloud.deleteServer('gpu'));
   run.before('look at hv1 after the wait', ({ hv1 }) => (hv1.next = hv1.kernel));
 
   expect([await reboot(), run.cloud.calls.at(-1)]).toEqual(['skipped', 'uncordon hv1']);

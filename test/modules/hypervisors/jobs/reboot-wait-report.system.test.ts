@@ -1,14 +1,15 @@
-/** However a wait ends, the operators get one mail, and the owners learn what has become of their servers. */
+/** However a wait ends, the owners learn what has become of their servers. The operators hear if it was in vain. */
+
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
-import { isOver } from '../../../../src/core/engine/runs/runs.ts';
 import { judgeShutdown } from '../../../../src/modules/hypervisors/notices/outcomes/shutdowns.ts';
+import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
-import { openProcess, work } from '../../../support/run-job.ts';
+import { followWaits, openProcess, work } from '../../../support/run-job.ts';
 
 const ID = 'reboot-hypervisor~20261124T224100Z';
 const QUICK = { pollMs: 1, stopWithinSeconds: 20, waitPollSeconds: 0.01 };
@@ -48,23 +49,28 @@ async function startWait(more: Record<string, Json> = {}): Promise<void> {
 
 async function answer(answers: Record<string, 'yes' | 'no'>): Promise<void> {
   for (const [id, given] of Object.entries(answers))
-    await process.engine.control.approve(ID, { key: `stop ${id}`, answer: given, ...KIM });
+    await process.engine.control.approve(
+      ID,
+      { key: `stop ${id}`, answer: given, ...KIM },
+      { isStillAsking: true },
+    );
 }
 
-/** Works the run to its end. Returns its state, and the mails since the last call, without the questions. */
+/** Follows the wait to its end. Returns the mails since the last call, without the questions. */
 async function finish() {
-  const { state } = await eventually('the end of the run', async () => {
-    const { run } = await work(process, ID);
-    return isOver(run.state) && run;
+  await eventually('the end of the wait', async () => {
+    await followWaits(process);
+    for (const { id } of await process.engine.runs.open()) await work(process, id);
+    return (await process.engine.control.rows(WAITING_HYPERVISORS)).size === 0;
   });
   await process.engine.sendMails();
   const mails = testBed.sent.splice(0).filter(({ subject }) => !subject.startsWith('May we restart'));
   const subjects = mails.map(({ to, subject }) => `${to.join()}: ${subject}`).toSorted();
   const textTo = (address: string) => mails.find(({ to }) => to.includes(address))?.text;
-  return { state, subjects, textTo };
+  return { subjects, textTo };
 }
 
-it('reports the reboot, and tells each owner that the server is running again', async () => {
+it('reboots the hypervisor with the options of its wait, and tells each owner that the server is running again', async () => {
   await startWait();
   await answer({ 'gpu-a': 'yes', 'gpu-b': 'yes' });
 
@@ -73,9 +79,7 @@ it('reports the reboot, and tells each owner that the server is running again', 
   expect(subjects).toEqual([
     `${ALICE}: Your server gpu-a is running again`,
     `${BOB}: Your server gpu-b is running again`,
-    `${OPERATORS}: [nightshift] hv1 was rebooted after its wait`,
   ]);
-  expect(textTo(OPERATORS)).toContain('6.1.0-28');
   expect(textTo(ALICE)).not.toContain('gpu-b');
 });
 
@@ -87,10 +91,7 @@ it('tells an owner who shut the server down that it can be started, and does not
 
   const { subjects, textTo } = await finish();
 
-  expect(subjects).toEqual([
-    `${ALICE}: The restart of your server gpu-a is called off`,
-    `${OPERATORS}: [nightshift] hv1 was rebooted after its wait`,
-  ]);
+  expect(subjects).toEqual([`${ALICE}: The restart of your server gpu-a is called off`]);
   expect(textTo(ALICE)).toContain('You can start it');
 });
 
@@ -117,16 +118,15 @@ it('sends the operators a single mail with their choices when the deadline has p
   expect(textTo(OPERATORS)).toContain('openstack server set --property nightshift:drain=stop gpu-b');
 });
 
-it('reports a wait that was cancelled', async () => {
+it('reports a wait that an operator has ended by enabling the hypervisor', async () => {
   await startWait();
-  await process.engine.control.cancel(ID, KIM);
+  await cloud.uncordon('hv1');
 
   expect(await finish()).toMatchObject({
-    state: 'cancelled',
     subjects: [
       `${ALICE}: The restart of your server gpu-a is postponed`,
       `${BOB}: The restart of your server gpu-b is postponed`,
-      `${OPERATORS}: [nightshift] hv1 was not rebooted: its run was cancelled`,
+      `${OPERATORS}: [nightshift] hv1 was not rebooted after its wait`,
     ],
   });
 });
@@ -137,30 +137,22 @@ it('says which servers are still down after a failed reboot, and after a resume 
   await answer({ 'gpu-a': 'yes' });
   cloud.servers.delete('gpu-b');
   cloud.allocations.delete('gpu-b');
-  const failed = `${OPERATORS}: [nightshift] hv1 needs attention after its wait, and 1 server is down`;
 
   const first = await finish();
-  const readService = cloud.service.bind(cloud);
-  cloud.service = async (name) => ({ ...(await readService(name)), id: 'another' });
-  await process.engine.control.resume(ID, KIM);
-  const second = await finish();
-  cloud.service = readService;
+  const [reboot] = await process.engine.runs.list({ job: 'reboot-hypervisor', limit: 1 });
   cloud.hosts.get('hv1')!.kernel = '6.1.0-28';
-  await process.engine.control.resume(ID, KIM);
-  const third = await finish();
+  await process.engine.control.resume(reboot!.id, KIM);
+  const second = await finish();
 
-  expect(first.subjects).toEqual([`${ALICE}: Your server gpu-a is still down`, failed]);
-  expect(first.textTo(OPERATORS)).toContain('nightshift resume');
-  expect(second.subjects).toEqual([failed]);
-  expect(second.textTo(OPERATORS)).not.toContain('nightshift resume');
-  expect(third.subjects).toEqual([
+  expect([reboot?.state, first.subjects]).toEqual(['failed', [`${ALICE}: Your server gpu-a is still down`]]);
+  expect(second.subjects.filter((subject) => subject.startsWith(ALICE))).toEqual([
     `${ALICE}: Your server gpu-a is running again`,
-    `${OPERATORS}: [nightshift] hv1 was rebooted after its wait`,
   ]);
 });
 
 it('still writes to the operators if Nova cannot say what has become of the servers', async () => {
   await startWait();
+  await cloud.uncordon('hv1');
   cloud.server = () => Promise.reject(Object.assign(new Error('Nova says 403'), { retryable: false }));
 
   const { subjects, textTo } = await finish();

@@ -1,6 +1,5 @@
 /** Owner consent over several days, with the real clients. */
 import { describe, expect, it } from 'vitest';
-import checkMovedServers from '../../../../jobs/check-moved-servers.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
 import { openRehearsal } from '../../../support/rehearsal.ts';
@@ -10,35 +9,39 @@ const SEED = { hypervisors: 8, servers: 40, domain: 'site.example', seed: 7 };
 const HV = 'hv07.site.example';
 const SERVER = 'gpu-40';
 
-/** A run that waits for the owner of the only server that cannot be moved. */
+/** A wait for the owner of the only server that cannot be moved. */
 async function wait(wish: Record<string, string>) {
   const rehearsal = await openRehearsal(REBOOT_JOBS, SEED);
   try {
     const { world } = rehearsal.simulator;
     const gpu = Object.values(world.state.servers).find(({ name }) => name === SERVER);
     Object.assign(gpu?.metadata ?? {}, wish);
-    const run = await rehearsal.play('reboot-hypervisor', {
+    await rehearsal.play('reboot-hypervisor', {
       hypervisor: HV,
       wait: true,
       waitPollSeconds: 3600,
       owners: { ask: true, noticeHours: 48, deadlineDays: 5 },
     });
+    await rehearsal.pass(6 * DAY_MS);
     const began = world.log.find(({ what }) => what === 'cordoned')?.at ?? Number.NaN;
     const days = (what: string) =>
       world.log.filter((event) => event.what === what).map(({ at }) => Math.floor((at - began) / DAY_MS));
-    const whys = Object.fromEntries(
-      run.notes.map(({ subject, verdict, why }) => [subject, `${verdict}: ${why}`]),
-    );
-    return { state: run.state, whys, booted: days('booted'), uncordoned: days('uncordoned') };
+    const whys: Record<string, string> = {};
+    for (const subject of [`server ${SERVER}`, `hypervisor ${HV}`]) {
+      const { note } = (await rehearsal.engine.runs.why(subject))!;
+      whys[subject] = `${note.verdict}: ${note.why}`;
+    }
+    const states = new Set((await rehearsal.runs()).map(({ state }) => state));
+    return { states, whys, booted: days('booted'), uncordoned: days('uncordoned') };
   } finally {
     await rehearsal.close();
   }
 }
 
 it('asks the owner once, stops the server two days later as agreed, and starts it again after the reboot', async () => {
-  const { state, whys, booted, uncordoned } = await wait({ 'nightshift:drain': 'stop' });
+  const { states, whys, booted, uncordoned } = await wait({ 'nightshift:drain': 'stop' });
 
-  expect(state).toBe('succeeded');
+  expect(states).toEqual(new Set(['succeeded']));
   expect(whys[`server ${SERVER}`]).toMatch(/^started again: /);
   expect(whys[`hypervisor ${HV}`]).toMatch(/^done: it rebooted/);
   expect(booted).toEqual([2]);
@@ -108,8 +111,9 @@ describe('a server with a device and the preference "cold"', () => {
         allow: { cold: true },
         owners: false,
       };
-      const { state, notes } = await rehearsal.play('reboot-hypervisor', options);
-      const note = notes.find(({ subject }) => subject === `hypervisor ${HV}`);
+      const { state } = await rehearsal.play('reboot-hypervisor', options);
+      await rehearsal.pass(1.1 * DAY_MS);
+      const note = (await rehearsal.engine.runs.why(`hypervisor ${HV}`))?.note;
       const moves = world.log.flatMap((each) =>
         each.what === 'moved' && each.server === gpu.id ? [`${each.from} to ${each.to}`] : [],
       );
@@ -141,6 +145,7 @@ it('waits for other hypervisors after the wait for one hypervisor has timed out'
     serve(rehearsal.simulator.world);
     const patience = { waitPollSeconds: 3600, waitDays: 1 };
     await rehearsal.play('reboot-hypervisor', { hypervisor: HV, wait: true, ...patience });
+    await rehearsal.pass(1.1 * DAY_MS);
 
     const campaign = await rehearsal.play('reboot-hypervisors', { hosts: [HV, OTHER], ...patience });
 
@@ -152,7 +157,7 @@ it('waits for other hypervisors after the wait for one hypervisor has timed out'
 });
 
 it("sends an owner one request and one reminder, even if several hypervisors are waiting for that owner's servers", async () => {
-  const rehearsal = await openRehearsal({ ...REBOOT_JOBS, 'check-moved-servers': checkMovedServers }, SEED);
+  const rehearsal = await openRehearsal(REBOOT_JOBS, SEED);
   try {
     const { world } = rehearsal.simulator;
     serve(world);
@@ -166,11 +171,8 @@ it("sends an owner one request and one reminder, even if several hypervisors are
       owners,
     });
     expect(campaign.report?.headline).toBe('2 hypervisors needed a reboot. 2 are blocked.');
-    // It continues when no other run waits for that hypervisor.
-    await rehearsal.play('reboot-hypervisor', { hypervisor: OTHER });
+    await rehearsal.pass(3.2 * DAY_MS);
 
-    // The daemon sends what waits that end together have left to each other.
-    await rehearsal.play('check-moved-servers', {});
     const days = (await rehearsal.mails()).filter(({ to }) => to[0] === 'bob@beta.example');
     expect(days.map(({ subject }) => subject)).toEqual([
       expect.stringMatching(/^May we restart 2 of your servers/),

@@ -4,7 +4,6 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { reboot } from '../../../../src/simulation/cloud/power.ts';
-import { readNightReports } from '../../../support/campaigns/night-report.ts';
 import { EVERY_NIGHT, OPERATOR, openPatchSite, smallFleet } from '../../../support/campaigns/patch-site.ts';
 import { agreeAsOwners } from '../../../support/campaigns/people.ts';
 
@@ -93,45 +92,25 @@ describe('a server whose live migration always fails', () => {
     });
   });
 
-  it('does not count a hypervisor as unpatched whose wait has ended during a later campaign', async () => {
+  it('reboots a hypervisor whose owners have agreed in the next campaign, and counts it in that night', async () => {
     const options = {
-      limit: 6,
+      limit: 7,
       rings: [],
       isolatedAggregates: ['gpu'],
       owners: { ask: true, noticeHours: 23 },
     };
-    const site = await open(smallFleet({ hypervisors: 12, gpus: [1] }), options);
+    const site = await open(smallFleet({ hypervisors: 13, gpus: [1] }), options);
     await site.passDays(1);
     await agreeAsOwners(site);
 
     await site.passDays(1);
 
     expect(site.rebootNights()).toMatchObject({ gpu1: 2 });
-    expect(site.patched().size).toBe(13);
+    expect(site.patched().size).toBe(14);
     expect(await site.forecast()).toMatchObject({ remaining: 0 });
     const report = (await site.mails()).find(({ subject }) => subject.includes('night of 12 January'));
     expect(report?.subject).toContain('7 hypervisors patched');
-    expect(await readNightReports(site.engine)).toContain('Another run has rebooted gpu1.');
-    expect(report?.text).toContain('1 server was shut down by other runs.');
-    expect(report?.text).not.toContain('Not rebooted');
-  });
-
-  it('reports a hypervisor as in progress if its wait is rebooting it when a later campaign ends', async () => {
-    const options = {
-      limit: 6,
-      rings: [],
-      isolatedAggregates: ['gpu'],
-      owners: { ask: true, noticeHours: 23 },
-    };
-    const site = await open(smallFleet({ hypervisors: 7, gpus: [1] }), options);
-    await site.passDays(1);
-    await agreeAsOwners(site);
-
-    await site.passDays(1);
-
-    const report = (await site.mails()).find(({ subject }) => subject.includes('night of 12 January'));
-    expect(report?.text).toMatch(/In progress +gpu1/);
-    expect(await readNightReports(site.engine)).toContain('Another run is working on gpu1.');
+    expect(report?.text).toContain('1 server was shut down');
     expect(report?.text).not.toContain('Not rebooted');
   });
 
@@ -357,8 +336,7 @@ describe('the wait for a GPU node', () => {
     expect(await site.why('gpu1')).toMatch(
       /has agreed to a restart, and the reboot follows the notice period/,
     );
-    const [run] = await site.engine.runs.list({ state: 'waiting', limit: 10 });
-    expect(run?.waiting?.for).toContain('The owners have agreed, and the reboot follows the notice period');
+    expect(await site.engine.runs.open()).toEqual([]);
   });
 
   it('starts waiting for a GPU node even if the night is too short for all drains', async () => {
@@ -385,8 +363,7 @@ describe('the wait for a GPU node', () => {
       expect(await site.why('gpu1')).toMatch(/^given back: the hypervisor was enabled in the meantime/);
       await site.passDays(0.4);
 
-      const waiting = await site.engine.runs.list({ state: 'waiting', limit: 10 });
-      expect(waiting.map(({ id }) => id.split('~').at(-1))).toEqual(['gpu2']);
+      expect([...(await site.engine.control.rows('waits')).keys()]).toEqual(['gpu2']);
     },
   );
 

@@ -11,6 +11,7 @@ import { cordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { reboot } from '../../../../src/simulation/cloud/power.ts';
 import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, setRunning } from '../../../support/play-night.ts';
+import { waitRow } from '../support/wait-row.ts';
 
 const QUICK = { pollMs: 20_000, waitPollSeconds: 3600, backWithinMinutes: 5 };
 
@@ -136,13 +137,17 @@ it('refuses a maintenance drain immediately while a campaign is waiting for the 
   const { engine, start, drain, show } = await open();
   const run = await start('drain-hypervisor', { hypervisor: 'hv02', reason: 'any open run', until: '4h' });
   await engine.control.setRow(
-    { table: WAITING_HYPERVISORS, key: 'hv01', value: { run, since: Date.parse('2026-11-24T20:00:00Z') } },
+    {
+      table: WAITING_HYPERVISORS,
+      key: 'hv01',
+      value: waitRow({ run, since: Date.parse('2026-11-24T20:00:00Z') }),
+    },
     { by: 'test', why: 'test' },
   );
 
   expect(await show(await drain())).toMatchObject({
     state: 'failed',
-    error: expect.stringContaining('nightshift cancel hv01'),
+    error: expect.stringContaining('compute service set --enable'),
   });
 });
 

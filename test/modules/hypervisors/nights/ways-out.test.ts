@@ -53,8 +53,13 @@ async function openSite(messes: Record<string, Mess>) {
       });
       await site.pass(HOUR_MS / 2);
     },
-    agree: (id: string) => site.control.approve(RUN, { key: `stop ${id}`, answer: 'yes', ...KIM }),
-    finish: async () => (await site.goOn(RUN)).notes.find(({ subject }) => subject === 'hypervisor hv1'),
+    agree: (id: string) =>
+      site.control.approve(RUN, { key: `stop ${id}`, answer: 'yes', ...KIM }, { isStillAsking: true }),
+    async finish() {
+      await site.goOn(RUN);
+      if (world.named('hv1').disabled) await site.pass(8 * HOUR_MS);
+      return (await site.engine.runs.why('hypervisor hv1'))?.note;
+    },
     locateServer: (id: string) => `${world.server(id)?.vmState} on ${world.server(id)?.host}`,
   };
 }

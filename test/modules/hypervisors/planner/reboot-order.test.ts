@@ -1,4 +1,5 @@
 /** The reboot order: empty hypervisors first, then the cheapest drains, with a reason for each one held. */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planReboots } from '../../../../src/modules/hypervisors/planner/reboot-order.ts';
@@ -11,6 +12,7 @@ import type { Fleet, Hypervisor, Server } from '../../../../src/modules/openstac
 import { serverKindOf } from '../../../../src/modules/openstack/fleet/server-lifetimes.ts';
 import { hypervisor, needsNone, needsReboot, server, size } from '../../../support/builders.ts';
 import { NO_EXCLUSIONS, PLAIN_SITE, WAITS } from '../../../support/plan-input.ts';
+import { waitRow } from '../support/wait-row.ts';
 
 function question(
   hypervisors: Hypervisor[],
@@ -285,7 +287,7 @@ describe('planReboots', () => {
     });
 
     it('does not start a second wait for a hypervisor that another run is waiting for, but counts it towards the limit on waiting hypervisors', () => {
-      const waiting = { hv1: { run: RUN, since: Date.parse('2026-11-23T23:00:00Z') } };
+      const waiting = { hv1: waitRow({ run: RUN, since: Date.parse('2026-11-23T23:00:00Z') }) };
       const out = hypervisor('hv1', { disabled: rebootReason(RUN) });
 
       const { waits, held } = planReboots(waitingSite([out, hypervisor('hv2')], gpus, { waiting }));
@@ -295,7 +297,7 @@ describe('planReboots', () => {
     });
 
     it('stops waiting for unmovable servers if somebody else has disabled the hypervisor', () => {
-      const waiting = { hv1: { run: RUN, since: Date.parse('2026-11-23T23:00:00Z') } };
+      const waiting = { hv1: waitRow({ run: RUN, since: Date.parse('2026-11-23T23:00:00Z') }) };
       const theirs = hypervisor('hv1', { disabled: 'disk swap, ask Kim' });
 
       const { waits, held } = planReboots(waitingSite([theirs], gpus, { waiting }));
@@ -410,7 +412,7 @@ describe('hypervisors that would wait at the same time', () => {
     const fleet = [hypervisor('hv1', { disabled: rebootReason('run') }), hypervisor('hv2')];
     const more = {
       maxWaiting: 3,
-      waiting: { hv1: { run: 'run', since: Date.parse('2026-11-20T22:00:00Z') } },
+      waiting: { hv1: waitRow({ run: 'run', since: Date.parse('2026-11-20T22:00:00Z') }) },
     };
 
     const { waits } = planReboots(waitingSite(fleet, [...gpus.slice(0, 2), server('web', 'hv1')], more));

@@ -1,4 +1,5 @@
 /** Who holds a hypervisor, according to its reason in Nova and the stored rows. */
+
 import { expect, it } from 'vitest';
 import {
   lossReason,
@@ -7,6 +8,7 @@ import {
 } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { type Holds, holderOf } from '../../../../src/modules/hypervisors/tables/holder.ts';
 import { reservedReason } from '../../../../src/modules/hypervisors/tables/reservations.ts';
+import { waitRow } from '../support/wait-row.ts';
 
 const [run, until] = ['night~1', 86_400_000];
 const [REBOOT, DRAIN] = [rebootReason(run), maintenanceReason(run, 'disk')];
@@ -14,7 +16,7 @@ const [KEPT, CLOSED] = [
   { run, until },
   { run, until, forRestarts: true },
 ];
-const WAIT = { waiting: { hv1: { run, since: 0, until } } };
+const WAIT = { waiting: { hv1: waitRow({ run, since: 0, until }) } };
 const ROW = {
   hypervisor: 'hv1',
   run,

@@ -41,8 +41,8 @@ export const DATES = [
     [`${TESTS}/planner/restarts/last-resort.test.ts`],
     [['a later plan overfills a ring', ', ...(input.queued ?? [])', '']],
   ),
-  ...mutantsOf(`${SOURCE}/reboot/wait-for-servers/steps/await-first-boot.ts`, NIGHTS, [
-    ['a hypervisor that has waited boots an update first', 'return first &&', 'return undefined &&'],
+  ...mutantsOf(`${SOURCE}/campaign/planning/steps/await-first-boot.ts`, NIGHTS, [
+    ['a hypervisor that has waited boots an update first', 'return Object.fromEntries(held);', 'return {};'],
   ]),
   ...mutantsOf(`${SOURCE}/outlook/forecast/owners-dates.ts`, NIGHTS, [
     ['owners get a date while the update is stopped', 'obstacle !== undefined &&', 'false &&'],

@@ -45,13 +45,24 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/wait-for-servers/steps/read-consent-statuses.ts',
+    'src/modules/hypervisors/notices/consent/steps/read-consent.ts',
+    ['test/modules/hypervisors/jobs/reboot-owners.test.ts'],
+    [
+      [
+        'a consent that is not in force stops a server',
+        "consent.kind === 'agreed'",
+        "(consent.answer = { by: 'link' })",
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/waits/steps/read-consent-statuses.ts',
     [WAYS_OUT],
     [
       [
         'consent covers a state that the owner was not asked about',
-        'const askedIn = question?.askedIn;',
-        'const askedIn = server;',
+        'isCoveredByConsent(server, question.askedIn)',
+        'true',
       ],
     ],
   ),
@@ -324,7 +335,7 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/wait-for-servers/steps/unmovable-servers.ts',
+    'src/modules/hypervisors/reboot/waits/steps/unmovable-servers.ts',
     [SECOND_LOOKS],
     [['a wait ends because a cell is down', "if (status === 'UNKNOWN')", 'if (false)']],
   ),

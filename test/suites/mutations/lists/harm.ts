@@ -258,17 +258,6 @@ export const HARM_GUARDS = [
     ['test/modules/hypervisors/jobs/reboot-aftermath.test.ts'],
     [['a reboot counts for the kernel of an earlier update', 'updated?.run === ctx.runId', 'updated']],
   ),
-  ...mutantsOf(
-    'src/modules/hypervisors/reboot/wait-for-servers/steps/wait-for-ring.ts',
-    ['test/modules/hypervisors/reboot/wait-for-servers/steps/wait-for-ring.test.ts'],
-    [
-      [
-        'a hypervisor that has waited holds no place in its ring',
-        'scope.table(WAITING_HYPERVISORS).delete(name);',
-        '{}',
-      ],
-    ],
-  ),
   ...mutantsOf('src/modules/hypervisors/reboot/steps/guard-hypervisor-reboot.ts', HARM, [
     ['a host is rebooted after another has crashed', '(await whyHarmForbids(ctx, scope))', 'undefined'],
   ]),
@@ -277,10 +266,6 @@ export const HARM_GUARDS = [
     ['test/modules/rolling-updates/jobs/controller-reboots.test.ts'],
     [['a controller is not watched', 'beginWatch(scope, name, {', 'void ({']],
   ),
-  ...mutantsOf('src/modules/hypervisors/reboot/wait-for-servers/steps/wait-for-ring.ts', ROLLOUT, [
-    ['a run that has waited ignores the rings', 'rollout.whyNot({ name })', 'undefined'],
-    ['a run that has waited takes the place of a running campaign', 'return isRunning ?', 'return false ?'],
-  ]),
   ...mutantsOf('src/modules/hypervisors/harm/breakers/decide-stops.ts', ROLLOUT, [
     ['an outage of Nova is blamed on the kernel', "reason?.code === 'cloud-unavailable'", 'false'],
   ]),

@@ -82,11 +82,6 @@ export const REBOOTS = [
     ],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/wait-for-servers/steps/wait-for-ring.ts',
-    [SECOND_LOOKS],
-    [['the health check is skipped after a wait', 'return queueForDrain(work)', 'return undefined']],
-  ),
-  ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/end-downtime.ts',
     [AFTERMATH],
     [

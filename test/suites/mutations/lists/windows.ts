@@ -62,9 +62,13 @@ export const WINDOWS = [
     [['a hypervisor is disabled after the window', 'return tooLate ??', 'return']],
   ),
   ...mutantsOf(
-    'src/modules/hypervisors/reboot/wait-for-servers/steps/wait-until-drainable.ts',
-    [SECOND_LOOKS],
-    [['a wait ends outside the window', 'await waitForWindow(', 'void (']],
+    'src/modules/hypervisors/watch/first-window.ts',
+    ['test/modules/hypervisors/watch/first-window.test.ts'],
+    [
+      ['a wait ends outside the window', 'whyNotNow(window, now, needMs) !== undefined', 'false'],
+      ['a wait ends during a pause', " || kind === 'pause'", ''],
+      ['a wait ends although its job is not armed', '!armed || ', ''],
+    ],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/campaign/steps/before-start/window.ts',

@@ -103,7 +103,7 @@ function withComingRestarts(
 }
 
 /**
- * Prefers the note of the run that is waiting for the hypervisor or has failed on it, because that note has the details.
+ * Prefers the note of the run that has failed on the hypervisor, because that note has the details.
  * The latest note may be a shorter one that a campaign has written since.
  */
 async function readDetailedNote(
@@ -111,8 +111,9 @@ async function readDetailedNote(
   { label, run }: HypervisorStatus,
   latest: SubjectNote,
 ): Promise<SubjectNote> {
-  const mayBeShortened =
-    label === 'blocked' || (label === 'failed' && latest.note.verdict === NEEDS_ATTENTION);
+  // Any run may have written the latest note about a wait, but the questions belong to the one that has begun it.
+  if (run !== undefined && label === 'blocked' && latest.note.verdict === 'waits') return { ...latest, run };
+  const mayBeShortened = label === 'failed' && latest.note.verdict === NEEDS_ATTENTION;
   if (run === undefined || !mayBeShortened) return latest;
   const notes = (await runs.getWithoutChildren(run))?.notes ?? [];
   const note = notes.find(({ subject }) => subject === latest.note.subject);

@@ -1,4 +1,4 @@
-/** The note of a waiting run is as old as its latest check, so `why` takes the owners' answers from their stored replies. */
+/** The note of a wait is as old as its latest check, so `why` takes the owners' answers from their stored replies. */
 
 import type { Note } from '../../../../core/engine/job.ts';
 import { readColumn } from '../../../../core/reports/sheet.ts';

@@ -1,29 +1,33 @@
 /**
  * A hypervisor can wait for days until its servers that cannot be migrated have ended or may be restarted. This is the
- * operators' mail when that wait is over.
+ * operators' mail when that wait is given up.
  */
 
-import { formatCount } from '../../../../common/format.ts';
 import { shortName } from '../../../../common/names.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import { withQuery } from '../../../../core/console/parts/links.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
 import { reportText, toSentences } from '../../../../core/reports/text.ts';
-import { incidentSection } from '../../harm/incidents/describe-incident.ts';
-import type { Incident } from '../../harm/incidents/incidents.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
-import { campaignSection, failureItem, outcomeItem } from './report-sections.ts';
-import { type ServerOutcome, serverOutcomeItem } from './server-outcome.ts';
+import { campaignSection, outcomeItem } from './report-sections.ts';
+
+/** A server whose owner was asked to agree to a restart. */
+export type AskedServer = {
+  readonly id: string;
+  readonly name: string;
+  readonly hypervisor: string;
+  readonly isOff: boolean;
+  /** The address that has been told how the wait has ended. */
+  readonly told?: string | undefined;
+};
 
 interface EndedWaitForServers {
   readonly outcome: RebootOutcome;
-  /** When the wait began. Undefined if the run ended before it had to wait. */
-  readonly since: string | undefined;
+  readonly since: EpochMs;
   /** If the servers could not be checked, no owner has been told. */
-  readonly servers: readonly ServerOutcome[] | { readonly error: string };
-  /** What has gone wrong on the hypervisor, if it has failed. */
-  readonly incidents?: readonly Incident[];
+  readonly servers: readonly AskedServer[] | { readonly error: string };
   /** The option `owners.ask`. */
   readonly asksOwners: boolean;
 }
@@ -34,20 +38,17 @@ export function describeEndOfWait(
   const { outcome, since, servers } = wait;
   const [subject, result] = summariseOutcome(outcome);
   const name = shortName(outcome.name);
-  const waited =
-    since === undefined ? '' : reportText`It had been waiting for its servers since ${{ at: since }}.`;
+  const waited = reportText`It had been waiting for its servers since ${{ at: toIso(since) }}.`;
   const items =
     'error' in servers
       ? [{ text: toSentences('The servers could not be checked, and no owner was told', servers.error) }]
-      : servers.map((server) => serverOutcomeItem(server, outcome));
-  const downCount = 'error' in servers ? 0 : servers.filter(({ fate }) => fate === 'still-down').length;
-  const warning = downCount === 0 ? '' : `, and ${formatCount(downCount, 'server is', 'servers are')} down`;
+      : servers.map((server) => serverItem(server, outcome));
   return {
-    subject: `${name} ${subject}${warning}`,
-    headline: `${name} ${result}${warning}.`,
+    subject: `${name} ${subject}`,
+    headline: `${name} ${result}.`,
     sections: [
       { key: 'wait', text: waited },
-      hypervisorSection(wait),
+      hypervisorSection(outcome),
       {
         key: 'choices',
         title: 'What you can do',
@@ -60,40 +61,37 @@ export function describeEndOfWait(
 }
 
 /** Returns the words that follow the name of the hypervisor in the subject and in the headline. */
-function summariseOutcome({
-  verdict,
-  code,
-  cancelled,
-}: RebootOutcome): readonly [subject: string, headline: string] {
-  if (verdict === Verdict.rebooted)
-    return ['was rebooted after its wait', 'was rebooted and is back in service'];
+function summariseOutcome({ verdict, code }: RebootOutcome): readonly [subject: string, headline: string] {
   // It may still lack an update, as after the rejection of its new kernel.
   if (verdict === Verdict.notNeeded)
     return ['is no longer waiting for a reboot', 'is no longer waiting, because a reboot would not help now'];
-  if (verdict === Verdict.failed)
-    return ['needs attention after its wait', 'needs attention and is still disabled'];
-  if (cancelled)
-    return ['was not rebooted: its run was cancelled', 'was not rebooted, because its run was cancelled'];
   if (isStillBlocked({ code }))
     return ['is still blocked after its wait', 'is still blocked, and needs your decision'];
   return ['was not rebooted after its wait', 'was not rebooted, and is no longer waiting'];
 }
 
 function isStillBlocked({ code }: { readonly code?: RebootOutcome['code'] | undefined }): boolean {
-  return code === 'waited-in-vain' || code === 'drain-keeps-failing';
+  return code === 'waited-in-vain';
 }
 
-function hypervisorSection({ outcome, incidents = [] }: EndedWaitForServers): ReportSection {
-  // The incident would advise the resume that has just been refused.
-  if (incidents.length > 0 && outcome.failedAgainAfter !== 'resume') return incidentSection(incidents);
-  if (outcome.verdict === Verdict.failed) return campaignSection('attention', [failureItem(outcome)]);
-  const sectionByVerdict = {
-    [Verdict.rebooted]: 'rebooted',
-    [Verdict.notNeeded]: 'upToDate',
-    [Verdict.notStarted]: 'postponed',
-    [Verdict.returnedToService]: 'returned',
-  } as const;
-  return campaignSection(sectionByVerdict[outcome.verdict], [outcomeItem(outcome)]);
+function hypervisorSection(outcome: RebootOutcome): ReportSection {
+  const otherSection = outcome.verdict === Verdict.returnedToService ? 'returned' : 'postponed';
+  return campaignSection(outcome.verdict === Verdict.notNeeded ? 'upToDate' : otherSection, [
+    outcomeItem(outcome),
+  ]);
+}
+
+function serverItem({ id, name, isOff, told }: AskedServer, outcome: RebootOutcome): ReportItem {
+  const state = isOff ? 'Somebody else has shut it down.' : 'It was not shut down.';
+  const command = `openstack server set --property nightshift:drain=stop ${id}`;
+  const allow = { label: 'If you can decide for its owner, allow a restart', command };
+  return {
+    subject: name,
+    path: `/servers/${encodeURIComponent(id)}`,
+    code: isOff ? 'off' : 'untouched',
+    text: told === undefined ? state : `${state} Nightshift wrote to ${told}.`,
+    actions: !isOff && isStillBlocked(outcome) ? [allow] : [],
+  };
 }
 
 function listChoices({ outcome, asksOwners }: EndedWaitForServers): ReportItem[] {

@@ -12,13 +12,13 @@ import {
 } from '../campaign-progress.ts';
 
 interface RunKind {
-  /** The run keeps the hypervisor disabled until its servers that cannot be migrated are gone or may be restarted. */
+  /** The run leaves the hypervisor disabled until its servers that cannot be migrated are gone or may be restarted. */
   readonly wait?: boolean;
   /** The moves of a drain that runs beside others. */
   readonly drain?: AssignedDrain | undefined;
 }
 
-/** The arguments of `ctx.call`, `ctx.fork` or `ctx.start` for a hypervisor's own run. */
+/** The arguments of `ctx.call` or `ctx.fork` for a hypervisor's own run. */
 export function describeChildRun(
   campaign: CampaignContext,
   progress: CampaignProgress,
@@ -38,7 +38,7 @@ function chooseOptions(
   { wait = false, drain }: RunKind,
 ) {
   const sharedSettings = Object.fromEntries(Object.entries(options).filter(([key]) => key in rebootSettings));
-  // A run that waits for servers drains days later, so it checks the cloud's health and lists the pending reboots itself.
+  // The campaign checks neither the cloud's health nor the servers for a run that begins a wait.
   const isCheckedByCampaign = !wait;
   const pending = wait ? [] : listPendingReboots(progress).filter((name) => name !== hypervisor);
   const { self: ownServers } = options;

@@ -109,9 +109,11 @@ async function chooseParallelDrain(
   if (whyBreakerOpen !== undefined) return { is: Next.stop, why: whyBreakerOpen };
 
   const announcedRestarts = byNotice(night.plan.order.flatMap(({ restarts = [] }) => restarts));
+  const consents = candidates.flatMap((planned) => Object.entries(planned.consents ?? {}));
+  const agreed = { ...announcedRestarts, ...Object.fromEntries(consents) };
   const toUnpause = candidates.flatMap(({ unpauses = [] }) => unpauses.map(({ id }) => id));
   const { stubborn: serversThatKeepFailing } = night.plan;
-  const rules = parallelRulesOf(ctx, serversThatKeepFailing, { agreed: announcedRestarts, toUnpause });
+  const rules = parallelRulesOf(ctx, serversThatKeepFailing, { agreed, toUnpause });
   const whyFull = whyZonesAndRacksAreFull(candidates, { night, running, rules });
   if (whyFull !== undefined) return { is: Next.wait, why: `${first} is next, but ${whyFull}` };
 

@@ -1,12 +1,13 @@
 /**
- * Starts a run for each hypervisor that has to wait for servers that cannot be migrated. That run keeps the hypervisor
- * disabled, often for days, until the servers have been deleted or their owners have agreed to a restart.
+ * Begins the waits of the hypervisors whose servers cannot be migrated. Each stays disabled, often for days, until those
+ * servers have been deleted or their owners have agreed to a restart.
  */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { isUnderWay, type PlannedWait } from '../../planner/reboot-plan.ts';
+import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { nextRunKey } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { checkBeforeStart, toCampaignStop } from './before-start/start-checks.ts';
@@ -26,8 +27,13 @@ export async function startWaitingForServers(
     );
     if (refusal !== undefined) return toCampaignStop(refusal);
     if (passed.length === 0) continue;
-    night.waitingRunIds.set(name, await ctx.start(...describeChildRun(ctx, night, name, { wait: true })));
-    night.waitStarts.set(name, { kind: 'started' });
+    const { result, error } = await ctx.call(...describeChildRun(ctx, night, name, { wait: true }));
+    const { code, why: whyNot = error ?? 'its run has ended without a result' } = (result ??
+      {}) as Partial<RebootOutcome>;
+    night.waitStarts.set(
+      name,
+      code === 'waiting' ? { kind: 'started' } : { kind: 'not-started', why: whyNot },
+    );
   }
   return undefined;
 }

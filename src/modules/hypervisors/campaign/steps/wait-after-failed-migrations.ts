@@ -12,7 +12,7 @@ import type { CampaignNight } from './campaign-night.ts';
 import { listNowWaiting, startWaitingForServers } from './start-waiting-for-servers.ts';
 
 /**
- * At the end of a run, disables the hypervisors whose servers keep failing to migrate, and starts a run that waits for
+ * At the end of a run, disables the hypervisors whose servers keep failing to migrate, and begins to wait for
  * those servers. If the campaign has ended early (`stop`), it skips the hypervisors that the remaining drains need as
  * targets, and leaves those to the next campaign.
  */
@@ -26,14 +26,12 @@ export async function waitAfterFailedMigrations(
     outcomes.flatMap(({ name, code }) => (isRepeatedFailure(code) ? [name] : [])),
   );
   // The option `maxWaiting` limits how many hypervisors may be disabled for that at once.
-  const maxMoreWaiting = ctx.options.maxWaiting - plan.waits.length;
-  if (blockedTonight.size === 0 || maxMoreWaiting <= 0) return;
+  if (blockedTonight.size === 0 || plan.waits.length >= ctx.options.maxWaiting) return;
   if (isCloudSuspect(ctx, night, stop)) return;
 
   const planned = await tryStep(() =>
     chooseHypervisorsToWait(ctx, night, {
       blockedTonight,
-      maxMoreWaiting,
       hasEndedEarly: stop !== undefined,
     }),
   );
@@ -44,7 +42,6 @@ export async function waitAfterFailedMigrations(
   for (const [index, outcome] of outcomes.entries()) {
     if (!started.includes(outcome.name)) continue;
     outcomes[index] = { ...outcome, isWaiting: true };
-    ctx.note({ subject: `hypervisor ${outcome.name}`, verdict: 'waits', why: outcome.why });
   }
 }
 
@@ -61,7 +58,6 @@ function isCloudSuspect(
 
 interface WaitingLimits {
   readonly blockedTonight: ReadonlySet<string>;
-  readonly maxMoreWaiting: number;
   readonly hasEndedEarly: boolean;
 }
 
@@ -69,7 +65,7 @@ interface WaitingLimits {
 function chooseHypervisorsToWait(
   ctx: CampaignContext,
   night: CampaignNight & { readonly plan: CampaignPlan },
-  { blockedTonight, maxMoreWaiting, hasEndedEarly }: WaitingLimits,
+  { blockedTonight, hasEndedEarly }: WaitingLimits,
 ) {
   const { plan } = night;
   const waiting = new Set(plan.waits.map(({ name }) => name));
@@ -78,10 +74,7 @@ function chooseHypervisorsToWait(
   const label = 'Plan the waits for servers whose migration keeps failing';
   return ctx.step('plan the waits for stubborn servers', { effect: 'read', label }, async (scope) => {
     const input = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline: plan.deadline });
-    const { waits, stubborn: serversThatKeepFailing = [] } = await scope.compute(PLANNER, planReboots, {
-      ...input,
-      maxWaiting: maxMoreWaiting,
-    });
+    const { waits, stubborn: serversThatKeepFailing = [] } = await scope.compute(PLANNER, planReboots, input);
     const notNeededAsTargets = waits.filter(({ startsFirst }) => startsFirst);
     const mayStart = hasEndedEarly ? notNeededAsTargets : waits;
     return {

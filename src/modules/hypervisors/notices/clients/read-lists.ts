@@ -21,6 +21,7 @@ import {
 } from '../../tables/owner-notices.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { SERVER_MOVES } from '../../tables/servers.ts';
+import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
 import { readNoticeRecords } from '../notice-records.ts';
 import type { AnnouncedWork } from '../outcomes/judge-outcome.ts';
@@ -105,6 +106,7 @@ async function readWorkFacts(
     moves: await control.row(SERVER_MOVES, id),
     reboot: await control.row(REBOOTS, work.hypervisor),
     seen: await control.row(LAST_SEEN, work.hypervisor),
+    wait: await control.row(WAITING_HYPERVISORS, work.hypervisor),
     isRunOver: runState === undefined || isOver(runState),
   };
 }

@@ -18,6 +18,7 @@ export interface WorkFacts {
   readonly seen?: Pick<SeenHypervisor, 'answer'>;
   /** An operator's claim that is in force. */
   readonly claim?: Pick<Claim, 'until'>;
+  readonly wait?: { readonly run: string } | undefined;
   /** The run that sent the notice has ended, or is about to. */
   readonly isRunOver: boolean;
   /** The server is on another hypervisor now, or its own has turned out to need no reboot. */
@@ -58,7 +59,7 @@ function findEndOfNotice(
   facts: WorkFacts,
   now: EpochMs,
 ): Extract<OutcomeEntry['kind'], 'postponed' | 'called-off'> | undefined {
-  if (kind === 'wait' && !facts.isRunOver) return undefined;
+  if (kind === 'wait' && (facts.wait?.run === notice.run || !facts.isRunOver)) return undefined;
   if (facts.isUnneeded || isFoundPatched(notice, kind, facts) || isRebootedSince(facts, notice.at))
     return 'called-off';
   const hasWaitEndedWithoutReboot = kind === 'wait';

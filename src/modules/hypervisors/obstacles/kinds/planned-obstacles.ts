@@ -95,8 +95,8 @@ export const PLANNED_OBSTACLES = {
   },
   'enabled-during-wait': {
     label: 'blocked',
-    describe: ({ run }) =>
-      `somebody enabled it while the run ${run} was waiting for its servers. That run will end at its next check`,
+    describe: () =>
+      'somebody enabled it while it was waiting for its servers. The wait will end at the next check',
     advise: () => byItself('The next campaign starts a new wait.'),
   },
   'awaiting-turn': {

@@ -89,10 +89,13 @@ const WAIT_WITHOUT_PLAN: Reason = {
   facts: { finding: 'it is waiting for servers that cannot be migrated' },
 };
 
+const AWAITING_TURN: Reason = { code: 'awaiting-turn', facts: {} };
+
 /** An unexplained reason is mentioned only if nothing has been observed that could explain it. */
 function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Reason[] {
   const { plan, wait } = facts;
-  const reasons = plan?.reasons ?? (wait === undefined ? [] : [WAIT_WITHOUT_PLAN]);
+  const ofWait = wait?.readySince === undefined ? WAIT_WITHOUT_PLAN : AWAITING_TURN;
+  const reasons = plan?.reasons ?? (wait === undefined ? [] : [ofWait]);
   return reasons
     .filter(({ code }) => code !== 'unexplained' || observed.length === 0)
     .filter((reason) => !isLifted(reason, facts))

@@ -99,7 +99,8 @@ export function hypervisorStatus(
 function judgeState(facts: StoredFacts): ExplainedState {
   const { seen, reboot, claim, activeRun, maintenance } = facts;
   const { disabled, answer } = seen;
-  if (activeRun !== undefined) return { state: 'in-progress', why: 'a run is working on it', run: activeRun };
+  const work = facts.wait === undefined ? 'a run is working on it' : 'it is waiting for its servers';
+  if (activeRun !== undefined) return { state: 'in-progress', why: work, run: activeRun };
   if (maintenance !== undefined) return judgeMaintenance(maintenance);
 
   const rebootSinceAnswer = findRebootSinceAnswer(facts);

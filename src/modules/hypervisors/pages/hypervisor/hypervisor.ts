@@ -56,7 +56,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const needs = overview.needs.filter(({ run, item, explains }) =>
     explains && item ? namesInItem(item).includes(name) : run !== undefined && run === tile.run,
   );
-  const ownersCard = run && (await askedOwnersCard(visit, run.id, { servers, explanation }));
+  const ownersCard = tile.run && (await askedOwnersCard(visit, tile.run, { servers, explanation }));
   // The card of the owners shows the same note in its own form.
   const isNoteShown = !ownersCard && explanation && isNoteWorthShowing(explanation, tile, overview);
   const main = [

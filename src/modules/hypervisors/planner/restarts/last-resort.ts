@@ -21,7 +21,7 @@ export function allowsLastResort({ lastResort, urgencies }: RestartInput, hyperv
   return lastResort !== undefined && urgencies[hypervisor]?.dueAt !== undefined;
 }
 
-/** A waiting hypervisor is left to the run that waits, so no plan chooses servers to restart there. */
+/** A waiting hypervisor is left to its owners, so no plan chooses servers to restart there. */
 export function mayPlanLastResort(input: DrainCheckInput, hypervisor: string): boolean {
   const isAlreadyWaiting = hypervisor in input.waiting;
   return allowsLastResort(input, hypervisor) && !isAlreadyWaiting;

@@ -1,5 +1,5 @@
 /**
- * Chooses the blocked hypervisors to wait for. During a wait, a run keeps the hypervisor disabled until the servers that
+ * Chooses the blocked hypervisors to wait for. During a wait, the hypervisor stays disabled until the servers that
  * cannot be moved have ended, or their owners have agreed to a restart.
  */
 
@@ -47,14 +47,18 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
   );
   const waitsUnderWay = inOrder.filter(isUnderWay);
   const newWaits = inOrder.filter((wait) => !isUnderWay(wait));
-  const freeSlots = Math.max(0, maxWaiting - waitsUnderWay.length);
+  // These are only waiting for their turn, or this plan is not about them.
+  const others = Object.keys(input.waiting).filter((name) =>
+    waitsUnderWay.every((wait) => wait.name !== name),
+  );
+  const freeSlots = Math.max(0, maxWaiting - others.length - waitsUnderWay.length);
   const leavesRoom = createRoomTest(input, waitsUnderWay, newWaits.slice(0, freeSlots));
   const leavesLikeTargets = createLikeTargetTest(input, newWaits);
   const chosen = [...waitsUnderWay];
   const tooMany: PlannedWait[] = [];
   const neededAsTargets: PlannedWait[] = [];
   for (const wait of newWaits) {
-    if (chosen.length >= maxWaiting) tooMany.push(wait);
+    if (others.length + chosen.length >= maxWaiting) tooMany.push(wait);
     else if (leavesRoom([wait, ...chosen]) && leavesLikeTargets([wait, ...chosen])) chosen.push(wait);
     else neededAsTargets.push(wait);
   }
@@ -66,7 +70,10 @@ export function chooseWaits(input: RebootPlanInput, waits: readonly PlannedWait[
     }));
   return {
     chosen,
-    tooMany: leaveOut(tooMany, { code: 'too-many-waits', facts: { waiting: chosen.length, maxWaiting } }),
+    tooMany: leaveOut(tooMany, {
+      code: 'too-many-waits',
+      facts: { waiting: others.length + chosen.length, maxWaiting },
+    }),
     neededAsTargets: leaveOut(neededAsTargets, NEEDED_AS_TARGET),
   };
 }

@@ -9,11 +9,13 @@ import { isAwaited } from '../../obstacles/servers/drain-policy.ts';
 import { rebootReason } from '../../tables/disable-reason.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
+import { whyServersBlock } from '../blocking-servers.ts';
 import type { DrainCheckInput, PlannedWait } from '../reboot-plan.ts';
 import { drainFailedReason } from '../reboot-sort-order.ts';
+import { listUnmovable } from '../restarts/last-resort.ts';
 
-/** Returns the run that is keeping the hypervisor disabled for its servers, if there is one. */
-export function findWaitingRun(
+/** Returns the wait for which the hypervisor is disabled, if there is one. */
+export function findWait(
   { waiting }: DrainCheckInput,
   { name, disabled }: Hypervisor,
 ): WaitingHypervisor | undefined {
@@ -21,10 +23,32 @@ export function findWaitingRun(
   return known !== undefined && disabled === rebootReason(known.run) ? known : undefined;
 }
 
-/** If somebody has enabled a hypervisor during its wait, no new wait begins until the run of the old one has ended. */
-export function whyNoSecondWait({ waiting }: DrainCheckInput, { name }: Hypervisor): Reason | undefined {
-  const known = waiting[name];
+/** If somebody has enabled a hypervisor during its wait, no new wait begins until the daemon has ended the old one. */
+export function whyNoSecondWait(input: DrainCheckInput, hypervisor: Hypervisor): Reason | undefined {
+  const known = findWait(input, hypervisor) === undefined ? input.waiting[hypervisor.name] : undefined;
   return known && { code: 'enabled-during-wait', facts: { run: known.run } };
+}
+
+/**
+ * Returns the input with a drain policy that stops the servers whose owners have agreed, on each hypervisor that nothing
+ * else blocks. A server that can be migrated by now, for example because it has been unlocked, is not stopped.
+ */
+export function withConsents(
+  input: DrainCheckInput,
+  serversByHost: ReadonlyMap<string, readonly Server[]>,
+): DrainCheckInput {
+  const { waiting, consents = {} } = input;
+  let result = input;
+  for (const name of Object.keys(waiting)) {
+    const servers = serversByHost.get(name) ?? [];
+    const given = listUnmovable(input, servers).flatMap(({ id }) =>
+      id in consents ? [[id, consents[id]!] as const] : [],
+    );
+    const agreed = { ...result.policy.agreed, ...Object.fromEntries(given) };
+    const withThese = { ...input, policy: { ...input.policy, agreed } };
+    if (given.length > 0 && whyServersBlock(withThese, servers) === undefined) result = withThese;
+  }
+  return result;
 }
 
 export function planWaitForServers(

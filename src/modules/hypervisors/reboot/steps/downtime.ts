@@ -45,7 +45,8 @@ export interface Downtime extends RebootWork {
 }
 
 export function beginDowntime({ ctx, name }: RebootWork, check: ReadyToDrain): Downtime {
-  const { before, agreed, avoid = ctx.options.avoid } = check;
+  const { before, agreed } = check;
+  const { avoid } = ctx.options;
   scheduleOverdueMail(ctx, name);
   const paused = { roles: new RolePrecautions(ctx, name, before), silenced: false, commands: [] };
   const touched = new Map<string, MovedServer>();

@@ -4,13 +4,14 @@
  */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
+import { whyOutside } from '../../../../core/steps/maintenance-window.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { type Attempt, returnFailedHost } from '../repair/steps/return-failed-host.ts';
-import { waitUntilDrainable } from '../wait-for-servers/steps/wait-until-drainable.ts';
+import { beginWait, giveUpWait } from '../waits/steps/begin-and-end.ts';
 import { beginDowntime, type Downtime, hasStoppedServers } from './downtime.ts';
 import { emptyHypervisor } from './empty-hypervisor.ts';
 import { returnAfterReboot, returnWithoutReboot } from './end-downtime.ts';
@@ -65,23 +66,45 @@ async function rebootIfNeeded(work: RebootWork, check: HypervisorCheck): Promise
 
   const notStarted = await takeOutOfService(work, check);
   if (notStarted !== undefined) return notStarted;
+  if (check.kind === 'must-wait') return waitForServers(work, check);
 
-  const ready = check.kind === 'must-wait' ? await waitUntilDrainable(work, check) : { ...check, work };
-  if (ready.kind === 'gave-up') return ready.result;
-
-  const downtime = beginDowntime(ready.work, ready);
+  const downtime = beginDowntime(work, check);
   const result = await drainAndReboot(downtime);
   const { isBackWithoutReboot, ...recorded } = await recordResult(
     work,
     { ...result, hasStoppedServers: hasStoppedServers(downtime) },
-    ready.before,
+    check.before,
   );
-  // A run that has waited for the owners tells them in its report.
-  if (!work.ctx.options.wait) await sendOutcomesOn(work.ctx, work.name);
+  await sendOutcomesOn(work.ctx, work.name);
   if (result.verdict === Verdict.failed) await recheckFixes(work, 'failure');
   if (isBackWithoutReboot) await recheckFixes(work, 'return');
   const { movedForRoom } = downtime;
   return { ...result, ...recorded, ...(movedForRoom.length > 0 && { movedForRoom }) };
+}
+
+/** The run usually ends here. The daemon follows the wait, and starts another run for the reboot. */
+async function waitForServers(work: RebootWork, { why }: MustWait): Promise<HypervisorResult> {
+  const { ctx, name } = work;
+  const stillWaiting = skipHypervisor(
+    work,
+    asReason('waiting', joinClauses('it is now disabled, and is waiting for its servers', why)),
+  );
+  if (!(await beginWait(work))) return stillWaiting;
+  if ((await whyOutside(ctx, `window after the wait of ${name}`, 0)) !== null) return stillWaiting;
+  const check = await checkHypervisor(work, { key: `look at ${name} after the wait` });
+  if (check.kind === 'ready' && check.waitingRun === ctx.runId) return rebootIfNeeded(work, check);
+  const isUnneeded = check.kind === 'no-reboot-needed';
+  if (!isUnneeded && !ctx.options.waitsInRun) return stillWaiting;
+  const end = isUnneeded
+    ? ({ why: check.why, code: 'no-reboot-needed' } as const)
+    : {
+        why: joinClauses(
+          'its wait has ended',
+          check.kind === 'obstructed' ? check.obstacle.facts.finding : why,
+        ),
+      };
+  const verdict = isUnneeded ? Verdict.notNeeded : Verdict.returnedToService;
+  return (await giveUpWait(ctx, name, { run: ctx.runId, end })) ?? { name, verdict, ...end };
 }
 
 function describeDryRun(check: ReadyToDrain | MustWait): string {

@@ -6,8 +6,10 @@ import type { OwnServers } from '../../options/own-servers.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 
 interface RebootRunSettings extends RebootSettings, OwnServers, AskedBy {
-  /** The run waits for servers that cannot be moved, with the hypervisor out of service. */
+  /** If servers cannot be moved, the run disables the hypervisor and begins a wait for them. */
   readonly wait: boolean;
+  /** The run stays open during that wait, and then reboots the hypervisor itself. */
+  readonly waitsInRun?: boolean;
   /** A campaign has just checked the settings and the health of the cloud, and waits for this run to report on it. */
   readonly isCheckedByCampaign?: boolean;
   /** The ids of the servers whose live migration keeps failing. */

@@ -3,11 +3,13 @@
 import type { StepScope } from '../../../../core/engine/job.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
-import { disableInNova } from '../../machine/compute-service/steps/disable-and-enable.ts';
+import { disableInNova, enableInNova } from '../../machine/compute-service/steps/disable-and-enable.ts';
+import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { ownReason } from '../../tables/disable-reason.ts';
 import { downloadUpdates } from '../../updates/install/steps/install-updates.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
-import { storeWait } from '../wait-for-servers/steps/wait-for-servers.ts';
+import { storeWait, takeOverWait } from '../waits/steps/begin-and-end.ts';
 import { whyTooLateToReboot } from './downtime.ts';
 import { whyChangedSince } from './readiness/check-hypervisor.ts';
 import type { MustWait, ReadyToDrain } from './readiness/check-result.ts';
@@ -23,9 +25,13 @@ export async function takeOutOfService(
 ): Promise<HypervisorResult | undefined> {
   const { ctx, name } = work;
   const checkedAt = ctx.now();
-  const obstacle =
-    (await checkStaleRecords(ctx, name)) ??
-    (check.before?.goesBack ? undefined : await downloadUpdates(ctx, name, check.before?.next ?? ''));
+  const waitingRun = check.kind === 'ready' ? check.waitingRun : undefined;
+  // This run has taken the first steps before, when it began the wait.
+  const isSecondTime = waitingRun === ctx.runId;
+  const obstacle = isSecondTime
+    ? undefined
+    : ((await checkStaleRecords(ctx, name)) ??
+      (check.before?.goesBack ? undefined : await downloadUpdates(ctx, name, check.before?.next ?? '')));
   if (obstacle !== undefined) {
     // With this record, the hypervisor does not take another's place on later nights.
     if (check.before !== undefined)
@@ -38,7 +44,6 @@ export async function takeOutOfService(
     return skipHypervisor(work, obstacle);
   }
 
-  // A hypervisor that has to wait for its servers joins the queue afterwards.
   const unhealthy =
     check.kind === 'ready'
       ? await queueForDrain(work, {
@@ -48,10 +53,14 @@ export async function takeOutOfService(
       : undefined;
   if (unhealthy !== undefined) return skipHypervisor(work, unhealthy);
 
-  // The same step records that the hypervisor is waiting. Otherwise it would look as if it were being drained.
-  const record = check.kind === 'must-wait' ? (scope: StepScope) => storeWait(ctx, scope, name) : undefined;
+  const record = async (scope: StepScope): Promise<void> => {
+    if (check.kind === 'must-wait') await storeWait(work, scope, check.need);
+    if (waitingRun !== undefined) await takeOverWait(work, scope, waitingRun);
+  };
   const disabled = await tryStep(() =>
     disableInNova(ctx, name, (scope) => whyNotNow(work, { check, checkedAt }, scope), {
+      key: isSecondTime ? `take ${name} after its wait` : undefined,
+      waitingRun,
       record,
       goesBack: check.before?.goesBack,
       goesForward: check.before?.goesForward,
@@ -77,6 +86,11 @@ async function undoDisabling(
   check: ReadyToDrain | MustWait,
   error: Error,
 ): Promise<HypervisorResult> {
+  if (check.kind === 'ready' && check.waitingRun !== undefined) {
+    // If the request has not reached Nova, the hypervisor goes on waiting.
+    await enableInNova(ctx, name, { moved: [], reason: ownReason(ctx), pollMs: ctx.options.pollMs });
+    return skipHypervisor({ ctx, name }, asReason('step-failed', error.message));
+  }
   const result = await enableWithoutReboot(ctx, name, { why: error.message, moved: [] });
   if (check.before !== undefined && result.verdict !== Verdict.notNeeded)
     await recordOutcome(ctx, name, { ...result, isOnlyFailure: check.kind !== 'ready' }, check.before);

@@ -27,7 +27,7 @@ export async function readHolds(
   const areOpen = await Promise.all(runs.map((run) => source.isOpen(run)));
   return {
     ended: runs.filter((_, i) => !areOpen[i]),
-    waiting: await selectWithOpenRun(source, await source.rows(WAITING_HYPERVISORS)),
+    waiting: Object.fromEntries(await source.rows(WAITING_HYPERVISORS)),
     reserved: Object.fromEntries(await source.rows(RESERVATIONS)),
     maintenances: await selectWithOpenRun(source, await source.rows(MAINTENANCES)),
   };

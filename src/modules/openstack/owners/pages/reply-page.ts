@@ -3,7 +3,6 @@
 import type { LocalNow } from '../../../../common/time/parse-deadline.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
 import type { IdentifiedMail, RunControl } from '../../../../core/engine/runs/run-control.ts';
-import { isOver } from '../../../../core/engine/runs/runs.ts';
 import { contributions } from '../../../../core/module-api/contributions.ts';
 import type { AskedServer } from '../linked-mail.ts';
 import type { OwnerList } from '../owner-list.ts';
@@ -208,7 +207,6 @@ async function storeReply(
   const isStored = await control.addRow({ table: OWNER_REPLIES, key: id, value: reply }, actor, mail);
   if (isStored && replaces !== undefined)
     await control.setRow({ table: OWNER_REPLIES, key: replaces.id }, actor);
-  if (server.run !== undefined) await control.wake(server.run);
   return isStored;
 }
 
@@ -237,20 +235,19 @@ function mayBeChanged({ topic, answer, decision }: OwnerReply): boolean {
   return decision === undefined || (topic === 'reboot' && decision.verdict === 'accepted');
 }
 
-/** A question about a reboot ends when its run stops waiting, or when an operator records the answer. */
+/** A question about a reboot ends with the wait of its hypervisor, or when an operator records the answer. */
 async function isStillAsked(
-  { control, runs }: Engine,
+  { control }: Engine,
   { id, run, restartAt }: AskedServer,
   { openRestarts, findings }: OwnerList,
 ): Promise<boolean> {
   if (restartAt !== undefined) return openRestarts.get(id) === restartAt;
   if (run === undefined) return findings?.stillAsked.has(id) ?? true;
-  const [question, runState, operatorAnswer] = await Promise.all([
+  const [question, operatorAnswer] = await Promise.all([
     control.row(OWNER_QUESTIONS, id),
-    runs.state(run),
     control.answerTo(run, `stop ${id}`),
   ]);
-  return question?.run === run && runState !== undefined && !isOver(runState) && operatorAnswer === undefined;
+  return question?.run === run && operatorAnswer === undefined;
 }
 
 function formOf(fields: URLSearchParams): ReplyForm {

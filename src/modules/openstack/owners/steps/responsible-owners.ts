@@ -1,6 +1,6 @@
 /** Reads who is responsible for servers, by the same rule as patch notices. For use inside a step. */
 import { z } from 'zod';
-import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Clients, StepScope } from '../../../../core/context.ts';
 import { REFUSALS } from '../../../../core/mail/refusals.ts';
 import type { Owner, OwnershipKeys } from '../../fleet/cloud.ts';
 import { mailKey } from '../../fleet/owners.ts';
@@ -16,7 +16,7 @@ const PatchOptionsSchema = z.object({ policy: z.object({ services: ServicesSchem
 
 /** By server id. Servers for which nobody is responsible are left out. */
 export async function responsibleOwners(
-  { cloud, optionsOf }: Context<unknown>,
+  { cloud, optionsOf }: Clients,
   scope: Scope,
   servers: readonly OwnershipKeys[],
 ): Promise<Readonly<Record<string, Owner>>> {

@@ -6,8 +6,9 @@ import type { Note } from '../../../../../src/core/engine/job.ts';
 import { renderReport } from '../../../../../src/core/reports/render-text.ts';
 import { explainHypervisor } from '../../../../../src/modules/hypervisors/actions/why/explain-state.ts';
 import { withRoles } from '../../../../../src/modules/hypervisors/machine/roles/host-roles.ts';
-import { describeWait } from '../../../../../src/modules/hypervisors/reboot/wait-for-servers/wait-report.ts';
+import { describeWait } from '../../../../../src/modules/hypervisors/reboot/waits/wait-report.ts';
 import { type Rows, statusFromRows } from '../../support/stored-facts.ts';
+import { waitRow } from '../../support/wait-row.ts';
 
 const at = (time: string) => `2026-11-24T${time}:00.000Z`;
 const answer = {
@@ -87,7 +88,7 @@ it('shows the servers that block a hypervisor', () => {
   const facts = {
     seen: { ...seen, disabled: 'nightshift r1' },
     activeRun: 'r1',
-    wait: { run: 'r1', since: Date.parse(at('22:00')) },
+    wait: waitRow({ run: 'r1', since: Date.parse(at('22:00')) }),
   };
 
   const { lines } = why(
@@ -117,10 +118,14 @@ it('explains in a sentence why a hypervisor is waiting, and mentions only once t
     needsAnswer: false,
   };
   const times = { since: Date.parse(at('22:00')), until: Date.parse(at('23:00')) };
-  const report = describeWait({ run: 'r1', ...times, servers: [awaited], disabled });
+  const report = describeWait({ run: 'r1', ...times, servers: [awaited] });
 
   const { lines } = why(
-    { seen: { ...seen, disabled }, activeRun: 'r1', wait: { run: 'r1', since: Date.parse(at('22:00')) } },
+    {
+      seen: { ...seen, disabled },
+      activeRun: 'r1',
+      wait: waitRow({ run: 'r1', since: Date.parse(at('22:00')) }),
+    },
     noteBy('r1', '22:10', { verdict: 'waits', ...report }),
   );
 

@@ -1,9 +1,11 @@
 /** A hypervisor's displayed status, derived from its last fleet check and its last reboot. */
+
 import { expect, it } from 'vitest';
 import { type EpochMs, toIso } from '../../../../../src/common/time/instant.ts';
 import { stateName } from '../../../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
 import { rebootReason } from '../../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { CLAIM, statusFromRows } from '../../support/stored-facts.ts';
+import { waitRow } from '../../support/wait-row.ts';
 
 const [BEFORE, SEEN, AFTER] = [
   Date.parse('2026-11-23T22:00:00Z'),
@@ -78,7 +80,7 @@ const maintenance = {
 
 it.each([
   ['was rebooted', { seen, reboot: reboot('done', AFTER) }, 'rebooted'],
-  ['waits for its servers', { seen, activeRun: 'r', wait: { run: 'r', since: SEEN } }, 'blocked'],
+  ['waits for its servers', { seen, activeRun: 'r', wait: waitRow({ run: 'r', since: SEEN }) }, 'blocked'],
   [
     'is closed until its servers are restarted',
     {

@@ -28,6 +28,7 @@ import { mergeFleetCheck } from '../../../../../src/modules/hypervisors/tables/m
 import { nextRebootRecord } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import { hypervisor } from '../../../../support/builders.ts';
 import { CLAIM, NEEDS_REBOOT, type Rows, SEEN_AT, statusFromRows } from '../../support/stored-facts.ts';
+import { waitRow } from '../../support/wait-row.ts';
 
 const day = (n: number) => SEEN_AT + n * DAY_MS;
 const isoDay = (n: number) => toIso(day(n));
@@ -83,7 +84,7 @@ function givenBackOn(...days: number[]) {
 function waitingFor(email: string | null): Partial<Rows> {
   const notice = { email, by: null, at: day(-1), run: 'w' };
   const notices = new Map([['s1', { ...notice, delivery: judgeDelivery(notice, {}) }]]);
-  return { obstacle: planned(LOCKED), activeRun: 'w', wait: { run: 'w', since: day(-1) }, notices };
+  return { obstacle: planned(LOCKED), activeRun: 'w', wait: waitRow({ run: 'w', since: day(-1) }), notices };
 }
 
 const statusOf = (facts: Partial<Rows>, name = 'hv1') => statusFromRows(name, { seen, ...facts });
@@ -100,7 +101,7 @@ it.each<[string, Partial<Rows>, string, string[]]>([
   ['waits for an owner', waitingFor('ann@example.org'), 'blocked', ['locked owner']],
   [
     'has the consent of the owner',
-    { ...waitingFor('ann@example.org'), wait: { run: 'w', since: day(-1), agreed: { s1: {} } } },
+    { ...waitingFor('ann@example.org'), wait: waitRow({ run: 'w', since: day(-1), agreed: { s1: {} } }) },
     'blocked',
     ['locked nobody'],
   ],

@@ -26,6 +26,7 @@ import { NOTHING } from '../../../../../src/modules/openstack/fleet/resources.ts
 import type { Lives } from '../../../../../src/modules/openstack/fleet/server-lifetimes.ts';
 import { hypervisor, needsReboot, server, size } from '../../../../support/builders.ts';
 import { NO_EXCLUSIONS, PLAIN_SITE } from '../../../../support/plan-input.ts';
+import { waitRow } from '../../support/wait-row.ts';
 
 const Options = z.object(campaignSettings);
 const at = (time: string): number => Date.parse(`2026-11-${time}Z`);
@@ -55,7 +56,7 @@ interface Given {
   readonly disabled?: Readonly<Record<string, string>>;
   readonly reserved?: Reservations;
   readonly ended?: readonly string[];
-  readonly waiting?: Readonly<Record<string, { run: string; since: number }>>;
+  readonly waiting?: Readonly<Record<string, ReturnType<typeof waitRow>>>;
 }
 
 /** Eight hypervisors in two zones, ten minutes each, four a night, from Tue 24 Nov. */
@@ -270,7 +271,7 @@ describe('the forecast', () => {
 
   it('says that a hypervisor is blocked by its servers while a run is waiting for them', () => {
     const servers = [server('gpu', 'hv0', { pinned: 'virtual GPU' })];
-    const waiting = { hv0: { run: 'reboot-hypervisors~1~hv0', since: Date.parse(iso('23T22:00')) } };
+    const waiting = { hv0: waitRow({ run: 'reboot-hypervisors~1~hv0', since: Date.parse(iso('23T22:00')) }) };
 
     const disabled = { hv0: rebootReason(waiting.hv0.run) };
 

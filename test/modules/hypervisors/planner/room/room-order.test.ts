@@ -1,4 +1,5 @@
 /** Plans on full clouds: hypervisors that get room later, servers that move to make room, and what is missing otherwise. */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { adviseOnShortage } from '../../../../../src/modules/hypervisors/obstacles/describe-room.ts';
@@ -12,6 +13,7 @@ import type { Hypervisor, Server } from '../../../../../src/modules/openstack/fl
 import { group, needsReboot, size } from '../../../../support/builders.ts';
 import { NO_EXCLUSIONS, rulesWith } from '../../../../support/plan-input.ts';
 import { NEW, OLD, POLICY, question, type Site } from '../../support/plan-question.ts';
+import { waitRow } from '../../support/wait-row.ts';
 
 const CLAIM = { by: 'ali', reason: 'disks', since: 0, until: Date.parse('2030-01-01T00:00:00Z') };
 
@@ -289,11 +291,11 @@ describe('a hypervisor that is waiting for the owner of a GPU server', () => {
     waiting: Object.fromEntries(
       names.map((name) => [
         name,
-        {
+        waitRow({
           run: `wait~${name}`,
           since: Date.parse('2026-11-23T22:00:00Z'),
           agreed: hasAgreed ? { [`${name}-gpu`]: {} } : {},
-        },
+        }),
       ]),
     ),
     policy: { ...POLICY, allow: { cold: false, stop: false } },

@@ -51,12 +51,11 @@ export async function disableUntilRestart(ctx: CampaignContext, night: CampaignN
 function leaveEnabled(): void {}
 
 async function chooseHypervisors(ctx: CampaignContext, scope: StepScope, night: CampaignNight) {
-  const { plan, waitingRunIds } = night;
+  const { plan } = night;
   const plannerInput = await readPlannerInput(ctx, scope, {
     site: ctx,
     needs: pendingNeeds(night),
     deadline: plan.deadline,
-    waitingRunIds,
   });
   const { names, until } = await scope.compute(
     CLOSURES_MODULE,

@@ -106,7 +106,7 @@ async function foreseeCalledOff(
   if (!ctx.acting) {
     const at = draft.now().getTime();
     const fleet = await ctx.cloud.fleet();
-    const announced = new Set((await readOpenRecords(ctx, draft, {})).map(({ work }) => work.hypervisor));
+    const announced = new Set((await readOpenRecords(draft, {})).map(({ work }) => work.hypervisor));
     const needs = await examineMachines(ctx, draft, {
       names: fleet.hypervisors.map(({ name }) => name).filter((name) => announced.has(name)),
       settings: ctx.options,

@@ -58,7 +58,7 @@ async function planAgain(
   night: CampaignNight,
   only: readonly string[],
 ): Promise<NewPlan> {
-  const { plan, waitingRunIds } = night;
+  const { plan } = night;
   // The plan must not give away the room that is kept for a restart, nor the place of a waiting hypervisor in its ring.
   const restarting = plan.held.filter(({ reasons }) => reasons?.[0]?.code === 'restart-planned');
   const candidates = new Set([...only, ...restarting.map(({ name }) => name)]);
@@ -67,7 +67,6 @@ async function planAgain(
     needs: await learnFromReboots(scope, night, pendingNeeds(night)),
     only: [...candidates, ...plan.waits.map(({ name }) => name)],
     deadline: plan.deadline,
-    waitingRunIds,
   });
   const limit = turnsLeft(ctx, night);
   const { order, held } = await scope.compute(PLANNER, planReboots, {

@@ -53,7 +53,7 @@ export function listRebooting(input: RebootPlanInput): string[] {
   return rebooting.map(({ name }) => name);
 }
 
-/** The consents to a restart that drain policies state, and those that the runs of waiting hypervisors have received. */
+/** The consents to a restart that drain policies state, and those that owners have given during a wait. */
 async function readAgreements(
   ctx: Context<unknown>,
   scope: StepScope,

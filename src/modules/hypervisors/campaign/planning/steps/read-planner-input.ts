@@ -10,6 +10,7 @@ import { findOccupied } from '../../../drain/steps/find-occupied.ts';
 import { findAboveCapacity, findResizedAway } from '../../../drain/steps/find-undrainable.ts';
 import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
 import { readAvoidedTargets } from '../../../drain/targets/steps/record-arrivals.ts';
+import { readConsentsInForce } from '../../../notices/consent/steps/read-consent.ts';
 import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
 import type { CampaignSite } from '../../../options/campaign-options.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
@@ -19,14 +20,13 @@ import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
 import { readLastResort } from '../../../reboot/steps/readiness/read-last-resort.ts';
 import { BANDWIDTH } from '../../../tables/bandwidth.ts';
-import { rebootReason } from '../../../tables/disable-reason.ts';
 import { failedDrainSinceBoot } from '../../../tables/reboots.ts';
 import { SERVER_LIFETIMES } from '../../../tables/servers.ts';
 import { holdSource, readHolds } from '../../../tables/steps/read-holds.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
-import { WAITING_HYPERVISORS, type WaitingHypervisor } from '../../../tables/waiting-hypervisors.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { findHarmedGuests } from '../../go-back/steps/find-harmed-guests.ts';
+import { findAwaitingFirstBoot } from './await-first-boot.ts';
 import { readStartLimits } from './read-start-limits.ts';
 
 /** The module that `scope.compute` loads to make a plan in another thread. */
@@ -38,8 +38,6 @@ export interface PlannerInputSubject {
   readonly needs: RebootPlanInput['needs'];
   /** Limits the plan to these hypervisors. */
   readonly only?: readonly string[];
-  /** The ids of the waiting runs that this campaign has started, by hypervisor. */
-  readonly waitingRunIds?: ReadonlyMap<string, string>;
   /** The deadline of the option `by`. */
   readonly deadline?: EpochMs;
 }
@@ -48,7 +46,7 @@ export interface PlannerInputSubject {
 export async function readPlannerInput(
   ctx: Context<unknown>,
   scope: StepScope,
-  { site, needs, only, waitingRunIds, deadline }: PlannerInputSubject,
+  { site, needs, only, deadline }: PlannerInputSubject,
 ) {
   const { table } = scope;
   const { limit, maxWaiting, owners, listDomains } = site.options;
@@ -59,15 +57,11 @@ export async function readPlannerInput(
   const isWanted = (name: string) =>
     needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
   const cloud = cloudForRules(ctx.cloud, site.options);
-  const waitingBeforeRead = await table(WAITING_HYPERVISORS).all();
-  const trackedFleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ hypervisor }) =>
+  const fleet = await withCandidates(cloud, await cloud.trackedFleet(), ({ hypervisor }) =>
     isWanted(hypervisor),
   );
-  const holds = await readHolds(holdSource(scope), trackedFleet.hypervisors);
-  const { fleet, waiting } = await readWaitingHypervisors(scope, trackedFleet, {
-    waitingBeforeRead,
-    waitingRunIds,
-  });
+  const holds = await readHolds(holdSource(scope), fleet.hypervisors);
+  const { waiting } = holds;
   const lifetimes = Object.fromEntries(await table(SERVER_LIFETIMES).all());
   const policy = await readDrainPolicy(ctx, scope, { site, fleet });
   const measuredSpeeds = Object.fromEntries(await table(BANDWIDTH).all());
@@ -93,13 +87,16 @@ export async function readPlannerInput(
     limit,
     measured: measuredSpeeds,
     ...holds,
-    waiting,
+    consents: await readConsentsInForce(ctx, scope, fleet.servers, waiting),
     maxWaiting,
     lifetimes,
     policy,
     exclusions,
     startLimits,
-    undrainable,
+    undrainable: {
+      ...(await findAwaitingFirstBoot(ctx, scope, site, { fleet, needs, waiting, exclusions })),
+      ...undrainable,
+    },
     lost: [...(await table(LOST_SERVERS).all()).keys()],
     notice: await readNoticesSoFar(site.options, scope),
     devices: await readDevicesIfNeeded(ctx.cloud, fleet.servers, policy),
@@ -140,40 +137,6 @@ async function findUndrainable(
     ...(await findHarmedGuests(scope, needs)),
     ...(await findOccupied(ctx, scope, { fleet, suspects, listDomains })),
   };
-}
-
-/**
- * Reads the runs that are waiting for servers. A run that has only just started counts as if it had already disabled its
- * hypervisor, so that no plan relies on the room there. That includes a run that has begun to wait while `fleet` was read.
- */
-async function readWaitingHypervisors(
-  { table, hasEnded, now }: StepScope,
-  fleet: Fleet,
-  {
-    waitingBeforeRead,
-    waitingRunIds = new Map(),
-  }: Pick<PlannerInputSubject, 'waitingRunIds'> & {
-    readonly waitingBeforeRead: ReadonlyMap<string, WaitingHypervisor>;
-  },
-) {
-  const waiting: Record<string, WaitingHypervisor> = {};
-  const comingDisableReasons = new Map<string, string>();
-  for (const [name, wait] of await table(WAITING_HYPERVISORS).all()) {
-    if (await hasEnded(wait.run)) continue;
-    waiting[name] = wait;
-    if (waitingBeforeRead.get(name)?.run !== wait.run) comingDisableReasons.set(name, rebootReason(wait.run));
-  }
-  for (const [name, run] of waitingRunIds) {
-    if (name in waiting || (await hasEnded(run))) continue;
-    waiting[name] = { run, since: now().getTime() };
-    comingDisableReasons.set(name, rebootReason(run));
-  }
-  const hypervisors = fleet.hypervisors.map((host) => {
-    const disabled = comingDisableReasons.get(host.name);
-    // A reason that the hypervisor already has in Nova overwrites the coming one.
-    return disabled === undefined ? host : { disabled, ...host };
-  });
-  return { fleet: { ...fleet, hypervisors }, waiting };
 }
 
 /** The hypervisors that the option `hosts` leaves out, and that needed a reboot when they were last asked. */

@@ -18,7 +18,7 @@ import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import { stepSource } from '../../../outlook/fleet/steps/read-view.ts';
 import { readStoredFacts, type StoredFacts } from '../../../outlook/fleet/stored-facts.ts';
 import type { RebootPlan, RebootPlanInput } from '../../../planner/reboot-plan.ts';
-import { waitTermsOf } from '../../../reboot/wait-for-servers/wait-terms.ts';
+import { waitTermsOf } from '../../../reboot/waits/wait-terms.ts';
 import { isOwnReason } from '../../../tables/disable-reason.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { withAnswer } from '../../../tables/merge-last-seen.ts';
@@ -41,7 +41,7 @@ export async function reviewHypervisors(
   return recordObstacles(ctx, scope, { ...subject, plannerInput, plan });
 }
 
-interface MadePlan extends Pick<PlannerInputSubject, 'site' | 'waitingRunIds'> {
+interface MadePlan extends Pick<PlannerInputSubject, 'site'> {
   readonly plannerInput: RebootPlanInput;
   readonly plan: RebootPlan;
 }
@@ -54,12 +54,12 @@ interface MadePlan extends Pick<PlannerInputSubject, 'site' | 'waitingRunIds'> {
 export async function recordObstacles(
   ctx: Context<unknown>,
   scope: StepScope,
-  { site, plannerInput, plan, waitingRunIds }: MadePlan,
+  { site, plannerInput, plan }: MadePlan,
 ): Promise<Obstructed[]> {
   const usesSiteRules = !overridesSiteOptions(ctx, site.options, 'plan');
   if (!usesSiteRules) {
     const needs = await readOpenNeeds(scope, Object.keys(plannerInput.needs));
-    await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs, waitingRunIds });
+    await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs });
   }
   await recordServices(scope, plannerInput.fleet);
   const now = scope.now().getTime();

@@ -14,7 +14,7 @@ import { readPreferences } from './migration-target.ts';
 
 /** Returns the targets by server ID, or undefined if none of the servers needs a device on another hypervisor. */
 export async function readColdTargets(
-  { cloud }: Context<unknown>,
+  { cloud }: Pick<Context<unknown>, 'cloud'>,
   scope: Pick<StepScope, 'table' | 'now'>,
   { name, servers }: { readonly name: string; readonly servers: readonly Server[] },
   settings: TargetSettings,

@@ -3,6 +3,7 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { CLEANUP } from '../../../../../core/steps/try-step.ts';
+import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { asReason, loadReason, ONLY_SERVERS, type Reason, TAKEN_OVER } from '../../../names/reason.ts';
@@ -13,6 +14,7 @@ import {
   isLossReason,
   isOwnReason,
   ownReason,
+  rebootReason,
   removalReason,
   writeHowToEnable,
 } from '../../../tables/disable-reason.ts';
@@ -38,8 +40,8 @@ const ENABLED_BY_OTHERS = asReason(
 
 /**
  * Disables the hypervisor's compute service, after writing the instructions for undoing that. A hypervisor that somebody
- * else has disabled is left alone, unless it is reserved for a campaign, or an operator has told the run to take it
- * over. In that case, `takenOver` is the reason under which it was disabled.
+ * else has disabled is left alone, unless it is reserved for a campaign, `waitingRun` has disabled it for a wait, or an
+ * operator has told the run to take it over. In that case, `takenOver` is the reason under which it was disabled.
  *
  * `whyNot` is asked last and can still refuse. The rows that `record` writes become visible together with the new state.
  */
@@ -49,16 +51,20 @@ export async function disableInNova(
   whyNot: (scope: StepScope) => Promise<string | undefined>,
   {
     reason = ownReason(ctx),
+    key = `cordon ${name}`,
+    waitingRun,
     record,
     goesBack,
     goesForward,
-  }: { reason?: string; record?: (scope: StepScope) => void } & Pick<
-    KnownNeed,
-    'goesBack' | 'goesForward'
-  > = {},
+  }: {
+    reason?: string;
+    key?: string;
+    waitingRun?: string;
+    record?: (scope: StepScope) => Promise<void> | void;
+  } & Pick<KnownNeed, 'goesBack' | 'goesForward'> = {},
 ): Promise<Reason<ObstacleCode> | undefined> {
   const result = await ctx.step<DisableResult>(
-    `cordon ${name}`,
+    key,
     { effect: 'idempotent', disruptive: true, label: `Disable ${name} in Nova`, phase: 'disable' },
     async (scope) => {
       const { disabled } = await ctx.cloud.service(name);
@@ -69,6 +75,7 @@ export async function disableInNova(
         disabled === undefined ||
         disabled === ctx.takenOver ||
         isReserved ||
+        (waitingRun !== undefined && disabled === rebootReason(waitingRun)) ||
         ((goesBack === 'rejected' || goesForward) && isLossReason(disabled));
       // An earlier attempt of this step may already have disabled the hypervisor.
       const isDisabledByThisRun = disabled === reason;
@@ -81,7 +88,7 @@ export async function disableInNova(
       }
       if (reservation !== undefined) scope.table(RESERVATIONS).delete(name);
       await recordHypervisorChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
-      record?.(scope);
+      await record?.(scope);
       if (isDisabledByThisRun) return { ours: true };
       await writeHowToEnable(ctx.handback, name, reason, { takenOver: ctx.takenOver });
       await ctx.cloud.cordon(name, reason);
@@ -162,15 +169,24 @@ export async function putInService(
 }
 
 /** Why it is not safe to drain or reboot it; undefined while it is disabled under this run's reason. */
-export async function whyNotDisabledByUs(
+export function whyNotDisabledByUs(
   ctx: Context<unknown>,
   name: string,
   reason = ownReason(ctx),
 ): Promise<Reason<ObstacleCode> | undefined> {
-  const service = await findService(ctx.cloud, name);
+  return whyNotDisabledAs(ctx.cloud, name, [reason, removalReason(ctx.runId)]);
+}
+
+/** Undefined while it is disabled under one of these reasons. */
+export async function whyNotDisabledAs(
+  cloud: Cloud,
+  name: string,
+  reasons: readonly string[],
+): Promise<Reason<ObstacleCode> | undefined> {
+  const service = await findService(cloud, name);
   if (service === undefined) return asReason('no-reboot-needed', REMOVED_FROM_NOVA.why);
   const { disabled } = service;
-  if (disabled === reason || disabled === removalReason(ctx.runId)) return undefined;
+  if (disabled !== undefined && reasons.includes(disabled)) return undefined;
   return disabled === undefined ? ENABLED_BY_OTHERS : asReason(TAKEN_OVER, describeDisabled(disabled));
 }
 

@@ -1,14 +1,23 @@
 /** The notices and answers that count for questions about stopping servers. */
 
-import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Clients, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { indexReplies, isDisowned } from '../../../../openstack/owners/replies.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
-import { OWNER_REPLIES } from '../../../../openstack/owners/tables.ts';
+import { OWNER_QUESTIONS, OWNER_REPLIES } from '../../../../openstack/owners/tables.ts';
+import type { Agreements } from '../../../obstacles/servers/drain-policy.ts';
 import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { stillCounts } from '../../owner-notices.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
-import { findAnswer, type NoticeAndAnswer, noticeAsKnownToOwner, replyToQuestion } from '../consent.ts';
+import {
+  findAnswer,
+  judgeConsent,
+  type NoticeAndAnswer,
+  noticeAsKnownToOwner,
+  replyToQuestion,
+} from '../consent.ts';
+
+type ConsentScope = Pick<StepScope, 'table' | 'answer' | 'now'>;
 
 type ConsentLookup = (server: Server, run: string) => Promise<NoticeAndAnswer>;
 
@@ -17,8 +26,8 @@ type ConsentLookup = (server: Server, run: string) => Promise<NoticeAndAnswer>;
  * not count, so the project's contact is asked next. Keystone is queried only for servers with replies.
  */
 export async function loadConsentLookup(
-  ctx: Context<unknown>,
-  { table, answer: readOperatorAnswer, now }: StepScope,
+  ctx: Clients,
+  { table, answer: readOperatorAnswer, now }: ConsentScope,
 ): Promise<ConsentLookup> {
   const notices = await table(OWNER_NOTICES).all();
   const replies = [...(await table(OWNER_REPLIES).all()).values()];
@@ -43,4 +52,26 @@ export async function loadConsentLookup(
     const answer = findAnswer(server, await readOperatorAnswer(`stop ${server.id}`, run), reply);
     return { notice: noticeAsKnownToOwner(notice, answer, now().getTime()), answer };
   };
+}
+
+/** The consents that allow a restart now, on the hypervisors in `waiting`. An owner can withdraw hers until it is read. */
+export async function readConsentsInForce(
+  ctx: Clients,
+  scope: ConsentScope,
+  servers: readonly Server[],
+  waiting: Readonly<Record<string, { readonly run: string }>>,
+): Promise<Agreements> {
+  const candidates = servers.filter(({ hypervisor }) => hypervisor in waiting);
+  if (candidates.length === 0) return {};
+  const findConsent = await loadConsentLookup(ctx, scope);
+  const consents: Record<string, Agreements[string]> = {};
+  for (const server of candidates) {
+    const question = await scope.table(OWNER_QUESTIONS).get(server.id);
+    if (question === undefined || question.run !== waiting[server.hypervisor]?.run) continue;
+    const { run, noticeHours, askedIn } = question;
+    const known = { ...(await findConsent(server, run)), refusal: undefined };
+    const consent = judgeConsent(known, { now: scope.now().getTime(), noticeHours });
+    if (consent.kind === 'agreed') consents[server.id] = { by: consent.answer.by, askedIn };
+  }
+  return consents;
 }

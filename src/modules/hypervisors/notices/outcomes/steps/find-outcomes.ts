@@ -28,7 +28,7 @@ export async function findOutcomes(
   scope: StepScope,
   occasion: Occasion = {},
 ): Promise<EntryToMail[]> {
-  const open = await readOpenRecords(ctx, scope, occasion);
+  const open = await readOpenRecords(scope, occasion);
   const servers = await readServers(
     ctx,
     open.map(({ id }) => id),

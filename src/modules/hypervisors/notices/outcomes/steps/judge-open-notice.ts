@@ -12,6 +12,7 @@ import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import type { ServerNotice } from '../../../tables/owner-notices.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
+import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { afterOutcome } from '../../notice-records.ts';
 import { findCorrection } from '../../restart-dates/late-notices.ts';
 import { mayRestartNow, restartStatus } from '../../restart-dates/restart-notices.ts';
@@ -44,6 +45,7 @@ export async function judgeOpenNotice(
     seen: await table(LAST_SEEN).get(hypervisor),
     claim: currentClaim(Object.fromEntries(await table(CLAIMS).all()), hypervisor, now),
     isRunOver: notice.run === ctx.runId || (work.kind === 'wait' && (await scope.hasEnded(notice.run))),
+    wait: await table(WAITING_HYPERVISORS).get(hypervisor),
     isUnneeded:
       (occasion.isUnneeded && occasion.hypervisor === hypervisor) || server.hypervisor !== hypervisor,
   };

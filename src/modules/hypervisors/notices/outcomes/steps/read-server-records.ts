@@ -4,7 +4,7 @@
  */
 
 import type { EpochMs } from '../../../../../common/time/instant.ts';
-import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { StepScope } from '../../../../../core/context.ts';
 import {
   expectsOutcome,
   newsKey,
@@ -18,7 +18,7 @@ import { type AnnouncedWork, lastInterruption } from '../judge-outcome.ts';
 import { listShutdowns, type Shutdown } from '../shutdowns.ts';
 
 export interface Occasion {
-  /** The run has finished its work on this hypervisor. Others are left to their own runs, except for ended waits of the same owners. */
+  /** The run has finished its work on this hypervisor. Others are left to their own runs. */
   readonly hypervisor?: string;
   /** That hypervisor has turned out to need no reboot. */
   readonly isUnneeded?: boolean;
@@ -47,22 +47,15 @@ export interface ServerRecords {
 }
 
 /** The servers with a notice that has not ended, or with an interruption whose end their owners have not heard. */
-export async function readOpenRecords(
-  { runId }: Context<unknown>,
-  scope: StepScope,
-  occasion: Occasion,
-): Promise<ServerRecords[]> {
+export async function readOpenRecords(scope: StepScope, occasion: Occasion): Promise<ServerRecords[]> {
   const notices = await scope.table(OWNER_NOTICES).all();
   const news = await scope.table(OWNER_NEWS).all();
   const shutdowns =
     occasion.hypervisor === undefined ? new Map<string, Shutdown>() : listShutdowns(scope.journal());
-  const ownersAskedByRun = new Set(
-    [...notices.values()].flatMap(({ run, email }) => (run === runId ? [email] : [])),
-  );
   const stillDown = [...news.values()].flatMap(({ entry }) =>
     entry.kind === 'still-down' ? [entry.server.id] : [],
   );
-  const run = { hypervisor: occasion.hypervisor, ownersAskedByRun };
+  const { hypervisor } = occasion;
 
   const readRecords = async (id: string): Promise<ServerRecords> => {
     const stored = notices.get(id);
@@ -70,7 +63,7 @@ export async function readOpenRecords(
     const lastMailed = news.get(newsKey('outcome', id));
     const work = notice?.work ?? {
       kind: 'reboot',
-      hypervisor: run.hypervisor ?? lastMailed?.hypervisor ?? '',
+      hypervisor: hypervisor ?? lastMailed?.hypervisor ?? '',
     };
     const move = lastInterruption(await scope.table(SERVER_MOVES).get(id));
     return {
@@ -86,22 +79,13 @@ export async function readOpenRecords(
 
   const ids = [...new Set([...notices.keys(), ...shutdowns.keys(), ...stillDown])].toSorted();
   return (await Promise.all(ids.map(readRecords))).filter(
-    (records) => concernsRun(records, run) && (isInterrupted(records) || isNoticeOpen(records)),
+    (records) => concernsRun(records, hypervisor) && (isInterrupted(records) || isNoticeOpen(records)),
   );
 }
 
-/** The run that is about to write to owners. */
-interface ReportingRun extends Pick<Occasion, 'hypervisor'> {
-  readonly ownersAskedByRun: ReadonlySet<string | null>;
-}
-
-/** The run of one hypervisor reports on its own servers, and on other waits for the owners whom it has asked. */
-function concernsRun(
-  { work, notice, shutdown }: ServerRecords,
-  { hypervisor, ownersAskedByRun }: ReportingRun,
-): boolean {
-  if (hypervisor === undefined || hypervisor === work.hypervisor || shutdown !== undefined) return true;
-  return work.kind === 'wait' && ownersAskedByRun.has(notice?.email ?? '');
+/** The run of one hypervisor reports only on its own servers. */
+function concernsRun({ work, shutdown }: ServerRecords, hypervisor: string | undefined): boolean {
+  return hypervisor === undefined || hypervisor === work.hypervisor || shutdown !== undefined;
 }
 
 /** Whether the server was taken down, and its owner has not heard the end of that. */

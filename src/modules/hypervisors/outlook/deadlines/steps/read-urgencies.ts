@@ -1,16 +1,16 @@
 /** Reads how urgent the reboot of each hypervisor is. For use inside a step. */
 import type { EpochMs } from '../../../../../common/time/instant.ts';
-import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Clients } from '../../../../../core/context.ts';
 import { alignDates, type Urgencies, type Urgency } from '../../../planner/urgency.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { leavesRejectedKernel } from '../../../tables/reboot-need.ts';
-import { readViewInStep } from '../../fleet/steps/read-view.ts';
+import { readViewInStep, type ViewScope } from '../../fleet/steps/read-view.ts';
 import { type DueMachine, earliestDueDates } from '../deadline-outlook.ts';
 
 /** `ownDeadline` comes from the run's option `by`, and may not be stored yet. */
 export async function readUrgencies(
-  ctx: Context<unknown>,
-  scope: StepScope,
+  ctx: Clients,
+  scope: ViewScope,
   ownDeadline?: EpochMs,
 ): Promise<Urgencies> {
   const { dueMachines, fixes, manualDeadlines, now } = await readViewInStep(ctx, scope);

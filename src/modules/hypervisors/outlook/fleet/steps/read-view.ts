@@ -1,6 +1,5 @@
 /** Reads the view of the fleet inside a step, including what that step has recorded. */
-
-import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import type { Incident } from '../../../harm/incidents/incidents.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
 import { holderOf } from '../../../tables/holder.ts';
@@ -9,7 +8,9 @@ import { type FleetView, readFleetView } from '../fleet-view.ts';
 import { readIncidents } from '../read-incidents.ts';
 import type { FactSource } from '../stored-facts.ts';
 
-export function readViewInStep(ctx: Context<unknown>, scope: StepScope): Promise<FleetView> {
+export type ViewScope = Pick<StepScope, 'table' | 'now' | 'hasEnded' | 'isKnownRun' | 'activityOf'>;
+
+export function readViewInStep(ctx: Clients, scope: ViewScope): Promise<FleetView> {
   return readFleetView(stepSource(scope), readConfiguredSite(ctx), scope.now().getTime());
 }
 
@@ -23,7 +24,7 @@ export async function readIncidentsOn(
   return incidents.filter(({ troubles }) => troubles.some(({ host }) => hosts.includes(host)));
 }
 
-export function stepSource({ table, hasEnded, isKnownRun, activityOf }: StepScope): FactSource {
+export function stepSource({ table, hasEnded, isKnownRun, activityOf }: ViewScope): FactSource {
   const isOpen = async (run: string): Promise<boolean> => !(await hasEnded(run)) && isKnownRun(run);
   const source: HoldSource = { rows: (name) => table(name).all(), isOpen };
   return {
@@ -34,8 +35,7 @@ export function stepSource({ table, hasEnded, isKnownRun, activityOf }: StepScop
       const holds = await readHolds(source);
       return Promise.all(
         hypervisors.map(async ([name, { disabled }]) => {
-          // A run puts its id into the disable reason. If the fleet was checked just before that, only its own record shows it.
-          const run = holderOf({ name, disabled }, holds)?.run ?? holds.waiting[name]?.run;
+          const run = holderOf({ name, disabled }, holds)?.run;
           return run !== undefined && (await isOpen(run)) ? run : undefined;
         }),
       );

@@ -7,24 +7,18 @@ import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { loadReason } from '../../../names/reason.ts';
+import { readConsentsInForce } from '../../../notices/consent/steps/read-consent.ts';
 import { readUnusedNotices } from '../../../notices/steps/read-notices.ts';
-import {
-  type Agreements,
-  byNotice,
-  decideDrain,
-  withGroupTies,
-} from '../../../obstacles/servers/drain-policy.ts';
-import { roomRules } from '../../../options/capacity-options.ts';
-import type { RebootSettings } from '../../../options/reboot-options.ts';
+import { byNotice } from '../../../obstacles/servers/drain-policy.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
-import { readPendingReboots } from '../../../outlook/fleet/steps/read-needs.ts';
 import { checkOwnDrain } from '../../../planner/check-drain.ts';
 import { type Exclusions, whyAllStopped } from '../../../planner/exclusions.ts';
-import { type LastResort, serversToNotify } from '../../../planner/reboot-plan.ts';
+import { isUnderWay, type LastResort, serversToNotify } from '../../../planner/reboot-plan.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
 import type { KnownNeed, RebootNeed } from '../../../tables/reboot-need.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { recordKind } from '../../../tables/steps/record-seen.ts';
+import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import type { Refresh } from '../../../updates/package-managers/package-probe.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
 import { readBaseline } from '../../boot-checks/steps/reboot-baseline.ts';
@@ -47,7 +41,6 @@ const FRESH_MS = 60_000;
 
 interface CheckRequest {
   readonly key?: string;
-  readonly agreed?: Agreements;
   /** No campaign has just refreshed the package lists of the hypervisor. */
   readonly isAlone?: boolean;
 }
@@ -58,7 +51,7 @@ interface CheckRequest {
  */
 export async function checkHypervisor(
   work: RebootWork,
-  { key = `look at ${work.name}`, agreed, isAlone = false }: CheckRequest = {},
+  { key = `look at ${work.name}`, isAlone = false }: CheckRequest = {},
 ): Promise<HypervisorCheck & Pick<KnownNeed, 'oldLists' | 'leftOut'>> {
   const { ctx } = work;
   const label = `Check whether ${work.name} can be rebooted`;
@@ -67,7 +60,7 @@ export async function checkHypervisor(
     ctx.step(key, options, async (scope) => {
       const reported = await findNeedAgain(ctx, work.name, scope, isAlone && (await chooseRefresh(work)));
       const { oldLists, leftOut } = reported.need === 'unclear' ? {} : reported;
-      return { ...storeCheck(await examineHypervisor(work, scope, reported, agreed)), oldLists, leftOut };
+      return { ...storeCheck(await examineHypervisor(work, scope, reported)), oldLists, leftOut };
     }),
   );
   if (!step.ok)
@@ -76,7 +69,7 @@ export async function checkHypervisor(
   const { oldLists, leftOut } = step.value;
   const check = { ...loadCheck(step.value), oldLists, leftOut };
   if (check.kind === 'must-wait' && !ctx.options.wait) return { ...obstructed(check.why), oldLists };
-  return check.kind === 'ready' ? { ...check, agreed: check.agreed ?? agreed } : check;
+  return check;
 }
 
 /** As in a fleet check, the host's own lists are refreshed only where the run may install updates. */
@@ -110,7 +103,6 @@ async function examineHypervisor(
   work: RebootWork,
   scope: StepScope,
   reported: RebootNeed,
-  earlierAgreements?: Agreements,
 ): Promise<HypervisorCheck> {
   const { ctx, name } = work;
   const settings = ctx.options;
@@ -123,13 +115,18 @@ async function examineHypervisor(
   const allStopped = whyAllStopped(exclusions);
   if (allStopped !== undefined) return obstructed(allStopped);
 
-  const agreed = earlierAgreements && withoutMovable(earlierAgreements, fleet, ctx.options);
-  const room = await readRoomRules(work, scope);
+  const wait = await scope.table(WAITING_HYPERVISORS).get(name);
+  const waiting = wait === undefined ? {} : { [name]: wait };
+  const consents = await readConsentsInForce(ctx, scope, fleet.servers, waiting);
+  // A parallel drain makes only the moves that its campaign has checked.
+  const room = { avoid: settings.avoid, makeRoom: settings.assigned === undefined ? settings.makeRoom : 0 };
   const lastResort = await readAnnouncedRestarts(work, scope, fleet);
-  const subject = { name, need, fleet, exclusions, armed: ctx.armed, agreed, lastResort, ...room };
+  const subject = { name, need, fleet, exclusions, armed: ctx.armed, waiting, consents, lastResort, ...room };
   const drain = checkOwnDrain(await readInputForOne(ctx, subject, scope), name);
 
   if (drain.kind === 'must-wait') {
+    if (isUnderWay(drain.entry))
+      return obstructed(joinClauses('it is already waiting for its servers', drain.entry.why), 'waiting');
     const before =
       need.need === 'yes'
         ? {
@@ -139,10 +136,7 @@ async function examineHypervisor(
             goesForward: need.goesForward,
           }
         : undefined;
-    const { snapshot } = settings;
-    const usesSelectedSnapshot =
-      (snapshot !== undefined && snapshot === readSiteRules(ctx).snapshot) || undefined;
-    return { kind: 'must-wait', why: drain.entry.why, need: need.why, before, usesSelectedSnapshot };
+    return { kind: 'must-wait', why: drain.entry.why, need: need.why, before };
   }
   if (drain.kind === 'obstructed') {
     const { why, lacksRoom } = drain.entry;
@@ -159,26 +153,14 @@ async function examineHypervisor(
   return {
     kind: 'ready',
     before: await readBaseline(work, scope, { need, planned, exclusions }),
-    agreed: planned.restarts === undefined ? agreed : byNotice(planned.restarts),
+    agreed: planned.restarts === undefined ? planned.consents : byNotice(planned.restarts),
     unpauses: planned.unpauses,
-    avoid: ctx.options.wait ? room.avoid : undefined,
+    waitingRun: wait?.run,
   };
 }
 
 function obstructed(why: string, code?: ObstacleCode) {
   return { kind: 'obstructed', obstacle: loadReason({ why, code }) } as const;
-}
-
-/** Where the servers should not go, and how many other servers may move to make room for them. */
-async function readRoomRules({ ctx, name }: RebootWork, scope: StepScope) {
-  const { assigned, makeRoom, wait: mayWait } = ctx.options;
-  // Servers should not move to hypervisors that still need a reboot. A campaign passes those in `avoid`, but a run that
-  // waits for servers goes on days after its campaign, so it reads the current list.
-  const pending = mayWait ? (await readPendingReboots(scope)).filter((other) => other !== name) : [];
-  const avoid = [...new Set([...ctx.options.avoid, ...pending])];
-  // A parallel drain makes only the moves that its campaign has checked.
-  const isParallelDrain = assigned !== undefined;
-  return { makeRoom: isParallelDrain ? 0 : makeRoom, avoid };
 }
 
 /** Undefined unless a campaign has already announced the last resort on this hypervisor. */
@@ -196,14 +178,6 @@ async function readAnnouncedRestarts(
   const isAnnounced =
     Object.keys(lastResort.statuses).length > 0 || notices.some(({ entry }) => entry?.kind === 'unpause');
   return isAnnounced ? { ...lastResort, announcedOn: name } : undefined;
-}
-
-/** A server that can be live-migrated by now, for example because it has been unlocked, is not stopped. */
-function withoutMovable(agreed: Agreements, fleet: Fleet, settings: RebootSettings): Agreements {
-  const policy = withGroupTies(settings, fleet, roomRules(settings).reach);
-  const isMovable = (id: string) =>
-    fleet.servers.some((server) => server.id === id && decideDrain(server, policy).does === 'live');
-  return Object.fromEntries(Object.entries(agreed).filter(([id]) => !isMovable(id)));
 }
 
 /** Breakers and futile reboots do not apply when a person has named this one hypervisor. */

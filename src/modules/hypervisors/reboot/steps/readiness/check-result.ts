@@ -14,8 +14,8 @@ export type ReadyToDrain = {
   readonly agreed?: Agreements | undefined;
   /** The paused servers that have to run for a moment before they can move. */
   readonly unpauses?: PlannedReboot['unpauses'];
-  /** Set by a run that has waited: the hypervisors that are still to be drained by now. */
-  readonly avoid?: readonly string[] | undefined;
+  /** The run that has disabled it for a wait, which this reboot ends. */
+  readonly waitingRun?: string | undefined;
 };
 
 /** Servers that cannot be moved must end first, or their owners must agree to a stop. */
@@ -26,8 +26,6 @@ export type MustWait = {
   readonly need: string;
   /** Without it, no result is recorded if the run gives up. */
   readonly before?: Pick<RebootBaseline, 'bootId' | 'next' | 'goesBack' | 'goesForward'>;
-  /** The run would switch the hypervisor to the snapshot that the site has selected, and not to one of its own. */
-  readonly usesSelectedSnapshot?: true;
 };
 
 export type HypervisorCheck =
@@ -59,11 +57,11 @@ export function storeCheck(check: HypervisorCheck): Stored {
         before: check.before,
         agreed: check.agreed,
         unpauses: check.unpauses,
-        avoid: check.avoid,
+        waitingRun: check.waitingRun,
       };
     case 'must-wait': {
-      const { why, need, before, usesSelectedSnapshot } = check;
-      return { go: 'waits', why, need, before, usesSelectedSnapshot };
+      const { why, need, before } = check;
+      return { go: 'waits', why, need, before };
     }
     case 'no-reboot-needed':
       return { go: false, verdict: Verdict.notNeeded, why: check.why };

@@ -20,30 +20,24 @@ interface QueuedHost {
 
 /**
  * Waits until no other run is draining or rebooting a hypervisor. The obstacle is a health check of the cloud that has
- * begun to fail since this run joined the queue. A run may join it for several turns, and replays one that `isPast`
- * without holding up others.
+ * begun to fail since this run joined the queue.
  */
 export async function queueForDrain(
   { ctx, name }: HypervisorWork<QueueSettings>,
-  {
-    turn = 1,
-    isPast = false,
-    ...host
-  }: QueuedHost & { readonly turn?: number; readonly isPast?: boolean } = {},
+  host: QueuedHost = {},
 ): Promise<Reason<ObstacleCode> | undefined> {
   if (ctx.options.isCheckedByCampaign) {
     await takeSlot(ctx, host);
     return undefined;
   }
-  const subject = turn === 1 ? name : `${name}, turn ${turn}`;
   // A person who starts a run may be repairing the damage of an earlier reboot.
   const baseline = await tryStep(() =>
-    takeBaseline(ctx, `baseline for ${subject}`, { acceptsAllFaults: ctx.options.askedBy === 'person' }),
+    takeBaseline(ctx, `baseline for ${name}`, { acceptsAllFaults: ctx.options.askedBy === 'person' }),
   );
   if (!baseline.ok)
     return asReason('step-failed', joinClauses('nothing was started', messageOf(baseline.error)));
-  if (!isPast) await takeSlot(ctx, host);
-  const { why } = await whyUnhealthy(ctx, name, baseline.value, `gate before ${subject}`);
+  await takeSlot(ctx, host);
+  const { why } = await whyUnhealthy(ctx, name, baseline.value, `gate before ${name}`);
   return why === null ? undefined : asReason('unhealthy', why);
 }
 

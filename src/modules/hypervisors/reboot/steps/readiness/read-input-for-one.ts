@@ -18,7 +18,8 @@ import { rebootReason } from '../../../tables/disable-reason.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import type { Reservations } from '../../../tables/reservations.ts';
 
-interface SingleReboot extends Partial<Pick<DrainCheckInput, 'avoid' | 'lastResort'>> {
+interface SingleReboot
+  extends Partial<Pick<DrainCheckInput, 'avoid' | 'lastResort' | 'waiting' | 'consents'>> {
   /** Not every drain may make room, whatever the site's rules allow. */
   readonly makeRoom?: number;
   readonly name: string;
@@ -42,12 +43,12 @@ export async function readInputForOne(
     rules: { ...ctx.options, makeRoom },
     urgencies: {},
     avoid: [],
+    waiting: {},
     ...rest,
     // These matter only when a campaign chooses among hypervisors.
     startLimits: NO_START_LIMITS,
 
     lifetimes: {},
-    waiting: {},
     fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
     needs: { [name]: need },
     avoided: await readAvoidedTargets(scope, rest.avoid ?? [], { isPersonsDrain }),

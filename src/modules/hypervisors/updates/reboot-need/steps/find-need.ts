@@ -1,7 +1,7 @@
 /** A hypervisor's need for a reboot from all sources: the host itself, its packages, its uptime and the requests of people. */
 
 import { shortName } from '../../../../../common/names.ts';
-import type { Clients, Context } from '../../../../../core/context.ts';
+import type { Clients } from '../../../../../core/context.ts';
 import { isFulfilled } from '../../../machine/probes/external-signs.ts';
 import { parseBootTime } from '../../../machine/probes/host-boot.ts';
 import { reviewLostArguments } from '../../../machine/probes/steps/lost-arguments.ts';
@@ -85,7 +85,7 @@ async function readOpenRequests(
 
 /** Asks the one hypervisor on which a run works. If it needs no reboot any more, or somebody's help, every view learns that. */
 export async function findNeedAgain(
-  ctx: Context<NeedSettings & PackageSettings>,
+  ctx: Clients & { readonly options: NeedSettings & PackageSettings },
   name: string,
   scope: CheckScope,
   refresh?: Refresh,

@@ -1,18 +1,19 @@
 /** Asks owners by mail whether their servers may be stopped: one mail per owner for all waiting hypervisors, and one reminder. */
 
+import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { nameDevice } from '../../../../openstack/fleet/pinned.ts';
 import { expectedEndOf, formatExpectedEnd } from '../../../../openstack/fleet/server-lifetimes.ts';
-import type { ConsentRequest } from '../../../../openstack/owners/linked-mail.ts';
 import { OWNER_QUESTIONS } from '../../../../openstack/owners/tables.ts';
-import type { TargetSettings } from '../../../drain/migrate-settings.ts';
 import type { ServerCause } from '../../../names/server-cause.ts';
 import {
   findEarliestStop,
   findMailsToSend,
   type OwnerDigest,
+  remindAt,
+  termsForAnswer,
 } from '../../../notices/consent/consent-mails.ts';
 import { loadConsentLookup } from '../../../notices/consent/steps/read-consent.ts';
 import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry-to-mail.ts';
@@ -20,9 +21,10 @@ import { tryMailingOwners, writeToOwners } from '../../../notices/mails/steps/wr
 import { unexpiredRefusal } from '../../../notices/owner-notices.ts';
 import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
 import type { DrainPolicy } from '../../../obstacles/servers/drain-policy.ts';
-import type { OwnerRules, OwnerSettings } from '../../../options/owner-options.ts';
+import type { OwnerRules } from '../../../options/owner-options.ts';
 import { OWNER_NOTICES, OWNER_REFUSALS } from '../../../tables/owner-notices.ts';
 import { SERVER_LIFETIMES } from '../../../tables/servers.ts';
+import type { Wait } from '../wait-terms.ts';
 import {
   readMailHistory,
   readOpenQuestions,
@@ -31,57 +33,37 @@ import {
 } from './read-questions.ts';
 import { readUnmovableServers } from './unmovable-servers.ts';
 
-export type ConsentSettings = Omit<TargetSettings, 'owners'> &
-  OwnerSettings & { readonly waitPollSeconds: number };
-
-export interface ConsentTerms {
-  readonly hypervisor: string;
-  /** Why the hypervisor needs a reboot. */
-  readonly need: string;
-  readonly deadline: EpochMs;
-  readonly remindAt: EpochMs | null;
-  readonly rules: OwnerRules;
-}
-
-export type RequestResult = 'asked' | 'nothing' | 'failed';
-
 /**
  * Stores the questions about a hypervisor, and sends its owners all mail that is due, including questions about other
  * hypervisors: see `findMailsToSend`. A failure is noted and stops nothing, because nothing is done to a server without
  * notice.
  */
-export async function requestConsent(
-  ctx: Context<ConsentSettings>,
-  key: string,
-  terms: ConsentTerms,
-): Promise<RequestResult> {
-  if (!ctx.acting) return 'nothing';
-  const label = `Notify or remind the owners of servers on ${terms.hypervisor}`;
+export async function requestConsent(ctx: Context<unknown>, wait: Wait): Promise<void> {
+  const { name, asking } = wait;
+  if (asking === undefined) return;
+  const options = {
+    effect: 'idempotent',
+    label: `Notify or remind the owners of servers on ${name}`,
+  } as const;
   const asked = await tryMailingOwners(ctx, () =>
-    ctx.step<RequestResult>(key, { effect: 'idempotent', label }, (scope) =>
-      storeAndSendQuestions(ctx, scope, terms),
+    ctx.step(`tell the owners on ${name}`, options, (scope) =>
+      storeAndSendQuestions(ctx, scope, wait, asking),
     ),
   );
-  if (asked.ok) return asked.value;
-  ctx.note({ subject: `owners of ${terms.hypervisor}`, verdict: 'not told', why: asked.error.message });
-  return 'failed';
+  if (!asked.ok) ctx.note({ subject: `owners of ${name}`, verdict: 'not told', why: asked.error.message });
 }
 
 async function storeAndSendQuestions(
-  ctx: Context<ConsentSettings>,
+  ctx: Context<unknown>,
   scope: StepScope,
-  terms: ConsentTerms,
-): Promise<RequestResult> {
-  const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
-  const ownQuestions = await storeOwnQuestions(ctx, scope, { terms, storedQuestions });
-  const own = await readOpenQuestions(ctx, scope, ownQuestions);
-  const others = await readOtherQuestions(ctx, scope, own);
+  wait: Wait,
+  rules: OwnerRules,
+): Promise<void> {
+  const own = await readOpenQuestions(ctx, scope, await storeOwnQuestions(wait, scope, rules));
+  const others = await readOtherQuestions(wait.site, scope, own, wait.name);
 
   const at = scope.now().getTime();
-  const { digests, unowned } = findMailsToSend(
-    [...own, ...others],
-    await readMailHistory(terms.rules, scope),
-  );
+  const { digests, unowned } = findMailsToSend([...own, ...others], await readMailHistory(rules, scope));
   await writeToOwners(
     ctx,
     scope,
@@ -89,11 +71,9 @@ async function storeAndSendQuestions(
   );
   for (const { server, question } of unowned)
     scope.table(OWNER_NOTICES).set(server.id, { email: null, by: null, at, run: question.run });
-  const isAnyNew = ownQuestions.some(({ server }) => storedQuestions.get(server.id)?.run !== ctx.runId);
-  return isAnyNew || digests.length + unowned.length > 0 ? 'asked' : 'nothing';
 }
 
-/** The questions and reminders of waiting runs that can go out with these news, instead of in a mail of their own. */
+/** The questions and reminders of waiting hypervisors that can go out with these news, instead of in a mail of their own. */
 export async function findQuestionsToSend(
   ctx: Context<Omit<DrainPolicy, 'owners'>>,
   scope: StepScope,
@@ -111,29 +91,27 @@ export async function findQuestionsToSend(
 }
 
 /** Creates missing questions. Owners who have refused and not changed their mind since are not asked. */
-async function storeOwnQuestions(
-  ctx: Context<ConsentSettings>,
-  scope: StepScope,
-  {
-    terms,
-    storedQuestions,
-  }: { readonly terms: ConsentTerms; readonly storedQuestions: ReadonlyMap<string, ConsentRequest> },
-): Promise<ServerQuestion[]> {
-  const unmovable = (await readUnmovableServers(ctx, terms.hypervisor, scope)) ?? [];
+async function storeOwnQuestions(wait: Wait, scope: StepScope, rules: OwnerRules): Promise<ServerQuestion[]> {
+  const { site: ctx, row } = wait;
+  const unmovable = (await readUnmovableServers(wait, scope)) ?? [];
   const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all());
   const lifetimes = Object.fromEntries(await scope.table(SERVER_LIFETIMES).all());
   const findConsent = await loadConsentLookup(ctx, scope);
   const ownQuestions: ServerQuestion[] = [];
   for (const { server, cause } of unmovable.filter(({ needsConsent }) => needsConsent)) {
-    const { answer } = await findConsent(server, ctx.runId);
+    const { answer } = await findConsent(server, row.run);
     const refusal = unexpiredRefusal(refusals, server.id, scope.now().getTime());
     if (refusal !== undefined && answer?.kind !== 'yes') continue;
-    const stored = storedQuestions.get(server.id);
+    const stored = await scope.table(OWNER_QUESTIONS).get(server.id);
     const outlook = formatExpectedEnd(expectedEndOf(lifetimes, server, scope.now().getTime())) ?? null;
-    const isStored = stored?.run === ctx.runId;
+    const isStored = stored?.run === row.run;
     const question = isStored
       ? stored
-      : { ...createQuestion(ctx, scope, { ...terms, outlook }), ...describeServerProblem(server, cause) };
+      : {
+          ...createQuestion(wait, rules, scope.now().getTime()),
+          outlook,
+          ...describeServerProblem(server, cause),
+        };
     if (!isStored) scope.table(OWNER_QUESTIONS).set(server.id, question);
     ownQuestions.push({ server, question });
   }
@@ -156,19 +134,17 @@ const OWNER_CAN_FIX: ReadonlySet<ServerCause['code']> = new Set([
   'policy-ask',
 ]);
 
-function createQuestion(
-  { runId }: Context<ConsentSettings>,
-  { now }: StepScope,
-  { hypervisor, need, deadline, remindAt, rules, outlook }: ConsentTerms & Pick<ConsentRequest, 'outlook'>,
-): Omit<ConsentRequest, 'name' | 'why' | 'cause'> {
+function createQuestion({ name: hypervisor, row }: Wait, rules: OwnerRules, at: EpochMs) {
+  const terms = termsForAnswer(rules, row);
+  const deadline = Math.floor(row.since + terms.deadlineDays * DAY_MS);
+  const { run, need } = row;
   return {
-    run: runId,
+    run,
     hypervisor,
     need,
-    outlook,
-    at: now().getTime(),
+    at,
     deadline,
-    remindAt,
+    remindAt: remindAt(deadline, terms),
     noticeHours: rules.noticeHours,
   };
 }

@@ -5,7 +5,7 @@ import { readColumn } from '../../../../../src/core/reports/sheet.ts';
 import {
   describeWait,
   type WaitNoteRow,
-} from '../../../../../src/modules/hypervisors/reboot/wait-for-servers/wait-report.ts';
+} from '../../../../../src/modules/hypervisors/reboot/waits/wait-report.ts';
 
 const GPU_A: WaitNoteRow = {
   server: { id: '3f2a0000-aaaa', name: 'gpu-a', projectId: 'p1' },
@@ -32,7 +32,6 @@ const QUESTION = {
   since: Date.parse('2026-11-24T22:58:00Z'),
   until: Date.parse('2026-12-08T22:58:00Z'),
   servers: [GPU_A, GPU_B],
-  disabled: 'nightshift r1~hv19: reboot for a new kernel',
 };
 
 it("lists the owner, the kind and the owner's answer for each server that blocks a hypervisor", () => {
@@ -66,16 +65,6 @@ it('the report on a waiting hypervisor has no column for answers if owners are n
   );
   expect(readColumn(sheet, 'reason')).toEqual(['GPU', 'virtual GPU']);
   expect(lines).toHaveLength(2);
-});
-
-it.each([
-  [
-    '',
-    'The hypervisor is disabled by somebody else, who gave no reason, so no new servers are placed on it.',
-  ],
-  [undefined, 'The hypervisor is no longer disabled, so new servers may be placed on it.'],
-])('says who disabled the waiting hypervisor when the disable reason is %j', (disabled, line) => {
-  expect(describeWait({ ...QUESTION, disabled }).lines[0]).toBe(line);
 });
 
 it('says why an owner who has already agreed has not been notified yet', () => {

@@ -1,10 +1,10 @@
-/** Finds the servers that cannot be live-migrated off a hypervisor, and for which a run therefore has to wait. */
+/** Finds the servers that cannot be live-migrated off a hypervisor, and for which it therefore has to wait. */
+
 import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
-import type { Context, StepScope } from '../../../../../core/context.ts';
-import type { Cloud, Server } from '../../../../openstack/fleet/cloud.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { findGroupTies, type GroupTies, isHardGroup } from '../../../../openstack/fleet/group-ties.ts';
-import type { TargetSettings } from '../../../drain/migrate-settings.ts';
 import { readColdTargets } from '../../../drain/targets/steps/cold-targets.ts';
 import type { ServerCause } from '../../../names/server-cause.ts';
 import {
@@ -16,6 +16,7 @@ import {
 } from '../../../obstacles/servers/drain-policy.ts';
 import { ownPreferenceOf } from '../../../obstacles/servers/drain-preference.ts';
 import { ownerRulesOf } from '../../../options/owner-options.ts';
+import type { Wait } from '../wait-terms.ts';
 
 export interface UnmovableServer {
   readonly server: Server;
@@ -23,7 +24,7 @@ export interface UnmovableServer {
   /** Why it cannot be live-migrated. */
   readonly cause: ServerCause;
   /**
-   * Whether a run waits for the server to end or for its owner to agree to a restart. This is also true if its drain
+   * Whether the hypervisor waits for the server to end or for its owner to agree to a restart. This is also true if its drain
    * policy is `stop`, because the owner must be notified first.
    */
   readonly needsConsent: boolean;
@@ -35,35 +36,23 @@ type CloudFacts = Pick<DrainPolicy, 'coldTargets' | 'groupTies'>;
 type Scope = Pick<StepScope, 'now' | 'table'>;
 
 interface CachedFacts {
-  /** The run and the servers that the facts were read for, as JSON. */
+  /** The servers that the facts were read for, as JSON. */
   readonly key: string;
   readonly at: EpochMs;
   readonly facts: CloudFacts;
 }
 
 /** The latest reading for each hypervisor. A process that has none reads again. */
-const caches = new WeakMap<Cloud, Map<string, CachedFacts>>();
-/** While the servers of a hypervisor do not change, a wait looks at the rest of the cloud once in this many checks. */
-const CHECKS_PER_READING = 12;
+const cache = new Map<string, CachedFacts>();
 
-/** Works like `readUnmovableServers`, but reuses a recent reading of the rest of the cloud, because a wait checks often. */
-export function pollUnmovableServers(
-  ctx: Context<TargetSettings & { readonly waitPollSeconds: number }>,
-  name: string,
-  { now, table }: Scope,
-): Promise<readonly UnmovableServer[] | undefined> {
-  return readUnmovableServers(ctx, name, {
-    now,
-    table,
-    maxAgeMs: CHECKS_PER_READING * ctx.options.waitPollSeconds * 1000,
-  });
-}
-
-/** Returns the servers that cannot be live-migrated, or undefined while a cell is down and hides them. */
+/**
+ * Returns the servers that cannot be live-migrated, or undefined while a cell is down and hides them. A reading of the rest
+ * of the cloud is reused for `maxAgeMs`.
+ */
 export async function readUnmovableServers(
-  ctx: Context<TargetSettings>,
-  name: string,
-  { maxAgeMs = 0, ...scope }: Scope & { readonly maxAgeMs?: number },
+  { site: ctx, name }: Wait,
+  scope: Scope,
+  maxAgeMs = 0,
 ): Promise<readonly UnmovableServer[] | undefined> {
   const servers: Server[] = [];
   for (const { id, status } of (await ctx.cloud.occupancy(name)).servers) {
@@ -84,14 +73,12 @@ export async function readUnmovableServers(
 }
 
 async function readCloudFacts(
-  ctx: Context<TargetSettings>,
+  ctx: Wait['site'],
   scope: Scope,
   { name, servers, maxAgeMs }: { name: string; servers: readonly Server[]; maxAgeMs: number },
 ): Promise<CloudFacts> {
   const at = scope.now().getTime();
-  const cache = caches.get(ctx.cloud) ?? new Map<string, CachedFacts>();
-  caches.set(ctx.cloud, cache);
-  const key = JSON.stringify([ctx.runId, servers]);
+  const key = JSON.stringify(servers);
   const cached = cache.get(name);
   if (cached?.key === key && Math.abs(at - cached.at) < maxAgeMs) return cached.facts;
   const coldTargets = await readColdTargets(ctx, scope, { name, servers }, ctx.options);
@@ -116,7 +103,7 @@ function findCause(found: Server, policy: DrainPolicy): ServerCause | undefined 
 
 /** Reads the fleet only if owners are asked and one of the servers is in a hard group. */
 async function readGroupTies(
-  { cloud, options }: Context<TargetSettings>,
+  { cloud, options }: Wait['site'],
   servers: readonly Server[],
 ): Promise<GroupTies> {
   if (!ownerRulesOf(options)?.ask) return {};

@@ -3,7 +3,7 @@
  * inside a step.
  */
 
-import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Clients, StepScope } from '../../../../../core/context.ts';
 import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../../openstack/fleet/owners.ts';
 import type { ConsentRequest } from '../../../../openstack/owners/linked-mail.ts';
@@ -17,37 +17,35 @@ import { type DrainPolicy, decideDrain, isAwaited } from '../../../obstacles/ser
 import type { OwnerRules } from '../../../options/owner-options.ts';
 import { rebootReason } from '../../../tables/disable-reason.ts';
 import { OWNER_MAILS } from '../../../tables/owner-notices.ts';
+import type { WaitScope } from '../wait-terms.ts';
 
 export interface ServerQuestion {
   readonly server: Server;
   readonly question: ConsentRequest;
 }
 
-/** These causes do not show on the server itself, so another run's question about one of them is assumed to stand. */
+/** These causes do not show on the server itself, so another wait's question about one of them is assumed to stand. */
 const UNVERIFIABLE_CAUSES: ReadonlySet<string> = new Set<ServerCause['code']>(['group', 'keeps-failing']);
 
 /**
- * The open questions of other runs to any of these readers. A question is still relevant if its run has the hypervisor,
- * and the server is still on it.
+ * The open questions to any of these readers, except those about the hypervisor `except`. A question is still relevant if
+ * its hypervisor is disabled for the wait, and the server is still on it.
  */
 export async function readOtherQuestions(
-  ctx: Context<Omit<DrainPolicy, 'owners'>>,
+  ctx: Clients & { readonly options: Omit<DrainPolicy, 'owners'> },
   scope: StepScope,
   readers: readonly { readonly owner: Owner | undefined }[],
+  except?: string,
 ): Promise<OpenQuestion[]> {
-  const { cloud, options, runId } = ctx;
+  const { cloud, options } = ctx;
   const { table } = scope;
   const addresses = new Set(readers.flatMap(({ owner }) => (owner ? [mailKey(owner.email)] : [])));
   if (addresses.size === 0) return [];
   const relevant: ServerQuestion[] = [];
   for (const [id, question] of await table(OWNER_QUESTIONS).all()) {
-    if (question.run === runId) continue;
+    if (question.hypervisor === except) continue;
     const service = await findService(cloud, question.hypervisor);
-    const isAbandoned = service?.disabled !== rebootReason(question.run);
-    if (isAbandoned) {
-      table(OWNER_QUESTIONS).delete(id);
-      continue;
-    }
+    if (service?.disabled !== rebootReason(question.run)) continue;
     const server = await cloud.server(id);
     if (server?.hypervisor !== question.hypervisor) continue;
     if (stillNeedsConsent({ server, question }, options)) relevant.push({ server, question });
@@ -64,8 +62,8 @@ function stillNeedsConsent({ server, question }: ServerQuestion, policy: DrainPo
 
 /** Adds the current owner, notice and answer to each question. */
 export async function readOpenQuestions(
-  ctx: Context<unknown>,
-  scope: StepScope,
+  ctx: Clients,
+  scope: WaitScope,
   questions: readonly ServerQuestion[],
 ): Promise<OpenQuestion[]> {
   if (questions.length === 0) return [];
@@ -84,7 +82,7 @@ export async function readOpenQuestions(
   return Promise.all(open);
 }
 
-export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, now }: StepScope) {
+export async function readMailHistory({ gatherMinutes }: OwnerRules, { table, now }: WaitScope) {
   const mails = Object.fromEntries(await table(OWNER_MAILS).all());
   return { now: now().getTime(), mails, gatherMs: gatherMinutes * 60_000 };
 }

@@ -8,7 +8,6 @@ import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import type { ExpectedEnd } from '../../../openstack/fleet/server-lifetimes.ts';
 import { consentCommand } from '../../notices/consent/consent-command.ts';
-import { describeDisabled, rebootReason } from '../../tables/disable-reason.ts';
 
 /** A server that prevents the reboot of its hypervisor. */
 export interface WaitNoteRow {
@@ -38,12 +37,10 @@ export interface WaitNoteFacts {
   readonly since: EpochMs;
   readonly until: EpochMs;
   readonly servers: readonly WaitNoteRow[];
-  /** Reason under which the hypervisor is disabled; undefined while it is enabled. */
-  readonly disabled: string | undefined;
 }
 
 /** The content of the note about the wait. */
-export function describeWait({ run, since, until, servers, disabled }: WaitNoteFacts) {
+export function describeWait({ run, since, until, servers }: WaitNoteFacts) {
   const causes = [...new Set(servers.map(({ why }) => nameDevice(why)))];
   const areOwnersAsked = servers.some(({ answer }) => answer !== undefined);
   const [theyHave, owners] =
@@ -57,7 +54,7 @@ export function describeWait({ run, since, until, servers, disabled }: WaitNoteF
     until: toIso(until),
     sheet: tabulateServers(servers, { showsCause: causes.length > 1 }),
     lines: [
-      formatDisabled(disabled, run),
+      'The hypervisor is disabled in Nova, so no new servers are placed on it.',
       ...formatDelays(servers),
       ...formatLifetimes(servers),
       ...servers.filter(({ needsAnswer }) => needsAnswer).map((awaited) => recordCommand(run, awaited)),
@@ -91,7 +88,7 @@ function tabulateServers(servers: readonly WaitNoteRow[], { showsCause }: { read
  * Returns undefined unless all owners have agreed. The text is shown until the next check, by when the notice
  * period may be over, so it does not say that the period is still running.
  */
-export function formatNoticePeriod(servers: readonly Pick<WaitNoteRow, 'agreed'>[]): string | undefined {
+function formatNoticePeriod(servers: readonly Pick<WaitNoteRow, 'agreed'>[]): string | undefined {
   if (servers.length === 0 || servers.some(({ agreed }) => agreed === undefined)) return undefined;
   return servers.some(({ agreed }) => agreed?.from === undefined)
     ? 'the notice period starts when the notice is sent'
@@ -134,13 +131,6 @@ function formatLifetime({ medianDays, ninetyDays, endings }: ExpectedEnd): strin
   const nineInTen =
     ninetyDays === undefined ? '' : `, and 9 in 10 within ${formatDuration(ninetyDays * DAY_MS)}`;
   return `are usually deleted within ${formatDuration(medianDays * DAY_MS)} of their creation${nineInTen} (based on ${formatCount(endings, 'server')})`;
-}
-
-function formatDisabled(disabled: string | undefined, run: string): string {
-  if (disabled === undefined)
-    return 'The hypervisor is no longer disabled, so new servers may be placed on it.';
-  const state = disabled === rebootReason(run) ? 'disabled in Nova' : describeDisabled(disabled);
-  return `The hypervisor is ${state}, so no new servers are placed on it.`;
 }
 
 function recordCommand(run: string, { server }: WaitNoteRow): string {

@@ -3,34 +3,29 @@
 import { compareText } from '../../../../../common/text/compare-text.ts';
 import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
-import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { OWNER_QUESTIONS } from '../../../../openstack/owners/tables.ts';
+import type { ServerCause } from '../../../names/server-cause.ts';
 import { type Answer, type ConsentStatus, judgeConsent } from '../../../notices/consent/consent.ts';
 import { findMailsToSend, mayNeedMail } from '../../../notices/consent/consent-mails.ts';
 import { loadConsentLookup } from '../../../notices/consent/steps/read-consent.ts';
 import type { TrackedNotice } from '../../../notices/notice-delivery.ts';
 import { unexpiredRefusal } from '../../../notices/owner-notices.ts';
 import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
-import { type Agreements, isCoveredByConsent } from '../../../obstacles/servers/drain-policy.ts';
-import type { OwnerRules } from '../../../options/owner-options.ts';
+import { isCoveredByConsent } from '../../../obstacles/servers/drain-policy.ts';
 import { OWNER_REFUSALS } from '../../../tables/owner-notices.ts';
 import type { WaitingHypervisor } from '../../../tables/waiting-hypervisors.ts';
-import type { CheckWaitSettings } from './check-wait.ts';
+import type { Wait, WaitScope } from '../wait-terms.ts';
 import { readMailHistory, readOpenQuestions } from './read-questions.ts';
-import type { ConsentSettings } from './request-consent.ts';
 import type { UnmovableServer } from './unmovable-servers.ts';
-
-export type ConsentContext = Context<
-  ConsentSettings & CheckWaitSettings & { readonly waitDays?: number | undefined }
->;
 
 /** A server that prevents the reboot, and the status of its question. */
 export interface AwaitedServer {
   readonly server: Server;
   /** Why it cannot be live-migrated. */
-  readonly why: string;
-  readonly askedIn?: Agreements[string]['askedIn'];
+  readonly cause: ServerCause;
+  /** It is worth waiting for even if its owner is not asked. */
+  readonly mayEnd: boolean;
   readonly notice: TrackedNotice | undefined;
   readonly answer: Answer | undefined;
   readonly consent: ConsentStatus;
@@ -40,42 +35,32 @@ const CHANGED_SINCE_ASKED = 'its status or its lock has changed since its owner 
 
 const NEEDS_NO_CONSENT = new Set<UnmovableServer['decision']['does']>(['stays', 'live', 'cold']);
 
-export function blocksReboot({ decision }: UnmovableServer): boolean {
-  return !NEEDS_NO_CONSENT.has(decision.does);
-}
-
+/** If owners are not asked, only the servers that block the drain count, and none has a consent. */
 export async function readConsentStatuses(
-  ctx: ConsentContext,
-  scope: StepScope,
-  { unmovable, rules }: { readonly unmovable: readonly UnmovableServer[]; readonly rules: OwnerRules },
+  { site, row: { run }, asking }: Wait,
+  scope: WaitScope,
+  unmovable: readonly UnmovableServer[],
 ): Promise<AwaitedServer[]> {
   const { table, now } = scope;
-  const findConsent = await loadConsentLookup(ctx, scope);
+  const findConsent = await loadConsentLookup(site, scope);
   const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all());
   const questions = await table(OWNER_QUESTIONS).all();
-  const awaitedServers = unmovable.map(async (unmovableServer): Promise<AwaitedServer> => {
-    const { server, cause, needsConsent } = unmovableServer;
-    const { notice, answer } = await findConsent(server, ctx.runId);
-    const why = describeServerCause(cause).label;
+  const inTheWay = unmovable.filter(({ decision: { does } }) =>
+    does === 'stop' ? asking : !NEEDS_NO_CONSENT.has(does),
+  );
+  const awaitedServers = inTheWay.map(async (unmovableServer): Promise<AwaitedServer> => {
+    const { server, cause, decision, needsConsent } = unmovableServer;
+    const { notice, answer } = await findConsent(server, run);
+    const known = { server, cause, notice, mayEnd: needsConsent || decision.does === 'waits' };
     const question = questions.get(server.id);
-    const askedIn = question?.askedIn;
-    const hasChangedSinceAsked = question?.run === ctx.runId && !isCoveredByConsent(server, askedIn);
-    if (!needsConsent || hasChangedSinceAsked) {
-      const whyUnanswerable = hasChangedSinceAsked ? CHANGED_SINCE_ASKED : describeProblem(unmovableServer);
-      return {
-        server,
-        why,
-        notice,
-        answer: undefined,
-        consent: { kind: 'unanswerable', why: whyUnanswerable },
-      };
+    const hasChangedSinceAsked = question?.run === run && !isCoveredByConsent(server, question.askedIn);
+    if (asking === undefined || !needsConsent || hasChangedSinceAsked) {
+      const why = hasChangedSinceAsked ? CHANGED_SINCE_ASKED : describeProblem(unmovableServer);
+      return { ...known, answer: undefined, consent: { kind: 'unanswerable', why } };
     }
     const refusal = unexpiredRefusal(refusals, server.id, now().getTime());
-    const consent = judgeConsent(
-      { answer, notice, refusal },
-      { now: now().getTime(), noticeHours: rules.noticeHours },
-    );
-    return { server, why, askedIn, notice, answer, consent };
+    const terms = { now: now().getTime(), noticeHours: asking.noticeHours };
+    return { ...known, answer, consent: judgeConsent({ answer, notice, refusal }, terms) };
   });
   return Promise.all(awaitedServers);
 }
@@ -92,7 +77,7 @@ export function isOwnerAsked({ consent }: AwaitedServer): boolean {
 
 export function listConsents(
   awaitedServers: readonly AwaitedServer[],
-  { noticeHours }: OwnerRules,
+  noticeHours: number,
 ): NonNullable<WaitingHypervisor['agreed']> {
   const consents = awaitedServers
     .filter(({ answer }) => answer?.kind === 'yes')
@@ -114,20 +99,18 @@ export function earliestRestartOf(
 
 /** Uses the same rules as the actual request. Queries Keystone only for servers whose mail may be due. */
 export async function isSomebodyToBeAsked(
-  ctx: ConsentContext,
-  scope: StepScope,
-  {
-    awaitedServers,
-    rules,
-  }: { readonly awaitedServers: readonly AwaitedServer[]; readonly rules: OwnerRules },
+  { site, row, asking }: Wait,
+  scope: WaitScope,
+  awaitedServers: readonly AwaitedServer[],
 ): Promise<boolean> {
+  if (asking === undefined) return false;
   const storedQuestions = await scope.table(OWNER_QUESTIONS).all();
   const askable = awaitedServers.filter(isOwnerAsked);
   const withQuestions = askable.map((awaited) => ({
     ...awaited,
     question: storedQuestions.get(awaited.server.id),
   }));
-  const isQuestionMissing = withQuestions.some(({ question }) => question?.run !== ctx.runId);
+  const isQuestionMissing = withQuestions.some(({ question }) => question?.run !== row.run);
   if (isQuestionMissing) return true;
   const pending = withQuestions.flatMap(({ server, question, notice, answer }) =>
     question !== undefined && mayNeedMail(question, { notice, answer, now: scope.now().getTime() })
@@ -136,8 +119,8 @@ export async function isSomebodyToBeAsked(
   );
   if (pending.length === 0) return false;
   const { digests, unowned } = findMailsToSend(
-    await readOpenQuestions(ctx, scope, pending),
-    await readMailHistory(rules, scope),
+    await readOpenQuestions(site, scope, pending),
+    await readMailHistory(asking, scope),
   );
   return digests.length + unowned.length > 0;
 }

@@ -1,0 +1,62 @@
+/** A hypervisor that waits for an owner is a row. The real daemon follows it, and no run stays open for it. */
+import { expect, it } from 'vitest';
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { APPROVE_RUN } from '../../../../src/core/actions/approve.ts';
+import { findAskingRun, findRun } from '../../../../src/core/actions/run-names.ts';
+import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+
+const OWNERS = { ask: true, noticeHours: 1, gatherMinutes: 0 };
+const SERVER = 'web-hv1-0';
+
+async function openWithLockedServer(layout: Parameters<typeof openDaemonSite>[0]) {
+  const site = await openDaemonSite({ hosts: 2, ...layout });
+  const server = site.world.server(SERVER)!;
+  server.locked = true;
+  server.metadata['nightshift:owner'] = 'ann@alpha.example';
+  return site;
+}
+
+it('takes a consent by day, and reboots only that hypervisor in the first window, although nothing is scheduled', async () => {
+  const options = { owners: OWNERS, rings: [], waitPollSeconds: 1800 };
+  const campaign = { armed: true, window: 'nightly', schedule: '30 22 * * tue', options };
+  const site = await openWithLockedServer({ hosts: 3, jobs: { 'reboot-hypervisors': campaign } });
+  const { engine } = site;
+  await site.pass(2 * HOUR_MS);
+  await site.skip(12 * HOUR_MS);
+  expect([await engine.runs.open(), site.disabled(), site.patched()]).toEqual([[], ['hv1'], ['hv2', 'hv3']]);
+  expect(JSON.stringify(await site.status())).toContain('Waiting for others');
+
+  const id = (await findAskingRun(engine, SERVER))!;
+  expect(await findRun(engine, 'hv1', 'answer')).toBe(id);
+  await APPROVE_RUN.run({ id, key: SERVER, answer: 'yes', why: 'by phone' }, site.asOperator());
+  await site.pass(HOUR_MS);
+  expect(site.events('guest stopped')).toEqual([]);
+  await site.skip(9 * HOUR_MS);
+  await site.pass(HOUR_MS);
+
+  expect([site.disabled(), site.patched()]).toEqual([[], ['hv1', 'hv2', 'hv3']]);
+  const [latest] = await engine.runs.list({ job: 'reboot-hypervisors', limit: 1 });
+  expect((await engine.runs.get(latest!.id))?.options).toMatchObject({ ...options, hosts: ['hv1'] });
+  expect(site.mailsToOwners().map(({ subject }) => subject)).toEqual([
+    expect.stringContaining('May we restart'),
+    expect.stringContaining('running again'),
+  ]);
+});
+
+it('keeps a YAML job open during the wait, so that its later steps follow the reboot', async () => {
+  const patch = {
+    summary: 'Patch',
+    targets: { from: 'hypervisors', where: { name: ['hv1'] } },
+    steps: [{ name: 'reboot', reboot: { wait: true, owners: OWNERS } }],
+  };
+  const jobs = { patch: { armed: true, schedule: '5 22 * * tue' } };
+  const site = await openWithLockedServer({ jobs, ownJobs: { patch } });
+  await site.pass(HOUR_MS / 2);
+  expect(await site.engine.runs.open()).toMatchObject([{ job: 'patch', state: 'waiting' }]);
+
+  site.world.server(SERVER)!.locked = false;
+  await site.pass(HOUR_MS);
+
+  expect(await site.engine.runs.list({ job: 'patch' })).toMatchObject([{ state: 'succeeded' }]);
+  expect([site.disabled(), site.patched()]).toEqual([[], ['hv1']]);
+});

@@ -1,8 +1,10 @@
 /** What allowed a reboot is checked again before each change: the tests change the world between the check and the act. */
+
 import { beforeEach, describe, expect, it } from 'vitest';
 import { CallError } from '../../../../src/common/errors.ts';
 import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { server, size } from '../../../support/builders.ts';
 import { UPDATE } from '../../../support/fake-host.ts';
 import { FakeAlertmanager, FakeSite } from '../../../support/fake-site.ts';
@@ -316,39 +318,27 @@ describe('after a wait for a server that cannot be moved', () => {
   }
 
   it('does not take a cell that is down for the end of the server', async () => {
-    run.before('end of the servers pinned to hv1', ({ cloud }) => cloud.cellDown.set('hv1', 'unknown'));
+    run.before('check the wait of hv1', ({ cloud }) => cloud.cellDown.set('hv1', 'unknown'));
 
-    expect([await reboot(), run.cloud.calls]).toEqual(['waits', ['cordon hv1']]);
-  });
+    await reboot();
 
-  it('waits for the next window', async () => {
-    let rebootedAt = '';
-    run.before('end of the servers pinned to hv1', endServer);
-    run.before('stop waiting for hv1', () => run.passUntil('21:00'));
-    run.before('reboot hv1', ({ now }) => (rebootedAt = now.toISOString()));
-
-    expect([await reboot(), rebootedAt.slice(0, 13)]).toEqual(['done', '2026-11-25T22']);
-  });
-
-  it('waits for the next window if work may still start, but would not end in time', async () => {
-    run.before('end of the servers pinned to hv1', endServer);
-    run.before('stop waiting for hv1', () => run.passUntil('03:45'));
-
-    await reboot({ backWithinMinutes: 90 });
+    expect(await run.control.row(WAITING_HYPERVISORS, 'hv1')).not.toHaveProperty('seen');
     expect(run.cloud.calls).toEqual(['cordon hv1']);
-
-    run.passUntil('22:00');
-    expect(verdictOf(await run.work())).toBe('done');
   });
 
   it.each<[string, string, Change]>([
+    ['the window has closed', 'window after the wait of hv1', () => run.passUntil('21:00')],
+    ['the reboot would not end in time', 'window after the wait of hv1', () => run.passUntil('03:45')],
     ['servers elsewhere have failed', 'gate before hv1', failServers],
-    ['somebody has claimed it', 'stop waiting for hv1', claim],
-  ])('returns the hypervisor to service if %s', async (_, step, change) => {
-    run.before('end of the servers pinned to hv1', endServer);
+    ['somebody has claimed it', 'look at hv1 after the wait', claim],
+  ])('leaves the hypervisor to the daemon if %s', async (_, step, change) => {
+    run.before('check the wait of hv1', endServer);
     run.before(step, change);
 
-    expect([await reboot(), run.cloud.calls]).toEqual(['given back', GIVEN_BACK]);
+    await reboot({ backWithinMinutes: 90 });
+
+    expect(await run.control.row(WAITING_HYPERVISORS, 'hv1')).toHaveProperty('readySince');
+    expect(run.cloud.calls).toEqual(['cordon hv1']);
   });
 });
 

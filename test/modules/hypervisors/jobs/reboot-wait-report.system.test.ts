@@ -4,6 +4,7 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { judgeShutdown } from '../../../../src/modules/hypervisors/notices/outcomes/shutdowns.ts';
+import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
@@ -129,6 +130,17 @@ it('reports a wait that an operator has ended by enabling the hypervisor', async
       `${OPERATORS}: [nightshift] hv1 was not rebooted after its wait`,
     ],
   });
+});
+
+it('returns the hypervisor to service if it is claimed when its owners have agreed', async () => {
+  await startWait();
+  const value = { by: 'kim', reason: 'disk swap', since: Date.now(), until: Date.now() + 3_600_000 };
+  await process.engine.control.setRow({ table: CLAIMS, key: 'hv1', value }, KIM);
+  await answer({ 'gpu-a': 'yes', 'gpu-b': 'yes' });
+
+  await finish();
+
+  expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
 });
 
 it('says which servers are still down after a failed reboot, and after a resume tells owners only what is new', async () => {

@@ -1,8 +1,10 @@
 /** A hypervisor that waits for an owner is a row. The real daemon follows it, and no run stays open for it. */
+
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { APPROVE_RUN } from '../../../../src/core/actions/approve.ts';
 import { findAskingRun, findRun } from '../../../../src/core/actions/run-names.ts';
+import { FORECASTS } from '../../../../src/modules/hypervisors/tables/forecasts.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
 const OWNERS = { ask: true, noticeHours: 1, gatherMinutes: 0 };
@@ -59,4 +61,25 @@ it('keeps a YAML job open during the wait, so that its later steps follow the re
 
   expect(await site.engine.runs.list({ job: 'patch' })).toMatchObject([{ state: 'succeeded' }]);
   expect([site.disabled(), site.patched()]).toEqual([[], ['hv1']]);
+});
+
+it('forecasts no restart that needs a notice, if the site has no mail relay', async () => {
+  const campaign = {
+    armed: true,
+    window: 'nightly',
+    schedule: '30 22 * * *',
+    options: { hosts: ['hv1'], owners: OWNERS },
+  };
+  const site = await openWithLockedServer({
+    jobs: { 'reboot-hypervisors': campaign },
+    more: { mail: undefined as never },
+  });
+  site.world.server(SERVER)!.metadata['nightshift:drain'] = 'stop';
+
+  await site.skip(HOUR_MS);
+
+  expect(await site.engine.control.row(FORECASTS, 'reboot-hypervisors')).toMatchObject({
+    blocked: 1,
+    finishAt: null,
+  });
 });

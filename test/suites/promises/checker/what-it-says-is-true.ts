@@ -181,7 +181,7 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   *'no deadline is promised that a pause rules out'({ site, views, now }) {
     const [pause] = site.history.during(['pause'], now);
     if (views === undefined || pause === undefined || pause.plannedUntil <= now) return;
-    // A hypervisor that is already disabled may be waiting in a run of its own, which the pause does not stop.
+    // A hypervisor that is already disabled may be in a reboot, which the pause does not stop.
     const doomed = openDeadlines(site).find(
       ({ host, dueAt }) => dueAt < pause.plannedUntil && !host.disabled && !site.controllers.includes(host),
     );

@@ -92,10 +92,22 @@ export const YOUR_RULES_HOLD: Checks = {
     const { site } = look;
     for (const night of pastNights(site).filter((start) => isNew(look, start + NIGHT_MS))) {
       const isTonight = ({ at }: { at: number }) => night <= at && at < night + NIGHT_MS;
-      // A hypervisor that has been waiting for its servers is rebooted by a run of its own.
+      // The daemon starts a further campaign for hypervisors whose wait for their servers ends during the night.
+      const hasWaited = (name: string): boolean => {
+        const isEarlier = ({ hypervisor, at }: { hypervisor: string; at: number }) =>
+          hypervisor === name && at < night;
+        const [off, on] = [
+          logged(site, 'cordoned').findLast(isEarlier),
+          logged(site, 'uncordoned').findLast(isEarlier),
+        ];
+        return off !== undefined && off.reason.endsWith('reboot for a new kernel') && off.at > (on?.at ?? 0);
+      };
       const taken = new Set(
         logged(site, 'cordoned')
-          .filter((one) => isTonight(one) && !hasOwnReboot(site, one.hypervisor, one.at))
+          .filter(
+            (one) =>
+              isTonight(one) && !hasOwnReboot(site, one.hypervisor, one.at) && !hasWaited(one.hypervisor),
+          )
           .map(({ hypervisor }) => hypervisor),
       );
       const count = logged(site, 'reboot asked').filter(

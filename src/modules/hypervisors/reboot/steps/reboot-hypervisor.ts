@@ -8,6 +8,7 @@ import { whyOutside } from '../../../../core/steps/maintenance-window.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { type Attempt, returnFailedHost } from '../repair/steps/return-failed-host.ts';
@@ -90,7 +91,11 @@ async function waitForServers(work: RebootWork, { why }: MustWait): Promise<Hype
     asReason('waiting', joinClauses('it is now disabled, and is waiting for its servers', why)),
   );
   if (!(await beginWait(work))) return stillWaiting;
-  if ((await whyOutside(ctx, `window after the wait of ${name}`, 0)) !== null) return stillWaiting;
+  if (
+    (await whyOutside(ctx, `window after the wait of ${name}`, longestBootTimeout(ctx.options) * 60_000)) !==
+    null
+  )
+    return stillWaiting;
   const check = await checkHypervisor(work, { key: `look at ${name} after the wait` });
   if (check.kind === 'ready' && check.waitingRun === ctx.runId) return rebootIfNeeded(work, check);
   const isUnneeded = check.kind === 'no-reboot-needed';

@@ -6,6 +6,7 @@ import { OWNER_QUESTIONS } from '../../../../openstack/owners/tables.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { loadConsentLookup } from '../../../notices/consent/steps/read-consent.ts';
 import { type Agreements, hasAgreedInAdvance } from '../../../obstacles/servers/drain-policy.ts';
+import { ownerRulesOf } from '../../../options/owner-options.ts';
 import type { Obstructed } from '../../../outlook/fleet/obstructed.ts';
 import {
   markUndrainableAsNotReady,
@@ -61,7 +62,9 @@ async function readAgreements(
 ): Promise<Agreements> {
   const questions = await scope.table(OWNER_QUESTIONS).all();
   const asked = servers.filter(({ id, hypervisor }) => questions.has(id) && hypervisor in waiting);
-  const inAdvance = servers.filter((server) => hasAgreedInAdvance(server, policy));
+  // A drain policy allows a restart only after a notice period, which never begins without a mail relay.
+  const canNotify = !ctx.lacksMail || !ownerRulesOf(policy)?.noticeHours;
+  const inAdvance = servers.filter((server) => canNotify && hasAgreedInAdvance(server, policy));
   const agreed: Record<string, Agreements[string]> = Object.fromEntries(
     inAdvance.map(({ id, status, locked }) => [id, { by: 'owner', askedIn: { status, locked } }]),
   );
@@ -69,7 +72,7 @@ async function readAgreements(
   const consentOf = await loadConsentLookup(ctx, scope);
   for (const server of asked) {
     const { answer } = await consentOf(server, waiting[server.hypervisor]!.run);
-    if (answer?.kind === 'yes')
+    if (answer?.kind === 'yes' && (canNotify || answer.by !== 'owner'))
       agreed[server.id] = { by: answer.by, askedIn: questions.get(server.id)?.askedIn };
   }
   return agreed;

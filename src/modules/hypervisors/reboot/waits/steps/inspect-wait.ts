@@ -14,6 +14,7 @@ import { asReason, type Reason } from '../../../names/reason.ts';
 import { describeBlockingServers } from '../../../obstacles/servers/describe-servers.ts';
 import { DEFAULT_WAIT_DAYS } from '../../../options/reboot-options.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
+import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { rebootReason } from '../../../tables/disable-reason.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
@@ -55,7 +56,7 @@ export async function inspectWait(
   const servers = await readConsentStatuses(wait, scope, unmovable);
   const isReady = servers.every(({ consent }) => consent.kind === 'agreed');
   const end = isReady
-    ? whyTurnIsOverdue(wait, scope.now().getTime())
+    ? await whyNoTurn(wait, scope)
     : ((await whyHopeless(wait, scope, servers)) ??
       (asksHost ? await whyRestartIsDue(wait, scope) : undefined));
   const seen = servers.map(({ server, consent, answer, notice }) => [server.id, consent, answer, notice]);
@@ -97,8 +98,14 @@ async function isTimeUp(until: EpochMs, { table, now }: WaitScope): Promise<bool
   return now().getTime() >= Math.max(until, ...ends.filter((end) => end < until + HOUR_MS));
 }
 
-/** Rings, a stop or another obstacle may hold a ready hypervisor back for `waitDays` after its first window. */
-function whyTurnIsOverdue({ site, row }: Wait, now: EpochMs): Reason<ObstacleCode> | undefined {
+/** Rings, a stop or another obstacle may hold a ready hypervisor back for `waitDays` after its first window, but no claim. */
+async function whyNoTurn(
+  { site, name, row }: Wait,
+  scope: WaitScope,
+): Promise<Reason<ObstacleCode> | undefined> {
+  const now = scope.now().getTime();
+  const claim = currentClaim(Object.fromEntries(await scope.table(CLAIMS).all()), name, now);
+  if (claim !== undefined) return asReason('unexplained', `${claim.by} has claimed it`);
   const { waitDays = DEFAULT_WAIT_DAYS } = site.options;
   const [window, readySince] = [site.scheduleOf?.(CAMPAIGN_JOB).window, new Date(row.readySince ?? now)];
   const from = (window && firstStart(window, readySince, 0)) ?? readySince;

@@ -2,6 +2,7 @@
 
 import { toIso } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import type { Note } from '../../../../../core/engine/job.ts';
 import { OWNER_QUESTIONS } from '../../../../openstack/owners/tables.ts';
 import { type Reason, type StoredReason, storeReason } from '../../../names/reason.ts';
 import { withWhy } from '../../../obstacles/describe-reason.ts';
@@ -30,14 +31,20 @@ export async function reviewWait(
   { asksHost }: { readonly asksHost: boolean },
 ): Promise<ReviewedWait | null> {
   const options = { effect: 'idempotent', label: `Check the servers that ${name} is waiting for` } as const;
-  const reviewed = await ctx.step(`check the wait of ${name}`, options, (scope) =>
-    record(ctx, scope, name, asksHost),
-  );
+  // Notes are made outside the step, so that a replay restores them.
+  const check = async (key: string, withHost: boolean) => {
+    const { result, notes } = await ctx.step(key, options, async (scope) => {
+      const made: Note[] = [];
+      const noting = { ...ctx, note: (note: Note) => void made.push(note) };
+      return { result: await record(noting, scope, name, withHost), notes: made };
+    });
+    for (const note of notes) ctx.note(note);
+    return result;
+  };
+  const reviewed = await check(`check the wait of ${name}`, asksHost);
   if (!reviewed?.isMailDue) return reviewed;
   await requestConsent(ctx, toWait(ctx, name, reviewed.row));
-  return ctx.step(`check the wait of ${name} after its mails`, options, (scope) =>
-    record(ctx, scope, name, false),
-  );
+  return check(`check the wait of ${name} after its mails`, false);
 }
 
 async function record(

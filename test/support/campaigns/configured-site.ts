@@ -92,7 +92,7 @@ export async function openConfiguredSite(
             },
           ]
         : [],
-    more(name) {
+    more(name, { id }) {
       const {
         letter,
         armed,
@@ -118,7 +118,8 @@ export async function openConfiguredSite(
         patchWithin,
         concurrency,
         optionsOf,
-        scheduleOf,
+        // The runs of these tests act although the file does not set `dryRun`, and so does the daemon's watch.
+        scheduleOf: id === '' ? (other) => ({ ...scheduleOf!(other), isDryRun: false }) : scheduleOf,
         ...(operators.length > 0 && { operators }),
       };
     },

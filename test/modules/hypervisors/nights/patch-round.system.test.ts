@@ -110,7 +110,7 @@ describe('a server whose live migration always fails', () => {
     expect(await site.forecast()).toMatchObject({ remaining: 0 });
     const report = (await site.mails()).find(({ subject }) => subject.includes('night of 12 January'));
     expect(report?.subject).toContain('7 hypervisors patched');
-    expect(report?.text).toContain('1 server was shut down');
+    expect(report?.text).toContain('1 server was stopped for a reboot');
     expect(report?.text).not.toContain('Not rebooted');
   });
 

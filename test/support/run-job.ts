@@ -75,7 +75,10 @@ export async function openProcess(
 }
 
 /** Works a run and those that it begins as far as they go. Fails instead of waiting for a run that waits in vain. */
-export async function work({ engine, stalled }: TestProcess, id: string): Promise<Worked> {
+export async function work(
+  { engine, stalled }: Pick<TestProcess, 'engine' | 'stalled'>,
+  id: string,
+): Promise<Worked> {
   const working = engine.workRunTree(id).then(() => 'ended');
   if ((await Promise.race([working, stalled ?? working])) !== 'ended') {
     engine.abandonRuns();
@@ -91,7 +94,10 @@ export async function work({ engine, stalled }: TestProcess, id: string): Promis
 }
 
 /** Does what the daemon does for waiting hypervisors, until nothing more is due. Its campaigns get `options`. */
-export async function followWaits(process: TestProcess, options: Record<string, Json> = {}): Promise<void> {
+export async function followWaits(
+  process: Pick<TestProcess, 'engine' | 'stalled' | 'clients' | 'reasonsOfWaits'>,
+  options: Record<string, Json> = {},
+): Promise<void> {
   const { engine, clients } = process;
   const fail = (message: string, fields?: object) => {
     throw new Error(`${message}: ${JSON.stringify(fields)}`);
@@ -107,8 +113,8 @@ export async function followWaits(process: TestProcess, options: Record<string, 
   for (const { run } of (await engine.control.rows(WAITING_HYPERVISORS)).values())
     process.reasonsOfWaits?.add(rebootReason(run));
   await engine.sendMails();
-  for await (const due of waitWatch(daemon).findDue(Date.now())) {
-    if (due.kind !== 'new-run' || !(await startOnce(engine, due, Date.now()))) continue;
+  for await (const due of waitWatch(daemon).findDue(engine.clock.now().getTime())) {
+    if (due.kind !== 'new-run' || !(await startOnce(engine, due, engine.clock.now().getTime()))) continue;
     for (const { id } of await engine.runs.list({ job: due.job, limit: 1 })) await work(process, id);
     return followWaits(process, options);
   }

@@ -220,21 +220,20 @@ it('a hypervisor is not rebooted a second time if it still reports that it needs
 
 it('a waiting hypervisor has not failed if an operator takes it over', async () => {
   rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
-  const { play, pass, goOn, simulator } = rehearsal;
+  const { play, pass, engine, simulator } = rehearsal;
   await play('reboot-hypervisors', WAITS);
   takeOut(simulator.world, 'hv07');
   await pass(3_600_000);
-  const { state, report } = await goOn(`${RUN}~hv07`);
 
-  expect([state, report?.headline]).toEqual([
-    'succeeded',
-    'hv07 was not rebooted. Disabled by somebody else: "disk swap, ask Kim".',
-  ]);
+  expect((await engine.runs.why('hypervisor hv07'))?.note).toMatchObject({
+    verdict: 'held',
+    why: 'disabled by somebody else: "disk swap, ask Kim"',
+  });
 });
 
 it('a waiting hypervisor is not drained after an operator enables it', async () => {
   rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
-  const { play, pass, goOn, simulator } = rehearsal;
+  const { play, pass, engine, simulator } = rehearsal;
   const { world } = simulator;
   await play('reboot-hypervisors', WAITS);
   Object.assign(hv(world, 'hv07'), { disabled: false, disabledReason: null });
@@ -242,26 +241,12 @@ it('a waiting hypervisor is not drained after an operator enables it', async () 
     world.run(Object.assign(one, { vmState: 'stopped' }), { host: 'hv07', running: false });
   const log = world.log.length;
   await pass(3_600_000);
-  const { report } = await goOn(`${RUN}~hv07`);
 
-  expect(report?.headline).toBe(
-    'hv07 was returned to service without a reboot. The hypervisor was enabled in the meantime, so new servers may be placed on it.',
-  );
-  expect(world.log.slice(log)).toEqual([]);
-});
-
-it('a hypervisor no longer counts as waiting once its run is killed', async () => {
-  rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
-  const { play, control } = rehearsal;
-  await play('reboot-hypervisors', WAITS);
-  await control.kill(`${RUN}~hv07`, { by: 'kim', why: 'enough' });
-  const { report } = await play('reboot-hypervisors', WAITS);
-
-  expect(report?.headline).toBe('1 hypervisor needed a reboot. 1 needs attention.');
-  expect(report?.sections?.[0]).toMatchObject({
-    key: 'attention',
-    items: [{ subject: 'hv07', code: 'disabled' }],
+  expect((await engine.runs.why('hypervisor hv07'))?.note).toMatchObject({
+    verdict: 'given back',
+    why: 'the hypervisor was enabled in the meantime, so new servers may be placed on it',
   });
+  expect(world.log.slice(log)).toEqual([]);
 });
 
 it('a drain that takes all night is not followed by a reboot in the morning', async () => {

@@ -76,10 +76,11 @@ it('ends the wait for a hypervisor that an operator has retired', async () => {
   site.world.retireHypervisor(host);
   await site.pass(DAY_MS / 2);
 
-  expect(await site.engine.runs.get(`${campaign.id}~${host.name}`)).toMatchObject({
-    state: 'succeeded',
-    result: { verdict: 'skipped', why: 'it has been removed from Nova' },
+  expect((await site.engine.runs.why(`hypervisor ${host.name}`))?.note).toMatchObject({
+    verdict: 'skipped',
+    why: 'it has been removed from Nova',
   });
+  expect([campaign.state, await site.engine.control.rows('waits')]).toEqual(['succeeded', new Map()]);
 });
 
 it('does not boot a kernel whose breaker is open, although only the new snapshot reveals it', async () => {

@@ -20,6 +20,7 @@ import { clientsOver } from '../../../../support/clients.ts';
 import { eventually } from '../../../../support/engine.ts';
 import { FakeCloud } from '../../../../support/fake-cloud.ts';
 import { REBOOT_JOBS } from '../../../../support/reboot-jobs.ts';
+import { followWaits } from '../../../../support/run-job.ts';
 import { finding, host, poll, servers } from '../../../patching/support/polls.ts';
 
 const [ALICE, BOB, LEAD, OPS] = [
@@ -40,6 +41,7 @@ const POLICY = {
 };
 
 let api: TestServer;
+let clients: ReturnType<typeof clientsOver>;
 let cloud: FakeCloud;
 let feed: ReportedHost[];
 let day: number;
@@ -56,7 +58,7 @@ beforeEach(async () => {
   cloud.projectContacts = async () => ({ alpha: { email: LEAD, by: 'project' } });
   Object.assign(cloud.servers.get('db')!, { userId: 'bob', projectId: 'beta' });
   feed = [report('web', 0), report('db', 0)];
-  const clients = clientsOver({
+  clients = clientsOver({
     cloud,
     host: (name) => cloud.host(name),
     feed: (name) => ({ name, poll: async () => poll(timeOn(day), feed) }),
@@ -446,25 +448,28 @@ describe('the reply to a patch notice', () => {
 
 describe('the reply to a request to stop a server', () => {
   let first: OutgoingMail[];
-  let run: string;
 
   function campaign(): Promise<string> {
     const options = { pollMs: 1, owners: { ask: true, noticeHours: 0, gatherMinutes: 0 } };
     return api.engine.create({ job: 'reboot-hypervisors', options, trigger: { kind: 'cron' }, acting: true });
   }
 
+  /** Lets the daemon follow the wait, and returns the new mails. */
+  async function follow(): Promise<OutgoingMail[]> {
+    await followWaits({ engine: api.engine, clients, reasonsOfWaits: cloud.reasonsOfWaits }, { pollMs: 1 });
+    return api.testBed.sent.splice(0);
+  }
+
   const end = () =>
-    eventually('the end of the run', async () => {
-      await work(run);
+    eventually('the end of the wait', async () => {
+      await follow();
       return cloud.calls.includes('uncordon hv1');
     });
 
   beforeEach(async () => {
     cloud.hosts.get('hv2')!.kernel = '6.1.0-28';
     for (const server of cloud.servers.values()) Object.assign(server, { pinned: 'PCI device of class gpu' });
-    const parent = await campaign();
-    run = `${parent}~hv1`;
-    first = [...(await work(parent)), ...(await work(run))];
+    first = await work(await campaign());
   });
 
   it('follows an owner\'s reply by rebooting at the chosen time, or by asking the project contact after "not my server"', async () => {
@@ -473,16 +478,16 @@ describe('the reply to a request to stop a server', () => {
     expect((await agree(linkTo(BOB, first), 15)).text).toContain('We can wait for db only until');
     await agree(linkTo(BOB, first), 12);
     await submit(linkTo(ALICE, first), { answer: 'not-mine' });
-    await agree(linkTo(LEAD, await work(run)), 1);
+    await agree(linkTo(LEAD, await follow()), 1);
 
     day = 11.99;
-    expect(await work(run)).toEqual([]);
+    expect(await follow()).toEqual([]);
     expect(cloud.calls).toEqual(['cordon hv1']);
     day = 12;
     await end();
 
     expect(cloud.calls.map((call) => call.split(' ')[0]).join(' ')).toBe(
-      'cordon stop stop reboot start start uncordon',
+      'cordon cordon stop stop reboot start start uncordon',
     );
     expect(cloud.violations).toEqual([]);
   });
@@ -533,7 +538,7 @@ describe('the reply to a request to stop a server', () => {
     expect([page.includes('<b>web</b>'), page.includes('<b>db</b>')]).toEqual([true, false]);
   });
 
-  it('lets an owner take her consent back while the run is waiting', async () => {
+  it('lets an owner take her consent back while the hypervisor is waiting', async () => {
     await submit(linkTo(ALICE, first), { answer: 'may-stop', from: `${dateOn(5)}T12:00` });
     day = 0.1;
     await submit(linkTo(ALICE, first), { answer: 'more-time', until: dateOn(40) });
@@ -550,7 +555,7 @@ describe('the reply to a request to stop a server', () => {
     for (const owner of [ALICE, BOB])
       await submit(linkTo(owner, first), { answer: 'may-stop', from: `${dateOn(1)}T12:00` });
     day = 2;
-    await work(run);
+    await follow();
 
     expect(await replies()).toHaveLength(2);
     expect(cloud.calls).toEqual(['cordon hv1']);

@@ -456,7 +456,7 @@ describe('the reply to a request to stop a server', () => {
 
   /** Lets the daemon follow the wait, and returns the new mails. */
   async function follow(): Promise<OutgoingMail[]> {
-    await followWaits({ engine: api.engine, clients, reasonsOfWaits: cloud.reasonsOfWaits }, { pollMs: 1 });
+    await followWaits({ engine: api.engine as never, clients, reasonsOfWaits: cloud.reasonsOfWaits }, { pollMs: 1 });
     return api.testBed.sent.splice(0);
   }
 

@@ -456,7 +456,10 @@ describe('the reply to a request to stop a server', () => {
 
   /** Lets the daemon follow the wait, and returns the new mails. */
   async function follow(): Promise<OutgoingMail[]> {
-    await followWaits({ engine: api.engine as never, clients, reasonsOfWaits: cloud.reasonsOfWaits }, { pollMs: 1 });
+    await followWaits(
+      { engine: api.engine as never, clients, reasonsOfWaits: cloud.reasonsOfWaits },
+      { pollMs: 1 },
+    );
     return api.testBed.sent.splice(0);
   }
 
@@ -469,7 +472,10 @@ describe('the reply to a request to stop a server', () => {
   beforeEach(async () => {
     cloud.hosts.get('hv2')!.kernel = '6.1.0-28';
     for (const server of cloud.servers.values()) Object.assign(server, { pinned: 'PCI device of class gpu' });
-    first = await work(await campaign());
+    const run = await campaign();
+    first = await work(run);
+    // The campaign ends once the relay has accepted its mails.
+    await work(run);
   });
 
   it('follows an owner\'s reply by rebooting at the chosen time, or by asking the project contact after "not my server"', async () => {

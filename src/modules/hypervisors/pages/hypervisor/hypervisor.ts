@@ -52,7 +52,6 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const servers = load === undefined ? [] : await serversListedOn(control, name, load);
   const claims = await listClaims(control, now.getTime());
   const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));
-  const run = findOpenRun(visit, tile);
   const needs = overview.needs.filter(({ run, item, explains }) =>
     explains && item ? namesInItem(item).includes(name) : run !== undefined && run === tile.run,
   );

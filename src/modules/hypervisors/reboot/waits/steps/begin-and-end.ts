@@ -22,11 +22,12 @@ import { type ReviewedWait, reviewWait } from './review-wait.ts';
 /** Call it in the step that disables the hypervisor, which would otherwise look as if it were being drained. */
 export async function storeWait({ ctx, name }: RebootWork, scope: StepScope, need: string): Promise<void> {
   const { askedBy, waitsInRun } = ctx.options;
+  const laterRun = askedBy === 'campaign' ? 'campaign' : 'new run';
   const since = scope.since.getTime();
   scope.table(WAITING_HYPERVISORS).set(name, {
     run: ctx.runId,
     options: (ctx.writtenOptions ?? {}) as WaitingHypervisor['options'],
-    rebootedBy: waitsInRun ? 'same run' : askedBy === 'campaign' ? 'campaign' : 'new run',
+    rebootedBy: waitsInRun ? 'same run' : laterRun,
     need,
     since,
     until: since + waitTermsOf(ctx.options).days * DAY_MS,

@@ -115,7 +115,7 @@ function printReleases(releases: readonly ReleaseView[], { zone }: ActionContext
     formatDay(new Date(release.announcedAt), zone),
     release.supersededBy === undefined ? release.state : `${release.state}, superseded`,
     release.bundle?.state ?? null,
-    release.plan?.said ?? null,
+    release.plan?.verdict === 'update' ? release.plan.said : null,
     release.acted === undefined ? null : `${release.acted.installed} is installed`,
     release.toDo,
   ]);

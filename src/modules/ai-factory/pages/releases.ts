@@ -77,10 +77,11 @@ function featured(releases: readonly ReleaseView[]): readonly ReleaseView[] {
 
 function releaseCard(visit: Visit, release: ReleaseView): Html {
   const { why, plan, cves, toDo } = release;
+  const update = plan?.verdict === 'update' && plan;
   const facts = definitions('pairs', {
     State: html`${stateOf(release)} ${asSentence(why)}`,
-    Downtime: plan ? capitalised(plan.said) : 'Not known yet',
-    Approval: plan && (plan.needsApproval ? 'An operator must approve the update.' : 'Not needed'),
+    Downtime: plan ? update && capitalised(update.said) : 'Not known yet',
+    Approval: update && (update.needsApproval ? 'An operator must approve the update.' : 'Not needed'),
     Fixes: cves.length > 0 && formatList(cves, 8),
     'Next step': richText(asSentence(capitalised(toDo))),
   });

@@ -107,8 +107,7 @@ function deriveState(
   const withdrawal = relevant.find(
     ({ kind, messageId }) => kind === 'withdrawal' && !release.liftedWithdrawals?.includes(messageId),
   );
-  if (withdrawal !== undefined)
-    return { state: 'withdrawn', why: `the withdrawal was announced in message ${withdrawal.messageId}` };
+  if (withdrawal !== undefined) return { state: 'withdrawn', why: withdrawal.why };
   const { bundle, waiting } = release;
   const sums = disputedSums(release);
   if (sums.length > 1) return { state: 'disputed', why: formatDispute(sums, bundle) };

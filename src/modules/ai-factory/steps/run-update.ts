@@ -70,7 +70,10 @@ export async function runUpdate(ctx: Ctx, planned: Update): Promise<void> {
   reportPreview(ctx, planned);
   const approval = await approveUpdate(ctx, planned);
   if (approval.kind === 'declined')
-    return ctx.report({ headline: `${nameOf(plan)} was not installed. ${asSentence(approval.why)}` });
+    return ctx.report({
+      headline: `${nameOf(plan)} was not installed. ${asSentence(approval.why)}`,
+      code: 'not-approved',
+    });
   await updateParts(ctx, { ...approval.update, bundle });
   await conclude(ctx, approval.update);
 }

@@ -23,7 +23,12 @@ import { AT, announced, caseOf, FEED, LIST, obtained, SHA_A, SHA_B, unlinked } f
 const LATER = '2026-11-04T10:00:00.000Z';
 const NOW = new Date(LATER);
 
-const withdrawal = announced({ kind: 'withdrawal', messageId: '<w@ai-factory.example>', download: false });
+const withdrawal = announced({
+  kind: 'withdrawal',
+  messageId: '<w@ai-factory.example>',
+  download: false,
+  why: '2.4.0 is withdrawn: "it loses data"',
+});
 const correction = announced({
   kind: 'correction',
   messageId: '<c@ai-factory.example>',
@@ -72,7 +77,7 @@ describe('merging an announcement into a release record', () => {
   });
 
   it.each<[string, ReleaseAnnouncement, string, RegExp]>([
-    ['a withdrawal', withdrawal, 'withdrawn', /withdrawal was announced in message <w@ai-factory.example>/],
+    ['a withdrawal', withdrawal, 'withdrawn', /^2.4.0 is withdrawn: "it loses data"$/],
     ['a second, different checksum', otherSum, 'disputed', /aaaaaaaaaaaa… and bbbbbbbbbbbb…/],
   ])('blocks an AI Factory release after %s', (_what, next, state, why) => {
     const folded = mergeAnnouncement(caseOf(announced()), next, LIST, LATER);

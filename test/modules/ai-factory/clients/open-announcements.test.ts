@@ -115,9 +115,9 @@ announcements:
   );
 
   expect(found).toEqual([
-    ['maildir', 'mail', false, 'release 2.4.0'],
-    ['mbox', 'mail', false, 'release 2.4.1'],
-    ['drop', 'mail', false, 'release 2.4.2'],
+    ['maildir', 'mail', true, 'release 2.4.0'],
+    ['mbox', 'mail', true, 'release 2.4.1'],
+    ['drop', 'mail', true, 'release 2.4.2'],
     ['notes', 'feed', false, 'release 2.4.3'],
     ['archive', 'mail', false, 'release 2.4.4'],
   ]);

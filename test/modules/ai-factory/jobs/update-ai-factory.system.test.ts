@@ -183,9 +183,10 @@ describe('updating AI Factory', () => {
     const site = await siteWith('declined');
     const id = await site.begin({}, 'no');
 
-    expect((await site.finish(id)).report?.headline).toBe(
-      'AI Factory 2.4.0 was not installed. kim answered no: "looked at it".',
-    );
+    expect((await site.finish(id)).report).toMatchObject({
+      headline: 'AI Factory 2.4.0 was not installed. kim answered no: "looked at it".',
+      code: 'not-approved',
+    });
     expect(site.machine.commands()).toEqual([]);
   });
 
@@ -350,11 +351,16 @@ describe('an update that stops early', () => {
     const site = await siteWith('withdrawn', { components: MANAGEMENT });
     const id = await site.begin();
     await (await site.engine()).work(id);
-    const withdrawal = announced({ kind: 'withdrawal', messageId: '<w>', download: false });
+    const withdrawal = announced({
+      kind: 'withdrawal',
+      messageId: '<w>',
+      download: false,
+      why: 'it loses data',
+    });
     await site.know(caseOf(announced(), withdrawal));
 
     expect((await site.finish(id)).error).toBe(
-      'AI Factory 2.4.0 cannot be installed. The release was withdrawn. The withdrawal was announced in message <w>',
+      'AI Factory 2.4.0 cannot be installed. The release was withdrawn. It loses data',
     );
     expect(site.machine.commands()).toEqual([]);
   });

@@ -14,6 +14,7 @@ import type {
   SourceItem,
 } from '../../announcements/announcement-source.ts';
 import { SourceError } from './error.ts';
+import { watchPath } from './watch-path.ts';
 
 /** A file that changed this recently may still be written to, or share its timestamp with a later one. */
 const SETTLED_MS = 1000;
@@ -66,6 +67,9 @@ function filesSource(name: string, settings: FilesSettings): AnnouncementSource 
   return {
     name,
     kind: 'mail',
+    async watch(watcher) {
+      await Promise.all(settings.folders.map((folder) => watchPath(folder, watcher)));
+    },
     async read(after, { most, maxBytes, signal }: PageLimits) {
       signal.throwIfAborted();
       try {

@@ -16,6 +16,7 @@ import type {
 } from '../../announcements/announcement-source.ts';
 import { SourceError } from './error.ts';
 import { type MboxMail, mailsOf } from './mbox-mails.ts';
+import { watchPath } from './watch-path.ts';
 
 /** After a write this recent, the last mail may be incomplete. */
 const SETTLED_MS = 1000;
@@ -44,6 +45,7 @@ export function mboxSource(name: string, settings: MboxSettings): AnnouncementSo
   return {
     name,
     kind: 'mail',
+    watch: (watcher) => watchPath(settings.mbox, watcher),
     async read(after, limits) {
       limits.signal.throwIfAborted();
       let file: FileHandle | undefined;

@@ -1,6 +1,7 @@
 /** The operator action that lists the audit log: who did what, from where, and why. */
 
 import { z } from 'zod';
+import { formatInstant } from '../../common/format.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import { NO_REASON } from '../../common/text/no-reason.ts';
 import { BREAKERS } from '../breakers/breakers.ts';
@@ -10,7 +11,7 @@ import { DISMISSED_FAILURES } from '../engine/open-failures.ts';
 import type { Answered } from '../engine/runs/records.ts';
 import { PAUSED_SCHEDULES } from '../engine/schedule-pauses.ts';
 import { contributions } from '../module-api/contributions.ts';
-import { defineRedisAction, integerUpTo, QueryFlag } from './action.ts';
+import { defineRedisAction, integerUpTo, QueryFlag, type RedisActionContext } from './action.ts';
 
 const ActivitySchema = z
   .object({
@@ -32,7 +33,7 @@ const ActivitySchema = z
     why: z.string(),
   })
   .meta({ id: 'Activity' });
-type Activity = RecordOf<typeof ActivitySchema>;
+export type Activity = RecordOf<typeof ActivitySchema>;
 
 export const LIST_ACTIVITY = defineRedisAction({
   id: 'activity',
@@ -66,15 +67,7 @@ export const LIST_ACTIVITY = defineRedisAction({
       .optional()
       .describe('The cursor with which to request the next page. Absent on the last page'),
   }),
-  async run({ by, run = '', search = '', ...paging }, { engine }) {
-    const phrases = await allPhrases();
-    const matches = (entry: AuditEntry): boolean =>
-      (by === undefined || entry.by === by) &&
-      entry.run.startsWith(run) &&
-      Object.values(describeEntry(entry, phrases)).join(' ').toLowerCase().includes(search.toLowerCase());
-    const page = await engine.audit.page({ ...paging, matches });
-    return { ...page, entries: page.entries.map((entry) => describeEntry(entry, phrases)) };
-  },
+  run: (query, context) => listActivity(query, context),
   description:
     'Lists what users did in the last year through the command line, the API and the web console, newest first.',
   flags: { by: { placeholder: 'name' } },
@@ -86,6 +79,42 @@ export const LIST_ACTIVITY = defineRedisAction({
     ];
   },
 });
+
+interface ActivityQuery {
+  readonly by?: string | undefined;
+  readonly run?: string | undefined;
+  readonly search?: string | undefined;
+  readonly all: boolean;
+  readonly limit: number;
+  readonly cursor?: string | undefined;
+}
+
+/** `labelsOf` returns what a view shows besides the fields of an entry, so that the search finds that too. */
+export async function listActivity(
+  { by, run = '', search = '', ...paging }: ActivityQuery,
+  { engine, zone }: Pick<RedisActionContext, 'engine' | 'zone'>,
+  labelsOf: (entry: Activity) => readonly string[] = () => [],
+): Promise<{ entries: Activity[]; next?: string }> {
+  const phrases = await allPhrases();
+  const matches = (stored: AuditEntry): boolean => {
+    if ((by !== undefined && stored.by !== by) || !runOf(stored).startsWith(run)) return false;
+    if (search === '') return true;
+    const entry = describeEntry(stored, phrases, zone);
+    return [...Object.values(entry), ...labelsOf(entry)]
+      .join(' ')
+      .toLowerCase()
+      .includes(search.toLowerCase());
+  };
+  const page = await engine.audit.page({ ...paging, matches });
+  return { ...page, entries: page.entries.map((entry) => describeEntry(entry, phrases, zone)) };
+}
+
+const DISMISSAL = `set ${DISMISSED_FAILURES} `;
+
+/** A dismissal is stored as a change to a table, whose key is the run. */
+function runOf({ run, act }: AuditEntry): string {
+  return act.startsWith(DISMISSAL) ? act.slice(DISMISSAL.length) : run;
+}
 
 /** Stored acts, or their first words, and how they read. The first match counts. */
 export type AuditPhrases = Readonly<Record<string, string>>;
@@ -124,13 +153,14 @@ async function allPhrases(): Promise<[string, string][]> {
   return [...(await contributions('auditPhrases')), PHRASES].flatMap((some) => Object.entries(some));
 }
 
-export async function describeEntries(entries: readonly AuditEntry[]): Promise<Activity[]> {
+export async function describeEntries(entries: readonly AuditEntry[], zone: string): Promise<Activity[]> {
   const phrases = await allPhrases();
-  return entries.map((entry) => describeEntry(entry, phrases));
+  return entries.map((entry) => describeEntry(entry, phrases, zone));
 }
 
 /** The stored audit trail has the question and the answer of an approval in one text, so that form cannot change. */
-function describeEntry({ act, why, ...entry }: AuditEntry, phrases: readonly [string, string][]): Activity {
+function describeEntry(audited: AuditEntry, phrases: readonly [string, string][], zone: string): Activity {
+  const { act, why, until, ...entry } = { ...audited, run: runOf(audited) };
   const [, question, json] = (act === 'approve' && /^(.*): (\{"answer":.*\})$/s.exec(why)) || [];
   if (json !== undefined) {
     const storedAnswer = JSON.parse(json) as Answered;
@@ -142,7 +172,8 @@ function describeEntry({ act, why, ...entry }: AuditEntry, phrases: readonly [st
   }
   if (act === 'sign-in') return { ...entry, what: `signed in ${why}`, why: '' };
   const [stored = '', phrase = ''] = phrases.find(([start]) => `${act} `.startsWith(`${start} `)) ?? [];
-  return { ...entry, what: phrase + act.slice(stored.length), why: reasonIn(why, entry.by) };
+  const end = until === undefined ? '' : `, ending on ${formatInstant(new Date(until), zone)}`;
+  return { ...entry, what: phrase + act.slice(stored.length) + end, why: reasonIn(why, entry.by) };
 }
 
 /** Some stored reasons repeat the name of the person. */

@@ -9,7 +9,7 @@ import { RefusedError } from '../engine/errors.ts';
 import { type Answered, AnsweredSchema, type RunRecord } from '../engine/runs/records.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { defineRedisAction, OptionalWhy, type RedisActionContext } from './action.ts';
-import { questionsOf } from './describe-runs.ts';
+import { questionsOf, runStateName } from './describe-runs.ts';
 import { awaitReception } from './format-reception.ts';
 import { findAskingRun, findRun, listAskingRuns, listOpenQuestions, runNamer } from './run-names.ts';
 
@@ -105,8 +105,11 @@ export const APPROVE_RUN = defineRedisAction({
     const json = { run: id, ...first, ...reception };
     if (!isSameAnswer(first, given)) return { lines: [], json };
     const hasContinued = reception.daemons === undefined && !(await listAskingRuns(engine)).includes(id);
-    const state = hasContinued ? await engine.runs.state(id) : undefined;
-    return { lines: state === undefined ? lines : [`The run has continued and ended: ${state}.`], json };
+    const [run] = hasContinued ? await engine.runs.briefs([id]) : [];
+    return {
+      lines: run === undefined ? lines : [`The run has continued and ended: ${runStateName(run)}.`],
+      json,
+    };
   },
 });
 

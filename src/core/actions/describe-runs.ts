@@ -33,12 +33,24 @@ export function formatProgress({ done, total, unit }: NonNullable<RunSummary['pr
   return `${done} of ${total} ${unit}`;
 }
 
+/** By outcome, the names of runs that ended without a fault because a person or the window has said no. */
+const HELD_BACK = new Map<string | undefined, string>([
+  ['not-approved', 'not approved'],
+  ['held-back', 'held back'],
+  ['partly-held-back', 'partly held back'],
+]);
+
+/** Undefined unless the run would wrongly read as a success. */
+export function heldBackName({ state, outcome }: Pick<RunSummary, 'state' | 'outcome'>): string | undefined {
+  return state === 'succeeded' ? HELD_BACK.get(outcome) : undefined;
+}
+
 /** The state of a run as people read it. JSON has the state itself. */
 export function runStateName(
-  run: Pick<RunSummary, 'id' | 'state'> & Partial<Pick<RunSummary, 'waiting' | 'questions'>>,
+  run: Pick<RunSummary, 'id' | 'state'> & Partial<Pick<RunSummary, 'waiting' | 'questions' | 'outcome'>>,
 ): string {
   if (isWaitingForPerson(run)) return 'needs attention';
-  return waitsForChild(run) ? 'running' : run.state;
+  return waitsForChild(run) ? 'running' : (heldBackName(run) ?? run.state);
 }
 
 /** To people, a campaign is running while one of its hypervisors is being worked on. */

@@ -125,7 +125,7 @@ export const PAUSE_SCHEDULE = defineAction({
     if (!engine.cron.has(job)) throw new RefusedError(`${job} has no schedule; nothing was changed`);
     const end = until === undefined ? {} : { until: parseUntil(until, context).toISOString() };
     const value = { job, by, why, since: now.toISOString(), ...end };
-    await control.setRow({ table: PAUSED_SCHEDULES, key: job, value }, { by, why });
+    await control.setRow({ table: PAUSED_SCHEDULES, key: job, value }, { by, why, ...end });
     return value;
   },
   description:

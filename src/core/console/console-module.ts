@@ -21,7 +21,7 @@ export interface ConsoleModule {
   /** The values that options of this job have because of other settings, for its form. */
   derivedOptions?(this: void, visit: Visit, job: string): Readonly<Record<string, unknown>>;
   /** Cards across the whole width of the start page. */
-  startCard?(visit: Visit): HtmlContent;
+  startCard?(visit: Visit): Promise<HtmlContent>;
   /** Cards of half that width. */
   startPage?(visit: Visit): Promise<HtmlContent>;
   /** How the runs of a job are shown, by the name of the job. */

@@ -11,6 +11,8 @@ export interface AuditEntry {
   readonly by: string;
   readonly why: string;
   readonly via: string;
+  /** The end of a pause, a claim or an exemption. */
+  readonly until?: string;
 }
 
 interface AuditQuery {
@@ -58,7 +60,15 @@ export class AuditTrail {
 /** Names and values alternate, in the order of `audit` in prelude/basics.lua. */
 function entryOf(
   id: string,
-  [, run = '', , act = '', , by = '', , why = '', , via = '']: readonly string[],
+  [, run = '', , act = '', , by = '', , why = '', , via = '', , until]: readonly string[],
 ): AuditEntry {
-  return { at: new Date(Number.parseInt(id, 10)).toISOString(), run, act, by, why, via };
+  return {
+    at: new Date(Number.parseInt(id, 10)).toISOString(),
+    run,
+    act,
+    by,
+    why,
+    via,
+    ...(until && { until }),
+  };
 }

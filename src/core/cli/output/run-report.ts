@@ -6,7 +6,13 @@ import { isMapping } from '../../../common/is-mapping.ts';
 import { byName } from '../../../common/names.ts';
 import { idPrefix, shortRunName } from '../../../common/run-names.ts';
 import { asSentence, capitalised } from '../../../common/text/sentence.ts';
-import { formatProgress, formatRuntime, formatStarter, runStateName } from '../../actions/describe-runs.ts';
+import {
+  formatProgress,
+  formatRuntime,
+  formatStarter,
+  heldBackName,
+  runStateName,
+} from '../../actions/describe-runs.ts';
 import { nonDefaultOptions } from '../../actions/job-options.ts';
 import { pendingActions } from '../../actions/pending-actions.ts';
 import type { LabelOf } from '../../actions/step-labels.ts';
@@ -117,7 +123,9 @@ function beginsWith({ headline, sections }: Report, text: string): boolean {
   return opening.toLowerCase().includes(text.toLowerCase());
 }
 
-function formatPredicate({ id, state, waiting, questions }: RunRecord): string {
+function formatPredicate({ id, state, outcome, waiting, questions }: RunRecord): string {
+  const heldBack = heldBackName({ state, outcome });
+  if (heldBack !== undefined) return `was ${heldBack}`;
   if (state === 'succeeded' || state === 'failed') return state;
   if (state === 'cancelled') return 'was stopped';
   if (state === 'needs-decision') return 'is waiting for a decision';

@@ -1,7 +1,7 @@
 /** The audit trail: who did what, from where, and why. */
 
 import { childKeysOf, rootJobOf } from '../../../common/run-names.ts';
-import { LIST_ACTIVITY } from '../../actions/activity.ts';
+import { type Activity, LIST_ACTIVITY, listActivity } from '../../actions/activity.ts';
 import { Problem } from '../../http/problem.ts';
 import {
   buttons,
@@ -30,17 +30,17 @@ const FRONT_ENDS: Readonly<Record<string, string>> = {
 };
 
 export async function activityPage(visit: Visit): Promise<ConsolePage> {
-  const { engine, query } = visit;
+  const { query } = visit;
   const { entries, next } = await matchingEntries(visit, PAGE_SIZE, query.cursor);
-  const rows = entries.map(({ at, by, via, what, run, why }) => [
-    withDetail(
-      `${by || 'Nightshift'} ${shortened(what)}`,
-      run && link(pathTo('runs', run), [jobTitle(engine, rootJobOf(run)), ...childKeysOf(run)].join(': ')),
-    ),
-    when(at, visit),
-    FRONT_ENDS[via] ?? via,
-    shortened(why, 1000),
-  ]);
+  const rows = entries.map((entry) => {
+    const { action, title, source } = labelEntry(visit, entry);
+    return [
+      withDetail(action, title && link(pathTo('runs', entry.run), title)),
+      when(entry.at, visit),
+      source,
+      shortened(entry.why, 1000),
+    ];
+  });
   const body = [
     heading('Activity', {
       lead: query.run
@@ -61,6 +61,17 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
   return { title: 'Activity', body };
 }
 
+function labelEntry(
+  { engine }: Visit,
+  { by, via, what, run }: Activity,
+): Record<'action' | 'title' | 'source', string> {
+  return {
+    action: `${by || 'Nightshift'} ${shortened(what)}`,
+    title: run && [jobTitle(engine, rootJobOf(run)), ...childKeysOf(run)].join(': '),
+    source: FRONT_ENDS[via] ?? via,
+  };
+}
+
 export async function activityCsv(visit: Visit): Promise<ConsoleDownload> {
   return csvDownload<string>('activity.csv', ['when', 'who', 'via', 'what', 'run', 'why'], async (cursor) => {
     const { entries, next } = await visit.ask(() => matchingEntries(visit, 1000, cursor));
@@ -72,12 +83,13 @@ function matchingEntries(
   visit: Visit,
   limit: number,
   cursor: string | undefined,
-): ReturnType<typeof LIST_ACTIVITY.run> {
+): ReturnType<typeof listActivity> {
   const { who, run, q: search } = visit.query;
   if (!LIST_ACTIVITY.query?.safeParse({ cursor }).success)
     throw new Problem('not-found', 'This page of the activity list does not exist');
-  return LIST_ACTIVITY.run(
+  return listActivity(
     { by: who === 'me' ? visit.by : undefined, all: who === 'all', run, search, limit, cursor },
     visit,
+    (entry) => Object.values(labelEntry(visit, entry)),
   );
 }

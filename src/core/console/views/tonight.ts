@@ -65,7 +65,7 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
       seesCloud ? jobTiles(visit) : ownJobsCard(visit),
       await Promise.all(running.slice(0, SHOWN).map((run) => runningCard(visit, run))),
       seesCloud && recent.length === 0 && open.size === 0 && firstDay(visit),
-      visit.modules.map((module) => module.startCard?.(visit)),
+      await Promise.all(visit.modules.map(async (module) => module.startCard?.(visit))),
       html`<div class="zones">${cards}</div>`,
     ],
   };

@@ -361,7 +361,8 @@ export class Execution<Clients extends object> {
     const { verdict, rest } = await this.#call('acquire-slot', { name, places, why });
     if (verdict === 'CANCELLED') throw new Cancelled(`cancelled by ${String(rest[0])}`);
     if (verdict !== 'WAIT') return;
-    throw new Blocked({ state: 'waiting', why: `one of the ${places} slots of "${name}"`, slot: name });
+    const slot = places === 1 ? 'the only slot' : `one of the ${places} slots`;
+    throw new Blocked({ state: 'waiting', why: `${slot} of "${name}"`, slot: name });
   }
 
   // A dry run holds nothing, so it neither waits nor keeps others waiting.

@@ -7,5 +7,5 @@ local first = redis.call('HGET', answers, args.key)
 if first and first ~= args.invalid then return { 'ANSWERED', 0, first } end
 redis.call('HSET', answers, args.key, args.answer)
 signal(args.run)
-audit(args.run, 'approve', args.by, args.key .. ': ' .. args.answer)
+audit(args.run, 'approve', args.by, (args.question or args.key) .. ': ' .. args.answer)
 return { 'OK', next_seq() }

@@ -11,5 +11,5 @@ else
 end
 post(args.mails)
 local verb = args.value and 'set ' or 'delete '
-audit('', verb .. args.table .. ' ' .. args.row, args.by, args.why)
+audit('', verb .. args.table .. ' ' .. args.row, args.by, args.why, args['until'])
 return { 'OK', next_seq() }

@@ -7,11 +7,6 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { AuditEntry } from '../audit-trail.ts';
 
-export interface ManualChange extends AuditEntry {
-  /** The end of a claim or an exemption. */
-  readonly until?: string;
-}
-
 const ChangeSchema = z.object({
   epoch: z.string(),
   seq: z.number(),
@@ -41,7 +36,7 @@ export class ManualChanges {
   }
 
   /** Never rejects: the change is in Redis, and a missing state directory or a full disk must not report it as failed. */
-  async record({ epoch, seq }: Position, entry: ManualChange): Promise<void> {
+  async record({ epoch, seq }: Position, entry: AuditEntry): Promise<void> {
     try {
       await appendFile(this.#file, `${JSON.stringify({ epoch, seq, entry })}\n`, { mode: 0o600 });
       if ((await stat(this.#file)).size > MAX_BYTES) await rename(this.#file, this.#previous);
@@ -51,7 +46,7 @@ export class ManualChanges {
   }
 
   /** The changes that a Redis at this position cannot contain, oldest first. */
-  async after({ epoch, seq }: Position): Promise<ManualChange[]> {
+  async after({ epoch, seq }: Position): Promise<AuditEntry[]> {
     const texts = await Promise.all(
       [this.#previous, this.#file].map((file) => readFile(file, 'utf8').catch(() => '')),
     );

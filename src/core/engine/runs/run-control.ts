@@ -8,14 +8,14 @@ import type { Redis } from 'ioredis';
 import { topRunOf } from '../../../common/run-names.ts';
 import { NO_REASON, withReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
-import type { FrontEnd } from '../audit-trail.ts';
+import type { AuditEntry, FrontEnd } from '../audit-trail.ts';
 import { type Clock, redisNow } from '../clock.ts';
 import { RefusedError, type StepConflict } from '../errors.ts';
 import { asDecided, FAILED, parseJournal, type StepRecord } from '../execution/journal.ts';
 import { settleConflict } from '../execution/replay-check.ts';
 import type { Answered, Json, Mail, Note } from '../job.ts';
 import { type OutboxItem, toOutboxItems } from '../outbox.ts';
-import type { ManualChange, ManualChanges } from '../redis/manual-changes.ts';
+import type { ManualChanges } from '../redis/manual-changes.ts';
 import type { RedisTrust } from '../redis/redis-trust.ts';
 import type { CallScript } from '../redis/scripts.ts';
 import { asConverted, type DeclaredTable, type PlainTableName } from '../table-name.ts';
@@ -51,7 +51,7 @@ export interface Cancellation extends Actor {
 }
 
 interface RowChange extends Actor {
-  /** When the row stops applying. It is shown if the change is lost and has to be repeated. */
+  /** When the row stops applying. The audit log shows it. */
   readonly until?: string;
 }
 
@@ -355,7 +355,7 @@ export class RunControl {
   }
 
   /** What people have changed from this machine that Redis no longer has. Ask before `acceptRedis`. */
-  async lostChanges(): Promise<ManualChange[]> {
+  async lostChanges(): Promise<AuditEntry[]> {
     const { redis, prefix, manualChanges } = this.#options;
     const [epoch, seq] = await redis.hmget(`${prefix}:meta`, 'epoch', 'seq');
     return manualChanges.after({ epoch: epoch ?? '', seq: Number(seq ?? 0) });
@@ -398,6 +398,7 @@ export class RunControl {
     const { verdict, rest } = await this.#options.call('answer-question', {
       run: id,
       key,
+      question: openQuestion?.headline ?? openQuestion?.question,
       by: checkedAnswer.by,
       answer: JSON.stringify(checkedAnswer),
       ...(isEarlierInvalid && { invalid: earlier }),
@@ -441,7 +442,7 @@ export class RunControl {
     const { name, toStored } = asConverted<Row>(table);
     const text = value === undefined ? undefined : JSON.stringify(toStored(value));
     const row = { table: name, row: key, value: text, ifAbsent };
-    if ((await call('set-row', { ...row, by, why, mails })).verdict !== 'OK') return false;
+    if ((await call('set-row', { ...row, by, why, until, mails })).verdict !== 'OK') return false;
     if (via !== undefined) {
       const act = `${value === undefined ? 'delete' : 'set'} ${name} ${key}`;
       await manualChanges.record(trust, {

@@ -30,6 +30,8 @@ export interface TargetResults {
   readonly where: string | undefined;
   /** Why the window or a person kept the job from doing its work. */
   readonly heldBack?: string;
+  /** Only the steps after the targets were held back. */
+  readonly isPartlyHeldBack?: boolean;
   /** The steps that run once and have failed. */
   readonly failedSteps?: readonly string[];
   readonly failedCommands?: readonly FailedCommand[];

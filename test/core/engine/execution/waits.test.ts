@@ -475,6 +475,26 @@ describe('a child run', () => {
 });
 
 describe('a concurrency slot', () => {
+  it('a run that waits for a single slot says so', async () => {
+    const release = Promise.withResolvers<void>();
+    const engine = await daemonFor({
+      try: async (ctx) => {
+        await ctx.slot('drain', 1, 'drains');
+        await ctx.step('work', { effect: 'read' }, async () => {
+          did.push('works');
+          await release.promise;
+        });
+      },
+    });
+    await engine.create({ job: 'try', ...CLI });
+    await eventually('the first run to work', () => Promise.resolve(did.includes('works')));
+
+    const { waiting } = await inState(engine, await engine.create({ job: 'try', ...CLI }), 'waiting');
+    release.resolve();
+
+    expect(waiting?.for).toBe('the only slot of "drain"');
+  });
+
   it('a run releases its concurrency slot while it waits, and must reacquire the slot to continue', async () => {
     const go = new Set<string>();
     const engine = await daemonFor({

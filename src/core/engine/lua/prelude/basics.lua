@@ -30,8 +30,9 @@ end
 local function next_seq() return redis.call('HINCRBY', key('meta'), 'seq', 1) end
 
 -- What people did is also kept apart, for a year, so that the events of busy runs cannot displace it.
-local function audit(run, act, by, why)
+local function audit(run, act, by, why, ends)
   local entry = { 'run', run, 'act', act, 'by', by or '', 'why', why or '', 'via', args.via or '' }
+  if ends then entry[11], entry[12] = 'until', ends end
   redis.call('XADD', key('audit'), 'MAXLEN', '~', 100000, '*', unpack(entry))
   if args.via then redis.call('XADD', key('activity'), 'MINID', text(now_ms - 365 * 86400000), '*', unpack(entry)) end
 end

@@ -121,6 +121,7 @@ export function describeRefusedPlan(
   return {
     ...plan,
     headline: 'No servers were moved, because the plan was not approved.',
+    code: 'not-approved',
     sections: [
       { key: 'refused', text },
       { key: 'plan', text: headline },

@@ -63,14 +63,26 @@ export function describePlanFor(
   return plan(mayMove ? 'A live migration is planned before that.' : '');
 }
 
-/** The servers that were on a hypervisor at the time of `load`. Some may have been moved away since. */
+/** The servers that were on a hypervisor at the time of `load`, or have been moved there. Some may have left since. */
 export async function serversListedOn(
   control: RunControl,
   hypervisor: string,
-  { at }: HypervisorLoad,
+  { at, moved = [] }: HypervisorLoad,
 ): Promise<KnownServer[]> {
   const list = (await control.row(SERVER_LISTS, hypervisor)) ?? [];
-  return Promise.all(list.map((server) => withMoves(control, server, { hypervisor, at })));
+  const arrivals = moved.filter(({ kind }) => kind === 'arrived');
+  const arrived = await Promise.all(
+    Array.from(
+      Map.groupBy(arrivals, ({ listedOn }) => listedOn),
+      async ([source, changes]) =>
+        ((await control.row(SERVER_LISTS, source)) ?? []).filter(({ id }) =>
+          changes.some((change) => change.id === id),
+        ),
+    ),
+  );
+  return Promise.all(
+    [...list, ...arrived.flat()].map((server) => withMoves(control, server, { hypervisor, at })),
+  );
 }
 
 async function withMoves(

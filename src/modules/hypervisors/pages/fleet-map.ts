@@ -1,4 +1,5 @@
 /** The map of the fleet by zone and aggregate, with the state and the memory use of each hypervisor. */
+
 import { formatCount } from '../../../common/format.ts';
 import { byName, shortName } from '../../../common/names.ts';
 import { badge, capitalised, card } from '../../../core/console/parts/blocks.ts';
@@ -7,6 +8,7 @@ import { type Html, html } from '../../../core/console/parts/html.ts';
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { HypervisorStatus } from '../outlook/fleet/hypervisor-status.ts';
+import { presentLoad } from '../tables/present-load.ts';
 import { HYPERVISOR_LOADS, type HypervisorLoad } from '../tables/servers.ts';
 import { type FleetTile, MAX_TILES } from './fleet-tiles.ts';
 
@@ -25,8 +27,9 @@ export async function withLoads(
 ): Promise<LoadedTile[]> {
   const loads = await control.rows(HYPERVISOR_LOADS);
   return tiles.map((tile) => {
-    const load = loads.get(tile.name);
-    if (load === undefined) return tile;
+    const stored = loads.get(tile.name);
+    if (stored === undefined) return tile;
+    const load = presentLoad(stored);
     const reboot = overview.observed.get(tile.name)?.reboot;
     const wasRebootedSince = reboot !== undefined && reboot.at > load.at;
     const isBeingDrained =

@@ -121,6 +121,7 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
 }
 
 function countLine(tiles: readonly FleetTile[], group: string | undefined): Html {
+  if (tiles.length === 0) return html`<strong>There are no hypervisors in ${group}.</strong>`;
   const count = `${countPatchedTiles(tiles)} of ${formatCount(tiles.length, 'hypervisor')}`;
   return html`<strong>${count}${group && ` in ${group}`} ${tiles.length === 1 ? 'is' : 'are'} patched.</strong>`;
 }

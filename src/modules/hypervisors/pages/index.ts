@@ -58,7 +58,7 @@ export default {
     },
   ],
   subtitle: (config) => mainCloud(config)?.cloud,
-  startCard: (visit) => [waitingCard(visit), activeRolloutCard(visit), tonightCard(visit)],
+  startCard: async (visit) => [waitingCard(visit), activeRolloutCard(visit), await tonightCard(visit)],
   startPage: async (visit) => [
     await latestNightCard(visit),
     fleetCard(fleetTiles(visit.overview)),

@@ -9,12 +9,15 @@ import { reportDetails } from '../../../core/console/parts/report.ts';
 import { hourAndMinute, when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { formatText } from '../../../core/reports/text.ts';
+import { serversListedOn } from '../actions/servers.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { describeNotified } from '../obstacles/servers/describe-restarts.ts';
+import { interpretStatus } from '../obstacles/servers/server-status.ts';
 import { hasOnlyDryRuns } from '../options/timetable.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isPlanned } from '../outlook/fleet/hypervisor-status.ts';
 import type { PlannedRun } from '../outlook/fleet/tonight.ts';
+import { HYPERVISOR_LOADS } from '../tables/servers.ts';
 import { waitingForOthersSection } from './status.ts';
 
 const COLUMNS = ['Hypervisor', 'Back by', 'To migrate', 'To restart', 'Owners', 'Actions'];
@@ -26,7 +29,7 @@ export function waitingCard(visit: Visit): HtmlContent {
   return summary.length > 0 && card(title, reportDetails(visit, { sections: [{ key, items: summary }] }));
 }
 
-export function tonightCard(visit: Visit): HtmlContent {
+export async function tonightCard(visit: Visit): Promise<HtmlContent> {
   const { tonight, campaignTimetable } = visit.overview;
   const text = describeTonight(tonight, hasOnlyDryRuns(campaignTimetable));
   if (text === undefined) return undefined;
@@ -56,7 +59,7 @@ export function tonightCard(visit: Visit): HtmlContent {
       shown.length > 0 &&
         html`<div class="plan">${table(
           COLUMNS,
-          shown.map((host) => planRow(visit, host)),
+          await Promise.all(shown.map((host) => planRow(visit, host))),
         )}</div>`,
       more.length > 0 &&
         remark(html`${more.join(' ')} ${link('/hypervisors?state=planned', 'Show all that are planned')}`),
@@ -65,14 +68,17 @@ export function tonightCard(visit: Visit): HtmlContent {
   );
 }
 
-function planRow(visit: Visit, { name, restarts }: PlannedRun['hypervisors'][number]): HtmlContent[] {
+async function planRow(
+  visit: Visit,
+  { name, restarts }: PlannedRun['hypervisors'][number],
+): Promise<HtmlContent[]> {
   const { hypervisors, restarts: announced } = visit.overview;
-  const { servers, plannedFor, label } = hypervisors.find((host) => host.name === name) ?? {};
+  const { plannedFor, label } = hypervisors.find((host) => host.name === name) ?? {};
   const notices = announced.find(({ hypervisor }) => hypervisor === name);
   return [
     link(pathTo('hypervisors', name), name),
     plannedFor === undefined ? 'Unknown' : hourAndMinute(plannedFor, visit.zone),
-    servers === undefined ? 'Unknown' : countToMigrate(servers - restarts.length),
+    await countToMigrate(visit, name, restarts),
     restarts.length > 0 && formatList(restarts, SERVERS_SHOWN),
     notices && describeNotified(notices),
     label !== 'in-progress' &&
@@ -80,6 +86,17 @@ function planRow(visit: Visit, { name, restarts }: PlannedRun['hypervisors'][num
   ];
 }
 
-function countToMigrate(count: number): string {
+/** Stopped servers stay where they are. */
+async function countToMigrate(
+  { control }: Visit,
+  name: string,
+  restarts: readonly string[],
+): Promise<string> {
+  const load = await control.row(HYPERVISOR_LOADS, name);
+  if (load === undefined) return 'Unknown';
+  const running = (await serversListedOn(control, name, load)).filter(
+    (server) => server.hypervisor === name && interpretStatus(server).kind !== 'at-rest',
+  );
+  const count = running.length - restarts.length;
   return count > 0 ? formatCount(count, 'server') : 'None';
 }

@@ -8,7 +8,7 @@ import type { Sign } from './signs-of-life.ts';
 
 /** The load of each hypervisor. The table is small enough to be read as a whole for every page. */
 export const HYPERVISOR_LOADS = defineConvertedTable<HypervisorLoad>('hypervisor-loads', {
-  instants: { at: true },
+  instants: { at: true, moved: { at: true } },
 });
 /** The servers on each hypervisor, at the time of its load. */
 export const SERVER_LISTS = defineTable<readonly StoredServer[]>('hypervisor-servers');
@@ -29,6 +29,17 @@ export type HypervisorLoad = {
   readonly servers: number;
   readonly capacity: { readonly [Kind in keyof Resources]: Resources[Kind] };
   readonly used: HypervisorLoad['capacity'];
+  /** The servers that Nightshift has moved here or away since `at`. `presentLoad` counts them in. */
+  readonly moved?: readonly LoadChange[] | undefined;
+};
+
+export type LoadChange = {
+  readonly id: string;
+  readonly at: EpochMs;
+  readonly kind: 'arrived' | 'left';
+  /** The hypervisor whose stored list has the server. */
+  readonly listedOn: string;
+  readonly size: HypervisorLoad['capacity'];
 };
 
 export type StoredServer = {

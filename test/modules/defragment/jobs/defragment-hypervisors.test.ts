@@ -632,6 +632,7 @@ describe('defragment-hypervisors', () => {
     const { run } = await work(process, id);
 
     expect(sectionText(run.report, 'refused')).toMatch(/kim.*exam week/);
+    expect(run.outcome).toBe('not-approved');
     expect(cloud.calls).toEqual([]);
   });
 

@@ -6,9 +6,11 @@ import returnReserved from '../../../../jobs/return-reserved.ts';
 import { type Context, defineJob } from '../../../../src/context.ts';
 import { reserve } from '../../../../src/modules/hypervisors/machine/compute-service/steps/reserve.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { presentLoad } from '../../../../src/modules/hypervisors/tables/present-load.ts';
+import { HYPERVISOR_LOADS } from '../../../../src/modules/hypervisors/tables/servers.ts';
 import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { reservationWatch } from '../../../../src/modules/hypervisors/watch/watch-reservations.ts';
-import { hypervisor } from '../../../support/builders.ts';
+import { hypervisor, server } from '../../../support/builders.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
@@ -133,6 +135,37 @@ describe('a hypervisor reserved for a campaign', () => {
       },
       { subject: 'hypervisor hv2', verdict: 'left', why: 'disabled by somebody else: "disk swap, ask Kim"' },
     ]);
+  });
+
+  it('shows a hypervisor as disabled as soon as it is reserved', async () => {
+    const process = await open();
+    const { engine } = process;
+    await work(
+      process,
+      await engine.create({ job: 'reboot-hypervisors', options: QUICK, trigger, acting: false }),
+    );
+
+    await kept(process, ['hv1']);
+
+    expect((await engine.control.row(LAST_SEEN, 'hv1'))?.disabled).toContain('keep~1');
+  });
+
+  it('shows the new loads of both hypervisors as soon as a server has moved', async () => {
+    cloud.add(server('web', 'hv1'));
+    const process = await open();
+    const { engine } = process;
+    await work(
+      process,
+      await engine.create({ job: 'reboot-hypervisors', options: QUICK, trigger, acting: false }),
+    );
+    const options = { ...QUICK, hypervisor: 'hv1' };
+
+    await work(process, await engine.create({ job: 'reboot-hypervisor', options, trigger, acting: true }));
+
+    const loads = await engine.control.rows(HYPERVISOR_LOADS);
+    const { hypervisor: target = '', size } = cloud.servers.get('web')!;
+    expect(presentLoad(loads.get('hv1')!)).toMatchObject({ servers: 0, used: { ramMb: 0, vcpus: 0 } });
+    expect(presentLoad(loads.get(target)!)).toMatchObject({ servers: 1, used: { ramMb: size.ramMb } });
   });
 
   it('no longer shows a hypervisor as disabled once its reservation has ended', async () => {

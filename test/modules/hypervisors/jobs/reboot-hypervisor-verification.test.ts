@@ -4,6 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { beginSentence } from '../../../../src/common/text/sentence.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
+import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
@@ -526,6 +527,9 @@ describe('the observation period after a reboot (soakMinutes)', () => {
     'disables a rebooted hypervisor again if $what during the observation period',
     async ({ happens, why }) => {
       const process = await open();
+      const { control } = process.engine;
+      const value = { at: 0, up: true, aggregates: [], servers: 0 };
+      await control.setRow({ table: LAST_SEEN, key: 'hv1', value }, { by: 'kim', why: '' });
       await create(process, { soakMinutes: 0.05 });
       expect(await work(process, ID)).toMatchObject({ outcome: 'waiting' });
       happens();
@@ -537,6 +541,7 @@ describe('the observation period after a reboot (soakMinutes)', () => {
         `. The hypervisor became unhealthy after its reboot. ${beginSentence(why)}`,
       );
       expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
+      expect((await control.row(LAST_SEEN, 'hv1'))?.disabled).toBe(hv1().disabled);
       expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
     },
   );

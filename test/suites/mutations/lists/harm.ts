@@ -395,7 +395,11 @@ export const HARM_GUARDS = [
     [['a host is drained although its devices cannot be listed', 'return isDeviceInUse ?', 'return true ?']],
   ),
   ...mutantsOf(`${SOURCE}/harm/steps/contain-harm.ts`, HARM, [
-    ['a host that kills guests stays enabled', 'await cloud.cordon(name, reason);', ''],
+    [
+      'a host that kills guests stays enabled',
+      '{ from: disabled, to: reason }',
+      '{ from: reason, to: reason }',
+    ],
   ]),
   ...mutantsOf(`${SOURCE}/harm/steps/review-servers.ts`, HARM, [
     ['the report does not wait for the last server', 'leftMs > 0', 'false'],

@@ -13,6 +13,7 @@ import { patienceOf } from '../../names/patience.ts';
 import type { MoveDetails } from '../../tables/journaled-moves.ts';
 import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
 import type { Sign } from '../../tables/signs-of-life.ts';
+import { recordChangeOfLoads } from '../../tables/steps/record-servers.ts';
 import type { GuestMove } from './guest.ts';
 
 const VERBS = { live: 'Live-migrate', cold: 'Cold-migrate', stop: 'Shut down' };
@@ -113,15 +114,18 @@ async function recordResult<Result extends StepResult>(
 export async function recordMove(
   { runId: run }: Context<unknown>,
   { table, since, now }: Pick<StepScope, 'table' | 'since' | 'now'>,
-  { guest: { id, name, isStopped }, from }: GuestMove,
+  { guest, from }: GuestMove,
   {
     endedAt,
     ...result
   }: Pick<ServerMove, 'how' | 'to' | 'failedTo' | 'signsBefore'> & { readonly endedAt?: EpochMs | undefined },
 ): Promise<void> {
   const times = { startedAt: since.getTime(), endedAt: endedAt ?? now().getTime() };
-  if (result.to !== undefined)
+  const { id, name, isStopped } = guest;
+  if (result.to !== undefined) {
     for (const host of [from, result.to]) table(LAST_MOVES).set(host, now().getTime());
+    await recordChangeOfLoads({ table, now }, guest, { from, to: result.to });
+  }
   const earlier = (await table(SERVER_MOVES).get(id)) ?? [];
   table(SERVER_MOVES).set(id, withMove(earlier, { name, from, run, isStopped, ...result, ...times }));
 }

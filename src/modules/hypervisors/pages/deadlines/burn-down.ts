@@ -69,7 +69,11 @@ function describeForecast(forecast: ForecastRecord | undefined, left: number, zo
       html`<p><strong>${remaining - blocked} more should be done by ${day(finishAt)}.</strong> ${caveat}</p>`,
     blocked > 0 &&
       html`<p><strong>${formatCount(blocked, 'hypervisor has', 'hypervisors have')} no date yet.</strong> ${blocked === 1 ? 'It' : 'They'} cannot be rebooted until an operator or a server owner acts.</p>`,
-    deadline &&
-      html`<p><strong>The deadline is ${day(deadline)}.</strong> The campaign is ${onTime ? 'on track' : 'not on track'} to meet it.</p>`,
+    deadline && html`<p><strong>The deadline is ${day(deadline)}.</strong> ${describeProspect(onTime)}</p>`,
   ];
+}
+
+function describeProspect(onTime: boolean | null): string {
+  if (onTime === null) return 'There is no forecast for it yet.';
+  return `The campaign is ${onTime ? 'on track' : 'not on track'} to meet it.`;
 }

@@ -32,6 +32,7 @@ import { obstacleSections } from '../../actions/why/present-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { namesInItem } from '../../outlook/fleet/obstructed.ts';
+import { presentLoad } from '../../tables/present-load.ts';
 import { HYPERVISOR_LOADS } from '../../tables/servers.ts';
 import { type FleetTile, fleetTiles } from '../fleet-tiles.ts';
 import { withReadMore } from '../obstacle-manual.ts';
@@ -74,7 +75,12 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
       aside: actionButtons(visit, tile, claim),
     }),
     needsSection(visit, needs),
-    load && capacityCard(visit, load, servers),
+    load &&
+      capacityCard(
+        visit,
+        presentLoad(load),
+        servers.filter(({ hypervisor }) => hypervisor === name),
+      ),
     ownersCard,
     columns(main, [
       hypervisorFixesCard(visit, name),

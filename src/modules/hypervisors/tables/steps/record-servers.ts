@@ -6,10 +6,11 @@ import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
 import { PLAN_OBSTACLES } from '../plan-obstacles.ts';
+import { listMissedChanges, withChange } from '../present-load.ts';
 import {
   HYPERVISOR_LOADS,
-  type HypervisorLoad,
   LAST_MOVES,
+  type LoadChange,
   SERVER_LISTS,
   SERVER_MOVES,
   SHELVED,
@@ -44,6 +45,7 @@ export async function recordServers(
 
   const projects = await readProjectNames(cloud, servers, [...before.values()].flat());
   const earlier = listRecipients(before);
+  const earlierLoads = await loads.all();
   const serversOn = Map.groupBy(servers, ({ hypervisor }) => hypervisor);
   const writeList = (key: string, members: readonly Server[]): void => {
     const list = members.map((server) => ({
@@ -55,8 +57,8 @@ export async function recordServers(
   };
   for (const { name, capacity, used } of hypervisors) {
     const members = serversOn.get(name) ?? [];
-    const load: HypervisorLoad = { at, servers: members.length, capacity, used };
-    loads.set(name, load);
+    const moved = listMissedChanges(earlierLoads.get(name), { at, servers: members });
+    loads.set(name, { at, servers: members.length, capacity, used, moved });
     writeList(name, members);
   }
   const shelved = servers.filter(({ status }) => status === 'SHELVED_OFFLOADED');
@@ -64,6 +66,24 @@ export async function recordServers(
   // The hypervisors that are left over are no longer in the cloud.
   for (const removed of before.keys())
     for (const rows of [loads, lists, table(LAST_MOVES)]) rows.delete(removed);
+}
+
+/** For use inside the step that has moved the server. One that was created after the last reading is in no load. */
+export async function recordChangeOfLoads(
+  { table, now }: Pick<StepScope, 'table' | 'now'>,
+  { id, ramMb, diskGb }: { readonly id: string; readonly ramMb: number; readonly diskGb: number },
+  { from, to }: { readonly from: string; readonly to: string },
+): Promise<void> {
+  const at = now().getTime();
+  const loads = table(HYPERVISOR_LOADS);
+  const listedOn = (await loads.get(from))?.moved?.find((change) => change.id === id)?.listedOn ?? from;
+  const listed = (await table(SERVER_LISTS).get(listedOn))?.find((server) => server.id === id);
+  if (listed === undefined) return;
+  const size = { vcpus: listed.vcpus, ramMb, diskGb };
+  const record = (host: string, kind: LoadChange['kind']): Promise<void> =>
+    loads.update(host, (load) => load && withChange(load, { id, at, kind, listedOn, size }));
+  await record(from, 'left');
+  await record(to, 'arrived');
 }
 
 function listRecipients(lists: ReadonlyMap<string, readonly StoredServer[]>): Recipients {

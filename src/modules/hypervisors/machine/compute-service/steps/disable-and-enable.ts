@@ -24,6 +24,7 @@ import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { assertServersUnharmed, type MovedServers, SETTLE_MS } from './assert-unharmed.ts';
 import { findService, REMOVED_FROM_NOVA } from './find-service.ts';
 import { withdrawOverdueMail } from './overdue-mail.ts';
+import { switchService } from './switch-service.ts';
 
 /** The stored result of a step that disables a hypervisor. */
 export type DisableResult = { readonly ours: true } | { readonly ours: false; readonly why: string };
@@ -87,12 +88,11 @@ export async function disableInNova(
         }
       }
       if (reservation !== undefined) scope.table(RESERVATIONS).delete(name);
-      await recordHypervisorChange(scope, name, { disabled: reason, switchedAt: scope.now().getTime() });
       await record?.(scope);
-      if (isDisabledByThisRun) return { ours: true };
-      await writeHowToEnable(ctx.handback, name, reason, { takenOver: ctx.takenOver });
-      await ctx.cloud.cordon(name, reason);
-      scope.log.info('Disabled in Nova.');
+      if (!isDisabledByThisRun)
+        await writeHowToEnable(ctx.handback, name, reason, { takenOver: ctx.takenOver });
+      await switchService(ctx, scope, name, { from: disabled, to: reason });
+      if (!isDisabledByThisRun) scope.log.info('Disabled in Nova.');
       return { ours: true };
     },
   );
@@ -118,22 +118,17 @@ export async function enableInNova(
       return { to: ReleasedTo.whoeverDisabledIt, why: 'removed from Nova' };
     }
     const { disabled } = service;
-    if (disabled === reason) {
-      if (scope.retriedFor?.startsWith(ONLY_SERVERS))
-        throw new PermanentError(
-          'its servers are running again, but the daemon enables it only while its job is armed and work is not frozen',
-          { code: ONLY_SERVERS },
-        );
-      await ctx.cloud.uncordon(name);
-      scope.log.info('Back in service.');
-    }
-    await recordHypervisorChange(scope, name, {
-      disabled: disabled === reason ? undefined : disabled,
-      switchedAt: scope.now().getTime(),
-      drainedSince: true,
-    });
+    const isOurs = disabled === reason;
+    if (isOurs && scope.retriedFor?.startsWith(ONLY_SERVERS))
+      throw new PermanentError(
+        'its servers are running again, but the daemon enables it only while its job is armed and work is not frozen',
+        { code: ONLY_SERVERS },
+      );
+    await switchService(ctx, scope, name, { from: disabled, to: isOurs ? undefined : disabled });
+    if (isOurs) scope.log.info('Back in service.');
+    await recordHypervisorChange(scope, name, { drainedSince: true });
     await ctx.handback.clear(handBackSubject(name));
-    if (disabled === undefined || disabled === reason) return { to: ReleasedTo.service };
+    if (disabled === undefined || isOurs) return { to: ReleasedTo.service };
     const why = describeDisabled(disabled);
     scope.skipped(why);
     return { to: ReleasedTo.whoeverDisabledIt, why };

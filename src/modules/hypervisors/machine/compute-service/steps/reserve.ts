@@ -14,10 +14,10 @@ import {
   type Reservations,
   reservedReason,
 } from '../../../tables/reservations.ts';
-import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import { assertServersUnharmed } from './assert-unharmed.ts';
 import { type DisableResult, handBackSubject } from './disable-and-enable.ts';
 import { findService, REMOVED_FROM_NOVA } from './find-service.ts';
+import { switchService } from './switch-service.ts';
 
 /** How a reservation ended. */
 export type ReservationEnd =
@@ -46,10 +46,8 @@ export async function reserve(
       scope.skipped(why);
       return { ours: false, why };
     }
-    if (disabled === undefined) {
-      await writeHowToEnable(ctx.handback, name, reason);
-      await ctx.cloud.cordon(name, reason);
-    }
+    if (disabled === undefined) await writeHowToEnable(ctx.handback, name, reason);
+    await switchService(ctx, scope, name, { from: disabled, to: disabled ?? reason });
     scope.table(RESERVATIONS).set(name, row);
     return { ours: true };
   });
@@ -76,12 +74,11 @@ export async function endReservation(
     }
     const service = await findService(ctx.cloud, name);
     const disabled = service?.disabled;
-    if (isReasonOfReservation(row, disabled)) await ctx.cloud.uncordon(name);
+    const otherReason = isReasonOfReservation(row, disabled) ? undefined : disabled;
+    if (service !== undefined) await switchService(ctx, scope, name, { from: disabled, to: otherReason });
     await ctx.handback.clear(handBackSubject(name));
     rows.delete(name);
     if (service === undefined) return { to: ReleasedTo.whoeverDisabledIt, why: REMOVED_FROM_NOVA.why };
-    const otherReason = isReasonOfReservation(row, disabled) ? undefined : disabled;
-    await recordHypervisorChange(scope, name, { disabled: otherReason, switchedAt: scope.now().getTime() });
     return otherReason === undefined
       ? { to: ReleasedTo.service }
       : { to: ReleasedTo.whoeverDisabledIt, why: describeDisabled(otherReason) };

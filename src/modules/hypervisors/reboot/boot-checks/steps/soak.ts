@@ -65,10 +65,10 @@ async function disableUnhealthy(
     const health = isResumed ? await checkHealth(ctx, name, knownErrors) : found;
     if (health.is !== Health.unhealthy) {
       scope.skipped('the hypervisor is healthy again');
-      await enableAgain(ctx, name);
+      await enableAgain(ctx, scope, name);
       return;
     }
-    await disableAgain(ctx, name);
+    await disableAgain(ctx, scope, name);
     throw new PermanentError(joinClauses('the hypervisor became unhealthy after its reboot', health.why), {
       isUnanswered: 'isSilent' in health,
     });

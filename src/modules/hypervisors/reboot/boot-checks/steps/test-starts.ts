@@ -48,7 +48,7 @@ export async function testStarts(ctx: Ctx, name: string): Promise<void> {
   const creation = { ...options, added: true, label: `Start a test server on ${name}` };
   await ctx.step(`canary on ${name}`, creation, async (scope) => {
     // A failed attempt has left it disabled.
-    if (scope.attempt > 1) await enableAgain(ctx, name);
+    if (scope.attempt > 1) await enableAgain(ctx, scope, name);
     if (!isWanted) return scope.skipped('the test has been turned off');
     const machines = await readMachines(scope);
     const boot = machines[name]?.boot?.run === ctx.runId ? machines[name].boot : undefined;
@@ -65,8 +65,8 @@ export async function testStarts(ctx: Ctx, name: string): Promise<void> {
     { ...options, label: `Delete the test server on ${name}` },
     async (scope) => {
       const remains = await deleteTestServers(ctx, scope);
-      if (remains === undefined) return void (await enableAgain(ctx, name));
-      await disableAgain(ctx, name);
+      if (remains === undefined) return void (await enableAgain(ctx, scope, name));
+      await disableAgain(ctx, scope, name);
       throw new PermanentError(remains);
     },
   );
@@ -121,7 +121,7 @@ async function tryStart(
   /** The hypervisor is disabled before the deletion, which may fail as well. */
   async function startHere(isFatal: (start: Start) => boolean, summary: string): Promise<Start> {
     const start = await startTestServer(ctx, scope, { ...spec, hypervisor: name }, async (result) => {
-      if (isFatal(result)) await disableAgain(ctx, name);
+      if (isFatal(result)) await disableAgain(ctx, scope, name);
     });
     if (start.kind !== 'booted' && isFatal(start))
       throw new PermanentError(joinClauses(summary, start.finding));

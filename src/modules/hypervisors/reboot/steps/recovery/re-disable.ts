@@ -1,22 +1,23 @@
 /** Disables a hypervisor again after it was returned to service, with the same reason as before, and re-enables it. */
 
-import type { Context } from '../../../../../core/context.ts';
+import type { Context, StepScope } from '../../../../../core/context.ts';
+import { switchService } from '../../../machine/compute-service/steps/switch-service.ts';
 import { ownReason, writeHowToEnable } from '../../../tables/disable-reason.ts';
 
 /** For use inside a step. Does nothing if it is already disabled, whoever did it. */
-export async function disableAgain(ctx: Context<unknown>, name: string): Promise<void> {
+export async function disableAgain(ctx: Context<unknown>, scope: StepScope, name: string): Promise<void> {
   const { disabled } = await ctx.cloud.service(name);
   if (disabled !== undefined) return;
   const reason = ownReason(ctx);
   await writeHowToEnable(ctx.handback, name, reason);
-  await ctx.cloud.cordon(name, reason);
+  await switchService(ctx, scope, name, { from: disabled, to: reason });
 }
 
 /** For use inside a step. Enables it if it is disabled under this run's reason; returns whether it was. */
-export async function enableAgain(ctx: Context<unknown>, name: string): Promise<boolean> {
+export async function enableAgain(ctx: Context<unknown>, scope: StepScope, name: string): Promise<boolean> {
   const { disabled } = await ctx.cloud.service(name);
   const isOurs = disabled === ownReason(ctx);
-  if (isOurs) await ctx.cloud.uncordon(name);
+  await switchService(ctx, scope, name, { from: disabled, to: isOurs ? undefined : disabled });
   if (isOurs || disabled === undefined) await ctx.handback.clear(`hypervisor ${name}`);
   return isOurs;
 }

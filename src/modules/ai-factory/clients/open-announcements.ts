@@ -107,11 +107,13 @@ function sourceOf(
 ): AnnouncementSource {
   const opened = withCurrentSecrets(source, () => openSource(installation, name, source));
   const { mailbox } = source;
+  const isLocal = (source.maildir ?? source.mbox ?? source.folder) !== undefined;
   return {
     name,
     kind: source.feed === undefined ? 'mail' : 'feed',
     read: async (after, limits) => (await opened()).read(after, limits),
     ...(mailbox !== undefined && { watch: (watcher) => installation.mailbox(mailbox).watch(watcher) }),
+    ...(isLocal && { watch: async (watcher) => (await opened()).watch?.(watcher) }),
   };
 }
 

@@ -163,7 +163,7 @@ describe('a hypervisor reserved for a campaign', () => {
     await work(process, await engine.create({ job: 'reboot-hypervisor', options, trigger, acting: true }));
 
     const loads = await engine.control.rows(HYPERVISOR_LOADS);
-    const { hypervisor: target = '', size } = cloud.servers.get('web')!;
+    const { hypervisor: target, size } = cloud.servers.get('web')!;
     expect(presentLoad(loads.get('hv1')!)).toMatchObject({ servers: 0, used: { ramMb: 0, vcpus: 0 } });
     expect(presentLoad(loads.get(target)!)).toMatchObject({ servers: 1, used: { ramMb: size.ramMb } });
   });

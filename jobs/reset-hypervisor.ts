@@ -18,7 +18,7 @@ import {
 } from '../src/modules/hypervisors/reboot/steps/recovery/reset-host.ts';
 import { describeDisabled, purposeOf } from '../src/modules/hypervisors/tables/disable-reason.ts';
 import { holderOf } from '../src/modules/hypervisors/tables/holder.ts';
-import { holdSource, readHolds } from '../src/modules/hypervisors/tables/steps/read-holds.ts';
+import { holdSource, readHolds } from '../src/modules/hypervisors/tables/read-holds.ts';
 
 const Options = z.strictObject({
   hypervisor: z.string().min(1).describe('Full or short hostname of the hypervisor'),

@@ -24,9 +24,9 @@ import { listOrphanedChanges, type OrphanedChange, PIN_SUBJECT } from '../tables
 import { holderOf } from '../tables/holder.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
 import { MAINTENANCES } from '../tables/maintenances.ts';
+import { type HoldSource, isStillHeld, readHolds } from '../tables/read-holds.ts';
 import { REBOOTS } from '../tables/reboots.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../tables/servers.ts';
-import { type HoldSource, isStillHeld, readHolds } from '../tables/steps/read-holds.ts';
 import { isCampaignScheduled } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 

@@ -20,8 +20,8 @@ import { groupObstructed, OBSTRUCTED_INSTANTS, type Obstructed } from '../../out
 import { readViewInStep } from '../../outlook/fleet/steps/read-view.ts';
 import { CLAIMS } from '../../tables/claims.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
+import { holdSource, readHolds } from '../../tables/read-holds.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
-import { holdSource, readHolds } from '../../tables/steps/read-holds.ts';
 import { auditCloud, cellDownFinding, listUncheckedKinds, uncheckedWithoutCell } from '../audit.ts';
 import type { AuditFinding } from '../audit-finding.ts';
 import type { AuditInput } from '../audit-input.ts';

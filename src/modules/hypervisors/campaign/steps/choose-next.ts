@@ -23,8 +23,8 @@ import { type PlannedReboot, whyDrainedAlone } from '../../planner/reboot-plan.t
 import { budgetStart, type StartLimits } from '../../planner/start-limits.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
 import { holderOf, isRebooting } from '../../tables/holder.ts';
+import { holdSource, readHolds } from '../../tables/read-holds.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
-import { holdSource, readHolds } from '../../tables/steps/read-holds.ts';
 import { withRememberedKinds } from '../../tables/steps/read-kinds.ts';
 import { listPendingReboots, listStillLackingFixes, namesWithVerdict } from '../campaign-progress.ts';
 import { parallelRulesOf } from '../planning/campaign-rules.ts';

@@ -10,7 +10,7 @@ import type { Json } from '../../../../../core/engine/job.ts';
 import { defineTable } from '../../../../../core/engine/table-name.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
 import type { RoleName } from '../../../names/roles.ts';
-import { holdSource, isStillHeld } from '../../../tables/steps/read-holds.ts';
+import { holdSource, isStillHeld } from '../../../tables/read-holds.ts';
 import { DEFAULT_ROLE_SETTINGS } from '../host-roles.ts';
 import type { RoleContext, RoleRefusal, TakenDownHost } from './host-role.ts';
 import { ROLES } from './role-list.ts';

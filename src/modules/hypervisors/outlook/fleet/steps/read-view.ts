@@ -3,7 +3,7 @@ import type { Clients, Context, StepScope } from '../../../../../core/context.ts
 import type { Incident } from '../../../harm/incidents/incidents.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
 import { holderOf } from '../../../tables/holder.ts';
-import { type HoldSource, readHolds } from '../../../tables/steps/read-holds.ts';
+import { type HoldSource, readHolds } from '../../../tables/read-holds.ts';
 import { type FleetView, readFleetView } from '../fleet-view.ts';
 import { readIncidents } from '../read-incidents.ts';
 import type { FactSource } from '../stored-facts.ts';

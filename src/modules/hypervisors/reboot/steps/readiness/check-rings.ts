@@ -9,8 +9,8 @@ import { readOpenNeeds } from '../../../outlook/fleet/steps/read-needs.ts';
 import type { Exclusions } from '../../../planner/exclusions.ts';
 import { limitByAllRings } from '../../../planner/rings/image-rings.ts';
 import { listUnderWay } from '../../../planner/rings/rings.ts';
+import { holdSource, readHolds } from '../../../tables/read-holds.ts';
 import type { KnownNeed } from '../../../tables/reboot-need.ts';
-import { holdSource, readHolds } from '../../../tables/steps/read-holds.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import type { RebootWork } from '../reboot-work.ts';
 

@@ -1,13 +1,13 @@
 /** Reads the input of `holderOf`. Only this file decides which rows are in force. */
 
-import type { StepScope } from '../../../../core/context.ts';
-import type { Json } from '../../../../core/engine/job.ts';
-import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
-import { parseReason } from '../disable-reason.ts';
-import type { HeldHost, Holds } from '../holder.ts';
-import { MAINTENANCES } from '../maintenances.ts';
-import { RESERVATIONS } from '../reservations.ts';
-import { WAITING_HYPERVISORS } from '../waiting-hypervisors.ts';
+import type { StepScope } from '../../../core/context.ts';
+import type { Json } from '../../../core/engine/job.ts';
+import type { DeclaredTable } from '../../../core/engine/table-name.ts';
+import { parseReason } from './disable-reason.ts';
+import type { HeldHost, Holds } from './holder.ts';
+import { MAINTENANCES } from './maintenances.ts';
+import { RESERVATIONS } from './reservations.ts';
+import { WAITING_HYPERVISORS } from './waiting-hypervisors.ts';
 
 export interface HoldSource {
   rows<Row extends Json>(table: DeclaredTable<Row>): Promise<ReadonlyMap<string, Row>>;

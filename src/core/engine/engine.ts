@@ -137,6 +137,8 @@ export interface EngineOptions<Clients extends object> {
   readonly timings?: Partial<Timings>;
   /** Retention periods. */
   readonly keep?: Partial<Keep>;
+  /** The ended runs that are kept beyond those periods, because their questions can still be answered. */
+  readonly listAskingRuns?: () => Promise<readonly string[]>;
   readonly prefix?: string;
   /** Access to Redis of a process that does not execute runs. Default: it may execute them. */
   readonly access?: Access;
@@ -307,6 +309,7 @@ export class Engine<Clients extends object = object> {
       logs: this.logs,
       log: options.log,
       keep: this.#keep,
+      listNeededRuns: async () => (await options.listAskingRuns?.()) ?? [],
       isTrusted: async () => {
         await this.#trust.check(this.#redis);
         return this.#trust.doubt === undefined;

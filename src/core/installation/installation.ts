@@ -6,7 +6,7 @@ import { messageOf, PermanentError } from '../../common/errors.ts';
 import { withProgram } from '../../common/suggested-commands.ts';
 import { escapeHtml } from '../../common/text/escape-html.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
-import { listSubjectOptions } from '../actions/run-names.ts';
+import { listAskingRuns, listSubjectOptions } from '../actions/run-names.ts';
 import { bindToArming } from '../arming/bind-to-arming.ts';
 import { engineMessages } from '../channels/notification-routing.ts';
 import { listSchedules } from '../config/job-schedules.ts';
@@ -182,6 +182,7 @@ export async function openInstallation({
     concurrency: config.engine.concurrency,
     timings: config.engine,
     keep: { ...config.keep, successfulRunsByJob: successfulRunsByJob(config) },
+    listAskingRuns: () => listAskingRuns(engine),
     periodicTasks: [
       { what: 'migrate the data', everyMs: MIGRATE_EVERY_MS, work: migrate },
       orphanTask(() => engine, stateDir),

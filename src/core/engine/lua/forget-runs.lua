@@ -5,6 +5,9 @@ local doubt = distrust()
 if doubt then return { doubt } end
 local before = now_ms - args.keptMs
 
+local is_needed = {}
+for _, run in ipairs(args.needed) do is_needed[run] = true end
+
 local function has_open_failure(job, run)
   for _, failure in ipairs(list_failures(job)) do
     if failure.run == run and not is_dismissed(run) then return true end
@@ -12,10 +15,10 @@ local function has_open_failure(job, run)
   return false
 end
 
--- Whether a run has expired, is not among the newest of its job, and has no unsent mail.
+-- Whether a run has expired, is not `needed` or among the newest of its job, and has no unsent mail.
 local function is_expired(run)
   local is = redis.call('HMGET', run_key(run), 'state', 'endedAt', 'job')
-  if not terminal[is[1]] or tonumber(is[2]) >= before then return false end
+  if is_needed[run] or not terminal[is[1]] or tonumber(is[2]) >= before then return false end
   if (redis.call('ZREVRANK', key('runs', is[3]), run) or args.newest) < args.newest then return false end
   if args.sparesOpenFailures and has_open_failure(is[3], run) then return false end
   -- The id of an unsent mail is needed to settle it.

@@ -54,6 +54,8 @@ export interface RetentionOptions {
   readonly logs: RunLogs;
   readonly log: Log;
   readonly keep: Keep;
+  /** The runs that stay although they have expired. */
+  readonly listNeededRuns: () => Promise<readonly string[]>;
   /** Checks again whether Redis is trusted. */
   readonly isTrusted: () => Promise<boolean>;
   /** True once the process is shutting down: deletion then ends early. */
@@ -76,11 +78,13 @@ export class Retention {
 
   /** Deletes what has expired, up to ten thousand of each kind. Safe to repeat. */
   async turn(): Promise<DeletedCounts> {
-    const { keep, log } = this.#options;
+    const { keep, log, listNeededRuns } = this.#options;
+    const needed = await listNeededRuns();
     const forgotten: DeletedCounts = {
       instants: await this.#forgetInstants(keep.ledgerDays * DAY_MS),
       mails: await this.#inBatches('forget-mails', { keptMs: keep.mailsDays * DAY_MS }),
-      runs: (await this.#forgetRuns(keep.runsDays * DAY_MS)) + (await this.#forgetSurplusRuns()),
+      runs:
+        (await this.#forgetRuns(keep.runsDays * DAY_MS, needed)) + (await this.#forgetSurplusRuns(needed)),
       logs: await this.#forgetLogs(),
     };
     const hasDeleted = Object.values(forgotten).some((count) => count > 0);
@@ -89,7 +93,7 @@ export class Retention {
   }
 
   /** Deletes expired runs, oldest first, and returns their number. */
-  async #forgetRuns(keptMs: number): Promise<number> {
+  async #forgetRuns(keptMs: number, needed: readonly string[]): Promise<number> {
     const { call, redis, prefix, isLeaving } = this.#options;
     let forgotten = 0;
     // Runs that had to stay remain at the start of the list, so the next batch begins after them.
@@ -106,7 +110,13 @@ export class Retention {
         BATCH_SIZE,
       );
       if (runs.length === 0) break;
-      const { rest } = await call('forget-runs', { runs, keptMs, newest: NEWEST_RUNS, most: BATCH_SIZE });
+      const { rest } = await call('forget-runs', {
+        runs,
+        needed,
+        keptMs,
+        newest: NEWEST_RUNS,
+        most: BATCH_SIZE,
+      });
       const [deletedInBatch, keptInBatch] = rest;
       forgotten += Number(deletedInBatch);
       keptCount += Number(keptInBatch);
@@ -118,7 +128,7 @@ export class Retention {
    * Even a surplus run stays for a day, because a repeated request must still find it by its idempotency key. A run
    * with an open failure stays too, because deleting it would dismiss that failure.
    */
-  async #forgetSurplusRuns(): Promise<number> {
+  async #forgetSurplusRuns(needed: readonly string[]): Promise<number> {
     const { call, keep, logs, isLeaving } = this.#options;
     let forgotten = 0;
     for (const job of Object.keys(keep.successfulRunsByJob ?? {})) {
@@ -126,6 +136,7 @@ export class Retention {
         if (forgotten >= MAX_PER_TURN || isLeaving()) return forgotten;
         const { rest } = await call('forget-runs', {
           runs: [run],
+          needed,
           keptMs: DAY_MS,
           newest: NEWEST_RUNS,
           most: 1,

@@ -1,7 +1,8 @@
 /** A hypervisor that waits for an owner is a row. The real daemon follows it, and no run stays open for it. */
 
-import { expect, it } from 'vitest';
-import { HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { expect, it, onTestFinished } from 'vitest';
+import { topRunOf } from '../../../../src/common/run-names.ts';
+import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { APPROVE_RUN } from '../../../../src/core/actions/approve.ts';
 import { findAskingRun, findRun } from '../../../../src/core/actions/run-names.ts';
 import { FORECASTS } from '../../../../src/modules/hypervisors/tables/forecasts.ts';
@@ -43,6 +44,47 @@ it('takes a consent by day, and reboots only that hypervisor in the first window
     expect.stringContaining('May we restart'),
     expect.stringContaining('running again'),
   ]);
+});
+
+it('reminds no owner while the campaign is disarmed', async () => {
+  const options = { owners: { ...OWNERS, deadlineDays: 4 }, hosts: ['hv1'] };
+  const campaign = { armed: true, window: 'nightly', schedule: '30 22 * * tue', options };
+  const site = await openWithLockedServer({ jobs: { 'reboot-hypervisors': campaign } });
+  await site.pass(HOUR_MS);
+
+  await site.reload({ jobs: { 'reboot-hypervisors': { ...campaign, armed: false } } });
+  await site.skip(3.5 * DAY_MS);
+  await site.pass(HOUR_MS / 2);
+  expect(site.mailsToOwners()).toHaveLength(1);
+
+  await site.reload({ jobs: { 'reboot-hypervisors': campaign } });
+  await site.pass(HOUR_MS / 2);
+  expect(site.mailsToOwners()).toHaveLength(2);
+});
+
+it('keeps the run that has begun a wait beyond its retention, so that an operator can still answer', async () => {
+  const options = { owners: OWNERS, hosts: ['hv1'] };
+  const campaign = { armed: true, window: 'nightly', schedule: '30 22 * * tue', options };
+  const site = await openWithLockedServer({ jobs: { 'reboot-hypervisors': campaign } });
+  await site.pass(HOUR_MS);
+  const id = (await findAskingRun(site.engine, SERVER))!;
+  const redis = site.redis.connect();
+  onTestFinished(() => redis.disconnect());
+  // Retention goes by the clock of Redis, and spares the ten newest runs of each job.
+  for (const run of [topRunOf(id), id]) {
+    const key = `{nightshift}:run:${run}`;
+    await redis.hset(key, 'endedAt', 1);
+    await redis.zadd('{nightshift}:runs', 1, run);
+    await redis.zrem(`{nightshift}:runs:${await redis.hget(key, 'job')}`, run);
+  }
+
+  await site.engine.forget();
+  expect(await findAskingRun(site.engine, SERVER)).toBe(id);
+
+  site.world.named('hv1').disabled = undefined;
+  await site.pass(HOUR_MS / 2);
+  await site.engine.forget();
+  expect(await site.engine.runs.state(id)).toBeUndefined();
 });
 
 it('keeps a YAML job open during the wait, so that its later steps follow the reboot', async () => {

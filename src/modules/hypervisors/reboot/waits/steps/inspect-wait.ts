@@ -2,6 +2,7 @@
 
 import { fingerprint } from '../../../../../common/fingerprint.ts';
 import { formatCount } from '../../../../../common/format.ts';
+import { rootJobOf } from '../../../../../common/run-names.ts';
 import { reasonsByName } from '../../../../../common/text/reasons-by-name.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { DAY_MS, HOUR_MS } from '../../../../../common/time/duration.ts';
@@ -60,8 +61,14 @@ export async function inspectWait(
     : ((await whyHopeless(wait, scope, servers)) ??
       (asksHost ? await whyRestartIsDue(wait, scope) : undefined));
   const seen = servers.map(({ server, consent, answer, notice }) => [server.id, consent, answer, notice]);
-  const isMailDue = end === undefined && (await isSomebodyToBeAsked(wait, scope, servers));
+  const isMailDue =
+    end === undefined && !isDisarmed(wait) && (await isSomebodyToBeAsked(wait, scope, servers));
   return { end, need, servers, isReady, isMailDue, seen: fingerprint(JSON.stringify(seen)) };
+}
+
+/** No reboot would follow a consent, so nobody is asked or reminded. The wait still ends on time. */
+function isDisarmed({ site, row }: Wait): boolean {
+  return site.scheduleOf?.(rootJobOf(row.run)).armed === false;
 }
 
 async function whyHopeless(

@@ -16,6 +16,10 @@ const Options = z.strictObject({
   until: z.iso
     .datetime()
     .describe('When the reservation ends, in UTC. Before that time, the run changes nothing'),
+  hypervisors: z
+    .array(z.string())
+    .optional()
+    .describe('Return only these hypervisors, because their announced restarts have been called off'),
   pollMs: z
     .int()
     .positive()
@@ -33,12 +37,12 @@ export default defineJob({
   options: Options,
 
   async run(ctx) {
-    const { run, until } = ctx.options;
+    const { run, until, hypervisors } = ctx.options;
     const label = 'List the reserved hypervisors';
     const names = await ctx.step('reserved', { effect: 'read', label }, async (scope) => {
       if (scope.now() < new Date(until)) return null;
       return Object.entries(await readReservations(scope)).flatMap(([name, row]) =>
-        row.run === run ? name : [],
+        row.run === run && (hypervisors?.includes(name) ?? true) ? name : [],
       );
     });
     if (names === null) {
@@ -75,10 +79,10 @@ async function returnToService(ctx: Ctx, name: string): Promise<boolean> {
   await ctx.release(subject);
   if (ended.to === ReleasedTo.campaign) return false;
   const verdict = ended.to === ReleasedTo.service ? Verdict.returnedToService : 'left';
-  ctx.note({
-    subject,
-    verdict,
-    why: 'why' in ended ? ended.why : 'no campaign rebooted it before the reservation ended',
-  });
+  const why =
+    ctx.options.hypervisors === undefined
+      ? 'no campaign rebooted it before the reservation ended'
+      : 'the restart of its servers was called off';
+  ctx.note({ subject, verdict, why: 'why' in ended ? ended.why : why });
   return ended.to === ReleasedTo.service;
 }

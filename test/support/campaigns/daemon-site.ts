@@ -53,6 +53,8 @@ interface Layout {
   readonly clients?: Partial<Clients>;
   /** The hypervisors in the aggregate `canary`. Their servers are in the project `pilot`. */
   readonly canaries?: readonly string[];
+  /** The servers of these hypervisors have a GPU. */
+  readonly gpuNodes?: readonly string[];
   /** Webhooks and chats get real requests. */
   readonly callsChannels?: boolean;
 }
@@ -79,7 +81,7 @@ export async function openDaemonSite(layout: Layout) {
   const { stateDir } = testBed;
   // The API answers at once, because the watches cannot wait for simulated time.
   const pace = { ...REHEARSED_PACE, apiMs: 0, rowMs: 0 };
-  const simulator = openFleetSimulator(equalFleet(hosts, serversPerHost, layout.canaries), {
+  const simulator = openFleetSimulator(equalFleet(hosts, serversPerHost, layout), {
     seed: 1,
     at: START,
     pace,
@@ -272,7 +274,7 @@ function ignoreOutage(error: unknown): void {
   if (codeOf(error) !== CLOUD_UNAVAILABLE) throw error;
 }
 
-function equalFleet(hosts: number, serversPerHost: number, canaries: readonly string[] = []) {
+function equalFleet(hosts: number, serversPerHost: number, { canaries = [], gpuNodes = [] }: Layout) {
   const hypervisors = Array.from({ length: hosts }, (_, i) => ({
     name: `hv${i + 1}`,
     vcpus: 96,
@@ -287,6 +289,7 @@ function equalFleet(hosts: number, serversPerHost: number, canaries: readonly st
       vcpus: 2,
       ramMb: 4096,
       diskGb: 10,
+      ...(gpuNodes.includes(hypervisor) && { movable: false, pinned: 'PCI device of class gpu' }),
       ...(canaries.includes(hypervisor) && { project: 'pilot' }),
     })),
   );

@@ -3,6 +3,7 @@
 import type { BackgroundContext, BackgroundWork } from '../../../core/installation/background-work.ts';
 import { unknownMoveWatch } from './verify-after-outage.ts';
 import { harmWatch } from './watch-between-runs.ts';
+import { closureWatch } from './watch-closures.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
 import { failedRebootWatch } from './watch-failed-reboots.ts';
 import { leftoverWatch } from './watch-leftovers.ts';
@@ -20,6 +21,7 @@ const WATCHES = [
   harmWatch,
   retiredRunWatch,
   reservationWatch,
+  closureWatch,
   failedRebootWatch,
   unknownMoveWatch,
   outdatedCheckWatch,

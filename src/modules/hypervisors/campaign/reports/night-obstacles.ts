@@ -34,7 +34,7 @@ export interface SortedObstacles {
   readonly urgent: readonly Obstructed[];
   /** Operators have to act on these too, but have had the details within a week, or this run was not about them. */
   readonly known: readonly string[];
-  /** Others have to act on these, and they are new or due for a reminder. */
+  /** Others have to act on these, and they are new, due for a reminder, or endanger a deadline. */
   readonly waiting: readonly Obstructed[];
 }
 
@@ -53,8 +53,9 @@ export function sortObstacles(
   } = Object.groupBy(
     keepObstructed(stuck, (name) => !toldElsewhere.has(name)),
     (group) => {
-      if (group.names.some((name) => atRisk.has(name))) return 'urgent';
-      const isNews = isDue(factsOfObstacles(group, night.at), history);
+      const endangered = group.names.filter((name) => atRisk.has(name));
+      if (endangered.some((name) => !deadlines?.leftToOthers?.includes(name))) return 'urgent';
+      const isNews = endangered.length > 0 || isDue(factsOfObstacles(group, night.at), history);
       if (mustOperatorsAct(group, night.at)) return isNews ? 'urgent' : 'known';
       return isNews ? 'waiting' : 'unmentioned';
     },
@@ -102,6 +103,8 @@ export function listFurtherObstacles(
 export interface SortedDeadlines {
   /** The subject for the most urgent deadline that is in danger. */
   readonly warning: string | undefined;
+  /** An operator has to act for that deadline. */
+  readonly mustAct: boolean;
   /** Which machines that deadline is in danger for. */
   readonly danger: string | undefined;
   /** The subject for a deadline that has just been met. */
@@ -113,10 +116,13 @@ export interface SortedDeadlines {
 
 export function sortDeadlines(news: DeadlineNews | undefined): SortedDeadlines {
   const { subjects = [], sections = [], warnings = [], routine = [], advice = [] } = news ?? {};
-  const warning = subjects.find((subject) => warnings.includes(subject)) ?? warnings[0];
+  const urgent = warnings.filter((subject) => !news?.calmWarnings?.includes(subject));
+  const candidates = urgent.length > 0 ? urgent : warnings;
+  const warning = subjects.find((subject) => candidates.includes(subject)) ?? candidates[0];
   const isPrecaution = ({ key }: ReportSection): boolean => warning === undefined && advice.includes(key);
   return {
     warning,
+    mustAct: urgent.length > 0,
     danger: warning && news?.verdicts.find(({ subject }) => subject === warning)?.dangers.join(' '),
     success: subjects.find((subject) => !warnings.includes(subject)),
     sections: sections.filter((section) => !routine.includes(section.key) && !isPrecaution(section)),

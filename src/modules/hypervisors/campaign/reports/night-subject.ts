@@ -53,13 +53,18 @@ export function judgeNight(night: CampaignResult, facts: MorningFacts, findings:
       firstLine: `Action needed. ${asSentence(stop)}`,
       mustAct: true,
     };
-  if (deadlines.warning !== undefined)
+  if (deadlines.warning !== undefined && deadlines.mustAct)
     return {
       subject: deadlines.warning,
       firstLine: `Action needed. ${deadlines.danger || asSentence(deadlines.warning)}`,
       mustAct: true,
     };
   const open = nameOpenMatter(facts, obstacles);
+  if (deadlines.warning !== undefined) {
+    const opening = open === undefined ? 'There is nothing to do yet' : open[0];
+    const firstLine = `${opening}. ${deadlines.danger || asSentence(deadlines.warning)}`;
+    return { subject: deadlines.warning, firstLine, mustAct: open !== undefined };
+  }
   if (open !== undefined) {
     const subject = isReminder && !hasNews(night) ? remind(obstacles, night) : withNight(open, facts);
     return { subject, firstLine: `${open[0]}.`, mustAct: true };

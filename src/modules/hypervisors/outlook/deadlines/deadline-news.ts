@@ -9,7 +9,7 @@ import { awaitsRing } from '../fleet/hypervisor-status.ts';
 import { groupObstructed, obstructedSections } from '../fleet/obstructed.ts';
 import { olderKernelSection } from '../fleet/older-kernels.ts';
 import { isReminderDue } from '../fleet/reminders.ts';
-import { judgeDeadline } from './deadline-outlook.ts';
+import { isUpToOperators, judgeDeadline } from './deadline-outlook.ts';
 import { type DeadlineTopic, listDeadlineTopics } from './deadline-topics.ts';
 
 /** What a warning says in place of the first item of the section with this key. */
@@ -24,6 +24,10 @@ export type DeadlineNews = {
   readonly sections: readonly ReportSection[];
   /** The subjects of all deadlines that are in danger, new or not. */
   readonly warnings: readonly string[];
+  /** Those of the warnings that no operator has to act on yet. */
+  readonly calmWarnings?: readonly string[];
+  /** The machines at risk that no operator has to act on yet. */
+  readonly leftToOthers?: readonly string[];
   /** The keys of the sections that only say that the standing rule is being kept. */
   readonly routine: readonly string[];
   /** The keys of the sections with advice. */
@@ -57,6 +61,8 @@ export function findDeadlineNews(
     subjects: earliestFirst.flatMap(({ subject }) => subject ?? []),
     sections: [...shown.map(({ section }) => section), ...advice],
     warnings: topics.flatMap(({ subject, isFinished }) => (isFinished ? [] : (subject ?? []))),
+    calmWarnings: topics.flatMap(({ subject, isLeftToOthers }) => (isLeftToOthers && subject) || []),
+    leftToOthers: listLeftToOthers(view),
     routine: topics.flatMap(({ id, subject, section }) =>
       id === 'patchWithin' && subject === undefined ? section.key : [],
     ),
@@ -96,6 +102,11 @@ function isNewsworthy(
 ): boolean {
   if (lastReport?.situation !== situation) return true;
   return !isFinished && isReminderDue(lastReport.night, night);
+}
+
+function listLeftToOthers({ dueMachines, now }: FleetView): string[] {
+  const urgent = new Set(dueMachines.flatMap((due) => (isUpToOperators(due, now) ? due.name : [])));
+  return judgeDeadline(dueMachines, now)?.atRisk.flatMap(({ name }) => (urgent.has(name) ? [] : name)) ?? [];
 }
 
 function describeObstaclesToDeadlines({

@@ -245,6 +245,16 @@ export function isOnlyWaiting({ kind, atRisk }: DeadlineOutlook): boolean {
   );
 }
 
+/**
+ * Whether the machine is at risk, and an operator has to act. She need not while there is time for its servers to end, or
+ * for a corrected kernel to come. Mails and `status` both ask here.
+ */
+export function isUpToOperators(machine: DueMachine, now: EpochMs): boolean {
+  const outlook = judgeDeadline([machine], now)!;
+  if (outlook.kind === Outlook.overdue) return true;
+  return outlook.atRisk.length > 0 && !isOnlyWaiting(outlook) && !lackOnlyCorrectedKernel([machine]);
+}
+
 function describePassed({ missingDeadline, overdue }: DeadlineOutlook, date: string): string {
   const passed = `The deadline of ${date} has passed for ${nameMachines(missingDeadline)}`;
   const others = except(overdue, missingDeadline);

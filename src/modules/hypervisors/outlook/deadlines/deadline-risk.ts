@@ -8,6 +8,7 @@ import {
   type DueMachine,
   isOnlyUnconfirmed,
   isOnlyWaiting,
+  isUpToOperators,
   judgeDeadline,
   judgeNextDeadline,
 } from './deadline-outlook.ts';
@@ -20,6 +21,8 @@ export interface DeadlineRisk {
   readonly subject?: string;
   /** The date that is at risk. */
   readonly deadline?: EpochMs;
+  /** It is at risk, but no operator has to act yet. */
+  readonly isLeftToOthers?: true | undefined;
 }
 
 /** The subject of the mail begins with `name`, such as "Reboots". */
@@ -36,14 +39,17 @@ export function assessRisk(
   const risks = later !== undefined && isLaterAtRisk ? [first, later] : [first];
   // A new cause of delay, such as a freeze after a pause, calls for another action and therefore for another mail.
   const delayKinds = new Set(groupByDelay(dueMachines).map(({ delay }) => delay.kind));
+  const mustAct = delayKinds.size > 0 || dueMachines.some((machine) => isUpToOperators(machine, now));
   return {
     situation: [
       ...risks.map(({ kind, deadline }) => `${kind} ${localDay(deadline, zone)}`),
       ...(isOnlyUnconfirmed(first) ? ['unconfirmed'] : []),
       ...delayKinds,
+      ...(mustAct ? [] : ['left to others']),
     ].join(', '),
     subject: `${name} ${describeRisks(risks, is, { now, zone })}`,
     deadline: first.deadline,
+    isLeftToOthers: !mustAct || undefined,
   };
 }
 

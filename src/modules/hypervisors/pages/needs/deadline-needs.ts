@@ -6,8 +6,8 @@ import { joinSentences, type ReportText, reportText } from '../../../../core/rep
 import {
   countMachines,
   type DueMachine,
+  isUpToOperators,
   judgeDeadline,
-  lackOnlyCorrectedKernel,
 } from '../../outlook/deadlines/deadline-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { needsSomebody } from '../../outlook/fleet/obstacles.ts';
@@ -48,8 +48,7 @@ function findAtRisk(
 ): readonly DueMachine[] {
   const names = new Set(withOwnCard.map(({ name }) => name));
   const others = dueMachines.filter(({ name, delay }) => !names.has(name) && delay === undefined);
-  // Nobody at the site can hasten a corrected kernel.
-  const actionable = others.filter((due) => due.dueAt < now || !lackOnlyCorrectedKernel([due]));
+  const actionable = others.filter((due) => isUpToOperators(due, now));
   return judgeDeadline(actionable, now)?.atRisk ?? [];
 }
 

@@ -6,11 +6,7 @@ import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { joinSentences } from '../../../../core/reports/text.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
-import {
-  isOnlyWaiting,
-  judgeDeadline,
-  lackOnlyCorrectedKernel,
-} from '../../outlook/deadlines/deadline-outlook.ts';
+import { isUpToOperators } from '../../outlook/deadlines/deadline-outlook.ts';
 import { isWaitingForOthers, mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
@@ -31,10 +27,7 @@ import { manualOnObstacle } from '../obstacle-manual.ts';
 /** Whether hypervisors that could otherwise wait for others will miss a deadline unless somebody acts, as mails then say. */
 export function endangersDeadline(group: Obstructed, { dueMachines, now }: FleetView): boolean {
   if (!needsSomebody(group) || !isWaitingForOthers(group, now)) return false;
-  const due = dueMachines.filter(({ name }) => group.names.includes(name));
-  const outlook = judgeDeadline(due, now);
-  if (outlook === undefined || outlook.atRisk.length === 0) return false;
-  return !isOnlyWaiting(outlook) && !lackOnlyCorrectedKernel(outlook.atRisk);
+  return dueMachines.some((due) => group.names.includes(due.name) && isUpToOperators(due, now));
 }
 
 export function obstructedHypervisorNeeds(

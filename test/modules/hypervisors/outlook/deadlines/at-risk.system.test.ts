@@ -79,6 +79,29 @@ it('waits for the owner of an unconfirmed resize, and warns while an operator ca
   expect(world.named('hv1').boot.kernel).toBe(KERNEL);
 });
 
+it('asks for no action while a hypervisor has time to wait for a GPU server to end, like status', async () => {
+  const campaign = {
+    armed: true,
+    window: 'nightly',
+    schedule: '30 22 * * *',
+    options: { rings: [], pollMs: 30_000, owners: { otherwise: 'wait' } },
+  };
+  const site = await openDaemonSite({
+    hosts: 3,
+    gpuNodes: ['hv1'],
+    jobs: { 'reboot-hypervisors': campaign },
+    more: { patchWithin: '14d' },
+  });
+
+  await site.pass(2 * HOUR_MS);
+
+  expect((await site.status()).needs).toEqual([]);
+  const [warning, ...more] = site.mailsToOperators();
+  expect([warning?.subject, more]).toEqual([expect.stringContaining('may miss'), []]);
+  expect(warning?.text).toMatch(/^There is nothing to do yet\. hv1 is waiting for 1 server to end\./);
+  expect(warning?.text).not.toMatch(/needs attention/i);
+});
+
 it('sends no warning when a repaired hypervisor is resumed after its deadline, and the next night patches it', async () => {
   const site = await openSite('3d');
   const { world } = site;

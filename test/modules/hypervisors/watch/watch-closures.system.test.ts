@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { GO_BACK_FROM_KERNEL } from '../../../../src/modules/hypervisors/actions/go-back.ts';
+import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
@@ -53,6 +54,15 @@ it.each<[string, (site: Site) => Promise<unknown>, string[]]>([
       return site.skip(16 * HOUR_MS);
     },
     [],
+  ],
+  [
+    'its server is deleted, unless somebody has claimed it',
+    async ({ engine, world }) => {
+      const value = { by: 'kim', reason: 'new fan', since: world.now, until: world.now + 9 * HOUR_MS };
+      await engine.control.setRow({ table: CLAIMS, key: 'hv2', value }, { by: 'kim', why: '' });
+      for (const id of ['web-hv1-0', 'web-hv2-0']) deleteServer(world, world.server(id)!);
+    },
+    ['hv2'],
   ],
 ])('returns a closed hypervisor to service once %s', async (_, callOff, stillClosed) => {
   const site = await openClosedSite();

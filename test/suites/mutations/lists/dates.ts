@@ -11,6 +11,15 @@ const NIGHTS = [`${TESTS}/nights/owners-dates.system.test.ts`];
 
 export const DATES = [
   ...mutantsOf(
+    `${SOURCE}/watch/watch-closures.ts`,
+    [`${TESTS}/watch/watch-closures.system.test.ts`],
+    [
+      ['a stopped kernel keeps a hypervisor closed', 'findOpenBreaker(facts) !== undefined', 'false'],
+      ['a hypervisor is enabled before its announced restart', 'announced.has(id)', 'false'],
+      ['a claimed hypervisor is enabled early', ' || isClaimed(view, name)', ''],
+    ],
+  ),
+  ...mutantsOf(
     `${SOURCE}/notices/restart-dates/late-notices.ts`,
     [`${TESTS}/notices/restart-dates/restart-time.test.ts`],
     [

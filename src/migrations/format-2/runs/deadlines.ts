@@ -7,7 +7,7 @@ import { isOpen } from './stored-runs.ts';
 type OldDeadline = {
   readonly by: string;
   readonly at: number;
-  readonly due: readonly string[];
+  readonly due?: readonly string[];
   readonly since?: number;
 };
 
@@ -16,7 +16,7 @@ type OldFixWatch = { readonly run?: string; readonly met?: string };
 export async function convertDeadlines(data: StoredData): Promise<void> {
   const table = `${data.prefix}:table:deadlines`;
   const names = [...(await readStoredRows(data, 'hypervisors')).keys()].toSorted();
-  for (const [run, { by, at, due, since }] of await readStoredRows<OldDeadline>(data, 'deadlines')) {
+  for (const [run, { by, at, due = [], since }] of await readStoredRows<OldDeadline>(data, 'deadlines')) {
     if (since !== undefined) continue;
     const { isWatching, startedAt, hosts } = await readWatch(data, run);
     const isCovered = (name: string): boolean =>

@@ -43,3 +43,8 @@ export async function rewriteRows<Row>(
     if (deleted.length > 0) await redis.hdel(hash, ...deleted);
   }
 }
+
+/** Records that a report's due dates until now are reconstructed. A repeated step keeps the first time. */
+export async function markReconstructed({ redis, prefix, now }: StoredData, report: string): Promise<void> {
+  await redis.hsetnx(`${prefix}:table:reconstructed`, report, JSON.stringify({ until: now.getTime() }));
+}

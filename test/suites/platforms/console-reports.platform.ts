@@ -79,7 +79,7 @@ describe('after real runs', () => {
     ['where web-298 went', ['View the night', 'hv1', 'web-298'], 'live-migrated it from hv1 to hv3'],
     ['which check failed', ['View the night', 'hv2'], 'The kernel check failed.'],
     ['how to retry the failed hosts', ['Retry 1 failed host…'], 'The job will run again on web2'],
-    ['how far the campaign has come', ['View the map', 'Nights'], '2 of 4 hypervisors still need a reboot.'],
+    ['how far the campaign has come', ['View the map', 'Nights'], '2 of 4 hypervisors still needed a reboot'],
   ])('in at most three clicks, an operator can find out %s', async (_, clicks, answer) => {
     const kim = await signedIn(site, VARIANTS[0]![1]);
     for (const name of clicks) await kim.tap(name);

@@ -27,7 +27,15 @@ it.for([
     const figures = pages.map(
       (page) => /Nightshift rebooted.*?\.[^]*?Window used[^]*?(Work ran[^<]*)/.exec(page)?.[1],
     );
-    return { lastNight, byDay, figures, hasClaim: pages[1]!.includes('benchmark') };
+    const totals = /Still needing a reboot[^]*?\/nights\/2027-01-11[^]*?<\/tr>/.exec(
+      await site.read('/nights'),
+    );
+    const [rebooted, left] = totals![0]
+      .replaceAll(/<[^>]*>/g, ' ')
+      .trim()
+      .split(/\s+/)
+      .slice(-2);
+    return { lastNight, byDay, figures, rebooted, left, hasClaim: pages[1]!.includes('benchmark') };
   };
   const runCampaign = async (outsideWindow: boolean) => {
     await site.ask('POST', `/jobs/${CAMPAIGN}/runs`, {
@@ -43,6 +51,8 @@ it.for([
     lastNight: 'Nightshift rebooted 2 hypervisors. No server was shut down.',
     byDay: undefined,
     figures: [expect.stringContaining('22:30'), expect.stringContaining('22:30')],
+    rebooted: '2',
+    left: '1',
     hasClaim: true,
   });
   await site.type(['unclaim', 'intel3']);
@@ -53,6 +63,24 @@ it.for([
   await runCampaign(true);
   expect(await look()).toEqual({ ...night, byDay: 'intel3 was rebooted. 1 server was live-migrated.' });
   expect(site.relay.mails.at(-1)?.subject).toContain('(by day)');
+});
+
+it('keeps the failure of a night after the hypervisor has been resumed in the morning', async () => {
+  await using site = await openSmallSite([{ kind: 'intel', hosts: 2, guestsOnEach: 1 }], 'OVN', () => {});
+  const { world } = site;
+  const host = world.named('intel1');
+  site.options.rings = [];
+  await site.reload();
+  world.state.faults.reboots.intel1 = 'failed unit';
+  await publish(site, 'a kernel');
+  await site.passUntil(START + 21 * HOUR_MS);
+
+  host.boot = { ...host.boot, fault: undefined };
+  await site.type(['resume', 'intel1']);
+  await site.passUntil(START + 22 * HOUR_MS);
+
+  expect(host.disabled).toBe(false);
+  expect(await site.read('/nights/2027-01-11')).toContain('intel1 failed');
 });
 
 it('says who would get the mail of a server that nobody has been mailed about', async () => {

@@ -140,7 +140,7 @@ it('reports its first part if the rest cannot be planned', async () => {
   expect((await site.status()).needs).toEqual([]);
 });
 
-it('does not count the migrations of another run in its report', async () => {
+it('counts the migrations of another run in its report, as the page of the night does', async () => {
   const site = await openSite(undefined, { rings: [] });
   const options = { hosts: ['hv3'], pollMs: 30_000 };
   await site.engine.create({ job: 'reboot-hypervisors', options, trigger: { kind: 'cli' }, acting: true });
@@ -150,7 +150,9 @@ it('does not count the migrations of another run in its report', async () => {
   const moves = site.events('moved');
   const own = moves.filter(({ from }) => from !== 'hv3');
   expect(own.length).toBeLessThan(moves.length);
-  expect(lastMail(site)).toContain(`are back in service. ${own.length} live migrations succeeded.`);
+  expect(lastMail(site)).toContain(
+    `are back in service. ${moves.length} live migrations succeeded, including ${moves.length - own.length} by other runs.`,
+  );
 });
 
 it('goes on once SSH is back, with an alarm, an all-clear and one report', async () => {

@@ -72,13 +72,15 @@ function describeReboots(night: CampaignResult, facts: MorningFacts): string {
   return `${nameOrCount(rebooted)} ${work} and ${is} back in service.`;
 }
 
-/** Counts the campaign's own work, which is the night's `moves` without `otherMoves`. Empty if no server was touched. */
+/** Counts all `moves` of the night, as its page does. `otherMoves` is the share of other runs. Empty if no server was touched. */
 export function describeNightMoves(
   moves: NightSummary['moves'],
   otherMoves: NightSummary['moves'] = {},
 ): string {
   const own = (outcome: MoveOutcome): number => (moves[outcome] ?? 0) - (otherMoves[outcome] ?? 0);
-  const [live, failed] = [own('migrated') + own('retried'), own('failed')];
+  const { migrated = 0, retried = 0, failed = 0 } = moves;
+  const live = migrated + retried;
+  const otherLive = (otherMoves.migrated ?? 0) + (otherMoves.retried ?? 0);
   const shutdowns = own('stopped') + own('cold');
   const otherShutdowns = (otherMoves.stopped ?? 0) + (otherMoves.cold ?? 0);
   if (live + failed + shutdowns + otherShutdowns === 0) return '';
@@ -87,7 +89,8 @@ export function describeNightMoves(
     [own('cold'), 'server was restarted by a cold migration', 'servers were restarted by cold migrations'],
   ]);
   return [
-    live > 0 && `${formatCount(live, 'live migration')} succeeded.`,
+    live > 0 &&
+      `${formatCount(live, 'live migration')} succeeded${otherLive > 0 ? `, including ${otherLive} by other runs` : ''}.`,
     failed > 0 && `${formatCount(failed, 'migration')} failed.`,
     shutdowns > 0 && `${restarts}.`,
     otherShutdowns > 0 &&

@@ -11,6 +11,7 @@ import {
   type NotRebooted,
   nightTable,
   type RebootEntry,
+  splitByDay,
 } from '../../tables/nights.ts';
 import { countStates } from './report-parts.ts';
 
@@ -179,14 +180,14 @@ export function nightFigures({ rebooted, inProgress, notRebooted, moves }: Night
   ];
 }
 
-/** The latest defragmentation of the last few nights with a record. */
+/** The latest defragmentation of the last few nights with a record. Work by day does not replace it. */
 export async function readLatestDefragmentation(
   source: Pick<FactSource, 'rows'>,
 ): Promise<{ readonly date: string; readonly entry: DefragmentEntry } | undefined> {
   const dates = [...(await source.rows(NIGHTS)).keys()].toSorted().slice(-RECENT_NIGHTS);
   for (const date of dates.toReversed()) {
-    const [entry] = [...(await source.rows(nightTable(date))).values()]
-      .filter((one) => one.kind === 'defragment')
+    const [entry] = splitByDay((await source.rows(nightTable(date))).values())
+      .atNight.filter((one) => one.kind === 'defragment')
       .toSorted((a, b) => b.run.localeCompare(a.run));
     if (entry !== undefined) return { date, entry };
   }

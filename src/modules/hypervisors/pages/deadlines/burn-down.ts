@@ -40,8 +40,8 @@ export function burnDownCard(
   ] as const;
   const summary =
     last.left === 0
-      ? 'No hypervisor is known to need a reboot.'
-      : `${last.left} of ${last.hypervisors} hypervisors still ${last.left === 1 ? 'needs' : 'need'} a reboot.`;
+      ? `No hypervisor was known to need a reboot after the night of ${shortDay(last.date)}.`
+      : `${last.left} of ${last.hypervisors} hypervisors still needed a reboot after the night of ${shortDay(last.date)}.`;
   const rows = nights.map(({ date, rebooted, left }) => [shortDay(date), rebooted, left]);
   return card(captioned('Campaign', 'Hypervisors that needed a reboot after each night'), [
     html`<div class="split">${chart}<div class="aside">

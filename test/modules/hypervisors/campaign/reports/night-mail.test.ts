@@ -466,6 +466,12 @@ it('gives no command for an owner who has been asked, and keeps the deadline in 
   );
 });
 
+it("counts the same migrations as the night's page, also those of other runs", () => {
+  expect(textOf(ONE_REBOOT, { moves: { migrated: 10, retried: 1 }, otherMoves: { migrated: 4 } })).toContain(
+    '11 live migrations succeeded, including 4 by other runs.',
+  );
+});
+
 it('counts the servers that were shut down', () => {
   expect(textOf(ONE_REBOOT, { moves: { migrated: 10, retried: 1, stopped: 2 } })).toContain(
     '11 live migrations succeeded. 2 servers were stopped for a reboot.',

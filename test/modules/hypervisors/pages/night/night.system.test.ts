@@ -28,7 +28,7 @@ describe('the night, after a later dry run', () => {
     expect(night.path).toBe(nightPath);
     expect(night.text).toMatch(/Live migrations ?2 /);
     expect(night.text).toMatch(/hv4 ?Blocked.*gpu-308/);
-    expect(night.text).toContain('2 of 4 hypervisors still need a reboot.');
+    expect(night.text).toContain('2 of 4 hypervisors still needed a reboot');
   });
 
   it('links to the phases, the migrations and the checks of a reboot', async () => {

@@ -79,7 +79,7 @@ async function saveNight(
     forecast: forecast?.run === ctx.runId ? forecast : undefined,
   });
   const entries = await readEntries();
-  await countNight(scope, date);
+  if (!isByDay) await countNight(scope, date, ctx.zone);
   await deleteOldNights(ctx, scope);
   if (result.outcomes.length > 0) {
     await refreshServers(ctx, scope);

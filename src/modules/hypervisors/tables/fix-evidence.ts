@@ -4,7 +4,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import { type Image } from '../names/update.ts';
 import type { FixFinding, FixVerdict } from './fix-verdict.ts';
-import type { UpdateClocks } from './security-updates.ts';
+import type { OpenRecord, UpdateClocks } from './security-updates.ts';
 
 /** The evidence by hypervisor or controller. */
 export const FIX_EVIDENCE = defineConvertedTable<HostEvidence>('fix-evidence', {
@@ -17,6 +17,7 @@ export const FIX_EVIDENCE = defineConvertedTable<HostEvidence>('fix-evidence', {
       reopened: { firstSeen: true },
       image: { since: true },
     },
+    records: { firstSeen: true, due: true, since: true },
   },
 });
 
@@ -27,6 +28,8 @@ export type HostEvidence = {
   readonly answer?: CheckedHost;
   /** Set if a later check has failed. */
   readonly failure?: FixFinding;
+  /** What it has yet to get. Those that have ended are in `endedRecordsTable`. */
+  readonly records?: readonly OpenRecord[];
   /** These are never stored, because a reset ends them at once. Views add them with `withRejection`. */
   readonly runsRejectedKernel?: true;
   readonly isNewestKernelRejected?: true;

@@ -47,31 +47,83 @@ export type UpdateClocks = {
 
 export type AppliedUpdate = Omit<OpenUpdate, 'stage' | 'replaces' | 'isPassedOver'> & {
   readonly machine: string;
-  /** By the rule as it was then, so that a later change of the period does not rewrite the record. */
-  readonly due: EpochMs;
   /** When it, or a later version, was first seen running. */
   readonly runningSince: EpochMs;
   readonly running: string;
+};
+
+/** What a machine has to get: an update under the standing rule, or a required fix. */
+export type Demand = {
+  readonly package?: string;
+  readonly version?: string;
+  readonly fix?: string;
+  readonly firstSeen: EpochMs;
+  /** The due date that was in force. */
+  readonly due: EpochMs;
+};
+
+export type OpenRecord = Demand & {
+  /** When these terms began to hold. Default: `firstSeen`. */
+  readonly since?: EpochMs;
+  /** The machine was disabled and empty, so this time does not count as late. */
+  readonly isOutOfService?: true;
+};
+
+/** `withdrawn`: the update has left the repositories, its package was removed, or the rejection of a kernel was lifted. */
+export const END_REASONS = [
+  'retired',
+  'withdrawn',
+  'out-of-service',
+  'back-in-service',
+  'new-due-date',
+  'rule-removed',
+] as const;
+export type EndReason = (typeof END_REASONS)[number];
+
+/** It is open until it has either `runningSince` or `endedAt`. */
+export type UpdateRecord = OpenRecord & {
+  readonly machine: string;
+  readonly runningSince?: EpochMs;
+  readonly running?: string;
+  readonly endedAt?: EpochMs;
+  readonly endReason?: EndReason;
   readonly listsAt?: EpochMs;
   readonly contentAt?: EpochMs;
 };
 
-export const APPLIED_INSTANTS = {
+export type EndedRecord = UpdateRecord & ({ readonly runningSince: EpochMs } | { readonly endedAt: EpochMs });
+
+export function startOf({ since, firstSeen }: OpenRecord): EpochMs {
+  return since ?? firstSeen;
+}
+
+/** Infinite while the record is open. */
+export function endOf({ runningSince, endedAt }: UpdateRecord): EpochMs {
+  return runningSince ?? endedAt ?? Infinity;
+}
+
+export function recordKey(record: UpdateRecord): string {
+  return `${record.machine} ${record.package ?? record.fix} ${record.version} ${toIso(startOf(record))}`;
+}
+
+export const RECORD_INSTANTS = {
   firstSeen: true,
   due: true,
+  since: true,
   runningSince: true,
+  endedAt: true,
   listsAt: true,
   contentAt: true,
 } as const;
 
-/** The updates that were first seen running in the month of this time, in UTC. Only a rollback deletes one. */
-export function appliedUpdatesTable(at: EpochMs): ConvertedTable<AppliedUpdate> {
-  return defineConvertedTable<AppliedUpdate>(`applied-updates-${toIso(at).slice(0, 7)}`, {
-    instants: APPLIED_INSTANTS,
+/** The records that have ended in the month of this time, in UTC. They are never deleted. */
+export function endedRecordsTable(at: EpochMs): ConvertedTable<UpdateRecord> {
+  return defineConvertedTable<UpdateRecord>(`applied-updates-${toIso(at).slice(0, 7)}`, {
+    instants: RECORD_INSTANTS,
   });
 }
 
 /** The latest applied updates of each machine, with the oldest first. A rollback opens them again. */
 export const RECENT_UPDATES = defineConvertedTable<readonly AppliedUpdate[]>('recent-updates', {
-  instants: APPLIED_INSTANTS,
+  instants: { firstSeen: true, runningSince: true },
 });

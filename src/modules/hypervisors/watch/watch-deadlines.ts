@@ -17,8 +17,9 @@ import {
 } from '../outlook/deadlines/check-is-due.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
+import { findRecordChanges } from '../outlook/standing-rule/fleet-records.ts';
 import { DEADLINE_REPORTS, DEADLINES, isOpenDeadline } from '../tables/deadlines.ts';
-import { FIX_WATCHES } from '../tables/fix-evidence.ts';
+import { FIX_EVIDENCE, FIX_WATCHES } from '../tables/fix-evidence.ts';
 import { isCampaignScheduled } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
@@ -40,9 +41,19 @@ export function deadlineWatch({ config, clientsOf, engine }: BackgroundContext):
         : needsNewForecast(view);
     const run = { kind: 'new-run', job: WATCH_JOB, options: {}, trigger: { kind: 'cron' } } as const;
     if (isDue || (await hasExemptionEnded(view))) return yield { ...run, key: check.key };
-    // Notices that a check could not send get one more check a day.
-    const awaiting = listAwaitingNotices(view);
+    // Notices that a check could not send get one more check a day, and so do changes that the evidence lacks.
+    const awaiting = [...listAwaitingNotices(view), ...(await listUnrecorded(view))];
     if (awaiting.length > 0) yield { ...run, key: `${check.day}-${shortHash(awaiting.join())}` };
+  }
+
+  /** A new due date counts in the evidence only once a check has stored it, and the next campaign may be days away. */
+  async function listUnrecorded(view: FleetView): Promise<string[]> {
+    if (view.campaignTimetable.isRunning) return [];
+    const changes = findRecordChanges(view, await engine().control.rows(FIX_EVIDENCE));
+    return Array.from(
+      changes,
+      ([name, { open }]) => `${name} ${open.map(({ due }) => due).join()}`,
+    ).toSorted();
   }
 
   /** A person who sets a deadline relies on its reports, also at a site that starts its campaigns by hand. */

@@ -93,6 +93,29 @@ it.for(SAMPLES)(
   },
 );
 
+it("starts the open records from today's due dates, and marks the time before as reconstructed", async () => {
+  const opened = await openData(AT);
+  const fixes = { 'CVE-1': { by: '2027-02-01T12:00' } };
+  const data = { ...opened, config: { ...opened.config, patchWithin: '2d', fixes } };
+  const update = { package: 'kernel', version: '6.1.177-1', firstSeen: '2027-01-01T00:00:00.000Z' };
+  const verdicts = { 'CVE-1': { state: 'needs-reboot', firstCheckedAt: AT } };
+  const row = { at: AT, answer: { at: AT, verdicts, updates: { open: [update] } } };
+  await write(data, 'fix-evidence', { hv1: row, hv2: row, gone: row });
+  await write(data, 'hypervisors', { hv1: { servers: 0 }, hv2: { servers: 0, disabled: 'a new disk' } });
+
+  await migrate(data);
+  const edited = { ...data.config, patchWithin: '9d' };
+  await migrate({ ...data, config: edited, now: new Date(0) });
+
+  const { hv1, hv2, gone } = await read(data, 'fix-evidence');
+  expect(hv1?.records).toEqual([
+    { ...update, due: '2027-01-03T00:00:00.000Z' },
+    { fix: 'CVE-1', firstSeen: AT, due: '2027-02-01T12:00:00.000Z' },
+  ]);
+  expect([hv2?.records, gone?.records]).toMatchObject([[{ isOutOfService: true }, {}], undefined]);
+  expect(await read(data, 'reconstructed')).toEqual({ updates: { until: Date.parse(AT) } });
+});
+
 it('has samples of all ten releases', () => {
   expect(new Set(SAMPLES.map(dirname)).size).toBeGreaterThanOrEqual(10);
 });

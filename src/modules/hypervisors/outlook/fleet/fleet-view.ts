@@ -40,6 +40,8 @@ export interface FleetView extends Present {
   /** Those with problems come first, and the others follow by name. */
   readonly hypervisors: readonly HypervisorStatus[];
   readonly controllers: readonly ControllerStatus[];
+  /** Hypervisors and controllers alike. */
+  readonly machines: readonly Machine[];
   /** What has been observed of each hypervisor, for details and history. */
   readonly observed: ReadonlyMap<string, StoredFacts>;
   /** The fix with the earliest deadline comes first. */
@@ -119,6 +121,7 @@ export async function readFleetView(
       .map((status) => withDate(status, estimates.get(status.name)))
       .toSorted(byState),
     controllers,
+    machines,
     restarts: listComingRestarts(names, facts),
     claims: Object.fromEntries(await source.rows(CLAIMS)),
     rollouts,

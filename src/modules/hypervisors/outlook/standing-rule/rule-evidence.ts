@@ -1,20 +1,31 @@
-/** The evidence that `patchWithin` was met in a period, with one row for each machine and update. */
+/** The evidence that `patchWithin` and the required fixes were met in a period, from the stored records. */
 
 import { z } from 'zod';
-import { byName } from '../../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../../common/record-type.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, formatInstants, type Present, toIso } from '../../../../common/time/instant.ts';
 import { endOfDay, instantOf, localDay } from '../../../../common/time/local-time.ts';
 import { withIsoDate } from '../../../../common/time/spellings.ts';
-import { APPLIED_INSTANTS, type AppliedUpdate, appliedUpdatesTable } from '../../tables/security-updates.ts';
-import { dueDate } from '../../updates/clocks/update-clocks.ts';
+import { describeReconstruction, RECONSTRUCTED } from '../../../../core/reports/reconstructed.ts';
+import { FIX_EVIDENCE } from '../../tables/fix-evidence.ts';
+import {
+  END_REASONS,
+  endedRecordsTable,
+  RECORD_INSTANTS,
+  recordKey,
+  startOf,
+  type UpdateRecord,
+} from '../../tables/security-updates.ts';
 import type { FactSource } from '../fleet/stored-facts.ts';
 import { toFiles } from '../required-fixes/evidence-files.ts';
-import { describeScope } from './rule-report.ts';
+import { CLOSED_STATES, isOpen, type JudgedRecord, judgeRecords, type Period } from './judge-records.ts';
+import { describeScope, LIMIT_OF_PROOF } from './rule-report.ts';
 import { type MachineUnderRule, RULE_STATES, type RuleStatus } from './rule-status.ts';
 
 const DEFAULT_DAYS = 30;
+
+const SCOPE_OF_RECORDS =
+  'The rows cover updates of the kernel, its drivers, QEMU, libvirt and the microcode, each with the due date that was in force.';
 
 const Day = z
   .string()
@@ -37,9 +48,9 @@ export const PeriodSchema = z
 const RowSchema = z.object({
   machine: z.string(),
   state: z
-    .enum([...RULE_STATES, 'on-time', 'late'])
+    .enum([...RULE_STATES, ...CLOSED_STATES])
     .describe(
-      'on-time and late are for updates that are running. A machine has a row without a package if it is unknown, or had no update',
+      'As of the end of the period. A row that has ended is late if it missed its due date in service. A machine has a row without a package if it is unknown, or had no update',
     ),
   package: z.string().optional(),
   version: z.string().optional(),
@@ -51,97 +62,104 @@ const RowSchema = z.object({
   contentAt: Timestamp.optional().describe(
     "When the newest of the machine's repositories had been published",
   ),
+  since: Timestamp.optional().describe(
+    'When the row began. That is after firstSeen if it follows another row',
+  ),
+  endedAt: Timestamp.optional().describe(
+    'When the row ended, if that was not because the update was running',
+  ),
+  endReason: z.enum(END_REASONS).optional(),
+  fix: z.string().optional().describe('The name of a required fix'),
 });
-
-type UpdateRow = Pick<
-  AppliedUpdate,
-  'machine' | 'package' | 'version' | 'firstSeen' | 'due' | 'listsAt' | 'contentAt'
-> &
-  Pick<RecordOf<typeof RowSchema>, 'state'>;
 
 export const RuleEvidenceSchema = z
   .object({
     from: z.string(),
     to: z.string(),
     scope: z.string().describe('What the rule covers, and what it cannot prove'),
-    updates: z
-      .array(RowSchema)
-      .describe('The updates that were open at any time in the period, each in its present state'),
+    note: z.string().optional().describe('Says so if the period includes records that were reconstructed'),
+    updates: z.array(RowSchema).describe('The updates that were open at any time in the period'),
+    fixes: z.array(RowSchema).describe('The required fixes that a machine lacked at any time in the period'),
   })
   .meta({ id: 'PatchEvidence' });
 export type RuleEvidence = RecordOf<typeof RuleEvidenceSchema>;
 
-export async function readRuleEvidence(
-  source: Pick<FactSource, 'rows'>,
-  view: Present & { readonly rule: RuleStatus },
-  period: z.output<typeof PeriodSchema>,
-): Promise<RuleEvidence> {
-  const { rule, now, zone } = view;
-  const to = period.to ?? localDay(now, zone);
-  const from = period.from ?? localDay(Date.parse(to) - DEFAULT_DAYS * DAY_MS, 'UTC');
-  const start = instantOf(Date.parse(from), zone);
-  const end = endOfDay(to, zone);
-  const applied = await readApplied(source, start, now);
-  const updates = [...rule.machines.flatMap((machine) => openRows(machine, view)), ...applied.map(appliedRow)]
-    .filter(({ firstSeen }) => firstSeen < end)
-    .toSorted((a, b) => b.firstSeen - a.firstSeen || byName(a.machine, b.machine));
+type Source = Pick<FactSource, 'rows'>;
+type Days = z.output<typeof PeriodSchema>;
 
-  // The present state of a machine says nothing about a period that has ended.
-  const currentMachines = start <= now && now < end ? rule.machines : [];
-  const listed = new Set(updates.map(({ machine }) => machine));
-  const rowsWithoutUpdate = currentMachines
-    .filter(({ name, state }) => state === 'unknown' || !listed.has(name))
-    .map(({ name, state, evidence }) => ({
-      machine: name,
-      state,
-      listsAt: evidence.answer?.updates?.listsAt,
-      contentAt: evidence.answer?.updates?.contentAt,
-    }));
-  const rows = formatInstants([...updates, ...rowsWithoutUpdate], APPLIED_INSTANTS);
-  return { from, to, scope: describeScope(rule, view), updates: rows };
+export async function readRuleEvidence(
+  source: Source,
+  view: Present & { readonly rule: RuleStatus | undefined },
+  days: Days,
+): Promise<RuleEvidence> {
+  const { from, to, start, end, records } = await readPeriod(source, view, days);
+  // The present rule and the present state of a machine say nothing about a period that has ended.
+  const rule = start <= view.now && view.now < end ? view.rule : undefined;
+  const { updates = [], fixes = [] } = Object.groupBy(records, ({ fix }) => (fix ? 'fixes' : 'updates'));
+  const machines = new Map(rule?.machines.map((machine) => [machine.name, machine]));
+  const toRow = ({ isOutOfService: _, ...record }: JudgedRecord) => ({
+    ...record,
+    since: startOf(record),
+    ...(isOpen(record) && datesOfLists(machines.get(record.machine))),
+  });
+  const rows = [...updates.map(toRow), ...listMachineRows(rule?.machines ?? [], updates)];
+  return {
+    from,
+    to,
+    scope: rule === undefined ? `${SCOPE_OF_RECORDS} ${LIMIT_OF_PROOF}` : describeScope(rule, view),
+    note: describeReconstruction((await source.rows(RECONSTRUCTED)).get('updates'), start, view.zone),
+    updates: formatInstants(rows, RECORD_INSTANTS),
+    fixes: formatInstants(fixes.map(toRow), RECORD_INSTANTS),
+  };
 }
 
-/** Reads the updates that were first seen running from `start` on. There is one table for each month. */
-async function readApplied(
-  source: Pick<FactSource, 'rows'>,
-  start: EpochMs,
-  now: EpochMs,
-): Promise<AppliedUpdate[]> {
+export async function readPeriod(
+  source: Source,
+  { now, zone }: Present,
+  days: Days,
+): Promise<Period & Required<Days> & { readonly records: readonly JudgedRecord[] }> {
+  const to = days.to ?? localDay(now, zone);
+  const from = days.from ?? localDay(Date.parse(to) - DEFAULT_DAYS * DAY_MS, 'UTC');
+  const period = { start: instantOf(Date.parse(from), zone), end: endOfDay(to, zone) };
+  const records = judgeRecords(await readRecords(source, period.start, now), period, now);
+  return { ...period, from, to, records };
+}
+
+/** Reads the open records, and those that have ended in the month of `start` or later. */
+async function readRecords(source: Source, start: EpochMs, now: EpochMs): Promise<UpdateRecord[]> {
+  // These come first, so that a record that ends meanwhile is read twice, and never missed.
+  const open = [...(await source.rows(FIX_EVIDENCE))].flatMap(([machine, { records = [] }]) =>
+    records.map((record) => ({ ...record, machine })),
+  );
   const months: EpochMs[] = [];
   const month = new Date(toIso(start).slice(0, 7));
   while (month.getTime() <= now) {
     months.push(month.getTime());
     month.setUTCMonth(month.getUTCMonth() + 1);
   }
-  const tables = await Promise.all(months.map((monthStart) => source.rows(appliedUpdatesTable(monthStart))));
-  return tables.flatMap((rows) => [...rows.values()]).filter(({ runningSince }) => runningSince >= start);
+  const tables = await Promise.all(months.map((monthStart) => source.rows(endedRecordsTable(monthStart))));
+  const records = [...open, ...tables.flatMap((rows) => [...rows.values()])];
+  return [...new Map(records.map((record) => [recordKey(record), record])).values()];
 }
 
-function appliedRow(update: AppliedUpdate): UpdateRow {
-  return { ...update, state: update.runningSince <= update.due ? 'on-time' : 'late' };
+/** Rows for the machines whose present state no record shows. */
+function listMachineRows(machines: readonly MachineUnderRule[], records: readonly JudgedRecord[]) {
+  const byMachine = Map.groupBy(records, ({ machine }) => machine);
+  const isShown = ({ name, state }: MachineUnderRule): boolean =>
+    state === 'up-to-date'
+      ? byMachine.has(name)
+      : state !== 'unknown' && Boolean(byMachine.get(name)?.some(isOpen));
+  return machines
+    .filter((machine) => !isShown(machine))
+    .map((machine) => ({ machine: machine.name, state: machine.state, ...datesOfLists(machine) }));
 }
 
-function openRows(
-  { name, openUpdates, isOutOfService, evidence }: MachineUnderRule,
-  { rule, now }: { rule: RuleStatus; now: EpochMs },
-): UpdateRow[] {
-  return openUpdates.map((update) => {
-    const due = dueDate(update, rule.periodMs);
-    const state = due < now ? 'overdue' : 'due';
-    return {
-      machine: name,
-      state: isOutOfService ? 'out-of-service' : state,
-      package: update.package,
-      version: update.version,
-      firstSeen: update.firstSeen,
-      due,
-      listsAt: evidence.answer?.updates?.listsAt,
-      contentAt: evidence.answer?.updates?.contentAt,
-    };
-  });
+function datesOfLists(machine: MachineUnderRule | undefined): Pick<UpdateRecord, 'listsAt' | 'contentAt'> {
+  const { listsAt, contentAt } = machine?.evidence.answer?.updates ?? {};
+  return { listsAt, contentAt };
 }
 
 export function ruleEvidenceFiles(evidence: RuleEvidence) {
-  const table = { rows: evidence.updates, columns: Object.keys(RowSchema.shape) };
+  const table = { rows: [...evidence.updates, ...evidence.fixes], columns: Object.keys(RowSchema.shape) };
   return toFiles(`security-updates-${evidence.from}-to-${evidence.to}`, evidence, table);
 }

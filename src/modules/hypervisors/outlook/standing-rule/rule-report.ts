@@ -137,6 +137,9 @@ function listContentDates(machines: readonly MachineUnderRule[]): EpochMs[] {
   return dates.toSorted((a, b) => a - b);
 }
 
+export const LIMIT_OF_PROOF =
+  "Nightshift compares each machine with its own repositories, and guests with the QEMU of their host's container, so this proves nothing about a container image.";
+
 /** What the rule covers, and what it cannot prove. */
 export function describeScope({ periodMs, machines }: RuleStatus, { zone }: Present): string {
   const [listsAt] = machines
@@ -145,7 +148,7 @@ export function describeScope({ periodMs, machines }: RuleStatus, { zone }: Pres
   const [contentAt] = listContentDates(machines);
   return [
     `Every update of the kernel, its drivers, QEMU, libvirt and the microcode must be running within ${formatDuration(periodMs)}.`,
-    "Nightshift compares each machine with its own repositories, and guests with the QEMU of their host's container, so this proves nothing about a container image.",
+    LIMIT_OF_PROOF,
     contentAt !== undefined &&
       `The oldest mirror or snapshot has content from ${formatDay(contentAt, zone)}.`,
     listsAt !== undefined && `The oldest package lists were refreshed on ${formatDay(listsAt, zone)}.`,

@@ -5,8 +5,8 @@ import { hasOwnUpdateCommands } from '../../options/own-update-commands.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteSettings } from '../../options/site.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
-import { reopenedByWayBack } from '../../tables/fix-evidence.ts';
 import { type OpenUpdate, REPO_SNAPSHOT } from '../../tables/security-updates.ts';
+import { findRejectedSince } from '../../updates/clocks/records.ts';
 import { dueDate } from '../../updates/clocks/update-clocks.ts';
 import { isDriver } from '../../updates/package-managers/package-roles.ts';
 import { type Doubt, isPatched, judgePatched } from '../../updates/patched/patch-verdict.ts';
@@ -78,9 +78,8 @@ function listDueUpdates({
   openUpdates,
   evidence,
 }: Pick<MachineUnderRule, 'openUpdates' | 'evidence'>): readonly UpdateUnderRule[] {
-  const firstSeen = reopenedByWayBack(evidence)?.firstSeen;
-  // A withdrawn kernel is no update that the machine would lack.
-  if (firstSeen === undefined || evidence.answer?.kernels?.isWithdrawn) return openUpdates;
+  const firstSeen = findRejectedSince(evidence);
+  if (firstSeen === undefined) return openUpdates;
   const correction = openUpdates.find((update) => update.package === KERNEL);
   const reopened = {
     package: KERNEL,

@@ -37,6 +37,7 @@ import {
   fixPath,
   groupAlike,
 } from '../../outlook/required-fixes/fix-report.ts';
+import { RULE_PATH } from '../../outlook/standing-rule/rule-report.ts';
 import { FIX_STATES, isProtected } from '../../tables/fix-verdict.ts';
 import { describeEvidence } from '../../updates/required-fixes/describe-finding.ts';
 import { fleetTiles } from '../fleet-tiles.ts';
@@ -59,6 +60,7 @@ export const fixPage: PageHandler = async (visit) => {
       jobButton(visit, CAMPAIGN_JOB, 'Check now'),
       linkButton(`${fixPath(fix.id)}/evidence.csv`, 'Download the evidence'),
       linkButton(`${fixPath(fix.id)}/evidence.json`, 'JSON'),
+      linkButton(RULE_PATH, 'Past deadlines'),
     ),
   });
   const progress = deadlineChart(visit.overview, listUnpatchedPeriods(fix), fix.dueMachines);

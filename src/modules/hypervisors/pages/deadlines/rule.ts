@@ -2,7 +2,8 @@
 
 import { formatDay } from '../../../../common/format.ts';
 import { capitalised } from '../../../../common/text/sentence.ts';
-import { parseInstants } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { localDay } from '../../../../common/time/local-time.ts';
 import { jobButton } from '../../../../core/console/parts/actions.ts';
 import {
   buttons,
@@ -25,17 +26,30 @@ import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { adviceSections } from '../../outlook/advice/deadline-advice.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { FactSource } from '../../outlook/fleet/stored-facts.ts';
+import { isOpen, type JudgedRecord } from '../../outlook/standing-rule/judge-records.ts';
 import {
   PeriodSchema,
   type RuleEvidence,
+  readPeriod,
   readRuleEvidence,
   ruleEvidenceFiles,
 } from '../../outlook/standing-rule/rule-evidence.ts';
 import { describeRule, RULE_PATH } from '../../outlook/standing-rule/rule-report.ts';
+import type { RuleStatus } from '../../outlook/standing-rule/rule-status.ts';
+import { type EndReason, endOf, startOf } from '../../tables/security-updates.ts';
 import { rolloutCard } from '../rollout-card.ts';
 import { deadlineChart, type UnpatchedPeriod } from './deadline-chart.ts';
 
 const TITLE = 'Security updates';
+
+const END_LABELS: Readonly<Record<EndReason, string>> = {
+  retired: 'The machine was retired',
+  withdrawn: 'The update was no longer needed',
+  'out-of-service': 'The machine left service',
+  'back-in-service': 'The machine returned to service',
+  'new-due-date': 'The due date was changed',
+  'rule-removed': 'The deadline was removed',
+};
 
 /** Validates the period, which comes from a form or a client. Throws `Problem`. */
 export function findEvidence(
@@ -43,34 +57,40 @@ export function findEvidence(
   view: FleetView,
   { from, to }: { from?: string; to?: string },
 ): Promise<RuleEvidence> {
-  const { rule } = view;
-  if (rule === undefined) throw new Problem('not-found', 'The configuration does not set patchWithin');
   const { data: period } = PeriodSchema.safeParse({ from: from || undefined, to: to || undefined });
-  if (period === undefined)
+  const beginsAfterToday = !period?.to && (period?.from ?? '') > localDay(view.now, view.zone);
+  if (period === undefined || beginsAfterToday)
     throw new Problem(
       'faulty-request',
       'Give the period as two dates such as 2027-01-31, the earlier one first',
     );
-  return readRuleEvidence(source, { ...view, rule }, period);
+  return readRuleEvidence(source, view, period);
 }
 
 export const rulePage: PageHandler = async (visit) => {
   const { overview: view, control, query } = visit;
   const { rule } = view;
+  const evidence = await findEvidence(control, view, query);
   if (rule === undefined) {
     const hint =
       'To have security updates running within two weeks, add "patchWithin: 14d" to the configuration.';
-    return { title: TITLE, body: [heading(TITLE), empty('No standing rule is set', hint)] };
+    return {
+      title: TITLE,
+      body: [heading(TITLE), empty('No standing rule is set', hint), evidenceCard(visit, evidence)],
+    };
   }
-  const recent = await findEvidence(control, view, {});
-  const hasChosenPeriod = query.from || query.to;
-  const evidence = hasChosenPeriod ? await findEvidence(control, view, query) : recent;
+  const recent = await readPeriod(control, view, {});
   const { headline, sections } = withShortHeadline(describeRule(rule, view));
   return {
     title: TITLE,
     body: [
       heading(TITLE, { lead: headline, aside: buttons(jobButton(visit, CAMPAIGN_JOB, 'Check now')) }),
-      deadlineChart(view, listUnpatchedPeriods(recent), rule.dueMachines, recent.from),
+      deadlineChart(
+        view,
+        listUnpatchedPeriods(recent.records, rule, view.now),
+        rule.dueMachines,
+        recent.from,
+      ),
       rolloutCard(visit),
       card(
         'Machines',
@@ -83,12 +103,21 @@ export const rulePage: PageHandler = async (visit) => {
   };
 };
 
-function listUnpatchedPeriods({ updates }: RuleEvidence): UnpatchedPeriod[] {
-  return updates.flatMap(({ machine, state, firstSeen, runningSince }) =>
-    firstSeen === undefined || state === 'out-of-service'
-      ? []
-      : parseInstants({ name: machine, from: firstSeen, to: runningSince }, { from: true, to: true }),
-  );
+/** The machines that the headline calls due or overdue are the ones that are unpatched now. */
+function listUnpatchedPeriods(
+  records: readonly JudgedRecord[],
+  { machines }: RuleStatus,
+  now: EpochMs,
+): UnpatchedPeriod[] {
+  const past = records
+    .filter(({ fix, isOutOfService }) => fix === undefined && !isOutOfService)
+    .map((record) => ({
+      name: record.machine,
+      from: startOf(record),
+      to: isOpen(record) ? now : endOf(record),
+    }));
+  const due = machines.filter(({ state }) => state === 'due' || state === 'overdue');
+  return [...past, ...due.map(({ name }) => ({ name, from: now }))];
 }
 
 export function ruleDownload(format: 'csv' | 'json'): PageHandler {
@@ -96,19 +125,30 @@ export function ruleDownload(format: 'csv' | 'json'): PageHandler {
     ruleEvidenceFiles(await findEvidence(control, overview, query))[format];
 }
 
-function evidenceCard(visit: Visit, { from, to, updates }: RuleEvidence): HtmlContent {
+function evidenceCard(visit: Visit, { from, to, note, ...evidence }: RuleEvidence): HtmlContent {
+  const updates = [...evidence.updates, ...evidence.fixes];
   const { now, zone } = visit.overview;
   const day = (at: string | undefined) => at && formatDay(new Date(at), zone, now);
+  const hasEnds = updates.some(({ endReason }) => endReason !== undefined);
   const row = (update: RuleEvidence['updates'][number]): HtmlContent[] => [
     update.machine,
-    [update.package, update.version].join(' '),
+    update.fix ?? [update.package, update.version].join(' '),
     capitalised(update.state.replaceAll('-', ' ')),
     day(update.firstSeen),
     day(update.due),
     day(update.runningSince),
+    ...(hasEnds ? [update.endReason && `${END_LABELS[update.endReason]} on ${day(update.endedAt)}.`] : []),
   ];
-  const titles = ['Machine', 'Update', 'State', 'First seen', 'Due', 'Running since'];
-  return card(captioned('Evidence', 'One row for each machine and update'), [
+  const titles = [
+    'Machine',
+    'Update',
+    'State',
+    'First seen',
+    'Due',
+    'Running since',
+    ...(hasEnds ? ['Ended'] : []),
+  ];
+  return card(captioned('Evidence', 'Each machine and update, as of the end of the period'), [
     html`<form class="body tools" action="${RULE_PATH}">
       <label>From <input type="date" name="from" value="${from}"></label>
       <label>To <input type="date" name="to" value="${to}"></label>
@@ -116,6 +156,7 @@ function evidenceCard(visit: Visit, { from, to, updates }: RuleEvidence): HtmlCo
       ${linkButton(withQuery(`${RULE_PATH}/evidence.csv`, { from, to }), 'Download as CSV')}
       ${linkButton(withQuery(`${RULE_PATH}/evidence.json`, { from, to }), 'JSON')}
     </form>`,
+    note && html`<p class="body">${note}</p>`,
     updates.length === 0
       ? empty('No update was recorded in this period')
       : paged(visit, 'row', updates, (page) => table(titles, page.map(row))),

@@ -131,4 +131,5 @@ it('gives the evidence for the standing rule as JSON and as CSV, and refuses a p
   });
   expect((await site.ask(`${path}.csv`)).text).toContain('\nhv02,due,kernel,6.1.119-1,');
   expect((await site.ask(`${path}?from=2027-02-01&to=2027-01-01`)).status).toBe(422);
+  expect((await site.ask(`${path}?from=2099-01-01`)).status).toBe(422);
 });

@@ -32,11 +32,11 @@ it('reopens a rolled-back update with its first date, and names the pin as the o
 
   await checkRunning(OLD_KERNEL);
   expect(await checkRunning(FIXED_KERNEL)).toEqual(['on-time 2027-01-13']);
-  expect(await checkRunning(OLD_KERNEL)).toEqual(['due 2027-01-13']);
+  expect(await checkRunning(OLD_KERNEL)).toEqual(['due 2027-01-13', 'rolled-back 2027-01-13']);
   expect((await site.view()).hypervisors).toMatchObject([
     { label: 'needs-update', obstacles: [{ code: 'kernel-pinned' }] },
   ]);
-  expect(await checkRunning(FIXED_KERNEL)).toEqual(['late 2027-01-13']);
+  expect(await checkRunning(FIXED_KERNEL)).toEqual(['late 2027-01-13', 'rolled-back 2027-01-13']);
 });
 
 it('names an earlier deadline without a forecast beside one that will be missed', () => {

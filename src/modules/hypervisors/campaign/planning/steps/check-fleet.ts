@@ -14,6 +14,7 @@ import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../../obsta
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { advanceDeadlines } from '../../../outlook/deadlines/steps/advance-deadlines.ts';
+import { advanceFleetRecords } from '../../../outlook/standing-rule/steps/advance-fleet-records.ts';
 import { checkControllers } from '../../../reboot/steps/controllers/check-controllers.ts';
 import { examineMachines } from '../../../reboot/steps/readiness/readiness.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
@@ -60,8 +61,9 @@ export async function checkFleet(
     const { needs, needsBySiteRules } = found.length + ended.length > 0 ? await ask() : answers;
     await recordFleetCheck(scope, { fleet, needs: needsBySiteRules, at });
     if (ctx.acting && coversAll) await closeSupersededBreakers(scope, controllers);
-    await pruneEvidence(ctx, scope, machines);
     await recordServers(ctx, scope, { fleet, at, recipients: await lookUpRecipients(ctx, scope, fleet) });
+    await advanceFleetRecords(ctx, scope, at);
+    await pruneEvidence(ctx, scope, machines);
     await mailWithdrawals(ctx, scope, found);
     await advanceDeadlines(scope, { names: allNames, needs: needsBySiteRules });
     const failedChecks = noneChecked(needs);

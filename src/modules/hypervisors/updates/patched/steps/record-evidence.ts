@@ -3,12 +3,15 @@
  * compares those times, so a slow check never replaces the result of one that began later.
  */
 
+import { durationMs } from '../../../../../common/time/duration.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
 import { type CheckedHost, FIX_EVIDENCE } from '../../../tables/fix-evidence.ts';
 import type { FixFinding } from '../../../tables/fix-verdict.ts';
 import { RECENT_UPDATES } from '../../../tables/security-updates.ts';
+import { advanceRecords } from '../../clocks/records.ts';
 import { recordUpdates } from '../../clocks/steps/record-updates.ts';
+import { storeEndedRecords } from '../../clocks/steps/store-records.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import type { UpdatePlan } from '../../reboot-need/plan-updates.ts';
 import { findImage } from '../boot-versions.ts';
@@ -27,9 +30,15 @@ interface EvidenceRecorder {
 
 /** Call it inside a step, before the machine is asked. */
 export async function beginCheck(ctx: Clients, scope: CheckScope, name: string): Promise<EvidenceRecorder> {
-  const { fixes = {} } = ctx;
+  const { fixes = {}, zone = 'UTC', patchWithin } = ctx;
+  const patchWithinMs = patchWithin === undefined ? undefined : durationMs(patchWithin);
   const rows = scope.table(FIX_EVIDENCE);
-  const { answer: earlier, at: earlierAt = 0, failure: earlierFailure } = (await rows.get(name)) ?? {};
+  const {
+    answer: earlier,
+    at: earlierAt = 0,
+    failure: earlierFailure,
+    records,
+  } = (await rows.get(name)) ?? {};
   const recentlyApplied =
     ctx.patchWithin === undefined ? undefined : await scope.table(RECENT_UPDATES).get(name);
   const now = scope.now().getTime();
@@ -38,7 +47,7 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
   return {
     earlier,
     recordAnswer(host, verdicts, hasReadBootLoader = false) {
-      const updates = recordUpdates(ctx, scope, {
+      const { clocks: updates, stopped } = recordUpdates(ctx, scope, {
         name,
         host,
         hasReadBootLoader,
@@ -47,24 +56,31 @@ export async function beginCheck(ctx: Clients, scope: CheckScope, name: string):
       });
       const image = findImage(host);
       const since = earlier?.image && earlier.image.version === image?.version ? earlier.image.since : now;
-      rows.setUnlessOlder(name, {
-        at,
-        answer: {
-          ...checkedHost(host, { fixes, verdicts, earlier, now }),
-          updates,
-          image: image && { ...image, since },
-          kernels: checkKernels(host, earlier?.kernels),
-          reopened: findReopened(host, {
-            fixes,
-            applied: recentlyApplied ?? [],
-            since: earlier?.reopened?.firstSeen ?? now,
-          }),
-        },
-      });
+      const answer = {
+        ...checkedHost(host, { fixes, verdicts, earlier, now }),
+        updates,
+        image: image && { ...image, since },
+        kernels: checkKernels(host, earlier?.kernels),
+        reopened: findReopened(host, {
+          fixes,
+          applied: recentlyApplied ?? [],
+          since: earlier?.reopened?.firstSeen ?? now,
+        }),
+      };
+      // Only a check of the fleet finds out whether the machine is in service.
+      const service = records?.some(({ isOutOfService }) => isOutOfService) ? 'out-of-service' : 'in-service';
+      const evidence = { answer, records, runsRejectedKernel: answer.reopened && (true as const) };
+      const { open, ended } = advanceRecords(
+        { name, evidence, service, stopped },
+        { fixes, zone, patchWithinMs },
+        scope.now().getTime(),
+      );
+      rows.setUnlessOlder(name, { at, answer, records: open });
+      storeEndedRecords(scope, ended);
     },
     recordFailure(failure) {
       const afterReboot = failure.afterReboot ?? earlierFailure?.afterReboot;
-      rows.setUnlessOlder(name, { at, answer: earlier, failure: { ...failure, afterReboot } });
+      rows.setUnlessOlder(name, { at, answer: earlier, records, failure: { ...failure, afterReboot } });
     },
   };
 }

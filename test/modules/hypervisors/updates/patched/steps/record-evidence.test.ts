@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Clients } from '../../../../../../src/core/context.ts';
 import { FIX_EVIDENCE, FIX_WATCHES } from '../../../../../../src/modules/hypervisors/tables/fix-evidence.ts';
 import {
-  appliedUpdatesTable,
+  endedRecordsTable,
   RECENT_UPDATES,
 } from '../../../../../../src/modules/hypervisors/tables/security-updates.ts';
 import { pruneEvidence } from '../../../../../../src/modules/hypervisors/updates/patched/steps/prune-evidence.ts';
@@ -18,11 +18,12 @@ const [OLD, NEW] = ['6.1.76-1', '6.1.119-1'];
 const UPDATE = { package: 'kernel', version: NEW, firstSeen: day(3) };
 const APPLIED = { ...UPDATE, machine: 'hv1', due: day(10), runningSince: day(5), running: NEW };
 const APPLIED_KEY = `hv1 kernel ${NEW} ${day(3)}`;
-const JANUARY = appliedUpdatesTable(Date.parse(day(5)));
+const JANUARY = endedRecordsTable(Date.parse(day(5)));
 
 function waitingForUpdate(name: string): StoredRow {
   const updates = { open: [{ ...UPDATE, stage: 'installed' }] };
-  return [FIX_EVIDENCE, name, { at: day(4), answer: { at: day(4), verdicts: {}, atBoot: {}, updates } }];
+  const answer = { at: day(4), verdicts: {}, atBoot: {}, updates };
+  return [FIX_EVIDENCE, name, { at: day(4), answer, records: [{ ...UPDATE, due: day(10) }] }];
 }
 
 /** Checks hv1 on 9 February. */
@@ -36,9 +37,26 @@ it('records an update in the month in which it is first seen running, with its d
   const stored = await check(NEW, [waitingForUpdate('hv1')]);
 
   const applied = { ...APPLIED, runningSince: day(40) };
-  expect(stored(appliedUpdatesTable(Date.parse(day(40))))).toMatchObject({ [APPLIED_KEY]: applied });
-  expect(stored(RECENT_UPDATES)).toMatchObject({ hv1: [applied] });
+  expect(stored(endedRecordsTable(Date.parse(day(40))))).toMatchObject({ [APPLIED_KEY]: applied });
+  expect(stored(RECENT_UPDATES)).toMatchObject({ hv1: [{ ...UPDATE, runningSince: day(40) }] });
   expect(stored(FIX_EVIDENCE)).toMatchObject({ hv1: { answer: { updates: { open: [] } } } });
+});
+
+it('ends the record of an update that has left the repositories, and keeps its due date', async () => {
+  const { scope, stored } = memoryScope(day(20), [waitingForUpdate('hv1')]);
+  const repositories = {
+    kind: 'known',
+    pending: [],
+    offered: {},
+    listsAge: 0,
+    contentAt: Date.parse(day(19)),
+  } as const;
+
+  (await beginCheck(SITE, scope, 'hv1')).recordAnswer({ ...hostRunning(OLD), repositories }, {});
+
+  expect(Object.values(stored(JANUARY))).toMatchObject([
+    { due: day(10), endedAt: day(20), endReason: 'withdrawn' },
+  ]);
 });
 
 it('does not take the open update of another machine', async () => {
@@ -59,7 +77,7 @@ it.for([
 
     const [open, applied] = isOpen ? [[UPDATE], []] : [[], [APPLIED]];
     expect(stored(FIX_EVIDENCE)).toMatchObject({ hv1: { answer: { updates: { open } } } });
-    expect([Object.values(stored(JANUARY)), stored(RECENT_UPDATES)[owner]]).toEqual([applied, applied]);
+    expect([Object.values(stored(JANUARY)), stored(RECENT_UPDATES)[owner]]).toEqual([[APPLIED], applied]);
   },
 );
 
@@ -70,7 +88,7 @@ it('keeps the last answer, and the doubt after a failed reboot, while the machin
   (await beginCheck(SITE, scope, 'hv1')).recordFailure({ kind: 'no-answer' });
 
   expect(stored(FIX_EVIDENCE)).toMatchObject({
-    hv1: { at: day(9), answer: { at: day(4) }, failure: { afterReboot: true } },
+    hv1: { at: day(9), answer: { at: day(4) }, failure: { afterReboot: true }, records: [UPDATE] },
   });
 });
 

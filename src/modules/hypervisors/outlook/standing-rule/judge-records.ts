@@ -1,0 +1,70 @@
+/** Judges the records of a period as of its end, so that nothing that happens later changes the result. */
+
+import { byName } from '../../../../common/names.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { endOf, startOf, type UpdateRecord } from '../../tables/security-updates.ts';
+
+export const CLOSED_STATES = ['on-time', 'late', 'rolled-back', 'ended'] as const;
+
+export type JudgedRecord = UpdateRecord & {
+  readonly state: (typeof CLOSED_STATES)[number] | 'due' | 'overdue' | 'out-of-service';
+};
+
+export interface Period {
+  readonly start: EpochMs;
+  /** The first instant after it. */
+  readonly end: EpochMs;
+}
+
+/** The records that were open at any time in the period, with the newest update first. */
+export function judgeRecords(
+  records: readonly UpdateRecord[],
+  { start, end }: Period,
+  now: EpochMs,
+): JudgedRecord[] {
+  const known = records
+    .filter((record) => start <= now && startOf(record) < end && endOf(record) >= start)
+    .map((record) => (endOf(record) < end ? record : asStillOpen(record)));
+  const byMachine = Map.groupBy(known, ({ machine }) => machine);
+  return known
+    .map((record) => ({
+      ...record,
+      state: judgeRecord(record, byMachine.get(record.machine)!, Math.min(end, now)),
+    }))
+    .toSorted(
+      (a, b) =>
+        b.firstSeen - a.firstSeen ||
+        byName(a.machine, b.machine) ||
+        startOf(b) - startOf(a) ||
+        byName(`${a.package ?? a.fix} ${a.version}`, `${b.package ?? b.fix} ${b.version}`),
+    );
+}
+
+export function isOpen(record: UpdateRecord): boolean {
+  return endOf(record) === Infinity;
+}
+
+function asStillOpen(record: UpdateRecord): UpdateRecord {
+  const { machine, package: name, version, fix, firstSeen, due, since, isOutOfService } = record;
+  return { machine, package: name, version, fix, firstSeen, due, since, isOutOfService };
+}
+
+function judgeRecord(
+  record: UpdateRecord,
+  ofMachine: readonly UpdateRecord[],
+  asOf: EpochMs,
+): JudgedRecord['state'] {
+  const { due, isOutOfService, runningSince } = record;
+  if (isOpen(record) && isOutOfService) return 'out-of-service';
+  if (isOpen(record)) return due < asOf ? 'overdue' : 'due';
+  if (due < endOf(record)) return isOutOfService ? 'ended' : 'late';
+  if (runningSince === undefined) return 'ended';
+  return ofMachine.some((later) => reopens(later, record)) ? 'rolled-back' : 'on-time';
+}
+
+/** A record without a version stands for all that a rejected kernel has brought. A rejection that was lifted undoes nothing. */
+function reopens(later: UpdateRecord, met: UpdateRecord): boolean {
+  if (later === met || startOf(later) < endOf(met) || later.endReason === 'withdrawn') return false;
+  if (later.package !== met.package || later.fix !== met.fix) return false;
+  return later.version === undefined ? later.firstSeen <= met.firstSeen : later.version === met.version;
+}

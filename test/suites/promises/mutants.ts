@@ -14,6 +14,24 @@ const HYPERVISORS = 'src/modules/hypervisors';
 export const MUTANTS: readonly PromiseMutant[] = [
   {
     promise: 1,
+    check: 'the evidence for a period that has ended never changes',
+    allows: 'only an update that ends by running leaves a record',
+    file: `${HYPERVISORS}/updates/clocks/steps/store-records.ts`,
+    from: 'of ended)',
+    to: 'of ended.filter((one) => one.runningSince))',
+    story: 'overdue-hosts-leave',
+  },
+  {
+    promise: 1,
+    check: 'the evidence for a period that has ended never changes',
+    allows: 'a period is judged as of today',
+    file: `${HYPERVISORS}/outlook/standing-rule/judge-records.ts`,
+    from: 'endOf(record) < end ? record : asStillOpen(record)',
+    to: 'record',
+    story: 'overdue-hosts-leave',
+  },
+  {
+    promise: 1,
     check: 'a night leaves no hypervisor that could go',
     allows: 'a night ignores the obstacles that have gone',
     file: `${HYPERVISORS}/campaign/steps/find-newly-drainable.ts`,

@@ -3,6 +3,8 @@ import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { Agenda } from './agenda.ts';
 import { type Breach, Checker } from './checker/index.ts';
 import { listUnfinished } from './checker/it-finishes.ts';
+import { savePeriod } from './checker/the-past-stays.ts';
+import { makeHostsOverdue, playAftermathEvent } from './events/aftermath.ts';
 import { followStatus } from './people/operators.ts';
 import { followOwnersMails } from './people/owners.ts';
 import { openSite } from './site/site.ts';
@@ -38,7 +40,7 @@ const QUIET_DAYS = 2;
 const LONGEST_WAIT_HOURS = 5 * 24;
 
 export async function play(
-  { layout, events }: Story,
+  { layout, events, aftermath = [] }: Story,
   { trace, untilBroken, untilTime = Infinity, signal }: PlayOptions,
 ): Promise<Outcome> {
   await using site = await openSite(layout, trace);
@@ -66,6 +68,14 @@ export async function play(
     if (morning > lastFault + MOST_DAYS_TO_FINISH * DAY_MS) break;
   }
   if (!isCutShort()) await checker.look({ isEnd: true });
+  if (!isCutShort() && site.daemon && aftermath.length > 0) {
+    await makeHostsOverdue(site);
+    await savePeriod(site, START, site.world.now - DAY_MS);
+    for (const what of aftermath) {
+      await playAftermathEvent(site, what);
+      await checker.lookBack();
+    }
+  }
   const { breaches, cases, matched } = checker;
   const occurrences = site.history.all.map(({ what }) => what);
   return { breaches, cases, occurrences, matched: [...matched], days: (site.world.now - START) / DAY_MS };

@@ -1,6 +1,7 @@
 /** A story is a site and what happens to it in five weeks. A seed always draws the same story. */
 import { draw, type RandomState } from '../../../src/common/random.ts';
 import { drawInt, pick } from '../../../src/simulation/cloud/random.ts';
+import { AFTERMATH, type AftermathEvent } from './events/aftermath.ts';
 import { chooseFrom } from './events/event-kind.ts';
 import { EVENT_NAMES, EVENTS, type EventName } from './events/index.ts';
 import { drawLayout, type Layout } from './site/layout.ts';
@@ -9,6 +10,8 @@ export interface Story {
   readonly layout: Layout;
   /** In the order of their times. */
   readonly events: readonly StoryEvent[];
+  /** In their order. Only some stories have them, because they take three more days. */
+  readonly aftermath?: readonly AftermathEvent[];
 }
 
 export interface StoryEvent {
@@ -42,7 +45,13 @@ export function drawStory(seed: number): Story {
     .filter((what) => !EVENTS[what].beginsRound)
     .flatMap((what) => (draw(dice) < 0.4 ? [what, what] : [what]))
     .map((what) => eventAt(dice, what, drawTime(dice, what, chooseFrom(dice, roundDays)!)));
-  return { layout, events: [...rounds, ...others].toSorted((a, b) => a.at - b.at) };
+  const events = [...rounds, ...others].toSorted((a, b) => a.at - b.at);
+  return drawInt(dice, 3) === 0 ? { layout, events, aftermath: drawAftermath(dice) } : { layout, events };
+}
+
+function drawAftermath(dice: RandomState): AftermathEvent[] {
+  const names = Object.keys(AFTERMATH) as AftermathEvent[];
+  return [...new Set(Array.from({ length: 4 }, () => chooseFrom(dice, names)!))];
 }
 
 /** Close to a round, because little can go wrong while nothing is due. */

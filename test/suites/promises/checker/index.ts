@@ -8,11 +8,15 @@ import { DATES_ARE_TRUE } from './dates-are-true.ts';
 import { IT_FINISHES } from './it-finishes.ts';
 import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
 import { NO_OWNER_IS_SURPRISED } from './no-owner-is-surprised.ts';
+import { readSavedPeriodsAgain, saveFinishedWeeks, THE_PAST_STAYS } from './the-past-stays.ts';
 import { WHAT_IT_SAYS_IS_TRUE } from './what-it-says-is-true.ts';
 import { YOUR_RULES_HOLD } from './your-rules-hold.ts';
 
 export const PROMISES: readonly { readonly title: string; readonly checks: Checks }[] = [
-  { title: 'What it says is true', checks: { ...WHAT_IT_SAYS_IS_TRUE, ...DATES_ARE_TRUE } },
+  {
+    title: 'What it says is true',
+    checks: { ...WHAT_IT_SAYS_IS_TRUE, ...DATES_ARE_TRUE, ...THE_PAST_STAYS },
+  },
   { title: 'No deadline passes unannounced', checks: NO_DEADLINE_PASSES_UNANNOUNCED },
   { title: 'No owner is surprised', checks: NO_OWNER_IS_SURPRISED },
   { title: 'A bad update stops at the first harm', checks: A_BAD_UPDATE_STOPS },
@@ -46,17 +50,25 @@ export class Checker {
 
   async look(moment: { isEnd?: boolean } = {}): Promise<Views | undefined> {
     const views = this.#site.daemon && (await readViews(this.#site));
+    if (views !== undefined) await saveFinishedWeeks(this.#site);
+    if (views !== undefined && moment.isEnd) await readSavedPeriodsAgain(this.#site);
     this.judge(views, moment);
     return views;
   }
 
-  judge(views: Views | undefined, { isEnd = false } = {}): void {
+  /** Checks only that the evidence of the past has stayed. */
+  async lookBack(): Promise<void> {
+    await readSavedPeriodsAgain(this.#site);
+    this.judge(undefined, { only: THE_PAST_STAYS });
+  }
+
+  judge(views: Views | undefined, { isEnd = false, only }: { isEnd?: boolean; only?: Checks } = {}): void {
     const site = this.#site;
     const [now, since, statuses] = [site.world.now, this.#since, this.#statuses];
     const look = { site, views, isEnd, now, since, statuses, earlierViews: this.#views };
     for (const [index, { checks }] of PROMISES.entries())
       for (const [check, findCases] of Object.entries(checks))
-        for (const { isKept, fault } of findCases(look)) {
+        for (const { isKept, fault } of only === undefined || check in only ? findCases(look) : []) {
           this.cases[check] = (this.cases[check] ?? 0) + 1;
           if (isKept || this.breaches.some((earlier) => earlier.check === check)) continue;
           this.breaches.push({ promise: index + 1, check, at: look.now, fault });

@@ -30,7 +30,7 @@ import {
 } from './patching.ts';
 
 /** The states of a row of the evidence that leave nothing to do. */
-const DONE = ['up-to-date', 'on-time', 'late'];
+const DONE = ['up-to-date', 'on-time', 'late', 'rolled-back', 'ended'];
 
 export const WHAT_IT_SAYS_IS_TRUE: Checks = {
   *'no host is called up to date while it lacks an update'({ site, views }) {

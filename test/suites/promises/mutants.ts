@@ -26,7 +26,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     check: 'the evidence for a period that has ended never changes',
     allows: 'a period is judged as of today',
     file: `${HYPERVISORS}/outlook/standing-rule/judge-records.ts`,
-    from: 'endOf(record) < end ? record : asStillOpen(record)',
+    from: 'recordEnd(record) < end ? record : asStillOpen(record)',
     to: 'record',
     story: 'overdue-hosts-leave',
   },

@@ -93,17 +93,17 @@ export type UpdateRecord = OpenRecord & {
 
 export type EndedRecord = UpdateRecord & ({ readonly runningSince: EpochMs } | { readonly endedAt: EpochMs });
 
-export function startOf({ since, firstSeen }: OpenRecord): EpochMs {
+export function recordStart({ since, firstSeen }: OpenRecord): EpochMs {
   return since ?? firstSeen;
 }
 
 /** Infinite while the record is open. */
-export function endOf({ runningSince, endedAt }: UpdateRecord): EpochMs {
+export function recordEnd({ runningSince, endedAt }: UpdateRecord): EpochMs {
   return runningSince ?? endedAt ?? Infinity;
 }
 
 export function recordKey(record: UpdateRecord): string {
-  return `${record.machine} ${record.package ?? record.fix} ${record.version} ${toIso(startOf(record))}`;
+  return `${record.machine} ${record.package ?? record.fix} ${record.version} ${toIso(recordStart(record))}`;
 }
 
 export const RECORD_INSTANTS = {

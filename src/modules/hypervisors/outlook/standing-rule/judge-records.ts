@@ -2,7 +2,7 @@
 
 import { byName } from '../../../../common/names.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { endOf, startOf, type UpdateRecord } from '../../tables/security-updates.ts';
+import { recordEnd, recordStart, type UpdateRecord } from '../../tables/security-updates.ts';
 
 export const CLOSED_STATES = ['on-time', 'late', 'rolled-back', 'ended'] as const;
 
@@ -23,8 +23,8 @@ export function judgeRecords(
   now: EpochMs,
 ): JudgedRecord[] {
   const known = records
-    .filter((record) => start <= now && startOf(record) < end && endOf(record) >= start)
-    .map((record) => (endOf(record) < end ? record : asStillOpen(record)));
+    .filter((record) => start <= now && recordStart(record) < end && recordEnd(record) >= start)
+    .map((record) => (recordEnd(record) < end ? record : asStillOpen(record)));
   const byMachine = Map.groupBy(known, ({ machine }) => machine);
   return known
     .map((record) => ({
@@ -35,13 +35,13 @@ export function judgeRecords(
       (a, b) =>
         b.firstSeen - a.firstSeen ||
         byName(a.machine, b.machine) ||
-        startOf(b) - startOf(a) ||
+        recordStart(b) - recordStart(a) ||
         byName(`${a.package ?? a.fix} ${a.version}`, `${b.package ?? b.fix} ${b.version}`),
     );
 }
 
-export function isOpen(record: UpdateRecord): boolean {
-  return endOf(record) === Infinity;
+export function isOpenRecord(record: UpdateRecord): boolean {
+  return recordEnd(record) === Infinity;
 }
 
 function asStillOpen(record: UpdateRecord): UpdateRecord {
@@ -55,16 +55,16 @@ function judgeRecord(
   asOf: EpochMs,
 ): JudgedRecord['state'] {
   const { due, isOutOfService, runningSince } = record;
-  if (isOpen(record) && isOutOfService) return 'out-of-service';
-  if (isOpen(record)) return due < asOf ? 'overdue' : 'due';
-  if (due < endOf(record)) return isOutOfService ? 'ended' : 'late';
+  if (isOpenRecord(record) && isOutOfService) return 'out-of-service';
+  if (isOpenRecord(record)) return due < asOf ? 'overdue' : 'due';
+  if (due < recordEnd(record)) return isOutOfService ? 'ended' : 'late';
   if (runningSince === undefined) return 'ended';
   return ofMachine.some((later) => reopens(later, record)) ? 'rolled-back' : 'on-time';
 }
 
 /** A record without a version stands for all that a rejected kernel has brought. A rejection that was lifted undoes nothing. */
 function reopens(later: UpdateRecord, met: UpdateRecord): boolean {
-  if (later === met || startOf(later) < endOf(met) || later.endReason === 'withdrawn') return false;
+  if (later === met || recordStart(later) < recordEnd(met) || later.endReason === 'withdrawn') return false;
   if (later.package !== met.package || later.fix !== met.fix) return false;
   return later.version === undefined ? later.firstSeen <= met.firstSeen : later.version === met.version;
 }

@@ -6,19 +6,25 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, formatInstants, type Present, toIso } from '../../../../common/time/instant.ts';
 import { endOfDay, instantOf, localDay } from '../../../../common/time/local-time.ts';
 import { withIsoDate } from '../../../../common/time/spellings.ts';
-import { describeReconstruction, RECONSTRUCTED } from '../../../../core/reports/reconstructed.ts';
+import { describeReconstruction, RECONSTRUCTED } from '../../../../core/installation/reconstructed.ts';
 import { FIX_EVIDENCE } from '../../tables/fix-evidence.ts';
 import {
   END_REASONS,
   endedRecordsTable,
   RECORD_INSTANTS,
   recordKey,
-  startOf,
+  recordStart,
   type UpdateRecord,
 } from '../../tables/security-updates.ts';
 import type { FactSource } from '../fleet/stored-facts.ts';
 import { toFiles } from '../required-fixes/evidence-files.ts';
-import { CLOSED_STATES, isOpen, type JudgedRecord, judgeRecords, type Period } from './judge-records.ts';
+import {
+  CLOSED_STATES,
+  isOpenRecord,
+  type JudgedRecord,
+  judgeRecords,
+  type Period,
+} from './judge-records.ts';
 import { describeScope, LIMIT_OF_PROOF } from './rule-report.ts';
 import { type MachineUnderRule, RULE_STATES, type RuleStatus } from './rule-status.ts';
 
@@ -99,8 +105,8 @@ export async function readRuleEvidence(
   const machines = new Map(rule?.machines.map((machine) => [machine.name, machine]));
   const toRow = ({ isOutOfService: _, ...record }: JudgedRecord) => ({
     ...record,
-    since: startOf(record),
-    ...(isOpen(record) && datesOfLists(machines.get(record.machine))),
+    since: recordStart(record),
+    ...(isOpenRecord(record) && datesOfLists(machines.get(record.machine))),
   });
   const rows = [...updates.map(toRow), ...listMachineRows(rule?.machines ?? [], updates)];
   return {
@@ -148,7 +154,7 @@ function listMachineRows(machines: readonly MachineUnderRule[], records: readonl
   const isShown = ({ name, state }: MachineUnderRule): boolean =>
     state === 'up-to-date'
       ? byMachine.has(name)
-      : state !== 'unknown' && Boolean(byMachine.get(name)?.some(isOpen));
+      : state !== 'unknown' && Boolean(byMachine.get(name)?.some(isOpenRecord));
   return machines
     .filter((machine) => !isShown(machine))
     .map((machine) => ({ machine: machine.name, state: machine.state, ...datesOfLists(machine) }));

@@ -26,7 +26,7 @@ import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { adviceSections } from '../../outlook/advice/deadline-advice.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { FactSource } from '../../outlook/fleet/stored-facts.ts';
-import { isOpen, type JudgedRecord } from '../../outlook/standing-rule/judge-records.ts';
+import { isOpenRecord, type JudgedRecord } from '../../outlook/standing-rule/judge-records.ts';
 import {
   PeriodSchema,
   type RuleEvidence,
@@ -36,7 +36,7 @@ import {
 } from '../../outlook/standing-rule/rule-evidence.ts';
 import { describeRule, RULE_PATH } from '../../outlook/standing-rule/rule-report.ts';
 import type { RuleStatus } from '../../outlook/standing-rule/rule-status.ts';
-import { type EndReason, endOf, startOf } from '../../tables/security-updates.ts';
+import { type EndReason, recordEnd, recordStart } from '../../tables/security-updates.ts';
 import { rolloutCard } from '../rollout-card.ts';
 import { deadlineChart, type UnpatchedPeriod } from './deadline-chart.ts';
 
@@ -113,8 +113,8 @@ function listUnpatchedPeriods(
     .filter(({ fix, isOutOfService }) => fix === undefined && !isOutOfService)
     .map((record) => ({
       name: record.machine,
-      from: startOf(record),
-      to: isOpen(record) ? now : endOf(record),
+      from: recordStart(record),
+      to: isOpenRecord(record) ? now : recordEnd(record),
     }));
   const due = machines.filter(({ state }) => state === 'due' || state === 'overdue');
   return [...past, ...due.map(({ name }) => ({ name, from: now }))];

@@ -20,7 +20,7 @@ export function beganByDay({ runId, window, scheduleOf }: Context<unknown>, at: 
 }
 
 /** Whether it is daytime and the window is closed, whoever has started the run. Never at a site without a window. */
-export function isWorkingDay({ window: own, scheduleOf }: Context<unknown>, at: EpochMs): boolean {
+export function isClosedDaytime({ window: own, scheduleOf }: Context<unknown>, at: EpochMs): boolean {
   const window = own ?? scheduleOf?.(CAMPAIGN_JOB).window;
   if (window === undefined) return false;
   return isDaytime(at, window.zone) && windowAt(window.times, window.zone, at).current === undefined;

@@ -3,7 +3,7 @@
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { FIX_EVIDENCE } from '../../../tables/fix-evidence.ts';
-import { startOf } from '../../../tables/security-updates.ts';
+import { recordStart } from '../../../tables/security-updates.ts';
 import { storeEndedRecords } from '../../../updates/clocks/steps/store-records.ts';
 import { hasPatchDeadlines } from '../../../updates/patched/steps/record-evidence.ts';
 import { readViewInStep } from '../../fleet/steps/read-view.ts';
@@ -24,7 +24,7 @@ export async function advanceFleetRecords(
     // A record that this very check has begun was never in force.
     storeEndedRecords(
       scope,
-      ended.filter((record) => startOf(record) < checkedFrom),
+      ended.filter((record) => recordStart(record) < checkedFrom),
     );
   }
 }

@@ -21,6 +21,8 @@ interface AuditQuery {
   readonly matches: (entry: AuditEntry) => boolean;
   readonly limit: number;
   readonly cursor?: string | undefined;
+  /** Only entries that are newer than this `position`. */
+  readonly after?: string;
 }
 
 const BATCH = 250;
@@ -36,13 +38,21 @@ export class AuditTrail {
     this.#prefix = prefix;
   }
 
+  /** The present end of the list of what people have done. */
+  async position(): Promise<string> {
+    const [newest] = await this.#redis.xrevrange(`${this.#prefix}:activity`, '+', '-', 'COUNT', 1);
+    return newest?.[0] ?? '0-0';
+  }
+
   /** Newest first. `next` is the cursor of the following page; a short page need not be the last. */
-  async page({ all, matches, limit, cursor }: AuditQuery): Promise<{ entries: AuditEntry[]; next?: string }> {
+  async page(query: AuditQuery): Promise<{ entries: AuditEntry[]; next?: string }> {
+    const { all, matches, limit, cursor, after } = query;
+    const end = after === undefined ? '-' : `(${after}`;
     const stream = `${this.#prefix}:${all ? 'audit' : 'activity'}`;
     const entries: AuditEntry[] = [];
     let next = cursor ?? '';
     for (let reads = 0; reads < MAX_READS || entries.length === 0; reads += BATCH) {
-      const batch = await this.#redis.xrevrange(stream, next === '' ? '+' : `(${next}`, '-', 'COUNT', BATCH);
+      const batch = await this.#redis.xrevrange(stream, next === '' ? '+' : `(${next}`, end, 'COUNT', BATCH);
       for (const [id, fields] of batch) {
         const entry = entryOf(id, fields);
         if (matches(entry)) {

@@ -1,6 +1,6 @@
 /**
  * Routes of the forms. A submission is carried out only if the person has the permission and has seen the current facts,
- * and only once however often it is sent.
+ * if nobody has changed its subject since the form was opened, and only once however often it is sent.
  */
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
@@ -14,6 +14,7 @@ import type { FormOutcome } from '../parts/frame.ts';
 import { localPath, withQuery } from '../parts/links.ts';
 import { FILTERING_PAGE, PAGE, redirect, sendPage } from '../respond.ts';
 import { type ConsoleContext, type ConsolePage, type Visit, visitOf } from '../visit.ts';
+import { describeChangesSinceOpened } from './changed-subject.ts';
 import { confirmationPage, digestOfFacts } from './confirmation.ts';
 import {
   type ConsoleForm,
@@ -21,11 +22,27 @@ import {
   type FormConfirmation,
   forbidden,
   type RejectedInput,
+  withWarnings,
 } from './form.ts';
 
 /** What cannot be undone requires a sign-in that is at most this old. */
 const RECENT_SIGN_IN_MS = 12 * HOUR_MS;
 const REMEMBERED_SUBMISSIONS = 1000;
+
+/** `position`: where the audit trail ended before the facts were read. */
+type OpenForm = FormConfirmation & { readonly position: string };
+
+class SituationChanged extends Problem {
+  readonly changes: readonly string[];
+
+  constructor(changes: readonly string[]) {
+    super(
+      'refused',
+      'The situation has changed since you opened this form, so nothing was done. Please review it again',
+    );
+    this.changes = changes;
+  }
+}
 
 export function addFormRoutes(app: App, context: ConsoleContext, forms: ConsoleForms): void {
   const { config } = context;
@@ -54,15 +71,17 @@ export function addFormRoutes(app: App, context: ConsoleContext, forms: ConsoleF
 
     const values = formValuesOf(request.body);
     const key = digestOfFacts([JSON.stringify([request.url, values])]);
+    const position = await visit.ask(() => visit.engine.audit.position());
     const opened = await visit.ask(async () => form.open(visit));
     const earlier = submissions.get(key);
     if (earlier !== undefined) return finish(await earlier);
     if (!('submit' in opened)) return finish(opened);
     if (opened.typeToConfirm && visit.now.getTime() - Date.parse(session.createdAt) > RECENT_SIGN_IN_MS)
       return signIn(1);
-    if (request.method !== 'POST') return sendPage(reply, visit, await pageOf(visit, opened));
-    return remember(key, submit(opened, values)).then(finish, (error: unknown) =>
-      showAgain(reply, visit, opened, error),
+    const shown = { ...opened, position };
+    if (request.method !== 'POST') return sendPage(reply, visit, await pageOf(visit, shown));
+    return remember(key, submit(visit, opened, values)).then(finish, (error: unknown) =>
+      showAgain(reply, visit, shown, error),
     );
   }
 
@@ -75,23 +94,24 @@ export function addFormRoutes(app: App, context: ConsoleContext, forms: ConsoleF
     });
 }
 
-async function submit(confirmation: FormConfirmation, values: FormValues): Promise<FormOutcome> {
-  const { facts, typeToConfirm } = confirmation;
-  if ((values.seen ?? '') !== digestOfFacts(facts))
-    throw new Problem(
-      'refused',
-      'The situation has changed since you opened this form, so nothing was done. Please review it again',
-    );
+async function submit(
+  visit: Visit,
+  confirmation: FormConfirmation,
+  values: FormValues,
+): Promise<FormOutcome> {
+  const { facts, fields = [], typeToConfirm } = confirmation;
+  const changes = await visit.ask(() => describeChangesSinceOpened(visit, fields, values));
+  if (changes.length > 0 || (values.seen ?? '') !== digestOfFacts(facts)) throw new SituationChanged(changes);
   if (typeToConfirm && values.typed?.trim() !== typeToConfirm)
     throw faulty([{ path: 'typed', message: `Please type ${typeToConfirm} exactly as shown.` }]);
-  return confirmation.submit(values);
+  return withWarnings(visit, await confirmation.submit(values));
 }
 
 /** The form with what was entered, and each fault at its field. */
 async function showAgain(
   reply: FastifyReply,
   visit: Visit,
-  confirmation: FormConfirmation,
+  confirmation: OpenForm,
   error: unknown,
 ): Promise<FastifyReply> {
   const { request } = reply;
@@ -103,6 +123,7 @@ async function showAgain(
     why: areAllAtFields ? 'Nothing was changed. Please correct the marked fields.' : detail,
     values: formValuesOf(request.body),
     faults: Object.fromEntries(atFields),
+    changes: error instanceof SituationChanged ? error.changes : [],
   };
   return sendPage(reply, visit, await pageOf(visit, confirmation, rejected));
 }
@@ -116,6 +137,6 @@ function faultAtField({ path, message }: ProblemFault, fields: readonly string[]
   return [[field, /^\[?\d+\]?$/.test(part) ? message : `${part}: ${message}`]];
 }
 
-async function pageOf(visit: Visit, form: FormConfirmation, rejected?: RejectedInput): Promise<ConsolePage> {
-  return form.page?.(rejected) ?? confirmationPage(visit, form, rejected);
+async function pageOf(visit: Visit, form: OpenForm, rejected?: RejectedInput): Promise<ConsolePage> {
+  return form.page?.(rejected) ?? confirmationPage(visit, form, form.position, rejected);
 }

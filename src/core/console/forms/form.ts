@@ -4,6 +4,7 @@ import type { z } from 'zod';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { formatPath, issuesOf, zodMessage } from '../../../common/validation-messages.ts';
 import type { OperatorAction } from '../../actions/action.ts';
+import { within } from '../../engine/within.ts';
 import { formatPermission, jobOfRoute, mayOperate } from '../../http/permissions.ts';
 import { faulty, Problem } from '../../http/problem.ts';
 import type { FormField, FormInput } from '../parts/fields.ts';
@@ -15,6 +16,8 @@ import type { ConsolePage, Visit } from '../visit.ts';
 /** A submission that was not carried out. `faults` has those that belong to a field. */
 export interface RejectedInput extends FormInput {
   readonly why: string;
+  /** What people have done to the subject since the form was opened. */
+  readonly changes: readonly string[];
 }
 
 export interface FormConfirmation {
@@ -54,7 +57,10 @@ export function forbidden({ visitor: { name, may } }: Visit): Problem {
 /** What a form passes to an action: only its fields, but with any values, because they are validated. */
 type Entered<Fields> = { readonly [Name in keyof Fields]?: unknown } & object;
 
-/** Runs an operator action with the same permission check and validation as the API. */
+/** The warnings of the actions that a request has performed. */
+const warnings = new WeakMap<Visit, readonly string[]>();
+
+/** Runs an operator action with the permission check and validation of the API, and with the check that its command makes. */
 export async function perform<Params, Body, Result extends z.ZodType>(
   visit: Visit,
   action: OperatorAction<Params, Body, Result>,
@@ -66,7 +72,12 @@ export async function perform<Params, Body, Result extends z.ZodType>(
   if (!mayOperate(visit.visitor.may, action.job ?? jobOfRoute(action.route[1], params)))
     throw forbidden(visit);
   const input = { ...validated(action.params, params), ...validated(action.body, body) };
-  return visit.ask(() => action.run(input, visit));
+  const result = await visit.ask(() => action.run(input, visit));
+  // The change has been made, so a check that is slow or fails must not make it look refused.
+  const check = action.warn?.(result, visit).catch(() => undefined);
+  const warning = await within(visit.limits.answerMs / 3, check);
+  if (warning !== undefined) warnings.set(visit, [...(warnings.get(visit) ?? []), warning]);
+  return result;
 }
 
 /** Without a schema, the action has no such fields. */
@@ -86,9 +97,15 @@ export function subjectOf({ query }: Visit, name: string): string {
   return value;
 }
 
-/** Adds the warning that the command line prints after the same action. */
-export function withWarning(outcome: FormOutcome, warning: string | undefined): FormOutcome {
-  return warning === undefined ? outcome : { ...outcome, tone: 'needs', text: `${outcome.text} ${warning}` };
+/** Adds the warnings that the command line prints after the same actions. */
+export function withWarnings(visit: Visit, outcome: FormOutcome): FormOutcome {
+  const found = warnings.get(visit);
+  return found ? { ...outcome, tone: 'needs', text: [outcome.text, ...found].join(' ').trim() } : outcome;
+}
+
+/** Refuses a value that the other choices in the form leave without effect. */
+export function refuseUnused(path: string, message: string): never {
+  throw faulty([{ path, message }]);
 }
 
 export function nothingChanged(why: string): FormOutcome {

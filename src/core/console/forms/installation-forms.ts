@@ -15,7 +15,7 @@ import { html } from '../parts/html.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
 import { actionFields } from './action-fields.ts';
-import { type ConsoleForms, nothingChanged, perform, subjectOf, withWarning } from './form.ts';
+import { type ConsoleForms, nothingChanged, perform, subjectOf } from './form.ts';
 
 const MODE_FIELD: FormField = {
   name: 'mode',
@@ -69,8 +69,7 @@ export const INSTALLATION_FORMS: ConsoleForms = {
         // A form that was opened before somebody else halted must not weaken that halt.
         const isHalt = mode === 'halt' || visit.overview.mode.mode === 'halt';
         await perform(visit, isHalt ? HALT : FREEZE, { body: { why } });
-        const text = `All jobs are ${isHalt ? 'halted' : 'frozen'}.`;
-        return withWarning({ text }, await describeEndangered({ kind: 'freeze' }, visit));
+        return { text: `All jobs are ${isHalt ? 'halted' : 'frozen'}.` };
       },
     }),
   },

@@ -262,7 +262,7 @@ async function warnOfOtherDifferences(
 }
 
 /** There is no warning if the cloud cannot be reached. */
-export async function warnOfUnknownMachine(
+async function warnOfUnknownMachine(
   { hypervisor, hypervisors: typed = [hypervisor] }: NamedMachines,
   { config }: ActionContext,
 ): Promise<string | undefined> {

@@ -7,7 +7,6 @@ import {
   nothingChanged,
   perform,
   subjectOf,
-  withWarning,
 } from '../../../../core/console/forms/form.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { when } from '../../../../core/console/parts/times.ts';
@@ -22,7 +21,7 @@ import {
 import nameEndangeredDeadline from '../../actions/endangered.ts';
 import { listMaintenances, UNDRAIN_HYPERVISOR } from '../../actions/maintenance.ts';
 import { RETURN_ORPHAN } from '../../actions/orphans.ts';
-import { describeNewRequest, REQUEST_REBOOT, warnOfUnknownMachine } from '../../actions/reboot-requests.ts';
+import { describeNewRequest, REQUEST_REBOOT } from '../../actions/reboot-requests.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { CAMPAIGN_FORMS } from '../campaign-forms.ts';
 
@@ -34,8 +33,10 @@ const forms: ConsoleForms = {
       const existingClaim = (await listClaims(visit.control, visit.now.getTime())).find(
         (claim) => claim.hypervisor === hypervisor,
       );
-      const stop = { kind: 'claim', key: hypervisor } as const;
-      const riskToDeadline = await nameEndangeredDeadline({ ...stop, isPlanned: true }, visit);
+      const riskToDeadline = await nameEndangeredDeadline(
+        { kind: 'claim', key: hypervisor, isPlanned: true },
+        visit,
+      );
       return {
         title: `Claim ${hypervisor}?`,
         facts: existingClaim
@@ -53,7 +54,7 @@ const forms: ConsoleForms = {
             claim.runUnderWay === undefined ? '' : ` ${describeRunUnderWay(claim.runUnderWay)}`;
           const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.${underWay}`;
           const undo = existingClaim ? undefined : { form: 'unclaim', subject: { hypervisor } };
-          return withWarning({ text, undo }, await nameEndangeredDeadline(stop, visit));
+          return { text, undo };
         },
       };
     },
@@ -100,7 +101,7 @@ const forms: ConsoleForms = {
           params: { hypervisor },
           body: { others, reason, aggregate: aggregate === 'true', firmware: firmware === 'true' },
         });
-        return withWarning({ text: describeNewRequest(request) }, await warnOfUnknownMachine(request, visit));
+        return { text: describeNewRequest(request) };
       },
     }),
   },

@@ -7,6 +7,7 @@ import { describeLostChanges } from '../../actions/accept-redis.ts';
 import { END_OF_REJECTION, listBreakers, RESET_BREAKER } from '../../actions/breakers.ts';
 import { describeEndangered } from '../../actions/endangered.ts';
 import { FREEZE, HALT, THAW } from '../../actions/mode.ts';
+import { BREAKERS } from '../../breakers/breakers.ts';
 import { formatText } from '../../reports/text.ts';
 import { describeWork } from '../console-module.ts';
 import { DISMISSED_NEEDS } from '../job-summaries.ts';
@@ -101,13 +102,15 @@ export const INSTALLATION_FORMS: ConsoleForms = {
         return nothingChanged(
           breaker?.by ? `${breaker.by} has already lifted this stop.` : 'This stop is not in force.',
         );
+      const isRejected = (await visit.control.row(BREAKERS, name))?.rejected !== undefined;
       return {
-        title: `Lift the stop of "${name}"?`,
+        title: isRejected ? `Undo the rejection of ${name}?` : `Lift the stop of "${name}"?`,
         facts: [asSentence(breaker.why)],
-        details:
-          'Past failures will no longer count. The stopped jobs will make changes again in their next run.',
+        details: isRejected
+          ? 'The next campaign will lift the pins, and reboot hypervisors into this kernel again.'
+          : 'Past failures will no longer count. The stopped jobs will make changes again in their next run.',
         fields: actionFields(RESET_BREAKER),
-        button: 'Reset the breaker',
+        button: isRejected ? 'Undo the rejection' : 'Reset the breaker',
         async submit({ why = NO_REASON }) {
           const { wasRejected } = await perform(visit, RESET_BREAKER, { params: { name }, body: { why } });
           return {

@@ -14,7 +14,9 @@ import { startLimitSettings } from './start-limit-options.ts';
 
 export const campaignSettings = {
   limit: z.int().positive().default(5).describe('The maximum number of hypervisors to reboot in one run'),
-  hosts: TextList.default([]).describe('Limit the campaign to the hypervisors with these hostnames'),
+  hosts: TextList.default([]).describe(
+    'Limit the campaign to the hypervisors with these hostnames. When going back from a kernel, it limits only the reboots of this run',
+  ),
   by: DeadlineOption.optional(),
   maxFailed: z
     .int()

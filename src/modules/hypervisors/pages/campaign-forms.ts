@@ -1,11 +1,21 @@
 /** Forms of a reboot campaign: stopping it, and recording the answer of a server's owner. */
 
+import { formatList } from '../../../common/format.ts';
+import { byName } from '../../../common/names.ts';
 import { giveAnswer } from '../../../core/console/forms/answer-forms.ts';
-import { type ConsoleForms, nothingChanged, perform, subjectOf } from '../../../core/console/forms/form.ts';
+import {
+  type ConsoleForms,
+  nothingChanged,
+  perform,
+  refuseUnused,
+  subjectOf,
+} from '../../../core/console/forms/form.ts';
 import { runForm, stopRun } from '../../../core/console/forms/run-forms.ts';
 import { findPreview, START_FORM } from '../../../core/console/forms/start-form.ts';
 import { type FormField, WHY_FIELD } from '../../../core/console/parts/fields.ts';
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
+import type { Report } from '../../../core/reports/report.ts';
+import { formatText } from '../../../core/reports/text.ts';
 import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
 import { STOP_CAMPAIGN } from '../actions/campaigns.ts';
 import { GO_BACK_FROM_KERNEL } from '../actions/go-back.ts';
@@ -56,6 +66,8 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
       fields: [WHEN_FIELD, ...(stopNow.fields ?? [])],
       async submit({ when, commands, why }) {
         if (when === 'now') return stopNow.submit({ commands, why });
+        if (commands !== undefined && commands !== 'finish')
+          refuseUnused('commands', 'Commands can be stopped only if the campaign stops now.');
         await perform(visit, STOP_CAMPAIGN, { params: { id: run.id }, body: { why } });
         return { text: 'The campaign will not start another hypervisor.' };
       },
@@ -67,11 +79,11 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
     async open(visit) {
       const form = await START_FORM.open(visit);
       if (subjectOf(visit, 'job') !== CAMPAIGN_JOB || !('submit' in form)) return form;
-      const { options } = await findPreview(visit, CAMPAIGN_JOB, subjectOf(visit, 'preview'));
+      const { options, report } = await findPreview(visit, CAMPAIGN_JOB, subjectOf(visit, 'preview'));
       const { goBack } = options as { readonly goBack?: { readonly kernel: string } };
-      return goBack === undefined
-        ? form
-        : { ...form, title: `Go back from kernel ${goBack.kernel}?`, button: 'Go back' };
+      if (goBack === undefined) return form;
+      const facts = [...(form.facts ?? []), ...describeWayBackStart(report, visit.zone)];
+      return { ...form, title: `Go back from kernel ${goBack.kernel}?`, facts, button: 'Go back' };
     },
   },
   // The page of the job shows the preview, and starts the run only if a repetition of it has the same result.
@@ -120,3 +132,18 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
     },
   },
 };
+
+/** What begins with the way back, from the report of its preview. */
+function describeWayBackStart(report: Report | undefined, zone: string): string[] {
+  const itemsOf = (key: string) => report?.sections?.find((section) => section.key === key)?.items ?? [];
+  const pinned = itemsOf('going-back').flatMap(({ facts }) => facts?.machines as string[]);
+  const reboots = itemsOf('this-run').flatMap(({ text, facts }) => [
+    formatText(text, zone),
+    ...(facts === undefined ? [] : [`The reboots concern ${formatList(facts.machines as string[])}.`]),
+  ]);
+  if (pinned.length === 0) return reboots;
+  return [
+    ...reboots,
+    `These machines are pinned to an earlier kernel, and count as unpatched until they run a corrected one: ${formatList(pinned.toSorted(byName))}.`,
+  ];
+}

@@ -17,11 +17,13 @@ import { withQuery } from '../../../core/console/parts/links.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { Tone } from '../../../core/reports/verdicts.ts';
+import { kernelBreaker } from '../harm/breakers/reboot-breakers.ts';
 import { kernelOfBreaker } from '../names/breakers.ts';
 import { describeVersion } from '../names/update.ts';
 import { labelStoredKind } from '../outlook/fleet/kind-labels.ts';
 import { type KindProgress, STATE_LABELS } from '../outlook/fleet/rollouts.ts';
 import { describeWayBack } from '../outlook/fleet/way-back.ts';
+import { listRejectedKernels } from '../tables/bad-kernels.ts';
 
 const TONES: Readonly<Record<KindProgress['state'], Tone>> = {
   stopped: 'failed',
@@ -60,9 +62,19 @@ export function rolloutCard(visit: Visit): HtmlContent {
     ];
   });
   return card(captioned('Rollout', 'One row for each kind of hypervisor'), [
-    wayBack && html`<p class="body">${wayBack}</p>`,
+    wayBack &&
+      html`<div class="body section"><p>${wayBack}</p>${buttons(listRejected(visit).map((kernel) => undoButton(visit, kernel)))}</div>`,
     rows.length > 0 && table(['Kind', 'State', 'Updated', 'Next', 'Actions'], rows),
   ]);
+}
+
+function listRejected({ overview }: Visit): string[] {
+  return listRejectedKernels(overview.observed.values().next().value?.breakers ?? {});
+}
+
+function undoButton(visit: Visit, kernel: string): HtmlContent {
+  const subject = { name: kernelBreaker(kernel) };
+  return confirmButton(visit, { form: 'reset-breaker', label: `Undo the rejection of ${kernel}`, subject });
 }
 
 function explain({ state, stop, triedAt, hosts, running }: KindProgress): string {

@@ -36,6 +36,7 @@ const ORDER = [
   'Dismiss',
   'Go back',
   'Reset',
+  'Undo the rejection',
   'Thaw',
   'Freeze',
 ];

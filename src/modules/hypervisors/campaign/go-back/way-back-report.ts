@@ -40,6 +40,11 @@ export interface ReturningMachine {
 export interface WayBackPlan extends Required<Pick<StoredForecast, 'dates' | 'restarts'>> {
   readonly kernel: string;
   readonly isPreview: boolean;
+  readonly run: string;
+  /** When this run begins its reboots. Undefined if it leaves them to the schedule. */
+  readonly start: EpochMs | undefined;
+  /** The hypervisors to which the option `hosts` limits these reboots. */
+  readonly only: readonly string[] | undefined;
   readonly machines: readonly ReturningMachine[];
   /** The servers whose announced restarts are no longer needed. */
   readonly calledOff: readonly string[];
@@ -55,8 +60,9 @@ export interface WayBackPlan extends Required<Pick<StoredForecast, 'dates' | 're
 
 const NAMES_SHOWN = 12;
 
-export function listHypervisorsToReboot({ machines }: WayBackPlan): string[] {
-  return namesOf(machines.filter(({ need, isController }) => need !== undefined && !isController));
+export function listHypervisorsToReboot({ machines, only }: WayBackPlan): string[] {
+  const due = namesOf(machines.filter(({ need, isController }) => need !== undefined && !isController));
+  return due.filter((name) => only?.includes(name) ?? true);
 }
 
 export function reportWayBack(plan: WayBackPlan): StructuredReport {
@@ -71,10 +77,11 @@ export function reportWayBack(plan: WayBackPlan): StructuredReport {
   return {
     headline: summarize(plan),
     sections: withoutEmptySections([
-      { key: 'going-back', title: 'Going back', items: listReturns(plan) },
+      { key: 'going-back', title: 'Going back', ...withEachMachine(listReturns(plan), plan) },
+      { key: 'this-run', title: 'If you start it', items: describeOwnReboots(plan) },
       { key: 'restarts', title: 'Servers to restart', items: restarts },
       { key: 'called-off', title: 'Restarts called off', items: listCalledOff(plan) },
-      { key: 'not-pinned', title: 'Not going back', items: listUnpinned(plan) },
+      { key: 'not-pinned', title: 'Not going back', ...withEachMachine(listUnpinned(plan), plan) },
       {
         key: 'decisions',
         title: 'For you to decide',
@@ -121,8 +128,48 @@ function summarize({ kernel, isPreview, machines, restarts, keptVersions, view }
   ].join(' ');
 }
 
+type GroupItem = ReportItem & { readonly facts: { readonly machines: string[] } };
+
+/** If a group has more machines than its item names, the groups become the summary of a list with every machine. */
+function withEachMachine(
+  groups: GroupItem[],
+  { run }: WayBackPlan,
+): Pick<ReportSection, 'items' | 'summary'> {
+  if (groups.every(({ subject, facts }) => subject === formatList(facts.machines))) return { items: groups };
+  const actions = [{ label: 'To see each of them', command: `nightshift show ${run} --verbose` }];
+  return {
+    summary: [...groups, { text: 'Some machines are not named here.', actions }],
+    items: groups.flatMap((group) =>
+      group.facts.machines.map((subject) => ({
+        ...group,
+        subject,
+        facts: { ...group.facts, machines: [subject] },
+      })),
+    ),
+  };
+}
+
+/** The console's last confirmation repeats these items. */
+function describeOwnReboots(plan: WayBackPlan): ReportItem[] {
+  const { isPreview, start, only, view } = plan;
+  if (!isPreview) return [];
+  const machines = start === undefined ? [] : listHypervisorsToReboot(plan);
+  const time = start !== undefined && start > view.now ? 'when the window opens' : 'right away';
+  const items: ReportItem[] = [];
+  if (machines.length > 0)
+    items.push({
+      facts: { machines },
+      text: `This run would begin to reboot ${formatCount(machines.length, 'hypervisor')} ${time}, within your limits.`,
+    });
+  if (only !== undefined)
+    items.push({
+      text: `The option hosts limits only the reboots of this run${machines.length === 0 ? ', and names no hypervisor that has to go back' : ''}. The kernel would be rejected everywhere, so later campaigns take the other hypervisors back too.`,
+    });
+  return items;
+}
+
 /** Machines of which the same is true share an item. */
-function listReturns(plan: WayBackPlan): ReportItem[] {
+function listReturns(plan: WayBackPlan): GroupItem[] {
   const pinned = plan.machines.filter(({ target }) => target !== undefined);
   return Array.from(
     Map.groupBy(pinned, (machine) => describeReturn(machine, plan)),
@@ -141,8 +188,9 @@ function describeReturn(machine: ReturningMachine, plan: WayBackPlan): string {
 
 function describeReboot(
   { name, isController, need }: ReturningMachine,
-  { dates, controllersAt, view }: WayBackPlan,
+  { dates, only, controllersAt, view }: WayBackPlan,
 ): string {
+  if (!isController && only?.includes(name) === false) return 'The reboot is left to a later campaign.';
   if (!isController)
     return dates[name] === undefined
       ? 'The reboot has no date yet.'
@@ -159,7 +207,7 @@ function listCalledOff({ calledOff: servers, isPreview }: WayBackPlan): ReportIt
   return servers.length === 0 ? [] : [{ facts: { servers }, text }];
 }
 
-function listUnpinned({ machines }: WayBackPlan): ReportItem[] {
+function listUnpinned({ machines }: WayBackPlan): GroupItem[] {
   const alike = Map.groupBy(
     machines.filter(({ failure }) => failure !== undefined),
     ({ failure }) => JSON.stringify(failure),

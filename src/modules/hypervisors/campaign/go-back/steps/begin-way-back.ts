@@ -1,5 +1,6 @@
 /** What a campaign does first if `go-back` has started it: it rejects the kernel, pins the machines, and says what follows. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { windowAt } from '../../../../../common/time/window.ts';
@@ -11,7 +12,7 @@ import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { WAY_BACK_STEP } from '../../../names/step-keys.ts';
 import { findOutcomes } from '../../../notices/outcomes/steps/find-outcomes.ts';
 import { sendOwnerNews } from '../../../notices/outcomes/steps/send-outcomes.ts';
-import type { CampaignContext } from '../../../options/campaign-options.ts';
+import { type CampaignContext, campaignSettings } from '../../../options/campaign-options.ts';
 import { describeRejection } from '../../../outlook/fleet/way-back.ts';
 import { checkFleet } from '../../planning/steps/check-fleet.ts';
 import { renewForecast } from '../../planning/steps/refresh-forecast.ts';
@@ -27,11 +28,12 @@ export async function beginWayBack(
 ): Promise<CampaignContext | undefined> {
   const reject = (scope: StepScope) =>
     rejectKernel(scope, kernel, { by: ctx.trigger.by ?? 'an operator', reason });
+  const everywhere = withoutOwnHosts(ctx);
   if (ctx.acting) {
     // A freeze does not hold this step, because it only stops work.
     await ctx.step('reject the kernel', { effect: 'idempotent', label: `Reject kernel ${kernel}` }, reject);
-    await updatePins(ctx);
-    await checkFleet(ctx, ctx.options, 'needs after the pins');
+    await updatePins(everywhere);
+    await checkFleet(everywhere, everywhere.options, 'needs after the pins');
   }
 
   const options = { effect: 'read', timeoutMs: 30 * MINUTE_MS, label: 'Plan the way back' } as const;
@@ -43,7 +45,7 @@ export async function beginWayBack(
       const draft = asDraft(scope);
       await reject(draft);
       const start = await findOwnStart(ctx, scope);
-      const way = await foreseeWayBack(ctx, draft, { kernel, start });
+      const way = await foreseeWayBack(everywhere, draft, { kernel, start, hosts: ctx.options.hosts });
       return {
         report: reportWayBack(way),
         hosts: listHypervisorsToReboot(way),
@@ -76,15 +78,28 @@ export async function beginWayBack(
   };
 }
 
-/** Undefined if a scheduled campaign starts in the next window. A run that waited for that window would make it skip its night. */
-async function findOwnStart(
-  { window, options, scheduleOf }: CampaignContext,
-  scope: StepScope,
-): Promise<EpochMs | undefined> {
+/** The kernel is rejected wherever the site's campaigns work, so the run's own `hosts` limits only its reboots. */
+function withoutOwnHosts(ctx: CampaignContext): CampaignContext {
+  const [own, configured] = [ctx.options.hosts, configuredHosts(ctx)];
+  const hosts = own.length === 0 || configured.length === 0 ? [] : [...new Set([...configured, ...own])];
+  return { ...ctx, options: { ...ctx.options, hosts } };
+}
+
+function configuredHosts({ optionsOf }: CampaignContext): readonly string[] {
+  return campaignSettings.hosts.parse(optionsOf?.(CAMPAIGN_JOB)?.hosts);
+}
+
+/**
+ * Undefined if a scheduled campaign starts in the next window. A run that waited for that window would make it skip its
+ * night. A run with its own `hosts` does just that, because the scheduled one would reboot other hosts too.
+ */
+async function findOwnStart(ctx: CampaignContext, scope: StepScope): Promise<EpochMs | undefined> {
+  const { window, options, scheduleOf } = ctx;
   const now = scope.now().getTime();
   if (window === undefined || options.outsideWindow) return now;
   const { mayStart, next } = windowAt(window.times, window.zone, now);
   if (mayStart || next === undefined) return now;
+  if (!isDeepStrictEqual(options.hosts, configuredHosts(ctx))) return next.opensAt.getTime();
   const starts = await scheduleOf?.(CAMPAIGN_JOB).startsWithin?.(next.startBy.getTime() - now, scope);
   return starts?.some((start) => start >= next.opensAt.getTime()) ? undefined : next.opensAt.getTime();
 }

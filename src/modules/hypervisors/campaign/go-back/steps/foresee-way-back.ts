@@ -32,6 +32,7 @@ import { isSuspect } from '../../../tables/watched-servers.ts';
 import { checkPackages } from '../../../updates/patched/steps/check-packages.ts';
 import { askBootLoader, planPin } from '../../../updates/pins/steps/plan-pin.ts';
 import { listUndoneFixes } from '../../../updates/reboot-need/next-boot.ts';
+import { resolveNames } from '../../planning/steps/check-fleet.ts';
 import { makeForecast } from '../../planning/steps/make-forecast.ts';
 import { reviewHypervisors } from '../../planning/steps/review-hypervisors.ts';
 import type { ReturningMachine, WayBackPlan } from '../way-back-report.ts';
@@ -44,10 +45,17 @@ import {
 
 const AT_ONCE = 16;
 
+interface WayBackRequest {
+  readonly kernel: string;
+  readonly start: EpochMs | undefined;
+  /** Those that this run may reboot, as they were typed. Empty: all. */
+  readonly hosts: readonly string[];
+}
+
 export async function foreseeWayBack(
   ctx: CampaignContext,
   draft: StepScope,
-  { kernel, start }: { readonly kernel: string; readonly start: EpochMs | undefined },
+  { kernel, start, hosts }: WayBackRequest,
 ): Promise<WayBackPlan> {
   const now = draft.now().getTime();
   await recordNewHypervisors(ctx, draft);
@@ -62,21 +70,32 @@ export async function foreseeWayBack(
       need && !isController ? [[name, need] as const] : [],
     ),
   );
-  await recordFleetCheck(draft, { fleet: await ctx.cloud.fleet(), needs, at: now });
+  const fleet = await ctx.cloud.fleet();
+  const allNames = fleet.hypervisors.map(({ name }) => name);
+  const only = hosts.length === 0 ? undefined : resolveNames(allNames, hosts);
+  await recordFleetCheck(draft, { fleet, needs, at: now });
   const site = { ...ctx, options: { ...ctx.options, hosts: Object.keys(needs) } };
   const obstructed = await reviewHypervisors(ctx, draft, { site, needs });
-  const { dates, restarts = {} } = await makeForecast(ctx, draft, {
-    site,
-    needs,
-    obstructed,
-    extraStart: start,
-  });
+  const subject = { site, needs, obstructed, extraStart: start };
+  const { dates, restarts = {} } = await makeForecast(ctx, draft, subject);
+  const chosen = Object.entries(needs).filter(([name]) => only?.includes(name));
+  const own =
+    chosen.length === 0
+      ? undefined
+      : await makeForecast(ctx, draft, {
+          ...subject,
+          site: { ...site, options: { ...site.options, hosts: chosen.map(([name]) => name) } },
+          needs: Object.fromEntries(chosen),
+        });
   const view = await readViewInStep(ctx, draft);
   return {
     kernel,
     isPreview: !ctx.acting,
+    run: ctx.runId,
+    start,
+    only,
     machines,
-    dates,
+    dates: { ...dates, ...own?.dates },
     restarts,
     calledOff: await foreseeCalledOff(ctx, draft, machines),
     keptVersions: await readKeptVersions(draft, kernel),

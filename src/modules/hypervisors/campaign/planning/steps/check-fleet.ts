@@ -114,7 +114,8 @@ async function askHypervisors(
   return markOccupied(ctx, scope, { fleet, needs, listDomains });
 }
 
-function resolveNames(allNames: readonly string[], wanted: readonly string[]): string[] {
+/** An empty list means all. Permanent error if a name is unknown. */
+export function resolveNames(allNames: readonly string[], wanted: readonly string[]): string[] {
   if (wanted.length === 0) return [...allNames];
   const matches = wanted.map((typed) => findHypervisor(typed, allNames));
   const faults = matches.flatMap((match) => (typeof match === 'string' ? [] : [match.fault]));

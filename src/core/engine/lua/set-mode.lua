@@ -2,7 +2,7 @@
 -- not count that write: the count is what shows the loss.
 local doubt = distrust()
 if doubt == 'FORMAT' or (doubt and args.mode == '') then return { doubt } end
-redis.call('HSET', key('meta'), 'mode', args.mode, 'modeWhy', args.why, 'modeSince', now_ms)
+redis.call('HSET', key('meta'), 'mode', args.mode, 'modeWhy', args.mode == '' and '' or args.why, 'modeSince', now_ms)
 audit('', args.mode == '' and 'thaw' or args.mode, args.by, args.why)
 if doubt then return { 'OK', 0 } end
 if args.mode == '' then

@@ -309,7 +309,7 @@ export class RunControl {
    * also aborts running migrations.
    */
   async setMode(mode: Mode['mode'], { by, why }: Actor): Promise<void> {
-    await this.#options.call('set-mode', { mode, by, why: mode === '' ? '' : `${by}: ${why}` });
+    await this.#options.call('set-mode', { mode, by, why: `${by}: ${why}` });
     await Promise.all((await this.due()).map((run) => this.#options.notify(run)));
   }
 

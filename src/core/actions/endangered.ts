@@ -1,4 +1,5 @@
 /** Lets the modules say which of their deadlines an operator puts at risk. */
+import type { EpochMs } from '../../common/time/instant.ts';
 import { contributions } from '../module-api/contributions.ts';
 import type { RedisActionContext } from './action.ts';
 
@@ -6,6 +7,8 @@ import type { RedisActionContext } from './action.ts';
 export type OperatorStop = { readonly isPlanned?: true } & (
   | { readonly kind: 'freeze' }
   | { readonly kind: 'pause'; readonly job: string }
+  /** For each server's ID, the time before which it is not to be restarted. */
+  | { readonly kind: 'exception'; readonly until: Readonly<Record<string, EpochMs>> }
 );
 
 /** Resolves with whole sentences, or with undefined if nothing is at risk. */
@@ -27,7 +30,7 @@ export const describeEndangered: DescribeEndangered = async (stop, context) => {
 
 declare module '../module-api/define-module.ts' {
   interface Contributions {
-    /** Warns of the deadlines that a freeze or a pause puts at risk. */
+    /** Warns of the deadlines that a freeze, a pause or an owner's exception puts at risk. */
     readonly endangered: DescribeEndangered;
   }
 }

@@ -1,12 +1,13 @@
 /** Operator actions on one run: decide, resume, cancel and kill. They need nothing but Redis. */
 
-import { join } from 'node:path';
 import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
+import { isInTree } from '../../common/run-names.ts';
 import { withReason } from '../../common/text/no-reason.ts';
 import { whyRunIsOutdated } from '../engine/runs/outdated-run.ts';
 import { AnyJson, type RunRecord, RunSchema } from '../engine/runs/records.ts';
 import { isOver } from '../engine/runs/runs.ts';
+import { handbackDir, readHandback } from '../installation/handback.ts';
 import { notesOnUnfinishedTargets } from '../yaml-jobs/targets/unfinished-targets.ts';
 import {
   defineRedisAction,
@@ -200,9 +201,17 @@ export const KILL_RUN = runAction({
         ? 'No step was in progress'
         : `In progress: ${formatList(steps.map((key) => `"${key}"`))}`;
     return [
-      `${id} was killed.${lockedOut} ${inProgress}. Nothing was cleaned up. Instructions for undoing its changes are in ${join(stateDir, 'handback')}`,
+      `${id} was killed.${lockedOut} ${inProgress}. Nothing was cleaned up.${await pointToHandback(id, stateDir)}`,
       ...(commands.length === 0 ? [] : ['The run has released its hosts, so other runs may now use them.']),
       ...formatLeftRunning(id, commands),
     ].join('\n');
   },
 });
+
+/** Most jobs write no such instructions. The run is killed by now, so a folder that cannot be read is no error. */
+async function pointToHandback(id: string, stateDir: string): Promise<string> {
+  const folder = handbackDir(stateDir);
+  const files = await readHandback(folder).catch(() => undefined);
+  const mayHaveAny = files?.some(({ run }) => isInTree(run, id)) ?? true;
+  return mayHaveAny ? ` Instructions for undoing its changes are in ${folder}` : '';
+}

@@ -26,7 +26,7 @@ import { formatHostsToRetry, targetsOfRun, targetsToRetry } from '../yaml-jobs/t
 import type { ManualPlace } from './manual/places.ts';
 import type { FormLink } from './parts/form-values.ts';
 import { pathTo } from './parts/links.ts';
-import { jobTitle, openQuestions, runTitle } from './parts/run-labels.ts';
+import { describeOrigin, jobTitle, openQuestions, runTitle } from './parts/run-labels.ts';
 
 interface Site {
   readonly engine: Engine;
@@ -37,6 +37,8 @@ export interface OperatorNeed {
   readonly tone: 'needs' | 'failed';
   readonly headline: string;
   readonly lines: readonly ReportText[];
+  /** For a question: who has started the run that asks, and with which options. */
+  readonly origin?: string;
   /** The sentence after "If nobody acts:". */
   readonly otherwise: string;
   readonly since?: string | undefined;
@@ -91,7 +93,7 @@ export async function readNeeds(
   const { engine } = site;
   return [
     ...faults.map((fault) => troubleNeed(fault, 'failed')),
-    ...openRuns.flatMap((run) => runNeeds(engine, run)).toSorted(byExpiry),
+    ...openRuns.flatMap((run) => runNeeds(engine, run, openRuns)).toSorted(byExpiry),
     ...openRuns.flatMap((run) => outageNeeds(engine, run)),
     ...warnings.map((warning) => troubleNeed(warning, 'needs')),
     ...moduleNeeds.filter(({ isInHand }) => !isInHand),
@@ -106,7 +108,7 @@ export async function readNeeds(
 export async function readNeedsOfJobs(site: Site, openRuns: readonly RunBrief[]): Promise<OperatorNeed[]> {
   const { engine } = site;
   return [
-    ...openRuns.flatMap((run) => runNeeds(engine, run)).toSorted(byExpiry),
+    ...openRuns.flatMap((run) => runNeeds(engine, run, openRuns)).toSorted(byExpiry),
     ...openRuns.flatMap((run) => outageNeeds(engine, run)),
     ...(await jobNeeds(site, [])),
     ...scheduleNeeds(engine),
@@ -124,7 +126,7 @@ function troubleNeed(trouble: Trouble, tone: OperatorNeed['tone']): OperatorNeed
   return { ...text, tone, forms, ...('since' in trouble && { since: toIso(trouble.since) }) };
 }
 
-function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
+function runNeeds(engine: Engine, run: RunBrief, openRuns: readonly RunBrief[]): OperatorNeed[] {
   const { id, state, waiting } = run;
   const questions = openQuestions(run);
   if (state !== 'needs-decision' && questions.length === 0) return [];
@@ -150,10 +152,13 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
       },
     ];
   }
+  const origin = describeOrigin(run, openRuns);
   return questions.map(({ key, question, headline = question, details, about, until, otherwise, value }) => ({
     ...shared,
     headline,
     lines: about,
+    origin,
+    cause: `${headline} ${origin}`,
     item: {
       subject,
       text: headline,

@@ -30,7 +30,7 @@ export interface OverviewSource {
   /** State that many pages need. It is read once for all requests that arrive together. */
   overview?(engine: Engine, config: Config): Promise<Partial<ModuleOverview>>;
   /** What is waiting for a person. */
-  needs?(engine: Engine, overview: ModuleOverview): Promise<OperatorNeed[]>;
+  needs?(engine: Engine, overview: ModuleOverview, config: Config): Promise<OperatorNeed[]>;
   /** Its sections in `nightshift status`. The items of a section with the key `OVERVIEW` join the overview. */
   status?(context: ActionContext, overview: ModuleOverview): Promise<ReportSection[]>;
   /** Whether somebody other than an operator has to act. `status` then does not say that nothing needs attention. */
@@ -66,7 +66,7 @@ async function readOverview(
   ]);
   const moduleOverview: ModuleOverview = Object.assign({}, ...parts);
   const moduleNeeds = await Promise.all(
-    modules.map(async (module) => (await module.needs?.(engine, moduleOverview)) ?? []),
+    modules.map(async (module) => (await module.needs?.(engine, moduleOverview, config)) ?? []),
   );
   const source = { config, now: engine.clock.now().getTime(), overview: moduleOverview };
   const summaries =

@@ -114,7 +114,10 @@ function forInstallation(markup: string, { http, program = 'nightshift' }: Confi
   const linked =
     base === ''
       ? markup
-      : markup.replaceAll(/ (?:href|src|action|data-events)="(?=\/)/g, (attribute) => attribute + base);
+      : markup.replaceAll(
+          / (?:href|src|action|formaction|data-events)="(?=\/)/g,
+          (attribute) => attribute + base,
+        );
   return command === 'nightshift'
     ? linked
     : linked.replaceAll(/(?<! data-verbatim)>[^<]+/g, (text) => withProgram(text, command));

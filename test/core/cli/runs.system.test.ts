@@ -271,12 +271,10 @@ describe('a run that needs a decision', () => {
     expect((await site.nightshift('run', 'send-ping', '--go')).exit).toBe(0);
   });
 
-  it('ends a killed run immediately, and says that nothing was cleaned up and what to check', async () => {
+  it('ends a killed run immediately, and says that nothing was cleaned up', async () => {
     const { exit, out } = await site.nightshift('kill', id);
 
-    expect(out).toBe(
-      `${id} was killed. No step was in progress. Nothing was cleaned up. Instructions for undoing its changes are in ${join(site.dir, 'state/handback')}\n`,
-    );
+    expect(out).toBe(`${id} was killed. No step was in progress. Nothing was cleaned up.\n`);
     expect(exit).toBe(0);
   });
 });

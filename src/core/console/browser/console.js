@@ -184,7 +184,10 @@ addEventListener('input', ({ target }) => {
   const options = document.querySelectorAll('#job-options :is(input, select)');
   document.body.classList.toggle('is-edited', [...options].some(isChanged));
 });
-addEventListener('submit', ({ submitter }) => submitter?.setAttribute('aria-busy', 'true'));
+addEventListener('submit', ({ submitter }) => {
+  // A download leaves the page as it is, so its button would stay busy.
+  if (!submitter?.hasAttribute('formaction')) submitter?.setAttribute('aria-busy', 'true');
+});
 addEventListener('scroll', catchUp, { capture: true, passive: true });
 document.addEventListener('selectionchange', catchUp);
 addEventListener('visibilitychange', connect);

@@ -11,9 +11,10 @@ import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import type { FormValues } from '../parts/form-values.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { reportDetails } from '../parts/report.ts';
-import { openQuestions, runTitle } from '../parts/run-labels.ts';
+import { describeOrigin, openQuestions, runTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from './form.ts';
+import { CONFIRMED_WIDTH } from './start-form.ts';
 
 export const ANSWER_FORMS: ConsoleForms = {
   answer: {
@@ -34,7 +35,7 @@ export const ANSWER_FORMS: ConsoleForms = {
       return {
         title: asked.headline ?? asked.question,
         explanation: reportDetails(visit, { sections: [{ key: 'details', items: asked.details ?? [] }] }),
-        facts: asked.about ?? [],
+        facts: [...(asked.about ?? []), describeOrigin(run, visit.overview.open.values(), CONFIRMED_WIDTH)],
         details: `The run "${runTitle(visit.engine, run)}" is asking this question. Only the first answer counts, and it cannot be changed.`,
         fields: answer === 'yes' && asked.value ? [valueField(asked.value), WHY_FIELD] : [WHY_FIELD],
         button: `Answer ${answer}`,

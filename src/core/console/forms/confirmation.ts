@@ -9,7 +9,7 @@ import { localPath, withQuery } from '../parts/links.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 import type { FormConfirmation, RejectedInput } from './form.ts';
 
-const LONG_FACT = 1100;
+const LONG_FACT = 300;
 
 export function digestOfFacts(facts: readonly string[] = []): string {
   return facts.map((fact) => createHash('sha256').update(fact).digest('base64url').slice(0, 12)).join('.');

@@ -30,7 +30,7 @@ const RECHECK_VALID_MS = 60_000;
 /** Most dry runs end within this time, so that the next page shows the result even without JavaScript. */
 const PREVIEW_WAIT_MS = 3000;
 /** A confirmation shows much more of each option than a list does. */
-const CONFIRMED_WIDTH = 1000;
+export const CONFIRMED_WIDTH = 1000;
 
 type Options = Readonly<Record<string, Json>>;
 
@@ -210,7 +210,7 @@ function namesIn(sheet: Sheet | undefined): string[] {
   return ['hypervisor', 'server', 'target'].flatMap((noun) => {
     const cells = sheet === undefined ? [] : readColumn(sheet, noun);
     const names = [...new Set(cells.filter((cell) => typeof cell === 'string'))];
-    return names.length === 0 ? [] : [`The preview lists these ${noun}s: ${formatList(names, 12)}.`];
+    return names.length === 0 ? [] : [`The preview lists these ${noun}s: ${formatList(names)}.`];
   });
 }
 

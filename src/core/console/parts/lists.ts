@@ -58,8 +58,19 @@ export function chips(
   return html`<nav class="chips" aria-label="Filter">${links}</nav>`;
 }
 
-export function filterForm(action: string, controls: HtmlContent, button = 'Filter'): Html {
-  return html`<form class="tools" action="${action}">${controls}<button>${button}</button></form>`;
+/** `downloads` come last, because Enter in a field presses the first button. */
+export function filterForm(
+  action: string,
+  controls: HtmlContent,
+  button = 'Filter',
+  downloads?: HtmlContent,
+): Html {
+  return html`<form class="tools" action="${action}">${controls}<button>${button}</button>${downloads}</form>`;
+}
+
+/** Submits the fields of its form as they are now. A link would have the values with which the page was loaded. */
+export function downloadButton(path: string, label: string): Html {
+  return html`<button formaction="${path}">${label}</button>`;
 }
 
 export function searchBox({ query }: Location, label: string, name = 'q'): Html {

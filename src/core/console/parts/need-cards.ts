@@ -41,6 +41,7 @@ export function needCard(visit: Visit, need: OperatorNeed, alike: readonly Opera
     <h3>${shortened(headline)}</h3>
     ${lines.slice(0, maxLines).map((line) => html`<p>${richText(asSentence(shortened(formatText(line, visit.zone), 600)))}</p>`)}
     ${lines.length > maxLines && html`<p>and ${lines.length - maxLines} more</p>`}
+    ${need.origin && html`<p>${need.origin}</p>`}
     <p class="otherwise"><strong>If nobody acts${until && ` by ${whenWithDistance(until, visit)}`}:</strong> ${otherwise}</p>
     ${alike.length > 0 && html`<p><strong>${alike.length} more like this:</strong> ${others}${alike.length > MAX_NAMES && ' …'}</p>`}
     ${ways.length > 0 && html`<ul class="ways">${ways.map(({ label, command, form }) => html`<li><span>${label}: <code>${command}</code></span>${form && confirmButton(visit, form)}</li>`)}</ul>`}

@@ -16,8 +16,8 @@ import {
 } from '../parts/blocks.ts';
 import { csvDownload } from '../parts/csv-download.ts';
 import { hiddenFields } from '../parts/fields.ts';
-import { pathTo, withQuery } from '../parts/links.ts';
-import { filterForm, filterSelect, hereWith, PAGE_SIZE, searchBox } from '../parts/lists.ts';
+import { pathTo } from '../parts/links.ts';
+import { downloadButton, filterForm, filterSelect, hereWith, PAGE_SIZE, searchBox } from '../parts/lists.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import { when } from '../parts/times.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
@@ -46,13 +46,17 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
       lead: query.run
         ? `The audit trail of the run ${query.run}.`
         : 'The audit trail shows who did what during the last year.',
-      aside: buttons(linkButton(withQuery('/activity.csv', { ...query, cursor: '' }), 'Export CSV')),
     }),
-    filterForm('/activity', [
-      hiddenFields({ run: query.run }),
-      filterSelect(visit, 'who', { '': 'All people', me: 'Only me', all: 'People and daemons' }),
-      searchBox(visit, 'Name, action or reason'),
-    ]),
+    filterForm(
+      '/activity',
+      [
+        hiddenFields({ run: query.run }),
+        filterSelect(visit, 'who', { '': 'All people', me: 'Only me', all: 'People and daemons' }),
+        searchBox(visit, 'Name, action or reason'),
+      ],
+      'Filter',
+      downloadButton('/activity.csv', 'Export CSV'),
+    ),
     rows.length === 0
       ? empty('No entries on this page match the filter.')
       : card('Recent activity', table(['Action', 'When', 'Source', 'Reason'], rows)),

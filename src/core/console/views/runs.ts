@@ -22,7 +22,7 @@ import {
 import { csvDownload } from '../parts/csv-download.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
-import { filterForm, filterSelect, hereWith } from '../parts/lists.ts';
+import { downloadButton, filterForm, filterSelect, hereWith } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
 import {
   childName,
@@ -60,9 +60,7 @@ export async function runsPage(visit: Visit): Promise<ConsolePage> {
   const { runs, repeats, next } = await listRuns(visit, { foldsRepeats: !isFiltered });
   const others = runs.filter(({ id }) => !pinned.some((run) => run.id === id));
   const body = [
-    heading('Runs', {
-      aside: buttons(linkButton(withQuery('/runs.csv', { ...query, cursor: '' }), 'Export CSV')),
-    }),
+    heading('Runs'),
     !isFiltered &&
       !query.cursor &&
       needsSection(
@@ -166,18 +164,23 @@ function filters(visit: Visit): Html {
     .toSorted()
     .map((job) => [job, jobTitle(visit.engine, job)] as const);
   const states = Object.entries(RUN_BADGES).map(([state, { word }]) => [state, capitalised(word)] as const);
-  return filterForm('/runs', [
-    filterSelect(visit, 'job', { '': 'All jobs', ...Object.fromEntries(jobs) }),
-    filterSelect(visit, 'state', { '': 'Any state', ...Object.fromEntries(states) }),
-    filterSelect(visit, 'mode', { '': 'Any mode', real: 'Real runs', dry: 'Dry runs' }),
-    filterSelect(visit, 'period', {
-      '': 'Any time',
-      day: 'Last 24 hours',
-      week: 'Last 7 days',
-      month: 'Last 30 days',
-    }),
-    html`<label>Up to <input type="date" name="day" value="${visit.query.day}"></label>`,
-  ]);
+  return filterForm(
+    '/runs',
+    [
+      filterSelect(visit, 'job', { '': 'All jobs', ...Object.fromEntries(jobs) }),
+      filterSelect(visit, 'state', { '': 'Any state', ...Object.fromEntries(states) }),
+      filterSelect(visit, 'mode', { '': 'Any mode', real: 'Real runs', dry: 'Dry runs' }),
+      filterSelect(visit, 'period', {
+        '': 'Any time',
+        day: 'Last 24 hours',
+        week: 'Last 7 days',
+        month: 'Last 30 days',
+      }),
+      html`<label>Up to <input type="date" name="day" value="${visit.query.day}"></label>`,
+    ],
+    'Filter',
+    downloadButton('/runs.csv', 'Export CSV'),
+  );
 }
 
 async function runTable(

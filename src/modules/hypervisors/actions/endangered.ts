@@ -1,4 +1,4 @@
-/** Names the deadline that a freeze, a pause or a claim endangers, for the command or the form that sets it. */
+/** Names the deadline that a freeze, a pause, a claim or an exception endangers, for the command or the form that sets it. */
 import { formatDay, formatList } from '../../../common/format.ts';
 import { mayBeSameHost } from '../../../common/names.ts';
 import type { DescribeEndangered, OperatorStop } from '../../../core/actions/endangered.ts';
@@ -10,18 +10,47 @@ import { describeEndangeredMachines, groupByDelay } from '../outlook/deadlines/d
 import type { PatchDelay } from '../outlook/deadlines/patch-delay.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
+import { findServers, type KnownServer } from './servers.ts';
 
+type Exception = Extract<OperatorStop, { readonly kind: 'exception' }>;
 /** A freeze, a pause or a claim. With `isPlanned`, the operator has not confirmed it yet, so its end is unknown. */
-type Stop = OperatorStop | { readonly kind: 'claim'; readonly key: string; readonly isPlanned?: true };
+type Stop =
+  | Exclude<OperatorStop, Exception>
+  | { readonly kind: 'claim'; readonly key: string; readonly isPlanned?: true };
 
 /** Returns undefined if no deadline is at risk. */
 export default async function nameEndangeredDeadline(
-  stop: Stop,
+  stop: Stop | Exception,
   { engine, config, now, zone }: Parameters<DescribeEndangered>[1],
 ): Promise<string | undefined> {
   const view = await readFleetView(engineSource(engine, now), parseSite(config, zone), now.getTime());
+  if (stop.kind === 'exception') {
+    const { servers } = await findServers(
+      engine.control,
+      ({ id }) => Object.hasOwn(stop.until, id),
+      Infinity,
+    );
+    return describeException(stop, servers, view);
+  }
   if (stop.isPlanned) return describeFirstDeadline(stop, view);
   return describeForeseenRisk(stop, view) ?? describePauseWithoutForecast(stop, view);
+}
+
+function describeException(
+  { until }: Exception,
+  servers: readonly KnownServer[],
+  view: FleetView,
+): string | undefined {
+  const sentences = [...Map.groupBy(servers, ({ hypervisor }) => hypervisor)].flatMap(([host, guests]) => {
+    const dueAt = Math.min(...view.dueMachines.filter(({ name }) => name === host).map((due) => due.dueAt));
+    if (!Number.isFinite(dueAt)) return [];
+    const day = formatDay(dueAt, view.zone, view.now);
+    if (dueAt < view.now)
+      return `${host} was due to be patched by ${day}, and would have to wait even longer.`;
+    const isInTime = guests.every(({ id }) => until[id]! < dueAt);
+    return `${host} is due to be patched by ${day}, and would ${isInTime ? 'have less time for that' : 'miss that deadline'}.`;
+  });
+  return sentences.join(' ') || undefined;
 }
 
 function describeForeseenRisk(stop: Stop, { dueMachines, now, zone }: FleetView): string | undefined {

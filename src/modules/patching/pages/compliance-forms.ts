@@ -1,6 +1,7 @@
 /** Forms about patch notices: exemptions, replies of owners, undeliverable addresses, and erasing a person. */
 
 import { NO_REASON, quoteReason } from '../../../common/text/no-reason.ts';
+import { describeEndangered } from '../../../core/actions/endangered.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
 import {
   type ConsoleForms,
@@ -15,7 +16,13 @@ import { CLEAR_ADDRESS } from '../actions/addresses.ts';
 import { EXEMPT, listExemptions, UNEXEMPT } from '../actions/exemptions.ts';
 import { listFindings } from '../actions/findings.ts';
 import { ERASE_PERSON, EXPORT_PERSON } from '../actions/person.ts';
-import { ACCEPT_REPLY, DECLINE_REPLY, listReplies, oncePerAnswer } from '../actions/replies.ts';
+import {
+  ACCEPT_REPLY,
+  DECLINE_REPLY,
+  listReplies,
+  oncePerAnswer,
+  type ShownReply,
+} from '../actions/replies.ts';
 
 const EXEMPTION_FIELDS = actionFields(EXEMPT, {
   server: { label: 'Server ID', help: undefined },
@@ -65,29 +72,37 @@ const forms: ConsoleForms = {
   reply: {
     async open(visit) {
       const id = subjectOf(visit, 'id');
-      const reply = oncePerAnswer(await listReplies(visit)).find((one) => one.id === id);
+      const replies = await listReplies(visit);
+      const reply = oncePerAnswer(replies).find((one) => one.id === id);
       if (reply === undefined) return nothingChanged('This reply no longer exists.');
       if (reply.decision)
         return nothingChanged(`${reply.decision.by} has already ${reply.decision.verdict} this reply.`);
       const accepts = visit.query.verdict === 'accept';
-      const granted =
-        reply.answer === 'more-time'
-          ? 'The findings in the notice will be exempt until that date.'
-          : 'This records that you will stop the server. Nightshift will not stop it for you.';
+      const until = Object.fromEntries(
+        replies
+          .filter((one) => one.id === id || one.group?.id === id)
+          .map(({ server, time = '' }) => [server.id, Date.parse(time)]),
+      );
+      const risk =
+        accepts && isException(reply)
+          ? await describeEndangered({ kind: 'exception', until }, visit)
+          : undefined;
+      const job = reply.topic === 'reboot' ? 'reboot campaign' : 'run of patch-compliance';
       return {
         title: `${accepts ? 'Accept' : 'Decline'} the reply of ${reply.from}?`,
         facts: [
           `${reply.group?.names ?? reply.server.name}: ${reply.summary}`,
           ...(reply.comment ? [`Comment: ${reply.comment}`] : []),
+          ...(risk === undefined ? [] : [risk]),
         ],
-        details: accepts ? granted : 'The owner will be notified about this server again.',
+        details: accepts ? describeAccepted(reply) : describeDeclined(reply),
         fields: accepts ? actionFields(ACCEPT_REPLY) : actionFields(DECLINE_REPLY),
         button: accepts ? 'Accept the reply' : 'Decline the reply',
         async submit({ why }) {
           if (accepts) await perform(visit, ACCEPT_REPLY, { params: { id }, body: { why } });
           else await perform(visit, DECLINE_REPLY, { params: { id }, body: { why: why ?? NO_REASON } });
           return {
-            text: `You ${accepts ? 'accepted' : 'declined'} the reply. The next run of patch-compliance will tell the owner.`,
+            text: `You ${accepts ? 'accepted' : 'declined'} the reply. The next ${job} will tell the owner.`,
           };
         },
       };
@@ -132,6 +147,27 @@ const forms: ConsoleForms = {
 };
 
 export default forms;
+
+/** The owner has answered the notice of a restart with "It must keep running". */
+function isException({ topic, answer }: ShownReply): boolean {
+  return topic === 'reboot' && answer === 'more-time';
+}
+
+function describeAccepted(reply: ShownReply): string {
+  if (isException(reply))
+    return 'The server will not be restarted before that time, so the reboot of its hypervisor has to wait.';
+  if (reply.answer === 'fixed')
+    return 'The disputed findings will be exempt, because the check is taken to be wrong.';
+  return reply.answer === 'more-time'
+    ? 'The findings in the notice will be exempt until that date.'
+    : 'This records that you will stop the server. Nightshift will not stop it for you.';
+}
+
+function describeDeclined(reply: ShownReply): string {
+  return isException(reply)
+    ? 'The owner will get your reason, with a new date for the restart.'
+    : 'The owner will be notified about this server again.';
+}
 
 /** Without a `finding`, the form asks what to exempt. */
 function exemption(visit: Visit, finding?: FormValues): FormConfirmation {

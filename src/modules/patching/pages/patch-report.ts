@@ -1,10 +1,8 @@
 /** The patch report of a period as a page, and each of its tables as a download. */
 
 import { InvalidField } from '../../../core/actions/action.ts';
-import { card, linkButton, remark } from '../../../core/console/parts/blocks.ts';
+import { card, remark } from '../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
-import { withQuery } from '../../../core/console/parts/links.ts';
-import { filterForm } from '../../../core/console/parts/lists.ts';
 import { sheetTable } from '../../../core/console/parts/report.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../../../core/console/visit.ts';
 import {
@@ -19,6 +17,8 @@ import { DEFAULT_PERIOD, type PatchReport, readPatchReport } from '../actions/re
 import { PERIOD_FORMATS } from '../reports/report-period.ts';
 import { complianceTab } from './compliance.ts';
 import { reportDownload } from './patch-report-csv.ts';
+
+const PERIOD_FORM = 'period';
 
 export async function patchReportPage(visit: Visit): Promise<ConsolePage> {
   const page = await complianceTab(
@@ -61,15 +61,13 @@ function summaryCard(visit: Visit, summary: HtmlContent): HtmlContent {
     <input type="search" name="period" value="${period}" aria-label="Period" placeholder="Period">
     <input type="search" name="project" value="${project}" aria-label="Project" placeholder="All projects">`;
   const text = html`<p class="body">${summary}<small>Write a period as ${PERIOD_FORMATS}.</small></p>`;
-  return card('Report', text, filterForm(visit.path, fields, 'Show'));
+  const form = html`<form class="tools" id="${PERIOD_FORM}" action="${visit.path}">${fields}<button>Show</button></form>`;
+  return card('Report', text, form);
 }
 
 function tableCard(visit: Visit, report: PatchReport, table: ReportTable): HtmlContent {
   const sheet = reportSheet(report, table, Infinity);
-  const download = linkButton(
-    withQuery('/compliance/report.csv', { ...queryOf(visit), table }),
-    'Export CSV',
-  );
+  const download = html`<button form="${PERIOD_FORM}" formaction="/compliance/report.csv" name="table" value="${table}">Export CSV</button>`;
   const content =
     sheet.rows.length === 0
       ? remark('There is nothing to report for this period.')

@@ -71,7 +71,7 @@ export class ConsoleClient {
         )!;
         const inputs = all('input', found)
           .map(({ attribs }) => attribs)
-          .filter((input) => input.type !== 'radio' || 'checked' in input)
+          .filter((input) => !['radio', 'checkbox'].includes(input.type ?? '') || 'checked' in input)
           .map((input) => [input.name ?? '', input.value ?? '']);
         const selects = all('select', found).map((select) => {
           const options = all('option', select).map(({ attribs }) => attribs);
@@ -82,7 +82,11 @@ export class ConsoleClient {
           ...selects,
           ...(name ? [[name, value]] : []),
         ]) as Fields;
-        return this.open(found.attribs.action!, { ...entries, ...fields }, sent);
+        const action = button.attribs.formaction ?? found.attribs.action!;
+        const values = { ...entries, ...fields };
+        return found.attribs.method === 'post'
+          ? this.open(action, values, sent)
+          : this.open(`${action.replace(/#.*/, '')}?${new URLSearchParams(values).toString()}`);
       },
     };
   }

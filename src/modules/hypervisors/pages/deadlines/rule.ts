@@ -5,18 +5,9 @@ import { capitalised } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { localDay } from '../../../../common/time/local-time.ts';
 import { jobButton } from '../../../../core/console/parts/actions.ts';
-import {
-  buttons,
-  captioned,
-  card,
-  empty,
-  heading,
-  linkButton,
-  table,
-} from '../../../../core/console/parts/blocks.ts';
+import { buttons, captioned, card, empty, heading, table } from '../../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
-import { withQuery } from '../../../../core/console/parts/links.ts';
-import { paged } from '../../../../core/console/parts/lists.ts';
+import { downloadButton, paged } from '../../../../core/console/parts/lists.ts';
 import { reportDetails } from '../../../../core/console/parts/report.ts';
 import type { PageHandler, Visit } from '../../../../core/console/visit.ts';
 import { Problem } from '../../../../core/http/problem.ts';
@@ -153,8 +144,8 @@ function evidenceCard(visit: Visit, { from, to, note, ...evidence }: RuleEvidenc
       <label>From <input type="date" name="from" value="${from}"></label>
       <label>To <input type="date" name="to" value="${to}"></label>
       <button class="button">Show</button>
-      ${linkButton(withQuery(`${RULE_PATH}/evidence.csv`, { from, to }), 'Download as CSV')}
-      ${linkButton(withQuery(`${RULE_PATH}/evidence.json`, { from, to }), 'JSON')}
+      ${downloadButton(`${RULE_PATH}/evidence.csv`, 'Download as CSV')}
+      ${downloadButton(`${RULE_PATH}/evidence.json`, 'JSON')}
     </form>`,
     note && html`<p class="body">${note}</p>`,
     updates.length === 0

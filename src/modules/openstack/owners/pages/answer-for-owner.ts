@@ -3,7 +3,12 @@
 import { formatInstant } from '../../../../common/format.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { recipientsOf } from '../../../../core/channels/notification-routing.ts';
-import { type ConsoleForms, nothingChanged, subjectOf } from '../../../../core/console/forms/form.ts';
+import {
+  type ConsoleForms,
+  nothingChanged,
+  refuseUnused,
+  subjectOf,
+} from '../../../../core/console/forms/form.ts';
 import { confirmButton, mayChange } from '../../../../core/console/parts/actions.ts';
 import type { FormField } from '../../../../core/console/parts/fields.ts';
 import type { HtmlContent } from '../../../../core/console/parts/html.ts';
@@ -102,6 +107,8 @@ export default {
         ],
         button: 'Save the answer',
         async submit({ answer = '', time = '', comment = '' }) {
+          if (time !== '' && (answer === 'fixed' || answer === 'not-mine'))
+            refuseUnused('time', 'This answer has no day or time. Please leave this field empty.');
           const form = { servers: [slot.id], answer, until: time, from: time, comment };
           const { fault } = await visit.ask(() =>
             submitReply(engine, mail, form, {

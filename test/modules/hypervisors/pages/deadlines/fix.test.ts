@@ -1,15 +1,21 @@
 /** A required fix and the standing rule in the console, in `status` and in the API, after a dry run on the simulated cloud. */
 
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { DAY_MS } from '../../../../../src/common/time/duration.ts';
+import type { Json } from '../../../../../src/core/engine/job.ts';
 import { readView } from '../../../../../src/modules/hypervisors/actions/read-view.ts';
 import { NEEDS_SOMEBODY } from '../../../../../src/modules/hypervisors/outlook/forecast/patch-estimate.ts';
 import { groupAlike } from '../../../../../src/modules/hypervisors/outlook/required-fixes/fix-report.ts';
 import { FIX_EVIDENCE } from '../../../../../src/modules/hypervisors/tables/fix-evidence.ts';
 import { PLAN_OBSTACLES } from '../../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
+import { SERVER_LISTS } from '../../../../../src/modules/hypervisors/tables/servers.ts';
 import { openStackCloud } from '../../../../../src/modules/openstack/api/cloud.ts';
 import { readOpenStackSettings } from '../../../../../src/modules/openstack/api/settings/settings.ts';
+import { OWNER_REPLIES } from '../../../../../src/modules/openstack/owners/tables.ts';
 import { openInProcessSimulator } from '../../../../../src/simulation/cloud/simulator.ts';
 import { ConsoleClient } from '../../../../core/console/support/client.ts';
+import { ownerReply } from '../../../../core/console/support/rows.ts';
+import { KIM } from '../../../../core/engine/support/jobs.ts';
 import { OPERATE, openTestServer, type TestServer } from '../../../../core/http/support/server.ts';
 import { CVE } from '../../../../support/campaigns/fix-site.ts';
 import { clientsOver } from '../../../../support/clients.ts';
@@ -133,3 +139,29 @@ it('gives the evidence for the standing rule as JSON and as CSV, and refuses a p
   expect((await site.ask(`${path}?from=2027-02-01&to=2027-01-01`)).status).toBe(422);
   expect((await site.ask(`${path}?from=2099-01-01`)).status).toBe(422);
 });
+
+it.for([
+  [3, 'have less time for that'],
+  [30, 'miss that deadline'],
+] as const)(
+  'names the deadline of the hypervisor if its server must keep running for %i days',
+  async ([days, risk]) => {
+    const put = (table: string, key: string, value: Json) =>
+      site.engine.control.setRow({ table, key, value }, KIM);
+    const inDays = (n: number) => new Date(Date.now() + n * DAY_MS).toISOString();
+    const server = { id: 'gpu', name: 'gpu-a', deadline: inDays(2), restartAt: inDays(1) };
+    await put(SERVER_LISTS, 'hv02', [
+      { ...server, projectId: 'alpha', status: 'ACTIVE', ramMb: 1, vcpus: 1 },
+    ]);
+    await put(OWNER_REPLIES.name, 'r', { ...ownerReply('r'), topic: 'reboot', server, time: inDays(days) });
+    const kim = await ConsoleClient.signedIn(site.url, OPERATE);
+
+    const [card, form] = [await kim.open('/needs'), await kim.open('/do/reply?id=r&verdict=accept')];
+
+    for (const { text } of [card, form]) {
+      expect(text).toMatch(new RegExp(`hv02 is due to be patched by [^.]*, and would ${risk}`));
+      expect(text).not.toMatch(/exempt until|No extra time/);
+    }
+    expect(card.text).toContain('gpu-a will keep running');
+  },
+);

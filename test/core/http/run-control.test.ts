@@ -225,7 +225,7 @@ describe('controlling the installation', () => {
 
     expect(status).toBe(200);
     expect(json).toMatchObject({ mode, why: mode === '' ? '' : 'kim: storm', since: expect.any(String) });
-    expect(await auditOf('')).toContainEqual({ act, by: 'kim', why: mode === '' ? '' : 'kim: storm' });
+    expect(await auditOf('')).toContainEqual({ act, by: 'kim', why: 'kim: storm' });
   });
 
   it('the freeze endpoint pauses disruptive steps, and the thaw endpoint lets them continue', async () => {

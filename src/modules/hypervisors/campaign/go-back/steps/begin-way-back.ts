@@ -81,8 +81,8 @@ export async function beginWayBack(
 /** The kernel is rejected wherever the site's campaigns work, so the run's own `hosts` limits only its reboots. */
 function withoutOwnHosts(ctx: CampaignContext): CampaignContext {
   const [own, configured] = [ctx.options.hosts, configuredHosts(ctx)];
-  const hosts = own.length === 0 || configured.length === 0 ? [] : [...new Set([...configured, ...own])];
-  return { ...ctx, options: { ...ctx.options, hosts } };
+  const all = own.length === 0 || configured.length === 0 ? [] : [...new Set([...configured, ...own])];
+  return { ...ctx, options: { ...ctx.options, hosts: all } };
 }
 
 function configuredHosts({ optionsOf }: CampaignContext): readonly string[] {

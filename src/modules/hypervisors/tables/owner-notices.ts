@@ -31,10 +31,20 @@ export type NoticeReceipt = Pick<MailReceipt, 'state' | 'why' | 'lacksRelay'> & 
 
 /** The addresses at which mail has bounced or was refused. The module `openstack` owns these rows. */
 export const DELIVERY_PROBLEMS = defineConvertedTable<AddressStatus>(ADDRESSES, {
-  instants: { since: true },
+  instants: { since: true, retryAt: true },
 });
 
-export type AddressStatus = Pick<DeliveryProblem, 'state' | 'returnedAt'> & { readonly since: EpochMs };
+export type AddressStatus = Pick<DeliveryProblem, 'state' | 'returnedAt'> & {
+  readonly since: EpochMs;
+  readonly retryAt?: EpochMs;
+};
+
+/** A block that has run out counts as cleared, so that the owner gets a new notice. */
+export function addressStatusAt(status: AddressStatus | undefined, now: EpochMs): AddressStatus | undefined {
+  return status?.retryAt !== undefined && status.retryAt <= now
+    ? { state: 'clear', since: status.retryAt }
+    : status;
+}
 
 /** The latest mail to each owner, by address. */
 export const OWNER_MAILS = defineConvertedTable<LastMail>('owner-mails', { instants: { at: true } });

@@ -22,6 +22,9 @@ export const DeliveryProblemSchema = z.object({
     .describe(
       'When mail has lately come back for a reason that may pass. If that goes on for some days, the address counts as `bounced`',
     ),
+  retryAt: Timestamp.optional().describe(
+    'When mail is tried again. Only set if the address is blocked merely because mail has kept coming back',
+  ),
   why: z.string(),
   source: z.enum(['refusal', 'bounce', 'complaint', 'person']),
   mail: z.string().optional().describe('The Message-ID of the mail that caused the delivery problem'),

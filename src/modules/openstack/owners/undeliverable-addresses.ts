@@ -14,6 +14,8 @@ export interface AddressProblem {
   readonly why: string;
   readonly source: Exclude<DeliveryProblem['source'], 'person'>;
   readonly mail?: string;
+  /** See `DeliveryProblem`. */
+  readonly retryAt?: string;
 }
 
 /** By `addressKey`. */
@@ -31,6 +33,8 @@ export interface DeliveryRecords {
  * that start a little earlier or later.
  */
 const LASTING = { times: 3, forMs: 2.5 * DAY_MS, apartMs: 12 * HOUR_MS, longestPauseMs: 7.5 * DAY_MS };
+/** The fault may have been our own sender's, so an address that was blocked in that way is tried again. */
+const RETRY_AFTER_MS = 14 * DAY_MS;
 /** Only the jobs for patch notices and bounces turn refusals into marks, and a site may run neither. */
 const REFUSAL_COUNTS_MS = 30 * DAY_MS;
 /** Up to this many recipients with the same refusal are always believed not to exist. */
@@ -57,7 +61,15 @@ export function unreachableAddresses(records: DeliveryRecords, now: Date): Reado
 /** The stored marks, and those that follow from refusals which no job has processed yet. */
 export function presentMarks({ marks, refusals }: DeliveryRecords, now: Date): AddressMarks {
   const recent = refusals.values().filter(({ at }) => now.getTime() - Date.parse(at) < REFUSAL_COUNTS_MS);
-  return new Map([...marks, ...changedMarks(judgeByOutcome(problemsFromRefusals(recent), marks), marks)]);
+  const all = [...marks, ...changedMarks(judgeByOutcome(problemsFromRefusals(recent), marks), marks)];
+  const at = now.toISOString();
+  return new Map(
+    all.map(([address, mark]) => [address, isRetried(mark, at) ? { ...mark, state: 'doubtful' } : mark]),
+  );
+}
+
+function isRetried({ retryAt }: DeliveryProblem, at: string): boolean {
+  return retryAt !== undefined && Date.parse(retryAt) <= Date.parse(at);
 }
 
 /** Address problems that refusals by the mail relay show. */
@@ -70,18 +82,27 @@ export function problemsFromRefusals(refusals: Iterable<RefusedAddress>): Addres
   });
 }
 
-/** Whatever its code, a doubtful problem counts as `bounced` once mail to the address has kept coming back. */
+/** Whatever its code, a doubtful problem counts as `bounced` once mail to the address has kept coming back, for two weeks. */
 export function judgeByOutcome(problems: readonly AddressProblem[], marks: AddressMarks): AddressProblem[] {
   const known = new Map(marks);
   return problems
     .toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at))
     .map((problem) => {
       const key = addressKey(problem.address);
-      const mark = markAfter(problem, known.get(key));
+      const before = known.get(key);
+      const mark = markAfter(problem, before);
       if (mark === undefined) return problem;
-      known.set(key, mark);
-      return problem.state === 'doubtful' && hasLasted(mark) ? { ...problem, state: 'bounced' } : problem;
+      const isBlocking = problem.state === 'doubtful' && (hasLasted(mark) || isFailedRetry(problem, before));
+      const retryAt = new Date(Date.parse(problem.at) + RETRY_AFTER_MS).toISOString();
+      const judged: AddressProblem = isBlocking ? { ...problem, state: 'bounced', retryAt } : problem;
+      known.set(key, markAfter(judged, before) ?? mark);
+      return judged;
     });
+}
+
+/** Mail that comes back soon after a block has ended renews it at once. */
+function isFailedRetry({ at }: AddressProblem, before: DeliveryProblem | undefined): boolean {
+  return before?.retryAt !== undefined && Date.parse(at) - Date.parse(before.retryAt) < RETRY_AFTER_MS;
 }
 
 function hasLasted({ returnedAt: times = [] }: DeliveryProblem): boolean {
@@ -105,6 +126,8 @@ export function markAfter(
   known: DeliveryProblem | undefined,
 ): DeliveryProblem | undefined {
   const { address: _, at, ...seen } = problem;
+  const isFinal = seen.state === 'bounced' && seen.retryAt === undefined;
+  if (known?.retryAt !== undefined && (isFinal || isRetried(known, at))) return markAfter(problem, undefined);
   if (known?.state === 'bounced' || (known?.state === 'clear' && at <= known.since)) return undefined;
   const isWorse = known === undefined || SEVERITY[seen.state] > SEVERITY[known.state];
   if (seen.state !== 'doubtful') return isWorse ? { ...seen, since: at } : undefined;
@@ -129,7 +152,9 @@ export function withoutRelayFaults(problems: readonly AddressProblem[], reached:
       .filter((alike) => new Set(alike.map(({ address }) => address)).size > Math.max(FEW_REFUSALS, reached))
       .flat(),
   );
-  return problems.map((problem) => (suspect.has(problem) ? { ...problem, state: 'doubtful' } : problem));
+  return problems.map((problem) =>
+    suspect.has(problem) ? { ...problem, state: 'doubtful', retryAt: undefined } : problem,
+  );
 }
 
 /** The state that a verdict leads to; undefined for a temporary problem. */

@@ -26,9 +26,15 @@ export const LIST_ADDRESSES = defineAction({
     'Lists addresses that rejected or bounced a mail, or reported it as spam, newest first. Addresses that bounced receive no more mail, and operators are notified of the mail that could not be sent.',
   print(addresses) {
     if (addresses.length === 0) return ['No undeliverable addresses.'];
-    const rows = addresses.map(({ address, state, since, why }) => [address, state, { at: since }, why]);
+    const rows = addresses.map(({ address, state, since, retryAt, why }) => [
+      address,
+      state,
+      { at: since },
+      state === 'bounced' && retryAt !== undefined ? { at: retryAt } : null,
+      why,
+    ]);
     const hint = "To resume mail to an address, run: nightshift address clear ADDRESS --reason '…'";
-    return [{ columns: ['address', 'state', 'since', 'why'], rows }, '', hint];
+    return [{ columns: ['address', 'state', 'since', 'next try', 'why'], rows }, '', hint];
   },
 });
 

@@ -95,7 +95,7 @@ describe('mail that comes back for a reason that may pass', () => {
       marks = new Map([...marks, ...changedMarks(problems, marks)]);
     }
 
-    expect(unreachableAddresses({ marks, refusals: new Map() }, new Date(on(41))).has(ALICE)).toBe(
+    expect(unreachableAddresses({ marks, refusals: new Map() }, new Date(on(days.at(-1)!))).has(ALICE)).toBe(
       isUnreachable,
     );
   });
@@ -107,6 +107,26 @@ describe('mail that comes back for a reason that may pass', () => {
     ]);
 
     expect(unreachableAddresses({ marks: new Map(), refusals }, new Date(at)).has(ALICE)).toBe(isUnreachable);
+  });
+
+  it.each([
+    ['is blocked for two weeks', [], 16.9, true],
+    ['is tried again after two weeks', [], 17, false],
+    ['is blocked again at once if that try comes back', [[18, 'doubtful']], 31, true],
+    ['is tried again two weeks after that try', [[18, 'doubtful']], 32, false],
+    ['is not blocked by a single doubt much later', [[60, 'doubtful']], 61, false],
+    ['stays blocked once it is said not to exist', [[5, 'bounced']], 400, true],
+  ] as const)('after four days of doubts, an address %s', (_, later, day, isUnreachable) => {
+    let marks = new Map<string, DeliveryProblem>();
+    for (const [at, state] of [...[0, 1, 2, 3].map((n) => [n, 'doubtful'] as const), ...later])
+      marks = new Map([
+        ...marks,
+        ...changedMarks(judgeByOutcome([{ ...seen, state, at: on(at) }], marks), marks),
+      ]);
+
+    expect(unreachableAddresses({ marks, refusals: new Map() }, new Date(on(day))).has(ALICE)).toBe(
+      isUnreachable,
+    );
   });
 
   it('counts only from when an operator has cleared the address', () => {

@@ -12,6 +12,7 @@ import { describeRestartProhibition } from '../../../obstacles/servers/describe-
 import type { DrainPolicy } from '../../../obstacles/servers/drain-policy.ts';
 import { ownerRulesOf } from '../../../options/owner-options.ts';
 import {
+  addressStatusAt,
   DELIVERY_PROBLEMS,
   NOTICE_RECEIPTS,
   OWNER_REFUSALS,
@@ -49,7 +50,10 @@ export async function readRestartFacts(
         notice,
         needsSecret: await ctx.cloud.mayHaveEncryptedVolume(id),
         receipt: notice?.restart && (await table(NOTICE_RECEIPTS).get(notice.restart.receipt)),
-        deliveryProblem: await table(DELIVERY_PROBLEMS).get(mailKey(owner)),
+        deliveryProblem: addressStatusAt(
+          await table(DELIVERY_PROBLEMS).get(mailKey(owner)),
+          scope.now().getTime(),
+        ),
         reply: repliesWithTime.find((reply) => reply.server.id === id && isFrom(reply, owner)),
         refusal: await table(OWNER_REFUSALS).get(id),
       };

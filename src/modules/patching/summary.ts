@@ -3,16 +3,20 @@
 import { formatCount, formatDay, formatList } from '../../common/format.ts';
 import { plainName } from '../../common/names.ts';
 import { capitalised } from '../../common/text/sentence.ts';
+import { localDay } from '../../common/time/local-time.ts';
 import { dismissible, type JobSummary, type SummarySource } from '../../core/console/job-summaries.ts';
 import type { OperatorNeed } from '../../core/console/needs.ts';
 import { joinSentences } from '../../core/reports/text.ts';
 import { describeSources, SIGNS_OF_LIFE } from '../../core/steps/signs-of-life.ts';
+import type { ServerWithFindings } from './actions/open-findings.ts';
 import { DEFAULT_OWNERS_PER_DAY } from './notices/daily-limit.ts';
+import { exemptionOf } from './policy/exempting.ts';
 import { watchedFeed } from './polls/watched-feed.ts';
 import { describeShortfall } from './reports/describe-shortfall.ts';
-import { findingStateAt } from './reports/finding-counts.ts';
+import { countServers, findingStateAt, groupFindings } from './reports/finding-counts.ts';
 import {
   type EscalatedServer,
+  EXEMPTIONS,
   PATCH_DAILY_COUNTS,
   PATCH_ESCALATED,
   PATCH_TOTALS,
@@ -25,9 +29,15 @@ export default async function summarize(source: SummarySource): Promise<JobSumma
   const { rows, config, now } = source;
   const feeds = Object.keys(config.feeds);
   if (feeds.length === 0) return undefined;
-  const { headline, ...counts } = await summarizeServers(source);
+  const present = (await hasNewExemptions(source)) ? await readPresent(source) : undefined;
+  const { headline, ...counts } = await summarizeServers(source, present);
   const sources = describeSources(feeds.map(watchedFeed), await rows(SIGNS_OF_LIFE), now);
-  const escalated = (await rows(PATCH_ESCALATED)).get(TOTALS_ROW) ?? [];
+  const exempt = new Set(
+    present
+      ?.filter(({ findings }) => findings.every(({ standing }) => standing === 'exempt'))
+      .map(({ id }) => id),
+  );
+  const escalated = ((await rows(PATCH_ESCALATED)).get(TOTALS_ROW) ?? []).filter(({ id }) => !exempt.has(id));
   return {
     ...ABOUT,
     ...counts,
@@ -41,14 +51,28 @@ export default async function summarize(source: SummarySource): Promise<JobSumma
   };
 }
 
-/** It counts the servers with findings, because a feed such as Pakiti never says that a server is patched. */
-export async function summarizeServers({
-  rows,
-  config: { timezone },
-  now,
-}: SummarySource): Promise<
-  Pick<JobSummary, 'figure' | 'isBehind' | 'isIdle'> & { headline: string; note: string }
-> {
+/** Whether an exemption may have begun or ended since the latest check stored its counts. */
+async function hasNewExemptions({ rows, config, now }: SummarySource): Promise<boolean> {
+  const checkedOn = [...(await rows(PATCH_DAILY_COUNTS)).keys()].toSorted().at(-1);
+  if (checkedOn === undefined) return false;
+  return [...(await rows(EXEMPTIONS)).values()]
+    .flatMap((row) => [Date.parse(row.at), Date.parse(exemptionOf(row).until)])
+    .some((at) => at <= now && localDay(at, config.timezone) >= checkedOn);
+}
+
+async function readPresent({ rows, config, now }: SummarySource): Promise<readonly ServerWithFindings[]> {
+  const { readOpenFindings } = await import('./actions/open-findings.ts');
+  return (await readOpenFindings({ control: { rows }, config, now: new Date(now) })).servers;
+}
+
+/**
+ * It counts the servers with findings, because a feed such as Pakiti never says that a server is patched. Without the
+ * `present` findings, it uses the counts of the latest check, which are much cheaper to read.
+ */
+export async function summarizeServers(
+  { rows, config: { timezone }, now }: SummarySource,
+  present: readonly ServerWithFindings[] | undefined,
+): Promise<Pick<JobSummary, 'figure' | 'isBehind' | 'isIdle'> & { headline: string; note: string }> {
   const totals = (await rows(PATCH_TOTALS)).get(TOTALS_ROW);
   if (totals === undefined)
     return {
@@ -59,11 +83,14 @@ export async function summarizeServers({
   const days = await rows(PATCH_DAILY_COUNTS);
   const { compliant: _compliant, unknown: _unknown, ...withFindings } = totals.servers;
   // Without a count for the day, it is unknown how many of them are overdue.
-  const { open, overdue } = days.get([...days.keys()].toSorted().at(-1) ?? '')?.servers ?? {
-    open: Object.values(withFindings).reduce((sum, count) => sum + count, 0),
-    overdue: 0,
-  };
-  const byState = Object.groupBy(totals.groups, (group) => findingStateAt(group, new Date(now)));
+  const { open, overdue } = (present && countServers(present, new Date(now))) ??
+    days.get([...days.keys()].toSorted().at(-1) ?? '')?.servers ?? {
+      open: Object.values(withFindings).reduce((sum, count) => sum + count, 0),
+      overdue: 0,
+    };
+  const byState = Object.groupBy(present ? groupFindings(present) : totals.groups, (group) =>
+    findingStateAt(group, new Date(now)),
+  );
   const [nextDue] = (byState.open ?? []).map(({ due }) => due).toSorted();
   const describeDeadlines = (): string => {
     if (overdue > 0) return `${formatCount(overdue, 'is', 'are')} overdue.`;

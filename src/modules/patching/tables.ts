@@ -28,7 +28,7 @@ export const PATCH_TRENDS = defineTable<ComplianceTrend>('patch-trends');
 export const PATCH_MAILED = defineTable<number>('patch-mailed');
 /** Feed → `ReportedPoll`: the last report to operators, so that it is not repeated daily. */
 export const PATCH_REPORTS = defineTable<ReportedPoll>('patch-reports');
-/** By `exemptionKey`. */
+/** Every exemption, also those of the policy. Keys only tell rows apart. */
 export const EXEMPTIONS = defineTable<ExemptionRow>('exemptions');
 /** `KEV_ROW` → the last good `KevList`. */
 export const PATCH_KEV = defineTable<KevList>('patch-kev');

@@ -20,7 +20,7 @@ import { eventually } from '../../support/engine.ts';
 import { CLI, jobOf, KIM } from '../engine/support/jobs.ts';
 import { OPERATE, openTestServer, READ, type TestServer } from '../http/support/server.ts';
 import { ConsoleClient, type FetchedPage } from './support/client.ts';
-import { BOUNCE, ownerReply } from './support/rows.ts';
+import { ASKED_FINDING, BOUNCE, ownerReply } from './support/rows.ts';
 
 const HOSTILE = `<img src="x">'&\u202e`;
 const AT = '2026-11-24T23:05:00.000Z';
@@ -411,6 +411,30 @@ describe('the forms', () => {
     expect(text).not.toContain('If nobody acts');
   });
 
+  it('checks the subject of an exemption as the command does, and names its server', async () => {
+    const add = (fields: object) => confirm('/compliance/exemptions', 'Add…', 'Add the exemption', fields);
+
+    expect((await add({ server: 'wep' })).text).toContain(
+      'No server with findings has the name wep. Did you mean web?',
+    );
+    expect((await add({ project: 'gamma' })).text).toContain('gamma is neither the ID of a project');
+    expect((await add({ server: 'web', cve: 'CVE-2026-11' })).text).toContain(
+      'CVE-2026-11 is not an open finding',
+    );
+    expect((await kim.open('/compliance/exemptions')).text).toContain('server web cve CVE-2026-11');
+    await confirm('/compliance/exemptions', 'End…', 'End the exemption');
+  });
+
+  it('counts the servers in the headline as the table below it does, also after an exemption', async () => {
+    await put('patch-totals', 'latest', { recordedSince: AT, servers: { vulnerable: 2 }, groups: [] });
+    expect((await kim.open('/compliance/findings')).text).toContain('2 servers need patching');
+
+    await confirm('/why?subject=server+id-of-web', 'Exempt…', 'Add the exemption');
+
+    expect((await kim.open('/compliance/findings')).text).toContain('1 server needs patching');
+    await confirm('/compliance/exemptions', 'End…', 'End the exemption');
+  });
+
   it('the audit log records changes to circuit breakers, exemptions, replies, addresses, releases and personal data', async () => {
     await put(BREAKERS.name, 'reboots', { state: 'open', since: AT, why: 'two failed' });
     await put(MAINTENANCES.name, 'hv07', {
@@ -424,6 +448,7 @@ describe('the forms', () => {
     });
     expect((await kim.open('/needs')).text.match(/a unit failed/gi)).toHaveLength(1);
     await put(ADDRESSES, 'gone@alpha.example', BOUNCE);
+    for (const id of ['a', 'b', 'c']) await put('patch-cases', `id-of-${id}`, ASKED_FINDING);
     // The first two are one answer about two servers.
     const reply = ownerReply('a');
     await put(OWNER_REPLIES.name, 'a', reply);

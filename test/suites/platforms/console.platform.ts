@@ -9,7 +9,7 @@ import { PAGES } from '../../../src/core/console/routes.ts';
 import { ADDRESSES } from '../../../src/modules/openstack/owners/delivery-problems.ts';
 import { OWNER_REPLIES } from '../../../src/modules/openstack/owners/tables.ts';
 import { type BrowserVariant, launchChromium, openUser } from '../../core/console/support/browser.ts';
-import { BOUNCE, ownerReply } from '../../core/console/support/rows.ts';
+import { ASKED_FINDING, BOUNCE, ownerReply } from '../../core/console/support/rows.ts';
 import { defineLongScenarios, defineShortScenarios } from '../../core/console/support/scenarios.ts';
 import { type ConsoleSite, openConsoleSite, tokenOf } from '../../core/console/support/site.ts';
 import { releaseRows } from '../../modules/ai-factory/support/release-rows.ts';
@@ -137,6 +137,7 @@ async function stageNight(site: ConsoleSite): Promise<Record<string, string>> {
   const tables = {
     ...(await releaseRows()),
     [OWNER_REPLIES.name]: { 1: ownerReply('1') },
+    'patch-cases': { 'id-of-1': ASKED_FINDING },
     [ADDRESSES]: { 'gone@alpha.example': BOUNCE },
   };
   for (const [table, rows] of Object.entries(tables))

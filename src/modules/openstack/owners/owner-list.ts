@@ -56,6 +56,8 @@ export interface FindingList {
   readonly sections: readonly FindingSection[];
   /** The ids of the mail's servers that are still hers, and still have a finding that it was about. */
   readonly stillAsked: ReadonlySet<string>;
+  /** For those servers: until when all of these findings are exempt, or 0. */
+  readonly exemptUntil: ReadonlyMap<string, EpochMs>;
 }
 
 export interface OwnerList {

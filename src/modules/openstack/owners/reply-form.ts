@@ -2,6 +2,7 @@
 
 import { formatDay, formatInstant } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
+import { compareText } from '../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { type LocalNow, parseDeadline } from '../../../common/time/parse-deadline.ts';
 import type { AskedServer, LinkedMail, MailQuestion } from './linked-mail.ts';
@@ -38,7 +39,8 @@ export function slotsOf({ id, to, at, question }: QuestionMail, replies: Iterabl
   const later = [...replies].filter(
     (reply) => isFrom(reply, to) && reply.topic === question.topic && reply.askedAt >= Date.parse(at),
   );
-  const byServer = Map.groupBy(later.toSorted(newestFirst), ({ server }) => server.id);
+  const sorted = later.toSorted((a, b) => newestFirst(a, b) || compareText(b.id, a.id));
+  const byServer = Map.groupBy(sorted, ({ server }) => server.id);
   return question.servers.map((server, i) => ({
     id: replyId(id, i),
     server,

@@ -1,6 +1,7 @@
 /** Texts of the mails about replies: new replies to operators, and their decisions to owners. */
 import { formatCount, formatDay, formatInstant } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
+import { NO_REASON } from '../../../common/text/no-reason.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { Mail } from '../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../core/reports/operator-mail.ts';
@@ -104,7 +105,7 @@ export function formatDecision(
   zone: string,
 ): string {
   if (decision === undefined) return '';
-  const note = decision.why === '' ? '' : ` Our comment: ${decision.why}`;
+  const note = decision.why === '' || decision.why === NO_REASON ? '' : ` Our comment: ${decision.why}`;
   if (decision.verdict === 'declined') {
     const next = topic === 'patch' ? ' Please follow our latest notice about this server.' : '';
     return `Unfortunately, we cannot accept this.${next}${note}`;

@@ -4,31 +4,42 @@ import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
+import { compareText } from '../../../common/text/compare-text.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import { UserError } from '../../../common/user-error.ts';
-import { defineAction, parseUntil, ReasonBody, timeField } from '../../../core/actions/action.ts';
+import {
+  type ActionContext,
+  defineAction,
+  parseUntil,
+  ReasonBody,
+  timeField,
+} from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import {
   type ExemptionRow,
   type ExemptSubject,
   exemptionKey,
+  exemptionOf,
   exemptSubjectFrom,
   isEnded,
   type Nameable,
 } from '../policy/exempting.ts';
 import type { Exemption } from '../policy/exemptions.ts';
-import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS } from '../tables.ts';
+import { EXEMPTIONS, PATCH_CASES, PATCH_SERVERS } from '../tables.ts';
 
 const Id = z.string().min(1).max(300);
 
 const ExemptionSchema = z
   .object({
-    key: z.string().describe('The key to use when ending the exemption'),
+    key: z
+      .string()
+      .describe('The key to use when ending the exemption. It is the same for all exemptions of one subject'),
     server: z.string().optional(),
     serverName: z.string().optional().describe('The name of the server, if it has findings'),
     project: z.string().optional(),
+    projectName: z.string().optional().describe('The name of the project, if it has findings'),
     image: z.string().optional(),
     cve: z.string().optional(),
     grantedAt: Timestamp.optional().describe(
@@ -94,9 +105,10 @@ export const EXEMPT = defineAction({
   result: ExemptionSchema,
   async run({ until, reason, ...subject }, context) {
     const { control, by, now } = context;
-    const note = await whyWithoutEffect(control, subject);
-    const made = await exempt(control, { subject, until: parseUntil(until, context), reason, by }, now);
-    return { ...withServerName(made, await listNamedServers(control)), note };
+    const end = parseUntil(until, context);
+    const note = (await whyWithoutEffect(control, subject)) ?? (await describeLonger(subject, end, context));
+    const made = await exempt(control, { subject, until: end, reason, by }, now);
+    return { ...withNames(made, await listNamedServers(control)), note };
   },
   description:
     'Suspends patch notices for a server, project, image or finding (CVE) until the given time. If you give several of these, all of them must match. You can refer to a server by name if it has findings. If a name is ambiguous, prefix it with server:, project:, image: or cve:. You are recorded as the approver.',
@@ -113,10 +125,10 @@ export const EXEMPT = defineAction({
     if ('faults' in subject || faults.length > 0) throw new UserError(faults.join('\n'));
     return { ...subject, until, reason };
   },
-  print: ({ key, serverName, until, reason, approvedBy, note }, { zone }) => [
-    `Exempt until ${formatInstant(new Date(until), zone)}: ${formatSubject(key, serverName)} (${reason}; approved by ${approvedBy}). Owners will not receive notices about it until then.`,
+  print: ({ until, reason, approvedBy, note, ...subject }, { zone }) => [
+    `Exempt until ${formatInstant(new Date(until), zone)}: ${formatSubject(subject)} (${reason}; approved by ${approvedBy}). Owners will not receive notices about it until then.`,
     ...(note === undefined ? [] : [`Note: ${note}.`]),
-    `To end the exemption earlier, run: nightshift unexempt ${key}`,
+    `To end the exemption earlier, run: nightshift unexempt ${subject.key}`,
   ],
 });
 
@@ -127,16 +139,16 @@ export const UNEXEMPT = defineAction({
   body: ReasonBody,
   result: ExemptionSchema,
   run: async (input, { control, by, now }) =>
-    withServerName(await unexempt(control, { ...input, by }, now), await listNamedServers(control)),
+    withNames(await unexempt(control, { ...input, by }, now), await listNamedServers(control)),
   description:
-    "Ends an exemption now, regardless of who created it. The time during which the exemption applied does not count towards the owner's deadline.",
+    "Ends the exemptions of a subject now, regardless of who created them. The time during which an exemption applied does not count towards the owner's deadline.",
   async resolve(words, { why }, { control }) {
     // Either as it was given to `exempt`, or the key that `exemptions` lists.
     const subject = exemptSubjectFrom(words, await listNamedServers(control));
     return { key: 'faults' in subject ? words.join(' ') : exemptionKey(subject), why };
   },
-  print: ({ key, serverName, approvedBy, reason }) => [
-    `No longer exempt: ${formatSubject(key, serverName)} (${reason}; approved by ${approvedBy}).`,
+  print: ({ approvedBy, reason, ...subject }) => [
+    `No longer exempt: ${formatSubject(subject)} (${reason}; approved by ${approvedBy}).`,
   ],
 });
 
@@ -144,10 +156,7 @@ export const LIST_EXEMPTIONS = defineAction({
   id: 'exemptions',
   route: ['GET', '/exemptions', 'List current exemptions, sorted by end date'],
   result: z.array(ExemptionSchema),
-  async run(_, { control, now }) {
-    const servers = await listNamedServers(control);
-    return (await listExemptions(control, now)).map((one) => withServerName(one, servers));
-  },
+  run: (_, { control, now }) => listNamedExemptions(control, now),
   description:
     'Lists the current exemptions that were created with `nightshift exempt`, the web console or the API. Exemptions in the configuration file are not listed.',
   print(exemptions) {
@@ -168,13 +177,23 @@ export const LIST_EXEMPTIONS = defineAction({
  * configuration.
  */
 export async function listExemptions(control: RunControl, now: Date): Promise<readonly ShownExemption[]> {
-  const rows = [...(await control.rows(EXEMPTIONS))].filter(([, row]) => !isEnded(row, now));
-  return rows
-    .map(showExemption)
+  return (await readCurrent(control, now))
+    .map(([, row]) => showExemption(row))
     .toSorted((a, b) => a.until.localeCompare(b.until) || a.key.localeCompare(b.key));
 }
 
-/** Creates an exemption, or replaces one for the same subject. */
+/** The same list, with the names of servers and projects. */
+export async function listNamedExemptions(control: RunControl, now: Date): Promise<ShownExemption[]> {
+  const exemptions = await listExemptions(control, now);
+  const servers = exemptions.length === 0 ? [] : await listNamedServers(control);
+  return exemptions.map((one) => withNames(one, servers));
+}
+
+async function readCurrent(control: RunControl, now: Date): Promise<[string, ExemptionRow][]> {
+  return [...(await control.rows(EXEMPTIONS))].filter(([, row]) => !row.isConfigured && !isEnded(row, now));
+}
+
+/** Creates an exemption that starts now. Earlier ones for the same subject stay as they are. */
 export async function exempt(
   control: RunControl,
   request: {
@@ -192,62 +211,99 @@ export async function exempt(
     coversPackage,
     reason,
     approvedBy: by,
+    from: now.toISOString(),
     until: request.until.toISOString(),
   };
   const value: ExemptionRow = { exemption, at: now.toISOString() };
-  const key = exemptionKey(subject);
-  await control.setRow({ table: EXEMPTIONS, key, value }, { by, why: reason, until: exemption.until });
-  return showExemption([key, value]);
+  const actor = { by, why: reason, until: exemption.until };
+  for (let n = 1; ; n += 1) {
+    const key = n === 1 ? exemptionKey(subject) : `${exemptionKey(subject)} (${n})`;
+    if (await control.addRow({ table: EXEMPTIONS, key, value }, actor)) return showExemption(value);
+  }
 }
 
-/** Ends an exemption made by anybody; time granted until now is kept. Throws `RefusedError` if it does not exist. */
+/**
+ * Ends the exemptions of a subject, made by anybody, and returns the longest. Time granted until now is kept. Throws
+ * `RefusedError` if there is none.
+ */
 async function unexempt(
   control: RunControl,
   { key, by, why }: { readonly key: string; readonly by: string; readonly why: string },
   now: Date,
 ): Promise<ShownExemption> {
-  const current = (await listExemptions(control, now)).map((one) => one.key);
-  const row = (await control.rows(EXEMPTIONS)).get(key);
-  if (row === undefined || !current.includes(key)) throw new RefusedError(notExemptMessage(key, current));
-  const at = now.toISOString();
-  const value: ExemptionRow = {
-    ...row,
-    exemption: { ...row.exemption, until: at },
-    ended: { by, why, at },
-  };
-  await control.setRow({ table: EXEMPTIONS, key, value }, { by, why, until: at });
-  return showExemption([key, value]);
+  const bySubject = Map.groupBy(await readCurrent(control, now), ([, row]) => exemptionKey(row.exemption));
+  const rows = bySubject
+    .get(key)
+    ?.toSorted(([, a], [, b]) => compareText(b.exemption.until, a.exemption.until));
+  if (rows === undefined) throw new RefusedError(notExemptMessage(key, [...bySubject.keys()]));
+  const ended = { by, why, at: now.toISOString() };
+  for (const [rowKey, row] of rows)
+    await control.setRow(
+      { table: EXEMPTIONS, key: rowKey, value: { ...row, ended } },
+      { by, why, until: ended.at },
+    );
+  return showExemption({ ...rows[0]![1], ended });
 }
 
-/** Points out a finding that the server does not have, which is usually a typing mistake. */
+/** Points out a finding that the server does not have, or that no server has. That is usually a typing mistake. */
 async function whyWithoutEffect(
   control: RunControl,
   { server, cve }: ExemptSubject,
 ): Promise<string | undefined> {
-  if (server === undefined || cve === undefined) return undefined;
-  const { cases = [] } = (await control.row(PATCH_CASES, server)) ?? {};
-  const open = cases.filter(({ resolvedAt }) => resolvedAt === undefined).map(({ id }) => plainName(id));
-  if (open.length === 0 || open.some((id) => id.toLowerCase() === cve.toLowerCase())) return undefined;
-  return `${cve} is not an open finding on this server, which currently has ${formatList(open, 5)}`;
+  if (cve === undefined) return undefined;
+  const histories =
+    server === undefined
+      ? [...(await control.rows(PATCH_CASES)).values()]
+      : [await control.row(PATCH_CASES, server)];
+  const open = histories.flatMap(
+    (row) => row?.cases.filter(({ resolvedAt }) => resolvedAt === undefined) ?? [],
+  );
+  const ids = [...new Set(open.map(({ id }) => id))].map((id) => plainName(id));
+  if (ids.length === 0 || ids.some((id) => id.toLowerCase() === cve.toLowerCase())) return undefined;
+  if (server === undefined) return `${cve} is not an open finding on any server`;
+  return `${cve} is not an open finding on this server, which currently has ${formatList(ids, 5)}`;
+}
+
+async function describeLonger(
+  subject: ExemptSubject,
+  until: Date,
+  { control, now, zone }: ActionContext,
+): Promise<string | undefined> {
+  const longest = (await listExemptions(control, now)).findLast(({ key }) => key === exemptionKey(subject));
+  if (longest === undefined || new Date(longest.until) <= until) return undefined;
+  return `an earlier exemption of the same subject stays in force until ${formatInstant(new Date(longest.until), zone)}`;
 }
 
 /** Servers with findings, which people may refer to by name. */
-async function listNamedServers(control: RunControl): Promise<readonly Nameable[]> {
-  const rows = await control.rows(PATCH_OWNERS);
-  return [...rows.values()].flatMap(({ servers }) => servers);
+export async function listNamedServers(control: RunControl): Promise<readonly Nameable[]> {
+  const [servers, cases] = await Promise.all([control.rows(PATCH_SERVERS), control.rows(PATCH_CASES)]);
+  return [...servers].flatMap(([id, server]) => (cases.get(id)?.cases.length ? { ...server, id } : []));
 }
 
-function withServerName(exemption: ShownExemption, servers: readonly Nameable[]): ShownExemption {
-  return { ...exemption, serverName: servers.find(({ id }) => id === exemption.server)?.name };
+function withNames(exemption: ShownExemption, servers: readonly Nameable[]): ShownExemption {
+  return {
+    ...exemption,
+    serverName: servers.find(({ id }) => id === exemption.server)?.name,
+    projectName: servers.find(({ projectId }) => projectId === exemption.project)?.projectName,
+  };
 }
 
-/** The key, with the server's name in place of its ID. */
-function formatSubject(key: string, serverName: string | undefined): string {
-  return serverName ? key.replace(/^server \S+/, () => `server ${plainName(serverName)}`) : key;
+/** The key, with names in place of IDs. */
+export function formatSubject({
+  serverName,
+  projectName,
+  ...subject
+}: Pick<ShownExemption, keyof ExemptSubject | 'serverName' | 'projectName'>): string {
+  return exemptionKey({
+    ...subject,
+    ...(serverName && { server: plainName(serverName) }),
+    ...(projectName && { project: plainName(projectName) }),
+  });
 }
 
-function showExemption([key, { exemption, ...rest }]: readonly [string, ExemptionRow]): ShownExemption {
-  return { key, ...exemption, ...rest };
+function showExemption(row: ExemptionRow): ShownExemption {
+  const { from: _, ...exemption } = exemptionOf(row);
+  return { key: exemptionKey(exemption), ...exemption, at: row.at, ended: row.ended };
 }
 
 function notExemptMessage(key: string, current: readonly string[]): string {

@@ -3,6 +3,7 @@ import { stringify } from 'csv-stringify/sync';
 import { formatCount, formatDay, formatList } from '../../../common/format.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import type { Sheet } from '../../../core/engine/job.ts';
+import { describeReconstruction } from '../../../core/installation/reconstructed.ts';
 import type { PatchStatistics } from '../reports/patch-statistics.ts';
 import { latestTime } from '../reports/report-times.ts';
 import type { PatchReport } from './read-patch-report.ts';
@@ -43,7 +44,7 @@ const COLUMNS: { readonly [Table in ReportTable]: readonly Column<RowOf[Table]>[
     ['project', (row) => row.project.name],
     ['project id', (row) => row.project.id, 'csv only'],
     ['finding', (row) => row.id],
-    ['found', (row) => ({ at: row.since }), 'csv only'],
+    ['found', (row) => ({ at: row.since })],
     ['due', (row) => ({ at: row.due })],
     ['days overdue', (row) => row.daysOverdue],
     ['closed', (row) => (row.closedAt === undefined ? null : { at: row.closedAt })],
@@ -70,7 +71,7 @@ const COLUMNS: { readonly [Table in ReportTable]: readonly Column<RowOf[Table]>[
 
 /** The period, the totals, and a warning if the records do not cover the period. */
 export function summarizeReport(
-  { from, to, recordedSince, total, servers, late, overdue }: PatchReport,
+  { from, to, recordedSince, reconstructedUntil, total, servers, late, overdue }: PatchReport,
   zone: string,
 ): string[] {
   const day = (instant: string) => formatDay(new Date(instant), zone);
@@ -83,10 +84,14 @@ export function summarizeReport(
       ? 'None was late.'
       : `${formatCount(late.length, 'was', 'were')} late, and ${atEnd === 0 ? 'none was' : formatCount(atEnd, 'was', 'were')} still overdue at the end.`;
   const gap = `Records begin on ${day(recordedSince)}; findings closed before then are missing.`;
+  const reconstruction =
+    reconstructedUntil &&
+    describeReconstruction({ until: Date.parse(reconstructedUntil) }, Date.parse(from), zone);
   return [
     `${period}: ${formatCount(servers, 'server')} had findings. ${lateness}`,
     ...formatTimes(total),
     ...(new Date(recordedSince) > new Date(from) ? [gap] : []),
+    ...(reconstruction ? [reconstruction] : []),
   ];
 }
 
@@ -99,6 +104,7 @@ export function withRowPerServer(report: PatchReport): PatchReport {
     const closedAt = closings.includes(undefined) ? undefined : latestTime(closings);
     return {
       ...first,
+      daysOverdue: Math.max(...rows.map(({ daysOverdue }) => daysOverdue)),
       id: formatList(
         rows.map(({ id }) => id),
         2,
@@ -155,7 +161,10 @@ function sheetOf<Row>(rows: readonly Row[], columns: readonly Column<Row>[]): Sh
 
 function formatTimes({ patched, patchedLate, medianDays, p90Days }: PatchStatistics): string[] {
   if (patched === 0) return [];
+  // Days are rounded to a tenth.
+  const formatDays = (days: number | null): string =>
+    days ? formatCount(days, 'day') : 'about an hour or less';
   return [
-    `The median time to patch was ${formatCount(medianDays ?? 0, 'day')}, and 90% were patched within ${formatCount(p90Days ?? 0, 'day')}. ${patchedLate} of ${formatCount(patched, 'patched finding')} had still been found after the deadline.`,
+    `The median time to patch was ${formatDays(medianDays)}, and 90% were patched within ${formatDays(p90Days)}. ${patchedLate} of ${formatCount(patched, 'patched finding')} had still been found after the deadline.`,
   ];
 }

@@ -3,9 +3,10 @@
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { type ActionContext, InvalidField } from '../../../core/actions/action.ts';
 import { Filter, flatMapInBatches } from '../../../core/actions/listing.ts';
-import type { EvaluatedFinding } from '../findings/finding-history.ts';
+import type { RunControl } from '../../../core/engine/runs/run-control.ts';
+import type { EvaluatedFinding, ServerHistory } from '../findings/finding-history.ts';
 import type { RecordedServer } from '../findings/finding-records.ts';
-import type { ExemptionRow } from '../policy/exempting.ts';
+import { type ExemptionRow, exemptionOf } from '../policy/exempting.ts';
 import { type Policy, PolicySchema } from '../policy/policy.ts';
 import type { OwnerStatus } from '../reports/owner-status.ts';
 import { rowEvaluator } from '../reports/server-status.ts';
@@ -17,6 +18,7 @@ export type FindingsContext = Pick<ActionContext, 'control' | 'now'> & { readonl
 export interface ServerWithFindings extends RecordedServer {
   readonly id: string;
   readonly owner: OwnerStatus | undefined;
+  readonly history: ServerHistory;
   /** Open or exempt; at least one. */
   readonly findings: readonly EvaluatedFinding[];
 }
@@ -30,7 +32,11 @@ type InProject = Pick<RecordedServer, 'projectId' | 'projectName'>;
 
 export const ProjectFilter = Filter.describe('Show only the project with this name or ID');
 
-export async function readOpenFindings({ control, config, now }: FindingsContext): Promise<OpenFindings> {
+export async function readOpenFindings({
+  control,
+  config,
+  now,
+}: Omit<FindingsContext, 'control'> & { readonly control: Pick<RunControl, 'rows'> }): Promise<OpenFindings> {
   const [cases, recorded, owners, exemptionRows] = await Promise.all([
     control.rows(PATCH_CASES),
     control.rows(PATCH_SERVERS),
@@ -39,7 +45,7 @@ export async function readOpenFindings({ control, config, now }: FindingsContext
   ]);
   const policy = PolicySchema.parse(config.jobs['patch-compliance']?.options.policy ?? {});
   const granted = [...exemptionRows.values()];
-  const exemptions = granted.map(({ exemption }) => exemption);
+  const exemptions = granted.map(exemptionOf);
   const evaluate = rowEvaluator({ policy, exemptions, zone: config.timezone, now });
   const owned = new Map(
     owners.values().flatMap((owner) => owner.servers.map((server) => [server.id, owner] as const)),
@@ -47,7 +53,7 @@ export async function readOpenFindings({ control, config, now }: FindingsContext
   const servers = await flatMapInBatches([...cases], ([id, row]): ServerWithFindings[] => {
     const server = { name: id, projectId: 'unknown', ...recorded.get(id), id };
     const findings = evaluate(row, server).filter(({ standing }) => standing !== 'resolved');
-    return findings.length === 0 ? [] : [{ ...server, owner: owned.get(id), findings }];
+    return findings.length === 0 ? [] : [{ ...server, owner: owned.get(id), history: row, findings }];
   });
   return { servers, policy, granted };
 }

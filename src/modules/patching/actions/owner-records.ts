@@ -14,6 +14,7 @@ import {
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { PATCH_NOTICES_BREAKER } from '../notices/mail-breaker.ts';
 import { type NextNotice, nextNotice } from '../notices/next-notice.ts';
+import { exemptionOf } from '../policy/exempting.ts';
 import { PolicySchema } from '../policy/policy.ts';
 import type { KnownOwner } from '../reports/explain-owner.ts';
 import type { OwnedServer, OwnerStatus } from '../reports/owner-status.ts';
@@ -56,7 +57,7 @@ export async function readOwnerRecords(
   // The site's policy, else the default.
   const policy = PolicySchema.parse(config.jobs['patch-compliance']?.options.policy ?? {});
   const about = { policy, zone: config.timezone, now };
-  const exemptions = [...granted.values()].map(({ exemption }) => exemption);
+  const exemptions = [...granted.values()].map(exemptionOf);
 
   const [marks, unreachable] = [presentMarks(deliveries, now), unreachableAddresses(deliveries, now)];
 

@@ -1,5 +1,6 @@
 /** Exports and erases what is stored about a person, by mail address. */
 
+import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatCount } from '../../../common/format.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
@@ -11,6 +12,7 @@ import { contributions } from '../../../core/module-api/contributions.ts';
 import { isAddress } from '../../openstack/fleet/owners.ts';
 import { addressKey } from '../../openstack/owners/undeliverable-addresses.ts';
 import { containsAddress, rowsAbout, withoutAddress } from '../reports/person-rows.ts';
+import { EXEMPTIONS } from '../tables.ts';
 
 const PersonSchema = z
   .object({
@@ -85,6 +87,11 @@ export async function erasePerson(control: RunControl, typed: string, actor: Act
   for (const [table, rows] of Object.entries(person.tables))
     for (const [key, row] of Object.entries(rows)) {
       const isAboutPerson = personal.includes(table) || containsAddress(key, person.address);
+      // An exemption is evidence, also if its project is named after her.
+      if (isAboutPerson && table === EXEMPTIONS) {
+        const erased = withoutAddress({ key: `${key} ${randomUUID()}`, value: row }, person.address);
+        await control.setRow({ table: String(table), ...erased }, actor);
+      }
       if (isAboutPerson) await control.setRow({ table, key }, actor);
       else await control.setRow({ table, key, value: withoutAddress(row, person.address) }, actor);
     }

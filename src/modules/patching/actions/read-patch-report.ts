@@ -6,12 +6,14 @@ import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { InvalidField } from '../../../core/actions/action.ts';
 import { flatMapInBatches, Named, sortedByKey, sortedByName } from '../../../core/actions/listing.ts';
-import { type ServerSpans, spanOf } from '../findings/finding-records.ts';
-import { type ExemptionRow, exemptionKey } from '../policy/exempting.ts';
-import { type Exemption, endingsOf } from '../policy/exemptions.ts';
+import { RECONSTRUCTED } from '../../../core/installation/reconstructed.ts';
+import { openSpansOf, type ServerSpans } from '../findings/finding-records.ts';
+import { type ExemptionRow, exemptionKey, exemptionOf } from '../policy/exempting.ts';
+import { type Exemption, endingsOf, grantsBy } from '../policy/exemptions.ts';
 import {
+  firstMissedDue,
   inDays,
-  isOverdueAt,
+  missedDueAt,
   PatchStatisticsSchema,
   patchStatistics,
   timeOverdue,
@@ -43,6 +45,9 @@ export const PatchReportSchema = z
     recordedSince: Timestamp.nullable().describe(
       'The time from which the history of findings is kept. Findings that were closed before this time are not included in the report. Null until a patch feed has been read for the first time',
     ),
+    reconstructedUntil: Timestamp.optional().describe(
+      'Due dates before this time were reconstructed by an upgrade. Only set if the reporting period begins before it',
+    ),
     total: PatchStatisticsSchema,
     servers: z.int().describe('The number of servers that had findings during the reporting period'),
     projects: z
@@ -56,7 +61,11 @@ export const PatchReportSchema = z
           project: Named,
           since: Timestamp,
           due: Timestamp,
-          daysOverdue: z.number(),
+          daysOverdue: z
+            .number()
+            .describe(
+              'For how many days the finding had been overdue by the end of the reporting period. Exempt time, and time before it was found, do not count',
+            ),
           closedAt: Timestamp.optional().describe(
             'When the finding was closed. Only set if it was closed after the end of the reporting period',
           ),
@@ -90,8 +99,10 @@ export const PatchReportSchema = z
           project: Named.optional().describe(
             'The project that the exemption applies to. Absent unless the exemption is limited to a project that has findings',
           ),
-          until: Timestamp,
-          ended: z.boolean(),
+          until: Timestamp.describe(
+            'The end of the exemption, as it stood at the end of the reporting period',
+          ),
+          ended: z.boolean().describe('Whether the exemption had ended by the end of the reporting period'),
           approvedBy: z.string(),
           reason: z.string(),
         }),
@@ -110,27 +121,32 @@ export async function readPatchReport(
   const period = parsePeriod(query.period, { now, zone: config.timezone });
   if ('fault' in period) throw new InvalidField('period', period.fault);
   const { servers: affected, policy, granted } = await readOpenFindings(context);
-  const open = await flatMapInBatches(affected, (server) => [
-    { ...server, findings: server.findings.map(spanOf) },
+  const zone = policy.timezone ?? config.timezone;
+  const grantsOf = grantsBy(granted.map(exemptionOf), { now, zone });
+  const open = await flatMapInBatches(affected, ({ history, ...server }) => [
+    { ...server, findings: openSpansOf({ history, grantOf: grantsOf(server, history.exemptAs) }) },
   ]);
   const servers = inProject([...(await readClosedSince(period.from, context)), ...open], query.project);
-  const isMadeBy = ({ at }: ExemptionRow) => new Date(at) <= period.to;
-  const exemptions = [...policy.exemptions, ...granted.filter(isMadeBy).map(({ exemption }) => exemption)];
+  const exemptions = granted.flatMap((row) => exemptionAsOf(row, period.to) ?? []);
+  const reconstructed = (await control.row(RECONSTRUCTED, 'findings'))?.until ?? 0;
   const describe = exemptionDescriber(servers);
   const withFindings = await perServer(servers, period);
   return {
     from: period.from.toISOString(),
     to: period.to.toISOString(),
     recordedSince: (await readFindingCounts(control, now))?.recordedSince ?? null,
+    ...(period.from.getTime() < reconstructed && {
+      reconstructedUntil: new Date(reconstructed).toISOString(),
+    }),
     total: patchStatistics(
       servers.flatMap(({ findings }) => findings),
       period,
     ),
     servers: withFindings.length,
     projects: await byProject(servers, period),
-    overdue: await overdueAt(servers, period.to),
+    overdue: await overdueAt(withFindings, period.to),
     late: await lateWithin(withFindings, period),
-    exemptions: endingsOf(exemptions, policy.timezone ?? config.timezone)
+    exemptions: endingsOf(exemptions, zone)
       .filter(({ endsAt }) => endsAt >= period.from)
       .filter(
         ({ exemption }) =>
@@ -139,10 +155,16 @@ export async function readPatchReport(
       .map(({ exemption, endsAt }) => ({
         ...describe(exemption),
         until: endsAt.toISOString(),
-        ended: endsAt <= now,
+        ended: endsAt <= period.to,
       }))
       .toSorted((a, b) => compareText(a.until, b.until) || compareText(a.subject, b.subject)),
   };
+}
+
+/** Undefined if it had not been made by then. */
+function exemptionAsOf(row: ExemptionRow, instant: Date): Exemption | undefined {
+  if (new Date(row.at) > instant) return undefined;
+  return row.ended && new Date(row.ended.at) > instant ? row.exemption : exemptionOf(row);
 }
 
 /** Up to today, because what was closed after the period was still open in it. */
@@ -174,26 +196,31 @@ async function byProject(
 
 async function overdueAt(servers: readonly ServerSpans[], end: Date): Promise<PatchReport['overdue']> {
   const rows = await flatMapInBatches(sortedByName(servers), (server) =>
-    server.findings
-      .filter((span) => isOverdueAt(span, end))
-      .map(({ id, since, due, closedAt }) => ({
+    server.findings.flatMap((span) => {
+      const { id, since, closedAt } = span;
+      const due = missedDueAt(span, end);
+      if (due === undefined) return [];
+      return {
         id,
         server: { id: server.id, name: server.name },
         project: projectOf(server),
         since,
         due,
-        daysOverdue: inDays(end.getTime() - Date.parse(due)),
+        daysOverdue: inDays(timeOverdue([span], { from: new Date(since), to: end })),
         ...(closedAt !== undefined && { closedAt }),
-      })),
+      };
+    }),
   );
   return sortedByKey(rows, ({ due }) => due);
 }
 
-/** One entry for each server, with the findings that were open during the period. */
+/** One entry for each server, with the findings that were open during the period. Closing one does not change their order. */
 function perServer(records: readonly ServerSpans[], period: ReportPeriod): Promise<ServerSpans[]> {
   return flatMapInBatches([...Map.groupBy(records, ({ id }) => id).values()], (own) => {
     const findings = own.flatMap((record) => record.findings).filter((span) => wasOpenWithin(span, period));
-    return findings.length === 0 ? [] : [{ ...own.at(-1)!, findings }];
+    return findings.length === 0
+      ? []
+      : [{ ...own.at(-1)!, findings: findings.toSorted((a, b) => compareText(a.id, b.id)) }];
   });
 }
 
@@ -203,17 +230,21 @@ async function lateWithin(
 ): Promise<PatchReport['late']> {
   const rows = await flatMapInBatches(sortedByName(servers), (server) => {
     const late = server.findings
-      .filter((span) => timeOverdue([span], period) > 0)
+      .flatMap((span) => {
+        const due = firstMissedDue(span, period);
+        return due === undefined ? [] : { span, due };
+      })
       .toSorted((a, b) => compareText(a.due, b.due));
     if (late.length === 0) return [];
-    const closings = late.map(({ closedAt }) => closedAt);
+    const spans = late.map(({ span }) => span);
+    const closings = spans.map(({ closedAt }) => closedAt);
     return [
       {
         server: { id: server.id, name: server.name },
         project: projectOf(server),
-        findings: [...new Set(late.map(({ id }) => id))],
+        findings: [...new Set(spans.map(({ id }) => id))],
         due: late[0]!.due,
-        daysLate: inDays(timeOverdue(late, period)),
+        daysLate: inDays(timeOverdue(spans, period)),
         closedAt: closings.includes(undefined) ? undefined : latestTime(closings),
       },
     ];

@@ -19,6 +19,7 @@ import {
   type OwnerReply,
 } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES, REPLY_INSTANTS } from '../../openstack/owners/tables.ts';
+import { findEndedRequests } from '../notices/open-requests.ts';
 import { exemptionKey } from '../policy/exempting.ts';
 import { isOvertaken } from '../policy/exemptions.ts';
 import { PATCH_CASES } from '../tables.ts';
@@ -52,6 +53,10 @@ const ReplySchema = z
       ),
     summary: z.string().describe("The server owner's reply, written as a sentence"),
     needsDecision: z.boolean(),
+    hasEnded: z
+      .literal(true)
+      .optional()
+      .describe('Set if the request needs no decision because its findings are gone'),
     group: z
       .object({
         id: z
@@ -183,9 +188,17 @@ export const DECLINE_REPLY = defineAction({
 
 export async function listReplies(context: ActionContext): Promise<ShownReply[]> {
   const replies = [...(await context.control.rows(OWNER_REPLIES)).values()];
-  return toShownReplies(replies, context).toSorted(
+  const ended = await readEndedRequests(replies, context);
+  return toShownReplies(replies, context, ended).toSorted(
     (a, b) => Number(b.needsDecision) - Number(a.needsDecision) || compareText(b.at, a.at),
   );
+}
+
+function readEndedRequests(
+  replies: readonly OwnerReply[],
+  { control, now }: ActionContext,
+): Promise<Set<string>> {
+  return findEndedRequests(replies, (server) => control.row(PATCH_CASES, server), now);
 }
 
 /** An answer about several servers is listed once, under the id that decides for all of them. */
@@ -201,11 +214,11 @@ function serversOf({ server, group }: ShownReply): string {
 type Replies = readonly [OwnerReply, ...OwnerReply[]];
 
 /**
- * The reply with this id, or those of this group. Throws `RefusedError` if it does not exist or is already decided. An
- * accepted offer to stop can still be declined.
+ * The reply with this id, or those of this group that have not ended. Throws `RefusedError` if there is none, or it is
+ * already decided. An accepted offer to stop can still be declined.
  */
-async function findReplies(id: string, { control }: ActionContext): Promise<Replies> {
-  const repliesById = await control.rows(OWNER_REPLIES);
+async function findReplies(id: string, context: ActionContext): Promise<Replies> {
+  const repliesById = await context.control.rows(OWNER_REPLIES);
   const [reply = repliesById.get(id), ...others] =
     groupReplies(repliesById.values()).find((group) => group.id === id)?.replies ?? [];
   if (reply === undefined)
@@ -213,7 +226,10 @@ async function findReplies(id: string, { control }: ActionContext): Promise<Repl
   const isRevocable = reply.answer === 'may-stop' && reply.decision?.verdict === 'accepted';
   if (reply.decision && !isRevocable)
     throw refusal(id, `was already ${reply.decision.verdict} by ${reply.decision.by}`);
-  return [reply, ...others];
+  const ended = await readEndedRequests([reply, ...others], context);
+  const [first, ...rest] = [reply, ...others].filter((one) => !ended.has(one.id));
+  if (first === undefined) throw refusal(id, 'needs no decision, because its findings are gone');
+  return [first, ...rest];
 }
 
 function refusal(id: string, why: string): RefusedError {
@@ -260,19 +276,36 @@ async function decide(
   return toShownReplies(decided, context)[0]!;
 }
 
-function toShownReplies(stored: readonly OwnerReply[], { now, zone }: ActionContext) {
+function toShownReplies(
+  stored: readonly OwnerReply[],
+  { now, zone }: ActionContext,
+  ended: ReadonlySet<string> = new Set(),
+) {
   return groupReplies(stored).flatMap(({ id, first, replies }) => {
+    const open = replies.filter((reply) => !ended.has(reply.id));
+    const named = open.length > 0 ? open : replies;
     const group = replies.length > 1 && {
-      group: { id, servers: replies.length, names: formatServers({ replies }) },
+      group: { id, servers: named.length, names: formatServers({ replies: named }) },
     };
-    const shared = { summary: formatReply(first, zone), needsDecision: needsDecision(first, now), ...group };
-    return replies.map((reply) => ({ ...formatInstants(reply, REPLY_INSTANTS), ...shared }));
+    const shared = { summary: formatReply(first, zone), ...group };
+    return replies.map((reply) => ({
+      ...formatInstants(reply, REPLY_INSTANTS),
+      ...shared,
+      needsDecision: needsDecision(reply, now) && !ended.has(reply.id),
+      ...(ended.has(reply.id) && { hasEnded: true as const }),
+    }));
   });
 }
 
+/** What has become of a reply that needs no decision. */
+export function describeOutcome({ decision, hasEnded }: ShownReply): string | undefined {
+  if (hasEnded) return 'not needed, the findings are gone';
+  return decision && `${decision.verdict} by ${decision.by}`;
+}
+
 function rowOf(reply: ShownReply) {
-  const { id, at, from, summary, comment, decision, needsDecision } = reply;
-  const decided = decision === undefined ? null : `${decision.verdict} by ${decision.by}`;
+  const { id, at, from, summary, comment, needsDecision } = reply;
+  const decided = describeOutcome(reply) ?? null;
   const answer = comment === '' ? summary : `${summary}: "${comment}"`;
   return [id, { at }, serversOf(reply), from, needsDecision ? 'needs a decision' : decided, answer];
 }

@@ -6,12 +6,13 @@ import { type ListRequest, type OwnerList, serversBehindLink } from '../../opens
 import { indexReplies, isDisowned } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import type { PolicySettings } from '../actions/owner-records.ts';
-import type { TrackedFinding } from '../findings/finding-history.ts';
+import { isGone } from '../findings/finding-history.ts';
 import { withTimeToAct } from '../notices/daily-limit.ts';
 import { noticeClock } from '../notices/notice-clock.ts';
 import { afterDelivery } from '../notices/notice-delivery.ts';
 import { noticeFindingFor } from '../notices/notice-draft.ts';
 import { findNoticeTimes, NO_ROW, type NoticeRow } from '../notices/notice-log.ts';
+import { exemptionOf } from '../policy/exempting.ts';
 import { PolicySchema } from '../policy/policy.ts';
 import { describeFindingList, type ServerOnPage } from '../reports/finding-list.ts';
 import type { OwnedServer } from '../reports/owner-status.ts';
@@ -51,7 +52,7 @@ async function readFindings(
   const [now, { zone }] = [new Date(request.now), request];
   const config = request.config as PolicySettings | undefined;
   const policy = PolicySchema.parse(config?.jobs['patch-compliance']?.options.policy ?? {});
-  const exemptions = [...(await control.rows(EXEMPTIONS)).values()].map(({ exemption }) => exemption);
+  const exemptions = [...(await control.rows(EXEMPTIONS)).values()].map(exemptionOf);
   const evaluate = rowEvaluator({ policy, exemptions, zone, now });
   const clock = noticeClock(policy, zone, now);
   const row = await readDeliveredNotices(control, mailKey(address), now);
@@ -72,8 +73,4 @@ async function readDeliveredNotices(control: RunControl, key: string, now: Date)
   const row = (await control.row(PATCH_NOTICES, key)) ?? NO_ROW;
   const receipt = await control.row(PATCH_RECEIPTS, key);
   return receipt ? afterDelivery(new Map([[key, row]]), new Map([[key, receipt]]), now).log.get(key)! : row;
-}
-
-function isGone({ seenBy, missed }: TrackedFinding): boolean {
-  return seenBy.every((feed) => (missed?.[feed]?.polls ?? 0) > 0);
 }

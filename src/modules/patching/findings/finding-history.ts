@@ -33,6 +33,10 @@ export type TrackedFinding = {
   readonly rule: string;
   /** Changes only when another rule matches, and while the server is stopped. */
   readonly due: string;
+  /** Its rule has `critical: true`. Stored, because the policy may lose that rule. */
+  readonly hasUrgentRule?: true;
+  /** Set once a change would have altered its past: when it was overdue before then. */
+  readonly settled?: { readonly at: string; readonly overdue: readonly OverdueTime[] };
   /** When a stricter rule first matched and made it due sooner. */
   readonly worseAt?: string;
   /** When a rule with `critical: true` took over from one without. */
@@ -55,6 +59,14 @@ export type TrackedFinding = {
   readonly resolvedAt?: string;
   readonly outcome?: FindingOutcome;
 };
+
+/** A stretch of time for which a finding is overdue, with the due date that is in force during it. */
+export type OverdueTime = { readonly due: string; readonly from: string; readonly until?: string };
+
+/** No feed shows the finding any more, whether or not it has been closed yet. */
+export function isGone({ seenBy, missed }: TrackedFinding): boolean {
+  return seenBy.every((feed) => (missed?.[feed]?.polls ?? 0) > 0);
+}
 
 type MissedPolls = {
   /** 0 if only a list that is not yet confirmed lacks it. */

@@ -94,7 +94,10 @@ export function onSeen(
 ): TrackedFinding {
   if (before === undefined || isClosedForGood(before, pollContext))
     return openFinding(shown, pollContext, earliestStartMs);
-  const updated = withRule(withPackage(withoutAdoption(before), shown.finding), shown, pollContext);
+  const updated = withUrgency(
+    withRule(withPackage(withoutAdoption(before), shown.finding), shown, pollContext),
+    shown,
+  );
   if (updated.resolvedAt !== undefined) {
     const { resolvedAt: _, outcome: _outcome, ...open } = updated;
     return { ...open, reopenedAt: pollContext.takenAt, seenBy: pollContext.seenBy };
@@ -154,18 +157,19 @@ function withoutAdoption(known: TrackedFinding): TrackedFinding {
   return rest;
 }
 
+function withUrgency(known: TrackedFinding, { compiledRule }: MatchedFinding): TrackedFinding {
+  const hasUrgentRule = isUrgent(compiledRule) ? true : undefined;
+  return hasUrgentRule === known.hasUrgentRule ? known : { ...known, hasUrgentRule };
+}
+
 /** A poll that names no package leaves the known one, because Pakiti's lookup of packages may fail. */
 function withPackage(known: TrackedFinding, finding: Finding): TrackedFinding {
   const name = packageToUpdate(finding) ?? known.package;
   return name === known.package ? known : { ...known, package: name };
 }
 
-/** Whether the finding cannot reopen with its old due date: it was closed too long ago, or its owner was released from it. */
-function isClosedForGood(
-  { resolvedAt, outcome }: TrackedFinding,
-  { takenAt, reopenMs }: PollContext,
-): boolean {
-  if (outcome === 'withdrawn') return true;
+/** Whether the finding was closed too long ago to reopen with its old due date. */
+function isClosedForGood({ resolvedAt }: TrackedFinding, { takenAt, reopenMs }: PollContext): boolean {
   return resolvedAt !== undefined && Date.parse(takenAt) - Date.parse(resolvedAt) > reopenMs;
 }
 
@@ -196,6 +200,7 @@ function openFinding(
     start: start === since ? undefined : start,
     rule: compiledRule.key,
     due: pollContext.dueOf(start, compiledRule),
+    hasUrgentRule: isUrgent(compiledRule) ? true : undefined,
     seenBy: pollContext.seenBy,
     counted: counted ? true : undefined,
   };

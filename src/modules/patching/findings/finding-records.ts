@@ -2,7 +2,8 @@
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { type Exposure, formatExposure } from '../policy/exposure.ts';
 import type { FindingKind } from '../policy/policy.ts';
-import type { EvaluatedFinding, FindingOutcome, ServerHistory } from './finding-history.ts';
+import type { FindingOutcome, OverdueTime, ServerHistory, TrackedFinding } from './finding-history.ts';
+import { overdueBefore, overdueTimesOf, type StoredFindings } from './overdue-times.ts';
 
 export type RecordedServer = {
   readonly name: string;
@@ -23,9 +24,11 @@ export type FindingSpan = {
   readonly since: string;
   /** Includes the time that exemptions grant. */
   readonly due: string;
+  /** When it was overdue. Absent if that is simply from `due` on. */
+  readonly overdue?: readonly OverdueTime[];
   readonly closedAt?: string;
   readonly outcome?: FindingOutcome | 'deleted';
-  /** It was closed after its due date, but no scan from after that date had shown it. */
+  /** It was closed after its last due date, but no scan from after that date had shown it. */
   readonly mayBeInTime?: true;
 };
 
@@ -43,12 +46,29 @@ export function recordedServer(
   return { name, projectId, projectName, image, addresses, exposure: exposure?.state, exposureDetail };
 }
 
-export function spanOf({ id, kind, since, reopenedAt, due }: EvaluatedFinding): FindingSpan {
-  return { id, kind, since: reopenedAt ?? since, due };
+export function openSpansOf(stored: StoredFindings): FindingSpan[] {
+  return stored.history.cases.filter(isOpen).map((known) => spanOf(known, stored));
+}
+
+function isOpen({ resolvedAt }: TrackedFinding): boolean {
+  return resolvedAt === undefined;
+}
+
+function spanOf(known: TrackedFinding, stored: StoredFindings): FindingSpan {
+  const { id, kind, since, reopenedAt } = known;
+  const { due, overdue } = overdueTimesOf(known, stored);
+  const isSimple = overdue.length === 1 && overdue[0]!.from === due && overdue[0]!.until === undefined;
+  return { id, kind, since: reopenedAt ?? since, due, overdue: isSimple ? undefined : overdue };
+}
+
+/** When the finding was overdue while it was open. The last time has no end if it is still open. */
+export function overdueTimesIn(span: FindingSpan): readonly OverdueTime[] {
+  const { due, since, closedAt, mayBeInTime, overdue = [{ due, from: due > since ? due : since }] } = span;
+  if (closedAt === undefined) return overdue;
+  return overdueBefore(overdue, closedAt).filter(({ until }) => !mayBeInTime || until < closedAt);
 }
 
 interface RowChange {
-  readonly before: ServerHistory;
   readonly after: ServerHistory | null;
   readonly isDeleted: boolean;
   readonly at: string;
@@ -57,30 +77,31 @@ interface RowChange {
 }
 
 /**
- * The findings that a change of a server's row closes; `findings` are those of the row before. A finding counts as
+ * The findings that a change of a server's row closes. A finding counts as
  * closed from the first poll without it, so that the wait for confirmation is not held against its owner.
  */
 export function closedBy(
-  findings: readonly EvaluatedFinding[],
-  { before, after, isDeleted, at, leavesWhenPatched }: RowChange,
+  before: StoredFindings,
+  { after, isDeleted, at, leavesWhenPatched }: RowChange,
 ): FindingSpan[] {
+  const open = before.history.cases.filter(isOpen);
   // A server that had stopped reporting may have been deleted from the feed instead.
-  const wasSilent = findings.some(({ kind, standing }) => kind === 'silence' && standing !== 'resolved');
-  const doesAbsenceProveFix = leavesWhenPatched && !wasSilent;
-  return findings.flatMap((finding): FindingSpan[] => {
-    const [earlier, current] = [before, after].map((row) => row?.cases.find(({ id }) => id === finding.id));
-    const isRenewed = current?.renewedAt !== undefined && current.since !== finding.since;
-    const isStillOpen = current !== undefined && current.resolvedAt === undefined && !isRenewed;
-    if (finding.standing === 'resolved' || isStillOpen) return [];
-    if (isDeleted) return [{ ...spanOf(finding), closedAt: at, outcome: 'deleted' }];
-    const [missed] = Object.values(earlier?.missed ?? {});
+  const doesAbsenceProveFix = leavesWhenPatched && !open.some(({ kind }) => kind === 'silence');
+  return open.flatMap((earlier): FindingSpan[] => {
+    const current = after?.cases.find(({ id }) => id === earlier.id);
+    const isRenewed = current?.renewedAt !== undefined && current.since !== earlier.since;
+    if (current !== undefined && isOpen(current) && !isRenewed) return [];
+    const span = spanOf(earlier, before);
+    if (isDeleted) return [{ ...span, closedAt: at, outcome: 'deleted' }];
+    const [missed] = Object.values(earlier.missed ?? {});
     const closedAt = missed?.since ?? missed?.at ?? at;
     const outcome = isRenewed ? 'fixed' : (current?.outcome ?? 'unlisted');
+    const last = overdueTimesIn({ ...span, closedAt }).at(-1);
     // `missedDue` is set once a scan from after the due date has shown the finding.
-    const mayBeInTime = closedAt > finding.due && (earlier?.missedDue ?? '') < finding.due;
+    const mayBeInTime = last?.until === closedAt && (earlier.missedDue ?? '') < last.due;
     return [
       {
-        ...spanOf(finding),
+        ...span,
         closedAt,
         outcome: outcome === 'unlisted' && doesAbsenceProveFix ? 'fixed' : outcome,
         mayBeInTime: mayBeInTime ? true : undefined,

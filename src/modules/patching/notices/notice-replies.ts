@@ -20,7 +20,11 @@ export function replyTo(finding: EvaluatedFinding, { replies }: ServerWithOwner)
 export function answeredUntil(finding: EvaluatedFinding, owned: ServerWithOwner): number {
   const reply = replyTo(finding, owned);
   if (reply === undefined) return 0;
-  if (reply.answer === 'more-time') return reply.time ?? 0;
+  // Time that was granted is an exemption, which an operator may have ended early.
+  const { exemptionEndedAt } = finding;
+  const endedAt =
+    reply.decision && exemptionEndedAt ? Date.parse(exemptionEndedAt) : Number.POSITIVE_INFINITY;
+  if (reply.answer === 'more-time') return Math.min(reply.time ?? 0, endedAt);
   if (reply.answer !== 'fixed') return Number.POSITIVE_INFINITY;
   if (disputedUntil(reply) > 0) return disputedUntil(reply);
   const repliedAt = reply.at;

@@ -1,6 +1,8 @@
 /** Forms about patch notices: exemptions, replies of owners, undeliverable addresses, and erasing a person. */
 
+import { formatInstant, formatList } from '../../../common/format.ts';
 import { NO_REASON, quoteReason } from '../../../common/text/no-reason.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { describeEndangered } from '../../../core/actions/endangered.ts';
 import { actionFields } from '../../../core/console/forms/action-fields.ts';
 import {
@@ -12,8 +14,15 @@ import {
 } from '../../../core/console/forms/form.ts';
 import type { FormValues } from '../../../core/console/parts/form-values.ts';
 import type { Visit } from '../../../core/console/visit.ts';
+import { faulty } from '../../../core/http/problem.ts';
 import { CLEAR_ADDRESS } from '../actions/addresses.ts';
-import { EXEMPT, listExemptions, UNEXEMPT } from '../actions/exemptions.ts';
+import {
+  EXEMPT,
+  formatSubject,
+  listNamedExemptions,
+  listNamedServers,
+  UNEXEMPT,
+} from '../actions/exemptions.ts';
 import { listFindings } from '../actions/findings.ts';
 import { ERASE_PERSON, EXPORT_PERSON } from '../actions/person.ts';
 import {
@@ -23,10 +32,11 @@ import {
   oncePerAnswer,
   type ShownReply,
 } from '../actions/replies.ts';
+import { idInField } from '../policy/exempting.ts';
 
 const EXEMPTION_FIELDS = actionFields(EXEMPT, {
-  server: { label: 'Server ID', help: undefined },
-  project: { label: 'Project ID' },
+  server: { label: 'Server', help: 'Enter its ID, or its name if it has findings.' },
+  project: { label: 'Project', help: 'Enter its ID, or its name if it has findings.' },
   image: { label: 'Image ID' },
   cve: {
     label: 'Finding',
@@ -41,11 +51,16 @@ const forms: ConsoleForms = {
       const { server, cve } = visit.query;
       if (server === undefined) return exemption(visit);
       const { findings } = await listFindings({ search: server, limit: Number.MAX_SAFE_INTEGER }, visit);
-      const finding = findings.find((one) => one.server.id === server && one.id === cve);
-      if (finding === undefined) return nothingChanged('This finding is no longer open.');
+      const covered = findings.filter((one) => one.server.id === server && one.id === (cve ?? one.id));
+      const [finding] = covered;
+      if (finding === undefined)
+        return nothingChanged(cve ? 'This finding is no longer open.' : 'This server has no open findings.');
+      const ids = covered.map(({ id }) => id);
+      const exploited = covered.filter((one) => one.exploited).map(({ id }) => id);
       const facts = [
-        `${finding.id} on ${finding.server.name}, project ${finding.project.name}`,
-        ...(finding.exploited ? ['It is known to be exploited.'] : []),
+        `${formatList(ids, 5)} on ${finding.server.name}, project ${finding.project.name}`,
+        ...(cve === undefined ? ['Later findings on this server will be exempt too.'] : []),
+        ...(exploited.length > 0 ? [`Attackers are known to exploit ${formatList(exploited, 5)}.`] : []),
         ...(finding.exposure === 'exposed' ? ['The server can be reached from the Internet.'] : []),
       ];
       return { ...exemption(visit, { server, cve }), facts };
@@ -54,11 +69,14 @@ const forms: ConsoleForms = {
   unexempt: {
     async open(visit) {
       const key = subjectOf(visit, 'key');
-      const found = (await listExemptions(visit.control, visit.now)).find((one) => one.key === key);
-      if (found === undefined) return nothingChanged('This exemption has already ended.');
+      const found = (await listNamedExemptions(visit.control, visit.now)).filter((one) => one.key === key);
+      if (found.length === 0) return nothingChanged('This exemption has already ended.');
+      const approvals = found.map(({ approvedBy, until, reason }) =>
+        quoteReason(`Approved by ${approvedBy} until ${formatInstant(new Date(until), visit.zone)}`, reason),
+      );
       return {
-        title: 'End this exemption?',
-        facts: [key, quoteReason(`Approved by ${found.approvedBy}`, found.reason)],
+        title: found.length === 1 ? 'End this exemption?' : `End these ${found.length} exemptions?`,
+        facts: [formatSubject(found[0]!), ...approvals],
         details: 'Owners will be notified about these findings again.',
         fields: actionFields(UNEXEMPT),
         button: 'End the exemption',
@@ -75,6 +93,7 @@ const forms: ConsoleForms = {
       const replies = await listReplies(visit);
       const reply = oncePerAnswer(replies).find((one) => one.id === id);
       if (reply === undefined) return nothingChanged('This reply no longer exists.');
+      if (reply.hasEnded) return nothingChanged('The findings of this request are gone.');
       if (reply.decision)
         return nothingChanged(`${reply.decision.by} has already ${reply.decision.verdict} this reply.`);
       const accepts = visit.query.verdict === 'accept';
@@ -169,6 +188,23 @@ function describeDeclined(reply: ShownReply): string {
     : 'The owner will be notified about this server again.';
 }
 
+/** Replaces names with IDs. Throws if a field names nothing that is known. */
+async function resolveNames({ control }: Visit, entered: FormValues): Promise<FormValues> {
+  const known = await listNamedServers(control);
+  const fields = (['server', 'project'] as const).flatMap((path) => {
+    const word = entered[path]?.trim();
+    return word ? { path, ...idInField(path, word, known) } : [];
+  });
+  const faults = fields.flatMap((field) =>
+    'fault' in field ? { path: field.path, message: field.fault } : [],
+  );
+  if (faults.length > 0) throw faulty(faults);
+  return {
+    ...entered,
+    ...Object.fromEntries(fields.flatMap((field) => ('id' in field ? [[field.path, field.id]] : []))),
+  };
+}
+
 /** Without a `finding`, the form asks what to exempt. */
 function exemption(visit: Visit, finding?: FormValues): FormConfirmation {
   return {
@@ -180,9 +216,10 @@ function exemption(visit: Visit, finding?: FormValues): FormConfirmation {
     ),
     button: 'Add the exemption',
     async submit({ until, reason = NO_REASON, ...entered }) {
-      const { server, cve, project, image } = finding ?? entered;
-      await perform(visit, EXEMPT, { body: { server, cve, project, image, until, reason } });
-      return { text: 'The exemption was added.' };
+      const { server, cve, project, image } = finding ?? (await resolveNames(visit, entered));
+      const { note } = await perform(visit, EXEMPT, { body: { server, cve, project, image, until, reason } });
+      const text = 'The exemption was added.';
+      return note === undefined ? { text } : { tone: 'needs', text: `${text} ${asSentence(note)}` };
     },
   };
 }

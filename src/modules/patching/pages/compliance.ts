@@ -7,6 +7,7 @@ import type { Tone } from '../../../core/console/parts/icons.ts';
 import { needsSection } from '../../../core/console/parts/need-cards.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { readFindingCounts } from '../actions/findings.ts';
+import { readOpenFindings } from '../actions/open-findings.ts';
 import type { ComplianceState } from '../policy/policy.ts';
 import { summarizeServers } from '../summary.ts';
 import { PATCH_FEEDS } from '../tables.ts';
@@ -37,11 +38,14 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
     word: state.replaceAll('-', ' '),
     count,
   }));
-  const { headline, note } = await summarizeServers({
-    rows: (table) => visit.control.rows(table),
-    config: visit.config,
-    now: visit.now.getTime(),
-  });
+  const { headline, note } = await summarizeServers(
+    {
+      rows: (table) => visit.control.rows(table),
+      config: visit.config,
+      now: visit.now.getTime(),
+    },
+    (await readOpenFindings(visit)).servers,
+  );
   // If no feed lists clean hosts, nearly all of the bar would be unknown servers.
   const feeds = [...(await visit.control.rows(PATCH_FEEDS)).values()];
   const hasBar =

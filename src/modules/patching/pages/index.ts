@@ -2,7 +2,7 @@ import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { ConsoleModule, SearchResults } from '../../../core/console/console-module.ts';
 import { confirmButton } from '../../../core/console/parts/actions.ts';
 import { buttons, card, link, linkButton, remark } from '../../../core/console/parts/blocks.ts';
-import type { Html } from '../../../core/console/parts/html.ts';
+import type { Html, HtmlContent } from '../../../core/console/parts/html.ts';
 import { html } from '../../../core/console/parts/html.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import { subjectPath } from '../../../core/console/parts/run-lists.ts';
@@ -12,6 +12,7 @@ import { OWNER_KEY } from '../../openstack/fleet/owners.ts';
 import { answerButtons } from '../../openstack/owners/pages/answer-for-owner.ts';
 import { listFindings } from '../actions/findings.ts';
 import { listOwners } from '../actions/owners.ts';
+import { PATCH_CASES } from '../tables.ts';
 import { findingsPage } from './findings.ts';
 import { overviewPage } from './overview.ts';
 import { addressesPage, exemptionsPage, noticePage, ownersPage, repliesPage } from './owners.ts';
@@ -46,7 +47,8 @@ export default {
     server: {
       isStatic: true,
       trail: link('/compliance/findings', 'Findings'),
-      buttons: async (visit, id) => buttons(...(await answerButtons(visit, id))),
+      buttons: async (visit, id) =>
+        buttons(await exemptButton(visit, id), ...(await answerButtons(visit, id))),
       details: (name) => !name.includes(' ') && ownerCard(name),
     },
   },
@@ -76,6 +78,12 @@ async function searchFindings(visit: Visit, search: string, limit: number): Prom
       })),
     },
   ];
+}
+
+async function exemptButton(visit: Visit, server: string): Promise<HtmlContent> {
+  const { cases = [] } = (await visit.control.row(PATCH_CASES, server)) ?? {};
+  const hasFindings = cases.some(({ resolvedAt }) => resolvedAt === undefined);
+  return hasFindings && confirmButton(visit, { form: 'exempt', label: 'Exempt', subject: { server } });
 }
 
 function ownerCard(server: string): Html {

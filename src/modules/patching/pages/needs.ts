@@ -9,13 +9,17 @@ import type { OverviewSource } from '../../../core/console/overview.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { groupReplies, needsDecision } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
+import { findEndedRequests } from '../notices/open-requests.ts';
+import { PATCH_CASES } from '../tables.ts';
 
 export default { needs: replyNeeds } satisfies OverviewSource;
 
 async function replyNeeds(engine: Engine, _: unknown, config: Config): Promise<OperatorNeed[]> {
   const { control } = engine;
   const now = new Date();
-  const open = [...(await control.rows(OWNER_REPLIES)).values()].filter((reply) => needsDecision(reply, now));
+  const replies = [...(await control.rows(OWNER_REPLIES)).values()];
+  const ended = await findEndedRequests(replies, (server) => control.row(PATCH_CASES, server), now);
+  const open = replies.filter((reply) => needsDecision(reply, now) && !ended.has(reply.id));
   if (open.length === 0) return [];
   const headline = `${formatCount(groupReplies(open).length, 'reply from an owner needs', 'replies from owners need')} a decision`;
   const exceptions = open.filter(({ topic }) => topic === 'reboot');

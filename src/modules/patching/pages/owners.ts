@@ -23,10 +23,10 @@ import { when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { renderPreview } from '../../../core/mail/mail-preview.ts';
 import { listAddresses } from '../actions/addresses.ts';
-import { listExemptions } from '../actions/exemptions.ts';
+import { formatSubject, listNamedExemptions } from '../actions/exemptions.ts';
 import { listOwners } from '../actions/owners.ts';
 import { previewNotice } from '../actions/preview-notice.ts';
-import { listReplies, oncePerAnswer, type ShownReply } from '../actions/replies.ts';
+import { describeOutcome, listReplies, oncePerAnswer, type ShownReply } from '../actions/replies.ts';
 import { complianceTab } from './compliance.ts';
 
 export async function ownersPage(visit: Visit): Promise<ConsolePage> {
@@ -79,30 +79,20 @@ export async function noticePage(visit: Visit): Promise<ConsolePage> {
 
 export async function repliesPage(visit: Visit): Promise<ConsolePage> {
   const replies = oncePerAnswer(await listReplies(visit));
-  const row = ({
-    id,
-    at,
-    from,
-    server,
-    group,
-    summary,
-    comment,
-    answer,
-    needsDecision,
-    decision,
-  }: ShownReply): HtmlContent[] => [
-    withDetail(group?.names ?? server.name, `${from}, ${when(at, visit)}`),
-    needsDecision
-      ? badge({ tone: 'needs', word: 'needs a decision' })
-      : decision && `${decision.verdict} by ${decision.by}`,
-    withDetail(summary, comment),
-    buttons(
-      needsDecision &&
-        confirmButton(visit, { form: 'reply', label: 'Accept', subject: { id, verdict: 'accept' } }),
-      (needsDecision || (answer === 'not-mine' && !decision)) &&
-        confirmButton(visit, { form: 'reply', label: 'Decline', subject: { id } }),
-    ),
-  ];
+  const row = (reply: ShownReply): HtmlContent[] => {
+    const { id, at, from, server, group, summary, comment, answer, needsDecision, decision } = reply;
+    return [
+      withDetail(group?.names ?? server.name, `${from}, ${when(at, visit)}`),
+      needsDecision ? badge({ tone: 'needs', word: 'needs a decision' }) : describeOutcome(reply),
+      withDetail(summary, comment),
+      buttons(
+        needsDecision &&
+          confirmButton(visit, { form: 'reply', label: 'Accept', subject: { id, verdict: 'accept' } }),
+        (needsDecision || (answer === 'not-mine' && !decision)) &&
+          confirmButton(visit, { form: 'reply', label: 'Decline', subject: { id } }),
+      ),
+    ];
+  };
   const none = `No owner has replied yet.${visit.config.http.publicUrl ? '' : ' To add reply links to mails, set http.publicUrl.'}`;
   const list = paged(visit, 'from', replies, (some) =>
     table(['Server', 'Decision', 'Answer', 'Actions'], some.map(row)),
@@ -115,9 +105,15 @@ export async function repliesPage(visit: Visit): Promise<ConsolePage> {
 }
 
 export async function exemptionsPage(visit: Visit): Promise<ConsolePage> {
-  const exemptions = await listExemptions(visit.control, visit.now);
-  const row = ({ key, until, reason, approvedBy }: (typeof exemptions)[number]): HtmlContent[] => [
-    html`<code>${key}</code>`,
+  const exemptions = await listNamedExemptions(visit.control, visit.now);
+  const row = ({
+    key,
+    until,
+    reason,
+    approvedBy,
+    ...subject
+  }: (typeof exemptions)[number]): HtmlContent[] => [
+    formatSubject(subject),
     when(until, visit),
     withDetail(reason, `approved by ${approvedBy}`),
     confirmButton(visit, { form: 'unexempt', label: 'End', subject: { key } }),
@@ -141,9 +137,12 @@ export async function exemptionsPage(visit: Visit): Promise<ConsolePage> {
 
 export async function addressesPage(visit: Visit): Promise<ConsolePage> {
   const addresses = await listAddresses(visit.control, visit.now);
-  const row = ({ address, state, since, why }: (typeof addresses)[number]): HtmlContent[] => [
+  const row = ({ address, state, since, retryAt, why }: (typeof addresses)[number]): HtmlContent[] => [
     withDetail(address, `since ${when(since, visit)}`),
-    badge({ tone: 'held', word: state }),
+    withDetail(
+      badge({ tone: 'held', word: state }),
+      state === 'bounced' && retryAt && `until ${when(retryAt, visit)}`,
+    ),
     why,
     confirmButton(visit, { form: 'clear-address', label: 'Resume mail', subject: { address } }),
   ];

@@ -2,7 +2,7 @@
 
 import { formatList } from '../../../common/format.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
-import type { Exemption } from './exemptions.ts';
+import { type Exemption, endingsOf } from './exemptions.ts';
 
 /** Everything given has to match. */
 export type ExemptSubject = Pick<Exemption, 'server' | 'project' | 'image' | 'cve'>;
@@ -12,13 +12,16 @@ export interface Nameable {
   readonly id: string;
   readonly name: string;
   readonly projectId: string;
+  readonly projectName?: string | undefined;
 }
 
-/** An exemption that an operator created, and how it was ended early. */
+/** An exemption as it was made, and how it was ended early. No other exemption changes its row. */
 export type ExemptionRow = {
   readonly exemption: Exemption;
   /** ISO 8601 in UTC. */
   readonly at: string;
+  /** It is one of `policy.exemptions`, and `at` is when a run first saw it there. */
+  readonly isConfigured?: true;
   readonly ended?: { readonly by: string; readonly why: string; readonly at: string };
 };
 
@@ -29,6 +32,7 @@ const FINDINGS = new Set(['security-updates', 'reboot-required', 'not-reporting'
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 const KEYSTONE_ID = /^[0-9a-f]{32}$/i;
 const MAX_NAMES = 5;
+const OTHER_FORMS = 'You can also use server:ID, project:ID, image:ID or cve:ID';
 
 /**
  * Reads `CVE-2026-1`, the id of another finding, the id of a server or project, the name of a server with findings,
@@ -54,8 +58,7 @@ export function exemptSubjectFrom(
 }
 
 /**
- * `server web-1 cve CVE-2026-1`: the key of the exemption's row, and the name by which people end it. Equal for equal
- * subjects.
+ * `server web-1 cve CVE-2026-1`: the name by which people end an exemption. Equal for equal subjects.
  */
 export function exemptionKey(subject: ExemptSubject): string {
   return NOUNS.flatMap((noun) => (subject[noun] === undefined ? [] : [`${noun} ${subject[noun]}`])).join(' ');
@@ -64,6 +67,52 @@ export function exemptionKey(subject: ExemptSubject): string {
 /** The exemption grants no more time; what it granted stays granted. */
 export function isEnded({ exemption, ended }: ExemptionRow, now: Date): boolean {
   return ended !== undefined || Date.parse(exemption.until) <= now.getTime();
+}
+
+/** The exemption with the end that it really has. */
+export function exemptionOf({ exemption, ended }: ExemptionRow): Exemption {
+  return ended === undefined ? exemption : { ...exemption, until: ended.at };
+}
+
+/** The rows to write so that the table has what the policy lists: new exemptions start now, and missing ones end now. */
+export function changesByPolicy(
+  rows: ReadonlyMap<string, ExemptionRow>,
+  listed: readonly Exemption[],
+  { now, zone }: { readonly now: Date; readonly zone: string },
+): Map<string, ExemptionRow> {
+  const at = now.toISOString();
+  const identityOf = (one: Exemption): string =>
+    JSON.stringify([exemptionKey(one), one.until, one.approvedBy, one.reason]);
+  const unrecorded = new Map(
+    endingsOf(listed, zone)
+      .filter(({ endsAt }) => endsAt > now)
+      .map(({ exemption, endsAt }) => ({ ...exemption, until: endsAt.toISOString(), from: at }))
+      .map((exemption) => [identityOf(exemption), exemption]),
+  );
+  const changes = new Map<string, ExemptionRow>();
+  const ended = { by: 'the configuration', why: 'it is no longer listed in the policy', at };
+  for (const [key, row] of rows)
+    if (row.isConfigured && !isEnded(row, now) && !unrecorded.delete(identityOf(row.exemption)))
+      changes.set(key, { ...row, ended });
+  for (const [n, exemption] of [...unrecorded.values()].entries())
+    changes.set(`policy ${at} ${rows.size + n}`, { exemption, at, isConfigured: true });
+  return changes;
+}
+
+/** The ID for a form's field, which says what the word is. It accepts the same IDs and names as the command. */
+export function idInField(
+  noun: 'server' | 'project',
+  word: string,
+  known: readonly Nameable[],
+): { readonly id: string } | { readonly fault: string } {
+  const read = parseWord(word, known);
+  if ('noun' in read && read.noun === noun) return read;
+  if (noun === 'server' && 'fault' in read) return { fault: read.fault.replace(OTHER_FORMS, '').trim() };
+  const named = new Set(
+    known.flatMap(({ projectId, projectName }) => (projectName === word ? projectId : [])),
+  );
+  if (noun === 'project' && named.size === 1) return { id: [...named][0]! };
+  return { fault: `${word} is neither the ID of a ${noun} nor the unique name of one with findings` };
 }
 
 type ParsedWord = { readonly noun: (typeof NOUNS)[number]; readonly id: string } | { readonly fault: string };
@@ -91,6 +140,6 @@ function parseWord(word: string, known: readonly Nameable[]): ParsedWord {
   );
   const hint = near === undefined ? '' : `Did you mean ${near}? `;
   return {
-    fault: `No server with findings has the name ${word}. ${hint}You can also use server:ID, project:ID, image:ID or cve:ID`,
+    fault: `No server with findings has the name ${word}. ${hint}${OTHER_FORMS}`,
   };
 }

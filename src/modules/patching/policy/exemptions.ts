@@ -53,6 +53,8 @@ export const ExemptionSchema = z
   });
 
 export type Exemption = z.output<typeof ExemptionSchema> & {
+  /** When it came into force. Without a start, it also covers the time before it was made. */
+  readonly from?: string;
   /** Marks time that an owner has asked for, with when it was granted. It ends for a finding that becomes urgent later. */
   readonly grantedAt?: string;
   /** That time also holds for later findings of this package. */
@@ -69,6 +71,8 @@ export interface ExemptionEnd {
 interface Grant extends ExemptionEnd {
   /** It has not ended. */
   readonly stands: boolean;
+  /** Every exemption that applies to the finding, this one included. */
+  readonly all: readonly ExemptionEnd[];
 }
 
 export type GrantLookup = (
@@ -113,16 +117,19 @@ export function grantsBy(exemptions: readonly Exemption[], { now, zone }: { now:
         ({ exemption: { cve } }) =>
           cve === undefined || canonicalFindingId(cve).toLowerCase() === id.toLowerCase(),
       );
-      // A finding that was part of the request has its own exemption, which an operator can end by itself.
-      const isLater = !naming.some(({ exemption }) => exemption.coversPackage !== undefined);
-      const sharesTime = isLater && !isUrgent && name !== undefined;
-      const direct = naming.find(({ exemption }) => !isUrgent || !isOvertaken(exemption, urgentAt));
-      const found = latestFirst.find(
+      const direct = naming.filter(({ exemption }) => !isUrgent || !isOvertaken(exemption, urgentAt));
+      // A finding that was part of a request has its own exemption, which an operator can end by itself.
+      const requests = naming.filter(({ exemption }) => exemption.coversPackage !== undefined);
+      const isLaterThan = ({ exemption: { grantedAt = '' }, endsAt }: ExemptionEnd): boolean =>
+        Date.parse(since) < endsAt.getTime() &&
+        requests.every(({ exemption }) => (exemption.grantedAt ?? '') > grantedAt);
+      const sharesTime = name !== undefined && !isUrgent;
+      const applying = latestFirst.filter(
         (one) =>
-          one === direct ||
-          (sharesTime && one.exemption.coversPackage === name && Date.parse(since) < one.endsAt.getTime()),
+          direct.includes(one) || (sharesTime && one.exemption.coversPackage === name && isLaterThan(one)),
       );
-      return found && { ...found, stands: found.endsAt > now };
+      const [last] = applying;
+      return last && { ...last, stands: last.endsAt > now, all: applying };
     };
   };
 }
@@ -135,14 +142,26 @@ export function isOvertaken(
   return grantedAt !== undefined && urgentAt !== undefined && Date.parse(urgentAt) > Date.parse(grantedAt);
 }
 
-/** Exemptions that end within a week, the next one first. */
+/** Exemptions that end within a week, the next one first. Of several with one subject, only the last counts. */
 export function endingSoon(
   exemptions: readonly Exemption[],
   { now, zone }: { now: Date; zone: string },
 ): ExemptionEnd[] {
-  return endingsOf(exemptions, zone)
+  const bySubject = Map.groupBy(
+    endingsOf(exemptions, zone),
+    ({ exemption: { server, project, image, cve } }) => JSON.stringify([server, project, image, cve]),
+  );
+  return Array.from(bySubject.values(), (alike) => alike.reduce((a, b) => (b.endsAt > a.endsAt ? b : a)))
     .filter(({ endsAt }) => endsAt > now && endsAt.getTime() - now.getTime() <= WARNED_MS)
     .toSorted((a, b) => a.endsAt.getTime() - b.endsAt.getTime());
+}
+
+/** The policy without the exemptions that have run out. If they were ever in force, their rows say so. */
+export function withoutExpired<
+  Policy extends { readonly exemptions: Exemption[]; readonly timezone?: string },
+>(policy: Policy, { now, zone }: { now: Date; zone: string }): Policy {
+  const standing = endingsOf(policy.exemptions, policy.timezone ?? zone).filter(({ endsAt }) => endsAt > now);
+  return { ...policy, exemptions: standing.map(({ exemption }) => exemption) };
 }
 
 export function endingsOf(exemptions: readonly Exemption[], zone: string): ExemptionEnd[] {

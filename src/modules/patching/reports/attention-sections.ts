@@ -36,11 +36,13 @@ const WARNING_CODES = new Map([
 
 /** The replies that wait for an operator, the oldest first. Those from `before` on are left out. */
 export function decisionItems(
-  { round: { owned, now, zone }, projects }: ComplianceDay,
+  { round: { owned, now, zone }, projects, endedRequests }: ComplianceDay,
   before = Infinity,
 ): ReportItem[] {
   const waiting = owned.flatMap(({ replies = [] }) =>
-    replies.filter((reply) => reply.at < before && needsDecision(reply, now)),
+    replies.filter(
+      (reply) => reply.at < before && needsDecision(reply, now) && !endedRequests?.has(reply.id),
+    ),
   );
   const projectOf = new Map(owned.map(({ server }) => [server.id, projects[server.projectId]]));
   return groupReplies(waiting.toSorted((a, b) => a.at - b.at)).map((group) => {

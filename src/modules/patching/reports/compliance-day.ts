@@ -59,6 +59,8 @@ export interface ComplianceDay {
   readonly unowned: readonly { readonly id: string; readonly name: string; readonly why: string }[];
   /** Exemptions that end within a week. */
   readonly ending: readonly ExemptionEnd[];
+  /** The ids of the replies whose findings are gone. */
+  readonly endedRequests?: ReadonlySet<string>;
   /** Those of `evaluation.nobody` that still report. Pakiti lists a deleted server for ever. */
   readonly reportingStrangers: readonly string[];
   readonly lastReport: ReportedPoll | undefined;

@@ -53,7 +53,7 @@ export function findingStateAt(
   return Date.parse(due) <= now.getTime() ? 'overdue' : 'open';
 }
 
-export function groupFindings(servers: Iterable<EvaluatedServer>): FindingGroup[] {
+export function groupFindings(servers: Iterable<Pick<EvaluatedServer, 'findings'>>): FindingGroup[] {
   // Equal findings share one object, so counting by identity first leaves few to compare.
   const counts = new Map<EvaluatedFinding, number>();
   for (const { findings } of servers)
@@ -104,7 +104,7 @@ export function mostCommonNewFinding(
 }
 
 export function countServers(
-  servers: Iterable<EvaluatedServer>,
+  servers: Iterable<Pick<EvaluatedServer, 'findings'>>,
   now: Date,
 ): NonNullable<DailyCounts['servers']> {
   const at = toIsoSeconds(now);

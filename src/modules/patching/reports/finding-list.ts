@@ -37,11 +37,13 @@ export function describeFindingList(servers: readonly ServerOnPage[], request: L
     openOn(server).length > 0 ? 'open' : 'done',
   );
   const byId = new Map(servers.map((server) => [server.id, server]));
-  const stillAsked = mail.question.servers.filter(({ id, findings = [] }) =>
-    openOn(byId.get(id)).some(
+  const stillAsked = mail.question.servers.flatMap(({ id, findings = [] }) => {
+    const asked = openOn(byId.get(id)).filter(
       (one) => findings.includes(one.id) && Date.parse(one.renewedAt ?? mail.at) <= Date.parse(mail.at),
-    ),
-  );
+    );
+    const ends = asked.map(({ exemptUntil }) => (exemptUntil === undefined ? 0 : Date.parse(exemptUntil)));
+    return asked.length === 0 ? [] : { id, exemptUntil: Math.min(...ends) };
+  });
   const former = mail.question.servers.filter(({ id }) => !byId.has(id));
   const sections = [
     ...openSections(open, request),
@@ -64,6 +66,7 @@ export function describeFindingList(servers: readonly ServerOnPage[], request: L
     summary: sections.length === 0 ? '' : summarize(open.length, stillAsked.length),
     sections,
     stillAsked: new Set(stillAsked.map(({ id }) => id)),
+    exemptUntil: new Map(stillAsked.map(({ id, exemptUntil }) => [id, exemptUntil])),
   };
 }
 

@@ -3,7 +3,8 @@
 import { z } from 'zod';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { FindingSpan } from '../findings/finding-records.ts';
+import type { OverdueTime } from '../findings/finding-history.ts';
+import { type FindingSpan, overdueTimesIn } from '../findings/finding-records.ts';
 import type { ReportPeriod } from './report-period.ts';
 
 const Days = z.number().nullable();
@@ -52,29 +53,37 @@ export function patchStatistics(spans: readonly FindingSpan[], period: ReportPer
     openAtStart: within.length - found,
     found,
     patched: patched.length,
-    patchedLate: patched.filter((span) => !span.mayBeInTime && endOf(span) > Date.parse(span.due)).length,
+    patchedLate: patched.filter((span) => overdueTimesIn(span).length > 0).length,
     closedOtherwise: closed.length - patched.length,
     open: within.length - closed.length,
-    overdue: within.filter((span) => isOverdueAt(span, period.to)).length,
+    overdue: within.filter((span) => missedDueAt(span, period.to) !== undefined).length,
     medianDays: isEmpty ? null : inDays((rank(Math.floor(middle)) + rank(Math.ceil(middle))) / 2),
     p90Days: isEmpty ? null : inDays(rank(Math.ceil((times.length * 9) / 10) - 1)),
     maxDays: isEmpty ? null : inDays(rank(times.length - 1)),
   };
 }
 
-export function isOverdueAt(span: FindingSpan, instant: Date): boolean {
-  const at = instant.getTime();
-  return !span.mayBeInTime && Date.parse(span.due) <= at && Date.parse(span.since) <= at && endOf(span) > at;
+/** The due date that the finding is past at this instant. Undefined unless it is overdue then. */
+export function missedDueAt(span: FindingSpan, instant: Date): string | undefined {
+  return firstMissedDue(span, { from: instant, to: instant });
+}
+
+/** The due date that was in force when the finding was first overdue within the period. */
+export function firstMissedDue(span: FindingSpan, { from, to }: ReportPeriod): string | undefined {
+  return overdueTimesIn(span).find(
+    (time) => Date.parse(time.from) <= to.getTime() && untilOf(time) > from.getTime(),
+  )?.due;
+}
+
+function untilOf({ until }: OverdueTime): number {
+  return until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until);
 }
 
 /** For how long any of the findings was overdue within the period, also if it has been closed since. In milliseconds. */
 export function timeOverdue(spans: readonly FindingSpan[], { from, to }: ReportPeriod): number {
   const overdue = spans
-    .filter(({ mayBeInTime }) => !mayBeInTime)
-    .map((span) => ({
-      start: Math.max(Date.parse(span.due), Date.parse(span.since)),
-      end: Math.min(endOf(span), to.getTime()),
-    }))
+    .flatMap(overdueTimesIn)
+    .map((time) => ({ start: Date.parse(time.from), end: Math.min(untilOf(time), to.getTime()) }))
     .toSorted((a, b) => a.start - b.start);
   let [total, countedUntil] = [0, from.getTime()];
   for (const { start, end } of overdue) {

@@ -9,7 +9,7 @@ import {
   type TrackedFinding,
 } from '../findings/finding-history.ts';
 import { type MatchedFinding, toIsoSeconds } from '../findings/finding-lifecycle.ts';
-import { type Exemption, type GrantLookup, grantsBy } from '../policy/exemptions.ts';
+import { type Exemption, type GrantLookup, grantsBy, withoutExpired } from '../policy/exemptions.ts';
 import { type ComplianceState, type FindingKind, type Policy, STATES } from '../policy/policy.ts';
 import { type CompiledRule, compileRules } from '../policy/policy-rules.ts';
 
@@ -45,7 +45,9 @@ function evaluatedFinding(
     outcome = 'unlisted',
   } = known;
   const rule = (shown?.compiledRule ?? compiledRules.find(({ key }) => key === known.rule))?.rule;
-  const grant = grantOf(known, { isUrgent: isUrgent({ rule }) });
+  const grant = grantOf(known, {
+    isUrgent: rule === undefined ? known.hasUrgentRule === true : isUrgent({ rule }),
+  });
   const whileUnresolved = grant?.stands ? 'exempt' : 'open';
   const granted = grant === undefined ? '' : toIsoSeconds(grant.endsAt);
   return {
@@ -104,7 +106,7 @@ export function rowEvaluator(about: {
   now: Date;
 }): (row: ServerHistory, server: Pick<Server, 'id' | 'projectId' | 'image'>) => EvaluatedFinding[] {
   const { policy, exemptions, now } = about;
-  const grantsOf = grantsBy([...policy.exemptions, ...exemptions], {
+  const grantsOf = grantsBy([...withoutExpired(policy, about).exemptions, ...exemptions], {
     now,
     zone: policy.timezone ?? about.zone,
   });

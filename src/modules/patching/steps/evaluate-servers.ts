@@ -17,7 +17,7 @@ import {
   type PollEvaluation,
   type ServerHistory,
 } from '../findings/finding-history.ts';
-import type { Exemption } from '../policy/exemptions.ts';
+import { type Exemption, withoutExpired } from '../policy/exemptions.ts';
 import { workingTimeOf } from '../policy/policy.ts';
 import { referencesOfOptions } from '../policy/policy-references.ts';
 import { hostName } from '../polls/feed-match.ts';
@@ -27,9 +27,10 @@ import { adoptFindings } from '../polls/removed-feeds.ts';
 import { breakerFor, feedBreaker, newestReportIn } from '../polls/shrunken-feed.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
 import { latestTime } from '../reports/report-times.ts';
-import { EXEMPTIONS, PATCH_CASES, PATCH_FEEDS, PATCH_REPORTS } from '../tables.ts';
+import { PATCH_CASES, PATCH_FEEDS, PATCH_REPORTS } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
 import { readRisk } from './read-risk.ts';
+import { recordExemptions } from './record-exemptions.ts';
 import { type PendingRecords, prepareRecords, writeRecords } from './record-findings.ts';
 import { runCooperatively } from './run-cooperatively.ts';
 import { readOtherSiteRules } from './site-rules.ts';
@@ -150,18 +151,12 @@ export function writeRows(
   return ids;
 }
 
-/** Exemptions created by operators, without those in the policy. */
-export async function exemptionsIn({ table }: Pick<StepScope, 'table'>): Promise<Exemption[]> {
-  const rows = await table(EXEMPTIONS).all();
-  return [...rows.values()].map(({ exemption }) => exemption);
-}
-
 async function pollAndEvaluate(
   ctx: Ctx,
   scope: StepScope,
   firstPoll: PollSummary | undefined,
 ): Promise<PollSnapshot> {
-  const { policy, feed, doubtAt } = ctx.options;
+  const { feed, doubtAt } = ctx.options;
   const rows = await scope.table(PATCH_CASES).all(historyInterner());
   const histories = adoptFindings(feed, rows, (name) => hasFeed(ctx, name));
   const baseline = await scope.table(PATCH_FEEDS).get(feed);
@@ -174,9 +169,10 @@ async function pollAndEvaluate(
   const pollFacts = { ...polled, takenAt: firstPoll?.takenAt ?? polled.takenAt };
   const servers = await ctx.cloud.allServers();
   const { risk, warnings: riskWarnings } = await readRisk(ctx, scope, hosts);
-  const exemptions = await exemptionsIn(scope);
+  const exemptions = await recordExemptions(ctx, scope);
   const zone = ctx.zone ?? 'UTC';
   const now = scope.now();
+  const policy = withoutExpired(ctx.options.policy, { now, zone });
   const accepted = firstPoll === undefined ? await isAccepted(scope, feed) : firstPoll.accepted === true;
   const lastReport = await scope.table(PATCH_REPORTS).get(feed);
   const input = {

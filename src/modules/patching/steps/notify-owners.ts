@@ -7,13 +7,17 @@ import type { PreparedMail } from '../../openstack/owners/steps/owner-mail.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import { contactRow, isContactRow, type NoticeRow } from '../notices/notice-log.ts';
 import type { Hold, NoticeDecision } from '../notices/notice-types.ts';
+import { findEndedRequests } from '../notices/open-requests.ts';
 import { noticeData } from '../notices/patch-notice-view.ts';
+import { exemptionOf } from '../policy/exempting.ts';
 import { endingSoon } from '../policy/exemptions.ts';
 import { feedBreaker } from '../polls/shrunken-feed.ts';
 import { type ComplianceDay, type ComplianceTrend, trendOf } from '../reports/compliance-day.ts';
 import { type ComplianceReport, describeCompliance } from '../reports/compliance-report.ts';
 import { changedOwnerStatuses, type OwnerStatus, ownerStatusAfter } from '../reports/owner-status.ts';
 import {
+  EXEMPTIONS,
+  PATCH_CASES,
   PATCH_ESCALATED,
   PATCH_MAILED,
   PATCH_NOTICES,
@@ -25,7 +29,7 @@ import {
   TOTALS_ROW,
 } from '../tables.ts';
 import { createDecisionCache, type DecidedNotices, type NoticeToSend, whyNoMails } from './decide-notices.ts';
-import { exemptionsIn, type PollCache, type PollSummary, writeRows } from './evaluate-servers.ts';
+import { type PollCache, type PollSummary, writeRows } from './evaluate-servers.ts';
 import { followUpReplies, renderNotice } from './notice-links.ts';
 import { PatchOptions, type PatchSettings } from './patch-options.ts';
 
@@ -143,7 +147,7 @@ async function summarizeDecisions(
   const { counts } = snapshot.evaluation;
   const trends = [...(await scope.table(PATCH_TRENDS).all())];
   const before = trends.toSorted(([a], [b]) => compareText(a, b)).at(-1)?.[1];
-  const exemptions = [...ctx.options.policy.exemptions, ...(await exemptionsIn(scope))];
+  const exemptions = Array.from((await scope.table(EXEMPTIONS).all()).values(), exemptionOf);
   const day: ComplianceDay = {
     ...snapshot,
     run: ctx.runId,
@@ -154,6 +158,11 @@ async function summarizeDecisions(
     notices,
     unowned: recipients.unowned,
     ending: endingSoon(exemptions, round),
+    endedRequests: await findEndedRequests(
+      round.owned.flatMap(({ replies = [] }) => replies),
+      (server) => scope.table(PATCH_CASES).get(server),
+      round.now,
+    ),
     lastReport: await scope.table(PATCH_REPORTS).get(snapshot.poll.feed),
   };
   const trend = trendOf(day);

@@ -19,6 +19,8 @@ import {
   recordedServer,
   type ServerSpans,
 } from '../findings/finding-records.ts';
+import { keepPast, type StoredFindings } from '../findings/overdue-times.ts';
+import { type Exemption, grantsBy } from '../policy/exemptions.ts';
 import {
   countServers,
   dailyCounts,
@@ -26,7 +28,6 @@ import {
   groupFindings,
   mostCommonNewFinding,
 } from '../reports/finding-counts.ts';
-import { rowEvaluator } from '../reports/server-status.ts';
 import {
   closedTable,
   PATCH_ARCHIVES,
@@ -36,6 +37,7 @@ import {
   TOTALS_ROW,
 } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
+import { isPastRetention } from './record-exemptions.ts';
 import { runCooperatively } from './run-cooperatively.ts';
 
 /** By server id. */
@@ -54,10 +56,11 @@ interface PollChanges {
 type ServerRecords = ReadonlyMap<string, RecordedServer>;
 
 const BATCH_SIZE = 2000;
+const SETTLED_AT_ONCE = 200;
 
 /** Stores the totals with the calling step, and returns records and histories for the caller to write in batches. */
 export async function prepareRecords(
-  { cloud }: Context<PatchSettings>,
+  { cloud, options }: Context<PatchSettings>,
   scope: StepScope,
   changes: PollChanges,
 ): Promise<{ records: PendingRecords; historiesToWrite: Map<string, ServerHistory | null> }> {
@@ -79,6 +82,9 @@ export async function prepareRecords(
   // The batches are taken from the histories, so a changed record is written only if its history is listed too.
   for (const id of servers.keys())
     if (!historiesToWrite.has(id)) historiesToWrite.set(id, before.get(id) ?? null);
+  const records = { stored: storedRecords, fresh: freshRecords };
+  const settled = await runCooperatively(scope, settleHistories(changes, records, options.keepDays));
+  for (const [id, history] of settled) historiesToWrite.set(id, history);
   return { records: { servers, closed }, historiesToWrite };
 }
 
@@ -159,7 +165,7 @@ function* closedFindings(
   freshRecords: ServerRecords,
 ): Cooperative<PendingRecords['closed']> {
   const { input, evaluation } = changes;
-  const evaluate = rowEvaluator({ exemptions: [], ...input });
+  const withGrants = grantAdder(input.exemptions ?? [], input);
   const closed = new Map<string, ServerSpans>();
   for (const [n, id] of [...evaluation.next.keys()].entries()) {
     if (n % BATCH_SIZE === 0) yield;
@@ -169,10 +175,41 @@ function* closedFindings(
     const isDeleted = !freshRecords.has(id);
     const at = toIsoSeconds(isDeleted ? input.now : new Date(input.poll.takenAt));
     const after = evaluation.next.get(id) ?? null;
-    const change = { before, after, isDeleted, at, leavesWhenPatched: input.poll.leavesWhenPatched };
-    const findings = closedBy(evaluate(before, { id, ...server }), change);
+    const change = { after, isDeleted, at, leavesWhenPatched: input.poll.leavesWhenPatched };
+    const findings = closedBy(withGrants(before, { id, ...(storedRecords.get(id) ?? server) }), change);
     const { name, projectId, projectName = projectId } = server;
     if (findings.length > 0) closed.set(id, { id, name, projectId, projectName, findings });
   }
   return closed;
+}
+
+/** The histories that have to store their past, because a due date has moved, or an exemption no longer applies as it did. */
+function* settleHistories(
+  { input, before, evaluation }: PollChanges,
+  { stored, fresh }: Record<'stored' | 'fresh', ServerRecords>,
+  keepDays: number,
+): Cooperative<Histories> {
+  const { exemptions = [], now } = input;
+  const kept = exemptions.filter((exemption) => !isPastRetention(exemption, keepDays, now));
+  const [withAll, withKept] = [grantAdder(exemptions, input), grantAdder(kept, input)];
+  const settled = new Map<string, ServerHistory>();
+  for (const [n, [id, old]] of [...before].entries()) {
+    if (n % SETTLED_AT_ONCE === 0) yield;
+    const [history, server] = [evaluation.next.get(id) ?? old, fresh.get(id)];
+    if (server === undefined || evaluation.next.get(id) === null) continue;
+    const oldServer = stored.get(id) ?? server;
+    if (history === old && oldServer.image === server.image && kept.length === exemptions.length) continue;
+    const [was, is] = [withAll(old, { id, ...oldServer }), withKept(history, { id, ...server })];
+    const next = keepPast(was, is, toIsoSeconds(now));
+    if (next !== history) settled.set(id, next);
+  }
+  return settled;
+}
+
+function grantAdder(
+  exemptions: readonly Exemption[],
+  { policy, zone, now }: EvaluationInput,
+): (history: ServerHistory, server: RecordedServer & { readonly id: string }) => StoredFindings {
+  const grantsOf = grantsBy(exemptions, { now, zone: policy.timezone ?? zone });
+  return (history, server) => ({ history, grantOf: grantsOf(server, history.exemptAs) });
 }

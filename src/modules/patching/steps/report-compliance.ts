@@ -14,18 +14,12 @@ import { markAsMailed, newReplies } from '../../openstack/owners/steps/mail-repl
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
 import { isWeekOver } from '../reports/compliance-mail.ts';
-import {
-  EXEMPTIONS,
-  PATCH_MAILED,
-  PATCH_NOTICES,
-  PATCH_RECEIPTS,
-  PATCH_REPORTS,
-  PATCH_TRENDS,
-} from '../tables.ts';
+import { PATCH_MAILED, PATCH_NOTICES, PATCH_RECEIPTS, PATCH_REPORTS, PATCH_TRENDS } from '../tables.ts';
 import type { PollSummary } from './evaluate-servers.ts';
 import { handlesReplies } from './notice-links.ts';
 import type { Notified } from './notify-owners.ts';
 import type { PatchSettings } from './patch-options.ts';
+import { deleteOldExemptions } from './record-exemptions.ts';
 import { deleteOldRecords } from './record-findings.ts';
 
 type Ctx = Context<PatchSettings>;
@@ -52,6 +46,8 @@ export async function reportCompliance(
   ];
   await ctx.step('report', { effect: 'read', label: 'Report to operators' }, async (scope) => {
     await deleteExpired(ctx, scope);
+    // Only those whose effect on open findings has been stored with this poll.
+    await deleteOldExemptions(ctx, scope, new Date(takenAt));
     if (!ctx.acting && ctx.trigger.kind !== 'cron') return;
     await reportSilence(ctx, scope, watchedFeed(ctx.options.feed));
     await mailIfDue(ctx, scope, { ...notified, takenAt });
@@ -155,8 +151,6 @@ async function deleteExpired({ options }: Ctx, { table, now }: StepScope): Promi
     if (at < oldest && (await table(PATCH_NOTICES).get(key)) === undefined) table(PATCH_RECEIPTS).delete(key);
   for (const day of (await table(PATCH_MAILED).all()).keys())
     if (day < dayOf(oldest)) table(PATCH_MAILED).delete(day);
-  for (const [key, { exemption, ended }] of await table(EXEMPTIONS).all())
-    if ((ended?.at ?? exemption.until) < oldest) table(EXEMPTIONS).delete(key);
 }
 
 /** `20261127` */

@@ -10,6 +10,13 @@ export const BOUNCE = {
   source: 'bounce',
 };
 
+/** The finding that `ownerReply` is about. Without it, the request has ended. */
+export const ASKED_FINDING = {
+  cases: [
+    { id: 'CVE-2026-1234', kind: 'advisory', since: inDays(-3), rule: 'x', due: inDays(3), seenBy: ['list'] },
+  ],
+};
+
 export function ownerReply(id: string) {
   return {
     id,

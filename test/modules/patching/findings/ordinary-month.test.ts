@@ -24,7 +24,6 @@ describe('a list that servers leave when they are patched', () => {
     });
     const [previous, last] = [days.at(-2)!, days.at(-1)!];
     const change = {
-      before: previous.row,
       after: last.row,
       isDeleted: false,
       at: '',
@@ -33,7 +32,7 @@ describe('a list that servers leave when they are patched', () => {
     return {
       doubtedOn: days.flatMap(({ doubted }, day) => (doubted ? day : [])),
       open: last.counts.open,
-      closed: closedBy(previous.servers.get('vm16')!.findings, change)[0],
+      closed: closedBy({ history: previous.row, grantOf: () => undefined }, change)[0],
     };
   }
   const PATCHED_NEXT_DAY = { outcome: 'fixed', closedAt: '2026-11-21T09:00:00Z' };

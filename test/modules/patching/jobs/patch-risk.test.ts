@@ -274,7 +274,7 @@ describe('lists and reports', () => {
     ]);
     expect(report.overdue).toMatchObject([{ server: { name: 'mail' }, closedAt: '2026-12-15T09:00:00Z' }]);
     expect(reportCsv(report, 'exemptions')).toContain(
-      'server db,alpha,2026-12-10T09:00:00Z,ended,kim,release',
+      'server db,alpha,2026-12-10T09:00:00Z,in force,kim,release',
     );
     expect(await readPatchReport({ period: '2026-12', project: 'beta' }, context())).toMatchObject({
       total: { openAtStart: 1, patched: 0, closedOtherwise: 1 },

@@ -15,6 +15,7 @@ import { openTestBed } from '../../../support/engine.ts';
 import { startPakiti } from '../support/pakiti.ts';
 import { look, PatchedSite } from '../support/patching.ts';
 import { servePrometheus, timeOn } from '../support/updating-servers.ts';
+import { WeeklyReports } from '../support/weekly-reports.ts';
 
 const DAYS = 89;
 const WORKING_DAYS = Array.from({ length: DAYS }, (_, day) => day).filter((day) => day % 7 < 5);
@@ -111,6 +112,9 @@ async function playQuarter(openFeed: OpenFeed) {
   };
   const daemon = await site.process(testBed, { deliver });
   const { control } = daemon.engine;
+  const weeks = new WeeklyReports();
+  const config = { jobs: { 'patch-compliance': { options: OPTIONS } }, timezone: 'UTC' };
+  const context = () => ({ control, config, now: site.now });
   let granted: { from: number; until: number } | undefined;
 
   async function askForTime(day: number): Promise<void> {
@@ -144,6 +148,7 @@ async function playQuarter(openFeed: OpenFeed) {
       if (guest.bootsAt <= site.now.getTime())
         Object.assign(guest, { bootedAt: guest.bootsAt, bootsAt: Infinity });
     expect(await look(daemon, { options: OPTIONS })).toMatchObject({ state: 'succeeded' });
+    await weeks.save(context());
     for (const { to, subject } of mails.filter((mail) => mail.day === day && / needs? /.test(mail.subject))) {
       const guest = guests.find(({ name }) => name === to);
       const rebootIn = (days: number) => (guest!.bootsAt = Math.min(guest!.bootsAt, timeOn(day + days, 14)));
@@ -152,14 +157,8 @@ async function playQuarter(openFeed: OpenFeed) {
       if (to === 'slow' && granted === undefined) await askForTime(day);
     }
   }
-  const audit = await readPatchReport(
-    { period: '100d' },
-    {
-      control,
-      config: { jobs: { 'patch-compliance': { options: OPTIONS } }, timezone: 'UTC' },
-      now: site.now,
-    },
-  );
+  expect(await weeks.expectUnchanged(context())).toBeGreaterThan(0);
+  const audit = await readPatchReport({ period: '100d' }, context());
   return { mails, refused, granted: granted!, audit };
 }
 
@@ -190,7 +189,13 @@ it.each([
       const [takeover] = to(`contact-${departed}`);
       expect(takeover?.text).toContain(`Our mail to ${departed}@example.org cannot be delivered`);
       expect(takeover!.day - first!.day).toBeLessThanOrEqual(7);
-      expect(refused.filter((mail) => mail.to === departed && mail.day >= takeover!.day)).toEqual([]);
+      // Only an address that was never said not to exist is tried again, and at most every two weeks.
+      const tries = refused
+        .filter((mail) => mail.to === departed && mail.day >= takeover!.day)
+        .map(({ day }) => day);
+      expect(tries.length > 0).toBe(departed === 'disabled');
+      expect(tries.filter((day, i) => day - (tries[i - 1] ?? -14) < 14)).toEqual([]);
+      expect(to(`contact-${departed}`).length).toBeLessThanOrEqual(15);
     }
 
     expect(to('operators').length).toBeLessThanOrEqual(20);

@@ -8,6 +8,7 @@ import { PATCH_ESCALATED, TOTALS_ROW } from '../../../../src/modules/patching/ta
 import { openTestBed } from '../../../support/engine.ts';
 import { look, mailsAt, PatchedSite } from '../support/patching.ts';
 import { CRITICAL, pakitiOver, prometheusOver, timeOn, UpdatingServer } from '../support/updating-servers.ts';
+import { WeeklyReports } from '../support/weekly-reports.ts';
 
 const OWNERS = Number(process.env.OWNERS ?? 60);
 const WORKING_DAYS = Array.from({ length: 61 }, (_, day) => day).filter((day) => day % 7 < 5);
@@ -34,6 +35,8 @@ async function play(openFeed: typeof pakitiOver) {
   const { control } = daemon.engine;
   const notices: { server: UpdatingServer; at: number; text: string }[] = [];
   const blames: { server: UpdatingServer; at: number; to: 'owner' | 'contact' | 'operators' }[] = [];
+  const weeks = new WeeklyReports();
+  const context = () => ({ control, config: { jobs: {}, timezone: 'UTC' }, now: site.now });
 
   for (const at of WORKING_DAYS.map((day) => timeOn(day, 9))) {
     site.now = new Date(at);
@@ -51,9 +54,10 @@ async function play(openFeed: typeof pakitiOver) {
     for (const { id } of (await control.row(PATCH_ESCALATED, TOTALS_ROW)) ?? [])
       blames.push({ server: servers.find(({ name }) => name === id)!, at, to: 'operators' });
     testBed.sent.length = 0;
+    await weeks.save(context());
   }
-  const context = { control, config: { jobs: {}, timezone: 'UTC' }, now: site.now };
-  return { servers, notices, blames, audit: await readPatchReport({ period: '90d' }, context) };
+  expect(await weeks.expectUnchanged(context())).toBeGreaterThan(0);
+  return { servers, notices, blames, audit: await readPatchReport({ period: '90d' }, context()) };
 }
 
 // Prometheus knows no CVEs, so there an owner hears of the reboot that fixes it.

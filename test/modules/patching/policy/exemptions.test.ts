@@ -74,3 +74,10 @@ describe('endingSoon', () => {
     expect(endingSoon(given, AT).map(({ exemption: { server: id } }) => id)).toEqual(['s2', 's1']);
   });
 });
+
+it('does not warn of the end of an exemption that a longer one of its subject continues', () => {
+  const ofWeb = (until: string) => ({ server: 'web', reason: 'vendor', approvedBy: 'kim', until });
+  const at = { now: new Date('2026-11-20T09:00:00Z'), zone: 'UTC' };
+
+  expect(endingSoon([ofWeb('2026-11-22'), ofWeb('2026-12-31')], at)).toEqual([]);
+});

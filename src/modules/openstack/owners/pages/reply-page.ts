@@ -51,6 +51,9 @@ interface ReplySite extends LocalNow {
 }
 
 const MAX_NAMED = 20;
+const LAPSED = 'We had agreed to this, but that no longer holds. The deadline below applies now.';
+/** The end of an exemption is cut to the minute. */
+const ROUNDING_MS = 60_000;
 
 /** Stores the submitted answer first, if there is one. */
 export async function replyPage(
@@ -66,18 +69,22 @@ export async function replyPage(
   const { replies, open, closed } = await readSlots(engine, mail, list);
   const isCurrent = ({ server, answer }: OwnerReply): boolean =>
     answer === 'not-mine' || (list.findings?.stillAsked.has(server.id) ?? true);
-  const answered = groupReplies(replies.filter(isCurrent)).map((group) => ({
+  const { held = [], lapsed = [] } = Object.groupBy(replies.filter(isCurrent), (reply) =>
+    hasLapsed(reply, list) ? 'lapsed' : 'held',
+  );
+  const answered = [...groupReplies(held), ...groupReplies(lapsed)].map((group) => ({
     ...group.first,
     servers: formatServers(group, MAX_NAMED),
     summary: formatReply(group.first, site.zone),
-    decided: formatDecision(group.first, site.zone),
+    decided: lapsed.includes(group.first) ? LAPSED : formatDecision(group.first, site.zone),
   }));
   const emptyForm = formOf(new URLSearchParams());
   const data = {
     mail,
     sections: list.sections,
     announced: open.every(({ server }) => isAnnounced(server)),
-    isChangeable: open.some(({ reply }) => reply !== undefined),
+    isChangeable: open.some(({ reply }) => reply !== undefined && !isDeclined(reply)),
+    isDeclined: open.some(({ reply }) => reply !== undefined && isDeclined(reply)),
     findings: list.findings,
     answered,
     open,
@@ -97,6 +104,17 @@ export async function readOpenSlots(
   site: ReplySite,
 ): Promise<ReplySlot[]> {
   return (await readSlots(engine, mail, await readList(engine, mail, site))).open;
+}
+
+/** Whether the exemption that an accepted answer has led to has ended, or no longer covers the findings. */
+function hasLapsed({ answer, decision, time, server }: OwnerReply, { findings }: OwnerList): boolean {
+  const exemptUntil = findings?.exemptUntil.get(server.id);
+  if (exemptUntil === undefined || decision?.verdict !== 'accepted' || answer === 'may-stop') return false;
+  return exemptUntil + ROUNDING_MS <= (time ?? decision.at);
+}
+
+function isDeclined({ decision }: OwnerReply): boolean {
+  return decision?.verdict === 'declined';
 }
 
 /** Whether the restart goes ahead without an answer. */
@@ -205,7 +223,8 @@ async function storeReply(
   const actor = by === undefined ? { by: 'reply link', why } : { by, why: `on behalf of the owner, ${why}` };
   // The new answer is stored before the old one is deleted, so that a run never finds the server without either.
   const isStored = await control.addRow({ table: OWNER_REPLIES, key: id, value: reply }, actor, mail);
-  if (isStored && replaces !== undefined)
+  // A declined answer has no effect, and stays as the record of that decision.
+  if (isStored && replaces !== undefined && !isDeclined(replaces))
     await control.setRow({ table: OWNER_REPLIES, key: replaces.id }, actor);
   return isStored;
 }
@@ -228,9 +247,11 @@ async function readSlots(engine: Engine, mail: QuestionMail, list: OwnerList) {
 
 /**
  * The latest answer counts until somebody has acted on it. "Not my server" hands the server to another person at once.
- * An owner who was granted an exception from a restart may still give it up.
+ * An owner who was granted an exception from a restart may still give it up. After a declined answer about patches,
+ * she may give another.
  */
 function mayBeChanged({ topic, answer, decision }: OwnerReply): boolean {
+  if (topic === 'patch' && decision?.verdict === 'declined') return true;
   if (answer === 'not-mine') return false;
   return decision === undefined || (topic === 'reboot' && decision.verdict === 'accepted');
 }

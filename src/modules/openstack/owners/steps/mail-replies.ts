@@ -25,15 +25,16 @@ export function markAsMailed({ table }: StepScope, replies: readonly OwnerReply[
 
 /**
  * Mails decisions to owners, and new replies to operators if one of them needs a decision. Otherwise those are left to
- * the caller's next report. If `toOwners` is false, a later run mails the decisions.
+ * the caller's next report. If `toOwners` is false, a later run mails the decisions. `ended` has the ids of requests
+ * that are no longer wanted.
  */
 export async function mailReplies(
   ctx: Context<unknown>,
   scope: StepScope,
-  { toOwners }: { readonly toOwners: boolean },
+  { toOwners, ended }: { readonly toOwners: boolean; readonly ended: ReadonlySet<string> },
 ): Promise<void> {
   const unmailed = await unmailedReplies(scope);
-  const forOperators = await newReplies(scope);
+  const forOperators = (await newReplies(scope)).filter(({ id }) => !ended.has(id));
   if (ctx.operators.length > 0 && forOperators.some((reply) => needsDecision(reply, scope.now()))) {
     scope.mail('new replies', newRepliesMail(ctx, forOperators, scope.now()));
     markAsMailed(scope, forOperators);

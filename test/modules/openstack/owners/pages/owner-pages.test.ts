@@ -340,8 +340,43 @@ describe('the reply to a patch notice', () => {
 
     expect(given).toMatchObject([{ answer: 'more-time', needsDecision: true }]);
     expect(textTo(OPS, await patchRunOn(1))).toContain(`nightshift reply accept ${given[0]!.id}`);
-    await api.post(`/api/v1/replies/${given[0]!.id}/decline`, { why: 'It is being exploited.' });
+    await api.post(`/api/v1/replies/${given[0]!.id}/accept`, {});
     expect(await submit(link, { answer: 'fixed' })).toMatchObject({ status: 409 });
+  });
+
+  it('takes another answer after a declined one, and quotes no reason that was not given', async () => {
+    const link = linkTo(ALICE, first);
+    await submit(link, { answer: 'more-time', until: dateOn(20) });
+    await api.post(`/api/v1/replies/${(await replies())[0]!.id}/decline`, { why: 'no reason given' });
+
+    expect((await open(link)).text).toMatch(/^(?!.*Our comment).*cannot accept.*another answer below/s);
+    expect(await submit(link, { answer: 'more-time', until: dateOn(10) })).toMatchObject({ status: 200 });
+    expect(await replies()).toMatchObject([{ needsDecision: true }, { decision: { verdict: 'declined' } }]);
+  });
+
+  it('ends a request for more time when the server is patched', async () => {
+    await submit(linkTo(ALICE, first), { answer: 'more-time', until: dateOn(20) });
+    feed[0] = report('web', 0.5, []);
+    const mails = await patchRunOn(1);
+    const [reply] = await replies();
+
+    expect(textTo(OPS, mails)).not.toContain('reply accept');
+    expect(reply).toMatchObject({ needsDecision: false, hasEnded: true });
+    expect(await api.post(`/api/v1/replies/${reply!.id}/accept`, {})).toMatchObject({ status: 409 });
+    expect((await api.ask('/api/v1/exemptions')).json.exemptions).toEqual([]);
+  });
+
+  it('stops promising time to an owner, and reminds her again, once her exemption is ended', async () => {
+    const link = linkTo(ALICE, first);
+    await submit(link, { answer: 'more-time', until: dateOn(20) });
+    await api.post(`/api/v1/replies/${(await replies())[0]!.id}/accept`, {});
+    await patchRunOn(1);
+    expect((await open(link)).text).toContain('You have until');
+
+    await api.ask(`/api/v1/exemptions/${encodeURIComponent('server web cve CVE-1')}`, { method: 'DELETE' });
+
+    expect((await open(link)).text).toMatch(/^(?!.*You have until).*no longer holds.*Please fix 1 server/s);
+    expect(textTo(ALICE, await patchRunOn(2))).toContain('CVE-1');
   });
 
   it('changes the answer for all servers, even if one of them has it already', async () => {

@@ -68,6 +68,14 @@ export function presentMarks({ marks, refusals }: DeliveryRecords, now: Date): A
   );
 }
 
+/** The addresses whose block has ended so lately that the next bounce would renew it. */
+export function retriedAddresses(marks: AddressMarks, now: Date): Set<string> {
+  const at = now.toISOString();
+  return new Set(
+    [...marks].flatMap(([key, mark]) => (isRetried(mark, at) && isFailedRetry({ at }, mark) ? key : [])),
+  );
+}
+
 function isRetried({ retryAt }: DeliveryProblem, at: string): boolean {
   return retryAt !== undefined && Date.parse(retryAt) <= Date.parse(at);
 }
@@ -101,7 +109,7 @@ export function judgeByOutcome(problems: readonly AddressProblem[], marks: Addre
 }
 
 /** Mail that comes back soon after a block has ended renews it at once. */
-function isFailedRetry({ at }: AddressProblem, before: DeliveryProblem | undefined): boolean {
+function isFailedRetry({ at }: Pick<AddressProblem, 'at'>, before: DeliveryProblem | undefined): boolean {
   return before?.retryAt !== undefined && Date.parse(at) - Date.parse(before.retryAt) < RETRY_AFTER_MS;
 }
 

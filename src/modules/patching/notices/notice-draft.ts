@@ -172,12 +172,12 @@ export function dueOf({ open: [first] }: NoticeServer): string {
 }
 
 /** Tells whether a row entry is still needed: the owner has the server, and the finding is stored. */
-function isStillTracked(owned: readonly ServerWithOwner[], { partial }: NoticeRound) {
+function isStillTracked(owned: readonly ServerWithOwner[], { partial, retried }: NoticeRound) {
   const known = new Map(owned.map(({ evaluated }) => [evaluated.id, evaluated]));
   return (server: string, id: string): boolean => {
     const evaluated = known.get(server);
     // A partial round may lack servers that the owner still has. Dropping their entries would repeat their notices.
-    if (evaluated === undefined) return partial === true;
+    if (evaluated === undefined) return partial === true || retried?.has(server) === true;
     // A server that was not evaluated lists no findings, although they may still be open.
     if (evaluated.leftAlone !== undefined) return true;
     return evaluated.findings.some((finding) => finding.id === id);

@@ -40,6 +40,11 @@ export interface NoticeRound {
   readonly contacts: Readonly<Record<string, Owner>>;
   /** Why mail to an address does not arrive, by `mailKey`. */
   readonly unreachable: ReadonlyMap<string, string>;
+  /**
+   * The servers whose owners are tried again after a block. What the project contact was told about them is kept,
+   * so that her deadlines and their escalation do not start afresh if the mail comes back.
+   */
+  readonly retried?: ReadonlySet<string>;
   /** Ids of the projects whose owners get mail; left out: all projects. */
   readonly pilot?: ReadonlySet<string>;
   /** Maximum number of owners who get mail on one day, the most urgent first. */

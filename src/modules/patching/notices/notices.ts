@@ -107,7 +107,9 @@ function spentRows(
   const spent = new Map<string, NoticeRow | null>();
   for (const [key, row] of context.log) {
     if (decided.has(key)) continue;
-    const ofOwner = context.partial ? row : keptOf(withoutHold(row), () => false);
+    const ofOwner = context.partial
+      ? row
+      : keptOf(withoutHold(row), (server) => context.retried?.has(server) === true);
     const kept = isContactRow(key) ? contactRowNow(row, context) : ofOwner;
     if (isSpent(kept, context.clock.period)) spent.set(key, null);
     else if (kept !== row) spent.set(key, kept);

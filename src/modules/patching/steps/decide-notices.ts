@@ -7,6 +7,7 @@ import { contributions } from '../../../core/module-api/contributions.ts';
 import { ADDRESSES } from '../../openstack/owners/delivery-problems.ts';
 import { readReplies } from '../../openstack/owners/steps/read-replies.ts';
 import { readUnreachable } from '../../openstack/owners/steps/responsible-owners.ts';
+import { retriedAddresses } from '../../openstack/owners/undeliverable-addresses.ts';
 import { openMailBreaker, PATCH_NOTICES_BREAKER } from '../notices/mail-breaker.ts';
 import { afterDelivery } from '../notices/notice-delivery.ts';
 import { type NoticeRow, noticeRowInterner, ownerRow } from '../notices/notice-log.ts';
@@ -67,6 +68,7 @@ async function decide(ctx: Ctx, scope: StepScope, snapshot: PollSnapshot): Promi
   });
   const { owned, partial, contacts, pilot } = recipients;
   const broken = await whyNoMails(ctx, scope);
+  const retried = retriedAddresses(await scope.table(ADDRESSES).all(), scope.now());
   const round: NoticeRound = {
     owned,
     partial: partial ? true : undefined,
@@ -80,6 +82,7 @@ async function decide(ctx: Ctx, scope: StepScope, snapshot: PollSnapshot): Promi
     now: scope.now(),
     contacts,
     unreachable,
+    retried: new Set(owned.flatMap(({ server, owner }) => (retried.has(ownerRow(owner)) ? server.id : []))),
     polledAt: snapshot.poll.takenAt,
     pilot,
     maxOwnersPerDay,

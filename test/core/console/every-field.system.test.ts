@@ -24,7 +24,7 @@ import { KIM } from '../engine/support/jobs.ts';
 import { OPERATE } from '../http/support/server.ts';
 import { ConsoleClient, type FetchedPage } from './support/client.ts';
 import { type FormSite, inDays, KERNEL, openFormSite } from './support/form-site.ts';
-import { BOUNCE, ownerReply } from './support/rows.ts';
+import { ASKED_FINDING, BOUNCE, ownerReply } from './support/rows.ts';
 
 type Values = Readonly<Record<string, string>>;
 type Element = ReturnType<typeof DomUtils.getElementsByTagName>[number];
@@ -254,6 +254,7 @@ const FORMS: readonly (readonly [form: string, FormCase])[] = [
         'reply',
         {
           async subject() {
+            await site.put('patch-cases', `id-of-${verdict}`, ASKED_FINDING);
             await site.put(OWNER_REPLIES, verdict, { ...ownerReply(verdict), comment: verdict });
             return { id: verdict, verdict };
           },

@@ -6,7 +6,7 @@ import { WAITING_HYPERVISORS } from '../../../src/modules/hypervisors/tables/wai
 import { openDaemonSite, type Product } from '../../support/campaigns/daemon-site.ts';
 import { hasCommit, loadRelease, releasesFrom } from './upgrade/release.ts';
 
-const [[, COMMIT]] = releasesFrom('0.10.0');
+const [, COMMIT] = releasesFrom('0.10.0')[0]!;
 const RUN = 'patch~20270112T220500Z';
 
 describe.skipIf(!hasCommit(COMMIT))('a YAML job of 0.10.0 (needs its commit in the git history)', () => {
@@ -66,7 +66,9 @@ describe.skipIf(!hasCommit(COMMIT))('a YAML job of 0.10.0 (needs its commit in t
   it('finishes a reboot that was under way after the wait', async () => {
     const site = await openWaitingSite();
     site.server('hv1').locked = site.server('hv2').locked = false;
-    while (site.server('hv1').hypervisor === site.world.named('hv1').name) await site.skip(MINUTE_MS / 2);
+    const isDraining = async () =>
+      (await site.engine.runs.get(RUN))!.steps.some(({ key }) => key === 'guests of hv1');
+    while (!(await isDraining())) await site.skip(MINUTE_MS / 2);
     expect(await site.outcome()).toEqual([expect.any(String), ['hv1'], []]);
 
     await site.reload({});

@@ -710,6 +710,7 @@ describe('reboot-hypervisors', () => {
       'tell owners the outcome of the night',
       'read the incidents',
       'read the progress',
+      'check the deadlines',
     ]);
   });
 

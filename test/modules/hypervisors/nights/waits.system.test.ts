@@ -81,7 +81,7 @@ it('keeps the run that has begun a wait beyond its retention, so that an operato
   await site.engine.forget();
   expect(await findAskingRun(site.engine, SERVER)).toBe(id);
 
-  site.world.named('hv1').disabled = undefined;
+  site.world.named('hv1').disabled = false;
   await site.pass(HOUR_MS / 2);
   await site.engine.forget();
   expect(await site.engine.runs.state(id)).toBeUndefined();

@@ -92,7 +92,7 @@ export const VIEWS = [
     [['an open breaker is said to wait for others', "code !== 'breaker-open'", 'true']],
   ),
   ...mutantsOf(`${SOURCE}/campaign/planning/steps/check-fleet.ts`, VIEW, [
-    ['the answers of a trial are stored', 'needs: needsBySiteRules', 'needs'],
+    ['the answers of a trial are stored', 'needs: needsBySiteRules, at', 'needs, at'],
   ]),
   ...mutantsOf(`${SOURCE}/campaign/planning/steps/review-hypervisors.ts`, VIEW, [
     ['the plan of a trial is stored', 'if (!usesSiteRules) continue;', ''],

@@ -66,9 +66,7 @@ describe.skipIf(!hasCommit(COMMIT))('a YAML job of 0.10.0 (needs its commit in t
   it('finishes a reboot that was under way after the wait', async () => {
     const site = await openWaitingSite();
     site.server('hv1').locked = site.server('hv2').locked = false;
-    const isDraining = async () =>
-      (await site.engine.runs.get(RUN))!.steps.some(({ key }) => key === 'guests of hv1');
-    while (!(await isDraining())) await site.skip(MINUTE_MS / 2);
+    while (site.world.state.migrations.length === 0) await site.skip(MINUTE_MS / 2);
     expect(await site.outcome()).toEqual([expect.any(String), ['hv1'], []]);
 
     await site.reload({});

@@ -1,0 +1,96 @@
+/** The plan for a maintenance with a date: what becomes of each server and when, and what speaks against it. */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import type { ServerCause } from './server-cause.ts';
+
+export type OutageRequest = {
+  /** The hosts and aggregates as the operator has typed them, such as `rack-a`. */
+  readonly name: string;
+  readonly hosts: readonly string[];
+  readonly from: EpochMs;
+  readonly until: EpochMs;
+  readonly stopServers: boolean;
+  readonly ignoreLimits: boolean;
+  readonly outsideWindow: boolean;
+  /** Set once the hosts are draining, so that a plan with fewer moves does not open them again. */
+  readonly closedAt?: EpochMs | undefined;
+  /** When owners first heard that a server may go off at this date, by server id. */
+  readonly toldAt?: Readonly<Record<string, EpochMs>> | undefined;
+  /** The ids of the servers that this maintenance has given up moving. */
+  readonly givenUp?: readonly string[] | undefined;
+};
+
+/** Another open maintenance. A date that it does not have is null. */
+export type OtherOutage = {
+  readonly name: string;
+  /** Those that are not back in service. */
+  readonly hosts: readonly string[];
+  readonly from: EpochMs | null;
+  readonly until: EpochMs | null;
+  /** The ids of the servers that it still means to move. */
+  readonly moving: readonly string[];
+};
+
+/** Why a running server is not moved. */
+export type WhyStays =
+  | ServerCause
+  /** It fits elsewhere, but only into the spare capacity. */
+  | { readonly code: 'no-headroom' }
+  /** No window is left for its migration. */
+  | { readonly code: 'no-time' }
+  /** Its drain policy asks for a shutdown or a cold migration. */
+  | { readonly code: 'not-live' }
+  | { readonly code: 'host-down' };
+
+/** Why Nightshift does not shut a server down. An operator can lift the last two with a flag. */
+export type StopBan =
+  | 'policy-never'
+  | 'locked'
+  | 'not-active'
+  | 'needs-secret'
+  | 'encrypted-volume'
+  | 'runs-nightshift'
+  | 'host-down'
+  | 'no-permission'
+  | 'no-notice';
+
+export type ServerFate =
+  /** It is live-migrated. `at` is when the moves of its night begin. */
+  | { readonly kind: 'moves'; readonly to: string; readonly at: EpochMs }
+  | { readonly kind: 'goes-off'; readonly cause: WhyStays }
+  | { readonly kind: 'left-to-you'; readonly cause: WhyStays; readonly ban: StopBan }
+  | { readonly kind: 'was-off' };
+
+export type PlannedServer = {
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+  readonly ramMb: number;
+  readonly fate: ServerFate;
+};
+
+export type OutageRefusal =
+  | { readonly code: 'in-maintenance'; readonly hosts: readonly string[]; readonly other: string }
+  | { readonly code: 'no-permission' | 'no-window'; readonly servers: readonly string[] }
+  | { readonly code: 'no-notice'; readonly hoursLeft: number; readonly noticeHours: number }
+  /** `why` is the answer of a host role, such as Ceph, or of a host whose roles cannot be read. */
+  | { readonly code: 'cannot-be-spared'; readonly why: string };
+
+export type OutageTimes = {
+  /** From then on the hosts take no new servers, and servers are moved whenever the window is open. */
+  readonly closeAt: EpochMs;
+  /** Owners whose moves are still pending then get a conditional notice. */
+  readonly lastCallAt: EpochMs;
+  /** Notices must have been delivered by then. */
+  readonly noticeBy: EpochMs;
+  readonly stopAt: EpochMs;
+};
+
+export type OutagePlan = OutageTimes & {
+  /** All servers on the hosts. Those that move come first, in the order of their moves. */
+  readonly servers: readonly PlannedServer[];
+  /** The names of the servers that other maintenances could move without this one, and cannot with it. */
+  readonly losses: readonly { readonly other: string; readonly servers: readonly string[] }[];
+  /** They apply to a new request. A maintenance that has been accepted goes on with the fates as they are. */
+  readonly refusals: readonly OutageRefusal[];
+};

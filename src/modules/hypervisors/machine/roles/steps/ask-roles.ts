@@ -61,16 +61,31 @@ export async function askRole(
   subject: RoleSubject,
   stateBeforePreparation?: Json,
 ): Promise<RoleAnswer | undefined> {
-  const role = ROLES[subject.role];
   const call = await createRoleContext(ctx, scope, subject);
-  const refusal = await role.whyNot(call, stateBeforePreparation).catch((error: unknown): RoleRefusal => {
-    scope.signal.throwIfAborted();
-    return { why: joinClauses(`${role.title} cannot be queried`, messageOf(error)) };
-  });
+  const refusal = await whyRoleRefuses(subject.role, call, stateBeforePreparation);
   if (refusal === undefined) return undefined;
   // Another host may have gone down while the role was asked.
   const othersDown = [...call.othersDown, ...(await listOthersDown(scope, subject))];
   return { ...refusal, isOtherRebooting: othersDown.some(isRebooting) };
+}
+
+/** As `askRole`, for a date at which all hosts in `down` will be down as well. */
+export async function askRoleInOutage(
+  ctx: Clients,
+  scope: CheckScope,
+  subject: RoleSubject,
+  down: readonly string[],
+): Promise<RoleRefusal | undefined> {
+  const othersDown = down.flatMap((name) => (name === subject.name ? [] : { name, inMaintenance: true }));
+  return whyRoleRefuses(subject.role, { ...(await createRoleContext(ctx, scope, subject)), othersDown });
+}
+
+function whyRoleRefuses(name: RoleName, call: RoleContext, state?: Json): Promise<RoleRefusal | undefined> {
+  const role = ROLES[name];
+  return role.whyNot(call, state).catch((error: unknown): RoleRefusal => {
+    call.scope.signal.throwIfAborted();
+    return { why: joinClauses(`${role.title} cannot be queried`, messageOf(error)) };
+  });
 }
 
 function isRebooting({ inMaintenance }: TakenDownHost): boolean {

@@ -11,7 +11,7 @@ import { parseServices } from '../../probes/service-probe.ts';
 import { whyOf } from '../../probes/steps/ask-host.ts';
 import type { ClusteredService } from '../clusters/cluster-schema.ts';
 import { hasSiteCommandFor, type SiteCommands } from '../site-recipes.ts';
-import { askRole } from './ask-roles.ts';
+import { askRole, askRoleInOutage } from './ask-roles.ts';
 import { askServices } from './ask-services.ts';
 import type { ProbedHost } from './host-role.ts';
 import { ROLES } from './role-list.ts';
@@ -60,6 +60,42 @@ export async function assessRoles(
     async ([name, need]) => [name, await assess(name, need)] as const,
   );
   return Object.fromEntries(assessed);
+}
+
+/**
+ * Why the hosts cannot all be down at once, together with those in `alsoDown`: the first refusal of each role, and of the
+ * hosts whose services cannot be listed.
+ */
+export async function whySetCannotBeSpared(
+  ctx: Clients,
+  scope: CheckScope,
+  { hosts, alsoDown }: { readonly hosts: readonly string[]; readonly alsoDown: readonly string[] },
+  commands: SiteCommands,
+): Promise<string[]> {
+  const unknown: string[] = [];
+  const probed = await mapWithLimit(hosts, HOSTS_AT_ONCE, async (name): Promise<ProbedHost> => {
+    try {
+      return { name, services: parseServices(await askServices(ctx, name, scope.signal)) };
+    } catch (error) {
+      scope.signal.throwIfAborted();
+      unknown.push(joinClauses(`it is unknown what else runs on ${name}`, messageOf(error)));
+      return { name, services: [] };
+    }
+  });
+  const detections = await detectRoles(ctx, scope, probed);
+  const refusals = [unknown[0], whyRolesAreUnknown(ctx, detections, commands)];
+  for (const { role, labels = new Map<string, string>() } of detections) {
+    // Masakari does not need its hosts. It only has to be told in time.
+    if (role === 'masakari' || isHandledBySite(ctx, role)) continue;
+    const down = [...new Set([...labels.keys(), ...alsoDown])];
+    for (const name of labels.keys()) {
+      const refusal = await askRoleInOutage(ctx, scope, { name, role }, down);
+      if (refusal === undefined || (refusal.isUnconfigured && hasSiteCommandFor(role, commands))) continue;
+      refusals.push(joinClauses(`${name} cannot be spared`, refusal.why));
+      break;
+    }
+  }
+  return refusals.filter((why) => why !== undefined);
 }
 
 /**

@@ -1,0 +1,159 @@
+/** What an operator reads before she confirms an outage. */
+
+import {
+  formatClock,
+  formatCount,
+  formatDay,
+  formatInstant,
+  formatList,
+} from '../../../../../common/format.ts';
+import { plainName } from '../../../../../common/names.ts';
+import { asSentence } from '../../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import { sum } from '../../../../../common/totals.ts';
+import {
+  type ReportSection,
+  type StructuredReport,
+  textItems,
+  withoutEmptySections,
+} from '../../../../../core/reports/report.ts';
+import type {
+  OutagePlan,
+  OutageRefusal,
+  OutageRequest,
+  PlannedServer,
+  StopBan,
+  WhyStays,
+} from '../../../names/outage-plan.ts';
+import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
+import { nightOf } from '../../../tables/nights.ts';
+import { describeNextBoots, type NextBoot } from '../updates/next-boots.ts';
+
+const NAMED = 10;
+
+interface Reader {
+  readonly now: EpochMs;
+  readonly zone: string;
+}
+
+export function describeOutagePlan(
+  request: OutageRequest,
+  plan: OutagePlan & { readonly boots: readonly NextBoot[] },
+  reader: Reader,
+): StructuredReport {
+  const { zone, now } = reader;
+  const closing = plan.closeAt <= now ? 'now on' : formatInstant(plan.closeAt, zone, now);
+  const isRefused = plan.refusals.length > 0;
+  const sections: ReportSection[] = [
+    { key: 'refusals', items: textItems(plan.refusals.map((refusal) => asSentence(describeRefusal(refusal)))) },
+    { key: 'closing', text: isRefused ? '' : `From ${closing} it takes no new servers.` },
+    describeMoves(plan.servers, reader),
+    describeStops(plan, reader),
+    { key: 'left', title: 'Left to you', items: textItems(describeLeft(plan.servers)) },
+    { key: 'updates', title: 'Updates', items: textItems(describeNextBoots(plan.boots)) },
+    { key: 'losses', title: 'Other outages', items: textItems(plan.losses.map(describeLoss)) },
+  ];
+  const verb = isRefused ? 'cannot be taken out' : 'is out';
+  return {
+    headline: `${describeSet(request)} ${verb} ${describePeriod(request, reader)}.`,
+    sections: withoutEmptySections(sections),
+  };
+}
+
+function describeSet({ name, hosts }: OutageRequest): string {
+  return hosts.length === 1 && hosts[0]!.startsWith(name) ? name : `${name} (${formatCount(hosts.length, 'hypervisor')})`;
+}
+
+function describePeriod({ from, until }: OutageRequest, { zone, now }: Reader): string {
+  const day = formatDay(from, zone, now);
+  return day === formatDay(until, zone, now)
+    ? `on ${day} from ${formatClock(from, zone)} to ${formatClock(until, zone)}`
+    : `from ${day} ${formatClock(from, zone)} to ${formatInstant(until, zone, now)}`;
+}
+
+export function describeRefusal(refusal: OutageRefusal): string {
+  switch (refusal.code) {
+    case 'in-maintenance':
+      return `the maintenance of ${refusal.other} already includes ${formatList(refusal.hosts, NAMED)}. To end that maintenance, run: nightshift undrain ${refusal.other}`;
+    case 'no-window':
+      return `the maintenance window leaves no time to move ${formatCount(refusal.servers.length, 'server')}. Choose a later start, or add --outside-window (option outsideWindow)`;
+    case 'no-permission':
+      return `${formatCount(refusal.servers.length, 'server')} would be off for the whole outage. To accept that, add --stop-servers (option stopServers)`;
+    case 'no-notice':
+      return `owners would hear of the shutdown only ${refusal.hoursLeft} h ahead, instead of ${refusal.noticeHours} h. Choose a later start, or add --ignore-limits (option ignoreLimits)`;
+    case 'cannot-be-spared':
+      return refusal.why;
+  }
+}
+
+function describeMoves(servers: readonly PlannedServer[], { zone, now }: Reader): ReportSection {
+  const moves = servers.flatMap((server) => (server.fate.kind === 'moves' ? { server, at: server.fate.at } : []));
+  const nights = Array.from(Map.groupBy(moves, ({ at }) => nightOf(at, zone)).values(), (alike) => {
+    const names = listNames(alike.map(({ server }) => server));
+    return `${formatCount(alike.length, 'server')}, from ${formatInstant(alike[0]!.at, zone, now)}: ${names}`;
+  });
+  return { key: 'moves', title: 'Move', items: textItems(nights) };
+}
+
+/** A refused preview shows here what the flag that it asks for would allow. */
+function describeStops({ servers, stopAt, noticeBy }: OutagePlan, { zone, now }: Reader): ReportSection {
+  const stops = servers.flatMap((server) => {
+    const { fate } = server;
+    const goesOff = fate.kind === 'goes-off' || (fate.kind === 'left-to-you' && !(fate.ban in BANS));
+    return goesOff ? { server, label: labelOf(fate.cause) } : [];
+  });
+  if (stops.length === 0) return { key: 'stops' };
+  const causes = Array.from(
+    Map.groupBy(stops, ({ label }) => label),
+    ([label, alike]) => {
+      const stopped = alike.map(({ server }) => server);
+      const gib = Math.round(sum(stopped.map(({ ramMb }) => ramMb)) / 1024);
+      return `${listNames(stopped)} (${label}; ${gib} GiB)`;
+    },
+  );
+  const isShortNotice = now > noticeBy && servers.some(({ fate }) => fate.kind === 'goes-off');
+  const notice = isShortNotice ? ' Owners who have not been told yet get their notice at once, with less time than usual.' : '';
+  return {
+    key: 'stops',
+    title: 'Go off',
+    text: `${formatCount(stops.length, 'server')}, on ${formatInstant(stopAt, zone, now)}.${notice}`,
+    items: textItems(causes),
+  };
+}
+
+function labelOf(cause: WhyStays): string {
+  if (cause.code === 'no-headroom') return 'no room beside the spare capacity of the option headroom';
+  if (cause.code === 'no-time') return 'no time left for a migration';
+  if (cause.code === 'not-live') return 'the drain policy rules out a live migration';
+  return cause.code === 'host-down' ? 'hypervisor down' : describeServerCause(cause).label;
+}
+
+/** Each continues the name of one server, and the names of several. */
+const BANS: Partial<Record<StopBan, readonly [string, string]>> = {
+  'policy-never': ['has the drain policy never', 'have the drain policy never'],
+  locked: ['is locked', 'are locked'],
+  'not-active': ['is paused, being rescued or resized, or in ERROR', 'are paused, being rescued or resized, or in ERROR'],
+  'needs-secret': ['has a vTPM', 'have a vTPM'],
+  'encrypted-volume': ['may have an encrypted volume', 'may have encrypted volumes'],
+  'runs-nightshift': ['is needed by Nightshift itself', 'are needed by Nightshift itself'],
+  'host-down': ['is on a hypervisor that is down', 'are on a hypervisor that is down'],
+};
+
+function describeLeft(servers: readonly PlannedServer[]): string[] {
+  const byBan = Map.groupBy(servers, ({ fate }) => (fate.kind === 'left-to-you' ? BANS[fate.ban] : undefined));
+  return [...byBan].flatMap(([words, alike]) => {
+    if (words === undefined) return [];
+    return alike.length === 1
+      ? `${listNames(alike)} ${words[0]}. Unless somebody stops it, it crashes.`
+      : `${listNames(alike)} ${words[1]}. Unless somebody stops them, they crash.`;
+  });
+}
+
+function describeLoss({ other, servers }: OutagePlan['losses'][number]): string {
+  const names = formatList(servers.map((name) => plainName(name)), NAMED);
+  return `The maintenance of ${other} would lose the room for ${formatCount(servers.length, 'server')}: ${names}.`;
+}
+
+function listNames(servers: readonly PlannedServer[]): string {
+  return formatList(servers.map(({ name }) => plainName(name)), NAMED);
+}

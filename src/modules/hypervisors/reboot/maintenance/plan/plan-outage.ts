@@ -1,0 +1,222 @@
+/** Decides for all servers of an outage together which of them move, which go off, and which are left to the operator. */
+
+import { compareText } from '../../../../../common/text/compare-text.ts';
+import { HOUR_MS, SECOND_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { SiteWindow } from '../../../../../common/time/window.ts';
+import type { Fleet, Server } from '../../../../openstack/fleet/cloud.ts';
+import type {
+  OtherOutage,
+  OutagePlan,
+  OutageRefusal,
+  OutageRequest,
+  PlannedServer,
+  ServerFate,
+  StopBan,
+  WhyStays,
+} from '../../../names/outage-plan.ts';
+import { clusterOf } from '../../../obstacles/servers/cluster-members.ts';
+import {
+  type DrainPolicy,
+  decideDrain,
+  findTie,
+  isExemptFromLastResort,
+  whyMightStayOff,
+  withGroupTies,
+} from '../../../obstacles/servers/drain-policy.ts';
+import { interpretStatus } from '../../../obstacles/servers/server-status.ts';
+import { estimateDrain } from '../../../planner/estimate-reboot.ts';
+import { findFixedTimes, scheduleMoves } from './schedule-moves.ts';
+import { type RoomTerms, SharedRoom } from './share-room.ts';
+
+export interface OutageInput extends RoomTerms {
+  readonly request: OutageRequest;
+  readonly others: readonly OtherOutage[];
+  readonly fleet: Fleet;
+  readonly policy: DrainPolicy;
+  readonly speeds: Parameters<typeof estimateDrain>[0];
+  /** The ids of the servers that are known to have an encrypted volume, or one that cannot be checked. */
+  readonly encrypted: readonly string[];
+  readonly now: EpochMs;
+  readonly noticeHours: number;
+  readonly window: SiteWindow | undefined;
+}
+
+export function planOutage(rawInput: OutageInput): OutagePlan {
+  const input = prepareInput(rawInput);
+  const { request, fleet } = input;
+  const hosts = new Set(request.hosts);
+  const servers = fleet.servers.filter(({ hypervisor }) => hosts.has(hypervisor));
+  const running = servers.filter((server) => interpretStatus(server).kind !== 'at-rest');
+  const ties = new Map(running.map((server) => [server.id, whyCannotMove(server, input)]));
+  const movable = running.filter(({ id }) => ties.get(id) === undefined);
+
+  const { room, admitted, losses } = shareWithOthers(input, movable);
+  const { times, nights } = scheduleMoves(
+    admitted.map((server) => estimateDrain(input.speeds, server.hypervisor, [server]).drainSeconds * SECOND_MS),
+    request,
+    { ...input, window: request.outsideWindow ? undefined : input.window },
+  );
+  const { places } = room;
+  const moves = admitted
+    .flatMap((server, i) => (nights[i] === undefined ? [] : { server, at: nights[i] }))
+    .toSorted((a, b) => a.at - b.at)
+    .map(({ server, at }) => withFate(server, { kind: 'moves', to: places.get(server.id)!, at }));
+
+  const whyStays = ({ id }: Server): WhyStays => {
+    if (places.has(id)) return { code: 'no-time' };
+    return ties.get(id) ?? { code: room.keptByHeadroom.has(id) ? 'no-headroom' : 'no-room' };
+  };
+  const moving = new Set(moves.map(({ id }) => id));
+  const staying = servers
+    .filter(({ id }) => !moving.has(id))
+    .map((server) =>
+      withFate(server, ties.has(server.id) ? judgeStop(server, whyStays(server), input) : { kind: 'was-off' }),
+    );
+  return { ...times, servers: [...moves, ...staying], losses, refusals: listRefusals(staying, input) };
+}
+
+interface PreparedInput extends OutageInput {
+  readonly downHosts: ReadonlySet<string>;
+}
+
+/** An operation that is in progress now will be over long before the outage. */
+function prepareInput(input: OutageInput): PreparedInput {
+  const servers = input.fleet.servers.map((server) => {
+    const isBusy = interpretStatus(server).kind === 'busy';
+    if (!isBusy && server.task === undefined) return server;
+    return { ...server, task: undefined, status: isBusy ? 'ACTIVE' : server.status };
+  });
+  const fleet = { ...input.fleet, servers };
+  return {
+    ...input,
+    fleet,
+    policy: withGroupTies(input.policy, fleet, input.preferences),
+    downHosts: new Set(fleet.hypervisors.flatMap(({ name, up }) => (up ? [] : name))),
+  };
+}
+
+function withFate({ id, name, hypervisor, size }: Server, fate: ServerFate): PlannedServer {
+  return { id, name, host: hypervisor, ramMb: size.ramMb, fate };
+}
+
+/** Undefined if the server can be live-migrated wherever there is room. */
+function whyCannotMove(server: Server, { policy, request, downHosts }: PreparedInput): WhyStays | undefined {
+  if (downHosts.has(server.hypervisor)) return { code: 'host-down' };
+  const decision = decideDrain(server, policy);
+  if (decision.does === 'live') return request.givenUp?.includes(server.id) ? { code: 'keeps-failing' } : undefined;
+  const cause = 'cause' in decision ? decision.cause : undefined;
+  const isPreference = cause?.code === 'policy-not-allowed' || cause?.code === 'policy-needs-notice';
+  return cause === undefined || isPreference ? (findTie(server, policy) ?? { code: 'not-live' }) : cause;
+}
+
+function judgeStop(server: Server, cause: WhyStays, input: PreparedInput): ServerFate {
+  const ban = findBan(server, input) ?? findMissingPermission(server, input);
+  return ban === undefined ? { kind: 'goes-off', cause } : { kind: 'left-to-you', cause, ban };
+}
+
+/** What no flag and no notice can lift. */
+function findBan(server: Server, { policy, encrypted, downHosts }: PreparedInput): StopBan | undefined {
+  if (downHosts.has(server.hypervisor)) return 'host-down';
+  if (server.status !== 'ACTIVE') return 'not-active';
+  if (server.locked) return 'locked';
+  if (isExemptFromLastResort(server, policy)) return 'policy-never';
+  return whyMightStayOff(server, policy) ?? (encrypted.includes(server.id) ? 'encrypted-volume' : undefined);
+}
+
+function findMissingPermission({ id }: Server, { request, noticeHours, now }: OutageInput): StopBan | undefined {
+  if (!request.stopServers) return 'no-permission';
+  const isInTime = (request.toldAt?.[id] ?? now) <= findFixedTimes(request.from, noticeHours).noticeBy;
+  return isInTime || request.ignoreLimits || noticeHours === 0 ? undefined : 'no-notice';
+}
+
+/** The maintenance that begins first moves first, and so gets the room first. */
+function shareWithOthers(input: PreparedInput, movable: readonly Server[]) {
+  const { request, others } = input;
+  const room = openRoom(input, [request, ...others]);
+  const sorted = others.toSorted((a, b) => (a.from ?? 0) - (b.from ?? 0) || compareText(a.name, b.name));
+  const isEarlier = ({ from, name }: OtherOutage): boolean =>
+    ((from ?? 0) - request.from || compareText(name, request.name)) < 0;
+  const admitOther = (shared: SharedRoom, other: OtherOutage): Server[] =>
+    admitByPriority(shared, listMoving(other, input), other.hosts, input);
+
+  for (const other of sorted.filter(isEarlier)) admitOther(room, other);
+  const admitted = admitByPriority(room, movable, request.hosts, input);
+  for (const other of sorted.filter((one) => !isEarlier(one))) admitOther(room, other);
+
+  const { places } = room;
+  const hasLosses = others.some((other) => listMoving(other, input).some(({ id }) => !places.has(id)));
+  if (!hasLosses) return { room, admitted, losses: [] };
+  const withoutThis = openRoom(input, others);
+  const losses = sorted.flatMap((other) => {
+    const lost = admitOther(withoutThis, other).filter(({ id }) => !places.has(id));
+    return lost.length === 0 ? [] : { other: other.name, servers: lost.map(({ name }) => name) };
+  });
+  return { room, admitted, losses };
+}
+
+function openRoom(input: OutageInput, outages: readonly Pick<OtherOutage, 'hosts'>[]): SharedRoom {
+  return new SharedRoom(input.fleet, new Set(outages.flatMap(({ hosts }) => hosts)), input);
+}
+
+/** A host that is in both is refused, and its servers must not take room twice meanwhile. */
+function listMoving({ moving, hosts }: OtherOutage, { fleet, request }: OutageInput): Server[] {
+  const ids = new Set(moving);
+  return fleet.servers.filter(
+    ({ id, hypervisor }) => ids.has(id) && hosts.includes(hypervisor) && !request.hosts.includes(hypervisor),
+  );
+}
+
+/**
+ * The room goes first to servers that may not be stopped, then to one member of each cluster, then to the smallest. An
+ * owner who has been told nothing does not lose her room to one who expects the stop. Returns those that have got room.
+ */
+function admitByPriority(
+  room: SharedRoom,
+  servers: readonly Server[],
+  hosts: readonly string[],
+  input: PreparedInput,
+): Server[] {
+  const { fleet, policy, request } = input;
+  const isTold = ({ id }: Server): number => Number(request.toldAt?.[id] !== undefined);
+  const sorted = servers.toSorted(
+    (a, b) => isTold(a) - isTold(b) || a.size.ramMb - b.size.ramMb || compareText(a.id, b.id),
+  );
+  const out = new Set(hosts);
+  const survivors = fleet.servers.filter(({ hypervisor, status }) => status === 'ACTIVE' && !out.has(hypervisor));
+  const covered = new Set([undefined, ...survivors.map((server) => clusterOf(server, policy.classes))]);
+  const isFirstOfCluster = (server: Server): boolean => !covered.has(clusterOf(server, policy.classes));
+
+  const doAllFit = room.admitAll(servers);
+  const waiting = new Set(sorted);
+  const admitted: Server[] = [];
+  for (const hasTurn of [(server: Server) => findBan(server, input) !== undefined, isFirstOfCluster, () => true])
+    for (const server of waiting) {
+      if (!hasTurn(server)) continue;
+      waiting.delete(server);
+      if (!doAllFit && !room.admit(server)) continue;
+      admitted.push(server);
+      covered.add(clusterOf(server, policy.classes));
+    }
+  return admitted;
+}
+
+function listRefusals(staying: readonly PlannedServer[], input: OutageInput): OutageRefusal[] {
+  const { request, others, noticeHours, now } = input;
+  const named = (fits: (fate: Extract<ServerFate, { cause: unknown }>) => boolean): string[] =>
+    staying.flatMap(({ name, fate }) => ('cause' in fate && fits(fate) ? name : []));
+  const bannedBy = (ban: StopBan): string[] => named((fate) => fate.kind === 'left-to-you' && fate.ban === ban);
+  const refusals: OutageRefusal[] = others.flatMap(({ name, hosts }) => {
+    const shared = hosts.filter((host) => request.hosts.includes(host));
+    return shared.length === 0 ? [] : { code: 'in-maintenance', hosts: shared, other: name };
+  });
+  const late = named(({ cause }) => cause.code === 'no-time');
+  if (late.length > 0) refusals.push({ code: 'no-window', servers: late });
+  const unpermitted = bannedBy('no-permission');
+  if (unpermitted.length > 0) refusals.push({ code: 'no-permission', servers: unpermitted });
+  if (bannedBy('no-notice').length > 0) {
+    const { stopAt } = findFixedTimes(request.from, noticeHours);
+    refusals.push({ code: 'no-notice', noticeHours, hoursLeft: Math.max(0, Math.floor((stopAt - now) / HOUR_MS)) });
+  }
+  return refusals;
+}

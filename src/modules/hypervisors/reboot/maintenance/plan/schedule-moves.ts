@@ -1,0 +1,86 @@
+/** Dates the steps of an outage, and gives each of its moves a night. */
+
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import { type SiteWindow, windowAt } from '../../../../../common/time/window.ts';
+import { sum } from '../../../../../common/totals.ts';
+import type { OutageRequest, OutageTimes } from '../../../names/outage-plan.ts';
+
+const STOP_LEAD_MS = 30 * MINUTE_MS;
+/** A conditional notice needs time to be delivered. */
+const LAST_CALL_LEAD_MS = 2 * HOUR_MS;
+/** The nights are chosen for this multiple of the estimate, which leaves time for slow and repeated migrations. */
+const RESERVE = 2;
+
+interface Terms {
+  readonly now: EpochMs;
+  readonly noticeHours: number;
+  /** Undefined if servers may move at any time. */
+  readonly window: SiteWindow | undefined;
+}
+
+interface Night {
+  readonly at: EpochMs;
+  readonly startBy: EpochMs;
+  readonly backBy: EpochMs;
+}
+
+export function findFixedTimes(from: EpochMs, noticeHours: number): Omit<OutageTimes, 'closeAt'> {
+  const stopAt = from - STOP_LEAD_MS;
+  const noticeBy = stopAt - noticeHours * HOUR_MS;
+  return { stopAt, noticeBy, lastCallAt: noticeBy - LAST_CALL_LEAD_MS };
+}
+
+/** The moves are made one after the other. `nights` has the start of each one's night, or undefined if none has time. */
+export function scheduleMoves(
+  durationsMs: readonly number[],
+  { from, closedAt }: Pick<OutageRequest, 'from' | 'closedAt'>,
+  { now, noticeHours, window }: Terms,
+): { readonly times: OutageTimes; readonly nights: readonly (EpochMs | undefined)[] } {
+  const times = findFixedTimes(from, noticeHours);
+  const closeAt = closedAt ?? Math.max(now, findLatestStart(durationsMs, window, now, times.lastCallAt));
+  const open = listNights(window, Math.max(now, closeAt), times.stopAt).map((night) => ({
+    ...night,
+    busyUntil: night.at,
+  }));
+  const nights = durationsMs.map((ms) => {
+    const night = open.find(({ busyUntil, startBy, backBy }) => busyUntil < startBy && busyUntil + ms <= backBy);
+    if (night !== undefined) night.busyUntil += ms;
+    return night?.at;
+  });
+  return { times: { ...times, closeAt }, nights };
+}
+
+/** The latest start from which the moves should be over by `end`. */
+function findLatestStart(
+  durationsMs: readonly number[],
+  window: SiteWindow | undefined,
+  now: EpochMs,
+  end: EpochMs,
+): EpochMs {
+  if (durationsMs.length === 0) return end;
+  let neededMs = RESERVE * sum(durationsMs);
+  if (window === undefined) return end - Math.max(DAY_MS, neededMs);
+  for (const { at, startBy } of listNights(window, now, end).toReversed()) {
+    neededMs -= startBy - at;
+    if (neededMs <= 0) return at;
+  }
+  return now;
+}
+
+/** The parts of the window's openings that lie between the two instants. */
+function listNights(window: SiteWindow | undefined, from: EpochMs, to: EpochMs): Night[] {
+  if (window === undefined) return [{ at: from, startBy: to, backBy: to }];
+  const nights: Night[] = [];
+  for (let at = from; at < to; ) {
+    const { current, mayStart, next } = windowAt(window.times, window.zone, at);
+    if (current !== undefined && mayStart)
+      nights.push({
+        at,
+        startBy: Math.min(to, current.startBy.getTime()),
+        backBy: Math.min(to, current.backBy.getTime()),
+      });
+    at = next?.opensAt.getTime() ?? to;
+  }
+  return nights;
+}

@@ -3,7 +3,7 @@
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Claim } from './claims.ts';
 import { type DisablePurpose, parseReason } from './disable-reason.ts';
-import type { Maintenance } from './maintenances.ts';
+import type { HostMaintenance } from './maintenances.ts';
 import { isReserved, type Reservations } from './reservations.ts';
 import type { WaitingHypervisor } from './waiting-hypervisors.ts';
 
@@ -13,14 +13,14 @@ export interface Holds {
   readonly ended: readonly string[];
   readonly waiting: Readonly<Record<string, WaitingHypervisor>>;
   readonly reserved: Reservations;
-  readonly maintenances?: Readonly<Record<string, Maintenance>>;
+  readonly maintenances?: Readonly<Record<string, HostMaintenance>>;
 }
 
 /** `run` has disabled the hypervisor. `nobody` means that this run has ended, and nothing will enable the host again. */
 export type Holder =
   | { readonly kind: 'run' | 'nobody'; readonly run: string; readonly purpose: DisablePurpose }
   | { readonly kind: 'wait' | 'restart' | 'reservation'; readonly run: string; readonly until?: EpochMs }
-  | ({ readonly kind: 'maintenance' } & Maintenance)
+  | ({ readonly kind: 'maintenance' } & HostMaintenance)
   | ({ readonly kind: 'claim'; readonly run?: undefined } & Claim)
   | { readonly kind: 'somebody-else'; readonly run?: undefined; readonly reason: string };
 

@@ -1,22 +1,227 @@
-/** The maintenances that operators have begun with `nightshift drain`, and the changes that they request. */
+/**
+ * The maintenances that operators have begun or planned with `nightshift drain`, and the changes that they request. Each is
+ * one row, from `--go` until all its hypervisors are back and everybody has been told.
+ */
 
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { type EpochMs, formatInstants } from '../../../common/time/instant.ts';
-import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
+import type { Json } from '../../../core/engine/job.ts';
+import { defineTable } from '../../../core/engine/table-name.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
+import type { OutageTimes, PlannedServer } from '../names/outage-plan.ts';
+import type { RoleName } from '../names/roles.ts';
+import type { FilledHoldOffCommand } from './hold-off-command.ts';
 
-/** Maintenances under way, by hypervisor. Only their runs write it. */
-export const MAINTENANCES = defineConvertedTable<Maintenance>('maintenances', { instants: { until: true } });
-/** The latest change that a person has requested, by hypervisor. */
+/** By `run`. Only runs write it, one at a time. Read it with `readMaintenances`. */
+export const MAINTENANCES = defineTable<Maintenance>('maintenances');
+/** The changes that no run has copied into their maintenance yet, by its name and a random word. */
 export const MAINTENANCE_CHANGES = defineTable<MaintenanceChange>('maintenance-changes');
+
+export type Maintenance = {
+  /** The run that has stored it. Nova's reasons, silences and hand-back files name this run, even after it has ended. */
+  readonly run: string;
+  /** The hosts and aggregates as the operator has typed them, such as `rack-a`. Without a date, the full hostname. */
+  readonly name: string;
+  readonly by: string;
+  readonly reason: string;
+  /** Absent if the drain began at once. */
+  readonly outage?: Outage | undefined;
+  /** Null if it lasts until its commands have finished. */
+  readonly until: EpochMs | null;
+  /** When operators are reminded of the end. Absent once that is done. */
+  readonly remindAt?: EpochMs | undefined;
+  readonly remindMinutes: number;
+  /** By full hostname. */
+  readonly hosts: Readonly<Record<string, MaintainedHost>>;
+  /** By id. Without a date, only those that have gone off. */
+  readonly servers: Readonly<Record<string, MaintainedServer>>;
+  /** When a run last did what was due. Absent until then, and after a change. */
+  readonly advancedAt?: EpochMs | undefined;
+  /** The keys of the news that operators have been mailed. */
+  readonly reported?: readonly string[] | undefined;
+};
+
+/** What only a maintenance with a date has. Its times are those of the latest plan. */
+export type Outage = OutageTimes & {
+  /** When the hosts must be ready to be switched off. */
+  readonly from: EpochMs;
+  readonly stopServers: boolean;
+  readonly ignoreLimits: boolean;
+  readonly outsideWindow: boolean;
+  /** They run on each host that is ready, from `from` on. Placeholders are not filled in yet. */
+  readonly commands: readonly { readonly on: string; readonly run: readonly string[]; readonly withinMinutes: number }[];
+  /** The earliest boot of a host since its servers went off. */
+  readonly firstBootAt?: EpochMs | undefined;
+};
+
+const HOST_STAGES = [
+  'planned',
+  'draining',
+  'shutting-down',
+  'running-commands',
+  'ready',
+  'not-ready',
+  'returning',
+  'late',
+  'back',
+] as const;
+export type HostStage = (typeof HOST_STAGES)[number];
+
+export type MaintainedHost = {
+  readonly stage: HostStage;
+  /** What was last found wrong with it. */
+  readonly problem?: string | undefined;
+  /** Only `undrain` returns it, because somebody may be working on it. */
+  readonly waitsForOperator?: true | undefined;
+  /** Somebody has asked for its return, whatever the dates say. */
+  readonly askedBack?: ReturnRequest | undefined;
+  /** The reason under which somebody else keeps it disabled. Nightshift leaves that as it is. */
+  readonly disabledByOthers?: string | undefined;
+  /** The `ExpectedHost` that it must be again at the end. */
+  readonly expected?: Json | undefined;
+  /** Absent unless they are in effect. */
+  readonly precautions?: Precautions | undefined;
+  /** The names of the stopped servers that a drain without a date has left on it. */
+  readonly staying?: readonly string[] | undefined;
+  /** Set once the maintenance commands have been started on it. */
+  readonly commandsAt?: EpochMs | undefined;
+  /** When one of its servers first failed to start. */
+  readonly failedStartAt?: EpochMs | undefined;
+};
+
+export type ReturnRequest = {
+  readonly by: string;
+  readonly at: EpochMs;
+  /** Devices, units and clock may differ from before the maintenance. */
+  readonly acceptChanges: boolean;
+};
+
+/** What has been paused for a host, and must be undone at the end. */
+export type Precautions = {
+  /** The roles that Nightshift handles. */
+  readonly roles: readonly RoleName[];
+  /** The state of each role before it was prepared. */
+  readonly prepared: readonly (readonly [RoleName, Json])[];
+  readonly silenced: boolean;
+  readonly commands: readonly FilledHoldOffCommand[];
+};
+
+export type MaintainedServer = Omit<PlannedServer, 'id'> & {
+  /** Its owner's address, which Nova cannot give while it is away. */
+  readonly owner?: string | undefined;
+  /** When its owner first heard that it may go off at this date. */
+  readonly toldAt?: EpochMs | undefined;
+  readonly failedMoves?: number | undefined;
+  /** Set just before Nightshift stops it, or once it is found to have lost power while it was running. */
+  readonly off?: ServerOff | undefined;
+  /** Absent while the maintenance may still affect it. A failed start is tried again. */
+  readonly end?: ServerEnd | undefined;
+};
+
+export type ServerOff = {
+  readonly kind: 'stopped' | 'crashed';
+  readonly at: EpochMs;
+  /** Its newest action in Nova at that time. Any later one by somebody else means that it is left to them. */
+  readonly action: string | null;
+  readonly wasInError?: true | undefined;
+};
+
+/** `running` without `off` means that it never went down, as far as Nightshift knows. */
+export type ServerEnd =
+  | { readonly kind: 'moved' | 'deleted' | 'running'; readonly at: EpochMs }
+  | { readonly kind: 'left' | 'failed'; readonly at: EpochMs; readonly why: string };
+
+export type MaintenanceChange = { readonly run: string; readonly at: EpochMs } & (
+  | { readonly kind: 'new-end'; readonly until: EpochMs }
+  | ({ readonly kind: 'return'; readonly hosts: readonly string[] } & ReturnRequest)
+);
+
+/** The maintenance with what operators have requested since a run last wrote it. */
+export function withChanges(row: Maintenance, changes: Iterable<MaintenanceChange>): Maintenance {
+  const own = [...changes].filter(({ run }) => run === row.run).toSorted((a, b) => a.at - b.at);
+  return own.reduce(withChange, row);
+}
+
+function withChange(row: Maintenance, change: MaintenanceChange): Maintenance {
+  const open = listOpenHosts(row);
+  if (change.kind === 'return') {
+    const { by, at, acceptChanges, hosts } = change;
+    const asked = { askedBack: { by, at, acceptChanges }, waitsForOperator: undefined };
+    const names = open.filter((name) => hosts.includes(name));
+    return { ...withHosts(row, names.map((name) => [name, asked])), advancedAt: undefined };
+  }
+  const { until, at } = change;
+  const renewed = open.map((name): HostUpdate => {
+    const { stage } = row.hosts[name]!;
+    const wasOver = stage === 'returning' || stage === 'late';
+    const waits = { askedBack: undefined, waitsForOperator: undefined };
+    return [name, wasOver ? { ...waits, stage: 'ready', problem: undefined } : waits];
+  });
+  const remindAt = findReminderTime(until, at, row.remindMinutes);
+  return { ...withHosts(row, renewed), until, remindAt, advancedAt: undefined };
+}
+
+/** The reminder of a short maintenance comes half-way. */
+export function findReminderTime(until: EpochMs | null, now: EpochMs, minutes: number): EpochMs | undefined {
+  if (until === null) return undefined;
+  const leadMs = Math.min(minutes * 60_000, (until - now) / 2);
+  return leadMs > 0 ? until - leadMs : undefined;
+}
+
+export type HostUpdate = readonly [name: string, Partial<MaintainedHost>];
+
+export function withHosts(row: Maintenance, updates: readonly HostUpdate[]): Maintenance {
+  const hosts = { ...row.hosts };
+  for (const [name, update] of updates) hosts[name] = { ...hosts[name]!, ...update };
+  return { ...row, hosts };
+}
+
+export type ServerUpdate = readonly [id: string, Partial<MaintainedServer>];
+
+/** The update of a server that the row lacks must be complete. */
+export function withServers(row: Maintenance, updates: readonly ServerUpdate[]): Maintenance {
+  const servers = { ...row.servers };
+  for (const [id, update] of updates) servers[id] = { ...servers[id]!, ...update };
+  return { ...row, servers };
+}
+
+export function listHostsIn({ hosts }: Maintenance, ...stages: readonly HostStage[]): string[] {
+  return Object.keys(hosts).filter((name) => stages.includes(hosts[name]!.stage));
+}
+
+/** Those that are not back in service yet. */
+export function listOpenHosts({ hosts }: Maintenance): string[] {
+  return Object.keys(hosts).filter((name) => hosts[name]!.stage !== 'back');
+}
+
+export function listServers({ servers }: Maintenance): (MaintainedServer & { readonly id: string })[] {
+  return Object.entries(servers).map(([id, server]) => ({ ...server, id }));
+}
+
+const STATES = {
+  planned: 'planned',
+  draining: 'draining',
+  'shutting-down': 'draining',
+  'running-commands': 'running commands',
+  ready: 'empty',
+  'not-ready': NEEDS_ATTENTION,
+  returning: 'checking',
+  late: NEEDS_ATTENTION,
+  back: 'checking',
+} as const;
 
 export const MaintenanceSchema = z.object({
   hypervisor: z.string(),
+  name: z.string().describe('The hypervisors and aggregates of the whole maintenance, as they were typed'),
   run: z.string(),
   by: z.string(),
   reason: z.string(),
-  state: z.enum(['draining', 'running commands', 'empty', 'checking', NEEDS_ATTENTION]),
+  state: z.enum(['planned', 'draining', 'running commands', 'empty', 'checking', NEEDS_ATTENTION]),
+  stage: z.enum(HOST_STAGES).describe('A finer form of `state`'),
+  from: Timestamp.nullable().describe(
+    'When the hypervisor must be ready to be switched off. Null if its drain began at once',
+  ),
   until: Timestamp.nullable().describe(
     'When the maintenance of the hypervisor ends. Null if it lasts until its commands finish or an operator ends it',
   ),
@@ -26,22 +231,33 @@ export const MaintenanceSchema = z.object({
     .optional()
     .describe('Servers that are not running and were left on the hypervisor during its maintenance'),
 });
-/** A maintenance as the API shows it. */
+/** The maintenance of one hypervisor, as the API shows it. */
 export type MaintenanceRecord = RecordOf<typeof MaintenanceSchema>;
 
-export type Maintenance = Omit<MaintenanceRecord, 'until'> & { readonly until: EpochMs | null };
+export type HostMaintenance = Omit<MaintenanceRecord, 'from' | 'until'> & {
+  readonly from: EpochMs | null;
+  readonly until: EpochMs | null;
+};
 
-export function toMaintenanceRecord(maintenance: Maintenance): MaintenanceRecord {
-  return formatInstants(maintenance, { until: true });
+/** A host that is still within its time to return has no problem yet. */
+export function toHostMaintenance(row: Maintenance, hypervisor: string): HostMaintenance {
+  const { stage, problem = null, waitsForOperator, askedBack, staying } = row.hosts[hypervisor]!;
+  const { name, run, by, reason } = row;
+  return {
+    hypervisor,
+    name,
+    run,
+    by,
+    reason,
+    state: STATES[stage],
+    stage,
+    from: row.outage?.from ?? null,
+    until: waitsForOperator || askedBack ? null : row.until,
+    problem: stage === 'returning' ? null : problem,
+    staying,
+  };
 }
 
-/** The run of the maintenance copies this row into its journal, and parses `until` when it reads it from there. */
-export type MaintenanceChange = {
-  readonly id: string;
-  readonly run: string;
-  readonly by: string;
-  /** The new end; null ends it now. */
-  readonly until: string | null;
-  /** Devices, units and clock may differ from before the maintenance. */
-  readonly acceptChanges: boolean;
-};
+export function toMaintenanceRecord(maintenance: HostMaintenance): MaintenanceRecord {
+  return formatInstants(maintenance, { from: true, until: true });
+}

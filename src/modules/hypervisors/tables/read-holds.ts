@@ -5,7 +5,7 @@ import type { Json } from '../../../core/engine/job.ts';
 import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { parseReason } from './disable-reason.ts';
 import type { HeldHost, Holds } from './holder.ts';
-import { MAINTENANCES } from './maintenances.ts';
+import { listOpenHosts, MAINTENANCE_CHANGES, MAINTENANCES, type Maintenance, toHostMaintenance, withChanges } from './maintenances.ts';
 import { RESERVATIONS } from './reservations.ts';
 import { WAITING_HYPERVISORS } from './waiting-hypervisors.ts';
 
@@ -29,7 +29,13 @@ export async function readHolds(
     ended: runs.filter((_, i) => !areOpen[i]),
     waiting: Object.fromEntries(await source.rows(WAITING_HYPERVISORS)),
     reserved: Object.fromEntries(await source.rows(RESERVATIONS)),
-    maintenances: await selectWithOpenRun(source, await source.rows(MAINTENANCES)),
+    maintenances: Object.fromEntries(
+      (await readMaintenances(source)).flatMap((row) =>
+        listOpenHosts(row)
+          .filter((name) => row.hosts[name]!.stage !== 'planned')
+          .map((name) => [name, toHostMaintenance(row, name)]),
+      ),
+    ),
   };
 }
 
@@ -40,10 +46,18 @@ export async function isStillHeld(source: HoldSource, name: string, run: string)
   return [waiting, reserved, maintenances].some((rows) => rows[name]?.run === run);
 }
 
-async function selectWithOpenRun<Row extends { readonly run: string }>(
-  source: HoldSource,
-  rows: ReadonlyMap<string, Row>,
-): Promise<Record<string, Row>> {
-  const areOpen = await Promise.all(rows.values().map(({ run }) => source.isOpen(run)));
-  return Object.fromEntries([...rows].filter((_, i) => areOpen[i]));
+/** The maintenances that are in force, with the changes that operators have requested. */
+export async function readMaintenances(source: HoldSource): Promise<Maintenance[]> {
+  // A run deletes a change as it copies it. In this order, the change is seen at least once.
+  const changes = [...(await source.rows(MAINTENANCE_CHANGES)).values()];
+  const inForce: Maintenance[] = [];
+  for (const row of (await source.rows(MAINTENANCES)).values())
+    if (!isWithFirstRun(row) || (await source.isOpen(row.run))) inForce.push(withChanges(row, changes));
+  return inForce;
+}
+
+/** Until a drain without a date has emptied its host, only its run knows how to undo it. If that is killed, it leaves orphans. */
+export function isWithFirstRun({ outage, hosts }: Maintenance): boolean {
+  const stage = Object.values(hosts)[0]?.stage;
+  return outage === undefined && (stage === 'draining' || stage === 'running-commands');
 }

@@ -13,7 +13,7 @@ import { withWhy } from '../../obstacles/describe-reason.ts';
 import { listClearedKernels } from '../../tables/bad-kernels.ts';
 import { describeClaim } from '../../tables/claims.ts';
 import { describeDisabled, isDisabledBy, isLossReason, purposeOf } from '../../tables/disable-reason.ts';
-import type { Maintenance } from '../../tables/maintenances.ts';
+import type { HostMaintenance } from '../../tables/maintenances.ts';
 import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
 import { isUnrepaired } from '../../tables/repair-checks.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
@@ -128,7 +128,7 @@ function judgeState(facts: StoredFacts): ExplainedState {
   return { state: answer.need === 'no' ? 'up-to-date' : 'unknown', why: answer.why };
 }
 
-function judgeMaintenance({ by, reason, problem, run }: Maintenance): ExplainedState {
+function judgeMaintenance({ by, reason, problem, run }: HostMaintenance): ExplainedState {
   const why = quoteReason(`in maintenance, drained by ${by}`, reason);
   if (problem === null) return { state: 'disabled', why, run };
   return { state: 'failed', why: joinClauses(why, problem), run };
@@ -227,7 +227,7 @@ function labelState(
   return byObstacle ?? (state === 'up-to-date' ? labelUpToDate(why, facts) : { label: state, why });
 }
 
-function labelMaintenance(maintenance: Maintenance): ExplainedLabel {
+function labelMaintenance(maintenance: HostMaintenance): ExplainedLabel {
   if (maintenance.problem !== null) return { label: 'failed', why: judgeMaintenance(maintenance).why };
   return { label: 'in-maintenance', why: quoteReason(`drained by ${maintenance.by}`, maintenance.reason) };
 }

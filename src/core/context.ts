@@ -102,6 +102,10 @@ export interface Recovery {
   readonly summary?: string;
   /** A sentence that the operator should read before running it. */
   readonly caution?: string;
+  /** The run in whose name the change is made. Default: this one. */
+  readonly run?: string;
+  /** A table whose row with the ID of that run looks after the change, even once the run has been deleted. */
+  readonly keptIn?: string;
 }
 
 export type Context<Options> = EngineContext<Options> & Clients;

@@ -20,7 +20,7 @@ import {
 import { awaitReception } from './format-reception.ts';
 import { parseValue } from './parse-value.ts';
 import { getRun } from './resolve-name.ts';
-import { findRun, type RunUse } from './run-names.ts';
+import { cancelWork, findRun, type RunUse } from './run-names.ts';
 import { commandsOfTree, formatCommands, formatLeftRunning, ownCommands } from './running-commands.ts';
 
 /** `said`: what was done, in one or more lines. */
@@ -148,10 +148,13 @@ export const CANCEL_RUN = runAction({
     'For a run that was killed, --now stops the commands that it left running, and cleans nothing up. ' +
     'If Redis has lost data since the run began, or an upgrade has retired it, it ends without cleanup.',
   body: CancelBody,
-  async change(run, { now, force, why }, { control, engine, by }) {
+  async change(run, { now, force, why }, context) {
+    const { control, engine, by } = context;
     if (force && !now) throw new InvalidField('force', 'can be used only together with --now');
     const { id } = run;
     const commands = await commandsOfTree(engine.runs, run);
+    const ofWork = await cancelWork(context, run, why);
+    if (ofWork.length > 0 && isOver(run.state) && commands.length === 0) return ofWork.join('\n');
     const { stopped = [], left = [] } = Object.groupBy(commands, (command) =>
       now && (force || !command.protected) ? 'stopped' : 'left',
     );
@@ -165,6 +168,7 @@ export const CANCEL_RUN = runAction({
     return [
       ...(stopped.length === 0 ? [] : [`Nightshift will stop ${formatCommands(stopped)}.`]),
       describeCancel(run, now),
+      ...ofWork,
       ...formatLeftRunning(id, left),
     ].join('\n');
   },

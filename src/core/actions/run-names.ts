@@ -13,6 +13,7 @@ import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
 import { canResume, isOver, type RunBrief, type RunRecord } from '../engine/runs/runs.ts';
 import { contributions } from '../module-api/contributions.ts';
+import type { RedisActionContext } from './action.ts';
 import { needsAttention, questionsOf, runStateName } from './describe-runs.ts';
 
 export type RunFinder = Pick<Engine, 'runs' | 'control' | 'describeMissingRun' | 'daemonLives'>;
@@ -28,6 +29,11 @@ export interface RunNames {
   failedRuns(engine: Pick<Engine, 'control'>, name: string): Promise<string[]>;
   /** The runs whose questions can still be answered, even if they have ended. */
   askingRuns(engine: Pick<Engine, 'control'>): Promise<string[]>;
+  /**
+   * Ends the work that goes on in the name of a run, even if the run has ended. Returns what to tell the person, or
+   * undefined if there is no such work.
+   */
+  cancelWork(context: RedisActionContext, run: RunRecord, why: string): Promise<string | undefined>;
   /** The names of the questions of a run that nobody has answered yet. */
   openQuestions(engine: Pick<Engine, 'control'>, run: RunBrief): Promise<string[]>;
   /** The question that `typed` stands for. Undefined if the module has none for this run. Throws `RefusedError`. */
@@ -117,6 +123,12 @@ export async function listRunNames(engine: Pick<Engine, 'runs'>): Promise<Map<st
 export async function listOpenQuestions(engine: Pick<Engine, 'control'>, run: RunRecord): Promise<string[]> {
   const ofModules = (await contributions('runNames')).map((names) => names.openQuestions(engine, run));
   return [...questionsOf(run), ...(await Promise.all(ofModules)).flat()];
+}
+
+/** See `RunNames.cancelWork`. */
+export async function cancelWork(context: RedisActionContext, run: RunRecord, why: string): Promise<string[]> {
+  const said = (await contributions('runNames')).map((names) => names.cancelWork(context, run, why));
+  return (await Promise.all(said)).filter((text) => text !== undefined);
 }
 
 /** See `RunNames.askingRuns`. */

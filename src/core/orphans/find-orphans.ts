@@ -57,14 +57,16 @@ export function orphanTask(engine: () => Engine, stateDir: string): PeriodicTask
   };
 }
 
-async function localOrphans({ runs }: Store, stateDir: string): Promise<Orphan[]> {
+async function localOrphans(store: Store, stateDir: string): Promise<Orphan[]> {
   const files = await readHandback(handbackDir(stateDir));
-  const abandoned = await Promise.all(files.map((file) => isAbandoned(runs, file)));
+  const abandoned = await Promise.all(files.map((file) => isAbandoned(store, file)));
   return files.filter((_, index) => abandoned[index]);
 }
 
 /** A file that names no run may belong to any unfinished run that is older than the file. */
-async function isAbandoned(runs: Store['runs'], { run, since }: Orphan): Promise<boolean> {
+async function isAbandoned({ runs, control }: Store, { run, since, keptIn }: Orphan): Promise<boolean> {
+  const isKept = keptIn !== undefined && (await control.row(keptIn, run)) !== undefined;
+  if (isKept && (await runs.state(run)) === undefined) return false;
   if (run !== UNKNOWN_RUN) return runs.isAbandoned(run);
   return (await runs.open()).every(
     ({ acting, outdated, createdAt }) => !acting || outdated || createdAt > since,

@@ -12,9 +12,12 @@ import type { OutgoingMail } from '../../core/engine/outbox.ts';
 import type { RedisAccess } from '../../core/engine/redis/redis.ts';
 import type { Registry } from '../../core/engine/registry.ts';
 import { type Goal, openVirtualEngine } from '../../core/engine/virtual-engine.ts';
-import { RETURN_RESERVED_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { DRAIN_JOB, RETURN_RESERVED_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { findNextRun } from '../../modules/hypervisors/reboot/maintenance/due.ts';
+import { MAINTENANCES } from '../../modules/hypervisors/tables/maintenances.ts';
 import { WAITING_HYPERVISORS } from '../../modules/hypervisors/tables/waiting-hypervisors.ts';
 import { startOnce } from '../../modules/hypervisors/watch/watch-loop.ts';
+import { maintenanceWatch } from '../../modules/hypervisors/watch/watch-maintenances.ts';
 import { reservationWatch } from '../../modules/hypervisors/watch/watch-reservations.ts';
 import { waitWatch } from '../../modules/hypervisors/watch/watch-waits.ts';
 import { openStackCloud } from '../../modules/openstack/api/cloud.ts';
@@ -98,7 +101,7 @@ export async function openEnvironment({
     clientsOf: (job: string) =>
       clientsOver({ ...seen, ...more(job, { id: '', cloud: seen.cloud, acting: false }) }),
   };
-  const waits = waitWatch(daemon);
+  const watches = [waitWatch(daemon), ...(jobs.has(DRAIN_JOB) ? [maintenanceWatch(daemon)] : [])];
 
   async function play(goal: Goal): Promise<void> {
     await playAndFollowWaits(goal);
@@ -108,20 +111,24 @@ export async function openEnvironment({
       if (await startOnce(virtual.engine, due, world.now)) await virtual.play({ upTo: world.now });
   }
 
-  /** The daemon's watch of the waiting hypervisors decides when they are rebooted. */
+  /** The daemon's watches decide when waiting hypervisors are rebooted, and when maintenances go on. */
   async function playAndFollowWaits({ upTo, ...goal }: Goal): Promise<void> {
     if (upTo === undefined || goal.run !== undefined) return virtual.play({ upTo, ...goal });
     for (;;) {
-      const everyMs =
-        (await virtual.engine.control.rows(WAITING_HYPERVISORS)).size > 0 ? HOUR_MS / 4 : HOUR_MS;
-      const nextLook = world.now - (world.now % everyMs) + everyMs;
+      const { control } = virtual.engine;
+      const maintenances = [...(await control.rows(MAINTENANCES)).values()];
+      const isWatching = (await control.rows(WAITING_HYPERVISORS)).size + maintenances.length > 0;
+      const everyMs = isWatching ? HOUR_MS / 4 : HOUR_MS;
+      const dueTimes = maintenances.map(findNextRun).filter((at) => at > world.now);
+      const nextLook = Math.min(world.now - (world.now % everyMs) + everyMs, ...dueTimes);
       await virtual.play({ ...goal, upTo: Math.min(upTo, nextLook) });
       if (world.now < nextLook) return;
       // A watch cannot wait for simulated time.
       const { pace } = world.state;
       const { apiMs, rowMs } = pace;
       Object.assign(pace, { apiMs: 0, rowMs: 0 });
-      for await (const due of waits.findDue(world.now))
+      for (const watch of watches)
+      for await (const due of watch.findDue(world.now))
         if (due.kind === 'new-run' && (await startOnce(virtual.engine, due, world.now))) break;
       Object.assign(pace, { apiMs, rowMs });
     }

@@ -21,7 +21,8 @@ const OLDEST_VERSIONS: ReadonlyMap<string | undefined, number> = new Map([
   ['audit-cloud', 4],
   ['check-moved-servers', 5],
   ['defragment-hypervisors', 6],
-  ['drain-hypervisor', 6],
+  // A maintenance whose host is drained has become a row by now.
+  ['drain-hypervisor', 7],
   ['patch-compliance', 5],
   ['read-bounces', 3],
   ['reboot-hypervisor', 8],

@@ -4,6 +4,7 @@ import type { MigrationStep } from '../../stored-data.ts';
 import { convertDeadlines, convertFixWatches } from './deadlines.ts';
 import { convertFailures } from './failures.ts';
 import { convertJournals } from './journals.ts';
+import { convertMaintenances } from './maintenances.ts';
 import { convertRecords } from './records.ts';
 import { leaveReservationsToDaemon } from './reservations.ts';
 import { retireRuns } from './retire.ts';
@@ -21,5 +22,6 @@ export const RUN_STEPS: readonly MigrationStep[] = [
   { label: 'Store the deadlines that runs were watching', run: convertDeadlines },
   { label: 'Store the fixes that runs were watching', run: convertFixWatches },
   { label: 'Turn the runs that wait for servers into rows', run: convertWaits },
+  { label: 'Turn the runs of maintenances into rows', run: convertMaintenances },
   { label: 'Retire the runs that are too old to continue', run: retireRuns },
 ];

@@ -4,7 +4,7 @@ import { ORPHAN } from '../../../core/actions/index.ts';
 
 /** Its command has a handler of its own. */
 export const DRAIN: ActionEntry = {
-  usage: 'drain <hypervisor>',
+  usage: 'drain <hypervisor...>',
   summary: 'move all servers off a hypervisor (a preview without --go)',
   suggestFor: ['cordon', 'evacuate'],
   load: async () => (await import('./start-maintenance.ts')).DRAIN_HYPERVISOR,

@@ -7,6 +7,7 @@ import { byName } from '../../../common/names.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
+  defineAction,
   defineRedisAction,
   InvalidField,
   OptionalWhy,
@@ -16,20 +17,30 @@ import {
 import { warnIfUnattended } from '../../../core/actions/no-daemon.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
-import { isOver } from '../../../core/engine/runs/runs.ts';
+import type { RunRecord } from '../../../core/engine/runs/runs.ts';
 import { followAction } from '../../../core/reports/run-actions.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
-import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
+import { engineSource } from '../outlook/fleet/engine-source.ts';
+import { describeNextRun } from '../reboot/maintenance/due.ts';
 import { formatStaying } from '../reboot/maintenance/maintenance-report.ts';
 import {
+  listCancelledHosts,
+  listOpenHosts,
   MAINTENANCE_CHANGES,
-  MAINTENANCES,
+  type Maintenance,
   type MaintenanceChange,
   type MaintenanceRecord,
   MaintenanceSchema,
+  toHostMaintenance,
   toMaintenanceRecord,
 } from '../tables/maintenances.ts';
+import { isWithFirstRun, readMaintenances } from '../tables/steps/read-holds.ts';
+
+type Store = Pick<Engine, 'control' | 'runs'>;
+type ChangeContext = Pick<RedisActionContext, 'control' | 'by' | 'now' | 'zone'> & {
+  readonly engine: Store & Pick<Engine, 'create' | 'jobs'>;
+};
 
 const params = z.object({ hypervisor: z.string().min(1) });
 
@@ -44,9 +55,8 @@ const UndrainBody = z.strictObject({
   why: OptionalWhy,
 });
 
-export const UNDRAIN_HYPERVISOR = defineRedisAction({
+export const UNDRAIN_HYPERVISOR = defineAction({
   id: 'undrainHypervisor',
-  redis: 'changes',
   route: ['POST', '/drains/:hypervisor/end', 'End maintenance on a hypervisor now, or change the end time'],
   params,
   body: UndrainBody.prefault({}),
@@ -54,12 +64,13 @@ export const UNDRAIN_HYPERVISOR = defineRedisAction({
   job: DRAIN_JOB,
   run: ({ hypervisor, ...request }, context) => undrain(hypervisor, request, context),
   description:
-    'Checks a drained hypervisor and enables it. If a check fails, the hypervisor stays disabled and operators get an email. If the drain is still moving servers, it is cancelled.',
-  print({ hypervisor, state, until, run }, { zone }) {
+    'Checks a drained hypervisor, or all those of an outage, starts their servers and enables them. If a check fails, the hypervisor stays disabled and operators get an email. A drain that is still moving servers is cancelled, and an outage that has not begun is called off.',
+  print({ state, stage, from, until, name, run }, { zone }, { hypervisor: typed }) {
     const follow = followAction(run);
-    if (state === 'draining') return [`The drain of ${hypervisor} is being cancelled.`, follow];
-    if (until === null) return [`${hypervisor} will be enabled once it has passed its checks.`, follow];
-    return [`${hypervisor} stays disabled until ${formatInstant(new Date(until), zone)}.`];
+    if (until !== null) return [`The maintenance of ${name} now ends on ${formatInstant(new Date(until), zone)}.`];
+    if (from === null && state === 'draining') return [`The drain of ${name} is being cancelled.`, follow];
+    if (stage === 'planned' || stage === 'draining') return [`The outage of ${typed} is being called off.`, follow];
+    return [`${from === null ? name : typed} will be enabled once it has passed its checks.`, follow];
   },
   warn: ({ run }, { engine }) => warnIfUnattended(engine, run),
 });
@@ -74,65 +85,101 @@ export const LIST_DRAINS = defineRedisAction({
   description: 'Lists hypervisors that were drained for maintenance, with the operator, end time and reason.',
   print(maintenances) {
     if (maintenances.length === 0) return ['No hypervisor is in maintenance.'];
-    const rows = maintenances.map(({ hypervisor, state, by, until, reason, problem, staying }) => [
+    const hasDates = maintenances.some(({ from }) => from !== null);
+    const rows = maintenances.map(({ hypervisor, state, by, from, until, reason, problem, staying }) => [
       hypervisor,
       state,
       by,
+      ...(hasDates ? [from === null ? null : { at: from }] : []),
       until === null ? null : { at: until },
       joinClauses(reason, problem ?? undefined, formatStaying(staying)),
     ]);
-    return [{ columns: ['hypervisor', 'state', 'by', 'until', 'why'], rows }];
+    return [{ columns: ['hypervisor', 'state', 'by', ...(hasDates ? ['from'] : []), 'until', 'why'], rows }];
   },
 });
 
-/** Lists the maintenances by hypervisor, except those whose run was killed or cannot continue after a loss of data. */
-export async function listMaintenances({
-  control,
-  runs,
-}: Pick<Engine, 'control' | 'runs'>): Promise<MaintenanceRecord[]> {
-  const rows = [...(await control.rows(MAINTENANCES)).values()].map(toMaintenanceRecord);
-  const briefs = await runs.briefs(rows.map(({ run }) => run));
-  const continuingRuns = briefs
-    .filter(({ state, outdated }) => !isOver(state) && !outdated)
-    .map(({ id }) => id);
-  return rows
-    .filter(({ run }) => continuingRuns.includes(run))
+/** One record for each hypervisor that is not back yet, also if its maintenance is only planned. */
+export async function listMaintenances(engine: Store): Promise<MaintenanceRecord[]> {
+  return (await readRows(engine))
+    .flatMap((row) => listOpenHosts(row).map((name) => toMaintenanceRecord(toHostMaintenance(row, name))))
     .toSorted((a, b) => byName(a.hypervisor, b.hypervisor));
 }
 
-/** Returns the maintenance with its new end, which is null if the maintenance ends immediately. */
+function readRows(engine: Store): Promise<Maintenance[]> {
+  return readMaintenances(engineSource(engine, new Date()));
+}
+
+/**
+ * `typed` is a whole maintenance or one of its hosts. Returns the first such host with its new end, which is null if it
+ * returns now, and with the run that acts on that.
+ */
 export async function undrain(
   typed: string,
   { at, acceptChanges = false, why }: z.output<typeof UndrainBody>,
-  context: Pick<RedisActionContext, 'control' | 'by' | 'now' | 'zone'> & {
-    readonly engine: Pick<Engine, 'control' | 'runs'>;
-  },
+  context: ChangeContext,
 ): Promise<MaintenanceRecord> {
-  const { control, engine, by } = context;
+  const { control, engine, by, zone } = context;
   const end = at === undefined ? undefined : deadlineFrom(at, context);
   if (end !== undefined && 'fault' in end) throw new InvalidField('at', end.fault);
-  const endsNow = end === undefined;
-  const until = endsNow ? null : end.toISOString();
-  const maintenance = findMaintenance(typed, await listMaintenances(engine));
-  const { hypervisor, run, state } = maintenance;
+  const { row, hosts } = findMaintenance(typed, await readRows(engine));
+  const record = { ...toMaintenanceRecord(toHostMaintenance(row, hosts[0]!)), until: end?.toISOString() ?? null };
+  const { run, name, outage } = row;
 
-  const isWaitingForEnd = state === 'empty' || state === NEEDS_ATTENTION;
-  if (isWaitingForEnd) {
-    const value: MaintenanceChange = { id: randomUUID(), run, by, until, acceptChanges };
-    await control.setRow({ table: MAINTENANCE_CHANGES, key: hypervisor, value }, { by, why });
-    await control.signal(run);
-  } else if (state === 'draining' && endsNow) await control.cancel(run, { by, why });
-  else
-    throw new RefusedError(
-      `the maintenance of ${hypervisor} cannot be changed in its current state (${state}); try again later. To follow the run: nightshift log -f ${run}`,
-    );
-  return { ...maintenance, until };
+  if (isWithFirstRun(row)) {
+    if (record.state !== 'draining' || end !== undefined)
+      throw new RefusedError(
+        `the maintenance of ${name} cannot be changed in its current state (${record.state}); try again later. To follow the run: nightshift log -f ${run}`,
+      );
+    await control.cancel(run, { by, why });
+    return record;
+  }
+  if (end !== undefined && hosts.length < listOpenHosts(row).length)
+    throw new RefusedError(`all hypervisors of ${name} have the same end. To change it, run: nightshift undrain ${name} --at TIME`);
+  if (end !== undefined && outage !== undefined && end.getTime() <= outage.from)
+    throw new InvalidField('at', `must be after the start on ${formatInstant(outage.from, zone)}`);
+  const base = { run, at: context.now.getTime() };
+  const change: MaintenanceChange =
+    end === undefined
+      ? { ...base, kind: 'return', hosts, by, acceptChanges }
+      : { ...base, kind: 'new-end', until: end.getTime() };
+  return { ...record, run: await requestChange(context, row, change, why) };
 }
 
-function findMaintenance(typed: string, maintenances: readonly MaintenanceRecord[]): MaintenanceRecord {
-  const names = maintenances.map(({ hypervisor }) => hypervisor);
+/** Ends the maintenance that the run has stored or works on. Undefined if there is none, or if the run undoes it itself. */
+export async function cancelMaintenance(
+  context: ChangeContext,
+  { id, trigger, acting }: RunRecord,
+  why: string,
+): Promise<string | undefined> {
+  const row = (await readRows(context.engine)).find(({ run }) => run === id || run === trigger.by);
+  if (row === undefined || !acting || isWithFirstRun(row)) return undefined;
+  const hosts = listCancelledHosts(row);
+  if (hosts.length === 0)
+    return `${row.name} needs attention and stays disabled. Once it is repaired, run: nightshift undrain ${row.name}`;
+  const request = { by: context.by, at: context.now.getTime(), acceptChanges: false };
+  await requestChange(context, row, { kind: 'return', run: row.run, hosts, ...request }, why);
+  return `The maintenance of ${row.name} is ending. Nightshift will return its hypervisors to service.`;
+}
+
+/** Returns the run to follow. A command that opens only Redis knows no jobs, and leaves the run to the daemon. */
+async function requestChange(
+  { control, engine, by }: ChangeContext,
+  row: Maintenance,
+  value: MaintenanceChange,
+  why: string,
+): Promise<string> {
+  const key = `${row.name} ${randomUUID().slice(0, 8)}`;
+  await control.setRow({ table: MAINTENANCE_CHANGES, key, value }, { by, why });
+  return engine.jobs.has(DRAIN_JOB) ? engine.create({ ...describeNextRun(row), acting: true }) : row.run;
+}
+
+function findMaintenance(typed: string, rows: readonly Maintenance[]): { row: Maintenance; hosts: string[] } {
+  const whole = rows.find(({ name }) => name === typed);
+  if (whole !== undefined && listOpenHosts(whole).length > 0) return { row: whole, hosts: listOpenHosts(whole) };
+  const names = rows.flatMap(listOpenHosts);
   const name = findHypervisor(typed, names);
-  const found = maintenances.find(({ hypervisor }) => hypervisor === name);
-  if (found !== undefined) return found;
-  throw new RefusedError(`${typed} is not in maintenance (hypervisors in maintenance: ${formatList(names)})`);
+  const row = typeof name === 'string' ? rows.find((one) => listOpenHosts(one).includes(name)) : undefined;
+  if (row !== undefined && typeof name === 'string') return { row, hosts: [name] };
+  const open = formatList(rows.map((one) => one.name));
+  throw new RefusedError(`${typed} is not in maintenance (hypervisors in maintenance: ${open})`);
 }

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { asSentence } from '../../../common/text/sentence.ts';
+import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
   type ActionContext,
   defineAction,
@@ -28,6 +29,7 @@ function switchFor(name: 'stopServers' | 'moveStopped' | 'takeOver' | 'ignoreLim
 /** A field that `startDrain` does not name is passed to the job as the option of the same name. */
 const DrainBody = z.strictObject({
   reason: Why.describe(MaintenanceOptions.shape.reason.description ?? ''),
+  from: timeField('When the hypervisors must be ready to be switched off. By default, the drain begins at once').optional(),
   until: timeField('When to enable the hypervisor again').optional(),
   exec: z
     .array(z.string().min(1))
@@ -62,8 +64,8 @@ export const DRAIN_HYPERVISOR = defineAction({
   result: StartedDrain,
   job: DRAIN_JOB,
   run: ({ hypervisor, ...request }, context) => startDrain(hypervisor, request, context, 'http'),
-  description: `Moves the servers off a hypervisor, using the settings of reboot-hypervisors, and keeps it disabled. Operators get a reminder before the maintenance ends. The hypervisor is then checked and enabled. This is only a preview unless dryRun is false, the job ${DRAIN_JOB} is armed, and you pass --go.`,
-  epilog: 'Example: nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go',
+  description: `Moves the servers off a hypervisor, using the settings of reboot-hypervisors, and keeps it disabled. Operators get a reminder before the maintenance ends. The hypervisor is then checked and enabled. With --from, it plans an outage of several hypervisors or aggregates, and repeating the command changes the dates. This is only a preview unless dryRun is false, the job ${DRAIN_JOB} is armed, and you pass --go.`,
+  epilog: 'Examples:\n  nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go\n  nightshift drain rack-a --from "Sat 05:00" --until "Sat 18:00" --reason "The power is cut" --stop-servers --go',
   flags: { exec: { placeholder: 'command' } },
   print: (started) => [formatStarted(started)],
 });
@@ -76,10 +78,11 @@ export function formatStarted({ run, dryRunBecause }: z.output<typeof StartedDra
 
 export async function startDrain(
   hypervisor: string,
-  { until, exec = [], go = false, reason, ...switches }: DrainRequest,
+  { from, until, exec = [], go = false, reason, ...switches }: DrainRequest,
   context: ActionContext,
   kind: 'cli' | 'http',
 ) {
+  if (until === undefined && from !== undefined) throw new InvalidField('until', 'is required with a start time');
   if (until === undefined && exec.length === 0)
     throw new InvalidField('until', 'is required unless there are commands to run');
   const options = {
@@ -87,6 +90,7 @@ export async function startDrain(
     reason,
     // The end is passed as an exact time, so that a run that starts late does not take "Thu 12:00" for next week.
     ...(until !== undefined && { until: `${parseUntil(until, context).toISOString().slice(0, 16)}Z` }),
+    ...(from !== undefined && { from: `${parseFrom(from, context).toISOString().slice(0, 16)}Z` }),
     ...(exec.length > 0 && { commands: exec.map((line) => ({ run: ['sh', '-c', line] })) }),
     ...withoutFalse(switches),
   };
@@ -103,6 +107,12 @@ export async function startDrain(
     acting: permission.acting,
     dryRunBecause: permission.acting ? undefined : permission.why,
   };
+}
+
+function parseFrom(text: string, context: ActionContext): Date {
+  const from = deadlineFrom(text, context);
+  if ('fault' in from) throw new InvalidField('from', from.fault);
+  return from;
 }
 
 /** A switch that is off leaves the job's option as it is configured. */

@@ -14,13 +14,20 @@ const Command = longSiteCommand(z.string()).extend({
 });
 
 export const MaintenanceOptions = z.strictObject({
-  hypervisor: z.string().min(1).describe('Full or short hostname of the hypervisor'),
+  hypervisor: z.string().min(1).describe('Full or short hostname of the hypervisor. With `from`, several hypervisors or aggregates, separated by commas'),
   reason: z
     .string()
     .trim()
     .min(1)
     .max(1000)
     .describe('Why you are draining the hypervisor. Nova and reports show this reason'),
+  from: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(
+      `When the hypervisors must be ready to be switched off: ${DEADLINE_FORMATS}. By default, the drain begins at once`,
+    ),
   until: z
     .string()
     .min(1)
@@ -64,6 +71,11 @@ export const MaintenanceOptions = z.strictObject({
     .default(false)
     .describe('Drain the hypervisor even if a reboot budget is used up or a circuit breaker is open'),
   outsideWindow: rebootSettings.outsideWindow,
+  maintenance: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('The ID of the run that has stored a maintenance. This run then only does what is due for it'),
 });
 export type MaintenanceOrder = z.output<typeof MaintenanceOptions>;
 

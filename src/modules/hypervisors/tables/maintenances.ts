@@ -25,11 +25,14 @@ export type Maintenance = {
   readonly name: string;
   readonly by: string;
   readonly reason: string;
+  readonly since: EpochMs;
+  /** When an operator last changed it. */
+  readonly changedAt: EpochMs;
   /** Absent if the drain began at once. */
   readonly outage?: Outage | undefined;
   /** Null if it lasts until its commands have finished. */
   readonly until: EpochMs | null;
-  /** When operators are reminded of the end. Absent once that is done. */
+  /** When operators are reminded of the end. */
   readonly remindAt?: EpochMs | undefined;
   readonly remindMinutes: number;
   /** By full hostname. */
@@ -72,8 +75,13 @@ export type MaintainedHost = {
   readonly stage: HostStage;
   /** What was last found wrong with it. */
   readonly problem?: string | undefined;
+  /** Why it could not be disabled, drained or shut down. That is tried again, and is part of `problem`. */
+  readonly refusal?: string | undefined;
   /** Only `undrain` returns it, because somebody may be working on it. */
   readonly waitsForOperator?: true | undefined;
+  /** Set if the daemon repeats its checks while it waits for an operator: how they have last ended. */
+  readonly checks?: 'unanswered' | 'failed' | 'passed' | undefined;
+  readonly hasFailedUndo?: true | undefined;
   /** Somebody has asked for its return, whatever the dates say. */
   readonly askedBack?: ReturnRequest | undefined;
   /** The reason under which somebody else keeps it disabled. Nightshift leaves that as it is. */
@@ -86,8 +94,12 @@ export type MaintainedHost = {
   readonly staying?: readonly string[] | undefined;
   /** Set once the maintenance commands have been started on it. */
   readonly commandsAt?: EpochMs | undefined;
+  readonly commandFailure?: string | undefined;
   /** When one of its servers first failed to start. */
   readonly failedStartAt?: EpochMs | undefined;
+  /** Once it is back: how that came about, and whether it has passed its checks for that. */
+  readonly outcome?: string | undefined;
+  readonly wasChecked?: true | undefined;
 };
 
 export type ReturnRequest = {
@@ -105,6 +117,8 @@ export type Precautions = {
   readonly prepared: readonly (readonly [RoleName, Json])[];
   readonly silenced: boolean;
   readonly commands: readonly FilledHoldOffCommand[];
+  /** The end of the maintenance for which the silences and commands were set. */
+  readonly until?: EpochMs | undefined;
 };
 
 export type MaintainedServer = Omit<PlannedServer, 'id'> & {
@@ -134,6 +148,7 @@ export type ServerEnd =
 
 export type MaintenanceChange = { readonly run: string; readonly at: EpochMs } & (
   | { readonly kind: 'new-end'; readonly until: EpochMs }
+  | { readonly kind: 'new-dates'; readonly until: EpochMs; readonly outage: Outage }
   | ({ readonly kind: 'return'; readonly hosts: readonly string[] } & ReturnRequest)
 );
 
@@ -143,23 +158,34 @@ export function withChanges(row: Maintenance, changes: Iterable<MaintenanceChang
   return own.reduce(withChange, row);
 }
 
-function withChange(row: Maintenance, change: MaintenanceChange): Maintenance {
+function withChange(before: Maintenance, change: MaintenanceChange): Maintenance {
+  const { at } = change;
+  const row = { ...before, changedAt: at, advancedAt: undefined };
   const open = listOpenHosts(row);
+  const afresh = { waitsForOperator: undefined, checks: undefined, failedStartAt: undefined };
   if (change.kind === 'return') {
-    const { by, at, acceptChanges, hosts } = change;
-    const asked = { askedBack: { by, at, acceptChanges }, waitsForOperator: undefined };
-    const names = open.filter((name) => hosts.includes(name));
-    return { ...withHosts(row, names.map((name) => [name, asked])), advancedAt: undefined };
+    const { by, acceptChanges, hosts } = change;
+    const asked = (name: string): HostUpdate => {
+      const { stage, waitsForOperator } = row.hosts[name]!;
+      const next = waitsForOperator || stage === 'late' ? 'returning' : stage;
+      return [name, { ...afresh, stage: next, askedBack: { by, at, acceptChanges } }];
+    };
+    return withHosts(row, open.filter((name) => hosts.includes(name)).map(asked));
   }
-  const { until, at } = change;
+  const { until } = change;
   const renewed = open.map((name): HostUpdate => {
-    const { stage } = row.hosts[name]!;
-    const wasOver = stage === 'returning' || stage === 'late';
-    const waits = { askedBack: undefined, waitsForOperator: undefined };
-    return [name, wasOver ? { ...waits, stage: 'ready', problem: undefined } : waits];
+    const { stage, waitsForOperator } = row.hosts[name]!;
+    const wasOver = stage === 'returning' || stage === 'late' || waitsForOperator;
+    return [name, { ...afresh, askedBack: undefined, ...(wasOver && { stage: 'ready', problem: undefined }) }];
   });
-  const remindAt = findReminderTime(until, at, row.remindMinutes);
-  return { ...withHosts(row, renewed), until, remindAt, advancedAt: undefined };
+  const moved = { ...withHosts(row, renewed), until, remindAt: findReminderTime(until, at, row.remindMinutes) };
+  if (change.kind === 'new-end') return moved;
+  // An earlier start needs a new notice period.
+  const untold = change.outage.from < (row.outage?.from ?? 0) ? Object.keys(row.servers) : [];
+  return withServers(
+    { ...moved, outage: change.outage },
+    untold.map((id) => [id, { toldAt: undefined }]),
+  );
 }
 
 /** The reminder of a short maintenance comes half-way. */
@@ -193,6 +219,17 @@ export function listHostsIn({ hosts }: Maintenance, ...stages: readonly HostStag
 /** Those that are not back in service yet. */
 export function listOpenHosts({ hosts }: Maintenance): string[] {
   return Object.keys(hosts).filter((name) => hosts[name]!.stage !== 'back');
+}
+
+/** The hosts that a cancellation returns. One that has failed its commands or its checks needs `undrain`. */
+export function listCancelledHosts(row: Maintenance): string[] {
+  return listOpenHosts(row).filter((name) => !row.hosts[name]!.waitsForOperator);
+}
+
+/** The hosts that somebody may have switched off on purpose. */
+export function listHostsThatMayBeOff(row: Maintenance, now: EpochMs): string[] {
+  const isOut = now >= (row.outage?.stopAt ?? now);
+  return listOpenHosts(row).filter((name) => isOut || !['planned', 'draining'].includes(row.hosts[name]!.stage));
 }
 
 export function listServers({ servers }: Maintenance): (MaintainedServer & { readonly id: string })[] {
@@ -249,7 +286,7 @@ export function toHostMaintenance(row: Maintenance, hypervisor: string): HostMai
     run,
     by,
     reason,
-    state: STATES[stage],
+    state: problem !== null && stage !== 'returning' ? NEEDS_ATTENTION : STATES[stage],
     stage,
     from: row.outage?.from ?? null,
     until: waitsForOperator || askedBack ? null : row.until,

@@ -8,6 +8,7 @@ import { deadlineWatch } from './watch-deadlines.ts';
 import { failedRebootWatch } from './watch-failed-reboots.ts';
 import { leftoverWatch } from './watch-leftovers.ts';
 import { keepWatch } from './watch-loop.ts';
+import { maintenanceWatch } from './watch-maintenances.ts';
 import { outdatedCheckWatch } from './watch-outdated-checks.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 import { reservationWatch } from './watch-reservations.ts';
@@ -28,6 +29,7 @@ const WATCHES = [
   leftoverWatch,
   testServerWatch,
   waitWatch,
+  maintenanceWatch,
   ownerWatch,
   deadlineWatch,
   ticketWatch,

@@ -94,7 +94,7 @@ function listReady(waits: readonly Wait[]): ReadyMachines[] {
 }
 
 /** Only runs store anything, so writes to these tables are dropped. */
-function readOnlyScope({ control, runs, clock }: Engine, log: BackgroundContext['log']): WaitScope {
+export function readOnlyScope({ control, runs, clock }: Engine, log: BackgroundContext['log']): WaitScope {
   const [signal, ignore] = [AbortSignal.timeout(LOOK_TIMEOUT_MS), () => {}];
   const table = (name: Parameters<typeof control.rows>[0]) => ({
     get: (key: string) => control.row(name, key),

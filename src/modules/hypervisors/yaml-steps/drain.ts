@@ -26,7 +26,7 @@ const WhileEmpty = z.strictObject({
 });
 
 const Step = z.strictObject({
-  drain: MaintenanceOptions.omit({ hypervisor: true, commands: true })
+  drain: MaintenanceOptions.omit({ hypervisor: true, commands: true, from: true, maintenance: true })
     .extend({
       until: Until.optional().describe(
         "When to enable the hypervisor again, as a time or a duration. By default, it is enabled when the step's commands have finished",

@@ -3,6 +3,7 @@
 import { formatDuration } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { allowedMs } from '../../../openstack/fleet/bandwidth.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { whySuspectsMustStay } from '../../harm/signs/steps/handle-suspects.ts';
 import { whyHarmStopsRun } from '../../harm/steps/find-harm.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
@@ -56,6 +57,8 @@ export interface GuestMove {
   readonly whyLate: (now: Date, takesMs?: number) => string | undefined;
   /** Why the work for which the guest moves can no longer be done. It is asked before each request. */
   readonly whyFutile?: ((scope: MoveScope, guest: Guest) => Promise<string | undefined>) | undefined;
+  /** Set if the stop rests on the notice of an outage, in place of that of a restart: why that notice does not allow it. */
+  readonly whyUnannounced?: (scope: StepScope, server: Server) => Promise<string | undefined>;
   /** Whether another server is being shut down too, which must not stay off until a freeze has ended. */
   readonly isAnotherStopping?: () => boolean;
   readonly settings: MigrateSettings;

@@ -23,6 +23,11 @@ export function nameStartTry(failure: Failure, now: EpochMs): string | undefined
   return due > 0 && hasStartTriesLeft(failure, now) ? `${START_TRY} ${due} since ${failure.at}` : undefined;
 }
 
+/** The first try after `last`. Undefined once the tries are used up. */
+export function findNextStartTry(failedAt: EpochMs, last: EpochMs): EpochMs | undefined {
+  return TRIES_AFTER_MS.map((afterMs) => failedAt + afterMs).find((at) => at > last);
+}
+
 /** The key of the first step that has failed to start a server. */
 export function findFailedStart(journal: readonly JournalEntry[]): string | undefined {
   return journal.find(

@@ -10,7 +10,7 @@ import type { Json } from '../../../../core/engine/job.ts';
 import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
 import { CLAIMS } from '../../tables/claims.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
-import { MAINTENANCES } from '../../tables/maintenances.ts';
+import { listHostsThatMayBeOff, MAINTENANCES } from '../../tables/maintenances.ts';
 import { isWatched, WATCHED_MACHINES, type WatchedBoot } from '../../tables/watched-machines.ts';
 import type { NoticedLoss } from '../../tables/watched-servers.ts';
 import {
@@ -213,7 +213,7 @@ async function readWatchedMachines({
     readKernels: async () =>
       new Map((await rows(LAST_SEEN)).entries().map(([name, { answer }]) => [name, answer?.running])),
     claims: Object.fromEntries(await rows(CLAIMS)),
-    inMaintenance: new Set((await rows(MAINTENANCES)).keys()),
+    inMaintenance: new Set((await rows(MAINTENANCES)).values().flatMap((row) => listHostsThatMayBeOff(row, now))),
     sample: { ...DEPTHS[depth].sample, askedAt: memory.askedAt },
   };
 }

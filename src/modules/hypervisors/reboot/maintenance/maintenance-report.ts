@@ -12,7 +12,7 @@ import { type ImageRisk } from '../../harm/trial/image-trial.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { type DetectedRole, formatRoles } from '../../names/roles.ts';
-import type { Maintenance } from '../../tables/maintenances.ts';
+import type { HostMaintenance } from '../../tables/maintenances.ts';
 
 interface Preview {
   readonly effects: readonly DrainEffect[];
@@ -30,7 +30,7 @@ function tabulateEffects(effects: readonly DrainEffect[]) {
 }
 
 export function describePreview(
-  { hypervisor, until }: Maintenance,
+  { hypervisor, until }: HostMaintenance,
   { effects, drainSeconds, commands, roles = [], imageRisk }: Preview,
 ): StructuredReport {
   const time = drainSeconds === 0 ? '' : ` Draining it will take ${formatEstimate(drainSeconds * 1000)}.`;
@@ -79,7 +79,7 @@ export function formatStaying(staying: readonly string[] = []): string | undefin
 }
 
 /** The status of a hypervisor that is drained, and what can be done next. */
-export function describeMaintenance(maintenance: Maintenance, zone: string): StructuredReport {
+export function describeMaintenance(maintenance: HostMaintenance, zone: string): StructuredReport {
   const { by, reason, staying } = maintenance;
   const facts = [`It was drained by ${by}: "${reason}"`, formatStaying(staying)];
   const origin = toSentences(...facts.filter((fact) => fact !== undefined));
@@ -89,7 +89,7 @@ export function describeMaintenance(maintenance: Maintenance, zone: string): Str
   };
 }
 
-function describeState({ hypervisor, state, until, staying = [] }: Maintenance): ReportText {
+function describeState({ hypervisor, state, until, staying = [] }: HostMaintenance): ReportText {
   const drained =
     staying.length === 0 ? 'drained' : `drained except for ${formatCount(staying.length, 'stopped server')}`;
   if (state === 'running commands')
@@ -100,7 +100,7 @@ function describeState({ hypervisor, state, until, staying = [] }: Maintenance):
   return reportText`${hypervisor} ${condition} and stays disabled until ${describeEnd(until)}.`;
 }
 
-function nextSteps({ hypervisor, state, until, problem }: Maintenance): ReportSection {
+function nextSteps({ hypervisor, state, until, problem }: HostMaintenance): ReportSection {
   if (state === 'running commands' || state === 'checking') return { key: 'next' };
   const undrain = (label: string, flags = ''): ReportAction => ({
     label,
@@ -118,7 +118,7 @@ function nextSteps({ hypervisor, state, until, problem }: Maintenance): ReportSe
   return { key: 'attention', state, items: [item] };
 }
 
-export function describeReminder(maintenance: Maintenance, zone: string): StructuredReport {
+export function describeReminder(maintenance: HostMaintenance, zone: string): StructuredReport {
   const { hypervisor, until } = maintenance;
   return {
     ...describeMaintenance(maintenance, zone),
@@ -140,7 +140,7 @@ export function describeRecovery(name: string, { wasAway }: { readonly wasAway: 
 
 /** The subject of a mail about a drained hypervisor. */
 export function summarizeMaintenance(
-  { hypervisor, state, until, staying = [] }: Maintenance,
+  { hypervisor, state, until, staying = [] }: HostMaintenance,
   zone: string,
 ): string {
   if (state === NEEDS_ATTENTION) return `${hypervisor} needs attention and stays disabled`;
@@ -149,6 +149,6 @@ export function summarizeMaintenance(
   return `${hypervisor} is drained until ${formatText(describeEnd(until), zone)}`;
 }
 
-export function summarizeReminder({ hypervisor, until }: Maintenance, zone: string): string {
+export function summarizeReminder({ hypervisor, until }: HostMaintenance, zone: string): string {
   return `Reminder: ${hypervisor} will be enabled on ${formatText(describeEnd(until), zone)}`;
 }

@@ -17,6 +17,10 @@ import { isStorageOutage } from '../start-tries.ts';
 export interface ToStart extends MovedServer {
   readonly hypervisor: string;
   readonly stoppedBy: string;
+  /** It has lost power instead, and `action` is the stop that Nova has recorded for that. */
+  readonly hasCrashed?: boolean;
+  /** An earlier run has failed to start it. */
+  readonly hasFailedBefore?: boolean;
 }
 
 export type StartResult =
@@ -37,7 +41,7 @@ export class StartAttempt {
     this.#ctx = ctx;
     this.#scope = scope;
     this.#guest = guest;
-    this.#mayRepeat = scope.resumed || scope.retriedFor !== undefined;
+    this.#mayRepeat = scope.resumed || scope.retriedFor !== undefined || guest.hasFailedBefore === true;
   }
 
   /** Requests the start if it is due. Returns undefined to be called again. */
@@ -50,7 +54,9 @@ export class StartAttempt {
     if (server === undefined) return leave('it was deleted in the meantime');
     if (server.task !== undefined) return undefined;
 
-    const sinceStop = actionSinceStop(await cloud.actions(id), lastActionBeforeStop);
+    const actions = actionSinceStop(await cloud.actions(id), lastActionBeforeStop);
+    const isOffSinceCrash = actions.kind === 'no-action' && this.#guest.hasCrashed;
+    const sinceStop = isOffSinceCrash ? ({ kind: 'own-actions', isStartedAgain: false } as const) : actions;
     if (sinceStop.kind === 'no-action') return leave('Nightshift did not stop it');
     if (sinceStop.kind === 'foreign-action')
       return leave(`somebody has acted on it since (${sinceStop.action}), so Nightshift did not start it`);
@@ -75,6 +81,7 @@ export class StartAttempt {
   /** A resume counts the attempts of the first failed step only, so the other servers are known by their history. */
   async #hasFailedBefore(): Promise<boolean> {
     const { attempt, table } = this.#scope;
+    if (this.#guest.hasFailedBefore) return true;
     return (
       attempt > 1 || (await table(SERVER_MOVES).get(this.#guest.id))?.at(-1)?.notStarted?.kind === 'failed'
     );

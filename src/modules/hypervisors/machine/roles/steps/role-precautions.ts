@@ -15,6 +15,7 @@ import { precautionDetails } from '../../../names/precaution.ts';
 import type { DetectedRole, RoleName } from '../../../names/roles.ts';
 import { type BootTimeouts, longestBootTimeout } from '../../../options/boot-timeout.ts';
 import { undoInstructionsFor } from '../../../tables/hand-back.ts';
+import type { Precautions } from '../../../tables/maintenances.ts';
 import { DEFAULT_ROLE_SETTINGS } from '../host-roles.ts';
 import {
   askRole,
@@ -58,6 +59,8 @@ export class RolePrecautions {
   /** The state of each role before it was prepared. A role is added before anything is changed for it. */
   readonly #prepared = new Map<RoleName, Json>();
   #hasWrittenRow = false;
+  /** The host goes down at a fixed time, so its roles are prepared without being asked. */
+  #isUnavoidable = false;
 
   constructor(ctx: Ctx, name: string, { roles = [], inMaintenance = false }: HostToTakeDown) {
     this.#ctx = ctx;
@@ -76,15 +79,35 @@ export class RolePrecautions {
     return precautions;
   }
 
+  /** Continues the precautions of a maintenance, which an earlier run has stored. */
+  static restore(
+    ctx: Ctx,
+    name: string,
+    { roles, prepared }: RolePrecautions['stored'],
+    { isUnavoidable }: { readonly isUnavoidable: boolean },
+  ): RolePrecautions {
+    const detected = roles.map((role) => ({ name: role, label: role }));
+    const precautions = new RolePrecautions(ctx, name, { roles: detected, inMaintenance: true });
+    for (const [role, state] of prepared) precautions.#prepared.set(role, state);
+    precautions.#hasWrittenRow = roles.length > 0;
+    precautions.#isUnavoidable = isUnavoidable;
+    return precautions;
+  }
+
+  get stored(): Pick<Precautions, 'roles' | 'prepared'> {
+    return { roles: this.#takenDownRow.roles, prepared: [...this.#prepared] };
+  }
+
   /** Waits until the roles let the host go down, and prepares them. Returns why the host must stay up instead. */
   async prepare(): Promise<string | undefined> {
     const ctx = this.#ctx;
     if (this.#takenDownRow.roles.length === 0) return undefined;
+    if (this.#isUnavoidable) return this.#prepareWithoutAsking();
     await ctx.lease(LEASE, `it is checking whether ${this.#name} can be taken down`);
     try {
       const attempt = await tryStep(async () => {
         const whyRefused = (await this.#awaitPermission()) ?? undefined;
-        if (whyRefused === undefined) await this.#prepareEach();
+        if (whyRefused === undefined) await this.#prepareEach(this.#takenDownRow.roles);
         return whyRefused;
       });
       return attempt.ok
@@ -195,9 +218,23 @@ export class RolePrecautions {
     );
   }
 
-  async #prepareEach(): Promise<void> {
-    const [ctx, name] = [this.#ctx, this.#name];
+  /** A role that cannot be prepared keeps no other from it. */
+  async #prepareWithoutAsking(): Promise<string | undefined> {
+    const options = { effect: 'idempotent', label: `Record that ${this.#name} goes down` } as const;
+    await this.#ctx.step(`begin the downtime of ${this.#name}`, options, async ({ table }) =>
+      table(HOSTS_TAKEN_DOWN).set(this.#name, this.#takenDownRow),
+    );
+    let failure: string | undefined;
     for (const role of this.#takenDownRow.roles) {
+      const prepared = await tryStep(() => this.#prepareEach([role]));
+      if (!prepared.ok) failure ??= joinClauses('the host roles could not be prepared', prepared.error.message);
+    }
+    return failure;
+  }
+
+  async #prepareEach(roles: readonly RoleName[]): Promise<void> {
+    const [ctx, name] = [this.#ctx, this.#name];
+    for (const role of roles) {
       const { preparation } = ROLES[role];
       if (preparation === undefined) continue;
       const readOptions = {
@@ -205,9 +242,12 @@ export class RolePrecautions {
         label: `Read the state of the role ${role}`,
         details: precautionDetails('observe', 'role', role),
       } as const;
-      const state = await ctx.step(`look at ${role} for ${name}`, readOptions, async (scope) =>
-        preparation.observe(await createRoleContext(ctx, scope, { name, role })),
-      );
+      // Another try must not take the effect of the first for the state before it.
+      const state = this.#prepared.has(role)
+        ? this.#prepared.get(role)!
+        : await ctx.step(`look at ${role} for ${name}`, readOptions, async (scope) =>
+            preparation.observe(await createRoleContext(ctx, scope, { name, role })),
+          );
       this.#prepared.set(role, state);
       const label = `Prepare the role ${role} for the reboot`;
       const details = precautionDetails('take', 'role', role);

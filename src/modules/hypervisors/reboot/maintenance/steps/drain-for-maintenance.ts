@@ -8,7 +8,7 @@ import { Drain } from '../../../drain/steps/drain.ts';
 import { recordStateBeforeReboot, type StateBeforeReboot } from '../../../machine/probes/steps/ask-state.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
-import type { Maintenance } from '../../../tables/maintenances.ts';
+import type { HostMaintenance } from '../../../tables/maintenances.ts';
 import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
 import { writeExpectedState } from '../../boot-checks/steps/verify-host.ts';
 import { type PausedSystems, pauseOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
@@ -23,7 +23,7 @@ export interface MaintenanceChanges {
   readonly paused: PausedSystems;
 }
 
-export type DrainedState = ExpectedHost & Pick<Maintenance, 'staying'>;
+export type DrainedState = ExpectedHost & Pick<HostMaintenance, 'staying'>;
 
 type DrainResult =
   /** `expected` is the state that the hypervisor must be in again at the end. */
@@ -38,7 +38,7 @@ function obstructed(why: string): DrainResult {
 
 export async function drainForMaintenance(
   ctx: Ctx,
-  maintenance: Maintenance,
+  maintenance: HostMaintenance,
   { touched, paused }: MaintenanceChanges,
 ): Promise<DrainResult> {
   const { hypervisor: name } = maintenance;
@@ -82,7 +82,7 @@ async function confirmEmpty(
     maintenance,
     state,
     paused,
-  }: { maintenance: Maintenance; state: StateBeforeReboot; paused: PausedSystems },
+  }: { maintenance: HostMaintenance; state: StateBeforeReboot; paused: PausedSystems },
 ) {
   const { hypervisor: name } = maintenance;
   const refusal = await paused.roles.whyNotNow(scope);
@@ -99,7 +99,7 @@ async function confirmEmpty(
   return { serviceId, agents, staying: staying.length > 0 ? staying : undefined };
 }
 
-function whyOver({ zone }: Ctx, { until }: Maintenance, now: Date): string | undefined {
+function whyOver({ zone }: Ctx, { until }: HostMaintenance, now: Date): string | undefined {
   if (until === null || now.getTime() < until) return undefined;
   return `the maintenance was scheduled to end on ${formatInstant(until, zone)}`;
 }

@@ -1,12 +1,12 @@
 /**
- * Maintenance on demand: drains a hypervisor as a campaign does, runs commands on it, keeps it disabled, and enables it
- * once it has passed its checks. A drain that fails with all servers intact is undone.
+ * Begins a maintenance without a date: drains a hypervisor as a campaign does, runs commands on it, and stores what its
+ * return needs. A drain that fails with all servers intact is undone.
  */
 
-import { PermanentError } from '../../../../../common/errors.ts';
 import { NO_REASON } from '../../../../../common/text/no-reason.ts';
 import { asTyped } from '../../../../../common/text/shell-quote.ts';
 import { whyNotNow } from '../../../../../common/time/window.ts';
+import type { Json } from '../../../../../core/engine/job.ts';
 import { REFUSED, REFUSED_BY_WINDOW } from '../../../../../core/steps/refused.ts';
 import { CLEANUP, isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import { checkStaleRecords } from '../../../drain/steps/check-stale-records.ts';
@@ -16,7 +16,18 @@ import { RolePrecautions } from '../../../machine/roles/steps/role-precautions.t
 import { whoHasStarted } from '../../../names/hypervisor-work.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
-import type { Maintenance } from '../../../tables/maintenances.ts';
+import {
+  findReminderTime,
+  type HostMaintenance,
+  MAINTENANCES,
+  type MaintainedHost,
+  type Maintenance,
+  type ServerUpdate,
+  toHostMaintenance,
+  withHosts,
+  withServers,
+} from '../../../tables/maintenances.ts';
+import { isWithFirstRun } from '../../../tables/steps/read-holds.ts';
 import type { HypervisorResult } from '../../reboot-outcome.ts';
 import { assertConfigured } from '../../steps/readiness/assert-configured.ts';
 import { queueForDrain } from '../../steps/readiness/queue-for-drain.ts';
@@ -24,17 +35,15 @@ import { abandonDrain, enableWithoutReboot, skipHypervisor } from '../../steps/r
 import { notifyOfPlan } from '../../steps/tell-owners/notify-of-plan.ts';
 import { sendOutcomesOn } from '../../steps/tell-owners-outcomes.ts';
 import { describePreview, describeRefusedDrain } from '../maintenance-report.ts';
-import { awaitEndOfMaintenance } from './await-end.ts';
+import { ignoreCancellation } from './advance-maintenance.ts';
 import {
   CHECK_EMPTY,
   type DrainedState,
   drainForMaintenance,
   type MaintenanceChanges,
 } from './drain-for-maintenance.ts';
-import { endMaintenance } from './end-maintenance.ts';
 import { commandsFor, runCommands } from './maintenance-commands.ts';
 import { whyBusy } from './maintenance-refusals.ts';
-import { clearMaintenanceStatus, publishMaintenanceStatus } from './maintenance-status.ts';
 import {
   isRefused,
   type MaintenancePlan,
@@ -42,9 +51,16 @@ import {
   planMaintenance,
   refuse,
 } from './plan-maintenance.ts';
+import { toPrecautions } from './precautions.ts';
+import { changeRow, inNameOf } from './stored-row.ts';
+import { noteHost } from './tell-operators.ts';
+
+type DrainEnd =
+  | { readonly kind: 'undone'; readonly result: HypervisorResult }
+  | { readonly kind: 'drained'; readonly commandFailure: string | undefined };
 
 /** Plans the maintenance and reports its effect. */
-export async function previewMaintenance(ctx: Ctx, maintenance: Maintenance): Promise<MaintenancePlan> {
+export async function previewMaintenance(ctx: Ctx, maintenance: HostMaintenance): Promise<MaintenancePlan> {
   const { hypervisor: name } = maintenance;
   await assertConfigured(ctx, 'settings');
   const staleRecords = await checkStaleRecords(ctx, name);
@@ -66,7 +82,7 @@ export async function previewMaintenance(ctx: Ctx, maintenance: Maintenance): Pr
     }
     if (isRefused(plan)) return reportRefusal(plan.held);
     if (staleRecords !== undefined) return reportRefusal(staleRecords.facts.finding);
-    const commands = commandsFor(ctx, name).map(({ on, run }) => `${asTyped(run)} (on ${on})`);
+    const commands = commandsFor(ctx.options.commands, name).map(({ on, run }) => `${asTyped(run)} (on ${on})`);
     ctx.report(describePreview(maintenance, { ...plan, commands }));
     return plan;
   });
@@ -76,40 +92,42 @@ function isWindowClosed({ window, options }: Ctx, now: Date): boolean {
   return window !== undefined && !options.outsideWindow && whyNotNow(window, now, 0) !== undefined;
 }
 
-export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Promise<HypervisorResult> {
-  const { hypervisor: name } = maintenance;
+export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd> {
+  const { name } = row;
+  const ctx = inNameOf(ownCtx, row);
+  const maintenance = toHostMaintenance(row, name);
+  const refused = (why: string): DrainEnd => ({ kind: 'undone', result: { name, verdict: Verdict.notStarted, why } });
   const busy = await whyBusy(ctx, name);
-  if (busy !== null) return { name, verdict: Verdict.notStarted, why: busy };
+  if (busy !== null) return refused(busy);
   await ctx
     .lease(`hypervisor ${name}`, 'it is draining the hypervisor for maintenance')
     .catch(ignoreCancellation);
   const plan = await previewMaintenance(ctx, maintenance);
   if (isRefused(plan)) {
     await notifyOfPlan(ctx, { ...plan.campaign, order: [] }, { work: 'maintenance' });
-    return { name, verdict: Verdict.notStarted, why: plan.held };
+    return refused(plan.held);
   }
-  await ctx.step('begin the maintenance', { effect: 'idempotent' }, async (scope) =>
-    publishMaintenanceStatus(ctx, maintenance, scope),
+  await ctx.step('begin the maintenance', { effect: 'idempotent' }, async ({ table }) => {
+    // This run has the lease, so the run of such a row was killed.
+    for (const [run, other] of await table(MAINTENANCES).all())
+      if (other.name === name && isWithFirstRun(other)) table(MAINTENANCES).delete(run);
+    table(MAINTENANCES).set(row.run, row);
+    noteHost(ctx, row);
+  });
+  const result = await disableForMaintenance(ctx, maintenance);
+  const ended: DrainEnd = result ? { kind: 'undone', result } : await drainAndMaintain(ctx, maintenance, plan);
+  if (ended.kind === 'drained') return ended;
+  await sendOutcomesOn(ctx, name);
+  await ctx.step('end the maintenance', { effect: 'idempotent' }, async ({ table }) =>
+    table(MAINTENANCES).delete(row.run),
   );
-  try {
-    const result =
-      (await disableForMaintenance(ctx, maintenance)) ?? (await drainAndMaintain(ctx, maintenance, plan));
-    await sendOutcomesOn(ctx, name);
-    return result;
-  } finally {
-    await clearMaintenanceStatus(ctx, name);
-  }
-}
-
-/** A cancelled run must replay up to its cleanup. The next disruptive step reports the cancellation. */
-function ignoreCancellation(error: unknown): void {
-  if (!isCancelled(error)) throw error;
+  return ended;
 }
 
 /** Returns undefined once the hypervisor is disabled, and otherwise the result with which the run ends. */
 async function disableForMaintenance(
   ctx: Ctx,
-  maintenance: Maintenance,
+  maintenance: HostMaintenance,
 ): Promise<HypervisorResult | undefined> {
   const { hypervisor: name } = maintenance;
   // Drains queue for their turn, which leaves no step in the journal. A replay that is already past the drain must not
@@ -148,9 +166,9 @@ async function restoreReason(ctx: Ctx, name: string): Promise<void> {
 
 async function drainAndMaintain(
   ctx: Ctx,
-  maintenance: Maintenance,
+  maintenance: HostMaintenance,
   { bootId, campaign, roles }: PossibleMaintenance,
-): Promise<HypervisorResult> {
+): Promise<DrainEnd> {
   const { hypervisor: name } = maintenance;
   const { touched, paused }: MaintenanceChanges = {
     touched: new Map(),
@@ -161,9 +179,10 @@ async function drainAndMaintain(
       until: maintenance.until ?? undefined,
     },
   };
-  const abandon = async (why: string) => {
+  const abandon = async (why: string, error?: Error): Promise<DrainEnd> => {
     await restoreReason(ctx, name);
-    return abandonDrain(ctx, name, { why, moved: [...touched.values()], paused, bootId });
+    const result = await abandonDrain(ctx, name, { why, moved: [...touched.values()], paused, bootId });
+    return { kind: 'undone', result: { ...result, ...(error && { error }) } };
   };
   let expected: DrainedState;
   try {
@@ -174,20 +193,44 @@ async function drainAndMaintain(
     expected = emptied.value.expected;
   } catch (error) {
     if (!isCancelled(error)) throw error;
-    return { ...(await abandon(error.message)), error };
+    return abandon(error.message, error);
   }
   // From here on its reason in Nova keeps other runs away. They would wait for the lease instead of skipping it.
   await ctx.release(`hypervisor ${name}`);
-  const drained = { ...maintenance, staying: expected.staying };
-  const failure = await runCommands(ctx, drained);
-  const end = await awaitEndOfMaintenance(ctx, drained, {
-    expected,
-    paused,
-    problem: failure?.message ?? null,
+  const { staying, ...state } = expected;
+  if (ctx.options.commands.length > 0)
+    await changeRow(ctx, 'begin the commands', (row) => withHosts(row, [[name, { stage: 'running-commands', staying }]]));
+  const commandFailure = (await runCommands(ctx, name))?.message;
+  const host: MaintainedHost = {
+    ...(commandFailure === undefined
+      ? { stage: 'ready' }
+      : { stage: 'not-ready', problem: commandFailure, waitsForOperator: true }),
+    staying,
+    expected: state as Json,
+    precautions: toPrecautions(paused),
+  };
+  await changeRow(ctx, 'store the maintenance', async (row, { now }) => {
+    const at = now().getTime();
+    const remindAt = findReminderTime(row.until, at, row.remindMinutes);
+    const stored = { ...row, remindAt, changedAt: at, advancedAt: at };
+    return withServers(withHosts(stored, [[name, host]]), await listStopped(ctx, name, touched, at));
   });
+  return { kind: 'drained', commandFailure };
+}
 
-  const result = await endMaintenance(ctx, name, end, { touched, paused });
-  // This is a new error, because resuming the run at the failed step would repeat a command on an enabled hypervisor.
-  const commandError = failure && new PermanentError(failure.message);
-  return { ...result, error: result.error ?? commandError };
+async function listStopped(
+  { cloud }: Ctx,
+  host: string,
+  touched: MaintenanceChanges['touched'],
+  at: number,
+): Promise<ServerUpdate[]> {
+  const stopped: ServerUpdate[] = [];
+  for (const { id, name, by, action, wasInError } of touched.values()) {
+    if (by !== 'stop') continue;
+    // The servers must be stored even if Nova has gone away since their stop.
+    const ramMb = (await cloud.server(id).catch(() => undefined))?.size.ramMb ?? 0;
+    const fate = { kind: 'goes-off', cause: { code: 'not-live' } } as const;
+    stopped.push([id, { name, host, ramMb, fate, off: { kind: 'stopped', at, action, wasInError } }]);
+  }
+  return stopped;
 }

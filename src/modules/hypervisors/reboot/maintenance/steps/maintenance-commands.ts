@@ -1,27 +1,77 @@
 /** The commands of a maintenance. Each starts only while the hypervisor is empty, and is never repeated. */
 
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
+import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { runLongSiteCommand } from '../../../machine/probes/steps/run-site-command.ts';
 import { placeholdersFor } from '../../../names/placeholders.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
-import { fillCommand } from '../../../options/site-command.ts';
-import type { Maintenance } from '../../../tables/maintenances.ts';
+import { fillCommand, type LongSiteCommand } from '../../../options/site-command.ts';
+import { type HostUpdate, type Maintenance, withHosts } from '../../../tables/maintenances.ts';
 import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
-import { publishMaintenanceStatus } from './maintenance-status.ts';
+import { listOutgoing } from '../due.ts';
+import { whyUnarmed } from './close-hosts.ts';
+import { changeRow } from './stored-row.ts';
 
-/** Stops at the first command that fails or is cancelled, and returns its error. */
-export async function runCommands(ctx: Ctx, maintenance: Maintenance): Promise<Error | undefined> {
-  const { hypervisor: name } = maintenance;
-  if (ctx.options.commands.length === 0) return undefined;
-  await ctx.step('begin the commands', { effect: 'idempotent' }, async (scope) =>
-    publishMaintenanceStatus(ctx, { ...maintenance, state: 'running commands' }, scope),
-  );
+/** For a drain without a date. Stops at the first command that fails or is cancelled, and returns its error. */
+export function runCommands(ctx: Ctx, name: string): Promise<Error | undefined> {
   const whyNot = async (scope: StepScope) => (await whyNotEmpty(ctx, name, scope))?.facts.finding;
+  return runEach(ctx, commandsFor(ctx.options.commands, name), { keySuffix: '', whyNot });
+}
+
+/** Runs the commands of an outage on each host that has become ready. Returns whether there were any. */
+export async function runOutageCommands(ctx: Ctx, row: Maintenance, now: EpochMs): Promise<boolean> {
+  const { commands = [], from = Infinity } = row.outage ?? {};
+  const names = listOutgoing(row, now).filter((name) => {
+    const { stage, commandsAt } = row.hosts[name]!;
+    return stage === 'ready' && commandsAt === undefined;
+  });
+  if (commands.length === 0 || now < from || names.length === 0) return false;
+  const record = (key: string, updates: readonly HostUpdate[]) =>
+    changeRow(ctx, key, (current) => withHosts(current, updates));
+  await record(
+    'begin the commands',
+    names.map((name) => [name, { stage: 'running-commands', commandsAt: now }]),
+  );
+  // A command that switches its host off may never be heard of again, so no host waits for another.
+  const ended = names.map(async (name): Promise<HostUpdate> => {
+    const problem = await runOnReadyHost(ctx, name, commandsFor(commands, name));
+    return [name, { stage: problem === undefined ? 'ready' : 'not-ready', problem, commandFailure: problem }];
+  });
+  await Promise.allSettled(ended);
+  await record('record the commands', await Promise.all(ended));
+  return true;
+}
+
+/** Returns what has gone wrong. Nova may be switched off by now, so only the host says whether it is empty. */
+async function runOnReadyHost(ctx: Ctx, name: string, commands: readonly LongSiteCommand[]): Promise<string | undefined> {
+  const whyNot = async ({ signal }: StepScope) => {
+    const guests = await askGuests(ctx, name, ctx.options.listDomains, signal);
+    if (!guests.known) return guests.why;
+    return guests.domains.length + guests.processes > 0 ? `${name} is no longer empty` : whyUnarmed(ctx);
+  };
+  const error = await runEach(ctx, commands, { keySuffix: ` for ${name}`, whyNot });
+  if (error === undefined) return undefined;
+  const options = { effect: 'read', label: `Check whether ${name} is off` } as const;
+  const isOff = await ctx.step(
+    `look whether ${name} is off`,
+    options,
+    async ({ signal }) => 'away' in (await askBoot(ctx, name, signal)),
+  );
+  return isOff ? undefined : joinClauses('a maintenance command has failed', error.message);
+}
+
+async function runEach(
+  ctx: Ctx,
+  commands: readonly LongSiteCommand[],
+  { keySuffix, whyNot }: { keySuffix: string; whyNot: (scope: StepScope) => Promise<string | undefined> },
+): Promise<Error | undefined> {
   try {
-    for (const [i, command] of commandsFor(ctx, name).entries()) {
+    for (const [i, command] of commands.entries()) {
       const ran = await tryStep(() =>
-        runLongSiteCommand(ctx, `command ${i + 1}`, { ...command, whyNot, orPlainly: true }),
+        runLongSiteCommand(ctx, `command ${i + 1}${keySuffix}`, { ...command, whyNot, orPlainly: true }),
       );
       if (!ran.ok) return ran.error;
     }
@@ -32,6 +82,6 @@ export async function runCommands(ctx: Ctx, maintenance: Maintenance): Promise<E
   }
 }
 
-export function commandsFor({ options }: Ctx, name: string) {
-  return options.commands.map((command) => fillCommand(command, placeholdersFor(name)));
+export function commandsFor(commands: readonly LongSiteCommand[], name: string): LongSiteCommand[] {
+  return commands.map((command) => fillCommand(command, placeholdersFor(name)));
 }

@@ -1,76 +1,118 @@
-/** Reads the request for a maintenance at the start of its run. */
+/** Reads the request at the start of a run of `drain-hypervisor`. */
 
 import { PermanentError } from '../../../../../common/errors.ts';
 import { plainName } from '../../../../../common/names.ts';
-import { parseInstants } from '../../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { deadlineFrom } from '../../../../../common/time/parse-deadline.ts';
 import type { Context } from '../../../../../core/context.ts';
-import { resolveHypervisor } from '../../../machine/compute-service/steps/resolve-hypervisor.ts';
+import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import type { MaintenanceContext, MaintenanceOrder } from '../../../options/maintenance-options.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
 import { configuredRules, parseStoredRules } from '../../../options/site-rules.ts';
 import { isOwnReason, maintenanceReason } from '../../../tables/disable-reason.ts';
-import type { Maintenance } from '../../../tables/maintenances.ts';
+import { findReminderTime, type Maintenance } from '../../../tables/maintenances.ts';
 
-type StoredRequest =
-  | {
-      readonly hypervisor: string;
-      readonly takenOver?: string;
-      readonly until: string | null;
-      readonly rules: string;
-    }
-  | { readonly fault: string };
+type JobContext = Context<MaintenanceOrder>;
+type Fault = { readonly fault: string };
+type StoredRequest = {
+  readonly hosts: readonly string[];
+  readonly takenOver?: string;
+  readonly from?: EpochMs;
+  readonly until: EpochMs | null;
+  readonly now: EpochMs;
+  readonly rules: string;
+};
 
-/** Journals the hypervisor, the end and the rules, so that a later change of the configuration cannot affect this run. */
+/** Journals the hosts, the dates and the rules, so that a later change of the configuration cannot affect this run. */
 export async function openMaintenance(
-  jobCtx: Context<MaintenanceOrder>,
-): Promise<{ ctx: MaintenanceContext; maintenance: Maintenance }> {
-  const { options, runId: run, trigger, zone = 'UTC' } = jobCtx;
-  const request = await jobCtx.step<StoredRequest>(
-    'read the request',
-    { effect: 'read' },
-    async ({ now }) => {
-      if (options.until === undefined && options.commands.length === 0)
-        throw new PermanentError(
-          'set `until`, `commands` or both; otherwise the hypervisor would be enabled again immediately',
-        );
-      const end = options.until === undefined ? undefined : deadlineFrom(options.until, { now: now(), zone });
-      if (end !== undefined && 'fault' in end) return { fault: `until: ${end.fault}` };
-      const hypervisor = await resolveHypervisor(jobCtx, options.hypervisor);
-      const disabled = options.takeOver ? (await jobCtx.cloud.service(hypervisor)).disabled : undefined;
-      return {
-        hypervisor,
-        // What another run has disabled is never taken over.
-        takenOver: disabled !== undefined && !isOwnReason(disabled) ? disabled : undefined,
-        until: end?.toISOString() ?? null,
-        rules: JSON.stringify(configuredRules(jobCtx)),
-      };
-    },
-  );
+  jobCtx: JobContext,
+): Promise<{ ctx: MaintenanceContext; row: Maintenance; from: EpochMs | undefined }> {
+  const { options, runId: run, trigger } = jobCtx;
+  const request = await jobCtx.step('read the request', { effect: 'read' }, ({ now }) => readRequest(jobCtx, now()));
   // This fails outside the step, because resuming the run could not help.
   if ('fault' in request) throw new PermanentError(request.fault);
-  const { rules, takenOver, ...target } = request;
+  const { hosts, from, until, now } = request;
   const reason = plainName(options.reason, 1000);
-  const optionsWithRules = { ...parseStoredRules(rules), ...options, ownServer: jobCtx.ownServer };
-  const window = jobCtx.window ?? jobCtx.scheduleOf?.(CAMPAIGN_JOB).window;
-  return {
-    ctx: {
-      ...jobCtx,
-      cloud: cloudForRules(jobCtx.cloud, optionsWithRules),
-      window,
-      zone,
-      options: optionsWithRules,
-      takenOver,
-      disableReason: maintenanceReason(run, reason),
-    },
-    maintenance: {
-      ...parseInstants(target, { until: true }),
-      run,
-      by: trigger.by ?? trigger.kind,
-      reason,
-      state: 'draining',
-      problem: null,
-    },
+  const remindMinutes = from === undefined ? options.remindMinutes : 0;
+  const stage = from === undefined ? 'draining' : 'planned';
+  const row: Maintenance = {
+    run,
+    name: from === undefined ? hosts[0]! : options.hypervisor,
+    by: trigger.by ?? trigger.kind,
+    reason,
+    since: now,
+    changedAt: now,
+    until,
+    remindMinutes,
+    remindAt: findReminderTime(until, now, remindMinutes),
+    hosts: Object.fromEntries(hosts.map((name) => [name, { stage }])),
+    servers: {},
   };
+  const ctx = withRules(jobCtx, request.rules);
+  return { ctx: { ...ctx, takenOver: request.takenOver, disableReason: maintenanceReason(run, reason) }, row, from };
+}
+
+/** For a run that continues a stored maintenance. It follows the rules of today. */
+export async function reopenMaintenance(jobCtx: JobContext): Promise<MaintenanceContext> {
+  const rules = await jobCtx.step('read the rules', { effect: 'read' }, async () =>
+    JSON.stringify(configuredRules(jobCtx)),
+  );
+  return withRules(jobCtx, rules);
+}
+
+function withRules(jobCtx: JobContext, rules: string): MaintenanceContext {
+  const options = { ...parseStoredRules(rules), ...jobCtx.options, ownServer: jobCtx.ownServer };
+  return {
+    ...jobCtx,
+    cloud: cloudForRules(jobCtx.cloud, options),
+    window: jobCtx.window ?? jobCtx.scheduleOf?.(CAMPAIGN_JOB).window,
+    zone: jobCtx.zone ?? 'UTC',
+    options,
+    takenOver: undefined,
+    disableReason: maintenanceReason(jobCtx.runId, options.reason),
+  };
+}
+
+async function readRequest(ctx: JobContext, now: Date): Promise<StoredRequest | Fault> {
+  const { options, zone = 'UTC' } = ctx;
+  if (options.until === undefined && options.from !== undefined)
+    return { fault: 'until: is required together with `from`' };
+  if (options.until === undefined && options.commands.length === 0)
+    throw new PermanentError(
+      'set `until`, `commands` or both; otherwise the hypervisor would be enabled again immediately',
+    );
+  const times: Partial<Record<'from' | 'until', EpochMs>> = {};
+  for (const field of ['from', 'until'] as const) {
+    const text = options[field];
+    const time = text === undefined ? undefined : deadlineFrom(text, { now, zone });
+    if (time !== undefined && 'fault' in time) return { fault: `${field}: ${time.fault}` };
+    times[field] = time?.getTime();
+  }
+  const { from, until = null } = times;
+  if (from !== undefined && until! <= from) return { fault: 'until: must be later than `from`' };
+  if (from !== undefined && options.moveStopped) return { fault: 'moveStopped: works only without `from`' };
+  const hosts = await resolveHosts(ctx);
+  if (from === undefined && hosts.length > 1)
+    return { fault: `${options.hypervisor} is a set of hypervisors, which needs a start time. Add --from (option from)` };
+  const disabled = options.takeOver && from === undefined ? (await ctx.cloud.service(hosts[0]!)).disabled : undefined;
+  // What another run has disabled is never taken over.
+  const takenOver = disabled !== undefined && !isOwnReason(disabled) ? disabled : undefined;
+  return { hosts, takenOver, from, until, now: now.getTime(), rules: JSON.stringify(configuredRules(ctx)) };
+}
+
+/** A word is the name of a hypervisor, or else of an aggregate. */
+async function resolveHosts({ cloud, options }: JobContext): Promise<string[]> {
+  const names = await cloud.hypervisorNames();
+  const hosts = new Set<string>();
+  for (const word of options.hypervisor.split(',').map((typed) => typed.trim())) {
+    const found = findHypervisor(word, names);
+    const members =
+      typeof found === 'string'
+        ? [found]
+        : (await cloud.hypervisors()).flatMap(({ name, aggregates }) => (aggregates.includes(word) ? name : []));
+    if (typeof found !== 'string' && members.length === 0) throw new PermanentError(found.fault);
+    for (const name of members) hosts.add(name);
+  }
+  return [...hosts];
 }

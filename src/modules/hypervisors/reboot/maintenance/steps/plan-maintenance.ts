@@ -12,7 +12,7 @@ import { asPlan, checkOwnDrain } from '../../../planner/check-drain.ts';
 import type { Exclusions } from '../../../planner/exclusions.ts';
 import type { RebootPlan } from '../../../planner/reboot-plan.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
-import type { Maintenance } from '../../../tables/maintenances.ts';
+import type { HostMaintenance } from '../../../tables/maintenances.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { askNeed } from '../../../updates/reboot-need/steps/ask-need.ts';
 import { readInputForOne } from '../../steps/readiness/read-input-for-one.ts';
@@ -54,7 +54,7 @@ export function isRefused(plan: MaintenancePlan): plan is RefusedMaintenance {
 /** For use inside a step. */
 export async function planMaintenance(
   ctx: MaintenanceContext,
-  maintenance: Maintenance,
+  maintenance: HostMaintenance,
   scope: StepScope,
 ): Promise<MaintenancePlan> {
   const { hypervisor: name } = maintenance;
@@ -118,7 +118,7 @@ function asTakenOver(fleet: Fleet, name: string, takenOver: string | undefined):
 }
 
 /** The host must answer under its own name. Its next kernel does not matter, because nothing reboots it. */
-async function readNeedForMaintenance(
+export async function readNeedForMaintenance(
   ctx: MaintenanceContext,
   name: string,
   { signal }: StepScope,

@@ -1,0 +1,121 @@
+/** Decides what follows from the present state of a host in maintenance. Runs and the daemon's watch share it. */
+
+import { formatCount, formatList } from '../../../../common/format.ts';
+import { joinClauses } from '../../../../common/text/sentence.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { findNextStartTry } from '../../drain/stop-and-start/start-tries.ts';
+import { describeDisabled, isDisabledBy } from '../../tables/disable-reason.ts';
+import { listServers, type MaintainedHost, type Maintenance } from '../../tables/maintenances.ts';
+import { findReturnTime, isUntouched, LATE_AFTER_MS } from './due.ts';
+import { describeRecovery } from './maintenance-report.ts';
+
+/** A host that boots later than this may be under repair. */
+const RETURNS_BY_ITSELF_MS = 2 * HOUR_MS;
+
+export type HostFinding = {
+  /** Its reason in Nova, or null if it is enabled or removed. Absent if Nova does not answer. */
+  readonly disabled?: string | null | undefined;
+} & (
+  | { readonly kind: 'unknown' | 'empty' | 'removed' }
+  | { readonly kind: 'occupied' | 'away' | 'broken'; readonly why: string }
+  | { readonly kind: 'sound'; readonly bootedAt: EpochMs | undefined }
+);
+
+export type HostVerdict =
+  | { readonly kind: 'update'; readonly update: Partial<MaintainedHost> }
+  /** It is checked, and then returned to service. */
+  | { readonly kind: 'check' }
+  /** The maintenance lets go of it without checks. */
+  | { readonly kind: 'release'; readonly why: string };
+
+/** Undefined if there is no news. */
+export function judgeHost(
+  row: Maintenance,
+  name: string,
+  finding: HostFinding,
+  now: EpochMs,
+): HostVerdict | undefined {
+  const verdict = decide(row, name, finding, now);
+  if (verdict?.kind !== 'update') return verdict;
+  const before: Readonly<Record<string, unknown>> = row.hosts[name]!;
+  return Object.entries(verdict.update).some(([field, value]) => before[field] !== value) ? verdict : undefined;
+}
+
+function decide(row: Maintenance, name: string, finding: HostFinding, now: EpochMs): HostVerdict | undefined {
+  const host = row.hosts[name]!;
+  const { outage } = row;
+  if (finding.kind === 'removed') return { kind: 'release', why: 'it has been removed from Nova' };
+  const { disabled } = finding;
+  if (outage === undefined && disabled !== undefined && !isDisabledBy(row.run, disabled ?? undefined))
+    return judgeTakenOver(row, name, disabled, now);
+  const since = findReturnTime(row, name, now);
+  if (since === undefined) return host.waitsForOperator ? undefined : judgeReadiness(row, host, finding);
+  if (outage !== undefined && isUntouched(host) && now < outage.stopAt && disabled !== undefined)
+    return { kind: 'release', why: 'the maintenance was called off' };
+  if (host.waitsForOperator) return judgeWaitingHost(name, host, finding);
+  if (!mayTryStarts(row, host, now)) return undefined;
+  // Without a date, the checks themselves wait for the host, and their failure is left to a person.
+  if (outage === undefined && disabled !== undefined) return { kind: 'check' };
+
+  const stage = now - since < LATE_AFTER_MS && host.stage !== 'late' ? 'returning' : 'late';
+  if (finding.kind !== 'sound')
+    return update({ stage, problem: 'why' in finding ? finding.why : 'OpenStack does not answer' });
+  const expectedAt = Math.max(since, outage?.firstBootAt ?? since);
+  if ((finding.bootedAt ?? since) <= expectedAt + RETURNS_BY_ITSELF_MS) return { kind: 'check' };
+  const problem = describeRecovery(name, { wasAway: true });
+  return update({ stage: 'late', problem, waitsForOperator: true, checks: 'passed' });
+}
+
+function update(fields: Partial<MaintainedHost>): HostVerdict {
+  return { kind: 'update', update: fields };
+}
+
+/** No server starts while somebody else keeps the host disabled, because they may be about to switch it off. */
+function judgeTakenOver(
+  row: Maintenance,
+  name: string,
+  disabled: string | null,
+  now: EpochMs,
+): HostVerdict | undefined {
+  const state = disabled === null ? 'enabled in the meantime' : describeDisabled(disabled);
+  const off = listServers(row).filter(({ end }) => end === undefined || end.kind === 'failed');
+  const host = row.hosts[name]!;
+  if (disabled === null || off.length === 0) {
+    // A precaution that could not be undone is tried again only on request.
+    const isStuck = host.hasFailedUndo === true && host.askedBack === undefined;
+    const why = joinClauses('the checks were skipped', `the hypervisor was ${state}`);
+    return mayTryStarts(row, host, now) && !isStuck ? { kind: 'release', why } : undefined;
+  }
+  const servers = formatList(
+    off.map((server) => server.name),
+    3,
+  );
+  const problem = joinClauses(
+    `the hypervisor was ${state}`,
+    `Once ${name} is enabled, Nightshift starts ${formatCount(off.length, 'server')} again: ${servers}`,
+  );
+  return update({ stage: 'not-ready', problem, waitsForOperator: true, askedBack: undefined });
+}
+
+function mayTryStarts({ advancedAt }: Maintenance, { failedStartAt }: MaintainedHost, now: EpochMs): boolean {
+  return failedStartAt === undefined || (findNextStartTry(failedStartAt, advancedAt ?? now) ?? Infinity) <= now;
+}
+
+function judgeReadiness(row: Maintenance, host: MaintainedHost, finding: HostFinding): HostVerdict | undefined {
+  if (finding.kind !== 'empty' && finding.kind !== 'occupied') return undefined;
+  const whys = [host.refusal, host.commandFailure, finding.kind === 'occupied' ? finding.why : undefined];
+  const problem = joinClauses(...whys) || undefined;
+  // Whoever has been warned of a started server should see why, even after it has stopped again.
+  if (row.outage === undefined && host.stage === 'not-ready') return undefined;
+  return update({ stage: problem === undefined ? 'ready' : 'not-ready', problem });
+}
+
+/** Somebody may still be working on the host, so even a sound one waits for a person. */
+function judgeWaitingHost(name: string, host: MaintainedHost, finding: HostFinding): HostVerdict | undefined {
+  const { checks } = host;
+  if (checks === undefined || (finding.kind === 'away' && checks === 'unanswered')) return undefined;
+  if (finding.kind === 'sound' && checks !== 'passed')
+    return update({ checks: 'passed', problem: describeRecovery(name, { wasAway: checks === 'unanswered' }) });
+  return 'why' in finding ? update({ checks: 'failed', problem: finding.why }) : undefined;
+}

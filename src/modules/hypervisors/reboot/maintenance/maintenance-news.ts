@@ -1,0 +1,273 @@
+/** What operators are told about a maintenance after it has been accepted. Each piece of news is mailed once. */
+
+import { formatCount, formatInstant, formatList } from '../../../../common/format.ts';
+import { plainName, shortName } from '../../../../common/names.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import {
+  type ReportSection,
+  type StructuredReport,
+  textItems,
+  withoutEmptySections,
+} from '../../../../core/reports/report.ts';
+import { toSentences } from '../../../../core/reports/text.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import {
+  listHostsIn,
+  listOpenHosts,
+  listServers,
+  type MaintainedServer,
+  type Maintenance,
+  type Outage,
+  toHostMaintenance,
+} from '../../tables/maintenances.ts';
+import { listOutgoing } from './due.ts';
+import {
+  describeMaintenance,
+  describeReminder,
+  summarizeMaintenance,
+  summarizeReminder,
+} from './maintenance-report.ts';
+
+const NAMED = 10;
+
+interface News {
+  /** It is news unless all of these have been reported. */
+  readonly keys: readonly string[];
+  readonly subject: string;
+  readonly report: StructuredReport;
+}
+
+interface Reader {
+  readonly now: EpochMs;
+  readonly zone: string;
+  /** Sentences about the hosts that would boot a stopped or untried version. Null unless `isLastDayDue`. */
+  readonly boots?: readonly string[] | null;
+}
+
+/** Most of it has been reported before. */
+export function listNews(row: Maintenance, reader: Reader): News[] {
+  const { outage } = row;
+  if (outage === undefined) return listNewsOfDrain(row, reader);
+  return [
+    describeRefusals(row, outage, reader),
+    describeFurtherStops(row, outage, reader),
+    describeLastDay(row, outage, reader),
+    describeReadiness(row, outage, reader),
+    describeReturn(row),
+  ].filter((news) => news !== undefined);
+}
+
+/** Where the maintenance stands, for the report of a run. */
+export function describeProgress(row: Maintenance, reader: Reader): StructuredReport {
+  const { outage, name, until } = row;
+  if (outage === undefined) return describeDrain(row, reader.zone).report;
+  const latest = describeReturn(row) ?? describeReadiness(row, outage, reader);
+  const period = [outage.from, until!].map((at) => formatInstant(at, reader.zone, reader.now));
+  const headline = `${name} is out from ${period[0]} until ${period[1]}.`;
+  return latest?.report ?? { headline, sections: withoutEmptySections([listProblems(row, listOpenHosts(row))]) };
+}
+
+function listNewsOfDrain(row: Maintenance, { now, zone }: Reader): News[] {
+  const [name, host] = Object.entries(row.hosts)[0]!;
+  const maintenance = toHostMaintenance(row, name);
+  const status = describeDrain(row, zone);
+  // Nobody has heard of a maintenance that has ended with its commands.
+  if (host.stage === 'back') return row.reported?.length ? [{ ...status, keys: ['over'] }] : [];
+  if (maintenance.state === NEEDS_ATTENTION)
+    return [{ ...status, keys: [`${host.stage} ${host.checks === 'passed'} ${row.changedAt}`] }];
+  if (host.stage !== 'ready' || maintenance.until === null) return [];
+  const drained = { ...status, keys: [`drained until ${row.until}`] };
+  if (row.remindAt === undefined || now < row.remindAt) return [drained];
+  const reminder = { subject: summarizeReminder(maintenance, zone), report: describeReminder(maintenance, zone) };
+  return [drained, { ...reminder, keys: [`reminder of ${row.until}`] }];
+}
+
+function describeDrain(row: Maintenance, zone: string): Omit<News, 'keys'> {
+  const [name, { stage, outcome = '' }] = Object.entries(row.hosts)[0]!;
+  const maintenance = toHostMaintenance(row, name);
+  if (stage !== 'back')
+    return { subject: summarizeMaintenance(maintenance, zone), report: describeMaintenance(maintenance, zone) };
+  const subject = `The maintenance of ${name} is over`;
+  return { subject, report: { headline: `${subject}.`, sections: [{ key: 'result', text: toSentences(outcome) }] } };
+}
+
+function describeRefusals(row: Maintenance, { from }: Outage, { now, zone }: Reader): News | undefined {
+  const refused = listHostsIn(row, 'planned', 'draining', 'shutting-down').filter(
+    (name) => row.hosts[name]!.refusal !== undefined,
+  );
+  if (refused.length === 0 || now >= from) return undefined;
+  const hosts = formatList(refused.map(shortName), 2);
+  return {
+    keys: refused.map((name) => `refused ${name} ${row.hosts[name]!.stage} ${from}`),
+    subject: `${hosts} cannot be prepared for the outage of ${row.name}`,
+    report: {
+      headline: `${hosts} cannot be prepared for the outage on ${formatInstant(from, zone, now)}. Nightshift keeps trying.`,
+      sections: [listProblems(row, refused)],
+    },
+  };
+}
+
+/** Room is not reserved, so more servers may have to go off than the preview has said. */
+function describeFurtherStops(row: Maintenance, { from }: Outage, { now, zone }: Reader): News | undefined {
+  const reported = new Set(row.reported);
+  const further = listStaying(row).filter(({ key }) => !reported.has(key));
+  if (further.length === 0 || now >= from || listOutgoing(row, now).length === 0) return undefined;
+  const count = formatCount(further.length, 'more server');
+  const off = further.filter(({ fate }) => fate.kind === 'goes-off');
+  const left = further.filter(({ fate }) => fate.kind === 'left-to-you');
+  return {
+    keys: further.map(({ key }) => key),
+    subject: `${count} cannot leave ${row.name} before its outage`,
+    report: {
+      headline: `${count} cannot leave ${row.name} before its outage on ${formatInstant(from, zone, now)}.`,
+      sections: withoutEmptySections([
+        { key: 'stops', text: off.length === 0 ? '' : `Nightshift will also shut down ${listNames(off)}.` },
+        describeLeft(left),
+        {
+          key: 'plan',
+          text: 'To see the reasons, repeat the command that planned the outage, without --go.',
+        },
+      ]),
+    },
+  };
+}
+
+function listStaying(row: Maintenance) {
+  return listServers(row)
+    .filter(({ fate, end }) => (fate.kind === 'goes-off' || fate.kind === 'left-to-you') && end === undefined)
+    .map((server) => ({ ...server, key: `${server.fate.kind} ${server.id}` }));
+}
+
+/** The news that the operator has already read in the preview. */
+export function listPreviewedKeys(row: Maintenance, now: EpochMs): string[] {
+  const keys = listStaying(row).map(({ key }) => key);
+  return isLastDayDue(row, now) ? [...keys, lastDayKey(row.outage!)] : keys;
+}
+
+export function isLastDayDue(row: Maintenance, now: EpochMs): boolean {
+  const { outage, reported = [] } = row;
+  if (outage === undefined || reported.includes(lastDayKey(outage))) return false;
+  return now >= outage.from - DAY_MS && now < outage.stopAt && listOutgoing(row, now).length > 0;
+}
+
+function lastDayKey({ from }: Outage): string {
+  return `last day before ${from}`;
+}
+
+function describeLastDay(row: Maintenance, outage: Outage, { now, zone, boots }: Reader): News | undefined {
+  const left = listStaying(row).filter(({ fate }) => fate.kind === 'left-to-you');
+  if (!boots || left.length + boots.length === 0) return undefined;
+  const subject = `The outage of ${row.name} begins on ${formatInstant(outage.from, zone, now)}`;
+  const sections = [describeLeft(left), { key: 'updates', title: 'Updates', items: textItems(boots) }];
+  return {
+    keys: [lastDayKey(outage)],
+    subject,
+    report: { headline: `${subject}.`, sections: withoutEmptySections(sections) },
+  };
+}
+
+function describeLeft(servers: readonly MaintainedServer[]): ReportSection {
+  if (servers.length === 0) return { key: 'left' };
+  const fate = servers.length === 1 ? 'it, it crashes' : 'them, they crash';
+  const text = `Nightshift may not shut down ${listNames(servers)}. Unless somebody stops ${fate}.`;
+  return { key: 'left', state: NEEDS_ATTENTION, items: [{ text }] };
+}
+
+function describeReadiness(row: Maintenance, { from }: Outage, { now, zone }: Reader): News | undefined {
+  const hosts = listOutgoing(row, now);
+  if (now < from || hosts.length === 0) return undefined;
+  const unready = hosts.filter((name) => row.hosts[name]!.stage !== 'ready');
+  const subject = `${row.name} is ${unready.length === 0 ? 'ready' : 'not ready'} to be switched off`;
+  const stopped = listServers(row).filter(({ off, end }) => off?.kind === 'stopped' && end === undefined);
+  const end = formatInstant(row.until!, zone, now);
+  const text =
+    stopped.length === 0
+      ? `Nightshift will check the hypervisors on ${end}.`
+      : `Nightshift will check the hypervisors on ${end}, and start the ${formatCount(stopped.length, 'server')} that it has shut down.`;
+  return {
+    keys: unready.length === 0 ? [`ready ${from}`] : unready.map((name) => `not ready ${name} ${from}`),
+    subject,
+    report: {
+      headline: `${subject}.`,
+      sections: withoutEmptySections([listProblems(row, unready), { key: 'end', text }]),
+    },
+  };
+}
+
+/** Undefined while hosts are coming back in time, so that one mail is enough. */
+function describeReturn(row: Maintenance): News | undefined {
+  const late = listHostsIn(row, 'late');
+  const isOver = listOpenHosts(row).length === 0;
+  if (!isOver && (late.length === 0 || listHostsIn(row, 'returning').length > 0)) return undefined;
+  const servers = listServers(row).filter(({ fate, off }) => fate.kind !== 'was-off' || off !== undefined);
+  const down = servers.filter(({ host, end }) => late.includes(host) && (!end || end.kind === 'failed'));
+  const exceptions = [
+    ...(late.length > 2 ? [formatCount(late.length, 'hypervisor')] : late.map(shortName)),
+    ...(down.length === 0 ? [] : [formatCount(down.length, 'server')]),
+  ];
+  const wasCalledOff = isOver && Object.values(row.hosts).every(({ wasChecked }) => !wasChecked);
+  let subject = `${row.name} is back${isOver ? '' : `, except ${formatList(exceptions)}`}`;
+  if (wasCalledOff) subject = `The outage of ${row.name} is called off`;
+  else if (listHostsIn(row, 'back').length === 0) subject = `${row.name} is not back yet`;
+  const stillOff = down.length === 0 ? '' : `${listNames(down)} ${down.length === 1 ? 'is' : 'are'} still off.`;
+  return {
+    keys: isOver ? ['over'] : late.map((name) => `late ${name} ${row.hosts[name]!.checks} ${row.changedAt}`),
+    subject,
+    report: {
+      headline: `${subject}.`,
+      sections: withoutEmptySections([
+        { key: 'down', text: stillOff },
+        listProblems(row, late),
+        { key: 'servers', items: textItems([...describeServers(servers), ...describeLeftDisabled(row)]) },
+      ]),
+    },
+  };
+}
+
+function describeServers(servers: readonly MaintainedServer[]): string[] {
+  const running = servers.filter(({ off, end }) => off !== undefined && end?.kind === 'running');
+  const crashed = servers.filter(({ off }) => off?.kind === 'crashed');
+  const evacuated = crashed.filter(({ end }) => end?.kind === 'moved');
+  const they = (alike: readonly unknown[]) => (alike.length === 1 ? 'it was' : 'they were');
+  return [
+    running.length > 0 && `${formatCount(running.length, 'server runs', 'servers run')} again.`,
+    crashed.length > 0 && `${listNames(crashed)} lost power while ${they(crashed)} running, and crashed.`,
+    evacuated.length > 0 && `Masakari or an operator has rebuilt ${listNames(evacuated)} on another hypervisor.`,
+    ...servers.map(({ name, end }) => end?.kind === 'left' && `${plainName(name)} is not running: ${end.why}.`),
+  ].filter((sentence) => sentence !== false);
+}
+
+function describeLeftDisabled(row: Maintenance): string[] {
+  return listHostsIn(row, 'back').flatMap((name) => {
+    const { disabledByOthers: reason } = row.hosts[name]!;
+    if (reason === undefined) return [];
+    return `${name} stays disabled, because Nova has the reason "${reason}", which is not that of this maintenance. Enable it yourself once it may take servers.`;
+  });
+}
+
+/** Hosts with the same problem share an item. */
+function listProblems(row: Maintenance, hosts: readonly string[]): ReportSection {
+  const troubled = hosts.filter((name) => row.hosts[name]!.problem !== undefined);
+  const items = Array.from(
+    Map.groupBy(troubled, (name) => row.hosts[name]!.problem!),
+    ([problem, alike]) => {
+      const { stage } = row.hosts[alike[0]!]!;
+      const command = `nightshift undrain ${alike.length === 1 ? alike[0] : row.name}`;
+      return {
+        subject: formatList(alike, NAMED),
+        text: asSentence(problem),
+        actions: stage === 'late' ? [{ label: 'Once it is repaired', command }] : [],
+      };
+    },
+  );
+  return { key: 'attention', state: NEEDS_ATTENTION, items };
+}
+
+function listNames(servers: readonly MaintainedServer[]): string {
+  return formatList(
+    servers.map(({ name }) => plainName(name)),
+    NAMED,
+  );
+}

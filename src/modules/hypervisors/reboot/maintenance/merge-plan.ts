@@ -1,0 +1,61 @@
+/** Turns maintenances into the planner's question, and takes its answer into a row. */
+
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { OtherOutage, OutagePlan, OutageRequest } from '../../names/outage-plan.ts';
+import {
+  listOpenHosts,
+  listServers,
+  type MaintainedServer,
+  type Maintenance,
+  type Outage,
+} from '../../tables/maintenances.ts';
+import { isUntouched, listOutgoing } from './due.ts';
+
+const TRIES_TO_MOVE = 2;
+
+export function toRequest(row: Maintenance, outage: Outage, now: EpochMs): OutageRequest {
+  const { from, stopServers, ignoreLimits, outsideWindow } = outage;
+  const servers = listServers(row);
+  const hosts = listOutgoing(row, now);
+  return {
+    name: row.name,
+    hosts,
+    from,
+    until: row.until ?? from,
+    stopServers,
+    ignoreLimits,
+    outsideWindow,
+    closedAt: hosts.some((name) => row.hosts[name]!.stage !== 'planned') ? outage.closeAt : undefined,
+    toldAt: Object.fromEntries(servers.flatMap(({ id, toldAt }) => (toldAt === undefined ? [] : [[id, toldAt]]))),
+    givenUp: servers.flatMap(({ id, failedMoves = 0 }) => (failedMoves >= TRIES_TO_MOVE ? id : [])),
+  };
+}
+
+export function listOthers(rows: readonly Maintenance[], ownRun: string): OtherOutage[] {
+  return rows
+    .filter(({ run }) => run !== ownRun)
+    .map((row) => ({
+      name: row.name,
+      hosts: listOpenHosts(row),
+      from: row.outage?.from ?? null,
+      until: row.until,
+      moving: listServers(row).flatMap(({ id, fate, end }) => (fate.kind === 'moves' && !end ? id : [])),
+    }));
+}
+
+/** The servers keep the order of the plan, which is that of their moves. */
+export function withPlan(row: Maintenance, outage: Outage, plan: OutagePlan, now: EpochMs): Maintenance {
+  const { closeAt, lastCallAt, noticeBy, stopAt } = plan;
+  const servers: Record<string, MaintainedServer> = {};
+  for (const { id, ...planned } of plan.servers) {
+    const before = row.servers[id];
+    // It has run again since its stop, because the start of the outage was put off.
+    const isAfresh = before?.end !== undefined && isUntouched(row.hosts[planned.host]!);
+    const isOff = before?.off !== undefined && !isAfresh;
+    const isCutOff = now >= stopAt && planned.fate.kind === 'left-to-you' && planned.fate.ban === 'host-down';
+    servers[id] =
+      before !== undefined && (isOff || isCutOff) ? before : { ...before, ...planned, off: undefined, end: undefined };
+  }
+  for (const [id, server] of Object.entries(row.servers)) servers[id] ??= server;
+  return { ...row, outage: { ...outage, closeAt, lastCallAt, noticeBy, stopAt }, servers };
+}

@@ -1,0 +1,83 @@
+/** Previews a maintenance with a date, and stores it or its new dates. The daemon does everything else. */
+
+import { whyNotArmed } from '../../../../../common/dry-run.ts';
+import { formatList } from '../../../../../common/format.ts';
+import { asSentence } from '../../../../../common/text/sentence.ts';
+import { HOUR_MS } from '../../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { REFUSED } from '../../../../../core/steps/refused.ts';
+import { DRAIN_JOB } from '../../../names/jobs.ts';
+import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
+import {
+  listOpenHosts,
+  MAINTENANCE_CHANGES,
+  MAINTENANCES,
+  type Maintenance,
+  type MaintenanceChange,
+  type Outage,
+  withChanges,
+} from '../../../tables/maintenances.ts';
+import { holdSource, readMaintenances } from '../../../tables/steps/read-holds.ts';
+import { assertConfigured } from '../../steps/readiness/assert-configured.ts';
+import { listPreviewedKeys } from '../maintenance-news.ts';
+import { listOthers, toRequest, withPlan } from '../merge-plan.ts';
+import { findFixedTimes } from '../plan/schedule-moves.ts';
+import { previewOutage } from '../plan/steps/preview-outage.ts';
+
+/** Returns why the outage is refused, or null. `wanted` is its row without a plan. */
+export async function beginOutage(ctx: Ctx, wanted: Maintenance, from: EpochMs): Promise<string | null> {
+  await assertConfigured(ctx, 'settings');
+  if (ctx.acting) await ctx.lease('maintenances', 'it is planning an outage');
+  const options = {
+    effect: ctx.acting ? 'idempotent' : 'read',
+    label: 'Plan the outage',
+    timeoutMs: HOUR_MS,
+  } as const;
+  return ctx.step('plan the outage', options, async (scope) => {
+    const whyUnarmed = ctx.acting ? await findUnarmed(ctx, wanted) : undefined;
+    if (whyUnarmed === undefined) return planAndStore(ctx, scope, wanted, from);
+    ctx.report({ headline: `${wanted.name} cannot be taken out. ${asSentence(whyUnarmed)}`, code: REFUSED });
+    return whyUnarmed;
+  });
+}
+
+async function findUnarmed({ cloud, armed }: Ctx, { hosts }: Maintenance): Promise<string | undefined> {
+  if (armed === true) return undefined;
+  const unarmed = (await cloud.hypervisors()).flatMap(({ name, aggregates }) =>
+    name in hosts && whyNotArmed(armed, aggregates) !== undefined ? name : [],
+  );
+  return unarmed.length === 0 ? undefined : `${DRAIN_JOB} is not armed for ${formatList(unarmed, 5)}`;
+}
+
+async function planAndStore(ctx: Ctx, scope: StepScope, wanted: Maintenance, from: EpochMs): Promise<string | null> {
+  const now = scope.now().getTime();
+  const { stopServers, ignoreLimits, outsideWindow, commands } = ctx.options;
+  const rows = await readMaintenances(holdSource(scope));
+  const earlier = rows.find((row) => row.outage !== undefined && isSameSet(row, wanted));
+  const times = { ...findFixedTimes(from, 0), closeAt: now };
+  const asked: Outage = { ...times, from, stopServers, ignoreLimits, outsideWindow, commands };
+  const change = (outage: Outage): MaintenanceChange => {
+    return { kind: 'new-dates', run: earlier!.run, at: now, until: wanted.until!, outage };
+  };
+  const row = earlier === undefined ? wanted : withChanges(earlier, [change(asked)]);
+  const request = {
+    ...toRequest(row, asked, now),
+    hosts: listOpenHosts(row),
+    closedAt: earlier?.outage?.from === from ? toRequest(earlier, earlier.outage, now).closedAt : undefined,
+  };
+  const { plan, report, refusal } = await previewOutage(ctx, scope, request, listOthers(rows, row.run));
+  ctx.report({ ...report, ...(refusal !== undefined && { code: REFUSED }) });
+  if (refusal !== undefined || !ctx.acting) return refusal ?? null;
+
+  const planned = withPlan(row, asked, plan, now);
+  if (earlier === undefined)
+    scope.table(MAINTENANCES).set(row.run, { ...planned, reported: listPreviewedKeys(planned, now) });
+  else scope.table(MAINTENANCE_CHANGES).set(`${row.name} ${ctx.runId}`, change(planned.outage!));
+  return null;
+}
+
+function isSameSet(row: Maintenance, { name, hosts }: Maintenance): boolean {
+  const [own, wanted] = [new Set(Object.keys(row.hosts)), new Set(Object.keys(hosts))];
+  return row.name === name || own.symmetricDifference(wanted).size === 0;
+}

@@ -1,0 +1,105 @@
+/** Finds the present state of the hosts of a maintenance. It changes nothing, so runs and the daemon share it. */
+
+import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
+import { formatCount, formatList } from '../../../../../common/format.ts';
+import { plainName, serverName } from '../../../../../common/names.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
+import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
+import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
+import { probeMachines, unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
+import { listOpenHosts, listServers, type Maintenance } from '../../../tables/maintenances.ts';
+import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
+import type { CheckingClients, CheckingScope } from '../../boot-checks/steps/verify-host.ts';
+import type { FailedWork } from '../../repair/failed-work.ts';
+import { findPresentState } from '../../repair/steps/judge-failed-host.ts';
+import { findReturnTime, isUntouched } from '../due.ts';
+import type { HostFinding } from '../judge-host.ts';
+
+const HOSTS_AT_ONCE = 32;
+
+interface Look {
+  readonly clients: CheckingClients;
+  readonly scope: CheckingScope;
+  readonly row: Maintenance;
+  readonly now: EpochMs;
+}
+
+/** Hosts from which nothing is expected yet are left out, and cost no request. */
+export async function inspectHosts(look: Look): Promise<Record<string, HostFinding>> {
+  const { clients, row, now } = look;
+  const isOut = now >= (row.outage?.from ?? now);
+  const names = listOpenHosts(row).filter(
+    (name) => findReturnTime(row, name, now) !== undefined || (isOut && !isUntouched(row.hosts[name]!)),
+  );
+  if (names.length === 0) return {};
+  const services = await unlessCloudIsAway(() => clients.cloud.serviceStates(names));
+  const findings = await mapWithLimit(names, HOSTS_AT_ONCE, async (name): Promise<[string, HostFinding]> => {
+    const service = services?.get(name);
+    if (services !== undefined && service === undefined) return [name, { kind: 'removed' }];
+    const isReturning = findReturnTime(row, name, now) !== undefined;
+    const found = await (isReturning ? inspectReturn : inspectGuests)(look, name, service);
+    return [name, { ...found, disabled: service && (service.disabled ?? null) }];
+  });
+  return Object.fromEntries(findings);
+}
+
+/** A maintenance expects neither a reboot nor a particular kernel. Undefined if the host was never prepared. */
+export function readWork({ hosts }: Maintenance, name: string): FailedWork | undefined {
+  const { expected, askedBack } = hosts[name]!;
+  if (expected === undefined) return undefined;
+  const accepted = askedBack?.acceptChanges ? ['*'] : [];
+  return { stage: 'drain', expected: { ...(expected as unknown as ExpectedHost), accepted } };
+}
+
+async function inspectReturn(
+  { clients, scope, row, now }: Look,
+  name: string,
+  service: ServiceState | undefined,
+): Promise<HostFinding> {
+  const host = row.hosts[name]!;
+  const isCalledOff = isUntouched(host) && now < (row.outage?.stopAt ?? 0);
+  const needsLook = host.waitsForOperator ? host.checks !== undefined : row.outage !== undefined && !isCalledOff;
+  if (service === undefined || !needsLook) return { kind: 'unknown' };
+  const services = new Map([[name, service]]);
+  const reading = (await probeMachines(clients, [name], { services, signal: scope.signal })).get(name)!;
+  const work = readWork(row, name);
+  const state = await unlessCloudIsAway(() => findPresentState(clients, scope, { name, work }, reading));
+  if (state === undefined) return { kind: 'unknown' };
+  if (state.kind !== 'sound') return { kind: state.kind, why: state.why };
+  return { kind: 'sound', bootedAt: reading.answer.kind === 'answered' ? reading.answer.bootedAt : undefined };
+}
+
+/** Nova lets owners start their stopped servers on a disabled hypervisor. Only the host itself can show that it is empty. */
+async function inspectGuests(look: Look, name: string, service: ServiceState | undefined): Promise<HostFinding> {
+  const { clients, scope, row } = look;
+  const { stage } = row.hosts[name]!;
+  const isFirstLook = stage === 'shutting-down';
+  if (row.outage !== undefined && !isFirstLook && !service?.up) return { kind: 'unknown' };
+  const running = await listRunning(look, name, service);
+  if (stage === 'ready') {
+    if (running.length === 0) return { kind: 'unknown' };
+    const why = `the hypervisor is no longer empty, so do not switch it off. Somebody has started ${formatList(running, 3)}`;
+    return { kind: 'occupied', why };
+  }
+  if (row.outage === undefined) return { kind: 'unknown' };
+  const guests = await askGuests(clients, name, clients.options.listDomains, scope.signal);
+  if (!guests.known && !isFirstLook) return { kind: 'unknown' };
+  if (!guests.known && service?.up) return { kind: 'occupied', why: guests.why };
+  const count = guests.known ? Math.max(guests.domains.length, guests.processes) : running.length;
+  if (count === 0) return { kind: 'empty' };
+  const names = running.length === 0 ? 'Nova does not list them' : formatList(running, 3);
+  const why = guests.known
+    ? `it still runs ${formatCount(count, 'guest')}: ${names}`
+    : `it has gone down with ${formatCount(count, 'running server')}: ${names}`;
+  return { kind: 'occupied', why };
+}
+
+/** While Nova is away, the row says which servers were left running. */
+async function listRunning({ clients, row }: Look, name: string, service: ServiceState | undefined): Promise<string[]> {
+  const occupancy = service && (await unlessCloudIsAway(() => clients.cloud.occupancy(name)));
+  if (occupancy !== undefined) return occupancy.servers.filter(({ status }) => status === 'ACTIVE').map(serverName);
+  if (row.hosts[name]!.stage !== 'shutting-down') return [];
+  return listServers(row)
+    .filter(({ host, fate, off, end }) => host === name && fate.kind !== 'was-off' && !off && !end)
+    .map((server) => plainName(server.name));
+}

@@ -1,0 +1,37 @@
+/** Lets the steps of any run read and write a maintenance, and act in the name of the run that has stored it. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
+import { maintenanceReason } from '../../../tables/disable-reason.ts';
+import { MAINTENANCES, type Maintenance } from '../../../tables/maintenances.ts';
+
+/** Reasons in Nova, silences, hand-back files and the history of servers then name one run, whichever has acted. */
+export function inNameOf(ctx: Ctx, { run, reason }: Pick<Maintenance, 'run' | 'reason'>): Ctx {
+  const { handback } = ctx;
+  return {
+    ...ctx,
+    runId: run,
+    disableReason: maintenanceReason(run, reason),
+    handback: {
+      write: (subject, lines, recovery) =>
+        handback.write(subject, lines, recovery && { ...recovery, run, keptIn: MAINTENANCES }),
+      clear: (subject, options = { writtenBy: [run] }) => handback.clear(subject, options),
+    },
+  };
+}
+
+/** A step that replaces the row of `ctx.runId`. The caller holds the lease of the maintenance. */
+export function changeRow(
+  ctx: Ctx,
+  key: string,
+  change: (row: Maintenance, scope: StepScope) => Maintenance | Promise<Maintenance>,
+): Promise<Maintenance> {
+  return ctx.step<Maintenance>(key, { effect: 'idempotent' }, async (scope) => {
+    const row = await scope.table(MAINTENANCES).get(ctx.runId);
+    if (row === undefined) throw new PermanentError('the maintenance is no longer stored');
+    const changed = await change(row, scope);
+    scope.table(MAINTENANCES).set(row.run, changed);
+    return changed;
+  });
+}

@@ -9,7 +9,6 @@ import type { ConvertedTable } from '../../src/core/engine/table-name.ts';
 import { CLAIMS } from '../../src/modules/hypervisors/tables/claims.ts';
 import { FIX_EVIDENCE } from '../../src/modules/hypervisors/tables/fix-evidence.ts';
 import { LAST_SEEN } from '../../src/modules/hypervisors/tables/last-seen.ts';
-import { MAINTENANCES } from '../../src/modules/hypervisors/tables/maintenances.ts';
 import { nightTable } from '../../src/modules/hypervisors/tables/nights.ts';
 import {
   DELIVERY_PROBLEMS,
@@ -34,7 +33,6 @@ const KEYS = globSync(join(import.meta.dirname, '*/*/redis.jsonl')).flatMap((fil
 const TABLES = [
   BREAKERS,
   DELIVERY_PROBLEMS,
-  MAINTENANCES,
   NOTICE_RECEIPTS,
   nightTable('2026-11-23'),
   OBSTACLE_AGES,

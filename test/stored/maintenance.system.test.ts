@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { listBreakers, resetBreaker } from '../../src/core/actions/breakers.ts';
 import { ownJobs } from '../../src/core/installation/jobs.ts';
 import { listOrphans, syncOrphans } from '../../src/core/orphans/find-orphans.ts';
+import { listMaintenances, undrain } from '../../src/modules/hypervisors/actions/maintenance.ts';
 import { DEADLINES } from '../../src/modules/hypervisors/tables/deadlines.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { type Installation, openInstallation } from './installation.ts';
@@ -24,6 +25,11 @@ import { begin } from './play-maintenance.ts';
 
 const HUNG = 'reboot-hypervisors~20261123T220000Z';
 
+/** No daemon is watching here, so a person ends the maintenance that the migration has stored. */
+async function endMaintenance({ engine }: Installation, { world }: MaintenanceSite): Promise<void> {
+  await undrain('hv06', KIM, { engine, control: engine.control, by: 'kim', now: new Date(world.now), zone: 'UTC' });
+}
+
 describe('maintenance that was under way when the previous release was stored', () => {
   let testBed: TestBed;
   let site: MaintenanceSite;
@@ -42,6 +48,8 @@ describe('maintenance that was under way when the previous release was stored', 
     await control.resume(`${HUNG}~hv02`, KIM);
     for (const { name } of await listBreakers(control))
       await resetBreaker(control, { name, ...KIM }, new Date(site.world.now));
+    await answerUntil(installation, Date.UTC(2026, 10, 25, 9));
+    await endMaintenance(installation, site);
     await answerUntil(installation, Date.UTC(2026, 10, 25, 22));
     await begin(installation, site, 'reboot-hypervisors', { hosts: ['hv03'] });
     await answerUntil(installation, Date.UTC(2026, 10, 26, 12));
@@ -86,7 +94,7 @@ describe('maintenance that was under way when the previous release was stored', 
 });
 
 it.each(releasesWith('maintenance').filter((release) => release !== PREVIOUS))(
-  'leaves the maintenance and the failed reboot of %s to their person, who can end both',
+  'stores the maintenance of %s, and leaves its failed reboot to a person, who can end both',
   async (release) => {
     const testBed = await openTestBed();
     const before = await load(testBed, release, 'maintenance');
@@ -97,7 +105,7 @@ it.each(releasesWith('maintenance').filter((release) => release !== PREVIOUS))(
       await testBed.close();
       await site.close();
     });
-    const { engine, mails } = installation;
+    const { engine } = installation;
     const areDisabled = () => ['hv02', 'hv06'].map((name) => site.world.named(name).disabled);
     site.manager.lock(false);
 
@@ -106,18 +114,16 @@ it.each(releasesWith('maintenance').filter((release) => release !== PREVIOUS))(
 
     expect(areDisabled()).toEqual([true, true]);
     expect(await listRetired(installation)).toEqual(
-      expect.arrayContaining(['drain-hypervisor cancelled', 'reboot-hypervisor failed']),
+      expect.arrayContaining(['reboot-hypervisor failed']),
     );
-    const nextStep = expect.stringContaining('nightshift orphan return hv06');
-    expect(await engine.runs.latest('drain-hypervisor', 1)).toMatchObject([{ error: nextStep }]);
-    expect(mails).toContainEqual(expect.objectContaining({ text: nextStep }));
+    expect(await listMaintenances(engine)).toMatchObject([{ hypervisor: 'hv06', state: 'empty', by: 'kim' }]);
 
     for (const { id } of await engine.runs.list({ state: 'needs-decision' }))
       await engine.control.resume(id, KIM);
     await answerUntil(installation, site.world.now + 2 * HOUR_MS);
     const trigger = { kind: 'cli', by: 'kim' } as const;
-    for (const hypervisor of ['hv02', 'hv06'])
-      await engine.create({ job: 'return-orphan', options: { hypervisor }, trigger, acting: true });
+    await engine.create({ job: 'return-orphan', options: { hypervisor: 'hv02' }, trigger, acting: true });
+    await endMaintenance(installation, site);
     await answerUntil(installation, site.world.now + 2 * HOUR_MS);
     await syncOrphans(engine, testBed.stateDir);
 

@@ -39,6 +39,8 @@ interface Layout {
   readonly earlierRelease?: Product | undefined;
   readonly hosts?: number;
   readonly serversPerHost?: number;
+  /** The hypervisors and servers of a fleet file, in place of equal ones. */
+  readonly fleet?: { readonly hypervisors: readonly object[]; readonly servers: readonly object[] };
   /** The times of the window `nightly`. */
   readonly window?: Settings;
   /** The key `jobs` of the configuration. */
@@ -294,5 +296,5 @@ function equalFleet(hosts: number, serversPerHost: number, { canaries = [], gpuN
     })),
   );
   const file = { format: 'fleet/1', name: 'equal', migrationGbps: 10, groups: [], hypervisors, servers };
-  return parseFleet(JSON.stringify(file), 'equal');
+  return parseFleet(JSON.stringify({ ...file, ...own }), 'equal');
 }

@@ -35,7 +35,7 @@ import {
   toHostMaintenance,
   toMaintenanceRecord,
 } from '../tables/maintenances.ts';
-import { isWithFirstRun, readMaintenances } from '../tables/steps/read-holds.ts';
+import { isWithFirstRun, readMaintenances } from '../tables/read-holds.ts';
 
 type Store = Pick<Engine, 'control' | 'runs'>;
 type ChangeContext = Pick<RedisActionContext, 'control' | 'by' | 'now' | 'zone'> & {

@@ -40,7 +40,7 @@ export function returnCommand(hypervisor: string): string {
 export function undoInstructionsFor(
   hypervisor: string,
   change: UndoableChange,
-): Required<Omit<Recovery, 'caution'>> {
+): Required<Pick<Recovery, 'command' | 'summary' | 'undo'>> {
   return {
     command: returnCommand(hypervisor),
     summary: describeUndoableChange(hypervisor, change),

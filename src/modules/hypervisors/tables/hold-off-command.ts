@@ -1,7 +1,7 @@
 /** The site's commands that pause other systems during a reboot, as the option `holdOff` and hand-back files have them. */
 
 /** A site command to run before the reboot, and the one that undoes it. Both must tolerate being run twice. */
-export interface HoldOffCommand {
+export type HoldOffCommand = {
   readonly name: string;
   /** The host on which both run. */
   readonly on: string;
@@ -14,7 +14,7 @@ export interface HoldOffCommand {
 }
 
 /** The command with its templates filled in for one hypervisor. */
-export interface FilledHoldOffCommand extends HoldOffCommand {
+export type FilledHoldOffCommand = HoldOffCommand & {
   /** True when it does not depend on the hypervisor, such as Ceph's `noout`, so that one command serves all. */
   readonly shared: boolean;
 }

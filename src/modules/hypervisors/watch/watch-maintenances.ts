@@ -9,7 +9,7 @@ import { describeNextRun, findNextRun } from '../reboot/maintenance/due.ts';
 import { judgeHost } from '../reboot/maintenance/judge-host.ts';
 import { inspectHosts } from '../reboot/maintenance/steps/inspect-hosts.ts';
 import { listHostsIn, type Maintenance } from '../tables/maintenances.ts';
-import { isWithFirstRun, readMaintenances } from '../tables/steps/read-holds.ts';
+import { isWithFirstRun, readMaintenances } from '../tables/read-holds.ts';
 import type { DueRun } from './watch-loop.ts';
 import { readOnlyScope } from './watch-waits.ts';
 

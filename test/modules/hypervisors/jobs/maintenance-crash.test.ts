@@ -6,7 +6,6 @@ import { z } from 'zod';
 import returnOrphan from '../../../../jobs/return-orphan.ts';
 import { defineJob } from '../../../../src/context.ts';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
-import { undrain } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 import { recordEmptyReboot } from '../../../../src/modules/hypervisors/reboot/steps/recovery/check-reset.ts';
 import { rebootReason } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { undoInstructionsFor } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
@@ -32,7 +31,6 @@ const OPTIONS = {
   'drain-hypervisor': {
     hypervisor: 'hv1',
     reason: 'BIOS',
-    until: '2d',
     commands: [{ run: ['sh', '-c', UPDATE] }],
   },
   'reset-hypervisor': { hypervisor: 'hv2', pollMs: 1, backWithinMinutes: 0.02 },
@@ -94,8 +92,6 @@ async function play(job: keyof typeof OPTIONS, nth?: number) {
   const died = first.died.then(() => void (owner = second));
   const { state } = await eventually('the end of the run', async () => {
     const { run } = (await Promise.race([work(owner, id), ...(owner === first ? [died] : [])])) ?? {};
-    if (run?.state === 'waiting')
-      await undrain('hv1', KIM, { engine, control, by: 'kim', now: new Date(), zone: 'UTC' });
     if (run?.state === 'needs-decision')
       await control.decide(id, {
         step: 'reset hv2',
@@ -126,7 +122,7 @@ it.each([
 });
 
 it.each([
-  ['its owner', {}, 'waiting'],
+  ['its owner', {}, 'succeeded'],
   ['Nova after the server crashed', { byNova: true }, 'failed'],
 ] as const)(
   'after a daemon crash, distinguishes a crashed server from one that was stopped on purpose (stopped by %s)',
@@ -156,7 +152,7 @@ it.each([
 
     const { run } = await eventually('the takeover', async () => {
       const worked = await work(second, id);
-      return ['waiting', 'failed'].includes(worked.run.state) && worked;
+      return ['succeeded', 'failed'].includes(worked.run.state) && worked;
     });
     expect(run.state).toBe(state);
   },

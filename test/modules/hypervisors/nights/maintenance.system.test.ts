@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
+import { CANCEL_RUN } from '../../../../src/core/actions/run-control.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { STOP_CAMPAIGN } from '../../../../src/modules/hypervisors/actions/campaigns.ts';
@@ -110,7 +111,7 @@ describe('a drain for maintenance', () => {
       expect((await show(await drain())).error).toMatch(
         RegExp(`${limit === 'budget' ? 'The budget' : 'has been stopped'}.*--ignore-limits`),
       );
-      expect((await show(await drain({ ignoreLimits: true }))).state).toBe('waiting');
+      expect((await show(await drain({ ignoreLimits: true }))).state).toBe('succeeded');
     },
   );
 
@@ -120,7 +121,7 @@ describe('a drain for maintenance', () => {
     const { drain, show } = await open({ site: () => ({ scheduleOf: () => ({ armed: true, window }) }) });
 
     expect((await show(await drain())).error).toMatch(/mornings.*--outside-window/);
-    expect((await show(await drain({ outsideWindow: true }))).state).toBe('waiting');
+    expect((await show(await drain({ outsideWindow: true }))).state).toBe('succeeded');
   });
 
   it('notifies owners that a server will be stopped only if the operator has allowed the stop', async () => {
@@ -148,7 +149,7 @@ describe('a drain for maintenance', () => {
     await claimBy('lee');
     expect((await show(await drain())).error).toContain('Claimed by lee');
     await claimBy('kim');
-    expect((await show(await drain())).state).toBe('waiting');
+    expect((await show(await drain())).state).toBe('succeeded');
   });
 
   it('when a maintenance is extended, its alert silences and flags stay in place and campaigns still skip the hypervisor', async () => {
@@ -229,51 +230,57 @@ describe('a drain for maintenance', () => {
   ] as const)(
     'checks the host when the maintenance is cancelled (power: %s, stays disabled: %s)',
     async (power, disabled) => {
-      const { drain, control, wait, hv01, engine } = await open();
+      const scene = await open();
+      const { drain, wait, hv01, engine, world } = scene;
       const run = await drain();
       hv01.power = power;
 
-      await control.cancel(run, LEE);
+      const context = { ...scene, by: 'lee', now: new Date(world.now), zone: 'UTC' };
+      await CANCEL_RUN.run({ id: run, now: false, force: false, why: 'done' }, context as never);
       await wait(10);
 
-      expect([hv01.disabled, await listMaintenances(engine)]).toEqual([disabled, []]);
+      const states = (await listMaintenances(engine)).map(({ state }) => state);
+      expect([hv01.disabled, states]).toEqual([disabled, disabled ? ['needs you'] : []]);
     },
   );
 
   it('ends the maintenance but leaves the hypervisor disabled if somebody else has taken it over', async () => {
-    const { drain, goOn, world, hv01 } = await open();
-    const run = await drain();
+    const { drain, wait, mails, world, hv01, engine } = await open();
+    await drain();
 
     takeOut(world, 'hv01');
+    await wait(20);
 
-    expect((await goOn(run)).report?.lines?.join()).toContain('disabled by somebody else');
-    expect(hv01.disabled).toBe(true);
+    expect((await mails()).at(-1)?.text).toContain('disabled by somebody else');
+    expect([hv01.disabled, await listMaintenances(engine)]).toEqual([true, []]);
   });
 
   it('starts no stopped server while somebody else keeps the hypervisor disabled', async () => {
-    const { drain, goOn, world, hv01, control, wait } = await open({ rules: UNANNOUNCED_STOPS });
+    const { drain, mails, world, hv01, wait } = await open({ rules: UNANNOUNCED_STOPS });
     const [server] = guestsOn(world, 'hv01');
     server.metadata['nightshift:drain'] = 'stop';
-    const run = await drain({ stopServers: true });
+    await drain({ stopServers: true });
 
     takeOut(world, 'hv01');
-    expect((await goOn(run)).error).toContain('nightshift resume hv01');
+    await wait(240);
+    expect((await mails()).at(-1)?.text).toContain('Once hv01 is enabled');
     expect(server.vmState).toBe('stopped');
 
     Object.assign(hv01, { disabled: false, disabledReason: null });
-    await control.resume(run, LEE);
-    await wait(5);
+    await wait(20);
     expect(server.vmState).toBe('active');
   });
 
   it('skips the canary server if somebody has already enabled the hypervisor, so that a failed canary cannot disable it again', async () => {
     const canary = { flavor: 'unknown', image: 'unknown' };
-    const { drain, goOn, hv01 } = await open({ rules: { canary } });
-    const run = await drain();
+    const { drain, wait, hv01, engine } = await open({ rules: { canary } });
+    await drain();
 
     Object.assign(hv01, { disabled: false, disabledReason: null });
 
-    expect([(await goOn(run)).state, hv01.disabled]).toEqual(['succeeded', false]);
+    await wait(20);
+
+    expect([await listMaintenances(engine), hv01.disabled]).toEqual([[], false]);
   });
 
   it('warns once if an owner starts a server during the maintenance, and still ends on time', async () => {

@@ -43,6 +43,7 @@ import {
   watched,
   witnesses,
 } from '../../support/watched-machines.ts';
+import { maintenanceRow } from '../../../../support/maintenance-row.ts';
 
 const isoHoursAgo = (hours: number) => toIso(hoursAgo(hours));
 
@@ -317,10 +318,10 @@ describe('the look at a hypervisor', () => {
       { open: [] },
     ],
     ['has a long name, and has booted without a claim', LONG_NAME_BOOTED, { open: STOPPED }],
-    ['is in maintenance', { ...DOWN, rows: { [MAINTENANCES.name]: { hv1: {} } } }, ENDED],
+    ['is in maintenance', { ...DOWN, rows: { [MAINTENANCES]: { m: maintenanceRow('hv1') } } }, ENDED],
     [
       'crashes while another is in maintenance',
-      { ...FENCED, rows: { [MAINTENANCES.name]: { hv2: {} } } },
+      { ...FENCED, rows: { [MAINTENANCES]: { m: maintenanceRow('hv2') } } },
       crashed('down'),
     ],
     ['was disabled and emptied', { ...DOWN, service: { up: false, disabled: 'disk' }, web: null }, ENDED],

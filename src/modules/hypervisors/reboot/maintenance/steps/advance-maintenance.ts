@@ -14,7 +14,7 @@ import {
   type Maintenance,
   withChanges,
 } from '../../../tables/maintenances.ts';
-import { isWithFirstRun } from '../../../tables/steps/read-holds.ts';
+import { isWithFirstRun } from '../../../tables/read-holds.ts';
 import { listUnprepared } from '../due.ts';
 import { closeHosts } from './close-hosts.ts';
 import { runOutageCommands } from './maintenance-commands.ts';
@@ -37,7 +37,7 @@ export async function advanceMaintenance(ownCtx: Ctx, run: string): Promise<Main
 
   let row = await extendPrecautions(ctx, opened.row);
   // A run that waited for a person or for the end of a freeze would keep all later ones from their dates.
-  const punctual = failingInsteadOfWaiting(ctx);
+  const punctual = { ...ctx, ...failingInsteadOfWaiting(ctx) };
   if (row.outage !== undefined) row = await prepareOutage(punctual, row, now);
   row = await reviewHosts(ctx, row, { now, ownRun: ownCtx.runId });
   await tellOwners(ctx, run);

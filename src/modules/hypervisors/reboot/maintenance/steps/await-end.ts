@@ -5,7 +5,7 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { isCancelled } from '../../../../../core/steps/try-step.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { listCancelledHosts, MAINTENANCE_CHANGES, type Maintenance } from '../../../tables/maintenances.ts';
-import { holdSource, readMaintenances } from '../../../tables/steps/read-holds.ts';
+import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 
 /** A cancellation ends the maintenance too. */
 export async function awaitEnd(ctx: Ctx, { name, hosts }: Pick<Maintenance, 'name' | 'hosts'>): Promise<void> {

@@ -18,7 +18,7 @@ import {
   type Outage,
   withChanges,
 } from '../../../tables/maintenances.ts';
-import { holdSource, readMaintenances } from '../../../tables/steps/read-holds.ts';
+import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 import { assertConfigured } from '../../steps/readiness/assert-configured.ts';
 import { listPreviewedKeys } from '../maintenance-news.ts';
 import { listOthers, toRequest, withPlan } from '../merge-plan.ts';

@@ -13,7 +13,7 @@ import {
   type Maintenance,
   withHosts,
 } from '../../../tables/maintenances.ts';
-import { holdSource, readHolds } from '../../../tables/steps/read-holds.ts';
+import { holdSource, readHolds } from '../../../tables/read-holds.ts';
 import { isUntouched, listUnprepared } from '../due.ts';
 import { changeRow } from './stored-row.ts';
 

@@ -27,7 +27,7 @@ import {
   withHosts,
   withServers,
 } from '../../../tables/maintenances.ts';
-import { isWithFirstRun } from '../../../tables/steps/read-holds.ts';
+import { isWithFirstRun } from '../../../tables/read-holds.ts';
 import type { HypervisorResult } from '../../reboot-outcome.ts';
 import { assertConfigured } from '../../steps/readiness/assert-configured.ts';
 import { queueForDrain } from '../../steps/readiness/queue-for-drain.ts';

@@ -4,6 +4,7 @@ import { codeOf } from '../../../../../common/errors.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { whyTooLate } from '../../../../../core/steps/maintenance-window.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { usualSpeed } from '../../../../openstack/fleet/bandwidth.ts';
 import { recordFailedDeparture } from '../../../drain/failed-migrations/steps/record-departures.ts';
 import type { GuestMove } from '../../../drain/steps/guest.ts';
 import { moveServer } from '../../../drain/steps/move-server.ts';
@@ -19,7 +20,7 @@ import {
   withHosts,
   withServers,
 } from '../../../tables/maintenances.ts';
-import { holdSource, readMaintenances } from '../../../tables/steps/read-holds.ts';
+import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 import { queueForDrain } from '../../steps/readiness/queue-for-drain.ts';
 import { listOthers, toRequest, withPlan } from '../merge-plan.ts';
 import { readOutagePlan } from '../plan/steps/read-outage-plan.ts';
@@ -99,7 +100,7 @@ async function moveOne(ctx: Ctx, row: Maintenance, { id, host: from, to }: DueMo
     ctx.step(`look at ${id}`, { effect: 'read', label }, async ({ table }) => {
       const server = await ctx.cloud.server(id);
       if (server?.hypervisor !== from) return null;
-      const mbPerSecond = (await table(BANDWIDTH).get(from))?.mbPerSecond ?? ctx.options.mbPerSecond;
+      const mbPerSecond = usualSpeed((await table(BANDWIDTH).get(from)) ?? [], ctx.options.mbPerSecond);
       return { ...(await asGuest(ctx, server, 'live', ctx.options)), target: to, mbPerSecond };
     }),
   );

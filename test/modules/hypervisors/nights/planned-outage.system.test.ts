@@ -1,0 +1,157 @@
+/** A planned power cut of a rack, from the command to the return, on the real daemon in simulated time. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { CANCEL_RUN } from '../../../../src/core/actions/run-control.ts';
+import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
+import { on, openOutageSite, RACK } from '../../../support/campaigns/outage-site.ts';
+
+type Site = Awaited<ReturnType<typeof openOutageSite>>;
+
+const ALL_THAT_RAN = ['big-1', 'big-2', 'db-1', 'db-2', 'web-1', 'web-2'];
+const READY = 'rack-a is ready to be switched off';
+const KIM = { by: 'kim', why: 'an incident' };
+
+async function planUntil(time: number, site?: Site): Promise<Site> {
+  const opened = site ?? (await openOutageSite());
+  expect(await opened.drain()).toMatchObject({ state: 'succeeded' });
+  await opened.passUntil(time);
+  return opened;
+}
+
+async function expectAllBack(site: Site): Promise<void> {
+  expect(await site.rows()).toEqual([]);
+  expect(site.running()).toEqual(ALL_THAT_RAN);
+  expect(site.disabled()).toEqual([]);
+  expect(readdirSync(join(site.stateDir, 'handback'))).toEqual([]);
+}
+
+function countActions({ world }: Site, action: string): number {
+  return world.state.actions!.filter((one) => one.action === action).length;
+}
+
+it.each([
+  ['undisturbed', undefined],
+  ['when the daemon dies after each step has begun', { when: 'after', script: 'begin-step' }],
+  ['when the daemon dies before each step is journalled', { when: 'before', script: 'finish-step' }],
+] as const)('moves the half of a rack that fits, stops the rest and starts it again, %s', async (_, point) => {
+  const site = await openOutageSite();
+  const killed = point && site.killAtEachStep(point);
+
+  await planUntil(on(15, '21:00'), site);
+  expect([await site.stages(), site.disabled()]).toEqual([['planned', 'planned'], []]);
+  await site.passUntil(on(16, '04:20'));
+  expect([site.running(RACK), site.disabled()]).toEqual([['db-1', 'db-2'], RACK]);
+  await site.passUntil(on(16, '05:05'));
+  expect([site.running(RACK), await site.stages()]).toEqual([[], ['ready', 'ready']]);
+  site.switchOff();
+  await site.passUntil(on(16, '17:30'));
+  site.switchOn();
+  await site.passUntil(on(16, '18:30'));
+
+  await expectAllBack(site);
+  // One of the stops is that of `idle`, by its owner.
+  expect(['live-migration', 'stop', 'start'].map((action) => countActions(site, action))).toEqual([2, 3, 2]);
+  expect(site.events('guest died')).toEqual([]);
+  expect(site.subjects()).toEqual([READY, 'rack-a is back']);
+  expect(killed?.size ?? Infinity).toBeGreaterThan(60);
+});
+
+it('starts all servers on Sunday if the daemon is off until then', async () => {
+  const site = await planUntil(on(16, '05:05'));
+  site.switchOff();
+  await site.stayDown(13 * HOUR_MS);
+  site.switchOn();
+  await site.stayDown(15 * HOUR_MS);
+
+  await site.pass(20 * MINUTE_MS);
+
+  await expectAllBack(site);
+  expect(site.subjects()).toEqual([READY, 'rack-a is back']);
+});
+
+it.each([false, true])('starts the servers that the cut has killed while the daemon was off (Masakari: %s)', async (hasMasakari) => {
+  const site = await openOutageSite();
+  if (hasMasakari) installMasakari(site.world, 'marked');
+  await planUntil(on(16, '02:00'), site);
+  await site.stayDown(3 * HOUR_MS);
+  site.switchOff();
+  await site.stayDown(13 * HOUR_MS);
+  site.switchOn();
+  await site.stayDown(5 * MINUTE_MS);
+
+  await site.pass(45 * MINUTE_MS);
+
+  expect([await site.rows(), site.running()]).toEqual([[], ALL_THAT_RAN]);
+  expect(site.disabled()).toEqual(hasMasakari ? RACK : []);
+  const { text } = site.mailsToOperators().findLast(({ subject }) => subject.includes('rack-a is back'))!;
+  expect(text).toMatch(/db-\d and db-\d lost power while they were running/);
+  expect(text.includes('Masakari detected host failed')).toBe(hasMasakari);
+});
+
+it('reports the delay at 19:00 if Nova returns three hours late, and then needs no command', async () => {
+  const site = await planUntil(on(16, '05:05'));
+  const { api } = site.world.state.faults;
+  site.switchOff();
+  api.push({ service: 'compute', status: 503 } as (typeof api)[number]);
+  await site.passUntil(on(16, '17:50'));
+  site.switchOn();
+  await site.passUntil(on(16, '19:10'));
+  expect(site.subjects()).toEqual([READY, 'rack-a is not back yet']);
+  await site.passUntil(on(16, '21:00'));
+
+  api.length = 0;
+  await site.pass(20 * MINUTE_MS);
+
+  await expectAllBack(site);
+  expect(site.subjects()).toEqual([READY, 'rack-a is not back yet', 'rack-a is back']);
+});
+
+it('does not keep the others waiting for a host that returns on Tuesday, and leaves that one to an operator', async () => {
+  const site = await planUntil(on(16, '05:05'));
+  site.switchOff();
+  await site.passUntil(on(16, '17:30'));
+  site.switchOn(['hv3']);
+  await site.passUntil(on(19, '10:00'));
+  expect([site.running(RACK), site.disabled(), await site.stages()]).toEqual([['db-1'], ['hv4'], ['late']]);
+  expect(site.subjects()).toEqual([READY, 'rack-a is back, except hv4 and 1 server']);
+
+  site.switchOn(['hv4']);
+  await site.pass(30 * MINUTE_MS);
+  expect(site.running(RACK)).toEqual(['db-1']);
+  expect(site.mailsToOperators().at(-1)?.text).toContain('nightshift undrain hv4');
+  await site.undrain('hv4');
+
+  await expectAllBack(site);
+});
+
+it('raises an alarm if a freeze holds the stops, and makes them once it has ended', async () => {
+  const site = await planUntil(on(16, '04:00'));
+  await site.engine.control.setMode('freeze', KIM);
+  await site.passUntil(on(16, '04:40'));
+  expect(site.running(RACK)).toEqual(['db-1', 'db-2']);
+  expect(site.subjects()).toContain('hv3 and hv4 cannot be prepared for the outage of rack-a');
+
+  await site.engine.control.setMode('', KIM);
+  await site.passUntil(on(16, '05:05'));
+
+  expect([site.running(RACK), site.subjects().at(-1)]).toEqual([[], READY]);
+});
+
+it('reopens the hosts when the date is put off, and calls the outage off when its run is cancelled', async () => {
+  const site = await planUntil(on(16, '02:00'));
+  const [row] = await site.rows();
+
+  await site.drain('hv3,hv4', { from: '2027-01-23T05:00', until: '2027-01-23T18:00' });
+  await site.pass(5 * MINUTE_MS);
+  expect(await site.rows()).toMatchObject([{ run: row!.run, until: on(23, '18:00') }]);
+  expect([await site.stages(), site.disabled()]).toEqual([['planned', 'planned'], []]);
+  await expect(site.undrain('rack-a', { at: '2027-01-22T12:00' })).rejects.toThrow('after the start');
+
+  await CANCEL_RUN.run({ id: row!.run, now: false, force: false, why: 'no cut' }, site.asOperator());
+  await site.pass(10 * MINUTE_MS);
+
+  await expectAllBack(site);
+  expect(site.subjects()).toEqual(['The outage of rack-a is called off']);
+});

@@ -94,7 +94,7 @@ it('reports the delay at 19:00 if Nova returns three hours late, and then needs 
   const site = await planUntil(on(16, '05:05'));
   const { api } = site.world.state.faults;
   site.switchOff();
-  api.push({ service: 'compute', status: 503 } as (typeof api)[number]);
+  api.push({ service: 'compute', answer: 503 });
   await site.passUntil(on(16, '17:50'));
   site.switchOn();
   await site.passUntil(on(16, '19:10'));

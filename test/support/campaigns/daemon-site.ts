@@ -83,7 +83,7 @@ export async function openDaemonSite(layout: Layout) {
   const { stateDir } = testBed;
   // The API answers at once, because the watches cannot wait for simulated time.
   const pace = { ...REHEARSED_PACE, apiMs: 0, rowMs: 0 };
-  const simulator = openFleetSimulator(equalFleet(layout.fleet, hosts, serversPerHost, layout), {
+  const simulator = openFleetSimulator(equalFleet(hosts, serversPerHost, layout), {
     seed: 1,
     at: START,
     pace,
@@ -276,7 +276,7 @@ function ignoreOutage(error: unknown): void {
   if (codeOf(error) !== CLOUD_UNAVAILABLE) throw error;
 }
 
-function equalFleet(own: Layout['fleet'], hosts: number, serversPerHost: number, { canaries = [], gpuNodes = [] }: Layout) {
+function equalFleet(hosts: number, serversPerHost: number, { canaries = [], gpuNodes = [], fleet: own }: Layout) {
   const hypervisors = Array.from({ length: hosts }, (_, i) => ({
     name: `hv${i + 1}`,
     vcpus: 96,

@@ -25,6 +25,8 @@ export type Maintenance = {
   readonly name: string;
   readonly by: string;
   readonly reason: string;
+  /** Another run has started `run`, which stays open until the end. If it is killed, its changes are orphans. */
+  readonly isAwaited?: true | undefined;
   readonly since: EpochMs;
   /** When an operator last changed it. */
   readonly changedAt: EpochMs;
@@ -149,6 +151,8 @@ export type ServerEnd =
 export type MaintenanceChange = { readonly run: string; readonly at: EpochMs } & (
   | { readonly kind: 'new-end'; readonly until: EpochMs }
   | { readonly kind: 'new-dates'; readonly until: EpochMs; readonly outage: Outage }
+  /** The run that was waiting for the end has been cancelled. */
+  | ({ readonly kind: 'cancel' } & ReturnRequest)
   | ({ readonly kind: 'return'; readonly hosts: readonly string[] } & ReturnRequest)
 );
 
@@ -159,6 +163,8 @@ export function withChanges(row: Maintenance, changes: Iterable<MaintenanceChang
 }
 
 function withChange(before: Maintenance, change: MaintenanceChange): Maintenance {
+  if (change.kind === 'cancel')
+    return withChange({ ...before, isAwaited: undefined }, { ...change, kind: 'return', hosts: listCancelledHosts(before) });
   const { at } = change;
   const row = { ...before, changedAt: at, advancedAt: undefined };
   const open = listOpenHosts(row);

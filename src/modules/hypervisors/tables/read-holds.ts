@@ -51,8 +51,10 @@ export async function readMaintenances(source: HoldSource): Promise<Maintenance[
   // A run deletes a change as it copies it. In this order, the change is seen at least once.
   const changes = [...(await source.rows(MAINTENANCE_CHANGES)).values()];
   const inForce: Maintenance[] = [];
-  for (const row of (await source.rows(MAINTENANCES)).values())
-    if (!isWithFirstRun(row) || (await source.isOpen(row.run))) inForce.push(withChanges(row, changes));
+  for (const stored of (await source.rows(MAINTENANCES)).values()) {
+    const row = withChanges(stored, changes);
+    if (!needsOpenRun(row) || (await source.isOpen(row.run))) inForce.push(row);
+  }
   return inForce;
 }
 
@@ -60,4 +62,8 @@ export async function readMaintenances(source: HoldSource): Promise<Maintenance[
 export function isWithFirstRun({ outage, hosts }: Maintenance): boolean {
   const stage = Object.values(hosts)[0]?.stage;
   return outage === undefined && (stage === 'draining' || stage === 'running-commands');
+}
+
+export function needsOpenRun(row: Maintenance): boolean {
+  return row.isAwaited === true || isWithFirstRun(row);
 }

@@ -9,6 +9,7 @@ import type { Json } from '../../../../src/core/engine/job.ts';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import explainHypervisor from '../../../../src/modules/hypervisors/actions/why/explain.ts';
 import { undoInstructionsFor } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
+import { MAINTENANCES } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
 import { ConvergedSite, HOSTS } from '../../../support/converged-site.ts';
 import { openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeSite } from '../../../support/fake-site.ts';
@@ -75,7 +76,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([...ceph.noout, ...site.cloud.calls]).toEqual([]);
   });
 
-  it('clears the Ceph noout flag when a hypervisor returns to service after its maintenance run was killed', async () => {
+  it('clears the Ceph noout flag when a hypervisor returns to service after its maintenance was lost', async () => {
     const ceph = site.addCeph();
     recoveries.clear();
     const { id, control, finish } = await create('drain-hypervisor', {
@@ -84,7 +85,7 @@ describe('hypervisors with Ceph OSDs', () => {
       until: '2d',
     });
     await finish();
-    await control.kill(id, KIM);
+    await control.setRow({ table: MAINTENANCES, key: id }, KIM);
     const file = { run: id, since: '', machine: '', file: '', lines: ['# held'] };
     await control.recordOrphans(
       [...recoveries].map(([subject, recovery]) => ({

@@ -32,11 +32,12 @@ async function openMaintenance({ stopServers = false, isDrained = true } = {}) {
   await start('reboot-hypervisors', {}, false);
   await site.skip(MINUTE_MS);
   if (stopServers) world.server(SERVER)!.metadata['nightshift:drain'] = 'stop';
-  const run = await start('drain-hypervisor', {
-    hypervisor: 'hv1',
-    reason: 'disk',
-    until: '1h',
-    stopServers,
+  // The drain of another job stays open until the end, so it can be killed and cancelled.
+  const run = await site.engine.create({
+    job: 'drain-hypervisor',
+    options: { hypervisor: 'hv1', reason: 'disk', until: '1h', stopServers },
+    acting: true,
+    trigger: isDrained ? { kind: 'run', by: 'firmware~1' } : { kind: 'cli', by: 'kim' },
   });
   if (isDrained) await site.pass(10 * MINUTE_MS);
   return {
@@ -60,7 +61,7 @@ describe('a maintenance whose host is off at its end', () => {
   async function openLateMaintenance(layout = {}) {
     const scene = await openMaintenance(layout);
     cutPower(scene.site.world, scene.hv1);
-    await scene.site.skip(2 * HOUR_MS);
+    await scene.site.pass(2 * HOUR_MS);
     return scene;
   }
 
@@ -97,7 +98,7 @@ describe('a maintenance whose host is off at its end', () => {
 
     for (const fault of ['failed unit', undefined, 'failed unit', undefined] as const) {
       hv1.boot = { ...hv1.boot, fault };
-      await site.skip(20 * MINUTE_MS);
+      await site.pass(20 * MINUTE_MS);
       expect(JSON.stringify((await site.status()).needs)).toMatch(
         fault ? /unit \S+ has failed/ : /passes them.*nightshift undrain hv1/,
       );
@@ -117,17 +118,16 @@ describe('a maintenance whose host is off at its end', () => {
     expect([await needs(), files()]).toEqual([[], []]);
   });
 
-  it('needs attention for as long as a server that it has stopped is off', async () => {
+  it('starts the server that it has stopped once somebody has enabled the host', async () => {
     const { site, run, hv1, needs } = await openLateMaintenance({ stopServers: true });
     await site.engine.control.cancel(run, KIM);
     powerOn(site.world, hv1);
     await site.pass(10 * MINUTE_MS);
-    uncordon(site.world, hv1);
     expect(await needs()).not.toEqual([]);
 
-    actAsOwner(site.world, SERVER, 'start');
+    uncordon(site.world, hv1);
 
-    expect(await needs()).toEqual([]);
+    expect([await needs(), site.world.server(SERVER)!.vmState]).toEqual([[], 'active']);
   });
 });
 
@@ -194,7 +194,7 @@ it('a server that does not start after a maintenance gets further tries, and ope
   const { site, needs } = await openMaintenance({ stopServers: true });
   const { faults } = site.world.state;
   faults.starts = { [SERVER]: 'Connection to cinder host failed' };
-  await site.skip(HOUR_MS);
+  await site.pass(HOUR_MS);
   const earlier = site.mailsToOperators().length;
   await site.pass(15 * MINUTE_MS);
   expect([site.disabled(), site.events('guest started')]).toEqual([['hv1'], []]);

@@ -17,7 +17,7 @@ import { FakeAlertmanager, FakeSite } from '../../../support/fake-site.ts';
 import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, takeOut } from '../../../support/play-night.ts';
 
-const RUN = 'drain-hypervisor~1';
+const RUN = 'drain-hypervisor~0';
 const LEE = { by: 'lee', why: 'a test' };
 
 /** A maintenance of hv01 with a stopped server, a silence and a flag in Ceph. */
@@ -48,12 +48,11 @@ async function openMaintenance() {
   const { engine, world, start, show } = scene;
   const [server] = guestsOn(world, 'hv01');
   server.metadata['nightshift:drain'] = 'stop';
-  await start('drain-hypervisor', {
-    hypervisor: 'hv01',
-    reason: 'disk swap',
-    until: 'Fri 02:00',
-    stopServers: true,
-  });
+  // The drain of another job stays open until the end, so it can be killed.
+  const options = { hypervisor: 'hv01', reason: 'disk swap', until: 'Fri 02:00', stopServers: true };
+  const trigger = { kind: 'run', by: 'firmware~1' } as const;
+  await engine.create({ job: 'drain-hypervisor', id: RUN, options, acting: true, trigger });
+  await scene.wait(30);
   return {
     ...scene,
     stateDir,

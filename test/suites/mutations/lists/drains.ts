@@ -298,7 +298,7 @@ export const DRAINS = [
   ...mutantsOf(
     'src/modules/hypervisors/drain/stop-and-start/steps/start-again.ts',
     [DRAIN_LOOKS, STOPPED],
-    [['each server waits for the start of the one before it', 'await requestStarts(ctx, guests);', '']],
+    [['each server waits for the start of the one before it', 'await requestStarts(ctx, guests, keySuffix);', '']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/recovery/keep-disabled.ts',

@@ -77,9 +77,9 @@ export const REPAIR_GUARDS = [
     [['defragmentation counts on the room of a failed host', 'await readUnrepaired(scope)', '[]']],
   ),
   ...mutantsOf(
-    `${SOURCE}/reboot/maintenance/steps/await-end.ts`,
+    `${SOURCE}/reboot/maintenance/steps/inspect-hosts.ts`,
     [`${TESTS}/nights/leftovers.system.test.ts`],
-    [['a broken host in maintenance is called sound', "state.kind === 'sound'", "state.kind !== 'away'"]],
+    [['a broken host in maintenance is called sound', "state.kind !== 'sound'", "state.kind === 'away'"]],
   ),
   ...mutantsOf('src/modules/rolling-updates/steps/install-packages.ts', CONTROLLERS, [
     [

@@ -4,7 +4,7 @@ import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { isCancelled } from '../../../../../core/steps/try-step.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
-import { listCancelledHosts, MAINTENANCE_CHANGES, type Maintenance } from '../../../tables/maintenances.ts';
+import { MAINTENANCE_CHANGES, type Maintenance } from '../../../tables/maintenances.ts';
 import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 
 /** A cancellation ends the maintenance too. */
@@ -30,7 +30,7 @@ export async function awaitEnd(ctx: Ctx, { name, hosts }: Pick<Maintenance, 'nam
       const row = await findOpen(scope);
       if (row === undefined) return;
       const request = { by: ctx.trigger.by ?? row.by, at: scope.now().getTime(), acceptChanges: false };
-      const change = { kind: 'return', run: row.run, hosts: listCancelledHosts(row), ...request } as const;
+      const change = { kind: 'cancel', run: row.run, ...request } as const;
       scope.table(MAINTENANCE_CHANGES).set(`${name} ${ctx.runId}`, change);
     });
     throw error;

@@ -27,7 +27,7 @@ import {
   withHosts,
   withServers,
 } from '../../../tables/maintenances.ts';
-import { isWithFirstRun } from '../../../tables/read-holds.ts';
+import { needsOpenRun } from '../../../tables/read-holds.ts';
 import type { HypervisorResult } from '../../reboot-outcome.ts';
 import { assertConfigured } from '../../steps/readiness/assert-configured.ts';
 import { queueForDrain } from '../../steps/readiness/queue-for-drain.ts';
@@ -110,7 +110,7 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
   await ctx.step('begin the maintenance', { effect: 'idempotent' }, async ({ table }) => {
     // This run has the lease, so the run of such a row was killed.
     for (const [run, other] of await table(MAINTENANCES).all())
-      if (other.name === name && isWithFirstRun(other)) table(MAINTENANCES).delete(run);
+      if (other.name === name && needsOpenRun(other)) table(MAINTENANCES).delete(run);
     table(MAINTENANCES).set(row.run, row);
     noteHost(ctx, row);
   });

@@ -41,6 +41,7 @@ export async function openMaintenance(
     name: from === undefined ? hosts[0]! : options.hypervisor,
     by: trigger.by ?? trigger.kind,
     reason,
+    isAwaited: (from === undefined && trigger.kind === 'run') || undefined,
     since: now,
     changedAt: now,
     until,

@@ -5,16 +5,16 @@ import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { CANCEL_RUN } from '../../../../src/core/actions/run-control.ts';
 import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
-import { on, openOutageSite, RACK } from '../../../support/campaigns/outage-site.ts';
+import { on, openRackSite, RACK } from '../../../support/campaigns/rack-site.ts';
 
-type Site = Awaited<ReturnType<typeof openOutageSite>>;
+type Site = Awaited<ReturnType<typeof openRackSite>>;
 
 const ALL_THAT_RAN = ['big-1', 'big-2', 'db-1', 'db-2', 'web-1', 'web-2'];
 const READY = 'rack-a is ready to be switched off';
 const KIM = { by: 'kim', why: 'an incident' };
 
 async function planUntil(time: number, site?: Site): Promise<Site> {
-  const opened = site ?? (await openOutageSite());
+  const opened = site ?? (await openRackSite());
   expect(await opened.drain()).toMatchObject({ state: 'succeeded' });
   await opened.passUntil(time);
   return opened;
@@ -36,7 +36,7 @@ it.each([
   ['when the daemon dies after each step has begun', { when: 'after', script: 'begin-step' }],
   ['when the daemon dies before each step is journalled', { when: 'before', script: 'finish-step' }],
 ] as const)('moves the half of a rack that fits, stops the rest and starts it again, %s', async (_, point) => {
-  const site = await openOutageSite();
+  const site = await openRackSite();
   const killed = point && site.killAtEachStep(point);
 
   await planUntil(on(15, '21:00'), site);
@@ -72,7 +72,7 @@ it('starts all servers on Sunday if the daemon is off until then', async () => {
 });
 
 it.each([false, true])('starts the servers that the cut has killed while the daemon was off (Masakari: %s)', async (hasMasakari) => {
-  const site = await openOutageSite();
+  const site = await openRackSite();
   if (hasMasakari) installMasakari(site.world, 'marked');
   await planUntil(on(16, '02:00'), site);
   await site.stayDown(3 * HOUR_MS);

@@ -10,6 +10,8 @@ import { on, openRackSite, RACK } from '../../../support/campaigns/rack-site.ts'
 type Site = Awaited<ReturnType<typeof openRackSite>>;
 
 const ALL_THAT_RAN = ['big-1', 'big-2', 'db-1', 'db-2', 'web-1', 'web-2'];
+/** It says that the hosts would boot an untried kernel. */
+const LAST_DAY = 'The outage of rack-a begins on Sat 16 Jan 05:00 UTC';
 const READY = 'rack-a is ready to be switched off';
 const KIM = { by: 'kim', why: 'an incident' };
 
@@ -54,7 +56,7 @@ it.each([
   // One of the stops is that of `idle`, by its owner.
   expect(['live-migration', 'stop', 'start'].map((action) => countActions(site, action))).toEqual([2, 3, 2]);
   expect(site.events('guest died')).toEqual([]);
-  expect(site.subjects()).toEqual([READY, 'rack-a is back']);
+  expect(site.subjects()).toEqual([LAST_DAY, READY, 'rack-a is back']);
   expect(killed?.size ?? Infinity).toBeGreaterThan(60);
 });
 
@@ -68,7 +70,7 @@ it('starts all servers on Sunday if the daemon is off until then', async () => {
   await site.pass(20 * MINUTE_MS);
 
   await expectAllBack(site);
-  expect(site.subjects()).toEqual([READY, 'rack-a is back']);
+  expect(site.subjects()).toEqual([LAST_DAY, READY, 'rack-a is back']);
 });
 
 it.each([false, true])('starts the servers that the cut has killed while the daemon was off (Masakari: %s)', async (hasMasakari) => {
@@ -98,14 +100,14 @@ it('reports the delay at 19:00 if Nova returns three hours late, and then needs 
   await site.passUntil(on(16, '17:50'));
   site.switchOn();
   await site.passUntil(on(16, '19:10'));
-  expect(site.subjects()).toEqual([READY, 'rack-a is not back yet']);
+  expect(site.subjects()).toEqual([LAST_DAY, READY, 'rack-a is not back yet']);
   await site.passUntil(on(16, '21:00'));
 
   api.length = 0;
   await site.pass(20 * MINUTE_MS);
 
   await expectAllBack(site);
-  expect(site.subjects()).toEqual([READY, 'rack-a is not back yet', 'rack-a is back']);
+  expect(site.subjects()).toEqual([LAST_DAY, READY, 'rack-a is not back yet', 'rack-a is back']);
 });
 
 it('does not keep the others waiting for a host that returns on Tuesday, and leaves that one to an operator', async () => {
@@ -115,7 +117,7 @@ it('does not keep the others waiting for a host that returns on Tuesday, and lea
   site.switchOn(['hv3']);
   await site.passUntil(on(19, '10:00'));
   expect([site.running(RACK), site.disabled(), await site.stages()]).toEqual([['db-1'], ['hv4'], ['late']]);
-  expect(site.subjects()).toEqual([READY, 'rack-a is back, except hv4 and 1 server']);
+  expect(site.subjects()).toEqual([LAST_DAY, READY, 'rack-a is back, except hv4 and 1 server']);
 
   site.switchOn(['hv4']);
   await site.pass(30 * MINUTE_MS);
@@ -153,5 +155,5 @@ it('reopens the hosts when the date is put off, and calls the outage off when it
   await site.pass(10 * MINUTE_MS);
 
   await expectAllBack(site);
-  expect(site.subjects()).toEqual(['The outage of rack-a is called off']);
+  expect(site.subjects()).toEqual([LAST_DAY, 'The outage of rack-a is called off']);
 });

@@ -54,7 +54,8 @@ it.each([
 
   await expectAllBack(site);
   // One of the stops is that of `idle`, by its owner.
-  expect(['live-migration', 'stop', 'start'].map((action) => countActions(site, action))).toEqual([2, 3, 2]);
+  expect(['stop', 'start'].map((action) => countActions(site, action))).toEqual([3, 2]);
+  expect(site.events('migration began')).toHaveLength(2);
   expect(site.events('guest died')).toEqual([]);
   expect(site.subjects()).toEqual([LAST_DAY, READY, 'rack-a is back']);
   expect(killed?.size ?? Infinity).toBeGreaterThan(60);

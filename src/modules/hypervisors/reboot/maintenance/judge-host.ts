@@ -117,5 +117,7 @@ function judgeWaitingHost(name: string, host: MaintainedHost, finding: HostFindi
   if (checks === undefined || (finding.kind === 'away' && checks === 'unanswered')) return undefined;
   if (finding.kind === 'sound' && checks !== 'passed')
     return update({ checks: 'passed', problem: describeRecovery(name, { wasAway: checks === 'unanswered' }) });
-  return 'why' in finding ? update({ checks: 'failed', problem: finding.why }) : undefined;
+  // A host that was too late fails some checks while it boots.
+  const next = checks === 'passed' ? 'failed' : checks;
+  return 'why' in finding ? update({ checks: next, problem: finding.why }) : undefined;
 }

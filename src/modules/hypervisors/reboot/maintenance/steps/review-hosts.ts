@@ -1,7 +1,7 @@
 /** Looks at the hosts of a maintenance, and returns those to service whose time has come. None waits for another. */
 
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
-import { codeOf } from '../../../../../common/errors.ts';
+import { codeOf, isUnanswered } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
@@ -21,7 +21,6 @@ import {
 import { resumeOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
 import { judgeFailedHost } from '../../repair/steps/judge-failed-host.ts';
-import { findUnansweredStep } from '../../second-look.ts';
 import { returnToService } from '../../steps/return-to-service.ts';
 import { findReturnTime, isPutOff, LATE_AFTER_MS } from '../due.ts';
 import { type HostFinding, type HostVerdict, judgeHost } from '../judge-host.ts';
@@ -149,7 +148,7 @@ function readBareWork(ctx: Ctx, name: string): Promise<FailedWork> {
 function afterFailedChecks(row: Maintenance, name: string, error: Error, now: EpochMs): Partial<MaintainedHost> {
   if (row.outage !== undefined || codeOf(error) === CLOUD_UNAVAILABLE)
     return stillReturning(row, name, error.message, now);
-  return { ...leftToOperator(error.message), checks: findUnansweredStep(error) ? 'unanswered' : 'failed' };
+  return { ...leftToOperator(error.message), checks: isUnanswered(error) ? 'unanswered' : 'failed' };
 }
 
 function stillReturning(row: Maintenance, name: string, problem: string, now: EpochMs): Partial<MaintainedHost> {

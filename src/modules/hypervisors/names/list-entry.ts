@@ -3,6 +3,7 @@
  * `notices/mails/describe-list.ts` puts them into words. Kinds and facts are stored, so never rename them.
  */
 import type { EpochMs } from '../../../common/time/instant.ts';
+import type { StopBan } from './outage-plan.ts';
 import type { ServerCause } from './server-cause.ts';
 
 export type ListedServer = {
@@ -16,6 +17,29 @@ export type ListedServer = {
 
 /** What the owner can do herself. */
 type Remedy = { readonly text: string; readonly command: string };
+
+/**
+ * How long a drain without a date keeps a server off. `offForMs` takes the place of an end that would come before the
+ * notice period is over.
+ */
+export type StopLength = { readonly until?: EpochMs | undefined; readonly offForMs?: number | undefined };
+
+/** The hypervisor is switched off at a date, whatever the owner answers. */
+type OutageNotice = {
+  readonly kind: 'outage';
+  /** `possible`: the server is shut down only if its move fails. `left`: Nightshift does not shut it down. */
+  readonly how: 'stop' | 'possible' | 'left';
+  readonly ban?: StopBan | undefined;
+  readonly from: EpochMs;
+  readonly until: EpochMs;
+  /** In the operator's words. */
+  readonly reason: string;
+  /** These dates replace those of an earlier mail. */
+  readonly isRenewed?: boolean;
+};
+
+/** Absent if Nightshift has shut the server down. `unknown`: its hypervisor is out, and nobody has seen the server since. */
+type WentOff = { readonly wentOff?: 'lost-power' | 'unknown' | undefined };
 
 /** An entry that starts a notice period. Nothing happens before `from`. */
 export type PlannedEntry =
@@ -40,7 +64,7 @@ export type PlannedEntry =
       readonly declined?: { readonly until: EpochMs; readonly why: string };
     }
   /** The server's drain policy or its owner allows this. `status` is Nova's. */
-  | { readonly kind: 'stop' | 'cold-move'; readonly from: EpochMs; readonly status?: string }
+  | ({ readonly kind: 'stop' | 'cold-move'; readonly from: EpochMs; readonly status?: string } & StopLength)
   /** The paused server runs for a moment, so that it can be moved again. */
   | { readonly kind: 'unpause'; readonly from: EpochMs }
   /** The server is live-migrated, and lacks its SR-IOV port meanwhile. */
@@ -83,17 +107,23 @@ export type DelayReason =
 
 export type OutcomeEntry =
   /** `isUnconfirmed`: it was started, but nothing shows that its guest has booted. */
-  | {
+  | ({
       readonly kind: 'running-again';
       readonly downFrom: EpochMs;
       readonly downUntil?: EpochMs;
       readonly isUnconfirmed?: true | undefined;
-    }
+    } & WentOff)
   /** Its signs of life are missing. Unless it `seemsToHang`, it has lost its network. */
   | { readonly kind: 'suspected'; readonly noticedAt: EpochMs; readonly seemsToHang: boolean }
   | { readonly kind: 'not-booted' | 'alive-again' | 'no-longer-suspected' }
-  /** `down`: the work is in progress. `left-down`: somebody else has acted on the server since its shutdown. */
-  | { readonly kind: 'down' | 'still-down' | 'left-down'; readonly downFrom: EpochMs }
+  /** `down`: the work is in progress, and should end at `until`. `left-down`: somebody else has acted on the server since. */
+  | ({
+      readonly kind: 'down' | 'still-down' | 'left-down';
+      readonly downFrom: EpochMs;
+      readonly until?: EpochMs | undefined;
+    } & WentOff)
+  /** An announced outage no longer affects a server that Nightshift has not shut down. */
+  | { readonly kind: 'outage-over'; readonly how: 'moved' | 'called-off' | 'ended' }
   | {
       readonly kind: 'harmed';
       readonly noticedAt: EpochMs;
@@ -126,11 +156,13 @@ export type OutcomeEntry =
       readonly missedDate?: EpochMs;
     };
 
+export type OutageEntry = OutageNotice | OutcomeEntry;
+
 export type ListEntry = { readonly server: ListedServer } & (
   | PlannedEntry
   | { readonly kind: 'live-move'; readonly from: EpochMs }
   | Request
-  | OutcomeEntry
+  | OutageEntry
 );
 
 export const ENTRY_INSTANTS = {
@@ -150,4 +182,9 @@ export type EntryOf<Kind extends ListEntry['kind']> = ListEntry & { readonly kin
 
 export function isPlannedEntry(entry: ListEntry): entry is EntryOf<PlannedEntry['kind']> {
   return ['restart', 'stop', 'cold-move', 'unpause', 'network-gap', 'question'].includes(entry.kind);
+}
+
+/** The server stays off until a maintenance ends, so this is more than a restart. */
+export function isLongStop(entry: ListEntry): boolean {
+  return entry.kind === 'stop' && (entry.until ?? entry.offForMs) !== undefined;
 }

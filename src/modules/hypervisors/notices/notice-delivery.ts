@@ -1,7 +1,7 @@
 /** Whether a notice has reached its owner, and when its period ends. Every way of interrupting a server asks here. */
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { AddressStatus, NoticeReceipt, ServerNotice } from '../tables/owner-notices.ts';
+import type { AddressStatus, NoticeReceipt, SentMail, ServerNotice } from '../tables/owner-notices.ts';
 
 export type Delivery =
   | { readonly kind: 'no-owner' }
@@ -17,8 +17,6 @@ export interface DeliveryFacts {
   readonly receipt?: NoticeReceipt;
   readonly deliveryProblem?: AddressStatus;
 }
-
-type SentMail = Pick<ServerNotice, 'email' | 'at' | 'receipt'>;
 
 export function judgeDelivery(
   { email, at: sentAt, receipt: receiptId }: SentMail,

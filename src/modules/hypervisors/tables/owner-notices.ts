@@ -56,7 +56,7 @@ export const OWNER_REFUSALS = defineConvertedTable<OwnerRefusal>('owner-refusals
 
 /** What owners were told apart from notices, by `newsKey`. */
 export const OWNER_NEWS = defineConvertedTable<OwnerNews>('owner-news', {
-  instants: { at: true, noticeAt: true, entry: ENTRY_INSTANTS },
+  instants: { at: true, noticeAt: true, entry: ENTRY_INSTANTS, firstNotice: { at: true } },
 });
 
 /** Each server has at most one row of each topic. */
@@ -66,13 +66,24 @@ export function newsKey(topic: NewsTopic, serverId: string): string {
   return `${topic} ${serverId}`;
 }
 
-export type OwnerNews = Pick<ServerNotice, 'email' | 'at' | 'receipt'> & {
+/** A server also has one row for each maintenance, which is named by its run. */
+export function maintenanceNewsKey(run: string, serverId: string): string {
+  return `maintenance ${run} ${serverId}`;
+}
+
+export type SentMail = Pick<ServerNotice, 'email' | 'at' | 'receipt'>;
+
+export type OwnerNews = SentMail & {
   readonly entry: ListEntry;
   readonly hypervisor: string;
   /** For an outcome: the time of the notice that it follows. */
   readonly noticeAt?: EpochMs;
   /** No mail was written. The row only tells operators whom to ask, or settles a notice that never arrived. */
   readonly isUnsent?: true;
+  /** The run that names the maintenance, in a row with a `maintenanceNewsKey`. */
+  readonly maintenance?: string | undefined;
+  /** The mail from which the notice period of that maintenance counts. */
+  readonly firstNotice?: SentMail | undefined;
 };
 
 /** Record that an owner was notified, or that none is known. */

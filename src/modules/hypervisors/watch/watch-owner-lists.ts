@@ -61,8 +61,9 @@ function willWriteToOwners(
 
 async function isNewsForOwner(
   { clientsOf }: BackgroundContext,
-  { entry, isUnmailed, notice }: CurrentEntry,
+  { entry, isUnmailed, notice, isOfMaintenance }: CurrentEntry,
 ): Promise<boolean> {
+  if (isOfMaintenance) return false;
   if (entry.kind === 'still-down') {
     const server = await clientsOf(CHECK_JOB).cloud.server(entry.server.id);
     return server?.status === 'ACTIVE';

@@ -21,9 +21,11 @@ import {
 } from '../../tables/owner-notices.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { SERVER_MOVES } from '../../tables/servers.ts';
+import { readMaintenances } from '../../tables/steps/read-holds.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
 import { readNoticeRecords } from '../notice-records.ts';
+import { findOutageEntry, isFinal } from '../outages/outage-entry.ts';
 import type { AnnouncedWork } from '../outcomes/judge-outcome.ts';
 import { findCorrection } from '../restart-dates/late-notices.ts';
 import { restartTermsOf } from '../restart-dates/restart-time.ts';
@@ -38,6 +40,8 @@ export interface CurrentEntry {
   readonly notice?: ServerNotice;
   /** The announced time of a restart that its owner can still reply to. */
   readonly openRestart?: string;
+  /** The runs of a maintenance mail its changes. */
+  readonly isOfMaintenance?: boolean;
 }
 
 /** Returns the entries of the addresses and servers for which `isWanted` holds. */
@@ -87,13 +91,38 @@ export async function readLists(
   const otherNews = [...news].filter(
     ([key, row]) => !shown.has(key) && isRowWanted(row, row.entry.server.id) && standsAlone(row),
   );
-  return [...entries, ...otherNews.map(([, { entry }]) => ({ entry, isUnmailed: false }))];
+  const ofMaintenances = await readMaintenanceEntries(
+    store,
+    [...news.values()].filter((row) => row.maintenance !== undefined && isRowWanted(row, row.entry.server.id)),
+    now,
+  );
+  return [...entries, ...otherNews.map(([, { entry }]) => ({ entry, isUnmailed: false })), ...ofMaintenances];
+}
+
+/** Each server has one entry: that of an open maintenance, or else the latest. */
+async function readMaintenanceEntries(
+  { control }: Store,
+  news: readonly OwnerNews[],
+  now: EpochMs,
+): Promise<CurrentEntry[]> {
+  if (news.length === 0) return [];
+  // Only rows that owners have heard of are used, and those no longer depend on their first run.
+  const rows = await readMaintenances({ rows: (table) => control.rows(table), isOpen: async () => true });
+  const entries = new Map<string, ListEntry>();
+  const isOpen = ({ entry }: OwnerNews): number => Number(entry.kind === 'outage' || entry.kind === 'down');
+  for (const { entry: told, maintenance } of news.toSorted((a, b) => isOpen(a) - isOpen(b) || a.at - b.at)) {
+    const row = rows.find(({ run }) => run === maintenance);
+    const { server } = told;
+    const present = row && !isFinal(told) ? findOutageEntry(row, server.id, told, now) : undefined;
+    entries.set(server.id, present === undefined ? told : { ...present, server });
+  }
+  return Array.from(entries.values(), (entry) => ({ entry, isUnmailed: false, isOfMaintenance: true }));
 }
 
 /** That an earlier notice was postponed or called off is out of date once there is a newer notice. */
-function standsAlone({ entry, noticeAt, isUnsent }: OwnerNews): boolean {
+function standsAlone({ entry, noticeAt, isUnsent, maintenance }: OwnerNews): boolean {
   const isAboutEarlierNotice = noticeAt !== undefined && !('downFrom' in entry);
-  return !isUnsent && !isAboutEarlierNotice;
+  return !isUnsent && !isAboutEarlierNotice && maintenance === undefined;
 }
 
 /** What has happened to the server, its hypervisor and the run that sent the notice. */

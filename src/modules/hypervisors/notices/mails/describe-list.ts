@@ -4,9 +4,10 @@ import { formatCount, formatDay, formatDuration, formatInstant } from '../../../
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ListSection } from '../../../openstack/owners/owner-list.ts';
-import type { DelayReason, ListEntry, ListedServer } from '../../names/list-entry.ts';
+import { type DelayReason, type EntryOf, isLongStop, type ListEntry, type ListedServer } from '../../names/list-entry.ts';
 import { describeRequest } from '../../obstacles/servers/owner-requests.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
+import { describeOutage, OUTAGE_EFFECTS, OUTAGE_OVER } from './describe-outage.ts';
 
 /** The order of the sections: bad news, what the owner has to do, what is planned, and what is over. */
 const ORDER: readonly ListEntry['kind'][] = [
@@ -19,6 +20,7 @@ const ORDER: readonly ListEntry['kind'][] = [
   'down',
   'question',
   'request',
+  'outage',
   'restart',
   'stop',
   'cold-move',
@@ -31,6 +33,7 @@ const ORDER: readonly ListEntry['kind'][] = [
   'delayed',
   'postponed',
   'called-off',
+  'outage-over',
   'unpause-over',
   'network-gap-over',
   'live-move',
@@ -47,9 +50,11 @@ interface EntryInWords {
 
 export function sortList(entries: readonly ListEntry[]): ListEntry[] {
   const dateOf = (entry: ListEntry): EpochMs => ('from' in entry ? entry.from : 0);
+  const isPossibleOutage = (entry: ListEntry): boolean => entry.kind === 'outage' && entry.how === 'possible';
   return entries.toSorted(
     (a, b) =>
       ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) ||
+      Number(isPossibleOutage(a)) - Number(isPossibleOutage(b)) ||
       dateOf(a) - dateOf(b) ||
       a.server.name.localeCompare(b.server.name, 'en', { numeric: true }),
   );
@@ -99,11 +104,18 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         ],
       };
     }
-    case 'stop':
+    case 'stop': {
+      const { from, until, offForMs = 0 } = entry;
+      const length = until === undefined ? `for about ${formatDowntime(offForMs)}` : `until about ${at(until)}`;
       return {
-        heading: `Restart on ${at(entry.from)} or later`,
+        heading: isLongStop(entry) ? `Shutdown on ${at(from)} or later, ${length}` : `Restart on ${at(from)} or later`,
         sentences: [preparation(entry.status, 'will')],
       };
+    }
+    case 'outage':
+      return describeOutage(entry, zone);
+    case 'outage-over':
+      return OUTAGE_OVER[entry.how];
     case 'cold-move':
       return { heading: `Restart on another machine on ${at(entry.from)} or later` };
     case 'unpause':
@@ -164,17 +176,23 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       return {
         heading: entry.isUnconfirmed ? 'Started again' : 'Running again',
         sentences: [
-          downUntil
+          downUntil && entry.wentOff === undefined
             ? `It was down for ${formatDowntime(downUntil - downFrom)}, from ${at(downFrom)}.`
-            : `We shut it down on ${at(downFrom)}.`,
+            : describeWentOff(entry, zone),
         ],
         textForAll: `${entry.isUnconfirmed ? 'We cannot see whether the boot has succeeded. ' : ''}Please check that your services have started.`,
       };
     }
     case 'down':
     case 'still-down':
-    case 'left-down':
-      return { ...NOT_RUNNING[entry.kind], sentences: [`We shut it down on ${at(entry.downFrom)}.`] };
+    case 'left-down': {
+      const { heading, textForAll } = NOT_RUNNING[entry.kind];
+      return {
+        heading: entry.until === undefined ? heading : `${heading} until about ${at(entry.until)}`,
+        sentences: [describeWentOff(entry, zone)],
+        textForAll,
+      };
+    }
     case 'harmed':
       if (entry.stillRuns)
         return {
@@ -266,6 +284,16 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
   }
 }
 
+function describeWentOff(
+  { wentOff, downFrom }: Pick<EntryOf<'running-again'>, 'wentOff' | 'downFrom'>,
+  zone: string,
+): string {
+  if (wentOff === undefined) return `We shut it down on ${formatInstant(downFrom, zone)}.`;
+  return wentOff === 'lost-power'
+    ? 'It lost power while it was running, so please check its data.'
+    : 'Its machine is not back in service yet.';
+}
+
 function formatDowntime(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / MINUTE_MS));
   return minutes < 60 ? formatCount(minutes, 'minute') : formatDuration(ms);
@@ -325,6 +353,7 @@ function preparation(status: string | undefined, verb: 'will' | 'would'): string
 
 /** What a restart means, once for the whole list. Empty if the list announces none. */
 export function describeRestartEffects(entries: readonly ListEntry[]): string {
+  if (entries.some((entry) => entry.kind === 'outage' || isLongStop(entry))) return OUTAGE_EFFECTS;
   if (!entries.some(({ kind }) => ['restart', 'stop', 'cold-move', 'question', 'delayed'].includes(kind)))
     return '';
   const minutes = Math.max(...entries.map((entry) => (entry.kind === 'restart' && entry.minutes) || 0));

@@ -1,10 +1,11 @@
 /** The subject of a mail to an owner about her servers. */
 
-import { formatDay } from '../../../../common/format.ts';
+import { formatDay, formatInstant } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { ListEntry } from '../../names/list-entry.ts';
+import { isLongStop, type ListEntry } from '../../names/list-entry.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 import { sortList } from './describe-list.ts';
+import { summariseOutage, summariseOutageOver } from './describe-outage.ts';
 
 /** The kinds of news that a subject puts into the same words as another kind. */
 const SAME_TOPIC_AS: Readonly<Partial<Record<ListEntry['kind'], ListEntry['kind']>>> = {
@@ -15,13 +16,19 @@ const SAME_TOPIC_AS: Readonly<Partial<Record<ListEntry['kind'], ListEntry['kind'
 
 /** Names the two most important kinds of news. A question stands alone, because its deadline matters most. */
 export function describeSubject(entries: readonly ListEntry[], zone: string): string {
-  const topicOf = ({ kind }: ListEntry): string => SAME_TOPIC_AS[kind] ?? kind;
   const topics = [...Map.groupBy(sortList(entries), topicOf).values()];
   const clauses = topics
     .slice(0, topics[0]?.[0]?.kind === 'question' ? 1 : 2)
     .map((alike) => summarise(alike, zone));
   const subject = clauses.join('; ');
   return subject.charAt(0).toUpperCase() + subject.slice(1);
+}
+
+function topicOf(entry: ListEntry): string {
+  if (entry.kind === 'outage') return entry.how === 'possible' ? 'possible outage' : 'outage';
+  if (entry.kind === 'outage-over') return `outage ${entry.how}`;
+  if (entry.kind === 'down' && entry.until !== undefined) return 'down until';
+  return SAME_TOPIC_AS[entry.kind] ?? entry.kind;
 }
 
 function summarise(alike: readonly ListEntry[], zone: string): string {
@@ -33,7 +40,11 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
       return summariseRestarts(alike, day(first.from), zone);
     case 'stop':
     case 'cold-move':
-      return `${servers} will be restarted on ${day(first.from)} or later`;
+      return `${servers} will be ${isLongStop(first) ? 'shut down' : 'restarted'} on ${day(first.from)} or later`;
+    case 'outage':
+      return summariseOutage(first, servers, zone);
+    case 'outage-over':
+      return summariseOutageOver(first, servers, alike.length);
     case 'unpause':
       return `${servers} will be unpaused for a moment on ${day(first.from)} or later`;
     case 'unpause-over':
@@ -70,7 +81,9 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
       return `our warning about ${servers} no longer applies`;
     case 'down':
     case 'still-down':
-      return `${servers} ${are} still down`;
+      return first.until === undefined
+        ? `${servers} ${are} still down`
+        : `${servers} will be off until about ${formatInstant(first.until, zone)}`;
     case 'left-down':
       return `${servers} ${are} not running after our maintenance`;
     case 'harmed':

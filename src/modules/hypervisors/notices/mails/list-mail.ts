@@ -30,12 +30,12 @@ export function toListMail(entries: readonly ListEntry[], zone: string, round?: 
 
 function introduce(entries: readonly ListEntry[]): string {
   const servers = entries.length === 1 ? 'your server' : 'your servers';
-  if (entries.every(({ kind }) => kind === 'running-again'))
+  if (entries.every((entry) => entry.kind === 'running-again' && entry.wentOff === undefined))
     return `We had to restart ${servers} for maintenance.`;
   if (entries.every((entry) => entry.kind === 'delayed' || (entry.kind === 'postponed' && !entry.missedDate)))
     return `We will not restart ${servers} on the announced date.`;
   const isAboutFuture = entries.some(
-    (entry) => isPlannedEntry(entry) || entry.kind === 'request' || entry.kind === 'live-move',
+    (entry) => isPlannedEntry(entry) || ['request', 'live-move', 'outage'].includes(entry.kind),
   );
   const yours =
     entries.length === 1 ? 'the machine that runs your server' : 'the machines that run your servers';

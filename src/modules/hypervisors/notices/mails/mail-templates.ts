@@ -115,6 +115,14 @@ const LISTS: Readonly<Record<string, readonly ListEntry[]>> = {
     { kind: 'running-again', server: GPU_A, downFrom: DOWN_FROM, downUntil: DOWN_UNTIL },
     { kind: 'delayed', server: GPU_B, from: Date.UTC(2026, 10, 27, 22, 30), until },
   ],
+  outage: [GPU_A, GPU_B].map((server) => ({
+    kind: 'outage',
+    server,
+    how: 'stop',
+    from: Date.UTC(2026, 10, 28, 4, 30),
+    until: Date.UTC(2026, 10, 28, 18),
+    reason: 'The power is cut',
+  })),
   failure: [
     { kind: 'still-down', server: GPU_A, downFrom: DOWN_FROM },
     { kind: 'harmed', server: GPU_B, noticedAt: DOWN_UNTIL },

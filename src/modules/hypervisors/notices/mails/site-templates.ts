@@ -7,7 +7,7 @@ import { z } from 'zod';
 import type { RecordOf } from '../../../../common/record-type.ts';
 import { formatInstants, parseInstants, toIso } from '../../../../common/time/instant.ts';
 import type { Owner } from '../../../openstack/fleet/cloud.ts';
-import { ENTRY_INSTANTS, type EntryOf, type ListEntry } from '../../names/list-entry.ts';
+import { ENTRY_INSTANTS, type EntryOf, isLongStop, type ListEntry } from '../../names/list-entry.ts';
 
 const RebootServer = z.strictObject({
   id: z.string(),
@@ -82,6 +82,8 @@ export function siteTemplateOf(entry: ListEntry): SiteTemplate {
   const { kind } = entry;
   // A site's own text for restarts would not say that the server loses CPU features.
   if (entry.kind === 'restart') return entry.olderCpu ? 'service-notice' : 'restart-notice';
+  // Nor would it say how long a maintenance keeps the server off.
+  if (isLongStop(entry)) return 'service-notice';
   if (kind === 'question') return 'reboot-consent';
   return kind === 'stop' || kind === 'cold-move' || kind === 'live-move' ? 'reboot-notice' : 'service-notice';
 }

@@ -79,6 +79,7 @@ function isDateMissed(
   { now, claimedUntil = now }: { readonly now: EpochMs; readonly claimedUntil: EpochMs | undefined },
 ): boolean {
   if (restart !== undefined) return restart.until <= Math.max(now, claimedUntil);
+  if (entry?.kind === 'stop' && entry.until !== undefined && entry.until <= now) return true;
   const hasDateCome = entry !== undefined && 'from' in entry && entry.from <= now;
   return hasDateCome && claimedUntil > now;
 }

@@ -10,16 +10,20 @@ import {
   OWNER_NEWS,
   OWNER_NOTICES,
   OWNER_REFUSALS,
+  type SentMail,
   type ServerNotice,
 } from '../../tables/owner-notices.ts';
 import { SERVER_MOVES } from '../../tables/servers.ts';
-import { judgeDelivery, type TrackedNotice } from '../notice-delivery.ts';
+import { type Delivery, judgeDelivery } from '../notice-delivery.ts';
 import { afterOutcome } from '../notice-records.ts';
 import type { NoticesByServer, Refusals } from '../owner-notices.ts';
 
 type Tables = Pick<StepScope, 'table'>;
 
-export async function trackNotice({ table }: Tables, notice: ServerNotice): Promise<TrackedNotice> {
+export async function trackNotice<Notice extends SentMail>(
+  { table }: Tables,
+  notice: Notice,
+): Promise<Notice & { readonly delivery: Delivery }> {
   const { receipt: key } = notice;
   const delivery = judgeDelivery(notice, {
     receipt: key === undefined ? undefined : await table(NOTICE_RECEIPTS).get(key),

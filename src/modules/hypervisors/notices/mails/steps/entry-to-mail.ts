@@ -1,8 +1,9 @@
 /** The news about one server that its owner is to get, and the mail that holds all news for one owner. */
 import { plainName } from '../../../../../common/names.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import type { ListEntry, ListedServer } from '../../../names/list-entry.ts';
-import type { RevisedDate, ServerNotice } from '../../../tables/owner-notices.ts';
+import type { RevisedDate, SentMail, ServerNotice } from '../../../tables/owner-notices.ts';
 import type { AnnouncedWork } from '../../outcomes/judge-outcome.ts';
 import type { RoundNews } from '../list-mail.ts';
 
@@ -20,6 +21,14 @@ export interface EntryToMail {
   readonly isUnsent?: boolean;
   /** For a restart. */
   readonly revisedDates?: readonly RevisedDate[];
+  /** Set if the entry follows from the row of a maintenance. */
+  readonly maintenance?: {
+    readonly run: string;
+    /** When the entry before this one was recorded. */
+    readonly earlierAt?: EpochMs | undefined;
+    /** Absent if no earlier notice counts. */
+    readonly firstNotice?: SentMail | undefined;
+  };
 }
 
 /** All that one reader is to hear now. */

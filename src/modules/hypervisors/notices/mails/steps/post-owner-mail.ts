@@ -35,7 +35,7 @@ export async function postOwnerMail(
 
   const postedAt = scope.now().getTime();
   const key = `${toIso(postedAt)} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(to)}`)}`;
-  const dependsOnDelivery = entries.some((entry) => isPlannedEntry(entry) || canWait(entry));
+  const dependsOnDelivery = entries.some((entry) => isPlannedEntry(entry) || canWait(entry) || entry.kind === 'outage');
   if (dependsOnDelivery) {
     scope.table(NOTICE_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
     mail.send(`notice ${key}`, { receipt: { table: NOTICE_RECEIPTS.name, key, postedAt: toIso(postedAt) } });
@@ -48,7 +48,7 @@ export async function postOwnerMail(
 /** The id follows from the content, so that runs which notice the same outcomes at the same moment send one mail. */
 function idOfOutcomeMail({ news, round }: OwnerMail): string {
   const entries = sortList(news.map(({ entry }) => entry));
-  const noticeTimes = news.map(({ follows }) => toIso(follows?.at));
+  const noticeTimes = news.map(({ follows, maintenance }) => toIso(follows?.at ?? maintenance?.earlierAt));
   const content = JSON.stringify([formatInstants(entries, ENTRY_INSTANTS), noticeTimes, round?.subject]);
   return `outcome.${entries[0]!.server.id}.${shortHash(content)}`;
 }

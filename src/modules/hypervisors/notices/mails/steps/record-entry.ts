@@ -3,6 +3,7 @@
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { isPlannedEntry, type ListEntry } from '../../../names/list-entry.ts';
 import {
+  maintenanceNewsKey,
   type NewsTopic,
   newsKey,
   OWNER_NEWS,
@@ -28,7 +29,7 @@ export async function recordEntry(
   news: EntryToMail,
   receipt?: string,
 ): Promise<void> {
-  const { entry, owner, work, run = runId, follows } = news;
+  const { entry, owner, work, run = runId, follows, maintenance } = news;
   // A live migration has no notice period, and its owner expects no outcome.
   if (entry.kind === 'live-move') return;
   const { id } = entry.server;
@@ -41,7 +42,12 @@ export async function recordEntry(
       noticeAt: follows?.at,
       isUnsent: news.isUnsent || undefined,
     };
-    return table(OWNER_NEWS).set(newsKey(TOPICS[entry.kind] ?? 'outcome', id), row);
+    if (maintenance === undefined) return table(OWNER_NEWS).set(newsKey(TOPICS[entry.kind] ?? 'outcome', id), row);
+    return table(OWNER_NEWS).set(maintenanceNewsKey(maintenance.run, id), {
+      ...row,
+      maintenance: maintenance.run,
+      firstNotice: maintenance.firstNotice ?? (entry.kind === 'outage' ? posted : undefined),
+    });
   }
   const notices = table(OWNER_NOTICES);
   const isReminder = follows !== undefined;

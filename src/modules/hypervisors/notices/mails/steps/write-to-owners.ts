@@ -149,7 +149,7 @@ async function withProjects(
   if (ids.length === 0) return news;
   const names: Readonly<Record<string, string>> = await cloud.projectNames(ids).catch(() => ({}));
   return news.map(({ entry, ...rest }) => {
-    const project = names[entry.server.projectId ?? ''];
+    const project = names[entry.server.projectId ?? ''] ?? entry.server.project;
     return {
       ...rest,
       entry: { ...entry, server: { ...entry.server, project: project && plainName(project) } },

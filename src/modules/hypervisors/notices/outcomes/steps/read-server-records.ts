@@ -5,6 +5,7 @@
 
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
+import type { Maintenance } from '../../../tables/maintenances.ts';
 import {
   expectsOutcome,
   newsKey,
@@ -14,6 +15,7 @@ import {
   type ServerNotice,
 } from '../../../tables/owner-notices.ts';
 import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
+import { holdSource, readMaintenances } from '../../../tables/steps/read-holds.ts';
 import { type AnnouncedWork, lastInterruption } from '../judge-outcome.ts';
 import { listShutdowns, type Shutdown } from '../shutdowns.ts';
 
@@ -78,9 +80,19 @@ export async function readOpenRecords(scope: StepScope, occasion: Occasion): Pro
   };
 
   const ids = [...new Set([...notices.keys(), ...shutdowns.keys(), ...stillDown])].toSorted();
+  const maintenances = await readMaintenances(holdSource(scope));
   return (await Promise.all(ids.map(readRecords))).filter(
-    (records) => concernsRun(records, hypervisor) && (isInterrupted(records) || isNoticeOpen(records)),
+    (records) =>
+      concernsRun(records, hypervisor) &&
+      !maintenances.some((row) => isToldByMaintenance(records, row)) &&
+      (isInterrupted(records) || isNoticeOpen(records)),
   );
+}
+
+/** A maintenance keeps servers off for longer than its runs last, and writes to their owners itself. */
+function isToldByMaintenance({ id, move }: ServerRecords, { run, servers }: Maintenance): boolean {
+  const { off, end } = servers[id] ?? {};
+  return off !== undefined && (end === undefined || move?.run === run);
 }
 
 /** The run of one hypervisor reports only on its own servers. */

@@ -1,0 +1,66 @@
+/** Puts the entries about a maintenance with a date into words. */
+
+import { formatDay, formatInstant } from '../../../../common/format.ts';
+import { endSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import type { EntryOf } from '../../names/list-entry.ts';
+import type { StopBan } from '../../names/outage-plan.ts';
+
+export const OUTAGE_EFFECTS =
+  'A shutdown ends all running programs. Disks and addresses stay the same. Servers start in no particular order, so please make sure that your services start by themselves. We will write if this changes, and when your servers run again.';
+
+const OUTAGES = {
+  stop: { state: 'Off', text: 'We will shut each server down, and start it again afterwards.' },
+  possible: {
+    state: 'Possibly off',
+    text: 'We plan to move each server to another machine while it keeps running. If that does not work, we will shut it down, and start it again afterwards.',
+  },
+  left: {
+    state: 'Please shut down: its machine is off',
+    text: 'We cannot do that for you. Please shut each server down before then, and start it when we write that the maintenance is over. A server that is still running will crash, and we will then try to start it.',
+  },
+} as const;
+
+const WHY_LEFT: Readonly<Partial<Record<StopBan, string>>> = {
+  'policy-never': 'Its settings forbid us to shut it down.',
+  locked: 'It is locked.',
+  'not-active': 'It is not in the status ACTIVE.',
+  'needs-secret': 'It needs a secret to start, which only you may have.',
+  'encrypted-volume': 'It may have an encrypted volume, whose key only you may have.',
+  'no-notice': 'We could not give you enough notice of a shutdown.',
+};
+
+export function describeOutage({ how, ban, from, until, reason, isRenewed }: EntryOf<'outage'>, zone: string) {
+  const { state, text } = OUTAGES[how];
+  return {
+    heading: `${state} from ${formatInstant(from, zone)} until about ${formatInstant(until, zone)}`,
+    sentences: [ban && WHY_LEFT[ban]],
+    textForAll: endSentence(joinClauses(isRenewed ? 'These dates replace the earlier ones' : undefined, text, `The reason: ${reason}`)),
+  };
+}
+
+export const OUTAGE_OVER = {
+  moved: {
+    heading: 'Moved, and no longer affected',
+    textForAll: 'Each server is on another machine now, so we will not shut it down for this maintenance.',
+  },
+  'called-off': {
+    heading: 'Maintenance called off',
+    textForAll: 'We will not shut anything down for it. If you have shut a server down, you can start it again.',
+  },
+  ended: {
+    heading: 'Maintenance over',
+    textForAll: 'We have not shut these servers down. Please start each one that is not running.',
+  },
+} as const;
+
+/** `servers` names all that share this clause of a subject. */
+export function summariseOutage({ how, from, until, isRenewed }: EntryOf<'outage'>, servers: string, zone: string): string {
+  const [first, last] = [formatDay(from, zone), formatDay(until, zone)];
+  const days = first === last ? `on ${first}` : `from ${first} to ${last}`;
+  return `${isRenewed ? 'new dates: ' : ''}${servers} ${how === 'possible' ? 'may' : 'will'} be off ${days}`;
+}
+
+export function summariseOutageOver({ how }: EntryOf<'outage-over'>, servers: string, count: number): string {
+  if (how === 'moved') return `${servers} ${count === 1 ? 'was' : 'were'} moved, and will not be off`;
+  return `the maintenance for ${servers} is ${how === 'ended' ? 'over' : 'called off'}`;
+}

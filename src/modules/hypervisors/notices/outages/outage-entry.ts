@@ -1,0 +1,105 @@
+/** What the row of a maintenance means for the owner of a server, and whether that is news to her. Mails and her page both ask here. */
+
+import { HOUR_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import type { ListEntry, OutageEntry, StopLength } from '../../names/list-entry.ts';
+import type { MaintainedServer, Maintenance } from '../../tables/maintenances.ts';
+
+const LATE_AFTER_MS = HOUR_MS;
+
+/** `told` is the entry that she has read last. Returns undefined if the maintenance does not concern her. */
+export function findOutageEntry(
+  row: Maintenance,
+  id: string,
+  told: ListEntry | undefined,
+  now: EpochMs,
+): OutageEntry | undefined {
+  const server = row.servers[id];
+  if (server === undefined) return told && { kind: 'outage-over', how: 'moved' };
+  const { off, end, host } = server;
+  if (end?.kind === 'deleted') return undefined;
+  if (off !== undefined) {
+    const down = { downFrom: off.at, wentOff: off.kind === 'crashed' ? 'lost-power' : undefined } as const;
+    if (end?.kind === 'running') return { kind: 'running-again', ...down, downUntil: end.at };
+    if (end?.kind === 'left' || end?.kind === 'moved') return { kind: 'left-down', ...down };
+    if (end?.kind === 'failed' || isLate(row, host, now)) return { kind: 'still-down', ...down };
+    return { kind: 'down', ...down, until: row.until ?? undefined };
+  }
+  if (row.outage === undefined || (told === undefined && !needsNotice(row, server, now))) return undefined;
+  const { from } = row.outage;
+  if (end?.kind === 'moved') return { kind: 'outage-over', how: 'moved' };
+  if (isOver(row, server)) return { kind: 'outage-over', how: (end?.at ?? now) < from ? 'called-off' : 'ended' };
+  if (isLate(row, host, now)) return { kind: 'still-down', downFrom: from, wentOff: 'unknown' };
+  return announce(row, server, told);
+}
+
+function needsNotice(row: Maintenance, server: MaintainedServer, now: EpochMs): boolean {
+  if (isOver(row, server) || server.fate.kind === 'was-off') return false;
+  return server.fate.kind !== 'moves' || now >= row.outage!.lastCallAt;
+}
+
+function isOver({ hosts }: Maintenance, { end, host }: MaintainedServer): boolean {
+  return end !== undefined || (hosts[host]?.stage ?? 'back') === 'back';
+}
+
+function isLate({ hosts, until }: Maintenance, host: string, now: EpochMs): boolean {
+  return until !== null && now >= until + LATE_AFTER_MS && hosts[host]?.stage !== 'back';
+}
+
+/**
+ * A notice stands while room comes and goes, and while its owner has switched the server off. She hears that the server
+ * is spared only once it has moved.
+ */
+function announce({ outage, until, reason }: Maintenance, { fate }: MaintainedServer, told: ListEntry | undefined): OutageEntry {
+  const earlier = told?.kind === 'outage' ? told : undefined;
+  const { how, ban } = chooseHow(fate, earlier);
+  const from = outage!.stopAt;
+  const hasNewDates = earlier !== undefined && (earlier.from !== from || earlier.until !== until);
+  return { kind: 'outage', how, ban, from, until: until!, reason, isRenewed: hasNewDates };
+}
+
+type Way = Pick<OutageEntry & { readonly kind: 'outage' }, 'how' | 'ban'>;
+
+function chooseHow(fate: MaintainedServer['fate'], earlier: Way | undefined): Way {
+  if (fate.kind === 'goes-off') return { how: 'stop' };
+  return fate.kind === 'left-to-you' ? { how: 'left', ban: fate.ban } : (earlier ?? { how: 'possible' });
+}
+
+/** That a server goes down as announced is no news. */
+export function isNews(entry: OutageEntry, told: ListEntry | undefined): boolean {
+  if (told === undefined) return true;
+  if (entry.kind === 'outage')
+    return told.kind !== 'outage' || entry.how !== told.how || entry.isRenewed === true;
+  if (entry.kind !== 'down') return entry.kind !== told.kind;
+  if (told.kind === 'stop') return isLongerThanAnnounced(entry, told);
+  if (told.kind === 'outage') return told.how === 'possible' || told.until !== entry.until;
+  return told.kind === 'down' ? told.until !== entry.until : entry.until !== undefined;
+}
+
+function isLongerThanAnnounced(
+  { downFrom, until = 0 }: { readonly downFrom: EpochMs; readonly until?: EpochMs | undefined },
+  told: StopLength,
+): boolean {
+  return until > (told.until ?? downFrom + (told.offForMs ?? 0));
+}
+
+/** The maintenance has nothing more to say about the server, unless it gets a new date. */
+export function isFinal({ kind }: OutageEntry | ListEntry): boolean {
+  return kind === 'running-again' || kind === 'left-down' || kind === 'outage-over';
+}
+
+/** Names the end in the notice of a drain without a date. `until` is that of the drain which was tried at `now`. */
+export function withStopLength(entry: ListEntry, until: EpochMs | null | undefined, now: EpochMs): ListEntry {
+  if (entry.kind !== 'stop' || until === null || until === undefined) return entry;
+  return until > entry.from + LATE_AFTER_MS ? { ...entry, until } : { ...entry, offForMs: until - now };
+}
+
+/** Whether the server should run again within minutes. */
+export function isStarting(row: Maintenance, { off, end, host }: MaintainedServer, now: EpochMs): boolean {
+  return off !== undefined && end === undefined && row.hosts[host]?.stage === 'returning' && !isLate(row, host, now);
+}
+
+/** An earlier start needs a new notice period, and a later one does not. */
+export function keepsNoticePeriod(entry: OutageEntry & { readonly kind: 'outage' }, told: ListEntry): boolean {
+  return told.kind === 'outage' && entry.from >= told.from;
+}

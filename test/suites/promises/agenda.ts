@@ -73,6 +73,7 @@ export class Agenda {
     site.history.all.push(occurrence);
     site.trace(`EVENT: ${what} ${subject ?? ''}`);
     if (!lasts) return;
+    for (const step of begun.steps ?? []) this.add(step);
     this.add({
       at: turn.until,
       async take() {

@@ -85,6 +85,8 @@ const HEADINGS = [
   ['restart', /^(?:Possible r|R)estart (?:after|on|postponed until)/],
   ['question', /^Please tell us/],
   ['withdrawn', /^Restart (?:postponed|called off)/],
+  ['outage', /^(?:Off|Possibly off|Please shut down: its machine is off) from/],
+  ['spared', /^(?:Moved, and no longer affected|Maintenance called off|Maintenance over)/],
   ['running', /^(?:Running|Started) again|^Started, but seems not to have booted/],
   ['down', /^(?:Still down|Not running|Down for)/],
   ['silent', /^We cannot reach its machine/],

@@ -5,7 +5,7 @@ import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state
 import { statusText } from '../views.ts';
 import { ADMISSIONS, CLAIMS, flatText, isNightReport, mentions, readDay, readNews } from '../wording.ts';
 import { type Checks, isNew, logged, newsOf, openNotices, operatorMails, stamp } from './check.ts';
-import { shutdowns } from './harm.ts';
+import { restarts, shutdowns } from './harm.ts';
 import {
   isForeseeable,
   isInService,
@@ -141,7 +141,7 @@ export const DATES_ARE_TRUE: Checks = {
 
   *"no server is shut down before the time on its owner's page"(look) {
     const shown = [...(look.earlierViews?.ownersPages.values() ?? [])].flat();
-    for (const { at, server } of shutdowns(look.site).filter((one) => isNew(look, one.at))) {
+    for (const { at, server } of restarts(look.site).filter((one) => isNew(look, one.at))) {
       const [from] = shown.find((news) => news.server === server && news.kind === 'restart')?.times ?? [];
       if (from !== undefined)
         yield {

@@ -11,7 +11,7 @@ export const CANNOT_SEE: readonly EventName[] = [
   'message bus away',
   'management network away',
 ];
-const CANNOT_MAIL: readonly EventName[] = [
+export const CANNOT_MAIL: readonly EventName[] = [
   ...DAEMON_OFF,
   'relay down',
   'relay down during the work',

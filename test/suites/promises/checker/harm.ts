@@ -1,5 +1,7 @@
 /** The harm that has really happened, and the servers that Nightshift has really shut down. */
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { STOP_LEAD_MS } from '../events/outages.ts';
+import type { PlannedOutage } from '../site/history.ts';
 import type { DeliveredMail } from '../site/relay.ts';
 import { OPERATORS } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
@@ -23,6 +25,8 @@ export interface Shutdown {
   readonly hypervisor: string;
   /** When it ran again, or was deleted. Infinite while it is off. */
   readonly endedAt: number;
+  /** The planned outage for which it was shut down. */
+  readonly outage: PlannedOutage | undefined;
 }
 
 const KILLING_UPDATES = ['kernel kills guests', 'kernel kills some guests', 'QEMU kills guests'];
@@ -40,6 +44,7 @@ export function harmAfterReboots(site: Site): Harm[] {
     const servers = downs.find((one) => one.hypervisor === hypervisor && one.at === at)!.guests;
     const isOperators =
       site.history.during(['claim', 'drain'], at).some((one) => one.subject === hypervisor) ||
+      outageInProgress(site, hypervisor, at) !== undefined ||
       (servers.length === 0 && isLeftDisabled(site, hypervisor, at));
     return at - rebootedAt < WATCHED_MS && !isOperators
       ? [{ at, hypervisor, update: updateAt(site, hypervisor, at), servers, kind: 'host crashed' }]
@@ -70,6 +75,9 @@ export function falseAlarms(site: Site, since = 0): DeliveredMail[] {
       at: one.at,
       name: 'server' in one ? one.server : one.hypervisor,
     })),
+    ...logged(site, 'went down')
+      .filter(({ hypervisor, at }) => outageInProgress(site, hypervisor, at))
+      .flatMap(({ at, guests }) => guests.map((name) => ({ at, name }))),
     ...failures.map(({ from, subject = '' }) => ({ at: from, name: subject })),
   ];
   return site.relay.mails.filter((mail) => {
@@ -130,5 +138,16 @@ export function shutdowns(site: Site): Shutdown[] {
       server,
       hypervisor,
       endedAt: ends.find((one) => one.server === server && one.at > at)?.at ?? Infinity,
+      outage: outageInProgress(site, hypervisor, at),
     }));
+}
+
+/** The shutdowns for a reboot. */
+export function restarts(site: Site): Shutdown[] {
+  return shutdowns(site).filter(({ outage }) => outage === undefined);
+}
+
+export function outageInProgress({ history }: Site, hypervisor: string, at: number): PlannedOutage | undefined {
+  const outage = history.outageOf(hypervisor, at);
+  return outage !== undefined && at >= outage.from - STOP_LEAD_MS ? outage : undefined;
 }

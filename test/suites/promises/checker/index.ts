@@ -9,6 +9,7 @@ import { IT_FINISHES } from './it-finishes.ts';
 import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
 import { NO_OWNER_IS_SURPRISED } from './no-owner-is-surprised.ts';
 import { readSavedPeriodsAgain, saveFinishedWeeks, THE_PAST_STAYS } from './the-past-stays.ts';
+import { OUTAGES_SURPRISE_NOBODY } from './outages-surprise-nobody.ts';
 import { WHAT_IT_SAYS_IS_TRUE } from './what-it-says-is-true.ts';
 import { YOUR_RULES_HOLD } from './your-rules-hold.ts';
 
@@ -18,7 +19,7 @@ export const PROMISES: readonly { readonly title: string; readonly checks: Check
     checks: { ...WHAT_IT_SAYS_IS_TRUE, ...DATES_ARE_TRUE, ...THE_PAST_STAYS },
   },
   { title: 'No deadline passes unannounced', checks: NO_DEADLINE_PASSES_UNANNOUNCED },
-  { title: 'No owner is surprised', checks: NO_OWNER_IS_SURPRISED },
+  { title: 'No owner is surprised', checks: { ...NO_OWNER_IS_SURPRISED, ...OUTAGES_SURPRISE_NOBODY } },
   { title: 'A bad update stops at the first harm', checks: A_BAD_UPDATE_STOPS },
   { title: 'Your rules hold', checks: YOUR_RULES_HOLD },
   { title: 'It finishes', checks: IT_FINISHES },

@@ -10,7 +10,7 @@ import { textOf, type Views } from '../views.ts';
 import { type Checks, isNew, logged, stamp } from './check.ts';
 import { DAEMON_OFF } from './excuses.ts';
 import { HANGING_UPDATES } from './hangs.ts';
-import { kernelAt, NOTICED_WITHIN_MS, shutdowns } from './harm.ts';
+import { kernelAt, NOTICED_WITHIN_MS, outageInProgress, shutdowns } from './harm.ts';
 import { lacks } from './patching.ts';
 import { isRequested } from './updates.ts';
 
@@ -30,6 +30,7 @@ const INTERRUPTIONS: readonly EventName[] = [
   'daemon killed',
   'cancel',
   'drain',
+  'planned outage',
   'host retired',
 ];
 /** What operators type or click to get work going again. */
@@ -93,7 +94,7 @@ export const IT_FINISHES: Checks = {
   *'no reboot kills a running guest'(look) {
     const crashes = logged(look.site, 'crashed');
     for (const { at, hypervisor, guests } of logged(look.site, 'went down'))
-      if (isNew(look, at) && !crashes.some((crash) => crash.at === at && crash.hypervisor === hypervisor))
+      if (isNew(look, at) && !outageInProgress(look.site, hypervisor, at) && !crashes.some((crash) => crash.at === at && crash.hypervisor === hypervisor))
         yield { isKept: guests.length === 0, fault: `${hypervisor} was rebooted with ${guests.join(', ')}` };
   },
 

@@ -4,9 +4,9 @@ import type { Site } from '../site/site.ts';
 
 import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE, CANNOT_TELL_OWNERS } from './excuses.ts';
-import { harmAfterReboots, type Shutdown, shutdowns, startOfTrouble } from './harm.ts';
+import { harmAfterReboots, restarts, type Shutdown, shutdowns, startOfTrouble } from './harm.ts';
 
-const NOTICE_MS = 48 * HOUR_MS;
+export const NOTICE_MS = 48 * HOUR_MS;
 /** The shutdown, the reboot of five minutes and the checks, with their time limits after a failure. */
 const LONGEST_RESTART_MS = 45 * MINUTE_MS;
 
@@ -15,7 +15,7 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
     const { site } = look;
     if (site.options.owners === false) return;
     const all = shutdowns(site);
-    for (const { at, server } of all.filter((one) => isNew(look, one.at))) {
+    for (const { at, server } of restarts(site).filter((one) => isNew(look, one.at))) {
       // A shutdown that is repeated in the same night is the same restart.
       const previous = all.findLast((one) => one.server === server && one.at < at - 8 * HOUR_MS)?.at ?? 0;
       yield {
@@ -27,7 +27,7 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
 
   *'a server is shut down only at the time that was announced, or that its owner has chosen'(look) {
     const { site } = look;
-    for (const { at, server } of shutdowns(site).filter((one) => isNew(look, one.at))) {
+    for (const { at, server } of restarts(site).filter((one) => isNew(look, one.at))) {
       const notices = openNotices(newsOf(site, server, 0, at));
       const answer = site.history.answers.findLast((one) => one.server === server && one.at < at);
       const announced = notices.findLast(({ kind }) => kind === 'restart')?.times ?? [];
@@ -42,7 +42,7 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
   },
 
   *'a server is down only for the reboot of its host'(look) {
-    for (const shutdown of shutdowns(look.site)) {
+    for (const shutdown of restarts(look.site)) {
       const runningBy = latestStart(look.site, shutdown);
       if (isNew(look, runningBy))
         yield {
@@ -135,7 +135,7 @@ function latestStart(site: Site, { at, hypervisor }: Shutdown): number {
   return hasFailedReboot || logged(site, 'crashed').some(isHost) ? Infinity : usual;
 }
 
-function canBeTold(site: Site, id: string, since: number): boolean {
+export function canBeTold(site: Site, id: string, since: number): boolean {
   const server = site.world.server(id);
   if (server === undefined || site.options.owners === false) return false;
   const { email } = site.ownerOf(server);

@@ -235,7 +235,7 @@ function listTroubles(site: Site, now: number): string[] {
       .flatMap(({ at, servers }) => servers.filter((id) => hasStayedDown(site, id, at)))
       .map((server) => `${server} was lost, and is still down`),
     ...shutdowns(site)
-      .filter(({ at, endedAt }) => endedAt > now && isKnown(at, 3 * HOUR_MS))
+      .filter(({ at, endedAt, outage }) => endedAt > now && isKnown(outage?.until ?? at, 3 * HOUR_MS))
       .map(({ server }) => `${server} has been off for hours since Nightshift shut it down`),
     ...(relay.faults.size > 0 && now - stuckSince > 6 * HOUR_MS ? ['no mail has left for hours'] : []),
   ];

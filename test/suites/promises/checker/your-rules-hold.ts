@@ -7,6 +7,7 @@ import type { Site } from '../site/site.ts';
 import { mentions } from '../wording.ts';
 import { type Case, type Checks, isNew, type Look, logged, stamp } from './check.ts';
 import { CANNOT_SEE, FROZEN } from './excuses.ts';
+import { outageInProgress } from './harm.ts';
 import { NIGHT_MS, pastNights } from './patching.ts';
 
 /** Something that a rule can forbid. */
@@ -20,6 +21,7 @@ export const YOUR_RULES_HOLD: Checks = {
   'work stays within the maintenance window': (look) =>
     judge(look, 'outside the window', ({ at, action, hypervisor }) => {
       if (action === 'reboot' && wasJustResumed(look.site, hypervisor, at)) return undefined;
+      if (action === 'os-stop' && outageInProgress(look.site, hypervisor, at)) return undefined;
       const isOperators = look.site.history
         .during(['drain', 'campaign by day'], at)
         .some(({ subject }) => subject === hypervisor);
@@ -155,6 +157,7 @@ function describe(act: Disruption | undefined): string {
 }
 
 function isDrained({ history }: Site, hypervisor: string, at: number): boolean {
+  if (history.outageOf(hypervisor, at) !== undefined) return true;
   return history.during(['drain'], at).some(({ subject }) => subject === hypervisor);
 }
 

@@ -27,6 +27,8 @@ export interface Turn {
 
 export interface Begun {
   readonly subject?: string;
+  /** What happens between its beginning and its end. */
+  readonly steps?: readonly { readonly at: number; take(): unknown }[];
   end?(): unknown;
 }
 

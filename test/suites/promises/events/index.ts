@@ -2,6 +2,7 @@
 import type { EventKind } from './event-kind.ts';
 import { MACHINE_EVENTS } from './machines.ts';
 import { OPERATOR_EVENTS } from './operators.ts';
+import { OUTAGE_EVENTS } from './outages.ts';
 import { OWNER_EVENTS } from './owners.ts';
 import { PACKAGE_EVENTS } from './packages.ts';
 import { PASSING_EVENTS } from './passing.ts';
@@ -11,6 +12,7 @@ const ALL = {
   ...PACKAGE_EVENTS,
   ...MACHINE_EVENTS,
   ...OPERATOR_EVENTS,
+  ...OUTAGE_EVENTS,
   ...OWNER_EVENTS,
   ...SERVICE_EVENTS,
   ...PASSING_EVENTS,

@@ -29,7 +29,18 @@ export interface RequiredFix {
   readonly hasMitigation: boolean;
 }
 
+/** A maintenance with a date, which Nightshift has accepted. */
+export interface PlannedOutage {
+  readonly hosts: readonly string[];
+  readonly plannedAt: number;
+  readonly from: number;
+  readonly until: number;
+  /** When the power really returns, or the outage is called off. */
+  readonly endsAt: number;
+}
+
 export class History {
+  readonly outages: PlannedOutage[] = [];
   readonly fixes: RequiredFix[] = [];
   readonly all: Occurrence[] = [];
   /** The advised commands that operators have typed, each with what was wrong with it, if anything. */
@@ -40,6 +51,11 @@ export class History {
   /** The occurrences of these kinds that have lasted into the period. */
   during(kinds: readonly string[], from: number, until = from): Occurrence[] {
     return this.all.filter((one) => kinds.includes(one.what) && one.from <= until && from <= one.until);
+  }
+
+  /** The outage that is planned or in progress on this hypervisor. */
+  outageOf(hypervisor: string, at: number): PlannedOutage | undefined {
+    return this.outages.find((one) => one.hosts.includes(hypervisor) && one.plannedAt <= at && at <= one.endsAt);
   }
 
   /** When `ms` have first passed after `from` without any of these kinds. Infinite while one of them lasts. */

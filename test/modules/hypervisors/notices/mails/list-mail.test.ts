@@ -101,3 +101,31 @@ it('says that a server was restarted, and for how long it was down', () => {
     ].join('\n'),
   );
 });
+
+const SATURDAY = { from: Date.UTC(2027, 0, 16, 4, 30), until: Date.UTC(2027, 0, 16, 18) };
+const OUTAGE = { kind: 'outage', how: 'stop', reason: 'The power is cut', ...SATURDAY } as const;
+
+it('names the period and the reason of an outage', () => {
+  const { subject, text } = write(['a', 'b'].map((name) => ({ ...OUTAGE, server: listed(name) })));
+
+  expect(subject).toBe('2 of your servers will be off on Sat 16 Jan 2027');
+  expect(text).toContain('Off from Sat 16 Jan 2027 04:30 UTC until about Sat 16 Jan 2027 18:00 UTC');
+  expect(text).toContain('The reason: The power is cut.');
+  expect(text).not.toMatch(/restart/i);
+});
+
+it.each([
+  [{ ...OUTAGE, how: 'possible' }, 'Your server a may be off on Sat 16 Jan 2027'],
+  [
+    { ...OUTAGE, until: night(17), isRenewed: true },
+    'New dates: your server a will be off from Sat 16 Jan 2027 to Sun 17 Jan 2027',
+  ],
+  [{ kind: 'outage-over', how: 'called-off' }, 'The maintenance for your server a is called off'],
+  [
+    { kind: 'down', downFrom: SATURDAY.from, until: night(17) },
+    'Your server a will be off until about Sun 17 Jan 2027 22:30 UTC',
+  ],
+  [{ kind: 'stop', ...SATURDAY }, 'Your server a will be shut down on Sat 16 Jan 2027 or later'],
+] as const)('has a subject for %j', (entry, subject) => {
+  expect(write([{ ...entry, server: listed('a') }]).subject).toBe(subject);
+});

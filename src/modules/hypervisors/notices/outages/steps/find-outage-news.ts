@@ -104,7 +104,7 @@ type Told = SentMail & Pick<OwnerNews, 'entry' | 'isUnsent' | 'firstNotice'>;
 /** A drain without a date has sent its notice before it had a row. */
 async function readNoticeOfDrain({ table }: StepScope, { outage }: Maintenance, id: string): Promise<Told | undefined> {
   const notice = outage === undefined ? await table(OWNER_NOTICES).get(id) : undefined;
-  if (notice?.entry?.kind !== 'stop') return undefined;
+  if (notice?.entry === undefined) return undefined;
   const { email, at, receipt, entry } = notice;
   return { email, at, entry, firstNotice: { email, at, receipt } };
 }

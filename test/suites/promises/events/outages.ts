@@ -1,0 +1,68 @@
+/** Operators plan a power cut for one or two hypervisors. The power then goes at its date, whatever still runs. */
+import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
+import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
+import type { Site } from '../site/site.ts';
+import { type Begun, type EventKind, type Turn, typedTime } from './event-kind.ts';
+
+/** The manual says that servers are shut down half an hour before the start. */
+export const STOP_LEAD_MS = 30 * MINUTE_MS;
+/** While nothing happens, the simulated daemon looks around only at even hours. */
+const CALM_TURN_MS = 2 * HOUR_MS;
+
+export const OUTAGE_EVENTS = {
+  'planned outage': { hours: [100, 200], needsDaemon: true, begin: planOutage },
+} satisfies Record<string, EventKind>;
+
+async function planOutage(site: Site, { dice, until: eventEnd }: Turn): Promise<Begun | undefined> {
+  const { world, history, options } = site;
+  const course = pick(dice, ['as planned', 'as planned', 'late', 'called off'] as const);
+  const until = Math.floor(eventEnd / CALM_TURN_MS) * CALM_TURN_MS - 6 * HOUR_MS;
+  const from = until - 12 * HOUR_MS + STOP_LEAD_MS;
+  // The last hosts have the GPUs, whose servers cannot move.
+  const first = drawInt(dice, 2) === 0 ? site.hosts().length - 2 : drawInt(dice, site.hosts().length);
+  const hosts = site
+    .hosts()
+    .slice(first, first + 2)
+    .filter(({ host }) => world.aboard(host).every(({ id }) => id !== options.self));
+  const names = hosts.map(({ name }) => name);
+  const plannedAt = world.now;
+  if (names.length === 0 || from < plannedAt + 60 * HOUR_MS) return undefined;
+  if (!(await isAccepted(site, names, { from, until }))) return undefined;
+
+  const endsAt = { 'as planned': until, late: until + 4 * HOUR_MS, 'called off': from - 10 * HOUR_MS }[course];
+  history.outages.push({ hosts: names, plannedAt, from, until, endsAt });
+  if (course === 'called off') {
+    const callOff = async (): Promise<void> => {
+      for (const name of names) await site.type(['undrain', name]);
+    };
+    return { subject: course, steps: [{ at: endsAt, take: callOff }] };
+  }
+  const switchPower = (act: typeof powerOn) => (): void => {
+    for (const host of hosts.filter((one) => site.hosts().includes(one))) act(world, host);
+  };
+  return {
+    subject: course,
+    steps: [
+      { at: from, take: () => {} },
+      { at: from + 10 * MINUTE_MS, take: switchPower(cutPower) },
+      { at: endsAt - 10 * MINUTE_MS, take: switchPower(powerOn) },
+      { at: until + HOUR_MS, take: () => {} },
+    ],
+  };
+}
+
+async function isAccepted(
+  site: Site,
+  names: readonly string[],
+  { from, until }: { readonly from: number; readonly until: number },
+): Promise<boolean> {
+  site.settings.jobs['drain-hypervisor'] = { armed: true };
+  await site.reload();
+  const dates = { from: typedTime(from), until: typedTime(until) };
+  const options = { hypervisor: names.join(), ...dates, reason: 'The power is cut', stopServers: true };
+  if (!(await site.ask('POST', '/jobs/drain-hypervisor/runs', { options, go: true }))) return false;
+  await site.passUntil(site.world.now + 5 * MINUTE_MS);
+  const drains = await site.readJson<{ hypervisor: string; from: string | null }[]>('/drains');
+  return drains.some((one) => one.hypervisor === names[0] && Date.parse(one.from ?? '') === from);
+}

@@ -85,7 +85,7 @@ const HEADINGS = [
   ['restart', /^(?:Possible r|R)estart (?:after|on|postponed until)/],
   ['question', /^Please tell us/],
   ['withdrawn', /^Restart (?:postponed|called off)/],
-  ['outage', /^(?:Off|Possibly off|Please shut down: its machine is off) from/],
+  ['outage', /^(?:Off|Possibly off|Please shut down yourself: off) from/],
   ['spared', /^(?:Moved, and no longer affected|Maintenance called off|Maintenance over)/],
   ['running', /^(?:Running|Started) again|^Started, but seems not to have booted/],
   ['down', /^(?:Still down|Not running|Down for)/],

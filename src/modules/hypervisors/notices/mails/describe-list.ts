@@ -50,11 +50,9 @@ interface EntryInWords {
 
 export function sortList(entries: readonly ListEntry[]): ListEntry[] {
   const dateOf = (entry: ListEntry): EpochMs => ('from' in entry ? entry.from : 0);
-  const isPossibleOutage = (entry: ListEntry): boolean => entry.kind === 'outage' && entry.how === 'possible';
   return entries.toSorted(
     (a, b) =>
       ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) ||
-      Number(isPossibleOutage(a)) - Number(isPossibleOutage(b)) ||
       dateOf(a) - dateOf(b) ||
       a.server.name.localeCompare(b.server.name, 'en', { numeric: true }),
   );

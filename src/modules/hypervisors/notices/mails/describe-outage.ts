@@ -1,6 +1,6 @@
 /** Puts the entries about a maintenance with a date into words. */
 
-import { formatDay, formatInstant } from '../../../../common/format.ts';
+import { formatInstant } from '../../../../common/format.ts';
 import { endSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { EntryOf } from '../../names/list-entry.ts';
 import type { StopBan } from '../../names/outage-plan.ts';
@@ -15,8 +15,8 @@ const OUTAGES = {
     text: 'We plan to move each server to another machine while it keeps running. If that does not work, we will shut it down, and start it again afterwards.',
   },
   left: {
-    state: 'Please shut down: its machine is off',
-    text: 'We cannot do that for you. Please shut each server down before then, and start it when we write that the maintenance is over. A server that is still running will crash, and we will then try to start it.',
+    state: 'Please shut down yourself: off',
+    text: 'We cannot shut these servers down for you. Please do that in time, and start them when we write that the maintenance is over. A server that is still running will crash, and we will then try to start it.',
   },
 } as const;
 
@@ -52,15 +52,3 @@ export const OUTAGE_OVER = {
     textForAll: 'We have not shut these servers down. Please start each one that is not running.',
   },
 } as const;
-
-/** `servers` names all that share this clause of a subject. */
-export function summariseOutage({ how, from, until, isRenewed }: EntryOf<'outage'>, servers: string, zone: string): string {
-  const [first, last] = [formatDay(from, zone), formatDay(until, zone)];
-  const days = first === last ? `on ${first}` : `from ${first} to ${last}`;
-  return `${isRenewed ? 'new dates: ' : ''}${servers} ${how === 'possible' ? 'may' : 'will'} be off ${days}`;
-}
-
-export function summariseOutageOver({ how }: EntryOf<'outage-over'>, servers: string, count: number): string {
-  if (how === 'moved') return `${servers} ${count === 1 ? 'was' : 'were'} moved, and will not be off`;
-  return `the maintenance for ${servers} is ${how === 'ended' ? 'over' : 'called off'}`;
-}

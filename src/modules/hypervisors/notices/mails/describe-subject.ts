@@ -2,10 +2,9 @@
 
 import { formatDay, formatInstant } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { isLongStop, type ListEntry } from '../../names/list-entry.ts';
+import { type EntryOf, isLongStop, type ListEntry } from '../../names/list-entry.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 import { sortList } from './describe-list.ts';
-import { summariseOutage, summariseOutageOver } from './describe-outage.ts';
 
 /** The kinds of news that a subject puts into the same words as another kind. */
 const SAME_TOPIC_AS: Readonly<Partial<Record<ListEntry['kind'], ListEntry['kind']>>> = {
@@ -25,7 +24,6 @@ export function describeSubject(entries: readonly ListEntry[], zone: string): st
 }
 
 function topicOf(entry: ListEntry): string {
-  if (entry.kind === 'outage') return entry.how === 'possible' ? 'possible outage' : 'outage';
   if (entry.kind === 'outage-over') return `outage ${entry.how}`;
   if (entry.kind === 'down' && entry.until !== undefined) return 'down until';
   return SAME_TOPIC_AS[entry.kind] ?? entry.kind;
@@ -42,9 +40,11 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
     case 'cold-move':
       return `${servers} will be ${isLongStop(first) ? 'shut down' : 'restarted'} on ${day(first.from)} or later`;
     case 'outage':
-      return summariseOutage(first, servers, zone);
+      return summariseOutages(alike.filter((entry) => entry.kind === 'outage'), zone);
     case 'outage-over':
-      return summariseOutageOver(first, servers, alike.length);
+      return first.how === 'moved'
+        ? `${servers} ${alike.length === 1 ? 'was' : 'were'} moved, and will not be off`
+        : `the maintenance for ${servers} is ${first.how === 'ended' ? 'over' : 'called off'}`;
     case 'unpause':
       return `${servers} will be unpaused for a moment on ${day(first.from)} or later`;
     case 'unpause-over':
@@ -110,6 +110,18 @@ function summariseRestarts(restarts: readonly ListEntry[], firstDay: string, zon
   const possibleCount = restarts.length - certain.length;
   const more = possibleCount > 0 ? ` and ${possibleCount} more may be` : '';
   return `${nameServers(certain)} will be restarted${more}${when}`;
+}
+
+function summariseOutages(outages: readonly EntryOf<'outage'>[], zone: string): string {
+  const { from, until, isRenewed } = outages[0]!;
+  const [first, last] = [formatDay(from, zone), formatDay(until, zone)];
+  const days = first === last ? `on ${first}` : `from ${first} to ${last}`;
+  const certain = outages.filter(({ how }) => how !== 'possible');
+  const possibleCount = outages.length - certain.length;
+  const more = possibleCount > 0 ? `, and ${possibleCount} more may be` : '';
+  const clause =
+    certain.length === 0 ? `${nameServers(outages)} may be off ${days}` : `${nameServers(certain)} will be off ${days}${more}`;
+  return isRenewed ? `new dates: ${clause}` : clause;
 }
 
 function nameServers(entries: readonly ListEntry[]): string {

@@ -19,7 +19,7 @@ import type {
 } from '../../../../../src/modules/hypervisors/tables/maintenances.ts';
 import { NOTICE_RECEIPTS, OWNER_NOTICES } from '../../../../../src/modules/hypervisors/tables/owner-notices.ts';
 
-/** The outage lasts from hour 100 to hour 113, so the last call is at 47.5, and the stop at 99.5. */
+/** The outage lasts from hour 100 to hour 113, so the last call is at 49.5, and the stop at 99.5. */
 const hour = (count: number): number => Date.UTC(2027, 0, 12) + count * HOUR_MS;
 const ALICE = 'alice@example.org';
 const GOES_OFF = { kind: 'goes-off', cause: { code: 'no-room' } } as const;
@@ -94,13 +94,13 @@ it.for<[string, Pass[]]>([
   [
     'a move is late',
     [
-      [47, { fate: MOVES }, ''],
-      [47.5, { fate: MOVES }, 'outage possible'],
+      [49, { fate: MOVES }, ''],
+      [49.5, { fate: MOVES }, 'outage possible'],
       [70, { fate: MOVES, end: { kind: 'moved', at: hour(70) } }, 'outage-over moved'],
     ],
   ],
-  ['a late move fails', [[48, { fate: MOVES }, 'outage possible'], [70, {}, 'outage stop']]],
-  ['a move fails at the last moment', [[48, { fate: MOVES }, 'outage possible'], [100, { off: STOPPED }, 'down']]],
+  ['a late move fails', [[50, { fate: MOVES }, 'outage possible'], [70, {}, 'outage stop']]],
+  ['a move fails at the last moment', [[50, { fate: MOVES }, 'outage possible'], [100, { off: STOPPED }, 'down']]],
   ['room comes and goes', [NOTICE, [24, { fate: MOVES }, ''], [48, {}, '']]],
   ['a lock is removed', [[0, { fate: LEFT }, 'outage left'], [24, {}, 'outage stop']]],
   ['the start moves', [NOTICE, [1, { from: 102 }, 'outage stop renewed'], [2, { from: 102 }, '']]],
@@ -172,7 +172,7 @@ describe('the guard before a stop', () => {
     ['the notice was refused', false, [[0, {}, 'refused']], {}],
     ['a refused notice was repeated in time', true, [[0, {}, 'refused'], [24, {}]], {}],
     ['a refused notice was repeated late', false, [[0, {}, 'refused'], [60, {}]], {}],
-    ['only the conditional notice came in time', true, [[48, { fate: MOVES }], [90, {}]], {}],
+    ['only the conditional notice came in time', true, [[50, { fate: MOVES }], [90, {}]], {}],
     ['the start has moved back', true, [[0, {}], [90, { from: 102 }]], { from: 102 }],
     ['the start has moved forward, with a late mail', false, [[0, {}], [60, { from: 98 }]], { from: 98 }],
     ['the start has moved forward, without a mail', false, [[0, {}]], { from: 98 }],

@@ -13,6 +13,15 @@ const HYPERVISORS = 'src/modules/hypervisors';
 
 export const MUTANTS: readonly PromiseMutant[] = [
   {
+    promise: 3,
+    check: 'an owner hears that an outage lasts longer than announced',
+    allows: 'owners hear nothing while the power is late',
+    file: `${HYPERVISORS}/notices/outages/outage-entry.ts`,
+    from: 'now >= until + LATE_AFTER_MS',
+    to: 'false',
+    story: 'an-outage-is-late-and-one-is-called-off',
+  },
+  {
     promise: 1,
     check: 'the evidence for a period that has ended never changes',
     allows: 'only an update that ends by running leaves a record',

@@ -3,6 +3,22 @@ import { mutantsOf } from '../mutant.ts';
 
 export const NOTICES = [
   ...mutantsOf(
+    'src/modules/hypervisors/notices/outages/outage-entry.ts',
+    ['test/modules/hypervisors/notices/outages/outage-news.test.ts'],
+    [['an outage begins earlier without a new notice period', ' && entry.from >= told.from', '']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/notices/outages/steps/read-outage-notice.ts',
+    ['test/modules/hypervisors/notices/outages/outage-news.test.ts'],
+    [
+      [
+        'a notice of an outage counts before it has arrived',
+        'endOfNotice(notice.delivery, noticeHours, now) <= now',
+        'true',
+      ],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/campaign/announcements/steps/announce-round.ts',
     ['test/modules/hypervisors/campaign/announcements/steps/announce-round.test.ts'],
     [['customers never hear that a campaign was killed', 'await prepareForAbruptEnd(ctx, customers);', '']],

@@ -147,7 +147,11 @@ export function restarts(site: Site): Shutdown[] {
   return shutdowns(site).filter(({ outage }) => outage === undefined);
 }
 
-export function outageInProgress({ history }: Site, hypervisor: string, at: number): PlannedOutage | undefined {
+export function outageInProgress(
+  { history }: Site,
+  hypervisor: string,
+  at: number,
+): PlannedOutage | undefined {
   const outage = history.outageOf(hypervisor, at);
   return outage !== undefined && at >= outage.from - STOP_LEAD_MS ? outage : undefined;
 }

@@ -94,7 +94,11 @@ export const IT_FINISHES: Checks = {
   *'no reboot kills a running guest'(look) {
     const crashes = logged(look.site, 'crashed');
     for (const { at, hypervisor, guests } of logged(look.site, 'went down'))
-      if (isNew(look, at) && !outageInProgress(look.site, hypervisor, at) && !crashes.some((crash) => crash.at === at && crash.hypervisor === hypervisor))
+      if (
+        isNew(look, at) &&
+        !outageInProgress(look.site, hypervisor, at) &&
+        !crashes.some((crash) => crash.at === at && crash.hypervisor === hypervisor)
+      )
         yield { isKept: guests.length === 0, fault: `${hypervisor} was rebooted with ${guests.join(', ')}` };
   },
 

@@ -20,7 +20,9 @@ export const OUTAGES_SURPRISE_NOBODY: Checks = {
     for (const { at, server, outage } of shutdowns(site))
       if (outage !== undefined && isNew(look, at) && canBeTold(site, server, at))
         yield {
-          isKept: newsOf(site, server, outage.plannedAt, at - NOTICE_MS).some((news) => announces(news, outage, at)),
+          isKept: newsOf(site, server, outage.plannedAt, at - NOTICE_MS).some((news) =>
+            announces(news, outage, at),
+          ),
           fault: `${server} was shut down on ${stamp(at)} without a notice of 48 hours that names the outage`,
         };
   },
@@ -43,7 +45,9 @@ export const OUTAGES_SURPRISE_NOBODY: Checks = {
     const { site } = look;
     for (const { server, outage, endedAt } of listOff(site)) {
       const runningBy = site.history.afterQuiet([...CANNOT_SEE, ...FROZEN], outage.endsAt, RETURN_MS);
-      const isUndisturbed = site.history.all.every(({ what, from }) => HARMLESS.has(what) || from > runningBy);
+      const isUndisturbed = site.history.all.every(
+        ({ what, from }) => HARMLESS.has(what) || from > runningBy,
+      );
       // Masakari disables a host that dies with its guests, and only a person enables that again.
       const hasWokenMasakari = site.world.state.masakari !== undefined && listKilled(site).length > 0;
       if (isNew(look, runningBy) && isUndisturbed && !hasWokenMasakari)
@@ -80,7 +84,11 @@ export const OUTAGES_SURPRISE_NOBODY: Checks = {
   },
 };
 
-function announces({ kind, times: [from = Infinity, until] }: News, outage: PlannedOutage, at: number): boolean {
+function announces(
+  { kind, times: [from = Infinity, until] }: News,
+  outage: PlannedOutage,
+  at: number,
+): boolean {
   return kind === 'outage' && from <= at && until === outage.until;
 }
 

@@ -30,7 +30,9 @@ async function planOutage(site: Site, { dice, until: eventEnd }: Turn): Promise<
   if (names.length === 0 || from < plannedAt + 60 * HOUR_MS) return undefined;
   if (!(await isAccepted(site, names, { from, until }))) return undefined;
 
-  const endsAt = { 'as planned': until, late: until + 4 * HOUR_MS, 'called off': from - 10 * HOUR_MS }[course];
+  const endsAt = { 'as planned': until, late: until + 4 * HOUR_MS, 'called off': from - 10 * HOUR_MS }[
+    course
+  ];
   history.outages.push({ hosts: names, plannedAt, from, until, endsAt });
   if (course === 'called off') {
     const callOff = async (): Promise<void> => {

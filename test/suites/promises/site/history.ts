@@ -55,7 +55,9 @@ export class History {
 
   /** The outage that is planned or in progress on this hypervisor. */
   outageOf(hypervisor: string, at: number): PlannedOutage | undefined {
-    return this.outages.find((one) => one.hosts.includes(hypervisor) && one.plannedAt <= at && at <= one.endsAt);
+    return this.outages.find(
+      (one) => one.hosts.includes(hypervisor) && one.plannedAt <= at && at <= one.endsAt,
+    );
   }
 
   /** When `ms` have first passed after `from` without any of these kinds. Infinite while one of them lasts. */

@@ -93,7 +93,9 @@ export async function readLists(
   );
   const ofMaintenances = await readMaintenanceEntries(
     store,
-    [...news.values()].filter((row) => row.maintenance !== undefined && isRowWanted(row, row.entry.server.id)),
+    [...news.values()].filter(
+      (row) => row.maintenance !== undefined && isRowWanted(row, row.entry.server.id),
+    ),
     now,
   );
   return [...entries, ...otherNews.map(([, { entry }]) => ({ entry, isUnmailed: false })), ...ofMaintenances];

@@ -4,7 +4,13 @@ import { formatCount, formatDay, formatDuration, formatInstant } from '../../../
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ListSection } from '../../../openstack/owners/owner-list.ts';
-import { type DelayReason, type EntryOf, isLongStop, type ListEntry, type ListedServer } from '../../names/list-entry.ts';
+import {
+  type DelayReason,
+  type EntryOf,
+  isLongStop,
+  type ListEntry,
+  type ListedServer,
+} from '../../names/list-entry.ts';
 import { describeRequest } from '../../obstacles/servers/owner-requests.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 import { describeOutage, OUTAGE_EFFECTS, OUTAGE_OVER } from './describe-outage.ts';
@@ -104,9 +110,12 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     }
     case 'stop': {
       const { from, until, offForMs = 0 } = entry;
-      const length = until === undefined ? `for about ${formatDowntime(offForMs)}` : `until about ${at(until)}`;
+      const length =
+        until === undefined ? `for about ${formatDowntime(offForMs)}` : `until about ${at(until)}`;
       return {
-        heading: isLongStop(entry) ? `Shutdown on ${at(from)} or later, ${length}` : `Restart on ${at(from)} or later`,
+        heading: isLongStop(entry)
+          ? `Shutdown on ${at(from)} or later, ${length}`
+          : `Restart on ${at(from)} or later`,
         sentences: [preparation(entry.status, 'will')],
       };
     }

@@ -29,12 +29,21 @@ const WHY_LEFT: Readonly<Partial<Record<StopBan, string>>> = {
   'no-notice': 'We could not give you enough notice of a shutdown.',
 };
 
-export function describeOutage({ how, ban, from, until, reason, isRenewed }: EntryOf<'outage'>, zone: string) {
+export function describeOutage(
+  { how, ban, from, until, reason, isRenewed }: EntryOf<'outage'>,
+  zone: string,
+) {
   const { state, text } = OUTAGES[how];
   return {
     heading: `${state} from ${formatInstant(from, zone)} until about ${formatInstant(until, zone)}`,
     sentences: [ban && WHY_LEFT[ban]],
-    textForAll: endSentence(joinClauses(isRenewed ? 'These dates replace the earlier ones' : undefined, text, `The reason: ${reason}`)),
+    textForAll: endSentence(
+      joinClauses(
+        isRenewed ? 'These dates replace the earlier ones' : undefined,
+        text,
+        `The reason: ${reason}`,
+      ),
+    ),
   };
 }
 
@@ -45,7 +54,8 @@ export const OUTAGE_OVER = {
   },
   'called-off': {
     heading: 'Maintenance called off',
-    textForAll: 'We will not shut anything down for it. If you have shut a server down, you can start it again.',
+    textForAll:
+      'We will not shut anything down for it. If you have shut a server down, you can start it again.',
   },
   ended: {
     heading: 'Maintenance over',

@@ -40,7 +40,10 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
     case 'cold-move':
       return `${servers} will be ${isLongStop(first) ? 'shut down' : 'restarted'} on ${day(first.from)} or later`;
     case 'outage':
-      return summariseOutages(alike.filter((entry) => entry.kind === 'outage'), zone);
+      return summariseOutages(
+        alike.filter((entry) => entry.kind === 'outage'),
+        zone,
+      );
     case 'outage-over':
       return first.how === 'moved'
         ? `${servers} ${alike.length === 1 ? 'was' : 'were'} moved, and will not be off`
@@ -120,7 +123,9 @@ function summariseOutages(outages: readonly EntryOf<'outage'>[], zone: string): 
   const possibleCount = outages.length - certain.length;
   const more = possibleCount > 0 ? `, and ${possibleCount} more may be` : '';
   const clause =
-    certain.length === 0 ? `${nameServers(outages)} may be off ${days}` : `${nameServers(certain)} will be off ${days}${more}`;
+    certain.length === 0
+      ? `${nameServers(outages)} may be off ${days}`
+      : `${nameServers(certain)} will be off ${days}${more}`;
   return isRenewed ? `new dates: ${clause}` : clause;
 }
 

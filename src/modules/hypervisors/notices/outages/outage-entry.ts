@@ -28,7 +28,8 @@ export function findOutageEntry(
   if (row.outage === undefined || (told === undefined && !needsNotice(row, server, now))) return undefined;
   const { from } = row.outage;
   if (end?.kind === 'moved') return { kind: 'outage-over', how: 'moved' };
-  if (isOver(row, server)) return { kind: 'outage-over', how: (end?.at ?? now) < from ? 'called-off' : 'ended' };
+  if (isOver(row, server))
+    return { kind: 'outage-over', how: (end?.at ?? now) < from ? 'called-off' : 'ended' };
   if (isLate(row, host, now)) return { kind: 'still-down', downFrom: from, wentOff: 'unknown' };
   return announce(row, server, told);
 }
@@ -50,7 +51,11 @@ function isLate({ hosts, until }: Maintenance, host: string, now: EpochMs): bool
  * A notice stands while room comes and goes, and while its owner has switched the server off. She hears that the server
  * is spared only once it has moved.
  */
-function announce({ outage, until, reason }: Maintenance, { fate }: MaintainedServer, told: ListEntry | undefined): OutageEntry {
+function announce(
+  { outage, until, reason }: Maintenance,
+  { fate }: MaintainedServer,
+  told: ListEntry | undefined,
+): OutageEntry {
   const earlier = told?.kind === 'outage' ? told : undefined;
   const { how, ban } = chooseHow(fate, earlier);
   const from = outage!.stopAt;
@@ -96,10 +101,18 @@ export function withStopLength(entry: ListEntry, until: EpochMs | null | undefin
 
 /** Whether the server should run again within minutes. */
 export function isStarting(row: Maintenance, { off, end, host }: MaintainedServer, now: EpochMs): boolean {
-  return off !== undefined && end === undefined && row.hosts[host]?.stage === 'returning' && !isLate(row, host, now);
+  return (
+    off !== undefined &&
+    end === undefined &&
+    row.hosts[host]?.stage === 'returning' &&
+    !isLate(row, host, now)
+  );
 }
 
 /** An earlier start needs a new notice period, and a later one does not. */
-export function keepsNoticePeriod(entry: OutageEntry & { readonly kind: 'outage' }, told: ListEntry): boolean {
+export function keepsNoticePeriod(
+  entry: OutageEntry & { readonly kind: 'outage' },
+  told: ListEntry,
+): boolean {
   return told.kind === 'outage' && entry.from >= told.from;
 }

@@ -17,7 +17,10 @@ import type {
   MaintainedServer,
   Maintenance,
 } from '../../../../../src/modules/hypervisors/tables/maintenances.ts';
-import { NOTICE_RECEIPTS, OWNER_NOTICES } from '../../../../../src/modules/hypervisors/tables/owner-notices.ts';
+import {
+  NOTICE_RECEIPTS,
+  OWNER_NOTICES,
+} from '../../../../../src/modules/hypervisors/tables/owner-notices.ts';
 
 /** The outage lasts from hour 100 to hour 113, so the last call is at 49.5, and the stop at 99.5. */
 const hour = (count: number): number => Date.UTC(2027, 0, 12) + count * HOUR_MS;
@@ -36,14 +39,23 @@ interface State extends Partial<MaintainedServer> {
   readonly ignoreLimits?: boolean;
 }
 
-function rowOf({ from = 100, until = 113, stage = 'planned', ignoreLimits = false, ...server }: State): Maintenance {
+function rowOf({
+  from = 100,
+  until = 113,
+  stage = 'planned',
+  ignoreLimits = false,
+  ...server
+}: State): Maintenance {
   const flags = { stopServers: true, ignoreLimits, outsideWindow: false, commands: [] };
   return {
     run: 'drain',
     name: 'hv1',
     by: 'kim',
     reason: 'The power is cut',
-    outage: from === null ? undefined : { from: hour(from), closeAt: 0, ...findFixedTimes(hour(from), 48), ...flags },
+    outage:
+      from === null
+        ? undefined
+        : { from: hour(from), closeAt: 0, ...findFixedTimes(hour(from), 48), ...flags },
     until: hour(until),
     remindMinutes: 0,
     hosts: { hv1: { stage } },
@@ -72,7 +84,8 @@ function openTables() {
       now = hour(at);
       const news = await findOutageNews(scope, row, new Map());
       scope.table(NOTICE_RECEIPTS).set(`mail ${at}`, { state, postedAt: now, at: now });
-      for (const one of news) await recordEntry({ runId: 'drain' } as Context<unknown>, scope, one, `mail ${at}`);
+      for (const one of news)
+        await recordEntry({ runId: 'drain' } as Context<unknown>, scope, one, `mail ${at}`);
       return news.flatMap(({ entry, isUnsent }) => (isUnsent ? [] : nameOf(entry))).join();
     },
   };
@@ -89,8 +102,20 @@ const BACK: Pass = [113, { off: STOPPED, end: RUNNING, stage: 'back' }, 'running
 
 it.for<[string, Pass[]]>([
   ['nothing changes', [NOTICE, [24, {}, ''], [100, { off: STOPPED }, ''], BACK, [120, BACK[1], '']]],
-  ['a server moves in time', [[0, { fate: MOVES }, ''], [50, { fate: MOVES, end: { kind: 'moved', at: hour(24) } }, '']]],
-  ['a server was off', [[50, { fate: { kind: 'was-off' } }, ''], [115, { fate: { kind: 'was-off' }, stage: 'late' }, '']]],
+  [
+    'a server moves in time',
+    [
+      [0, { fate: MOVES }, ''],
+      [50, { fate: MOVES, end: { kind: 'moved', at: hour(24) } }, ''],
+    ],
+  ],
+  [
+    'a server was off',
+    [
+      [50, { fate: { kind: 'was-off' } }, ''],
+      [115, { fate: { kind: 'was-off' }, stage: 'late' }, ''],
+    ],
+  ],
   [
     'a move is late',
     [
@@ -99,14 +124,41 @@ it.for<[string, Pass[]]>([
       [70, { fate: MOVES, end: { kind: 'moved', at: hour(70) } }, 'outage-over moved'],
     ],
   ],
-  ['a late move fails', [[50, { fate: MOVES }, 'outage possible'], [70, {}, 'outage stop']]],
-  ['a move fails at the last moment', [[50, { fate: MOVES }, 'outage possible'], [100, { off: STOPPED }, 'down']]],
+  [
+    'a late move fails',
+    [
+      [50, { fate: MOVES }, 'outage possible'],
+      [70, {}, 'outage stop'],
+    ],
+  ],
+  [
+    'a move fails at the last moment',
+    [
+      [50, { fate: MOVES }, 'outage possible'],
+      [100, { off: STOPPED }, 'down'],
+    ],
+  ],
   ['room comes and goes', [NOTICE, [24, { fate: MOVES }, ''], [48, {}, '']]],
-  ['a lock is removed', [[0, { fate: LEFT }, 'outage left'], [24, {}, 'outage stop']]],
+  [
+    'a lock is removed',
+    [
+      [0, { fate: LEFT }, 'outage left'],
+      [24, {}, 'outage stop'],
+    ],
+  ],
   ['the start moves', [NOTICE, [1, { from: 102 }, 'outage stop renewed'], [2, { from: 102 }, '']]],
-  ['the end moves after the stop', [NOTICE, [101, { off: STOPPED, until: 120 }, 'down'], [115, { off: STOPPED, until: 120 }, '']]],
-  ['it is called off', [NOTICE, [5, { stage: 'back', end: { kind: 'running', at: hour(5) } }, 'outage-over called-off']]],
-  ['the owner has shut the server down', [NOTICE, [24, { fate: { kind: 'was-off' } }, ''], [113, { stage: 'back' }, 'outage-over ended']]],
+  [
+    'the end moves after the stop',
+    [NOTICE, [101, { off: STOPPED, until: 120 }, 'down'], [115, { off: STOPPED, until: 120 }, '']],
+  ],
+  [
+    'it is called off',
+    [NOTICE, [5, { stage: 'back', end: { kind: 'running', at: hour(5) } }, 'outage-over called-off']],
+  ],
+  [
+    'the owner has shut the server down',
+    [NOTICE, [24, { fate: { kind: 'was-off' } }, ''], [113, { stage: 'back' }, 'outage-over ended']],
+  ],
   [
     'the power is late',
     [
@@ -125,10 +177,22 @@ it.for<[string, Pass[]]>([
       [117, { ...BACK[1], off: { ...STOPPED, kind: 'crashed' } }, 'running-again lost-power'],
     ],
   ],
-  ['a start fails', [NOTICE, [113, { off: STOPPED, end: { ...RUNNING, kind: 'failed', why: '' } }, 'still-down']]],
-  ['somebody else has acted', [NOTICE, [113, { off: STOPPED, end: { ...RUNNING, kind: 'left', why: '' } }, 'left-down']]],
+  [
+    'a start fails',
+    [NOTICE, [113, { off: STOPPED, end: { ...RUNNING, kind: 'failed', why: '' } }, 'still-down']],
+  ],
+  [
+    'somebody else has acted',
+    [NOTICE, [113, { off: STOPPED, end: { ...RUNNING, kind: 'left', why: '' } }, 'left-down']],
+  ],
   ['the server is deleted', [NOTICE, [5, { end: { kind: 'deleted', at: hour(5) } }, '']]],
-  ['a drain without a date or a notice goes well', [[100, { from: null, off: STOPPED }, ''], [113, { ...BACK[1], from: null }, '']]],
+  [
+    'a drain without a date or a notice goes well',
+    [
+      [100, { from: null, off: STOPPED }, ''],
+      [113, { ...BACK[1], from: null }, ''],
+    ],
+  ],
   [
     'such a drain is late',
     [
@@ -170,11 +234,51 @@ describe('the guard before a stop', () => {
     ['the owner could not be looked up', false, [[0, { owner: undefined }]], {}],
     ['the notice is still in the outbox', false, [[0, {}, 'waiting']], {}],
     ['the notice was refused', false, [[0, {}, 'refused']], {}],
-    ['a refused notice was repeated in time', true, [[0, {}, 'refused'], [24, {}]], {}],
-    ['a refused notice was repeated late', false, [[0, {}, 'refused'], [60, {}]], {}],
-    ['only the conditional notice came in time', true, [[50, { fate: MOVES }], [90, {}]], {}],
-    ['the start has moved back', true, [[0, {}], [90, { from: 102 }]], { from: 102 }],
-    ['the start has moved forward, with a late mail', false, [[0, {}], [60, { from: 98 }]], { from: 98 }],
+    [
+      'a refused notice was repeated in time',
+      true,
+      [
+        [0, {}, 'refused'],
+        [24, {}],
+      ],
+      {},
+    ],
+    [
+      'a refused notice was repeated late',
+      false,
+      [
+        [0, {}, 'refused'],
+        [60, {}],
+      ],
+      {},
+    ],
+    [
+      'only the conditional notice came in time',
+      true,
+      [
+        [50, { fate: MOVES }],
+        [90, {}],
+      ],
+      {},
+    ],
+    [
+      'the start has moved back',
+      true,
+      [
+        [0, {}],
+        [90, { from: 102 }],
+      ],
+      { from: 102 },
+    ],
+    [
+      'the start has moved forward, with a late mail',
+      false,
+      [
+        [0, {}],
+        [60, { from: 98 }],
+      ],
+      { from: 98 },
+    ],
     ['the start has moved forward, without a mail', false, [[0, {}]], { from: 98 }],
   ])('if %s, allows it: %s', async ([, isAllowed, mails, state]) => {
     const { tell, at } = openTables();
@@ -192,7 +296,14 @@ describe('the notice of a drain without a date', () => {
   const stop = { kind: 'stop', server: { id: 'a', name: 'a' }, from: hour(48) } as const;
   const work = { kind: 'maintenance', hypervisor: 'hv1' } as const;
   const noticeUntil = (until: number) =>
-    ({ email: ALICE, by: 'user', at: hour(0), run: 'first', work, entry: withStopLength(stop, hour(until), hour(0)) }) as const;
+    ({
+      email: ALICE,
+      by: 'user',
+      at: hour(0),
+      run: 'first',
+      work,
+      entry: withStopLength(stop, hour(until), hour(0)),
+    }) as const;
 
   it('names the end, or the length if that end comes before the notice period is over', () => {
     expect(noticeUntil(113).entry).toEqual({ ...stop, until: hour(113) });
@@ -210,11 +321,14 @@ describe('the notice of a drain without a date', () => {
     [113, 120, 'down'],
     [14, 113, ''],
     [4, 113, 'down'],
-  ] as const)('with the end %d is corrected if the real one is %d: "%s"', async ([announced, until, mailed]) => {
-    const { tell, scope } = openTables();
-    scope.table(OWNER_NOTICES).set('a', noticeUntil(announced));
+  ] as const)(
+    'with the end %d is corrected if the real one is %d: "%s"',
+    async ([announced, until, mailed]) => {
+      const { tell, scope } = openTables();
+      scope.table(OWNER_NOTICES).set('a', noticeUntil(announced));
 
-    expect(await tell(100, rowOf({ from: null, until, off: STOPPED }))).toBe(mailed);
-    expect(await tell(113, rowOf({ ...BACK[1], from: null, until }))).toBe('running-again');
-  });
+      expect(await tell(100, rowOf({ from: null, until, off: STOPPED }))).toBe(mailed);
+      expect(await tell(113, rowOf({ ...BACK[1], from: null, until }))).toBe('running-again');
+    },
+  );
 });

@@ -35,7 +35,9 @@ export async function postOwnerMail(
 
   const postedAt = scope.now().getTime();
   const key = `${toIso(postedAt)} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(to)}`)}`;
-  const dependsOnDelivery = entries.some((entry) => isPlannedEntry(entry) || canWait(entry) || entry.kind === 'outage');
+  const dependsOnDelivery = entries.some(
+    (entry) => isPlannedEntry(entry) || canWait(entry) || entry.kind === 'outage',
+  );
   if (dependsOnDelivery) {
     scope.table(NOTICE_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
     mail.send(`notice ${key}`, { receipt: { table: NOTICE_RECEIPTS.name, key, postedAt: toIso(postedAt) } });

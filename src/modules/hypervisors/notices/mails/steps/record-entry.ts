@@ -42,7 +42,8 @@ export async function recordEntry(
       noticeAt: follows?.at,
       isUnsent: news.isUnsent || undefined,
     };
-    if (maintenance === undefined) return table(OWNER_NEWS).set(newsKey(TOPICS[entry.kind] ?? 'outcome', id), row);
+    if (maintenance === undefined)
+      return table(OWNER_NEWS).set(newsKey(TOPICS[entry.kind] ?? 'outcome', id), row);
     return table(OWNER_NEWS).set(maintenanceNewsKey(maintenance.run, id), {
       ...row,
       maintenance: maintenance.run,

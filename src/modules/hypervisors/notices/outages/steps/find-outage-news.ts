@@ -8,7 +8,13 @@ import { mailKey } from '../../../../openstack/fleet/owners.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import type { ListedServer, OutageEntry } from '../../../names/list-entry.ts';
 import { listServers, type Maintenance } from '../../../tables/maintenances.ts';
-import { maintenanceNewsKey, OWNER_NEWS, OWNER_NOTICES, type OwnerNews, type SentMail } from '../../../tables/owner-notices.ts';
+import {
+  maintenanceNewsKey,
+  OWNER_NEWS,
+  OWNER_NOTICES,
+  type OwnerNews,
+  type SentMail,
+} from '../../../tables/owner-notices.ts';
 import { type EntryToMail, listServer } from '../../mails/steps/entry-to-mail.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
 import { findOutageEntry, isFinal, isNews, isStarting, keepsNoticePeriod } from '../outage-entry.ts';
@@ -38,10 +44,14 @@ export async function lookUpReaders(
   try {
     const servers = (await ctx.cloud.trackedServers()).filter(({ id }) => wanted.has(id));
     const owners = await responsibleOwners(ctx, scope, servers);
-    return new Map(servers.map((one) => [one.id, { email: owners[one.id]?.email ?? null, server: listServer(one) }]));
+    return new Map(
+      servers.map((one) => [one.id, { email: owners[one.id]?.email ?? null, server: listServer(one) }]),
+    );
   } catch (error) {
     scope.signal.throwIfAborted();
-    scope.log.warn(`The owners could not be looked up, so their stored addresses are used: ${messageOf(error)}`);
+    scope.log.warn(
+      `The owners could not be looked up, so their stored addresses are used: ${messageOf(error)}`,
+    );
     return new Map();
   }
 }
@@ -58,12 +68,16 @@ export async function findOutageNews(
   );
   const news: EntryToMail[] = [];
   for (const id of new Set([...Object.keys(row.servers), ...stored.keys()])) {
-    if (row.servers[id]?.end?.kind === 'deleted') scope.table(OWNER_NEWS).delete(maintenanceNewsKey(row.run, id));
-    else news.push(...(await findNewsOf(scope, row, id, { stored: stored.get(id), reader: readers.get(id) })));
+    if (row.servers[id]?.end?.kind === 'deleted')
+      scope.table(OWNER_NEWS).delete(maintenanceNewsKey(row.run, id));
+    else
+      news.push(...(await findNewsOf(scope, row, id, { stored: stored.get(id), reader: readers.get(id) })));
   }
   // One mail tells an owner of all her servers that are started together.
   const awaited = new Set(
-    listServers(row).flatMap((one) => (isStarting(row, one, scope.now().getTime()) ? mailKey(one.owner ?? '') : [])),
+    listServers(row).flatMap((one) =>
+      isStarting(row, one, scope.now().getTime()) ? mailKey(one.owner ?? '') : [],
+    ),
   );
   return news.filter(({ entry, owner }) => !(owner && isFinal(entry) && awaited.has(mailKey(owner.email))));
 }
@@ -86,7 +100,8 @@ async function findNewsOf(
   const hasChanged = isNews(entry, told?.entry);
   if (stored !== undefined && !hasChanged && !isUnheard) return [];
   // A drain without a date and without a notice period announces nothing, so owners hear only of failures and their end.
-  const expectsNews = row.outage !== undefined || (told !== undefined && (!told.isUnsent || told.firstNotice !== undefined));
+  const expectsNews =
+    row.outage !== undefined || (told !== undefined && (!told.isUnsent || told.firstNotice !== undefined));
   const isUnsent = !(hasChanged || isUnheard) || !(expectsNews || isBadNews(entry));
   return [
     {
@@ -94,7 +109,11 @@ async function findNewsOf(
       owner: reader.email === null ? undefined : { email: reader.email, by: 'user' },
       work: { kind: 'maintenance', hypervisor: row.servers[id]?.host ?? stored!.hypervisor },
       isUnsent,
-      maintenance: { run: row.run, earlierAt: told?.at, firstNotice: await findValidNotice(scope, entry, told) },
+      maintenance: {
+        run: row.run,
+        earlierAt: told?.at,
+        firstNotice: await findValidNotice(scope, entry, told),
+      },
     },
   ];
 }
@@ -102,7 +121,11 @@ async function findNewsOf(
 type Told = SentMail & Pick<OwnerNews, 'entry' | 'isUnsent' | 'firstNotice'>;
 
 /** A drain without a date has sent its notice before it had a row. */
-async function readNoticeOfDrain({ table }: StepScope, { outage }: Maintenance, id: string): Promise<Told | undefined> {
+async function readNoticeOfDrain(
+  { table }: StepScope,
+  { outage }: Maintenance,
+  id: string,
+): Promise<Told | undefined> {
   const notice = outage === undefined ? await table(OWNER_NOTICES).get(id) : undefined;
   if (notice?.entry === undefined) return undefined;
   const { email, at, receipt, entry } = notice;
@@ -116,7 +139,11 @@ function recallReader({ servers }: Maintenance, id: string, told: Told | undefin
 }
 
 function isBadNews(entry: OutageEntry): boolean {
-  return entry.kind === 'still-down' || entry.kind === 'left-down' || ('wentOff' in entry && entry.wentOff !== undefined);
+  return (
+    entry.kind === 'still-down' ||
+    entry.kind === 'left-down' ||
+    ('wentOff' in entry && entry.wentOff !== undefined)
+  );
 }
 
 /** Whether the last mail went to somebody else, or did not arrive. */
@@ -128,7 +155,11 @@ async function hasMissed(scope: StepScope, told: Told, { email }: Reader): Promi
 }
 
 /** The earlier mail from which the notice period still counts after this entry. */
-async function findValidNotice(scope: StepScope, entry: OutageEntry, told: Told | undefined): Promise<SentMail | undefined> {
+async function findValidNotice(
+  scope: StepScope,
+  entry: OutageEntry,
+  told: Told | undefined,
+): Promise<SentMail | undefined> {
   const first = told?.firstNotice;
   if (first === undefined || entry.kind !== 'outage') return first;
   const { delivery } = await trackNotice(scope, first);

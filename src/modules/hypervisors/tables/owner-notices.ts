@@ -56,7 +56,7 @@ export const OWNER_REFUSALS = defineConvertedTable<OwnerRefusal>('owner-refusals
 
 /** What owners were told apart from notices, by `newsKey`. */
 export const OWNER_NEWS = defineConvertedTable<OwnerNews>('owner-news', {
-  instants: { at: true, noticeAt: true, entry: ENTRY_INSTANTS, firstNotice: { at: true } },
+  instants: { at: true, noticeAt: true, entry: ENTRY_INSTANTS, firstNotice: { at: true, from: true } },
 });
 
 /** Each server has at most one row of each topic. */
@@ -73,6 +73,9 @@ export function maintenanceNewsKey(run: string, serverId: string): string {
 
 export type SentMail = Pick<ServerNotice, 'email' | 'at' | 'receipt'>;
 
+/** `from` is the start that its owner has read last, in this mail or a later one. */
+export type FirstNotice = SentMail & { readonly from: EpochMs };
+
 export type OwnerNews = SentMail & {
   readonly entry: ListEntry;
   readonly hypervisor: string;
@@ -83,7 +86,7 @@ export type OwnerNews = SentMail & {
   /** The run that names the maintenance, in a row with a `maintenanceNewsKey`. */
   readonly maintenance?: string | undefined;
   /** The mail from which the notice period of that maintenance counts. */
-  readonly firstNotice?: SentMail | undefined;
+  readonly firstNotice?: FirstNotice | undefined;
 };
 
 /** Record that an owner was notified, or that none is known. */

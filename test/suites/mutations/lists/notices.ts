@@ -3,9 +3,9 @@ import { mutantsOf } from '../mutant.ts';
 
 export const NOTICES = [
   ...mutantsOf(
-    'src/modules/hypervisors/notices/outages/outage-entry.ts',
+    'src/modules/hypervisors/notices/outages/steps/find-outage-news.ts',
     ['test/modules/hypervisors/notices/outages/outage-news.test.ts'],
-    [['an outage begins earlier without a new notice period', ' && entry.from >= told.from', '']],
+    [['an outage begins earlier without a new notice period', ' && entry.from >= first.from', '']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/notices/outages/steps/read-outage-notice.ts',

@@ -18,10 +18,13 @@ export function findOutageEntry(
   if (server === undefined) return told && { kind: 'outage-over', how: 'moved' };
   const { off, end, host } = server;
   if (end?.kind === 'deleted') return undefined;
+  if (isPutOff(row, server)) return announce(row, server, told);
   if (off !== undefined) {
     const down = { downFrom: off.at, wentOff: off.kind === 'crashed' ? 'lost-power' : undefined } as const;
     if (end?.kind === 'running') return { kind: 'running-again', ...down, downUntil: end.at };
-    if (end?.kind === 'left' || end?.kind === 'moved') return { kind: 'left-down', ...down };
+    // It was evacuated.
+    if (end?.kind === 'moved') return { kind: 'running-again', ...down };
+    if (end?.kind === 'left') return { kind: 'left-down', ...down };
     if (end?.kind === 'failed' || isLate(row, host, now)) return { kind: 'still-down', ...down };
     return { kind: 'down', ...down, until: row.until ?? undefined };
   }
@@ -34,6 +37,11 @@ export function findOutageEntry(
   return announce(row, server, told);
 }
 
+/** Whether the server has been started again because the outage has got a later date. */
+export function isPutOff({ hosts }: Maintenance, { off, end, host }: MaintainedServer): boolean {
+  return off !== undefined && end?.kind === 'running' && hosts[host]?.stage === 'planned';
+}
+
 function needsNotice(row: Maintenance, server: MaintainedServer, now: EpochMs): boolean {
   if (isOver(row, server) || server.fate.kind === 'was-off') return false;
   return server.fate.kind !== 'moves' || now >= row.outage!.lastCallAt;
@@ -44,7 +52,9 @@ function isOver({ hosts }: Maintenance, { end, host }: MaintainedServer): boolea
 }
 
 function isLate({ hosts, until }: Maintenance, host: string, now: EpochMs): boolean {
-  return until !== null && now >= until + LATE_AFTER_MS && hosts[host]?.stage !== 'back';
+  const { stage, waitsForOperator = false } = hosts[host] ?? {};
+  if (until === null) return stage === 'late' || waitsForOperator;
+  return now >= until + LATE_AFTER_MS && stage !== 'back';
 }
 
 /**
@@ -107,12 +117,4 @@ export function isStarting(row: Maintenance, { off, end, host }: MaintainedServe
     row.hosts[host]?.stage === 'returning' &&
     !isLate(row, host, now)
   );
-}
-
-/** An earlier start needs a new notice period, and a later one does not. */
-export function keepsNoticePeriod(
-  entry: OutageEntry & { readonly kind: 'outage' },
-  told: ListEntry,
-): boolean {
-  return told.kind === 'outage' && entry.from >= told.from;
 }

@@ -57,6 +57,8 @@ function rowOf({
         ? undefined
         : { from: hour(from), closeAt: 0, ...findFixedTimes(hour(from), 48), ...flags },
     until: hour(until),
+    since: 0,
+    changedAt: 0,
     remindMinutes: 0,
     hosts: { hv1: { stage } },
     servers: { a: { name: 'a', host: 'hv1', ramMb: 1, fate: GOES_OFF, owner: ALICE, ...server } },
@@ -98,6 +100,7 @@ function nameOf(entry: ListEntry): string {
 
 type Pass = readonly [at: number, state: State, mailed: string];
 const NOTICE: Pass = [0, {}, 'outage stop'];
+const PUT_OFF: State = { from: 124, until: 137, off: STOPPED, end: RUNNING };
 const BACK: Pass = [113, { off: STOPPED, end: RUNNING, stage: 'back' }, 'running-again'];
 
 it.for<[string, Pass[]]>([
@@ -185,6 +188,8 @@ it.for<[string, Pass[]]>([
     'somebody else has acted',
     [NOTICE, [113, { off: STOPPED, end: { ...RUNNING, kind: 'left', why: '' } }, 'left-down']],
   ],
+  ['the outage is put off after the stop', [NOTICE, [100, PUT_OFF, 'running-again,outage stop renewed'], [101, PUT_OFF, '']]],
+  ['the server is evacuated', [NOTICE, [113, { off: { ...STOPPED, kind: 'crashed' }, end: { ...RUNNING, kind: 'moved' } }, 'running-again lost-power']]],
   ['the server is deleted', [NOTICE, [5, { end: { kind: 'deleted', at: hour(5) } }, '']]],
   [
     'a drain without a date or a notice goes well',
@@ -279,6 +284,7 @@ describe('the guard before a stop', () => {
       ],
       { from: 98 },
     ],
+    ['the outage was put off after the stop', true, [[0, {}], [100, PUT_OFF]], { from: 124 }],
     ['the start has moved forward, without a mail', false, [[0, {}]], { from: 98 }],
   ])('if %s, allows it: %s', async ([, isAllowed, mails, state]) => {
     const { tell, at } = openTables();

@@ -3,7 +3,7 @@ import { plainName } from '../../../../../common/names.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import type { ListEntry, ListedServer } from '../../../names/list-entry.ts';
-import type { RevisedDate, SentMail, ServerNotice } from '../../../tables/owner-notices.ts';
+import type { FirstNotice, RevisedDate, ServerNotice } from '../../../tables/owner-notices.ts';
 import type { AnnouncedWork } from '../../outcomes/judge-outcome.ts';
 import type { RoundNews } from '../list-mail.ts';
 
@@ -27,7 +27,7 @@ export interface EntryToMail {
     /** When the entry before this one was recorded. */
     readonly earlierAt?: EpochMs | undefined;
     /** Absent if no earlier notice counts. */
-    readonly firstNotice?: SentMail | undefined;
+    readonly firstNotice?: FirstNotice | undefined;
   };
 }
 

@@ -47,7 +47,7 @@ export async function recordEntry(
     return table(OWNER_NEWS).set(maintenanceNewsKey(maintenance.run, id), {
       ...row,
       maintenance: maintenance.run,
-      firstNotice: maintenance.firstNotice ?? (entry.kind === 'outage' ? posted : undefined),
+      firstNotice: entry.kind === 'outage' ? { ...(maintenance.firstNotice ?? posted), from: entry.from } : maintenance.firstNotice,
     });
   }
   const notices = table(OWNER_NOTICES);

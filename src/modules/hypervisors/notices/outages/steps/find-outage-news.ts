@@ -9,6 +9,7 @@ import { responsibleOwners } from '../../../../openstack/owners/steps/responsibl
 import type { ListedServer, OutageEntry } from '../../../names/list-entry.ts';
 import { listServers, type Maintenance } from '../../../tables/maintenances.ts';
 import {
+  type FirstNotice,
   maintenanceNewsKey,
   OWNER_NEWS,
   OWNER_NOTICES,
@@ -17,7 +18,7 @@ import {
 } from '../../../tables/owner-notices.ts';
 import { type EntryToMail, listServer } from '../../mails/steps/entry-to-mail.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
-import { findOutageEntry, isFinal, isNews, isStarting, keepsNoticePeriod } from '../outage-entry.ts';
+import { findOutageEntry, isFinal, isNews, isPutOff, isStarting } from '../outage-entry.ts';
 
 /** A notice that has not arrived is sent to the same address again no sooner than this. */
 const RESEND_AFTER_MS = HOUR_MS;
@@ -103,19 +104,18 @@ async function findNewsOf(
   const expectsNews =
     row.outage !== undefined || (told !== undefined && (!told.isUnsent || told.firstNotice !== undefined));
   const isUnsent = !(hasChanged || isUnheard) || !(expectsNews || isBadNews(entry));
-  return [
-    {
-      entry: { ...entry, server: reader.server },
-      owner: reader.email === null ? undefined : { email: reader.email, by: 'user' },
-      work: { kind: 'maintenance', hypervisor: row.servers[id]?.host ?? stored!.hypervisor },
-      isUnsent,
-      maintenance: {
-        run: row.run,
-        earlierAt: told?.at,
-        firstNotice: await findValidNotice(scope, entry, told),
-      },
-    },
-  ];
+  const server = row.servers[id];
+  const news: EntryToMail = {
+    entry: { ...entry, server: reader.server },
+    owner: reader.email === null ? undefined : { email: reader.email, by: 'user' },
+    work: { kind: 'maintenance', hypervisor: server?.host ?? stored!.hypervisor },
+    isUnsent,
+    maintenance: { run: row.run, earlierAt: told?.at, firstNotice: await findValidNotice(scope, entry, told) },
+  };
+  if (server === undefined || !isPutOff(row, server) || !hasChanged) return [news];
+  // The later entry is the one that stays on record.
+  const restart = { kind: 'running-again', downFrom: server.off!.at, downUntil: server.end!.at } as const;
+  return [{ ...news, entry: { ...restart, server: reader.server } }, news];
 }
 
 type Told = SentMail & Pick<OwnerNews, 'entry' | 'isUnsent' | 'firstNotice'>;
@@ -129,7 +129,7 @@ async function readNoticeOfDrain(
   const notice = outage === undefined ? await table(OWNER_NOTICES).get(id) : undefined;
   if (notice?.entry === undefined) return undefined;
   const { email, at, receipt, entry } = notice;
-  return { email, at, entry, firstNotice: { email, at, receipt } };
+  return { email, at, entry, firstNotice: { email, at, receipt, from: 'from' in entry ? entry.from : at } };
 }
 
 function recallReader({ servers }: Maintenance, id: string, told: Told | undefined): Reader | undefined {
@@ -154,14 +154,15 @@ async function hasMissed(scope: StepScope, told: Told, { email }: Reader): Promi
   return delivery.kind === 'undelivered' && scope.now().getTime() - told.at >= RESEND_AFTER_MS;
 }
 
-/** The earlier mail from which the notice period still counts after this entry. */
+/** The earlier mail from which the notice period still counts after this entry. An earlier start needs a new period. */
 async function findValidNotice(
   scope: StepScope,
   entry: OutageEntry,
   told: Told | undefined,
-): Promise<SentMail | undefined> {
+): Promise<FirstNotice | undefined> {
   const first = told?.firstNotice;
+  if (entry.kind === 'outage-over') return undefined;
   if (first === undefined || entry.kind !== 'outage') return first;
   const { delivery } = await trackNotice(scope, first);
-  return delivery.kind !== 'undelivered' && keepsNoticePeriod(entry, told!.entry) ? first : undefined;
+  return delivery.kind !== 'undelivered' && entry.from >= first.from ? first : undefined;
 }

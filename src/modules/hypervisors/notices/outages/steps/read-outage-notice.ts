@@ -12,9 +12,9 @@ type Scope = Pick<StepScope, 'table' | 'now'>;
 
 /** Undefined unless a mail has announced the stop for this date, or for an earlier one. */
 async function readNotice(scope: Scope, { run, outage }: Maintenance, id: string) {
-  const { entry, firstNotice } = (await scope.table(OWNER_NEWS).get(maintenanceNewsKey(run, id))) ?? {};
-  if (entry?.kind !== 'outage' || firstNotice === undefined || outage === undefined) return undefined;
-  return entry.from <= outage.stopAt ? trackNotice(scope, firstNotice) : undefined;
+  const { firstNotice } = (await scope.table(OWNER_NEWS).get(maintenanceNewsKey(run, id))) ?? {};
+  if (firstNotice === undefined || outage === undefined || outage.stopAt < firstNotice.from) return undefined;
+  return trackNotice(scope, firstNotice);
 }
 
 /** When the notice period of each server has begun, by its id. Servers whose notice has not arrived are left out. */

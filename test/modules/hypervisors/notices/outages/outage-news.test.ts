@@ -292,7 +292,7 @@ describe('the guard before a stop', () => {
     const row = rowOf(state);
     const scope = at((state.from ?? 100) - 0.5);
 
-    expect((await whyNotTold(scope, row, { id: 'a' }, 48)) === undefined).toBe(isAllowed);
+    expect((await whyNotTold(scope, row, { id: 'a', name: 'a' }, 48)) === undefined).toBe(isAllowed);
     const isPlanned = ((await readToldAt(scope, row))['a'] ?? Infinity) <= row.outage!.noticeBy;
     expect(isPlanned).toBe(isAllowed && !state.ignoreLimits);
   });

@@ -29,18 +29,19 @@ export async function readToldAt(scope: Scope, row: Maintenance): Promise<Record
   return toldAt;
 }
 
-/** Returns a clause that says why the server must keep running. */
+/** Returns why the server must keep running, as a message that names it. */
 export async function whyNotTold(
   scope: Scope,
   row: Maintenance,
-  { id }: { readonly id: string },
+  { id, name }: { readonly id: string; readonly name: string },
   noticeHours: number,
 ): Promise<string | undefined> {
   if (row.outage?.ignoreLimits || noticeHours === 0) return undefined;
   const notice = await readNotice(scope, row, id);
-  if (notice === undefined) return 'its owner has not been told of this date';
+  const refuse = (why: string): string => `${name} was not stopped, because ${why}`;
+  if (notice === undefined) return refuse('its owner has not been told of this date');
   const now = scope.now().getTime();
   if (endOfNotice(notice.delivery, noticeHours, now) <= now) return undefined;
   const isTooRecent = notice.delivery.kind === 'delivered';
-  return `${describeDelivery(notice)}${isTooRecent ? ` less than ${formatCount(noticeHours, 'hour')} ago` : ''}`;
+  return refuse(`${describeDelivery(notice)}${isTooRecent ? ` less than ${formatCount(noticeHours, 'hour')} ago` : ''}`);
 }

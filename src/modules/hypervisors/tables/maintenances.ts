@@ -126,8 +126,6 @@ export type Precautions = {
 export type MaintainedServer = Omit<PlannedServer, 'id'> & {
   /** Its owner's address, which Nova cannot give while it is away. */
   readonly owner?: string | undefined;
-  /** When its owner first heard that it may go off at this date. */
-  readonly toldAt?: EpochMs | undefined;
   readonly failedMoves?: number | undefined;
   /** Set just before Nightshift stops it, or once it is found to have lost power while it was running. */
   readonly off?: ServerOff | undefined;
@@ -185,13 +183,7 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
     return [name, { ...afresh, askedBack: undefined, ...(wasOver && { stage: 'ready', problem: undefined }) }];
   });
   const moved = { ...withHosts(row, renewed), until, remindAt: findReminderTime(until, at, row.remindMinutes) };
-  if (change.kind === 'new-end') return moved;
-  // An earlier start needs a new notice period.
-  const untold = change.outage.from < (row.outage?.from ?? 0) ? Object.keys(row.servers) : [];
-  return withServers(
-    { ...moved, outage: change.outage },
-    untold.map((id) => [id, { toldAt: undefined }]),
-  );
+  return change.kind === 'new-end' ? moved : { ...moved, outage: change.outage };
 }
 
 /** The reminder of a short maintenance comes half-way. */

@@ -26,7 +26,6 @@ export function toRequest(row: Maintenance, outage: Outage, now: EpochMs): Outag
     ignoreLimits,
     outsideWindow,
     closedAt: hosts.some((name) => row.hosts[name]!.stage !== 'planned') ? outage.closeAt : undefined,
-    toldAt: Object.fromEntries(servers.flatMap(({ id, toldAt }) => (toldAt === undefined ? [] : [[id, toldAt]]))),
     givenUp: servers.flatMap(({ id, failedMoves = 0 }) => (failedMoves >= TRIES_TO_MOVE ? id : [])),
   };
 }

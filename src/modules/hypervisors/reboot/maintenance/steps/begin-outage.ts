@@ -8,6 +8,7 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { REFUSED } from '../../../../../core/steps/refused.ts';
 import { DRAIN_JOB } from '../../../names/jobs.ts';
+import { readToldAt } from '../../../notices/outages/steps/read-outage-notice.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
   listOpenHosts,
@@ -63,6 +64,7 @@ async function planAndStore(ctx: Ctx, scope: StepScope, wanted: Maintenance, fro
   const row = earlier === undefined ? wanted : withChanges(earlier, [change(asked)]);
   const request = {
     ...toRequest(row, asked, now),
+    toldAt: await readToldAt(scope, row),
     hosts: listOpenHosts(row),
     closedAt: earlier?.outage?.from === from ? toRequest(earlier, earlier.outage, now).closedAt : undefined,
   };

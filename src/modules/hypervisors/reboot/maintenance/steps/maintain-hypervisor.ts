@@ -104,7 +104,7 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
     .catch(ignoreCancellation);
   const plan = await previewMaintenance(ctx, maintenance);
   if (isRefused(plan)) {
-    await notifyOfPlan(ctx, { ...plan.campaign, order: [] }, { work: 'maintenance' });
+    await notifyOfPlan(ctx, { ...plan.campaign, order: [] }, { work: 'maintenance', until: row.until });
     return refused(plan.held);
   }
   await ctx.step('begin the maintenance', { effect: 'idempotent' }, async ({ table }) => {
@@ -186,7 +186,7 @@ async function drainAndMaintain(
   };
   let expected: DrainedState;
   try {
-    await notifyOfPlan(ctx, campaign, { work: 'maintenance' }).catch(ignoreCancellation);
+    await notifyOfPlan(ctx, campaign, { work: 'maintenance', until: maintenance.until }).catch(ignoreCancellation);
     const emptied = await tryStep(() => drainForMaintenance(ctx, maintenance, { touched, paused }));
     if (!emptied.ok) return await abandon(emptied.error.message);
     if (emptied.value.kind === 'obstructed') return await abandon(emptied.value.why);

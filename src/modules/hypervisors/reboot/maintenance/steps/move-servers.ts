@@ -10,6 +10,7 @@ import type { GuestMove } from '../../../drain/steps/guest.ts';
 import { moveServer } from '../../../drain/steps/move-server.ts';
 import { asGuest } from '../../../drain/steps/read-guests.ts';
 import { unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
+import { readToldAt } from '../../../notices/outages/steps/read-outage-notice.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { BANDWIDTH } from '../../../tables/bandwidth.ts';
 import {
@@ -41,7 +42,7 @@ export async function planAgain(ctx: Ctx, stored: Maintenance, key: string): Pro
 
 async function readPlan(ctx: Ctx, scope: StepScope, row: Maintenance): Promise<Maintenance> {
   const now = scope.now().getTime();
-  const request = toRequest(row, row.outage!, now);
+  const request = { ...toRequest(row, row.outage!, now), toldAt: await readToldAt(scope, row) };
   const others = listOthers(await readMaintenances(holdSource(scope)), row.run);
   const plan = await readOutagePlan(ctx, scope, request, others);
   const present = new Set(plan.servers.map(({ id }) => id));

@@ -16,6 +16,7 @@ import { recordStateBeforeReboot } from '../../../machine/probes/steps/ask-state
 import { unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
 import { assessRoles } from '../../../machine/roles/steps/assess-roles.ts';
 import { byNotice } from '../../../obstacles/servers/drain-policy.ts';
+import { whyNotTold } from '../../../notices/outages/steps/read-outage-notice.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { ownerRulesOf } from '../../../options/owner-options.ts';
 import {
@@ -36,7 +37,6 @@ import { whyChanged } from './move-servers.ts';
 import { readNeedForMaintenance } from './plan-maintenance.ts';
 import { toPausedSystems, toPrecautions } from './precautions.ts';
 import { changeRow } from './stored-row.ts';
-import { whyNotTold } from './tell-owners.ts';
 
 export const HOSTS_AT_ONCE = 10;
 
@@ -150,7 +150,7 @@ async function listGuests(ctx: Ctx, row: Maintenance, shutdown: Shutdown): Promi
 
 async function requestStops(ctx: Ctx, row: Maintenance, shutdown: Shutdown): Promise<void> {
   const { name: from, guests, refusals } = shutdown;
-  const needsNotice = ownerRulesOf(ctx.options) !== undefined;
+  const noticeHours = ownerRulesOf(ctx.options)?.noticeHours ?? 0;
   for (const guest of guests) {
     const move: GuestMove = {
       guest,
@@ -159,7 +159,7 @@ async function requestStops(ctx: Ctx, row: Maintenance, shutdown: Shutdown): Pro
       settings: { ...ctx.options, avoid: [], agreed: byNotice([guest]) },
       whyLate: () => undefined,
       whyFutile: (scope) => whyChanged(scope, row),
-      whyUnannounced: async (scope, server) => (needsNotice ? whyNotTold(scope, row, server) : undefined),
+      whyUnannounced: (scope, server) => whyNotTold(scope, row, server, noticeHours),
     };
     const asked = await tryStep(() => stopGuest(ctx, move));
     if (!asked.ok) refusals.push(asked.error.message);

@@ -1,22 +1,59 @@
-/** Tells owners what a maintenance means for their servers, and says whether a server's owner has been told. */
+/** Tells the owners what has changed in a maintenance since their last mail. A failure is noted, and changes no result. */
 
 import type { StepScope } from '../../../../../core/context.ts';
-import type { Server } from '../../../../openstack/fleet/cloud.ts';
+import { awaitSigns } from '../../../harm/signs/steps/check-signs.ts';
+import type { EntryToMail } from '../../../notices/mails/steps/entry-to-mail.ts';
+import { findOutageNews, lookUpReaders } from '../../../notices/outages/steps/find-outage-news.ts';
+import { findHarm } from '../../../notices/outcomes/steps/find-outcomes.ts';
+import { sendOwnerNews } from '../../../notices/outcomes/steps/send-outcomes.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
-import { MAINTENANCES, type Maintenance } from '../../../tables/maintenances.ts';
-import { sendOutcomesOn } from '../../steps/tell-owners-outcomes.ts';
+import { listServers, MAINTENANCES, type Maintenance, withServers } from '../../../tables/maintenances.ts';
+import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
+import { SERVER_MOVES } from '../../../tables/servers.ts';
+import { hasNotBooted, isSuspect, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 
-export async function tellOwners(ctx: Ctx, run: string): Promise<void> {
-  const host = await ctx.step('check whether owners have news', { effect: 'read' }, async ({ table }) => {
-    const row = await table(MAINTENANCES).get(run);
-    const { stage } = row?.hosts[row.name] ?? {};
-    return row !== undefined && row.outage === undefined && (stage === 'back' || stage === 'late') ? row.name : null;
+export function tellOwners(ctx: Ctx, run: string): Promise<void> {
+  return sendOwnerNews(ctx, 'tell the owners', async (scope) => {
+    const stored = await scope.table(MAINTENANCES).get(run);
+    if (stored === undefined) return [];
+    const readers = await lookUpReaders(ctx, scope, stored);
+    const row = withServers(
+      stored,
+      Array.from(readers, ([id, { email }]) => [id, { owner: email ?? undefined }]),
+    );
+    if (readers.size > 0) scope.table(MAINTENANCES).set(run, row);
+    const news = await findOutageNews(scope, row, readers);
+    await forgetUsedNotices(scope, row);
+    return withBootResults(ctx, scope, news);
   });
-  if (host !== null) await sendOutcomesOn(ctx, host);
 }
 
-/** Why the server must keep running, as a message that names it. */
-export async function whyNotTold(_scope: StepScope, row: Maintenance, server: Server): Promise<string | undefined> {
-  const isTold = row.servers[server.id]?.toldAt !== undefined;
-  return isTold ? undefined : `${server.name} was not stopped, because its owner has not been told`;
+/** The stop has used up any other notice, and its owner hears the end from the maintenance alone. */
+async function forgetUsedNotices({ table }: StepScope, row: Maintenance): Promise<void> {
+  for (const { id, off } of listServers(row)) {
+    const notice = off?.kind === 'stopped' ? await table(OWNER_NOTICES).get(id) : undefined;
+    if (notice !== undefined && notice.at <= off!.at) table(OWNER_NOTICES).delete(id);
+  }
+}
+
+/** A server is said to run again only once it has had time to boot. One that has not is reported as harmed instead. */
+async function withBootResults(ctx: Ctx, scope: StepScope, news: readonly EntryToMail[]): Promise<EntryToMail[]> {
+  const started = news.flatMap(({ entry }) => (entry.kind === 'running-again' ? entry.server.id : []));
+  if (started.length === 0) return [...news];
+  const harm = await awaitSigns(ctx, scope, ctx.options, started)
+    .then(() => findHarm(ctx, scope))
+    .catch(() => {
+      scope.signal.throwIfAborted();
+      return undefined;
+    });
+  const judged = news.map(async (one): Promise<EntryToMail> => {
+    const { entry } = one;
+    if (entry.kind !== 'running-again') return one;
+    const watched = await scope.table(WATCHED_SERVERS).get(entry.server.id);
+    const move = (await scope.table(SERVER_MOVES).get(entry.server.id))?.at(-1);
+    const hasBooted = !isSuspect(watched) && move?.hasBooted === true && move.run === ctx.runId;
+    const isUnsent = one.isUnsent || (harm !== undefined && hasNotBooted(watched));
+    return { ...one, entry: { ...entry, isUnconfirmed: hasBooted ? undefined : true }, isUnsent };
+  });
+  return [...(await Promise.all(judged)), ...(harm ?? [])];
 }

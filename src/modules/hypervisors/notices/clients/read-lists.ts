@@ -21,7 +21,7 @@ import {
 } from '../../tables/owner-notices.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { SERVER_MOVES } from '../../tables/servers.ts';
-import { readMaintenances } from '../../tables/steps/read-holds.ts';
+import { readMaintenances } from '../../tables/read-holds.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
 import { readNoticeRecords } from '../notice-records.ts';

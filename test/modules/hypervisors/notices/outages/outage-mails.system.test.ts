@@ -4,10 +4,10 @@ import { HOUR_MS, MINUTE_MS } from '../../../../../src/common/time/duration.ts';
 import readOwnerList from '../../../../../src/modules/hypervisors/clients/owner-list.ts';
 import { ADDRESSES } from '../../../../../src/modules/openstack/owners/delivery-problems.ts';
 import { newServer, settleOn } from '../../../../../src/simulation/cloud/servers.ts';
-import { on, openOutageSite, RACK } from '../../../../support/campaigns/outage-site.ts';
+import { on, openRackSite, RACK } from '../../../../support/campaigns/rack-site.ts';
 
 async function openRack(rules = {}) {
-  const site = await openOutageSite({ rules: { owners: {}, ...rules } });
+  const site = await openRackSite({ rules: { owners: {}, ...rules } });
   const { world } = site;
   const email = world.state.users.find(({ id }) => id === world.server('db-1')!.userId)!.email!;
   return Object.assign(site, {

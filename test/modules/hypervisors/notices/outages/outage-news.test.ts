@@ -11,11 +11,13 @@ import {
   whyNotTold,
 } from '../../../../../src/modules/hypervisors/notices/outages/steps/read-outage-notice.ts';
 import { judgeUnusedNotice } from '../../../../../src/modules/hypervisors/notices/outcomes/judge-outcome.ts';
+import { readOpenRecords } from '../../../../../src/modules/hypervisors/notices/outcomes/steps/read-server-records.ts';
 import { findFixedTimes } from '../../../../../src/modules/hypervisors/reboot/maintenance/plan/schedule-moves.ts';
-import type {
-  HostStage,
-  MaintainedServer,
-  Maintenance,
+import {
+  type HostStage,
+  MAINTENANCES,
+  type MaintainedServer,
+  type Maintenance,
 } from '../../../../../src/modules/hypervisors/tables/maintenances.ts';
 import {
   NOTICE_RECEIPTS,
@@ -77,7 +79,7 @@ function openTables() {
       delete: (key: string) => void rows.delete(key),
     };
   };
-  const scope = { table, now: () => new Date(now) } as unknown as StepScope;
+  const scope = { table, hasEnded: async () => true, now: () => new Date(now) } as unknown as StepScope;
   return {
     scope,
     at: (count: number) => ((now = hour(count)), scope),
@@ -314,6 +316,16 @@ describe('the notice of a drain without a date', () => {
   it('names the end, or the length if that end comes before the notice period is over', () => {
     expect(noticeUntil(113).entry).toEqual({ ...stop, until: hour(113) });
     expect(noticeUntil(4).entry).toEqual({ ...stop, offForMs: 4 * HOUR_MS });
+  });
+
+  it('gets no outcome from a campaign while the maintenance keeps the server off', async () => {
+    const { scope } = openTables();
+    scope.table(OWNER_NOTICES).set('a', noticeUntil(113));
+    expect(await readOpenRecords(scope, {})).toHaveLength(1);
+
+    scope.table(MAINTENANCES).set('drain', rowOf({ from: null, stage: 'ready', off: STOPPED }));
+
+    expect(await readOpenRecords(scope, {})).toEqual([]);
   });
 
   it('is withdrawn once its end has passed', () => {

@@ -8,8 +8,8 @@ import { DATES_ARE_TRUE } from './dates-are-true.ts';
 import { IT_FINISHES } from './it-finishes.ts';
 import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
 import { NO_OWNER_IS_SURPRISED } from './no-owner-is-surprised.ts';
-import { readSavedPeriodsAgain, saveFinishedWeeks, THE_PAST_STAYS } from './the-past-stays.ts';
 import { OUTAGES_SURPRISE_NOBODY } from './outages-surprise-nobody.ts';
+import { readSavedPeriodsAgain, saveFinishedWeeks, THE_PAST_STAYS } from './the-past-stays.ts';
 import { WHAT_IT_SAYS_IS_TRUE } from './what-it-says-is-true.ts';
 import { YOUR_RULES_HOLD } from './your-rules-hold.ts';
 

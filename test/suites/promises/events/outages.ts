@@ -65,6 +65,8 @@ async function isAccepted(
   const options = { hypervisor: names.join(), ...dates, reason: 'The power is cut', stopServers: true };
   if (!(await site.ask('POST', '/jobs/drain-hypervisor/runs', { options, go: true }))) return false;
   await site.passUntil(site.world.now + 5 * MINUTE_MS);
-  const { drains } = await site.readJson<{ drains: { hypervisor: string; from: string | null }[] }>('/drains');
+  const { drains } = await site.readJson<{ drains: { hypervisor: string; from: string | null }[] }>(
+    '/drains',
+  );
   return drains.some((one) => one.hypervisor === names[0] && Date.parse(one.from ?? '') === from);
 }

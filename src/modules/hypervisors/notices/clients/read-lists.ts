@@ -19,9 +19,9 @@ import {
   type OwnerNews,
   type ServerNotice,
 } from '../../tables/owner-notices.ts';
+import { readMaintenances } from '../../tables/read-holds.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { SERVER_MOVES } from '../../tables/servers.ts';
-import { readMaintenances } from '../../tables/read-holds.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
 import { readNoticeRecords } from '../notice-records.ts';

@@ -81,7 +81,8 @@ it('tells owners of the delay an hour after the end, while Nova is away', async 
 it('tells everybody in time if new servers take the room, a migration fails, and the date moves', async () => {
   const site = await openRack();
   const { world } = site;
-  const plan = (day: number) => site.drain('rack-a', { from: `2027-01-${day}T05:00`, until: `2027-01-${day}T18:00` });
+  const plan = (day: number) =>
+    site.drain('rack-a', { from: `2027-01-${day}T05:00`, until: `2027-01-${day}T18:00` });
   await plan(17);
   settleOn(world, newServer(world, { ...world.server('web-1')!, name: 'new' }, 'new'), 'hv1');
   Object.assign(world.state.faults.migrations, { 'web-1': 'fail', 'web-2': 'fail' });
@@ -110,7 +111,10 @@ it('stops no server whose notice has come back', async () => {
   await site.passUntil(on(16, '04:00'));
   const [to = ''] = site.mailsToOwners()[0]!.to;
   const value = { state: 'bounced', since: new Date(site.world.now).toISOString() };
-  await site.engine.control.setRow({ table: ADDRESSES, key: to, value }, { by: 'kim', why: 'it has bounced' });
+  await site.engine.control.setRow(
+    { table: ADDRESSES, key: to, value },
+    { by: 'kim', why: 'it has bounced' },
+  );
   await site.passUntil(on(16, '05:10'));
 
   expect(site.running(RACK)).toEqual(['db-1', 'db-2']);

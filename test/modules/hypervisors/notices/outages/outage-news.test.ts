@@ -190,8 +190,21 @@ it.for<[string, Pass[]]>([
     'somebody else has acted',
     [NOTICE, [113, { off: STOPPED, end: { ...RUNNING, kind: 'left', why: '' } }, 'left-down']],
   ],
-  ['the outage is put off after the stop', [NOTICE, [100, PUT_OFF, 'running-again,outage stop renewed'], [101, PUT_OFF, '']]],
-  ['the server is evacuated', [NOTICE, [113, { off: { ...STOPPED, kind: 'crashed' }, end: { ...RUNNING, kind: 'moved' } }, 'running-again lost-power']]],
+  [
+    'the outage is put off after the stop',
+    [NOTICE, [100, PUT_OFF, 'running-again,outage stop renewed'], [101, PUT_OFF, '']],
+  ],
+  [
+    'the server is evacuated',
+    [
+      NOTICE,
+      [
+        113,
+        { off: { ...STOPPED, kind: 'crashed' }, end: { ...RUNNING, kind: 'moved' } },
+        'running-again lost-power',
+      ],
+    ],
+  ],
   ['the server is deleted', [NOTICE, [5, { end: { kind: 'deleted', at: hour(5) } }, '']]],
   [
     'a drain without a date or a notice goes well',
@@ -286,7 +299,15 @@ describe('the guard before a stop', () => {
       ],
       { from: 98 },
     ],
-    ['the outage was put off after the stop', true, [[0, {}], [100, PUT_OFF]], { from: 124 }],
+    [
+      'the outage was put off after the stop',
+      true,
+      [
+        [0, {}],
+        [100, PUT_OFF],
+      ],
+      { from: 124 },
+    ],
     ['the start has moved forward, without a mail', false, [[0, {}]], { from: 98 }],
   ])('if %s, allows it: %s', async ([, isAllowed, mails, state]) => {
     const { tell, at } = openTables();

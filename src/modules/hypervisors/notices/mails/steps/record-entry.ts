@@ -47,7 +47,10 @@ export async function recordEntry(
     return table(OWNER_NEWS).set(maintenanceNewsKey(maintenance.run, id), {
       ...row,
       maintenance: maintenance.run,
-      firstNotice: entry.kind === 'outage' ? { ...(maintenance.firstNotice ?? posted), from: entry.from } : maintenance.firstNotice,
+      firstNotice:
+        entry.kind === 'outage'
+          ? { ...(maintenance.firstNotice ?? posted), from: entry.from }
+          : maintenance.firstNotice,
     });
   }
   const notices = table(OWNER_NOTICES);

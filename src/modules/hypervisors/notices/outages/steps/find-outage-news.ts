@@ -110,7 +110,11 @@ async function findNewsOf(
     owner: reader.email === null ? undefined : { email: reader.email, by: 'user' },
     work: { kind: 'maintenance', hypervisor: server?.host ?? stored!.hypervisor },
     isUnsent,
-    maintenance: { run: row.run, earlierAt: told?.at, firstNotice: await findValidNotice(scope, entry, told) },
+    maintenance: {
+      run: row.run,
+      earlierAt: told?.at,
+      firstNotice: await findValidNotice(scope, entry, told),
+    },
   };
   if (server === undefined || !isPutOff(row, server) || !hasChanged) return [news];
   // The later entry is the one that stays on record.

@@ -43,5 +43,7 @@ export async function whyNotTold(
   const now = scope.now().getTime();
   if (endOfNotice(notice.delivery, noticeHours, now) <= now) return undefined;
   const isTooRecent = notice.delivery.kind === 'delivered';
-  return refuse(`${describeDelivery(notice)}${isTooRecent ? ` less than ${formatCount(noticeHours, 'hour')} ago` : ''}`);
+  return refuse(
+    `${describeDelivery(notice)}${isTooRecent ? ` less than ${formatCount(noticeHours, 'hour')} ago` : ''}`,
+  );
 }

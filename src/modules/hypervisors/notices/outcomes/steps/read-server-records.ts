@@ -14,8 +14,8 @@ import {
   type OwnerNews,
   type ServerNotice,
 } from '../../../tables/owner-notices.ts';
-import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
 import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
+import { SERVER_MOVES, type ServerMove } from '../../../tables/servers.ts';
 import { type AnnouncedWork, lastInterruption } from '../judge-outcome.ts';
 import { listShutdowns, type Shutdown } from '../shutdowns.ts';
 

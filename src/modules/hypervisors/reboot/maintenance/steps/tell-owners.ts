@@ -37,7 +37,11 @@ async function forgetUsedNotices({ table }: StepScope, row: Maintenance): Promis
 }
 
 /** A server is said to run again only once it has had time to boot. One that has not is reported as harmed instead. */
-async function withBootResults(ctx: Ctx, scope: StepScope, news: readonly EntryToMail[]): Promise<EntryToMail[]> {
+async function withBootResults(
+  ctx: Ctx,
+  scope: StepScope,
+  news: readonly EntryToMail[],
+): Promise<EntryToMail[]> {
   const started = news.flatMap(({ entry }) => (entry.kind === 'running-again' ? entry.server.id : []));
   if (started.length === 0) return [...news];
   const harm = await awaitSigns(ctx, scope, ctx.options, started)

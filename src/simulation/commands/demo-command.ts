@@ -34,7 +34,7 @@ export function defineDemo(command: Command): void {
 function withOptions(command: Command): Command {
   return command
     .description(
-      'Plays two days of the four main jobs on a simulated cloud, which takes about a minute. In a terminal, it then runs the daemon, whose configuration you can edit and reload. With --feed, --fleet or --jobs, it works on your files instead. Mails are only written to a folder.',
+      'Plays two days of the four main jobs on a simulated cloud, which takes about a minute. In a terminal, it then runs the daemon, whose configuration you can edit and reload, and switches the power in the outages that you plan. With --feed, --fleet or --jobs, it works on your files instead. Mails are only written to a folder.',
     )
     .option('--seed <n>', 'random seed; the same seed gives the same cloud', integerFrom(0), 7)
     .option(

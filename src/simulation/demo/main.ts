@@ -104,7 +104,7 @@ async function main(): Promise<number> {
   if (!needsDecision) endNight(folder);
   await handOver(demo, present, outcome, ownJobs?.names);
   if (screen.interactive) {
-    await followVisitor(present.daemon, narrator, signals);
+    await followVisitor(present, narrator, signals);
     screen.print(['']);
     return 0;
   }

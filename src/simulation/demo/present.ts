@@ -9,7 +9,11 @@ import { Daemon } from '../../core/cli/daemon.ts';
 import { type Config, ConfigError } from '../../core/config/read-config.ts';
 import type { OpenOptions, Surroundings } from '../../core/installation/installation.ts';
 import { readView } from '../../modules/hypervisors/actions/read-view.ts';
+import { engineSource } from '../../modules/hypervisors/outlook/fleet/engine-source.ts';
 import { summarizeRule } from '../../modules/hypervisors/outlook/standing-rule/rule-report.ts';
+import { readMaintenances } from '../../modules/hypervisors/tables/read-holds.ts';
+import type { World } from '../cloud/world.ts';
+import { switchPower } from './electrician.ts';
 import { type Demo, openOutsideWorld } from './environment.ts';
 import { type DemoFacts, readDemoFacts } from './facts.ts';
 import { fasterMachines } from './fleet.ts';
@@ -33,6 +37,7 @@ export interface Present extends AsyncDisposable {
   readonly daemon: Daemon;
   readonly consoleUrl: string;
   readonly facts: DemoFacts;
+  readonly world: World;
 }
 
 /** From now on, the machines are faster than real ones, so that a visitor need not wait for them. */
@@ -59,7 +64,7 @@ export async function openPresent(demo: Demo, apiPort: HeldPort): Promise<Presen
   const staging = { times: demoTimes(night.fleet.at), crash: readCrash(folder), cloud: state };
   const facts = await readDemoFacts(daemon.installation.engine, staging);
   const opened = cleanup.move();
-  return { daemon, consoleUrl, facts, [Symbol.asyncDispose]: () => opened.disposeAsync() };
+  return { daemon, consoleUrl, facts, world, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
 
 async function startDaemon(
@@ -110,8 +115,12 @@ export async function readDemoOutcome({ daemon: { installation }, facts }: Prese
   };
 }
 
-/** Continues the story with the results of the visitor's own runs, and reloads on request, until the demo is stopped. */
-export async function followVisitor(daemon: Daemon, narrator: Narrator, signals: Signals): Promise<void> {
+/** Continues the story with the results of the visitor's own runs and outages, and reloads on request, until the demo is stopped. */
+export async function followVisitor(
+  { daemon, world }: Present,
+  narrator: Narrator,
+  signals: Signals,
+): Promise<void> {
   const { stop } = signals;
   const since = new Date().toISOString();
   const told = new Set<string>();
@@ -125,6 +134,7 @@ export async function followVisitor(daemon: Daemon, narrator: Narrator, signals:
       told.add(`${id} ${state}`);
       if (run !== undefined) narrator.tell(tellRun(run));
     }
+    narrator.tell(switchPower(world, await readMaintenances(engineSource(engine, new Date())), Date.now()));
     narrator.showStatus(await readStatusLines(engine, narrator.width));
     await sleep(POLL_MS, undefined, { signal: stop }).catch(() => {});
   }

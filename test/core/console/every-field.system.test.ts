@@ -20,6 +20,7 @@ import {
 } from '../../../src/modules/openstack/owners/tables.ts';
 import { PATCH_ESCALATED } from '../../../src/modules/patching/tables.ts';
 import { eventually } from '../../support/engine.ts';
+import { maintenanceRow } from '../../support/maintenance-row.ts';
 import { KIM } from '../engine/support/jobs.ts';
 import { OPERATE } from '../http/support/server.ts';
 import { ConsoleClient, type FetchedPage } from './support/client.ts';
@@ -165,24 +166,34 @@ const FORMS: readonly (readonly [form: string, FormCase])[] = [
     },
   ],
   [
-    'undrain',
+    'outage',
+    {
+      fields: {
+        names: ['rack7, hv01', '"hypervisor":"rack7,hv01"'],
+        from: [`${DAY} 05:13`, `"from":"${DAY}T05:13Z"`],
+        until: UNTIL,
+        stopServers: ['true', '"stopServers":true'],
+        ignoreLimits: ['true', '"ignoreLimits":true'],
+        outsideWindow: ['true', '"outsideWindow":true'],
+      },
+      refuses: [{ from: ' ' }],
+    },
+  ],
+  [
+    'maintenance-end',
     {
       async subject() {
-        const run = await site.run('asks', 'waiting');
-        const row = {
-          hypervisor: 'hv02',
-          run,
-          by: 'lee',
-          reason: 'disk',
-          state: 'empty',
-          until: null,
-          problem: null,
-        };
-        await site.put(MAINTENANCES, 'hv02', row);
+        const row = maintenanceRow('hv02');
+        await site.put(MAINTENANCES, row.run, row);
         return { hypervisor: 'hv02' };
       },
-      fields: { at: UNTIL, acceptChanges: ['true', '"acceptChanges":true'] },
+      fields: { at: [UNTIL[0], `"until":${Date.parse(`${UNTIL[1]}Z`)}`] },
+      refuses: [{ at: '' }],
     },
+  ],
+  [
+    'undrain',
+    { subject: () => ({ hypervisor: 'hv02' }), fields: { acceptChanges: ['true', '"acceptChanges":true'] } },
   ],
   [
     'return-orphan',

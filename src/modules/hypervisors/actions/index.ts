@@ -44,7 +44,7 @@ const actions: ActionList = {
     {
       usage: 'drains',
       summary: 'list hypervisors in maintenance',
-      load: async () => (await import('./maintenance.ts')).LIST_DRAINS,
+      load: async () => (await import('./list-drains.ts')).LIST_DRAINS,
     },
     {
       usage: 'claim <hypervisor>',

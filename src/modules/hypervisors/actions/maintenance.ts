@@ -4,11 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
-import { joinClauses } from '../../../common/text/sentence.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
   defineAction,
-  defineRedisAction,
   InvalidField,
   OptionalWhy,
   type RedisActionContext,
@@ -23,7 +21,6 @@ import { findHypervisor } from '../names/find-hypervisor.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { describeNextRun } from '../reboot/maintenance/due.ts';
-import { formatStaying } from '../reboot/maintenance/maintenance-report.ts';
 import {
   listCancelledHosts,
   listOpenHosts,
@@ -67,35 +64,14 @@ export const UNDRAIN_HYPERVISOR = defineAction({
     'Checks a drained hypervisor, or all those of an outage, starts their servers and enables them. If a check fails, the hypervisor stays disabled and operators get an email. A drain that is still moving servers is cancelled, and an outage that has not begun is called off.',
   print({ state, stage, from, until, name, run }, { zone }, { hypervisor: typed }) {
     const follow = followAction(run);
-    if (until !== null) return [`The maintenance of ${name} now ends on ${formatInstant(new Date(until), zone)}.`];
+    if (until !== null)
+      return [`The maintenance of ${name} now ends on ${formatInstant(new Date(until), zone)}.`];
     if (from === null && state === 'draining') return [`The drain of ${name} is being cancelled.`, follow];
-    if (stage === 'planned' || stage === 'draining') return [`The outage of ${typed} is being called off.`, follow];
+    if (stage === 'planned' || stage === 'draining')
+      return [`The outage of ${typed} is being called off.`, follow];
     return [`${from === null ? name : typed} will be enabled once it has passed its checks.`, follow];
   },
   warn: ({ run }, { engine }) => warnIfUnattended(engine, run),
-});
-
-export const LIST_DRAINS = defineRedisAction({
-  id: 'drains',
-  redis: 'reads',
-  route: ['GET', '/drains', 'List hypervisors in maintenance'],
-  result: z.array(MaintenanceSchema),
-  job: DRAIN_JOB,
-  run: (_, { engine }) => listMaintenances(engine),
-  description: 'Lists hypervisors that were drained for maintenance, with the operator, end time and reason.',
-  print(maintenances) {
-    if (maintenances.length === 0) return ['No hypervisor is in maintenance.'];
-    const hasDates = maintenances.some(({ from }) => from !== null);
-    const rows = maintenances.map(({ hypervisor, state, by, from, until, reason, problem, staying }) => [
-      hypervisor,
-      state,
-      by,
-      ...(hasDates ? [from === null ? null : { at: from }] : []),
-      until === null ? null : { at: until },
-      joinClauses(reason, problem ?? undefined, formatStaying(staying)),
-    ]);
-    return [{ columns: ['hypervisor', 'state', 'by', ...(hasDates ? ['from'] : []), 'until', 'why'], rows }];
-  },
 });
 
 /** One record for each hypervisor that is not back yet, also if its maintenance is only planned. */
@@ -122,7 +98,10 @@ export async function undrain(
   const end = at === undefined ? undefined : deadlineFrom(at, context);
   if (end !== undefined && 'fault' in end) throw new InvalidField('at', end.fault);
   const { row, hosts } = findMaintenance(typed, await readRows(engine));
-  const record = { ...toMaintenanceRecord(toHostMaintenance(row, hosts[0]!)), until: end?.toISOString() ?? null };
+  const record = {
+    ...toMaintenanceRecord(toHostMaintenance(row, hosts[0]!)),
+    until: end?.toISOString() ?? null,
+  };
   const { run, name, outage } = row;
 
   if (isWithFirstRun(row)) {
@@ -134,7 +113,9 @@ export async function undrain(
     return record;
   }
   if (end !== undefined && hosts.length < listOpenHosts(row).length)
-    throw new RefusedError(`all hypervisors of ${name} have the same end. To change it, run: nightshift undrain ${name} --at TIME`);
+    throw new RefusedError(
+      `all hypervisors of ${name} have the same end. To change it, run: nightshift undrain ${name} --at TIME`,
+    );
   if (end !== undefined && outage !== undefined && end.getTime() <= outage.from)
     throw new InvalidField('at', `must be after the start on ${formatInstant(outage.from, zone)}`);
   const base = { run, at: context.now.getTime() };
@@ -175,7 +156,8 @@ async function requestChange(
 
 function findMaintenance(typed: string, rows: readonly Maintenance[]): { row: Maintenance; hosts: string[] } {
   const whole = rows.find(({ name }) => name === typed);
-  if (whole !== undefined && listOpenHosts(whole).length > 0) return { row: whole, hosts: listOpenHosts(whole) };
+  if (whole !== undefined && listOpenHosts(whole).length > 0)
+    return { row: whole, hosts: listOpenHosts(whole) };
   const names = rows.flatMap(listOpenHosts);
   const name = findHypervisor(typed, names);
   const row = typeof name === 'string' ? rows.find((one) => listOpenHosts(one).includes(name)) : undefined;

@@ -45,7 +45,12 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     /** A person has enabled it since. */
     readonly isEnabled?: true | undefined;
   };
-  readonly 'in-maintenance': { readonly by: string; readonly reason: string; readonly until?: string };
+  readonly 'in-maintenance': {
+    readonly by: string;
+    readonly reason: string;
+    readonly until?: string;
+    readonly isOverdue?: true | undefined;
+  };
   /** The run has rebooted a controller, and has ended before the controller passed its checks. */
   readonly unverified: { readonly at: string; readonly run: string };
   /** No scheduled run of `roll-services` may do what a controller needs. */

@@ -37,6 +37,7 @@ import { describeRepositoryDates } from './deadlines/repository-dates.ts';
 import { defragmentationCard } from './defragmentation.ts';
 import { countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
 import { type FleetTile, fleetTiles, MAX_TILES } from './fleet-tiles.ts';
+import { maintenancesCard, planOutageButton } from './maintenances/maintenance-cards.ts';
 
 const MAX_FORECAST_SECTIONS = 3;
 
@@ -103,11 +104,15 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
     heading(title, {
       lead: html`${countLine(tilesInGroup, chosenGroup)} ${describeRepositoryDates(tilesInGroup, visit.overview)}`,
       trail: chosenGroup && link('/hypervisors', 'All hypervisors'),
-      aside: [facts, buttons(requestButton, refreshButton)],
+      aside: [facts, buttons(requestButton, planOutageButton(visit, aggregate), refreshButton)],
     }),
     needsSection(
       visit,
       visit.overview.needs.filter(({ run = '' }) => runs.has(run)),
+    ),
+    maintenancesCard(
+      visit,
+      visit.overview.maintenances?.filter(({ hosts }) => tilesInGroup.some(({ name }) => name in hosts)),
     ),
     stateChips(visit, tilesInGroup),
     shown.length > MAX_TILES &&

@@ -16,7 +16,10 @@ import { fleetCard } from './fleet-section.ts';
 import { fleetTiles } from './fleet-tiles.ts';
 import { hypervisorPage } from './hypervisor/hypervisor.ts';
 import { hypervisorsPage } from './hypervisors.ts';
-import { MOVES_VIEW, movesCsv } from './moves-card.ts';
+import { DRAIN_VIEW } from './maintenances/drain-run.ts';
+import { MAINTENANCES_PATH, maintenancesCard } from './maintenances/maintenance-cards.ts';
+import { maintenancePage, maintenancesPage } from './maintenances/maintenance-pages.ts';
+import { movesCsv } from './moves-card.ts';
 import { latestNightCard, nightPage, nightsPage } from './night/night.ts';
 import { rebootSections } from './reboot-run.ts';
 import { activeRolloutCard } from './rollout-card.ts';
@@ -39,6 +42,8 @@ export default {
     [`${FIXES_PATH}/:id`]: fixPage,
     [`${FIXES_PATH}/:id/evidence.csv`]: evidenceDownload('csv'),
     [`${FIXES_PATH}/:id/evidence.json`]: evidenceDownload('json'),
+    [MAINTENANCES_PATH]: maintenancesPage,
+    [`${MAINTENANCES_PATH}/:name`]: maintenancePage,
     '/nights': nightsPage,
     '/nights/:date': nightPage,
   },
@@ -53,19 +58,25 @@ export default {
         '/hypervisors': 'Map',
         [RULE_PATH]: 'Security updates',
         [FIXES_PATH]: 'Required fixes',
+        [MAINTENANCES_PATH]: 'Maintenance',
         '/nights': 'Nights',
       },
     },
   ],
   subtitle: (config) => mainCloud(config)?.cloud,
-  startCard: async (visit) => [waitingCard(visit), activeRolloutCard(visit), await tonightCard(visit)],
+  startCard: async (visit) => [
+    waitingCard(visit),
+    maintenancesCard(visit),
+    activeRolloutCard(visit),
+    await tonightCard(visit),
+  ],
   startPage: async (visit) => [
     await latestNightCard(visit),
     fleetCard(fleetTiles(visit.overview)),
     openFixesCard(visit),
   ],
   runViews: {
-    [DRAIN_JOB]: MOVES_VIEW,
+    [DRAIN_JOB]: DRAIN_VIEW,
     [REBOOT_JOB]: { sections: rebootSections },
     [CAMPAIGN_JOB]: CAMPAIGN_VIEW,
   },

@@ -12,7 +12,7 @@ const OVERVIEW: ManualPlace = 'docs/guides/troubleshoot.md#why-is-a-hypervisor-n
 const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/concepts.md#dry-runs-and-arming': ['not-armed'],
   'docs/concepts.md#windows-and-schedules': ['window'],
-  'docs/normal-week.md#how-do-i-drain-a-hypervisor-to-swap-a-disk': ['in-maintenance'],
+  'docs/guides/maintenance.md#drain-one-hypervisor-now': ['in-maintenance'],
   'docs/jobs/reboot-hypervisors.md#install-updates': [
     'updates-unknown',
     'kernel-held',

@@ -7,7 +7,7 @@ import { windowAt } from '../../../common/time/window.ts';
 import type { ActionContext } from '../../../core/actions/action.ts';
 import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
-import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
+import { joinLines, joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { describeDayWork, nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { firstStartFrom, hasOnlyDryRuns, NEVER } from '../options/timetable.ts';
@@ -28,11 +28,13 @@ import {
 import { isClaimed, listClaimItems } from '../outlook/fleet/read-incidents.ts';
 import { summarizeRollout } from '../outlook/fleet/rollouts.ts';
 import { describeWayBack } from '../outlook/fleet/way-back.ts';
+import { describeMaintenanceState } from '../outlook/maintenances/describe-maintenance.ts';
 import { summarizeFix } from '../outlook/required-fixes/fix-report.ts';
 import { type NightEntry, nightOf, nightTable, splitByDay } from '../tables/nights.ts';
 import { endangersDeadline } from './needs/obstacle-needs.ts';
 
 const OLD_CHECK_MS = 7 * DAY_MS;
+const MAX_MAINTENANCES = 3;
 
 /** JSON has every line under its label. People read it under `shownAs`, or not at all if that is false. */
 type Line = readonly [label: string, text: ReportText | undefined, shownAs?: string | false];
@@ -53,6 +55,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
       describeTonight(tonight, isDryRun, { isAnnounced, lacksDaemon }),
       tonight.kind !== 'needs-somebody' && labelTonight(tonight, view),
     ],
+    ['Maintenance', describeMaintenances(view)],
     ['Going back', describeWayBack(view)],
     ['Rollout', summarizeRollout(view.rollouts ?? []), isHeldByTrial(view) && 'Rollout'],
     ['Restarts', describeComingRestarts(view), !areRestartsRoutine(view) && 'Restarts'],
@@ -67,6 +70,14 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     text && subject ? [{ subject, text }] : [],
   );
   return [{ key: OVERVIEW, items, summary }, waitingForOthersSection(view)];
+}
+
+function describeMaintenances({ maintenances = [], now }: FleetView): ReportText {
+  const hidden = maintenances.length - MAX_MAINTENANCES;
+  return joinLines([
+    ...maintenances.slice(0, MAX_MAINTENANCES).map((row) => describeMaintenanceState(row, now)),
+    hidden > 0 ? `To see ${hidden} more, run: nightshift drains` : '',
+  ]);
 }
 
 /** Whether the restarts of the next run have all been announced. */

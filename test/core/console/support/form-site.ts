@@ -7,6 +7,7 @@ import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import type { EngineContext, Job, Json } from '../../../../src/core/engine/job.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
 import { readYamlJob } from '../../../../src/core/yaml-jobs/yaml-job.ts';
+import { MaintenanceOptions } from '../../../../src/modules/hypervisors/options/maintenance-options.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { releaseRows } from '../../../modules/ai-factory/support/release-rows.ts';
 import { ALICES_ROWS } from '../../../modules/patching/support/patch-rows.ts';
@@ -49,6 +50,7 @@ const JOBS: Record<string, Job> = {
         await Promise.allSettled([hang(ctx, 'dump', {}), hang(ctx, 'migrate', { protected: true })]);
     },
   },
+  'drain-hypervisor': { summary: 'Drains', options: MaintenanceOptions, run: async () => {} },
   'return-orphan': { summary: 'Returns', options: z.object({ hypervisor: z.string() }), run: async () => {} },
   asks: jobOf((ctx) => ctx.approval('count', { ...ASK, value: { type: 'integer', max: 5000 } })),
   fails: jobOf((ctx) =>

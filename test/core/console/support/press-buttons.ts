@@ -25,7 +25,9 @@ export interface SiteState {
 
 /** Buttons that undo the one before come first, and those that end the state under test come last. */
 const ORDER = [
+  'Change the end',
   'Undrain',
+  'Call off',
   'Unclaim',
   'Cancel',
   'Retry',
@@ -116,7 +118,15 @@ function entriesFor({ html, text }: FetchedPage): Record<string, string> {
     ({ attribs }) => ('required' in attribs || attribs.name === 'options.until') && !attribs.value,
   );
   const typed = /Type (\S+) to confirm/.exec(text)?.[1] ?? '';
-  const known: Record<string, string> = { typed, 'options.hypervisor': 'hv4', 'options.until': '1d' };
+  const known: Record<string, string> = {
+    typed,
+    'options.hypervisor': 'hv4',
+    'options.until': '1d',
+    names: 'hv4',
+    from: '3d',
+    until: '4d',
+    at: '5d',
+  };
   return Object.fromEntries(empty.map(({ attribs: { name = '' } }) => [name, known[name] ?? 'a test']));
 }
 
@@ -157,10 +167,11 @@ async function pressToTheEnd(site: DaySite, kim: ConsoleClient, button: Button):
   const worked = site.worked();
   for (const machine of before) worked.splice(worked.indexOf(machine), 1);
   const isFrozen = (await site.engine.control.mode()).mode !== '';
-  if (isFrozen) expect(worked, name).toEqual([]);
+  const isForLater = isFrozen || 'from' in (run.options as object);
+  if (isForLater) expect(worked, name).toEqual([]);
   else if (!name.startsWith('Go back') && !name.includes('again'))
     expect(new Set(worked), name).toEqual(new Set(machinesOf(preview ?? run)));
-  if (!isFrozen && !name.startsWith('Go back')) expect(worked, name).not.toEqual([]);
+  if (!isForLater && !name.startsWith('Go back')) expect(worked, name).not.toEqual([]);
   return name;
 }
 

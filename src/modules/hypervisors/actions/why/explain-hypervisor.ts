@@ -4,7 +4,7 @@ import { type ExplainEngine, noteOf, withReport, withRunNote } from '../../../..
 import { presentReport } from '../../../../core/actions/why-report.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
-import { reportText, toSentences } from '../../../../core/reports/text.ts';
+import { joinSentences, reportText, toSentences } from '../../../../core/reports/text.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { listTroubledHosts } from '../../harm/incidents/incidents.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
@@ -17,9 +17,16 @@ import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { readIncidents } from '../../outlook/fleet/read-incidents.ts';
 import { explainWayBack } from '../../outlook/fleet/way-back.ts';
+import {
+  describeHostMaintenance,
+  describeHostState,
+  describeServers,
+} from '../../outlook/maintenances/describe-maintenance.ts';
+import { findMaintenanceOf, hostMaintenanceAt } from '../../outlook/maintenances/maintenance-state.ts';
 import { describeClaim } from '../../tables/claims.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
 import { listClaims, type ShownClaim } from '../claims.ts';
+import { readServersOf } from '../maintenance-servers.ts';
 import { explainHypervisor } from './explain-state.ts';
 import { withStoredAnswers } from './owner-answers.ts';
 
@@ -41,7 +48,7 @@ export async function whyHypervisor(
 
   const { seen, reboot, failedMoves } = view.observed.get(name)!;
   const incidents = await readIncidents(engineSource(engine, new Date(view.now)), view);
-  const explanation = explainHypervisor({
+  const ofState = explainHypervisor({
     incidents: incidents.filter(({ troubles, waiting = [] }) =>
       [...listTroubledHosts(troubles), ...waiting].includes(name),
     ),
@@ -60,6 +67,7 @@ export async function whyHypervisor(
     now: view.now,
     zone: view.zone,
   });
+  const explanation = await withMaintenance(engine, ofState, status, view);
   if (claim === undefined) return withComingRestarts(explanation, status, view);
   // The state is another one if something more urgent than the claim is the matter.
   if (status.state === 'claimed') return { ...explanation, ...toClaimNote(claim), isCurrent: true };
@@ -88,6 +96,27 @@ function toClaimNote({ hypervisor, by, reason, since, until }: ShownClaim): Subj
 function withSection(explanation: SubjectNote, section: ReportSection, zone: string): SubjectNote {
   const { headline, sections } = presentReport(explanation);
   return withReport(explanation, { headline, sections: [...sections, section] }, zone);
+}
+
+/** The headline gives the state of a maintenance that has begun, unless the hypervisor has obstacles. */
+async function withMaintenance(
+  { control }: ExplainEngine,
+  explanation: SubjectNote,
+  { name, obstacles }: HypervisorStatus,
+  view: FleetView,
+): Promise<SubjectNote> {
+  const row = findMaintenanceOf(name, view);
+  if (row === undefined) return explanation;
+  const isInHeadline = view.observed.get(name)?.maintenance !== undefined && obstacles.length === 0;
+  // The obstacle gives the end and the reason, but not the start.
+  const maintenance = hostMaintenanceAt(row, name, view.now);
+  const isInObstacle =
+    obstacles.some(({ code }) => code === 'in-maintenance') && view.now >= (maintenance.from ?? 0);
+  const text = joinSentences([
+    isInHeadline ? '' : (isInObstacle ? describeHostState : describeHostMaintenance)(maintenance),
+    describeServers((await readServersOf(control, row)).filter(({ host }) => host === name)),
+  ]);
+  return text === '' ? explanation : withSection(explanation, { key: 'maintenance', text }, view.zone);
 }
 
 /** Names the servers that will be restarted, unless an obstacle does. They stop being one once their time has come. */

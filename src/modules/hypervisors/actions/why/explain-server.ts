@@ -19,6 +19,7 @@ import { describePatchDelay } from '../../outlook/deadlines/describe-delays.ts';
 import { isPending } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
+import { describeServerInMaintenance } from '../../outlook/maintenances/describe-maintenance.ts';
 import { describeMove, SERVER_LISTS, SERVER_MOVES, SHELVED } from '../../tables/servers.ts';
 import { isSuspect, LOST_SERVERS, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
 import { describePlanFor, type KnownServer } from '../servers.ts';
@@ -56,6 +57,7 @@ export async function whyServer(
     { key: 'reply', text: await describeLatestReply(engine, server.id, view) },
     { key: 'renewal', text: renewal ? joinSentences([renewal.cause, renewal.nextStep]) : '' },
     { key: 'delay', text: describeDelay(status, view) },
+    { key: 'maintenance', text: describeServerInMaintenance(server.id, view.maintenances) },
     { key: 'planned', text: describePlanFor(server, view)?.text ?? '' },
     { key: 'place', text: joinSentences(listRemarks(server, { isInTheWay })) },
     ...(await describeWhatOwnerSees(engine, server.id, view)),

@@ -43,9 +43,12 @@ export const RECORDED_OBSTACLES = {
   },
   'in-maintenance': {
     label: 'blocked',
-    describe: ({ by, reason }) => quoteReason(`${by} has drained it for maintenance`, reason),
-    advise({ until }, hypervisor) {
-      if (until !== undefined) return byItself(reportText`The maintenance ends on ${{ at: until }}.`);
+    describe: ({ by, reason }) => quoteReason(`${by} has put it into maintenance`, reason),
+    advise({ until, isOverdue }, hypervisor) {
+      if (until !== undefined)
+        return byItself(
+          reportText`The maintenance ${isOverdue ? 'was to end' : 'ends'} on ${{ at: until }}.`,
+        );
       const path = withQuery('/do/undrain', { hypervisor });
       const end = { label: 'End the maintenance', command: `nightshift undrain ${hypervisor}`, path };
       return byOperator('End the maintenance when the work is done.', end);

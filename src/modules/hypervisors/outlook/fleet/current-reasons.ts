@@ -18,7 +18,9 @@ import type { StoredFacts } from './stored-facts.ts';
 
 export function listReasons(facts: StoredFacts): Reason[] {
   const observed = findObservedReasons(facts);
-  const reasons = [...observed, ...findPlannedReasons(facts, observed)];
+  // A maintenance moves or stops the servers that were in the way of the last plan.
+  const planned = facts.maintenance === undefined ? findPlannedReasons(facts, observed) : [];
+  const reasons = [...observed, ...planned];
   return (
     withOpenBreaker(reasons, facts) ?? [...findOutOfReach(reasons, facts), ...orFailedDrain(reasons, facts)]
   );
@@ -66,9 +68,10 @@ function findObservedReasons({
   // is disabled or down, because that run may be the cause.
   const host = { rules: site.rules, need, aggregates, armed: IGNORE_ARMING };
   if (maintenance !== undefined) {
-    const { by, reason, until } = maintenance;
+    const { by, reason, until, stage } = maintenance;
+    const isOverdue = stage === 'returning' || stage === 'late' || undefined;
     return [
-      { code: 'in-maintenance', facts: { by, reason, until: toIso(until ?? undefined) } },
+      { code: 'in-maintenance', facts: { by, reason, until: toIso(until ?? undefined), isOverdue } },
       ...findHostReasons(host),
     ];
   }

@@ -14,6 +14,8 @@ import type { Timetable } from '../../options/timetable.ts';
 import { CLAIMS, type Claims } from '../../tables/claims.ts';
 import { DEADLINES, isLongOverdue, type WatchedDeadline } from '../../tables/deadlines.ts';
 import { FORECASTS, type ForecastRecord } from '../../tables/forecasts.ts';
+import type { Maintenance } from '../../tables/maintenances.ts';
+import { readMaintenances } from '../../tables/read-holds.ts';
 import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import { type AddDelays, createDelayAdder } from '../deadlines/find-delays.ts';
@@ -55,6 +57,8 @@ export interface FleetView extends Present {
   /** The servers that will be restarted because they cannot be moved, for each hypervisor that has any. */
   readonly restarts: readonly (PlannedRestarts & { readonly hypervisor: string })[];
   readonly claims?: Claims;
+  /** Also the outages that are only planned. The one that begins first comes first. */
+  readonly maintenances?: readonly Maintenance[];
   /** Empty at a site without rings. */
   readonly rollouts?: readonly KindProgress[];
   readonly forecast: ForecastRecord | undefined;
@@ -124,6 +128,9 @@ export async function readFleetView(
     machines,
     restarts: listComingRestarts(names, facts),
     claims: Object.fromEntries(await source.rows(CLAIMS)),
+    maintenances: (await readMaintenances(source)).toSorted(
+      (a, b) => (a.outage?.from ?? 0) - (b.outage?.from ?? 0) || byName(a.name, b.name),
+    ),
     rollouts,
     isForecastOutdated: forecastChange === undefined ? hasNews() : isChangeOfOperator(forecastChange),
     expectedRestarts: forecast?.restarts,

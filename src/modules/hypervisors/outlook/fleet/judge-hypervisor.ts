@@ -1,7 +1,6 @@
 /** Derives the state and the obstacles of a hypervisor from stored facts. Where two facts disagree, the newer one counts. */
 
 import { quoteReason } from '../../../../common/text/no-reason.ts';
-import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import { formatText } from '../../../../core/reports/text.ts';
@@ -24,6 +23,7 @@ import {
   findUnpatchedSince,
   needsReboot,
 } from '../../updates/reboot-need/current-need.ts';
+import { describeHostMaintenance } from '../maintenances/describe-maintenance.ts';
 import { installsUpdates } from '../standing-rule/rule-status.ts';
 import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
 import { listReasons } from './current-reasons.ts';
@@ -101,7 +101,7 @@ function judgeState(facts: StoredFacts): ExplainedState {
   const { disabled, answer } = seen;
   const work = facts.wait === undefined ? 'a run is working on it' : 'it is waiting for its servers';
   if (activeRun !== undefined) return { state: 'in-progress', why: work, run: activeRun };
-  if (maintenance !== undefined) return judgeMaintenance(maintenance);
+  if (maintenance !== undefined) return judgeMaintenance(maintenance, facts.site.zone);
 
   const rebootSinceAnswer = findRebootSinceAnswer(facts);
   const isStillDisabled = isDisabledBy(reboot?.run, disabled);
@@ -128,10 +128,9 @@ function judgeState(facts: StoredFacts): ExplainedState {
   return { state: answer.need === 'no' ? 'up-to-date' : 'unknown', why: answer.why };
 }
 
-function judgeMaintenance({ by, reason, problem, run }: HostMaintenance): ExplainedState {
-  const why = quoteReason(`in maintenance, drained by ${by}`, reason);
-  if (problem === null) return { state: 'disabled', why, run };
-  return { state: 'failed', why: joinClauses(why, problem), run };
+function judgeMaintenance(maintenance: HostMaintenance, zone: string): ExplainedState {
+  const why = formatText(describeHostMaintenance(maintenance), zone);
+  return { state: maintenance.problem === null ? 'disabled' : 'failed', why, run: maintenance.run };
 }
 
 /** Returns what keeps the hypervisor from being patched and in service. */
@@ -215,7 +214,7 @@ function labelState(
   reasons: readonly Reason[],
   facts: StoredFacts,
 ): ExplainedLabel {
-  if (facts.maintenance !== undefined) return labelMaintenance(facts.maintenance);
+  if (facts.maintenance !== undefined) return labelMaintenance(facts.maintenance, facts.site.zone);
   if (state === 'claimed')
     return { label: 'skipped', why: formatText(describeClaim(facts.claim!), facts.site.zone) };
   if (state === 'disabled' && isLeftDisabled(facts)) return { label: 'failed', why };
@@ -227,9 +226,9 @@ function labelState(
   return byObstacle ?? (state === 'up-to-date' ? labelUpToDate(why, facts) : { label: state, why });
 }
 
-function labelMaintenance(maintenance: HostMaintenance): ExplainedLabel {
-  if (maintenance.problem !== null) return { label: 'failed', why: judgeMaintenance(maintenance).why };
-  return { label: 'in-maintenance', why: quoteReason(`drained by ${maintenance.by}`, maintenance.reason) };
+function labelMaintenance(maintenance: HostMaintenance, zone: string): ExplainedLabel {
+  const { state, why } = judgeMaintenance(maintenance, zone);
+  return { label: state === 'failed' ? state : 'in-maintenance', why };
 }
 
 function labelObstacles(reasons: readonly Reason[], { plan, site }: StoredFacts): ExplainedLabel | undefined {

@@ -1,4 +1,4 @@
-/** The console's forms for a hypervisor: claim it, request its reboot, end its claim or its maintenance, and return an orphan. */
+/** The console's forms for a hypervisor: claim it, request its reboot, end its claim, and return an orphan. */
 
 import { NO_REASON, quoteReason } from '../../../../common/text/no-reason.ts';
 import { actionFields } from '../../../../core/console/forms/action-fields.ts';
@@ -19,14 +19,15 @@ import {
   UNCLAIM_HYPERVISOR,
 } from '../../actions/claims.ts';
 import nameEndangeredDeadline from '../../actions/endangered.ts';
-import { listMaintenances, UNDRAIN_HYPERVISOR } from '../../actions/maintenance.ts';
 import { RETURN_ORPHAN } from '../../actions/orphans.ts';
 import { describeNewRequest, REQUEST_REBOOT } from '../../actions/reboot-requests.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { CAMPAIGN_FORMS } from '../campaign-forms.ts';
+import { MAINTENANCE_FORMS } from '../maintenances/maintenance-forms.ts';
 
 const forms: ConsoleForms = {
   ...CAMPAIGN_FORMS,
+  ...MAINTENANCE_FORMS,
   claim: {
     async open(visit) {
       const hypervisor = subjectOf(visit, 'hypervisor');
@@ -104,46 +105,6 @@ const forms: ConsoleForms = {
         return { text: describeNewRequest(request) };
       },
     }),
-  },
-  undrain: {
-    scope: 'job',
-    readsCloud: true,
-    async open(visit) {
-      const hypervisor = subjectOf(visit, 'hypervisor');
-      const found = (await listMaintenances(visit.engine)).find(
-        (maintenance) => maintenance.hypervisor === hypervisor,
-      );
-      if (found === undefined) return nothingChanged(`${hypervisor} is not in maintenance.`);
-      return {
-        title: `End the maintenance of ${hypervisor}?`,
-        facts: [
-          quoteReason(`Drained by ${found.by}`, found.reason),
-          ...(found.problem === null ? [] : [found.problem]),
-          found.state === 'draining'
-            ? 'Servers are still being migrated. Ending the maintenance now cancels the drain.'
-            : 'The hypervisor will be enabled if it passes its checks.',
-        ],
-        fields: actionFields(UNDRAIN_HYPERVISOR, {
-          at: { label: 'When', placeholder: 'now' },
-          acceptChanges: {
-            label: 'Devices, units and clock',
-            help: undefined,
-            select: [
-              ['', 'Must be the same as before'],
-              ['true', 'May have changed'],
-            ],
-          },
-        }),
-        button: 'Undrain',
-        async submit({ at, acceptChanges, why }) {
-          const body = { at, why, acceptChanges: acceptChanges === 'true' };
-          await perform(visit, UNDRAIN_HYPERVISOR, { params: { hypervisor }, body });
-          return {
-            text: `The maintenance of ${hypervisor} ${at === undefined ? 'is ending' : 'will end at the new time'}.`,
-          };
-        },
-      };
-    },
   },
   'return-orphan': {
     scope: 'job',

@@ -26,15 +26,23 @@ import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
 import type { RunBrief, SubjectNote } from '../../../../core/engine/runs/runs.ts';
 import { Problem } from '../../../../core/http/problem.ts';
 import { listClaims, type ShownClaim } from '../../actions/claims.ts';
-import { serversListedOn } from '../../actions/servers.ts';
+import { type KnownServer, serversListedOn } from '../../actions/servers.ts';
 import { whyHypervisor } from '../../actions/why/explain-hypervisor.ts';
 import { obstacleSections } from '../../actions/why/present-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { namesInItem } from '../../outlook/fleet/obstructed.ts';
+import {
+  findMaintenanceOf,
+  isOff,
+  listHostsInTrouble,
+  listServerStates,
+} from '../../outlook/maintenances/maintenance-state.ts';
+import type { Maintenance } from '../../tables/maintenances.ts';
 import { presentLoad } from '../../tables/present-load.ts';
 import { HYPERVISOR_LOADS } from '../../tables/servers.ts';
 import { type FleetTile, fleetTiles } from '../fleet-tiles.ts';
+import { maintenanceButtons, maintenancesCard, planOutageButton } from '../maintenances/maintenance-cards.ts';
 import { withReadMore } from '../obstacle-manual.ts';
 import { askedOwnersCard } from './asked-owners-card.ts';
 import { feedFindingsCard, hypervisorFixesCard } from './hypervisor-findings.ts';
@@ -50,11 +58,20 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const explanation = await whyHypervisor(engine, `hypervisor ${name}`, overview);
   const seen = overview.observed.get(name)?.seen;
   const load = await control.row(HYPERVISOR_LOADS, name);
-  const servers = load === undefined ? [] : await serversListedOn(control, name, load);
+  const maintenance = findMaintenanceOf(name, overview);
+  const servers = withShutdowns(
+    load === undefined ? [] : await serversListedOn(control, name, load),
+    maintenance,
+  );
   const claims = await listClaims(control, now.getTime());
   const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));
+  // The hypervisors of an outage share its run, but not its troubles.
+  const isOnlyNeighbour =
+    maintenance !== undefined && !listHostsInTrouble(maintenance, now.getTime()).includes(name);
   const needs = overview.needs.filter(({ run, item, explains }) =>
-    explains && item ? namesInItem(item).includes(name) : run !== undefined && run === tile.run,
+    explains && item
+      ? namesInItem(item).includes(name)
+      : run !== undefined && run === tile.run && !(isOnlyNeighbour && !overview.open.has(run)),
   );
   const ownersCard = tile.run && (await askedOwnersCard(visit, tile.run, { servers, explanation }));
   // The card of the owners shows the same note in its own form.
@@ -72,9 +89,10 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     heading(name, {
       trail: link('/hypervisors', 'Hypervisors'),
       lead: html`${badge(tile)} ${needs.length === 0 && richText(asSentence(tile.why))}`,
-      aside: actionButtons(visit, tile, claim),
+      aside: actionButtons(visit, tile, claim, maintenance),
     }),
     needsSection(visit, needs),
+    maintenance && maintenancesCard(visit, [maintenance]),
     load &&
       capacityCard(
         visit,
@@ -92,6 +110,13 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   return { title: name, body };
 }
 
+/** The stored list may be older than the shutdowns of a maintenance. */
+function withShutdowns(servers: KnownServer[], maintenance: Maintenance | undefined): KnownServer[] {
+  if (maintenance === undefined) return servers;
+  const off = new Set(listServerStates(maintenance).flatMap((server) => (isOff(server) ? server.id : [])));
+  return servers.map((server) => (off.has(server.id) ? { ...server, status: 'SHUTOFF' } : server));
+}
+
 function findTile({ overview }: Visit, name: string): FleetTile {
   const tile = fleetTiles(overview).find((candidate) => candidate.name === name);
   if (tile !== undefined) return tile;
@@ -104,6 +129,7 @@ function actionButtons(
   visit: Visit,
   tile: FleetTile,
   claim: { readonly hypervisor: string } | undefined,
+  maintenance: Maintenance | undefined,
 ): HtmlContent {
   const { name } = tile;
   const run = findOpenRun(visit, tile);
@@ -115,18 +141,17 @@ function actionButtons(
           subject: { hypervisor: claim.hypervisor },
         })
       : confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } }),
-    run?.job === DRAIN_JOB &&
-      confirmButton(visit, {
-        form: 'undrain',
-        label: 'Undrain',
-        subject: { hypervisor: name, job: DRAIN_JOB },
-      }),
-    !run && [
-      // A drain without an end or commands is refused.
-      jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name, until: '1d' }),
-      // A reboot goes through the campaign, whose configuration has the site's window and health checks.
+    maintenance && maintenanceButtons(visit, maintenance, name),
+    // A drain without an end or commands is refused.
+    !run &&
+      !maintenance && [
+        jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name, until: '1d' }),
+        planOutageButton(visit, name),
+      ],
+    // A reboot goes through the campaign, whose configuration has the site's window and health checks.
+    !run &&
+      visit.overview.observed.get(name)?.maintenance === undefined &&
       previewButton(visit, CAMPAIGN_JOB, 'Reboot', { hosts: name }),
-    ],
     whoMay(visit),
   );
 }
@@ -158,9 +183,10 @@ function aboutCard(visit: Visit, tile: FleetTile, claim: ShownClaim | undefined)
 function isNoteWorthShowing(
   { run, note }: SubjectNote,
   tile: FleetTile,
-  { open: openRuns }: Overview,
+  { open: openRuns, observed }: Overview,
 ): boolean {
-  if (run !== tile.run) return false;
+  // The dates of a maintenance may have changed since its first run.
+  if (run !== tile.run || observed.get(tile.name)?.maintenance !== undefined) return false;
   const hasDetails = [note.until, note.sheet, note.lines?.[0], note.evidence].some(
     (part) => part !== undefined,
   );
@@ -174,6 +200,9 @@ function findOpenRun({ overview }: Visit, { run }: FleetTile): RunBrief | undefi
 async function nextStepCard(visit: Visit, tile: FleetTile): Promise<HtmlContent> {
   if (tile.state === 'up-to-date' && tile.obstacles.length === 0) return undefined;
   const run = findOpenRun(visit, tile);
+  // The card of the maintenance has its dates.
+  if (visit.overview.observed.get(tile.name)?.maintenance !== undefined && run === undefined)
+    return undefined;
   const describeNextStep = await readNextSteps(visit);
   const next = doObstaclesGiveNextStep(tile)
     ? reportDetails(visit, { sections: obstacleSections(tile, visit.now.getTime()).map(withReadMore) })

@@ -69,8 +69,8 @@ function stepByState(
 }
 
 function stepAfterFailure(visit: Visit, name: string, runId: string): HtmlContent {
-  const { open, needs } = visit.overview;
-  if (open.get(runId)?.job === DRAIN_JOB)
+  const { observed, needs } = visit.overview;
+  if (observed.get(name)?.maintenance !== undefined)
     return html`Fix the cause, then ${endMaintenanceLink(visit, name, 'end the maintenance')}.`;
   const canResume = eachNeed(needs).some(
     (need) => need.run === runId && need.forms.some(({ form }) => form === 'resume'),

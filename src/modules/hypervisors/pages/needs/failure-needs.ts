@@ -1,28 +1,63 @@
 /** The items under "Needs attention" for hypervisors that a maintenance or a lost run has left out of service. */
 
+import { formatList } from '../../../../common/format.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
+import { asTyped } from '../../../../common/text/shell-quote.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
 import { DRAIN_JOB, RETURN_JOB } from '../../names/jobs.ts';
+import { describeServers } from '../../outlook/maintenances/describe-maintenance.ts';
+import {
+  isOff,
+  listHostsInTrouble,
+  listServerStates,
+  mayStillRun,
+  stageAt,
+} from '../../outlook/maintenances/maintenance-state.ts';
 import type { listOrphanedChanges } from '../../tables/hand-back.ts';
-import type { MaintenanceRecord } from '../../tables/maintenances.ts';
+import type { Maintenance } from '../../tables/maintenances.ts';
+import { maintenancePath } from '../maintenances/maintenance-cards.ts';
 
-export function maintenanceNeed({ hypervisor, run, by, reason, problem }: MaintenanceRecord): OperatorNeed {
+const NAMED = 3;
+
+/** A maintenance is one item, however many of its hypervisors are late or not ready. */
+export function maintenanceNeed(row: Maintenance, now: EpochMs): OperatorNeed | undefined {
+  const hosts = listHostsInTrouble(row, now);
+  if (hosts.length === 0) return undefined;
+  const { name, run, by, reason } = row;
+  const [names, one] = [formatList(hosts, NAMED), hosts.length === 1];
+  const servers = listServerStates(row).filter(({ host }) => hosts.includes(host));
+  const byProblem = Map.groupBy(
+    hosts,
+    (host) => row.hosts[host]!.problem ?? 'it is not ready to be switched off',
+  );
+  const problems = Array.from(byProblem, ([problem, alike]) =>
+    one ? asSentence(problem) : `${formatList(alike, NAMED)}: ${asSentence(problem)}`,
+  );
+  const lines = [describeServers(servers), `${quoteReason(`Requested by ${by}`, reason)}.`].filter(Boolean);
+  // Ending an outage is no remedy for a server that is still running before its power is cut.
+  const isBeforeCut = row.outage !== undefined && hosts.some((host) => stageAt(row, host, now) !== 'late');
+  const hypervisor = one ? hosts[0]! : name;
+  const action = isBeforeCut
+    ? { label: 'To see the servers that are left', command: 'nightshift drains' }
+    : { label: 'To end the maintenance', command: `nightshift undrain ${asTyped([hypervisor])}` };
   return {
     tone: 'needs',
-    headline: `The maintenance of ${hypervisor} needs attention`,
-    lines: [problem ?? '', quoteReason(`Drained by ${by}`, reason)],
-    item: {
-      subject: hypervisor,
-      text: `${asSentence(problem ?? '')} ${by} drained it for "${reason}".`,
-      actions: [{ label: 'To end the maintenance', command: `nightshift undrain ${hypervisor}` }],
-    },
-    otherwise: `${hypervisor} will stay disabled, and no new servers will be placed on it.`,
+    headline: `The maintenance of ${names} needs attention`,
+    lines: [...problems.slice(0, 2), ...lines],
+    item: { subject: hypervisor, text: [...problems.slice(0, NAMED), ...lines].join(' '), actions: [action] },
+    otherwise:
+      isBeforeCut && servers.some(mayStillRun)
+        ? 'Servers that are still running when the power is cut will crash.'
+        : `${names} will stay disabled, and ${servers.some(isOff) ? `${one ? 'its' : 'their'} servers will stay off` : `no new servers will be placed on ${one ? 'it' : 'them'}`}.`,
     run,
-    source: [hypervisor, pathTo('hypervisors', hypervisor)],
-    forms: [{ form: 'undrain', label: 'Undrain', subject: { hypervisor, job: DRAIN_JOB } }],
+    source: [name, maintenancePath(row)],
+    forms: isBeforeCut
+      ? []
+      : [{ form: 'undrain', label: 'Undrain', subject: { hypervisor, job: DRAIN_JOB } }],
   };
 }
 

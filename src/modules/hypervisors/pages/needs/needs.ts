@@ -3,13 +3,12 @@
 import { type OperatorNeed } from '../../../../core/console/needs.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
 import { recordedOrphans } from '../../../../core/orphans/find-orphans.ts';
-import { listMaintenances } from '../../actions/maintenance.ts';
 import { isInHand } from '../../harm/incidents/incidents.ts';
-import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { engineSource } from '../../outlook/fleet/engine-source.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { MachineStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { isClaimed, listExplained, readIncidents } from '../../outlook/fleet/read-incidents.ts';
+import { listHostsInTrouble } from '../../outlook/maintenances/maintenance-state.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { deadlineNeeds, outdatedMirrorNeeds } from './deadline-needs.ts';
 import { delayNeeds } from './delay-needs.ts';
@@ -20,9 +19,8 @@ import { lostArgumentNeeds } from './lost-argument-needs.ts';
 import { obstructedControllerNeeds, obstructedHypervisorNeeds } from './obstacle-needs.ts';
 
 export async function readHypervisorNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
-  const { hypervisors, controllers, fixes } = view;
+  const { hypervisors, controllers, fixes, maintenances = [], now } = view;
   const incidents = await readIncidents(engineSource(engine, new Date(view.now)), view);
-  const maintenances = (await listMaintenances(engine)).filter(({ state }) => state === NEEDS_ATTENTION);
   const orphans = listOrphanedChanges(await recordedOrphans(engine));
   const explained = listExplained(
     incidents.filter((incident) => !isInHand(incident)),
@@ -31,14 +29,15 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   // A machine gets only one card. If somebody has claimed it, that is the warning of its deadline.
   const withOwnCard = new Set([
     ...explained,
-    ...[...maintenances, ...orphans].map(({ hypervisor }) => hypervisor),
+    ...maintenances.flatMap((row) => listHostsInTrouble(row, now)),
+    ...orphans.map(({ hypervisor }) => hypervisor),
   ]);
   const lacksCard = ({ name }: MachineStatus): boolean => !withOwnCard.has(name) && !isClaimed(view, name);
   const others = hypervisors.filter(lacksCard);
   return [
     ...incidents.map((incident) => incidentNeed(incident, view)),
     ...(await lostArgumentNeeds(engine, view)),
-    ...maintenances.map(maintenanceNeed),
+    ...maintenances.flatMap((row) => maintenanceNeed(row, now) ?? []),
     ...orphanedHypervisorNeeds(orphans),
     ...delayNeeds(view, explained),
     ...deadlineNeeds(view, explained),

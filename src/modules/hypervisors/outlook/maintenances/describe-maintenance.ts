@@ -1,0 +1,158 @@
+/** The words for a maintenance, its hypervisors and its servers, which `status`, `why`, `drains` and the console share. */
+
+import { formatCount, formatList } from '../../../../common/format.ts';
+import { plainName } from '../../../../common/names.ts';
+import { quoteReason } from '../../../../common/text/no-reason.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import {
+  type HostMaintenance,
+  type HostStage,
+  listOpenHosts,
+  type Maintenance,
+} from '../../tables/maintenances.ts';
+import {
+  isOff,
+  listServerStates,
+  type ServerInMaintenance,
+  type ServerState,
+  stageAt,
+} from './maintenance-state.ts';
+
+const NAMED = 3;
+
+export const STAGE_NAMES: Readonly<Record<HostStage, string>> = {
+  planned: 'planned',
+  draining: 'draining',
+  'shutting-down': 'shutting down',
+  'running-commands': 'running commands',
+  ready: 'ready',
+  'not-ready': 'not ready',
+  returning: 'returning',
+  late: 'late',
+  back: 'back in service',
+};
+
+/** The state of the whole maintenance, its dates, and what is left to do for its servers. */
+export function describeMaintenanceState(row: Maintenance, now: EpochMs): ReportText {
+  const stages = Map.groupBy(Object.keys(row.hosts), (name) => stageAt(row, name, now));
+  const isPlanned =
+    stages.has('planned') && [...stages.keys()].every((one) => one === 'planned' || one === 'back');
+  return joinSentences([
+    isPlanned ? '' : describeStages(row, stages),
+    describeDates(row, now),
+    describeServers(listServerStates(row)),
+  ]);
+}
+
+function describeStages({ name }: Maintenance, stages: ReadonlyMap<HostStage, readonly string[]>): string {
+  const [first] = stages.keys();
+  if (stages.size === 1) return `${name} ${name.includes(',') ? 'are' : 'is'} ${STAGE_NAMES[first!]}.`;
+  const parts = Array.from(stages, ([stage, hosts]) => {
+    const subject = hosts.length > NAMED ? `${hosts.length} hypervisors` : formatList(hosts);
+    return `${subject} ${hosts.length === 1 ? 'is' : 'are'} ${STAGE_NAMES[stage]}`;
+  });
+  return `In ${name}, ${formatList(parts)}.`;
+}
+
+export function describeDates(row: Maintenance, now: EpochMs): ReportText {
+  const { name, outage, until, hosts } = row;
+  const open = listOpenHosts(row).map((host) => hosts[host]!);
+  if (open.length === 0) return '';
+  if (open.every(({ askedBack }) => askedBack)) return `${open[0]!.askedBack!.by} has ended the maintenance.`;
+  if (until !== null && until <= now) return reportText`The maintenance was to end on ${{ at: until }}.`;
+  if (open.every(({ waitsForOperator }) => waitsForOperator))
+    return 'The maintenance lasts until an operator ends it.';
+  if (until === null) return 'The maintenance ends when its commands have finished.';
+  return outage !== undefined && now < outage.from
+    ? reportText`An outage of ${name} is planned from ${{ at: outage.from }} to ${{ at: until }}.`
+    : reportText`The maintenance ends on ${{ at: until }}.`;
+}
+
+/** Each continues the name of one server, and the names or the number of several. */
+const SERVER_PHRASES: Partial<Record<ServerState, readonly [one: string, many: string]>> = {
+  failed: ['did not start', 'did not start'],
+  'left-to-you': ['is left to you', 'are left to you'],
+  'goes-off': ['will be shut down', 'will be shut down'],
+  moves: ['will be moved', 'will be moved'],
+  'not-moved': ['has not been moved yet', 'have not been moved yet'],
+  stopping: ['has been told to shut down', 'have been told to shut down'],
+  crashed: ['has lost power', 'have lost power'],
+  off: ['is off', 'are off'],
+};
+
+/** Leaves out the servers for which the maintenance is over. */
+export function describeServers(servers: readonly Pick<ServerInMaintenance, 'name' | 'state'>[]): string {
+  const parts = [...Map.groupBy(servers, ({ state }) => SERVER_PHRASES[state])].flatMap(([words, alike]) => {
+    if (words === undefined) return [];
+    const names = alike.map(({ name }) => plainName(name));
+    const subject = names.length > NAMED ? formatCount(names.length, 'server') : formatList(names);
+    return `${subject} ${words[names.length === 1 ? 0 : 1]}.`;
+  });
+  return parts.join(' ');
+}
+
+/** What happens to one server, without its name. */
+export function describeServerState(server: ServerInMaintenance, { outage }: Maintenance): ReportText {
+  const { state, fate, end } = server;
+  if (end !== undefined && 'why' in end)
+    return `${state === 'failed' ? 'It did not start' : 'Nightshift has not started it'}. ${asSentence(end.why)}`;
+  if (state === 'moves' && fate?.kind === 'moves')
+    return reportText`It will be live-migrated, on ${{ at: fate.at }} at the earliest.`;
+  if (state === 'goes-off' && outage !== undefined)
+    return reportText`It will be shut down on ${{ at: outage.stopAt }}, and started again at the end.`;
+  if (state === 'left-to-you')
+    return 'Nightshift may not shut it down. Unless somebody stops it, it crashes.';
+  return isOff(server) || state === 'stopping' ? 'It will be started when its hypervisor is back.' : '';
+}
+
+/** Empty unless an open maintenance has something left to say about the server. */
+export function describeServerInMaintenance(
+  id: string,
+  maintenances: readonly Maintenance[] = [],
+): ReportText {
+  const texts = maintenances.flatMap((row) => {
+    const server = id in row.servers ? listServerStates(row).find((one) => one.id === id) : undefined;
+    const text = server === undefined ? '' : describeServerState(server, row);
+    if (server === undefined || text === '') return [];
+    const state = isOff(server) ? 'off for' : 'affected by';
+    return [`It is ${state} the maintenance of ${row.name}.`, text];
+  });
+  return joinSentences(texts);
+}
+
+const HOST_PHRASES: Readonly<Record<HostStage, string>> = {
+  planned: 'It is still in service.',
+  draining: 'It is being drained, so servers may still be running on it.',
+  'shutting-down': 'Its remaining servers are being shut down.',
+  'running-commands': 'The maintenance commands are running on it.',
+  ready: 'No server is running on it.',
+  'not-ready': 'It is not ready to be switched off.',
+  returning: 'It returns to service once it has passed its checks.',
+  late: 'It has not returned to service.',
+  back: 'It is back in service.',
+};
+
+/** The state of one hypervisor, the dates that still apply to it, and who has asked for the maintenance. */
+export function describeHostMaintenance(maintenance: HostMaintenance): ReportText {
+  const { by, reason } = maintenance;
+  return joinSentences([
+    describeHostState(maintenance),
+    describeDatesOfHost(maintenance),
+    `${quoteReason(`The maintenance was requested by ${by}`, reason)}.`,
+  ]);
+}
+
+export function describeHostState({ stage, problem }: HostMaintenance): string {
+  return problem === null ? HOST_PHRASES[stage] : asSentence(problem);
+}
+
+function describeDatesOfHost({ stage, from, until }: HostMaintenance): ReportText {
+  if (until === null) return '';
+  if (stage === 'returning' || stage === 'late')
+    return reportText`The maintenance was to end on ${{ at: until }}.`;
+  return from !== null && (stage === 'planned' || stage === 'draining')
+    ? reportText`An outage is planned from ${{ at: from }} to ${{ at: until }}.`
+    : reportText`The maintenance ends on ${{ at: until }}.`;
+}

@@ -1,0 +1,104 @@
+/** How the hypervisors and servers of a maintenance stand, according to its row. */
+
+import { MINUTE_MS } from '../../../../common/time/duration.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import {
+  type HostMaintenance,
+  type HostStage,
+  listOpenHosts,
+  listServers,
+  type MaintainedHost,
+  type MaintainedServer,
+  type Maintenance,
+  toHostMaintenance,
+} from '../../tables/maintenances.ts';
+
+/** The time that the daemon has to find a host ready. */
+const GRACE_MS = 5 * MINUTE_MS;
+
+export const SERVER_STATES = [
+  'failed',
+  'left-to-you',
+  'goes-off',
+  'moves',
+  'not-moved',
+  'stopping',
+  'crashed',
+  'off',
+  'left-off',
+  'was-off',
+  'started',
+  'kept-running',
+  'moved',
+  'deleted',
+] as const;
+export type ServerState = (typeof SERVER_STATES)[number];
+
+export type ServerInMaintenance = Pick<MaintainedServer, 'name' | 'host'> &
+  Partial<Pick<MaintainedServer, 'fate' | 'end'>> & { readonly id: string; readonly state: ServerState };
+
+/** Its open maintenance, which may only be planned. */
+export function findMaintenanceOf(
+  hypervisor: string,
+  { maintenances = [] }: { readonly maintenances?: readonly Maintenance[] },
+): Maintenance | undefined {
+  return maintenances.find(
+    ({ hosts }) => Object.hasOwn(hosts, hypervisor) && hosts[hypervisor]!.stage !== 'back',
+  );
+}
+
+/** The date of an outage also comes if no daemon is running, or work is frozen. */
+export function stageAt({ hosts, outage }: Maintenance, hypervisor: string, now: EpochMs): HostStage {
+  const { stage, askedBack } = hosts[hypervisor]!;
+  if (askedBack !== undefined && stage !== 'back' && stage !== 'late') return 'returning';
+  const isPreparing = stage === 'planned' || stage === 'draining' || stage === 'shutting-down';
+  return isPreparing && outage !== undefined && now > outage.from + GRACE_MS ? 'not-ready' : stage;
+}
+
+export function hostMaintenanceAt(row: Maintenance, hypervisor: string, now: EpochMs): HostMaintenance {
+  const host = { ...row.hosts[hypervisor]!, stage: stageAt(row, hypervisor, now) };
+  return toHostMaintenance({ ...row, hosts: { [hypervisor]: host } }, hypervisor);
+}
+
+/** Whether the hypervisors would return without checks, because their outage has shut nothing down yet. */
+export function canBeCalledOff(
+  { hosts, outage }: Maintenance,
+  names: readonly string[],
+  now: EpochMs,
+): boolean {
+  const isUntouched = (name: string): boolean => ['planned', 'draining'].includes(hosts[name]!.stage);
+  return outage !== undefined && now < outage.stopAt && names.every(isUntouched);
+}
+
+/** The hypervisors for which somebody has to act. */
+export function listHostsInTrouble(row: Maintenance, now: EpochMs): string[] {
+  return listOpenHosts(row).filter((name) => hostMaintenanceAt(row, name, now).state === NEEDS_ATTENTION);
+}
+
+/** The servers that need most attention come first. */
+export function listServerStates(row: Maintenance): ServerInMaintenance[] {
+  return listServers(row)
+    .map((server) => ({ ...server, state: stateOfServer(server, row.hosts[server.host]) }))
+    .toSorted((a, b) => SERVER_STATES.indexOf(a.state) - SERVER_STATES.indexOf(b.state));
+}
+
+function stateOfServer({ fate, off, end }: MaintainedServer, host: MaintainedHost | undefined): ServerState {
+  const { stage, refusal } = host ?? {};
+  if (end?.kind === 'running') return off === undefined ? 'kept-running' : 'started';
+  if (end !== undefined) return end.kind === 'left' ? 'left-off' : end.kind;
+  if (off?.kind === 'crashed') return 'crashed';
+  // A stop is recorded before it is requested. It has succeeded once its host has no refusal left.
+  if (off !== undefined)
+    return (stage === 'shutting-down' && refusal !== undefined) || stage === 'not-ready' ? 'stopping' : 'off';
+  return stage === 'ready' || stage === 'running-commands' ? 'was-off' : fate.kind;
+}
+
+/** Whether it is down because of the maintenance. */
+export function isOff({ state }: ServerInMaintenance): boolean {
+  return state === 'off' || state === 'crashed' || state === 'failed';
+}
+
+export function mayStillRun({ state }: ServerInMaintenance): boolean {
+  return ['left-to-you', 'goes-off', 'moves', 'not-moved', 'stopping'].includes(state);
+}

@@ -1,0 +1,103 @@
+/** How other pages show maintenances, and the buttons that plan, change and end them. */
+
+import { capitalised } from '../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { wallClockAt } from '../../../../common/time/local-time.ts';
+import { confirmButton, jobButton } from '../../../../core/console/parts/actions.ts';
+import { type Badge, card, itemList, link } from '../../../../core/console/parts/blocks.ts';
+import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
+import { byTone, type Tone } from '../../../../core/console/parts/icons.ts';
+import type { Visit } from '../../../../core/console/visit.ts';
+import { formatText } from '../../../../core/reports/text.ts';
+import { DRAIN_JOB } from '../../names/jobs.ts';
+import { describeMaintenanceState, STAGE_NAMES } from '../../outlook/maintenances/describe-maintenance.ts';
+import { canBeCalledOff, stageAt } from '../../outlook/maintenances/maintenance-state.ts';
+import { type HostStage, listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
+import { isWithFirstRun } from '../../tables/read-holds.ts';
+
+export const MAINTENANCES_PATH = '/maintenances';
+
+/** A list of hosts can be too long for a path, so its first one stands for it. */
+export function maintenancePath({ name, hosts }: Maintenance): string {
+  const subject = name.includes(',') ? Object.keys(hosts)[0]! : name;
+  return `${MAINTENANCES_PATH}/${encodeURIComponent(subject.toWellFormed())}`;
+}
+
+const TONES: Readonly<Record<HostStage, Tone>> = {
+  planned: 'waits',
+  draining: 'running',
+  'shutting-down': 'running',
+  'running-commands': 'running',
+  ready: 'maintenance',
+  'not-ready': 'failed',
+  returning: 'running',
+  late: 'failed',
+  back: 'done',
+};
+
+export function stageBadge(stage: HostStage): Badge {
+  return { tone: TONES[stage], word: STAGE_NAMES[stage] };
+}
+
+/** Each maintenance with its state and its dates. Nothing if there is none. */
+export function maintenancesCard(visit: Visit, rows = visit.overview.maintenances ?? []): HtmlContent {
+  if (rows.length === 0) return undefined;
+  const now = visit.now.getTime();
+  const items = rows.map((row) => {
+    const badges = Object.keys(row.hosts).map((name) => stageBadge(stageAt(row, name, now)));
+    return {
+      name: link(maintenancePath(row), row.name),
+      tone: badges.toSorted(byTone)[0]!.tone,
+      aside: capitalised(row.reason),
+      detail: formatText(describeMaintenanceState(row, now), visit.zone),
+    };
+  });
+  return card('Maintenance', itemList(items));
+}
+
+/** `names` fills in the hypervisors or aggregates. */
+export function planOutageButton(visit: Visit, names?: string): HtmlContent {
+  return (
+    visit.engine.jobs.has(DRAIN_JOB) &&
+    confirmButton(visit, { form: 'outage', label: 'Plan an outage', subject: { names } })
+  );
+}
+
+/** With `hypervisor`, the last button ends the maintenance only for that one. */
+export function maintenanceButtons(visit: Visit, row: Maintenance, hypervisor?: string): HtmlContent {
+  const now = visit.now.getTime();
+  const hosts = hypervisor === undefined ? listOpenHosts(row) : [hypervisor];
+  if (hosts.length === 0) return undefined;
+  // A drain without a date takes no new end while its first run is at work.
+  const takesNewEnd = !isWithFirstRun(row);
+  const subjectFor = (name: string) => ({ hypervisor: name, job: DRAIN_JOB });
+  return html`${changeStartButton(visit, row, now)}${
+    takesNewEnd &&
+    confirmButton(visit, { form: 'maintenance-end', label: 'Change the end', subject: subjectFor(row.name) })
+  }${confirmButton(visit, {
+    form: 'undrain',
+    label: canBeCalledOff(row, hosts, now) ? 'Call off' : 'Undrain',
+    subject: subjectFor(hypervisor ?? row.name),
+  })}`;
+}
+
+/** A new start needs a new plan, so it goes through the preview, with everything else as it was ordered. */
+function changeStartButton(
+  visit: Visit,
+  { name, reason, until, outage }: Maintenance,
+  now: EpochMs,
+): HtmlContent {
+  if (outage === undefined || until === null || now >= outage.stopAt) return undefined;
+  const asTyped = (at: EpochMs): string =>
+    new Date(wallClockAt(at, visit.zone)).toISOString().slice(0, 16).replace('T', ' ');
+  const { from, stopServers, ignoreLimits, outsideWindow, commands } = outage;
+  const switches = Object.entries({ stopServers, ignoreLimits, outsideWindow }).filter(([, isOn]) => isOn);
+  return jobButton(visit, DRAIN_JOB, 'Change the dates', {
+    hypervisor: name,
+    from: asTyped(from),
+    until: asTyped(until),
+    reason,
+    commands: commands.length === 0 ? undefined : JSON.stringify(commands),
+    ...Object.fromEntries(switches.map(([option]) => [option, 'true'])),
+  });
+}

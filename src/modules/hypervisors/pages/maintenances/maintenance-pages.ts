@@ -1,0 +1,165 @@
+/** The list of maintenances, and the page of one: its dates, the state of each hypervisor, and the servers that are left. */
+
+import { byName } from '../../../../common/names.ts';
+import { quoteReason } from '../../../../common/text/no-reason.ts';
+import { asSentence } from '../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { whoMay } from '../../../../core/console/parts/actions.ts';
+import {
+  type Badge,
+  badge,
+  buttons,
+  capitalised,
+  captioned,
+  card,
+  definitions,
+  empty,
+  heading,
+  link,
+  shortened,
+  table,
+} from '../../../../core/console/parts/blocks.ts';
+import { type Html, type HtmlContent, html } from '../../../../core/console/parts/html.ts';
+import { byTone } from '../../../../core/console/parts/icons.ts';
+import { pathTo } from '../../../../core/console/parts/links.ts';
+import { paged } from '../../../../core/console/parts/lists.ts';
+import { needsSection } from '../../../../core/console/parts/need-cards.ts';
+import { richText } from '../../../../core/console/parts/report-lines.ts';
+import { when } from '../../../../core/console/parts/times.ts';
+import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
+import { formatText } from '../../../../core/reports/text.ts';
+import { readServersOf } from '../../actions/maintenance-servers.ts';
+import { DRAIN_JOB } from '../../names/jobs.ts';
+import {
+  describeMaintenanceState,
+  describeServerState,
+  describeServers,
+} from '../../outlook/maintenances/describe-maintenance.ts';
+import {
+  findMaintenanceOf,
+  isOff,
+  mayStillRun,
+  type ServerInMaintenance,
+  type ServerState,
+  stageAt,
+} from '../../outlook/maintenances/maintenance-state.ts';
+import type { Maintenance } from '../../tables/maintenances.ts';
+import { hypervisorLink, serverLink } from '../links.ts';
+import {
+  MAINTENANCES_PATH,
+  maintenanceButtons,
+  maintenancesCard,
+  planOutageButton,
+  stageBadge,
+} from './maintenance-cards.ts';
+
+const TITLE = 'Maintenance';
+
+export async function maintenancesPage(visit: Visit): Promise<ConsolePage> {
+  const body = [
+    heading(TITLE, { aside: buttons(planOutageButton(visit), whoMay(visit)) }),
+    maintenancesCard(visit) ?? empty('No hypervisor is in maintenance, and no outage is planned.'),
+  ];
+  return { title: TITLE, body };
+}
+
+export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
+  const { name = '' } = visit.params;
+  const { maintenances = [], needs } = visit.overview;
+  const row =
+    maintenances.find((candidate) => candidate.name === name) ??
+    findMaintenanceOf(name, visit.overview) ??
+    maintenances.find(({ hosts }) => Object.hasOwn(hosts, name));
+  const title = `Maintenance of ${shortened(row?.name ?? name, 60)}`;
+  const trail = link(MAINTENANCES_PATH, TITLE);
+  // An open page outlasts its maintenance.
+  if (row === undefined)
+    return { title, body: [heading(title, { trail }), empty(`${name} has no open maintenance.`)] };
+  const servers = await readServersOf(visit.control, row);
+  const { left = [], others = [] } = Object.groupBy(servers, (server) =>
+    mayStillRun(server) || isOff(server) ? 'left' : 'others',
+  );
+  const body = [
+    heading(title, {
+      trail,
+      lead: formatText(describeMaintenanceState(row, visit.now.getTime()), visit.zone),
+      aside: buttons(maintenanceButtons(visit, row), whoMay(visit, { job: DRAIN_JOB })),
+    }),
+    needsSection(
+      visit,
+      needs.filter(({ run }) => run === row.run),
+    ),
+    datesCard(visit, row),
+    hostsCard(visit, row, servers),
+    serversCard(visit, row, { key: 'servers', title: 'Servers that are left', servers: left }),
+    serversCard(visit, row, { key: 'others', title: 'Other servers', servers: others }),
+  ];
+  return { title, body };
+}
+
+function datesCard(visit: Visit, { outage, until, by, reason, run }: Maintenance): Html {
+  const timeOf = (at: EpochMs | null | undefined) => at && capitalised(when(at, visit));
+  const facts = definitions('pairs', {
+    'No new servers from': timeOf(outage?.closeAt),
+    'Shutdowns begin': timeOf(outage?.stopAt),
+    'Ready to be switched off': timeOf(outage?.from),
+    End: timeOf(until),
+    Requested: quoteReason(`by ${by}`, reason),
+  });
+  return card('Dates', facts, html`<small>${link(pathTo('runs', run), 'View the first run')}</small>`);
+}
+
+function hostsCard(visit: Visit, row: Maintenance, servers: readonly ServerInMaintenance[]): Html {
+  const byHost = Map.groupBy(servers, ({ host }) => host);
+  const hosts = Object.entries(row.hosts)
+    .map(([name, host]) => ({ name, ...host, ...stageBadge(stageAt(row, name, visit.now.getTime())) }))
+    .toSorted((a, b) => byTone(a, b) || byName(a.name, b.name));
+  const cells = (host: (typeof hosts)[number]): HtmlContent[] => [
+    hypervisorLink(host.name),
+    badge(host),
+    describeServers(byHost.get(host.name) ?? []),
+    host.problem && richText(asSentence(host.problem)),
+  ];
+  const list = paged(visit, 'hosts', hosts, (page) =>
+    table(['Hypervisor', 'State', 'Servers', 'Problem'], page.map(cells)),
+  );
+  return card(captioned('Hypervisors', hosts.length), list);
+}
+
+const SERVER_BADGES: Readonly<Record<ServerState, Badge>> = {
+  failed: { tone: 'failed', word: 'did not start' },
+  'left-to-you': { tone: 'needs', word: 'left to you' },
+  'goes-off': { tone: 'waits', word: 'will go off' },
+  moves: { tone: 'next', word: 'will move' },
+  'not-moved': { tone: 'next', word: 'not moved yet' },
+  stopping: { tone: 'running', word: 'told to shut down' },
+  crashed: { tone: 'needs', word: 'lost power' },
+  off: { tone: 'maintenance', word: 'off' },
+  'left-off': { tone: 'skipped', word: 'not started' },
+  'was-off': { tone: 'skipped', word: 'already off' },
+  started: { tone: 'done', word: 'running again' },
+  'kept-running': { tone: 'done', word: 'kept running' },
+  moved: { tone: 'done', word: 'moved' },
+  deleted: { tone: 'fine', word: 'deleted' },
+};
+
+interface ServerList {
+  /** The query parameter that pages through the list. */
+  readonly key: string;
+  readonly title: string;
+  readonly servers: readonly ServerInMaintenance[];
+}
+
+function serversCard(visit: Visit, row: Maintenance, { key, title, servers }: ServerList): HtmlContent {
+  if (servers.length === 0) return undefined;
+  const cells = (server: ServerInMaintenance): HtmlContent[] => [
+    server.state === 'deleted' ? server.name : serverLink(server),
+    hypervisorLink(server.host),
+    badge(SERVER_BADGES[server.state]),
+    formatText(describeServerState(server, row), visit.zone),
+  ];
+  const list = paged(visit, key, servers, (page) =>
+    table(['Server', 'Hypervisor', 'State', 'Details'], page.map(cells)),
+  );
+  return card(captioned(title, servers.length), list);
+}

@@ -211,7 +211,9 @@ function listRefusals(staying: readonly PlannedServer[], input: OutageInput): Ou
     return shared.length === 0 ? [] : { code: 'in-maintenance', hosts: shared, other: name };
   });
   const late = named(({ cause }) => cause.code === 'no-time');
-  if (late.length > 0) refusals.push({ code: 'no-window', servers: late });
+  // A cut that is only minutes away leaves no time in any window, and a clean stop is better than a crash.
+  const isUrgent = request.outsideWindow && request.ignoreLimits;
+  if (late.length > 0 && !isUrgent) refusals.push({ code: 'no-window', servers: late });
   const unpermitted = bannedBy('no-permission');
   if (unpermitted.length > 0) refusals.push({ code: 'no-permission', servers: unpermitted });
   if (bannedBy('no-notice').length > 0) {

@@ -10,6 +10,7 @@ import type { HostBoot } from '../../machine/probes/host-boot.ts';
 import type { HostState } from '../../machine/probes/host-state.ts';
 import { shortRelease, type Update } from '../../names/update.ts';
 import type { CheckFindings } from '../../tables/reboots.ts';
+import type { LastBoot } from './new-boot.ts';
 
 export interface ExpectedBoot {
   /** Id of the old boot, which must have ended. Absent after a maintenance, which need not include a reboot. */
@@ -31,6 +32,8 @@ export interface ExpectedHost extends ExpectedBoot {
   readonly agents?: readonly string[];
   /** The state of the host before the reboot. If absent, its state is not compared. */
   readonly state?: HostState;
+  /** For a maintenance, in which anybody may boot the host into anything. */
+  readonly lastBoot?: LastBoot | undefined;
   /** Patterns of the differences that a person has accepted for this verification. */
   readonly accepted?: readonly string[];
 }

@@ -33,6 +33,7 @@ import {
   describeWrongKernel,
   summarizeFailedChecks,
 } from '../../boot-checks/post-reboot-checks.ts';
+import { checkNewBoot, recordNewBoot } from '../../boot-checks/steps/judge-new-boot.ts';
 import { type Inspection, verifyBoot } from '../../boot-checks/steps/verify-boot.ts';
 import {
   beginWatchingForCrashes,
@@ -80,9 +81,11 @@ export async function judgeFailedHost(
     inspector: (scope) => createRepairInspector(ctx, scope, host),
     async onPassed(scope, boot) {
       const watched = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
-      // A new watch would forget the crashes. A maintenance begins none, and its reboot must not count as one more.
+      // A new watch would forget the crashes. The reboot of a maintenance must not count as one more.
       const hasCrashed = watched?.kernel === boot.running && watched.crashes.length > 0;
       if (hasCrashed && expected.bootId !== undefined) return;
+      const isMaintenance = host.stage === 'drain' && expected.bootId === undefined;
+      if (isMaintenance && (await recordNewBoot(ctx, scope, { name, expected, boot }))) return;
       const isUpdateRemoved = (await askRemovedVersions(ctx, host, scope.signal))?.length !== 0;
       // The repeated checks of the run have begun a watch, by which the host would count for the update.
       if (isUpdateRemoved) await changeMachine(scope, name, { boot: undefined });
@@ -170,7 +173,8 @@ function createRepairInspector(
     inspect ??= await createHostInspector(ctx, scope, host);
     const inspection = await inspect(boot);
     if ('away' in boot) return inspection;
-    const own = [await checkKernel(ctx, scope, host, boot)];
+    const own: KernelCheck[] = [await checkKernel(ctx, scope, host, boot)];
+    if (host.stage === 'drain') own.push(...(await checkNewBoot(ctx, scope, { ...host, boot })));
     const whyUnfinished =
       host.stage === 'update' ? await whyUpdateIsUnfinished(ctx, host, scope.signal) : undefined;
     if (whyUnfinished !== undefined) own.push({ name: 'packages', ok: false, saw: whyUnfinished });

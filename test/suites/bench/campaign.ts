@@ -4,7 +4,7 @@
  *
  *   node test/suites/bench/campaign.ts [--json]
  *     [--only life | simulator | sequential | parallel | load | signs | memory | dry-run
- *             | late-drain | forecast | planning | rehearsal | recommend]
+ *             | outage | late-drain | forecast | planning | rehearsal | recommend]
  *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001] [--against CHECKOUT_OF_0.6.0]
  *     [--fleets 5] [--fleet-size 24] [--percent-full 75] [--weeks 26] [--defragment] [--settings JSON]
  *
@@ -17,7 +17,7 @@ import { parseArgs } from 'node:util';
 import { measureCampaign } from './campaign-night.ts';
 import { measureCloudLoad } from './cloud-load.ts';
 import { measureDaemonMemory } from './daemon-memory.ts';
-import { measureDryRun } from './dry-run-cost.ts';
+import { measureDryRun, measureOutagePreviews } from './dry-run-cost.ts';
 import { type Figure, machineWith, renderMeasured } from './figures.ts';
 import { measureForecasts } from './forecast-cost.ts';
 import { measureLateDrain } from './late-drain.ts';
@@ -78,6 +78,7 @@ const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
   signs: measureSigns,
   memory: measureDaemonMemory,
   'dry-run': () => measureDryRun(values.against),
+  outage: measureOutagePreviews,
   'late-drain': measureLateDrain,
   forecast: () => measureForecasts(seed),
   planning: measurePlanning,

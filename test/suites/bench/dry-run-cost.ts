@@ -2,6 +2,8 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { DAY_MS } from '../../../src/common/time/duration.ts';
+import { toIso } from '../../../src/common/time/instant.ts';
 import type { FleetFile } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import { openSimulator, type Simulator } from '../../../src/simulation/cloud/simulator.ts';
 import { eventually } from '../../support/engine.ts';
@@ -20,19 +22,17 @@ const PATIENCE_MS = 3_600_000;
 const TICKS_PER_SECOND = 100;
 /** 0.6.0 does not know `removeOldKernels`. */
 const OPTIONS = { ...STARTER_OPTIONS, removeOldKernels: undefined, isolatedAggregates: ['gpu'] };
+const CAMPAIGN = { words: ['reboot-hypervisors'], reports: `${HYPERVISORS} hypervisors need a reboot` };
+/** The number of hypervisors, and the seconds that their preview may take. */
+const OUTAGES = [
+  [sized({ full: 40, tiny: 2 }), 15],
+  [HYPERVISORS, 60],
+] as const;
 
 /** `against` is a checkout of 0.6.0, which gets the same cloud with plain host keys. */
 export async function measureDryRun(against: string | undefined): Promise<Figure[]> {
-  const fleet = withSmallerServers(fullFleet({ seed: 3001, size: HYPERVISORS }));
-  const simulator = await openSimulator({ seed: 3001, hypervisors: 0, servers: 0, fleet, clock: Date });
+  const { fleet, simulator, plain } = await openCloud();
   try {
-    for (const host of Object.values(simulator.world.state.hypervisors))
-      Object.assign(host, {
-        kernels: [host.boot.kernel],
-        packages: { mirror: { kernel: '6.1.0-50-amd64' } },
-      });
-    const lines = simulator.ssh.knownHosts.trim().split('\n');
-    const plain = lines.flatMap((line) => Array<string>(KEYS_PER_HOST).fill(line));
     const { cpuSeconds, stallMs, words } = await dryRun(simulator, BINARY, plain.map(hashName));
     const what = `a dry run for ${HYPERVISORS} hypervisors with ${fleet.servers.length} servers`;
     const figures: Figure[] = [
@@ -70,7 +70,52 @@ export async function measureDryRun(against: string | undefined): Promise<Figure
   }
 }
 
-async function dryRun({ env, ssh }: Simulator, binary: string, knownHosts: readonly string[]) {
+/** The preview of an outage, for a rack and for the whole cloud. */
+export async function measureOutagePreviews(): Promise<Figure[]> {
+  const { fleet, simulator, plain } = await openCloud();
+  try {
+    const figures: Figure[] = [];
+    for (const [count, mostSeconds] of OUTAGES) {
+      const hosts = fleet.hypervisors.slice(0, count).map(({ name }) => name);
+      const [from, until] = [30, 31].map((days) => toIso(Date.now() + days * DAY_MS).slice(0, 10));
+      const options = [`hypervisor=${hosts.join()}`, `from=${from}T05:00`, `until=${until}T18:00`];
+      const given = [...options, 'reason=The power is cut', 'stopServers=true'];
+      const { cpuSeconds, stallMs } = await dryRun(simulator, BINARY, plain.map(hashName), {
+        words: ['drain-hypervisor', ...given.flatMap((option) => ['--option', option])],
+        reports: `(${count} hypervisors) is out`,
+      });
+      figures.push({
+        what: `CPU time of the preview of an outage of ${count} of ${HYPERVISORS} hypervisors`,
+        figure: `${cpuSeconds.toFixed(1)} s, with a stall of ${stallMs} ms`,
+        bar: `< ${mostSeconds} s and < ${MOST_STALL_MS} ms`,
+        met: cpuSeconds < mostSeconds && stallMs < MOST_STALL_MS,
+        how: `n=1, all threads of the daemon; ${fleet.servers.length} servers`,
+      });
+    }
+    return figures;
+  } finally {
+    await simulator.close();
+  }
+}
+
+async function openCloud() {
+  const fleet = withSmallerServers(fullFleet({ seed: 3001, size: HYPERVISORS }));
+  const simulator = await openSimulator({ seed: 3001, hypervisors: 0, servers: 0, fleet, clock: Date });
+  for (const host of Object.values(simulator.world.state.hypervisors))
+    Object.assign(host, {
+      kernels: [host.boot.kernel],
+      packages: { mirror: { kernel: '6.1.0-50-amd64' } },
+    });
+  const lines = simulator.ssh.knownHosts.trim().split('\n');
+  return { fleet, simulator, plain: lines.flatMap((line) => Array<string>(KEYS_PER_HOST).fill(line)) };
+}
+
+async function dryRun(
+  { env, ssh }: Simulator,
+  binary: string,
+  knownHosts: readonly string[],
+  { words, reports } = CAMPAIGN,
+) {
   const NODE_OPTIONS = `--import=${join(import.meta.dirname, 'report-stalls.ts')}`;
   const site = await openSite({ binary, env: { ...env, NODE_OPTIONS } });
   const settings = {
@@ -111,15 +156,15 @@ async function dryRun({ env, ssh }: Simulator, binary: string, knownHosts: reado
     };
 
     const before = await readCpuSeconds(1);
-    const started = await site.start('--json', 'run', 'reboot-hypervisors').ended;
+    const started = await site.start('--json', 'run', ...words).ended;
     const { id } = JSON.parse(started.out) as { id: string };
     const hasEnded = async () => (await site.redis.hget(`{nightshift}:run:${id}`, 'endedAt')) !== null;
     await eventually('the end of the dry run', hasEnded, PATIENCE_MS);
     const cpuSeconds = (await readCpuSeconds(2)) - before;
 
     const { out: report } = await site.start('show', id).ended;
-    if (!report.includes(`${HYPERVISORS} hypervisors need a reboot`))
-      throw new Error(`the dry run has not found every update:\n${report.slice(0, 2000)}`);
+    if (!report.replaceAll(/\s+/g, ' ').includes(reports))
+      throw new Error(`the dry run does not say "${reports}":\n${report.slice(0, 2000)}`);
     daemon.child.kill('SIGKILL');
     const stallMs = Number(/stall 2: (\d+)/.exec((await daemon.ended).out)?.[1]);
     return { cpuSeconds, stallMs, words: report.trim().split(/\s+/).length };

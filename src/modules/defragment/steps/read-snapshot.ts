@@ -3,6 +3,7 @@
  * refusals.
  */
 
+import { readPlannedOutages } from '../../hypervisors/tables/steps/read-planned-outages.ts';
 import { whyNotArmed } from '../../../common/dry-run.ts';
 import { PermanentError } from '../../../common/errors.ts';
 import { formatCount } from '../../../common/format.ts';
@@ -87,6 +88,7 @@ export async function readSnapshot(
   const learned = learnConstraints(pastMoves, { ...rules, hypervisors: liveFleet.hypervisors, failing });
   const held = await readHeldByRollout(scope, fleet);
   const keptForTrial = await readKeptForTrial(scope, fleet);
+  const outages = await readPlannedOutages(scope);
   const limitedFleet = withinPhysicalMemory(datedFleet);
   const toFile = (keptForImage: Readonly<Record<string, string>>): FleetFile =>
     snapshotOf(limitedFleet, 'fleet', {
@@ -95,6 +97,7 @@ export async function readSnapshot(
       whyLeft: ({ name, aggregates }) =>
         whyNotArmed(armed, aggregates) ??
         whyClaimed(exclusions.claims, name, exclusions) ??
+        (outages.has(name) ? 'an outage is planned for it' : undefined) ??
         held.get(name) ??
         learned.closed[name],
       lastMoved: Object.fromEntries(successfulMoves.map(({ server, at }) => [server, at])),

@@ -234,6 +234,14 @@ export function listServers({ servers }: Maintenance): (MaintainedServer & { rea
   return Object.entries(servers).map(([id, server]) => ({ ...server, id }));
 }
 
+/** The hosts with a server that is to go off, whoever stops it. */
+export function listHostsWithStops({ servers }: Maintenance): string[] {
+  const stopping = Object.values(servers).filter(
+    ({ fate, end }) => end === undefined && (fate.kind === 'goes-off' || fate.kind === 'left-to-you'),
+  );
+  return [...new Set(stopping.map(({ host }) => host))];
+}
+
 const STATES = {
   planned: 'planned',
   draining: 'draining',

@@ -51,7 +51,7 @@ async function findState(
   const options = parseStoredRules(JSON.stringify({ ...site, ...ownOptions, ...rules }));
   const scope: CheckingScope = {
     signal: new AbortController().signal,
-    table: (table) => ({ get: (key) => control.row(table, key) }),
+    table: (table) => ({ get: (key) => control.row(table, key), all: () => control.rows(table) }),
   };
   const work = recorded?.stage === 'drain' ? undefined : recorded;
   const state = await findPresentState({ ...clients, options }, scope, { name, work }, reading);

@@ -174,6 +174,11 @@ describe('the room', () => {
       { servers: [vm('g1', 8), vm('g2', 8, { hypervisor: 'a2' })], groups: [group('g', ['g1', 'g2'])] },
       { g1: 'to t1', g2: NO_ROOM },
     ],
+    [
+      'goes to that member of a group which fits',
+      { servers: [vm('g1', 128), vm('g2', 8), vm('g3', 128, { hypervisor: 'a2' })], groups: [group('g', ['g1', 'g2', 'g3'])] },
+      { g1: NO_ROOM, g2: 'to t1', g3: NO_ROOM },
+    ],
     ['goes to an earlier outage, and is never on its hosts', { ...withRackB, others: [other(at(15, '05:00'))] }, { ours: NO_ROOM }],
   ])('%s', (_, given, fates) => {
     expect(fatesOf(plan(given))).toEqual(fates);

@@ -16,6 +16,7 @@ import type { CampaignSite } from '../../../options/campaign-options.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import { readPendingReboots } from '../../../outlook/fleet/steps/read-needs.ts';
+import { withOutageClaims } from '../../../planner/outage-claims.ts';
 import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
 import { readLastResort } from '../../../reboot/steps/readiness/read-last-resort.ts';
@@ -24,6 +25,7 @@ import { holdSource, readHolds } from '../../../tables/read-holds.ts';
 import { failedDrainSinceBoot } from '../../../tables/reboots.ts';
 import { SERVER_LIFETIMES } from '../../../tables/servers.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
+import { readPlannedOutages } from '../../../tables/steps/read-planned-outages.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { findHarmedGuests } from '../../go-back/steps/find-harmed-guests.ts';
 import { findAwaitingFirstBoot } from './await-first-boot.ts';
@@ -53,7 +55,12 @@ export async function readPlannerInput(
   // An unarmed job still shows what it would do.
   const isUnarmedDryRun = !ctx.acting && site.armed === false;
   const armed = isUnarmedDryRun ? true : site.armed;
-  const exclusions = await readExclusions({ ...site, zone: ctx.zone }, scope);
+  const urgencies = await readUrgencies(ctx, scope, deadline);
+  const exclusions = withOutageClaims(
+    await readExclusions({ ...site, zone: ctx.zone }, scope),
+    await readPlannedOutages(scope),
+    urgencies,
+  );
   const isWanted = (name: string) =>
     needs[name]?.need === 'yes' && (only === undefined || only.includes(name));
   const cloud = cloudForRules(ctx.cloud, site.options);
@@ -68,7 +75,6 @@ export async function readPlannerInput(
   const startLimits = await readStartLimits(ctx, scope, site);
   const search = { fleet, isWanted, policy };
   const undrainable = await findUndrainable(ctx, scope, { ...search, needs, exclusions, listDomains });
-  const urgencies = await readUrgencies(ctx, scope, deadline);
   return {
     rules: site.options,
     fleet: await withRememberedKinds(scope, fleet),

@@ -17,6 +17,7 @@ import { FAILED_ARRIVALS, type FailedArrivals } from '../../../tables/failed-arr
 import { nightOf } from '../../../tables/nights.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
+import { readPlannedOutages } from '../../../tables/steps/read-planned-outages.ts';
 import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readFailedDepartures } from '../../failed-migrations/steps/record-departures.ts';
@@ -48,7 +49,8 @@ export async function readFailingTargets({
 /**
  * The last choices are the hypervisors that migrations fail to reach, that have lost a server, or that are beyond a ring. Late
  * choices are those of `pending` that a server has failed to leave. Those are nearly empty, so Nova's scheduler
- * would fill them again.
+ * would fill them again. The hosts of a planned outage are late choices too. Barring them would stop all patching
+ * in the weeks before an outage of a whole cloud.
  */
 export async function readAvoidedTargets(
   scope: Pick<StepScope, 'table' | 'now'>,
@@ -67,7 +69,10 @@ export async function readAvoidedTargets(
   return {
     awaitingGuests,
     lastChoices,
-    lateChoices: failedSources.filter((name) => pending.includes(name)),
+    lateChoices: [
+      ...failedSources.filter((name) => pending.includes(name)),
+      ...(await readPlannedOutages(scope)).keys(),
+    ],
     stoppedKernels: await readStoppedTargets(scope, drain),
     unrepaired: await readUnrepaired(scope),
     ...(await readConfirmedTies(scope)),

@@ -23,8 +23,6 @@ interface BootedHost {
   readonly boot: HostBoot;
 }
 
-export const STOPPED_VERSION = 'stopped version';
-
 /** Undefined if the host does not list its packages. */
 export async function askBootVersions(ctx: Clients, name: string, signal: AbortSignal) {
   const answer = await askPackages(ctx, name, { names: [], checks: [], refresh: false }, signal);
@@ -40,7 +38,7 @@ export async function checkNewBoot(ctx: Clients, scope: CheckingScope, host: Boo
   const stopped = listStoppedNews(breakers, update, (await scope.table(LAST_SEEN).get(name))?.kind);
   if (stopped.length === 0) return [];
   const saw = `the host has booted ${formatList(stopped.map(describeVersion))}, which is stopped`;
-  return [{ name: STOPPED_VERSION, ok: false, saw }];
+  return [{ name: 'stopped version', ok: false, saw }];
 }
 
 /** Call it when the host has passed its checks. Returns false if it has booted nothing new. */

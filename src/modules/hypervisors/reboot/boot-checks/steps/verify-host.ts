@@ -4,6 +4,7 @@ import { messageOf } from '../../../../../common/errors.ts';
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
+import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
 import { withKinds } from '../../../../openstack/fleet/host-kinds.ts';
 import { readTrial } from '../../../harm/breakers/steps/read-stop-facts.ts';
 import { beginWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
@@ -58,7 +59,10 @@ export function verifyHost(
 
 export type CheckingClients = Clients & { readonly options: RebootSettings };
 
-export interface CheckingScope extends RowReader, Pick<StepScope, 'signal'> {
+export interface CheckingScope extends Pick<StepScope, 'signal'> {
+  readonly table: <Row extends Json>(
+    table: DeclaredTable<Row>,
+  ) => { get(key: string): Promise<Row | undefined>; all(): Promise<ReadonlyMap<string, Row>> };
   /** Absent if the checks run only once. */
   readonly timers?: StepScope['timers'];
 }

@@ -5,6 +5,7 @@ import { HOUR_MS, SECOND_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { SiteWindow } from '../../../../../common/time/window.ts';
 import type { Fleet, Server } from '../../../../openstack/fleet/cloud.ts';
+import { findGroupTies } from '../../../../openstack/fleet/group-ties.ts';
 import type {
   OtherOutage,
   OutagePlan,
@@ -22,7 +23,6 @@ import {
   findTie,
   isExemptFromLastResort,
   whyMightStayOff,
-  withGroupTies,
 } from '../../../obstacles/servers/drain-policy.ts';
 import { interpretStatus } from '../../../obstacles/servers/server-status.ts';
 import { estimateDrain } from '../../../planner/estimate-reboot.ts';
@@ -63,9 +63,12 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
     .toSorted((a, b) => a.at - b.at)
     .map(({ server, at }) => withFate(server, { kind: 'moves', to: places.get(server.id)!, at }));
 
+  // Which member of a group gets the last place is decided with the room, so these ties only explain.
+  const groupTies = findGroupTies(fleet, input.preferences);
   const whyStays = ({ id }: Server): WhyStays => {
     if (places.has(id)) return { code: 'no-time' };
-    return ties.get(id) ?? { code: room.keptByHeadroom.has(id) ? 'no-headroom' : 'no-room' };
+    if (room.keptByHeadroom.has(id)) return { code: 'no-headroom' };
+    return ties.get(id) ?? (groupTies[id] ? { code: 'group', ...groupTies[id] } : { code: 'no-room' });
   };
   const moving = new Set(moves.map(({ id }) => id));
   const staying = servers
@@ -91,7 +94,6 @@ function prepareInput(input: OutageInput): PreparedInput {
   return {
     ...input,
     fleet,
-    policy: withGroupTies(input.policy, fleet, input.preferences),
     downHosts: new Set(fleet.hypervisors.flatMap(({ name, up }) => (up ? [] : name))),
   };
 }
@@ -198,7 +200,9 @@ function admitByPriority(
       admitted.push(server);
       covered.add(clusterOf(server, policy.classes));
     }
-  return admitted;
+  // A rearrangement may have opened a place for one that was turned away before it.
+  const { places } = room;
+  return [...admitted, ...sorted.filter((server) => !places.has(server.id) && room.admitIntoGap(server))];
 }
 
 function listRefusals(staying: readonly PlannedServer[], input: OutageInput): OutageRefusal[] {

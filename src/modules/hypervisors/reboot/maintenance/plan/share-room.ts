@@ -58,10 +58,19 @@ export class SharedRoom {
 
   /** Places one more server. Those that were admitted before it may get other targets, but never lose their room. */
   admit(server: Server): boolean {
+    return this.#admit(server, (spared) => this.#place([server], spared) || this.#placeByRearranging(server, spared));
+  }
+
+  /** As `admit`, but no other server gets another target. */
+  admitIntoGap(server: Server): boolean {
+    return this.#admit(server, (spared) => this.#place([server], spared));
+  }
+
+  #admit(server: Server, place: (spared: ReadonlySet<string>) => boolean): boolean {
     const mark = this.#draft.mark();
     const isTooLarge = ([, { size }]: [string, Server]): boolean => fits(size, server.size);
     const spared = new Set([...this.#tooLarge].filter(isTooLarge).map(([pool]) => pool));
-    while (this.#place([server], spared) || this.#placeByRearranging(server, spared)) {
+    while (place(spared)) {
       const strained = this.#listStrainedPools(mark);
       if (strained.length === 0) return true;
       this.#draft.undo(mark);

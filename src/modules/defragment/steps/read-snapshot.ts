@@ -3,7 +3,6 @@
  * refusals.
  */
 
-import { readPlannedOutages } from '../../hypervisors/tables/steps/read-planned-outages.ts';
 import { whyNotArmed } from '../../../common/dry-run.ts';
 import { PermanentError } from '../../../common/errors.ts';
 import { formatCount } from '../../../common/format.ts';
@@ -22,6 +21,7 @@ import { readExclusions } from '../../hypervisors/planner/steps/read-exclusions.
 import { whyClaimed } from '../../hypervisors/tables/claims.ts';
 import { isReserved, withoutReservations } from '../../hypervisors/tables/reservations.ts';
 import { withRememberedKinds } from '../../hypervisors/tables/steps/read-kinds.ts';
+import { readPlannedOutages } from '../../hypervisors/tables/steps/read-planned-outages.ts';
 import { readUnrepaired } from '../../hypervisors/tables/steps/read-unrepaired.ts';
 import type { Fleet, Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { tiedByAffinity } from '../../openstack/fleet/find-room.ts';

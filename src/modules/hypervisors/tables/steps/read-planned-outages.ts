@@ -4,7 +4,9 @@ import type { StepScope } from '../../../../core/context.ts';
 import { listHostsIn, MAINTENANCES, type Maintenance } from '../maintenances.ts';
 
 /** By hypervisor. A host that is draining or further is disabled, and so is left alone anyway. */
-export async function readPlannedOutages({ table }: Pick<StepScope, 'table'>): Promise<Map<string, Maintenance>> {
+export async function readPlannedOutages({
+  table,
+}: Pick<StepScope, 'table'>): Promise<Map<string, Maintenance>> {
   const rows = [...(await table(MAINTENANCES).all()).values()];
   return new Map(rows.flatMap((row) => listHostsIn(row, 'planned').map((name) => [name, row] as const)));
 }

@@ -9,12 +9,23 @@ import { openSite } from '../../../../suites/promises/site/site.ts';
 import { START } from '../../../../suites/promises/site/start.ts';
 
 const [OLD, NEW] = [kernelRelease(50), kernelRelease(51)];
-const LAYOUT = { seed: 7, hypervisors: 8, gpuNodes: 1, percentFull: 25, repairs: 'nothing', hasAttentiveOperators: false } as const;
+const LAYOUT = {
+  seed: 7,
+  hypervisors: 8,
+  gpuNodes: 1,
+  percentFull: 25,
+  repairs: 'nothing',
+  hasAttentiveOperators: false,
+} as const;
 const [MON, TUE, SAT, SUN] = [0, 1, 5, 6];
 const at = (day: number, hour: number) => START + day * DAY_MS + (hour - 12) * HOUR_MS;
 
 async function openRack() {
-  const site = await openSite(LAYOUT, (text) => process.env.TRACE && console.log(new Date().toISOString(), text), fleetOf(LAYOUT));
+  const site = await openSite(
+    LAYOUT,
+    (text) => process.env.TRACE && console.log(new Date().toISOString(), text),
+    fleetOf(LAYOUT),
+  );
   const { world } = site;
   site.settings.jobs['drain-hypervisor'] = { armed: true };
   await site.reload();
@@ -24,7 +35,10 @@ async function openRack() {
     while (world.now < end) await site.passUntil(Math.min(end, world.now + 20 * MINUTE_MS));
   }
   async function drain(options: object): Promise<void> {
-    await site.ask('POST', '/jobs/drain-hypervisor/runs', { go: true, options: { reason: 'The power is cut', ...options } });
+    await site.ask('POST', '/jobs/drain-hypervisor/runs', {
+      go: true,
+      options: { reason: 'The power is cut', ...options },
+    });
     await passClosely(world.now + HOUR_MS);
   }
   return {
@@ -32,7 +46,13 @@ async function openRack() {
     gpuHost,
     drain,
     passClosely,
-    planOutage: () => drain({ hypervisor: 'hv07,hv08', from: '2027-01-16T05:00', until: '2027-01-16T18:00', stopServers: true }),
+    planOutage: () =>
+      drain({
+        hypervisor: 'hv07,hv08',
+        from: '2027-01-16T05:00',
+        until: '2027-01-16T18:00',
+        stopServers: true,
+      }),
     publishKernel: () => site.publish({ kernel: site.archive.nextKernel }),
     async stopKernel(): Promise<void> {
       world.state.faults.kernels = { [NEW]: { what: 'guests die', seconds: 3600 } };
@@ -80,8 +100,17 @@ it('restarts GPU servers only once for a kernel that appears in the week of thei
   expect(site.nova.actions.filter(({ action }) => action === 'os-stop')).toHaveLength(2);
   const toOwners = site.relay.mails.filter(({ to }) => to !== OPERATORS);
   expect(toOwners.filter(({ subject }) => /restart|agree/i.test(subject))).toEqual([]);
-  expect(Math.max(0, ...Map.groupBy(toOwners, ({ to }) => to).values().map(({ length }) => length))).toBeLessThanOrEqual(2);
-  expect(rack.mailsToOperators().filter(({ subject, text }) => /will be missed|at risk/i.test(subject + text))).toEqual([]);
+  expect(
+    Math.max(
+      0,
+      ...Map.groupBy(toOwners, ({ to }) => to)
+        .values()
+        .map(({ length }) => length),
+    ),
+  ).toBeLessThanOrEqual(2);
+  expect(
+    rack.mailsToOperators().filter(({ subject, text }) => /will be missed|at risk/i.test(subject + text)),
+  ).toEqual([]);
 });
 
 it('pins a host that would boot a stopped kernel, and starts its servers on the old one', async () => {

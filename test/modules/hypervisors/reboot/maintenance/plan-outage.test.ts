@@ -54,11 +54,22 @@ interface Case extends Partial<Omit<OutageInput, 'request' | 'fleet'>> {
   readonly request?: Partial<OutageRequest>;
 }
 
-function inputOf({ servers, targets = [target('t1', 64)], groups = [], request, ...more }: Case): OutageInput {
-  const hosts = new Map([target('a1', 9999), target('a2', 9999), ...targets].map((host) => [host.name, host]));
+function inputOf({
+  servers,
+  targets = [target('t1', 64)],
+  groups = [],
+  request,
+  ...more
+}: Case): OutageInput {
+  const hosts = new Map(
+    [target('a1', 9999), target('a2', 9999), ...targets].map((host) => [host.name, host]),
+  );
   const hypervisors = Array.from(hosts.values(), (host) => {
     const aboard = servers.filter((one) => one.hypervisor === host.name);
-    return { ...host, used: { ramMb: sum(aboard.map(({ size }) => size.ramMb)), vcpus: aboard.length, diskGb: 0 } };
+    return {
+      ...host,
+      used: { ramMb: sum(aboard.map(({ size }) => size.ramMb)), vcpus: aboard.length, diskGb: 0 },
+    };
   });
   return {
     request: { ...REQUEST, ...request },
@@ -102,12 +113,32 @@ describe('the fate of a server', () => {
     ['is being rescued', { status: 'RESCUE' }, 'left: not-active'],
     ['has a vTPM', { pinned: 'vTPM' }, 'left: needs-secret'],
     ['has a GPU and an encrypted volume', GPU, 'left: encrypted-volume', { encrypted: ['one'] }],
-    ['has a GPU and runs Nightshift', GPU, 'left: runs-nightshift', { policy: { ...RULES, ownServer: 'one' } }],
-    ['is on a host that is down', {}, 'left: host-down', { targets: [target('a1', 99, { up: false }), target('t1', 64)] }],
+    [
+      'has a GPU and runs Nightshift',
+      GPU,
+      'left: runs-nightshift',
+      { policy: { ...RULES, ownServer: 'one' } },
+    ],
+    [
+      'is on a host that is down',
+      {},
+      'left: host-down',
+      { targets: [target('a1', 99, { up: false }), target('t1', 64)] },
+    ],
     ['has a GPU, without --stop-servers', GPU, 'left: no-permission', { request: { stopServers: false } }],
     ['has a GPU, a day ahead', GPU, 'left: no-notice', { now: at(15, '05:00') }],
-    ['has a GPU, a day ahead, and its owner knows', GPU, 'off: device', { now: at(15, '05:00'), request: { toldAt: { one: MONDAY } } }],
-    ['has a GPU, a day ahead, with --ignore-limits', GPU, 'off: device', { now: at(15, '05:00'), request: { ignoreLimits: true } }],
+    [
+      'has a GPU, a day ahead, and its owner knows',
+      GPU,
+      'off: device',
+      { now: at(15, '05:00'), request: { toldAt: { one: MONDAY } } },
+    ],
+    [
+      'has a GPU, a day ahead, with --ignore-limits',
+      GPU,
+      'off: device',
+      { now: at(15, '05:00'), request: { ignoreLimits: true } },
+    ],
   ])('that %s', (_, facts, fate, more = {}) => {
     expect(fatesOf(plan({ servers: [vm('one', 8, facts)], ...more }))).toEqual({ one: fate });
   });
@@ -115,8 +146,17 @@ describe('the fate of a server', () => {
 
 describe('the room', () => {
   const NO_ROOM = 'off: no-room';
-  const other = (from: number) => ({ name: 'rack-b', hosts: ['b1'], from, until: from + HOUR_MS, moving: ['theirs'] });
-  const withRackB = { targets: [target('t1', 64), target('b1', 999)], servers: [vm('ours', 64), vm('theirs', 64, { hypervisor: 'b1' })] };
+  const other = (from: number) => ({
+    name: 'rack-b',
+    hosts: ['b1'],
+    from,
+    until: from + HOUR_MS,
+    moving: ['theirs'],
+  });
+  const withRackB = {
+    targets: [target('t1', 64), target('b1', 999)],
+    servers: [vm('ours', 64), vm('theirs', 64, { hypervisor: 'b1' })],
+  };
 
   it.each<[string, Case, Record<string, string>]>([
     ['is never on another host of the set', { servers: [vm('big', 128)] }, { big: NO_ROOM }],
@@ -137,7 +177,13 @@ describe('the room', () => {
     ],
     [
       'is not kept for a cluster that has a member elsewhere',
-      { servers: [vm('small', 24), vm('db-1', 48, memberOf('db')), vm('db-2', 1, { ...memberOf('db'), hypervisor: 't1' })] },
+      {
+        servers: [
+          vm('small', 24),
+          vm('db-1', 48, memberOf('db')),
+          vm('db-2', 1, { ...memberOf('db'), hypervisor: 't1' }),
+        ],
+      },
       { small: 'to t1', 'db-1': NO_ROOM },
     ],
     [
@@ -147,7 +193,10 @@ describe('the room', () => {
     ],
     [
       'is not cut into pieces by small servers',
-      { servers: [vm('s1', 8), vm('s2', 8), vm('big1', 64), vm('big2', 64)], targets: [target('t1', 64), target('t2', 64)] },
+      {
+        servers: [vm('s1', 8), vm('s2', 8), vm('big1', 64), vm('big2', 64)],
+        targets: [target('t1', 64), target('t2', 64)],
+      },
       { s1: 'to t2', s2: 'to t2', big1: 'to t1', big2: NO_ROOM },
     ],
     [
@@ -166,7 +215,11 @@ describe('the room', () => {
     ],
     [
       'ends at the headroom',
-      { servers: [vm('s1', 32), vm('s2', 48)], targets: [target('t1', 64), target('t2', 64)], headroom: { hypervisors: 1, pools: [] } },
+      {
+        servers: [vm('s1', 32), vm('s2', 48)],
+        targets: [target('t1', 64), target('t2', 64)],
+        headroom: { hypervisors: 1, pools: [] },
+      },
       { s1: 'to t1', s2: 'off: no-headroom' },
     ],
     [
@@ -176,10 +229,17 @@ describe('the room', () => {
     ],
     [
       'goes to that member of a group which fits',
-      { servers: [vm('g1', 128), vm('g2', 8), vm('g3', 128, { hypervisor: 'a2' })], groups: [group('g', ['g1', 'g2', 'g3'])] },
+      {
+        servers: [vm('g1', 128), vm('g2', 8), vm('g3', 128, { hypervisor: 'a2' })],
+        groups: [group('g', ['g1', 'g2', 'g3'])],
+      },
       { g1: NO_ROOM, g2: 'to t1', g3: NO_ROOM },
     ],
-    ['goes to an earlier outage, and is never on its hosts', { ...withRackB, others: [other(at(15, '05:00'))] }, { ours: NO_ROOM }],
+    [
+      'goes to an earlier outage, and is never on its hosts',
+      { ...withRackB, others: [other(at(15, '05:00'))] },
+      { ours: NO_ROOM },
+    ],
   ])('%s', (_, given, fates) => {
     expect(fatesOf(plan(given))).toEqual(fates);
   });
@@ -221,8 +281,15 @@ describe('the dates', () => {
   ])('with %s', (_, given, closeAt, nights) => {
     const planned = plan(given);
 
-    expect(planned).toMatchObject({ closeAt, lastCallAt: at(14, '02:30'), noticeBy: at(14, '04:30'), stopAt: at(16, '04:30') });
-    expect([...new Set(planned.servers.flatMap(({ fate }) => (fate.kind === 'moves' ? fate.at : [])))]).toEqual(nights);
+    expect(planned).toMatchObject({
+      closeAt,
+      lastCallAt: at(14, '02:30'),
+      noticeBy: at(14, '04:30'),
+      stopAt: at(16, '04:30'),
+    });
+    expect([
+      ...new Set(planned.servers.flatMap(({ fate }) => (fate.kind === 'moves' ? fate.at : []))),
+    ]).toEqual(nights);
   });
 });
 
@@ -232,12 +299,36 @@ describe('a request', () => {
   const afternoon = { from: at(16, '15:00'), ignoreLimits: true };
 
   it.each<[string, Case, unknown[]]>([
-    ['is accepted without --stop-servers if all servers move', { servers: [vm('web', 8)], request: { stopServers: false } }, []],
-    ['is accepted with a server that is left to the operator', { servers: [vm('vault', 8, { locked: true })] }, []],
-    ['is refused for stops without permission', { servers: gpu, request: { stopServers: false } }, [{ code: 'no-permission', servers: ['gpu'] }]],
-    ['is refused for stops without notice', { servers: gpu, now: at(15, '04:30') }, [{ code: 'no-notice', hoursLeft: 24, noticeHours: 48 }]],
-    ['is refused for moves without a window', { ...byDay, request: afternoon }, [{ code: 'no-window', servers: ['web'] }]],
-    ['is accepted by day with --outside-window', { ...byDay, request: { ...afternoon, outsideWindow: true } }, []],
+    [
+      'is accepted without --stop-servers if all servers move',
+      { servers: [vm('web', 8)], request: { stopServers: false } },
+      [],
+    ],
+    [
+      'is accepted with a server that is left to the operator',
+      { servers: [vm('vault', 8, { locked: true })] },
+      [],
+    ],
+    [
+      'is refused for stops without permission',
+      { servers: gpu, request: { stopServers: false } },
+      [{ code: 'no-permission', servers: ['gpu'] }],
+    ],
+    [
+      'is refused for stops without notice',
+      { servers: gpu, now: at(15, '04:30') },
+      [{ code: 'no-notice', hoursLeft: 24, noticeHours: 48 }],
+    ],
+    [
+      'is refused for moves without a window',
+      { ...byDay, request: afternoon },
+      [{ code: 'no-window', servers: ['web'] }],
+    ],
+    [
+      'is accepted by day with --outside-window',
+      { ...byDay, request: { ...afternoon, outsideWindow: true } },
+      [],
+    ],
     [
       'is refused for a host of another maintenance',
       { servers: [], others: [{ name: 'a2', hosts: ['a2'], from: null, until: null, moving: [] }] },
@@ -249,13 +340,23 @@ describe('a request', () => {
 });
 
 describe('the preview', () => {
-  const servers = [vm('web', 8), vm('db', 256), vm('gpu-a', 16, GPU), vm('gpu-b', 16, GPU), vm('vault-1', 8, policy('never'))];
+  const servers = [
+    vm('web', 8),
+    vm('db', 256),
+    vm('gpu-a', 16, GPU),
+    vm('gpu-b', 16, GPU),
+    vm('vault-1', 8, policy('never')),
+  ];
 
   function read(request: Partial<OutageRequest>): string[] {
     const boots = [{ host: 'a2', gain: 'kernel 6.1.0-51', stage: 'untried' } as const];
     const planned = { ...plan({ servers, request }), boots };
     const { headline, sections } = describeOutagePlan(REQUEST, planned, { now: MONDAY, zone: 'UTC' });
-    const texts = sections.flatMap(({ title, text, items = [] }) => [title, text, ...items.map((item) => item.text)]);
+    const texts = sections.flatMap(({ title, text, items = [] }) => [
+      title,
+      text,
+      ...items.map((item) => item.text),
+    ]);
     return [headline, ...texts.flatMap((text) => (text ? formatText(text, 'UTC') : []))];
   }
 
@@ -280,7 +381,9 @@ describe('the preview', () => {
     const [headline, refusal, ...rest] = read({ stopServers: false });
 
     expect(headline).toBe('rack-a (2 hypervisors) cannot be taken out on Sat 16 Jan from 05:00 to 18:00.');
-    expect(refusal).toBe('3 servers would be off for the whole outage. To accept that, add --stop-servers (option stopServers).');
+    expect(refusal).toBe(
+      '3 servers would be off for the whole outage. To accept that, add --stop-servers (option stopServers).',
+    );
     expect(rest).toEqual(read({}).slice(2));
   });
 });
@@ -289,24 +392,45 @@ describe('any plan', () => {
   const cases = fc
     .record({
       targets: fc.array(
-        fc.record({ gib: fc.constantFrom(32, 64, 128), usedGib: fc.constantFrom(0, 8, 24), ratio: fc.constantFrom(1, 1.5), zone: fc.constantFrom('nova', 'east') }),
+        fc.record({
+          gib: fc.constantFrom(32, 64, 128),
+          usedGib: fc.constantFrom(0, 8, 24),
+          ratio: fc.constantFrom(1, 1.5),
+          zone: fc.constantFrom('nova', 'east'),
+        }),
         { maxLength: 6 },
       ),
       guests: fc.array(
-        fc.record({ gib: fc.constantFrom(8, 16, 32, 64), host: fc.constantFrom('a1', 'a2'), isBound: fc.boolean(), isGrouped: fc.constantFrom(false, false, true) }),
+        fc.record({
+          gib: fc.constantFrom(8, 16, 32, 64),
+          host: fc.constantFrom('a1', 'a2'),
+          isBound: fc.boolean(),
+          isGrouped: fc.constantFrom(false, false, true),
+        }),
         { maxLength: 16, size: 'max' },
       ),
       spare: fc.constantFrom(0, 1),
     })
     .map(({ targets, guests, spare }) => {
       const servers = [
-        ...guests.map(({ gib, host, isBound }, i) => vm(`s${i}`, gib, { hypervisor: host, zone: isBound ? 'nova' : null })),
-        ...targets.flatMap(({ usedGib }, i) => (usedGib === 0 ? [] : vm(`r${i}`, usedGib, { hypervisor: `t${i}`, zone: null }))),
+        ...guests.map(({ gib, host, isBound }, i) =>
+          vm(`s${i}`, gib, { hypervisor: host, zone: isBound ? 'nova' : null }),
+        ),
+        ...targets.flatMap(({ usedGib }, i) =>
+          usedGib === 0 ? [] : vm(`r${i}`, usedGib, { hypervisor: `t${i}`, zone: null }),
+        ),
       ];
       return inputOf({
         servers,
-        targets: targets.map(({ gib, ratio, zone }, i) => target(`t${i}`, gib * ratio, { zone, physicalRamMb: gib * GIB })),
-        groups: [group('g', guests.flatMap(({ isGrouped }, i) => (isGrouped ? `s${i}` : [])))],
+        targets: targets.map(({ gib, ratio, zone }, i) =>
+          target(`t${i}`, gib * ratio, { zone, physicalRamMb: gib * GIB }),
+        ),
+        groups: [
+          group(
+            'g',
+            guests.flatMap(({ isGrouped }, i) => (isGrouped ? `s${i}` : [])),
+          ),
+        ],
         headroom: { hypervisors: spare, pools: [] },
       });
     });
@@ -334,7 +458,9 @@ function listFaults({ fleet, request, headroom }: OutageInput, { servers: planne
     !(isGrouped(one) && aboard(host).some((there) => there !== one && isGrouped(there)));
   /** After a failure, Placement's ratio counts. */
   const spareMb = (zone: string | undefined) => {
-    const [fullest, ...rest] = targets.filter((host) => host.zone === zone).toSorted((a, b) => loadOf(b) - loadOf(a));
+    const [fullest, ...rest] = targets
+      .filter((host) => host.zone === zone)
+      .toSorted((a, b) => loadOf(b) - loadOf(a));
     return sum(rest.map((host) => host.capacity.ramMb - loadOf(host))) - loadOf(fullest!);
   };
 
@@ -346,7 +472,8 @@ function listFaults({ fleet, request, headroom }: OutageInput, { servers: planne
       const host = targets.find(({ name }) => name === fate.to);
       if (host === undefined || !mayJoin(one, host)) faults.push(`${one.id} may not go to ${fate.to}`);
       else if (loadOf(host) > host.physicalRamMb!) faults.push(`${host.name} is beyond its memory`);
-      else if (headroom.hypervisors > 0 && spareMb(host.zone) < 0) faults.push(`${host.zone} has no headroom`);
+      else if (headroom.hypervisors > 0 && spareMb(host.zone) < 0)
+        faults.push(`${host.zone} has no headroom`);
     } else if (headroom.hypervisors === 0) {
       const host = targets.find((to) => mayJoin(one, to) && loadOf(to) + one.size.ramMb <= to.physicalRamMb!);
       if (host !== undefined) faults.push(`${one.id} is stopped, but fits on ${host.name}`);

@@ -30,7 +30,11 @@ export async function askBootVersions(ctx: Clients, name: string, signal: AbortS
 }
 
 /** Fails if the boot has brought a stopped version, unless a person has accepted all differences. */
-export async function checkNewBoot(ctx: Clients, scope: CheckingScope, host: BootedHost): Promise<HostCheck[]> {
+export async function checkNewBoot(
+  ctx: Clients,
+  scope: CheckingScope,
+  host: BootedHost,
+): Promise<HostCheck[]> {
   const { name, expected } = host;
   const update = expected.accepted?.includes('*') ? undefined : await readBootedUpdate(ctx, scope, host);
   if (update === undefined) return [];

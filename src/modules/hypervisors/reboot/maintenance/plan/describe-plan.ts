@@ -45,7 +45,10 @@ export function describeOutagePlan(
   const closing = plan.closeAt <= now ? 'now on' : formatInstant(plan.closeAt, zone, now);
   const isRefused = plan.refusals.length > 0;
   const sections: ReportSection[] = [
-    { key: 'refusals', items: textItems(plan.refusals.map((refusal) => asSentence(describeRefusal(refusal)))) },
+    {
+      key: 'refusals',
+      items: textItems(plan.refusals.map((refusal) => asSentence(describeRefusal(refusal)))),
+    },
     { key: 'closing', text: isRefused ? '' : `From ${closing} it takes no new servers.` },
     describeMoves(plan.servers, reader),
     describeStops(plan, reader),
@@ -61,7 +64,9 @@ export function describeOutagePlan(
 }
 
 function describeSet({ name, hosts }: OutageRequest): string {
-  return hosts.length === 1 && hosts[0]!.startsWith(name) ? name : `${name} (${formatCount(hosts.length, 'hypervisor')})`;
+  return hosts.length === 1 && hosts[0]!.startsWith(name)
+    ? name
+    : `${name} (${formatCount(hosts.length, 'hypervisor')})`;
 }
 
 function describePeriod({ from, until }: OutageRequest, { zone, now }: Reader): string {
@@ -87,7 +92,9 @@ export function describeRefusal(refusal: OutageRefusal): string {
 }
 
 function describeMoves(servers: readonly PlannedServer[], { zone, now }: Reader): ReportSection {
-  const moves = servers.flatMap((server) => (server.fate.kind === 'moves' ? { server, at: server.fate.at } : []));
+  const moves = servers.flatMap((server) =>
+    server.fate.kind === 'moves' ? { server, at: server.fate.at } : [],
+  );
   const nights = Array.from(Map.groupBy(moves, ({ at }) => nightOf(at, zone)).values(), (alike) => {
     const names = listNames(alike.map(({ server }) => server));
     return `${formatCount(alike.length, 'server')}, from ${formatInstant(alike[0]!.at, zone, now)}: ${names}`;
@@ -112,7 +119,9 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, { zone, now }:
     },
   );
   const isShortNotice = now > noticeBy && servers.some(({ fate }) => fate.kind === 'goes-off');
-  const notice = isShortNotice ? ' Owners who have not been told yet get their notice at once, with less time than usual.' : '';
+  const notice = isShortNotice
+    ? ' Owners who have not been told yet get their notice at once, with less time than usual.'
+    : '';
   return {
     key: 'stops',
     title: 'Go off',
@@ -132,7 +141,10 @@ function labelOf(cause: WhyStays): string {
 const BANS: Partial<Record<StopBan, readonly [string, string]>> = {
   'policy-never': ['has the drain policy never', 'have the drain policy never'],
   locked: ['is locked', 'are locked'],
-  'not-active': ['is paused, being rescued or resized, or in ERROR', 'are paused, being rescued or resized, or in ERROR'],
+  'not-active': [
+    'is paused, being rescued or resized, or in ERROR',
+    'are paused, being rescued or resized, or in ERROR',
+  ],
   'needs-secret': ['has a vTPM', 'have a vTPM'],
   'encrypted-volume': ['may have an encrypted volume', 'may have encrypted volumes'],
   'runs-nightshift': ['is needed by Nightshift itself', 'are needed by Nightshift itself'],
@@ -140,7 +152,9 @@ const BANS: Partial<Record<StopBan, readonly [string, string]>> = {
 };
 
 function describeLeft(servers: readonly PlannedServer[]): string[] {
-  const byBan = Map.groupBy(servers, ({ fate }) => (fate.kind === 'left-to-you' ? BANS[fate.ban] : undefined));
+  const byBan = Map.groupBy(servers, ({ fate }) =>
+    fate.kind === 'left-to-you' ? BANS[fate.ban] : undefined,
+  );
   return [...byBan].flatMap(([words, alike]) => {
     if (words === undefined) return [];
     return alike.length === 1
@@ -150,10 +164,16 @@ function describeLeft(servers: readonly PlannedServer[]): string[] {
 }
 
 function describeLoss({ other, servers }: OutagePlan['losses'][number]): string {
-  const names = formatList(servers.map((name) => plainName(name)), NAMED);
+  const names = formatList(
+    servers.map((name) => plainName(name)),
+    NAMED,
+  );
   return `The maintenance of ${other} would lose the room for ${formatCount(servers.length, 'server')}: ${names}.`;
 }
 
 function listNames(servers: readonly PlannedServer[]): string {
-  return formatList(servers.map(({ name }) => plainName(name)), NAMED);
+  return formatList(
+    servers.map(({ name }) => plainName(name)),
+    NAMED,
+  );
 }

@@ -53,7 +53,9 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
 
   const { room, admitted, losses } = shareWithOthers(input, movable);
   const { times, nights } = scheduleMoves(
-    admitted.map((server) => estimateDrain(input.speeds, server.hypervisor, [server]).drainSeconds * SECOND_MS),
+    admitted.map(
+      (server) => estimateDrain(input.speeds, server.hypervisor, [server]).drainSeconds * SECOND_MS,
+    ),
     request,
     { ...input, window: request.outsideWindow ? undefined : input.window },
   );
@@ -74,7 +76,10 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
   const staying = servers
     .filter(({ id }) => !moving.has(id))
     .map((server) =>
-      withFate(server, ties.has(server.id) ? judgeStop(server, whyStays(server), input) : { kind: 'was-off' }),
+      withFate(
+        server,
+        ties.has(server.id) ? judgeStop(server, whyStays(server), input) : { kind: 'was-off' },
+      ),
     );
   return { ...times, servers: [...moves, ...staying], losses, refusals: listRefusals(staying, input) };
 }
@@ -106,7 +111,8 @@ function withFate({ id, name, hypervisor, size }: Server, fate: ServerFate): Pla
 function whyCannotMove(server: Server, { policy, request, downHosts }: PreparedInput): WhyStays | undefined {
   if (downHosts.has(server.hypervisor)) return { code: 'host-down' };
   const decision = decideDrain(server, policy);
-  if (decision.does === 'live') return request.givenUp?.includes(server.id) ? { code: 'keeps-failing' } : undefined;
+  if (decision.does === 'live')
+    return request.givenUp?.includes(server.id) ? { code: 'keeps-failing' } : undefined;
   const cause = 'cause' in decision ? decision.cause : undefined;
   const isPreference = cause?.code === 'policy-not-allowed' || cause?.code === 'policy-needs-notice';
   return cause === undefined || isPreference ? (findTie(server, policy) ?? { code: 'not-live' }) : cause;
@@ -126,7 +132,10 @@ function findBan(server: Server, { policy, encrypted, downHosts }: PreparedInput
   return whyMightStayOff(server, policy) ?? (encrypted.includes(server.id) ? 'encrypted-volume' : undefined);
 }
 
-function findMissingPermission({ id }: Server, { request, noticeHours, now }: OutageInput): StopBan | undefined {
+function findMissingPermission(
+  { id }: Server,
+  { request, noticeHours, now }: OutageInput,
+): StopBan | undefined {
   if (!request.stopServers) return 'no-permission';
   const isInTime = (request.toldAt?.[id] ?? now) <= findFixedTimes(request.from, noticeHours).noticeBy;
   return isInTime || request.ignoreLimits || noticeHours === 0 ? undefined : 'no-notice';
@@ -185,14 +194,20 @@ function admitByPriority(
     (a, b) => isTold(a) - isTold(b) || a.size.ramMb - b.size.ramMb || compareText(a.id, b.id),
   );
   const out = new Set(hosts);
-  const survivors = fleet.servers.filter(({ hypervisor, status }) => status === 'ACTIVE' && !out.has(hypervisor));
+  const survivors = fleet.servers.filter(
+    ({ hypervisor, status }) => status === 'ACTIVE' && !out.has(hypervisor),
+  );
   const covered = new Set([undefined, ...survivors.map((server) => clusterOf(server, policy.classes))]);
   const isFirstOfCluster = (server: Server): boolean => !covered.has(clusterOf(server, policy.classes));
 
   const doAllFit = room.admitAll(servers);
   const waiting = new Set(sorted);
   const admitted: Server[] = [];
-  for (const hasTurn of [(server: Server) => findBan(server, input) !== undefined, isFirstOfCluster, () => true])
+  for (const hasTurn of [
+    (server: Server) => findBan(server, input) !== undefined,
+    isFirstOfCluster,
+    () => true,
+  ])
     for (const server of waiting) {
       if (!hasTurn(server)) continue;
       waiting.delete(server);
@@ -209,7 +224,8 @@ function listRefusals(staying: readonly PlannedServer[], input: OutageInput): Ou
   const { request, others, noticeHours, now } = input;
   const named = (fits: (fate: Extract<ServerFate, { cause: unknown }>) => boolean): string[] =>
     staying.flatMap(({ name, fate }) => ('cause' in fate && fits(fate) ? name : []));
-  const bannedBy = (ban: StopBan): string[] => named((fate) => fate.kind === 'left-to-you' && fate.ban === ban);
+  const bannedBy = (ban: StopBan): string[] =>
+    named((fate) => fate.kind === 'left-to-you' && fate.ban === ban);
   const refusals: OutageRefusal[] = others.flatMap(({ name, hosts }) => {
     const shared = hosts.filter((host) => request.hosts.includes(host));
     return shared.length === 0 ? [] : { code: 'in-maintenance', hosts: shared, other: name };
@@ -222,7 +238,11 @@ function listRefusals(staying: readonly PlannedServer[], input: OutageInput): Ou
   if (unpermitted.length > 0) refusals.push({ code: 'no-permission', servers: unpermitted });
   if (bannedBy('no-notice').length > 0) {
     const { stopAt } = findFixedTimes(request.from, noticeHours);
-    refusals.push({ code: 'no-notice', noticeHours, hoursLeft: Math.max(0, Math.floor((stopAt - now) / HOUR_MS)) });
+    refusals.push({
+      code: 'no-notice',
+      noticeHours,
+      hoursLeft: Math.max(0, Math.floor((stopAt - now) / HOUR_MS)),
+    });
   }
   return refusals;
 }

@@ -44,7 +44,9 @@ export function scheduleMoves(
     busyUntil: night.at,
   }));
   const nights = durationsMs.map((ms) => {
-    const night = open.find(({ busyUntil, startBy, backBy }) => busyUntil < startBy && busyUntil + ms <= backBy);
+    const night = open.find(
+      ({ busyUntil, startBy, backBy }) => busyUntil < startBy && busyUntil + ms <= backBy,
+    );
     if (night !== undefined) night.busyUntil += ms;
     return night?.at;
   });

@@ -38,7 +38,9 @@ export class SharedRoom {
     this.#terms = terms;
     this.#sources = new Map(hypervisors.map((host) => [host.name, host]));
     this.#servers = new Map(fleet.servers.map((server) => [server.id, server]));
-    this.#targets = hypervisors.flatMap(({ name, up, disabled }) => (up && disabled === undefined ? name : []));
+    this.#targets = hypervisors.flatMap(({ name, up, disabled }) =>
+      up && disabled === undefined ? name : [],
+    );
   }
 
   /** The target of each server that has got one, by server id. */
@@ -58,7 +60,10 @@ export class SharedRoom {
 
   /** Places one more server. Those that were admitted before it may get other targets, but never lose their room. */
   admit(server: Server): boolean {
-    return this.#admit(server, (spared) => this.#place([server], spared) || this.#placeByRearranging(server, spared));
+    return this.#admit(
+      server,
+      (spared) => this.#place([server], spared) || this.#placeByRearranging(server, spared),
+    );
   }
 
   /** As `admit`, but no other server gets another target. */
@@ -87,10 +92,12 @@ export class SharedRoom {
   /** The guests are on one hypervisor. */
   #place(guests: readonly Server[], spared: ReadonlySet<string> = new Set()): boolean {
     const draft = this.#draft;
-    if (!guests.every(({ size }) => this.#targets.some((name) => fits(size, draft.freeOn(name))))) return false;
+    if (!guests.every(({ size }) => this.#targets.some((name) => fits(size, draft.freeOn(name)))))
+      return false;
     const from = this.#sources.get(guests[0]!.hypervisor)!;
     const { preferences } = this.#terms;
-    const rankFurther = (to: Hypervisor): number => (spared.size > 0 && spared.has(this.#poolOf(to)) ? BARRED : 0);
+    const rankFurther = (to: Hypervisor): number =>
+      spared.size > 0 && spared.has(this.#poolOf(to)) ? BARRED : 0;
     // A drain would rather exceed a target's memory than use a last choice. Here the other way is a shutdown.
     const lateChoices = [...preferences.lateChoices, ...preferences.lastChoices];
     const question = { ...preferences, rankFurther, hasAnotherWay: true };
@@ -139,7 +146,9 @@ export class SharedRoom {
     const { headroom } = this.#terms;
     if (headroom.hypervisors === 0) return [];
     const { places } = this;
-    const targets = this.#draft.movesSince(mark).map(({ server }) => this.#sources.get(places.get(server.id)!)!);
+    const targets = this.#draft
+      .movesSince(mark)
+      .map(({ server }) => this.#sources.get(places.get(server.id)!)!);
     const pools = new Map(targets.map((host) => [this.#poolOf(host), host]));
     // The question is about the pool of a host that is out of service, so a nameless twin stands for the target.
     return [...pools].flatMap(([pool, host]) =>

@@ -23,7 +23,10 @@ const REMARKS: Record<NextBoot['stage'], string> = {
 export function describeNextBoots(boots: readonly NextBoot[]): string[] {
   return Array.from(Map.groupBy(boots, ({ gain, stage }) => `${stage} ${gain}`).values(), (alike) => {
     const { gain, stage } = alike[0]!;
-    const hosts = formatList(alike.map(({ host }) => host), NAMED);
+    const hosts = formatList(
+      alike.map(({ host }) => host),
+      NAMED,
+    );
     const verb = stage.startsWith('stopped') ? 'would get' : alike.length === 1 ? 'gets' : 'get';
     return `${hosts} ${verb} ${gain} with this boot.${REMARKS[stage]}`;
   });

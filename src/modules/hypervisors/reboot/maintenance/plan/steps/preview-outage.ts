@@ -30,7 +30,10 @@ export async function previewOutage(
     .filter(({ from, until }) => (from ?? 0) < request.until && request.from < (until ?? Infinity))
     .flatMap((other) => other.hosts);
   const whys = await whySetCannotBeSpared(ctx, scope, { hosts, alsoDown }, ctx.options);
-  const refusals = [...forServers.refusals, ...whys.map((why) => ({ code: 'cannot-be-spared', why }) as const)];
+  const refusals = [
+    ...forServers.refusals,
+    ...whys.map((why) => ({ code: 'cannot-be-spared', why }) as const),
+  ];
   const plan = { ...forServers, refusals };
   const boots = await readNextBoots(ctx, scope, hosts);
   return {

@@ -30,7 +30,9 @@ export async function readOutagePlan(
   for (;;) {
     const plan = await scope.compute(PLANNER, planOutage, { ...input, encrypted });
     const unasked = listStoppable(plan).filter((id) => !asked.has(id));
-    const answers = await mapWithLimit(unasked, REQUESTS_AT_ONCE, (id) => ctx.cloud.mayHaveEncryptedVolume(id));
+    const answers = await mapWithLimit(unasked, REQUESTS_AT_ONCE, (id) =>
+      ctx.cloud.mayHaveEncryptedVolume(id),
+    );
     if (!answers.includes(true)) return plan;
     for (const id of unasked) asked.add(id);
     encrypted.push(...unasked.filter((_, i) => answers[i]));
@@ -40,7 +42,8 @@ export async function readOutagePlan(
 /** The ids of the servers that go off, or would with a further flag. */
 function listStoppable({ servers }: OutagePlan): string[] {
   return servers.flatMap(({ id, fate }) => {
-    const lacksFlag = fate.kind === 'left-to-you' && (fate.ban === 'no-permission' || fate.ban === 'no-notice');
+    const lacksFlag =
+      fate.kind === 'left-to-you' && (fate.ban === 'no-permission' || fate.ban === 'no-notice');
     return fate.kind === 'goes-off' || lacksFlag ? id : [];
   });
 }
@@ -59,7 +62,11 @@ async function readInput(
     request,
     others,
     fleet,
-    policy: { ...options, failures, serversThatKeepFailing: listServersThatKeepFailing(fleet.servers, failures) },
+    policy: {
+      ...options,
+      failures,
+      serversThatKeepFailing: listServersThatKeepFailing(fleet.servers, failures),
+    },
     preferences: await readPreferences(scope, { settings: { ...options, avoid: [], isPersonsDrain: true } }),
     headroom: { ...roomRules(options).headroom, hypervisors: options.headroom.hypervisors },
     speeds: { rules: options, measured: Object.fromEntries(await scope.table(BANDWIDTH).all()) },

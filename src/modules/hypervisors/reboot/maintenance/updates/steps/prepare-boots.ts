@@ -38,20 +38,35 @@ const AT_ONCE = 16;
 /** What operators must hear before the cut, by host. */
 type Warnings = Record<string, string>;
 
-type DueHost = Pick<KnownNeed, 'bootId' | 'next' | 'brings'> & { readonly name: string; readonly kernel: string };
+type DueHost = Pick<KnownNeed, 'bootId' | 'next' | 'brings'> & {
+  readonly name: string;
+  readonly kernel: string;
+};
 
 /** Installs on those of the hosts that the site's campaign could update now, beside their running servers. */
-export async function installBeforeOutage(ctx: Ctx, hosts: readonly string[], stopAt: EpochMs): Promise<Warnings> {
+export async function installBeforeOutage(
+  ctx: Ctx,
+  hosts: readonly string[],
+  stopAt: EpochMs,
+): Promise<Warnings> {
   if (hosts.length === 0 || !mayInstallFirst(ctx.options)) return {};
-  const options = { effect: 'read', timeoutMs: 30 * MINUTE_MS, label: 'Choose the hypervisors to update' } as const;
-  const due = await ctx.step('choose the hosts to update', options, (scope) => chooseHosts(ctx, scope, hosts));
+  const options = {
+    effect: 'read',
+    timeoutMs: 30 * MINUTE_MS,
+    label: 'Choose the hypervisors to update',
+  } as const;
+  const due = await ctx.step('choose the hosts to update', options, (scope) =>
+    chooseHosts(ctx, scope, hosts),
+  );
   return forEachHost(due, async ({ name, bootId, next, kernel: intended, brings }) => {
     const whyNot = async (scope: StepScope, kernel = intended) =>
       scope.now().getTime() > stopAt - LAST_INSTALL_LEAD_MS
         ? 'the outage is too near'
         : whyUpdateIsStopped(ctx, scope, { kernel, brings }, name);
     const step: Ctx['step'] = (key, options, work) => ctx.step(`${key} (${name})`, options, work);
-    const update = await tryStep(() => updateBesideGuests({ ...ctx, step }, { name, bootId, next, whyStopped: whyNot }));
+    const update = await tryStep(() =>
+      updateBesideGuests({ ...ctx, step }, { name, bootId, next, whyStopped: whyNot }),
+    );
     if (!update.ok) return joinClauses('its update has failed', update.error.message);
     return typeof update.value === 'object' && 'unfit' in update.value ? update.value.unfit : undefined;
   });
@@ -103,9 +118,18 @@ export async function pinBeforeOutage(ctx: Ctx, hosts: readonly string[]): Promi
   });
   return forEachHost(candidates, async ({ name }) => {
     const label = `Set the kernel that ${name} boots`;
-    const pinning = { effect: 'idempotent', disruptive: true, timeoutMs: timeToPin(ctx.options), label } as const;
-    const pinned = await tryStep(() => ctx.step(`pin ${name}`, pinning, (scope) => pinLastGoodKernel(ctx, scope, name)));
-    return pinned.ok ? undefined : joinClauses('it may boot a stopped kernel, and could not be pinned', pinned.error.message);
+    const pinning = {
+      effect: 'idempotent',
+      disruptive: true,
+      timeoutMs: timeToPin(ctx.options),
+      label,
+    } as const;
+    const pinned = await tryStep(() =>
+      ctx.step(`pin ${name}`, pinning, (scope) => pinLastGoodKernel(ctx, scope, name)),
+    );
+    return pinned.ok
+      ? undefined
+      : joinClauses('it may boot a stopped kernel, and could not be pinned', pinned.error.message);
   });
 }
 

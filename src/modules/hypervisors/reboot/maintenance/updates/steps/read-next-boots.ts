@@ -29,7 +29,11 @@ async function askNextBoot(ctx: Context<RebootSettings>, name: string, signal: A
 }
 
 /** What the boot after a maintenance is compared with. Undefined if the host does not answer. */
-export async function askLastBoot(ctx: Clients, name: string, signal: AbortSignal): Promise<LastBoot | undefined> {
+export async function askLastBoot(
+  ctx: Clients,
+  name: string,
+  signal: AbortSignal,
+): Promise<LastBoot | undefined> {
   const boot = await askBoot(ctx, name, signal);
   if ('away' in boot) return undefined;
   const { kept, isKernelRebuilt } = (await askBootVersions(ctx, name, signal)) ?? {};
@@ -54,7 +58,8 @@ export async function readNextBoots(
     if (!update || !gain) return [];
     const stopped = listStoppedNews(breakers, update, facts.hosts.get(host)?.kind);
     if (stopped.includes(asKernelVersion(update.kernel))) return [{ host, gain, stage: 'stopped-kernel' }];
-    if (stopped.length > 0) return [{ host, gain: formatList(stopped.map(describeVersion)), stage: 'stopped' }];
+    if (stopped.length > 0)
+      return [{ host, gain: formatList(stopped.map(describeVersion)), stage: 'stopped' }];
     const trial = findTrial(host, facts.rules, facts.hosts);
     const { stage } = judgeBoot({ ...update, trial }, machines, facts.now);
     return [{ host, gain, stage: isOnTrial(stage) ? 'untried' : 'tried' }];

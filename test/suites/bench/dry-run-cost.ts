@@ -76,7 +76,8 @@ export async function measureOutagePreviews(): Promise<Figure[]> {
   try {
     const figures: Figure[] = [];
     for (const [count, mostSeconds] of OUTAGES) {
-      const hosts = fleet.hypervisors.slice(0, count).map(({ name }) => name);
+      // The first ones have GPUs, which would leave nothing to move.
+      const hosts = fleet.hypervisors.slice(-count).map(({ name }) => name);
       const [from, until] = [30, 31].map((days) => toIso(Date.now() + days * DAY_MS).slice(0, 10));
       const options = [`hypervisor=${hosts.join()}`, `from=${from}T05:00`, `until=${until}T18:00`];
       const given = [...options, 'reason=The power is cut', 'stopServers=true'];

@@ -3,8 +3,12 @@
 import { formatList } from '../../../../../common/format.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
+import { failureCause, updateFailureCause } from '../../../harm/breakers/causes.ts';
+import type { Reboot } from '../../../harm/breakers/decide-stops.ts';
+import { endCause } from '../../../harm/breakers/steps/change-breakers.ts';
+import { storeStops } from '../../../harm/breakers/steps/store-stops.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
-import type { HostBoot } from '../../../machine/probes/host-boot.ts';
+import { type HostBoot, parseBootTime } from '../../../machine/probes/host-boot.ts';
 import { describeUpdate, describeVersion, type Update } from '../../../names/update.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
@@ -38,8 +42,12 @@ export async function checkNewBoot(
   const { name, expected } = host;
   const update = expected.accepted?.includes('*') ? undefined : await readBootedUpdate(ctx, scope, host);
   if (update === undefined) return [];
-  const breakers = Object.fromEntries(await scope.table(BREAKERS).all());
-  const stopped = listStoppedNews(breakers, update, (await scope.table(LAST_SEEN).get(name))?.kind);
+  // A stop that its own failure has caused would otherwise outlast the repair.
+  const ownFailure = updateFailureCause(name, update);
+  const breakers = [...(await scope.table(BREAKERS).all())].filter(
+    ([, { causes = [] }]) => !causes.some(({ faults }) => faults.includes(ownFailure)),
+  );
+  const stopped = listStoppedNews(Object.fromEntries(breakers), update, (await scope.table(LAST_SEEN).get(name))?.kind);
   if (stopped.length === 0) return [];
   const saw = `the host has booted ${formatList(stopped.map(describeVersion))}, which is stopped`;
   return [{ name: 'stopped version', ok: false, saw }];
@@ -64,9 +72,24 @@ export async function recordNewBoot(
   } as const;
   const records = scope.table(REBOOTS);
   records.set(name, nextRebootRecord(await records.get(name), reboot));
+  for (const cause of [failureCause(name), updateFailureCause(name, update)]) await endCause(scope, cause);
   // Until the next campaign, every view would still count it as due.
   await findNeedAgain(ctx, name, scope);
   return true;
+}
+
+/**
+ * Stops what these hosts have newly booted, by the rules for failed reboots. They answer, but still fail their checks. One
+ * that does not answer accuses nothing, because it may simply have no power.
+ */
+export async function blameNewBoots(ctx: Context<unknown>, scope: StepScope, hosts: readonly BootedHost[]): Promise<void> {
+  const failures: Reboot[] = [];
+  for (const host of hosts) {
+    const update = await readBootedUpdate(ctx, scope, host);
+    const at = parseBootTime(host.boot) ?? scope.now().getTime();
+    if (update !== undefined) failures.push({ ...update, name: host.name, verdict: Verdict.failed, at, run: ctx.runId });
+  }
+  for (const { name } of failures) await storeStops(ctx, scope, name, failures);
 }
 
 async function readBootedUpdate(

@@ -43,6 +43,8 @@ export type Maintenance = {
   readonly servers: Readonly<Record<string, MaintainedServer>>;
   /** When a run last did what was due. Absent until then, and after a change. */
   readonly advancedAt?: EpochMs | undefined;
+  /** The `from` for which its hosts have got their updates. */
+  readonly updatedFor?: EpochMs | undefined;
   /** The keys of the news that operators have been mailed. */
   readonly reported?: readonly string[] | undefined;
 };
@@ -90,6 +92,8 @@ export type MaintainedHost = {
   readonly disabledByOthers?: string | undefined;
   /** The `ExpectedHost` that it must be again at the end. */
   readonly expected?: Json | undefined;
+  /** Why its next boot may go wrong: its update has failed, or it could not be kept from a stopped kernel. */
+  readonly bootWarning?: string | undefined;
   /** Absent unless they are in effect. */
   readonly precautions?: Precautions | undefined;
   /** The names of the stopped servers that a drain without a date has left on it. */

@@ -72,6 +72,8 @@ export type CheckFindings = {
   readonly faults: string;
   /** The names of the differences, if accepting them would make all checks pass. */
   readonly acceptable?: readonly string[] | undefined;
+  /** The host has booted a version that is stopped, which no waiting can cure. */
+  readonly isVersionStopped?: true | undefined;
 };
 
 /** A return to service without a reboot. */

@@ -12,6 +12,9 @@ import {
   type Update,
 } from '../../names/update.ts';
 
+/** The name of the check that fails for a stopped version. */
+export const STOPPED_VERSION = 'stopped version';
+
 /** A host before it was given into other hands. `kept` has the versions that it had booted, if it lists its packages. */
 export type LastBoot = { readonly bootId: string; readonly kernel: string } & Partial<
   Pick<BootChange, 'kept' | 'isKernelRebuilt'>

@@ -13,7 +13,8 @@ import {
 } from '../../tables/maintenances.ts';
 
 export const LATE_AFTER_MS = HOUR_MS;
-const UPDATE_LEAD_MS = 4 * HOUR_MS;
+/** How long before the servers are stopped the updates are installed. */
+export const UPDATE_LEAD_MS = 4 * HOUR_MS;
 /** Servers that are off already stay off if the start is put off by less than this. */
 const WORTH_STARTING_MS = 2 * HOUR_MS;
 const STOP_RETRY_MS = 5 * MINUTE_MS;

@@ -18,7 +18,14 @@ export type HostFinding = {
   readonly disabled?: string | null | undefined;
 } & (
   | { readonly kind: 'unknown' | 'empty' | 'removed' }
-  | { readonly kind: 'occupied' | 'away' | 'broken'; readonly why: string }
+  | { readonly kind: 'occupied' | 'away'; readonly why: string }
+  /** `failsSince` is its boot, if it reports to Nova and its own checks fail. */
+  | {
+      readonly kind: 'broken';
+      readonly why: string;
+      readonly isVersionStopped?: true | undefined;
+      readonly failsSince?: EpochMs | undefined;
+    }
   | { readonly kind: 'sound'; readonly bootedAt: EpochMs | undefined }
 );
 
@@ -58,6 +65,7 @@ function decide(row: Maintenance, name: string, finding: HostFinding, now: Epoch
   // Without a date, the checks themselves wait for the host, and their failure is left to a person.
   if (outage === undefined && disabled !== undefined) return { kind: 'check' };
 
+  if (finding.kind === 'broken' && finding.isVersionStopped) return update({ stage: 'late', problem: finding.why });
   const stage = now - since < LATE_AFTER_MS && host.stage !== 'late' ? 'returning' : 'late';
   if (finding.kind !== 'sound')
     return update({ stage, problem: 'why' in finding ? finding.why : 'OpenStack does not answer' });

@@ -54,6 +54,7 @@ export function listNews(row: Maintenance, reader: Reader): News[] {
     describeRefusals(row, outage, reader),
     describeFurtherStops(row, outage, reader),
     describeLastDay(row, outage, reader),
+    describeBootWarnings(row, outage, reader),
     describeReadiness(row, outage, reader),
     describeReturn(row),
   ].filter((news) => news !== undefined);
@@ -165,6 +166,18 @@ function describeLastDay(row: Maintenance, outage: Outage, { now, zone, boots }:
     keys: [lastDayKey(outage)],
     subject,
     report: { headline: `${subject}.`, sections: withoutEmptySections(sections) },
+  };
+}
+
+function describeBootWarnings(row: Maintenance, { from }: Outage, { now }: Reader): News | undefined {
+  const warned = listOutgoing(row, now).filter((name) => row.hosts[name]!.bootWarning !== undefined);
+  if (warned.length === 0 || now >= from) return undefined;
+  const subject = `${formatList(warned.map(shortName), 2)} may not boot well after the outage of ${row.name}`;
+  const items = warned.map((name) => ({ subject: name, text: asSentence(row.hosts[name]!.bootWarning!) }));
+  return {
+    keys: warned.map((name) => `boot of ${name} ${from}`),
+    subject,
+    report: { headline: `${subject}.`, sections: [{ key: 'boots', state: NEEDS_ATTENTION, items }] },
   };
 }
 

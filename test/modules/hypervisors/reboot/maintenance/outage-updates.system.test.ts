@@ -142,7 +142,7 @@ it('leaves servers off if a stopped kernel boots anyway, until an operator types
   expect(alarm).toContain('kernel 6.1.0-51, which is stopped');
   expect(alarm).toContain('nightshift undrain hv08 --accept-changes');
 
-  await rack.site.ask('DELETE', '/maintenances/hv08', { acceptChanges: true });
+  await rack.site.ask('POST', '/drains/hv08/end', { acceptChanges: true });
   await rack.passClosely(rack.site.world.now + 20 * MINUTE_MS);
 
   expect(rack.gpuServersRun()).toEqual([true, true]);

@@ -1,6 +1,7 @@
 /** Judges, records and watches a boot that Nightshift has not requested like one of its own reboots. For use inside a step. */
 
 import { formatList } from '../../../../../common/format.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import { failureCause, updateFailureCause } from '../../../harm/breakers/causes.ts';
@@ -9,6 +10,7 @@ import { endCause } from '../../../harm/breakers/steps/change-breakers.ts';
 import { storeStops } from '../../../harm/breakers/steps/store-stops.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
 import { type HostBoot, parseBootTime } from '../../../machine/probes/host-boot.ts';
+import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { describeUpdate, describeVersion, type Update } from '../../../names/update.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
@@ -17,7 +19,7 @@ import { nextRebootRecord, REBOOTS } from '../../../tables/reboots.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
 import { findBootVersions } from '../../../updates/patched/boot-versions.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
-import { findBootedUpdate, type LastBoot, listStoppedNews } from '../new-boot.ts';
+import { findBootedUpdate, type LastBoot, listStoppedNews, STOPPED_VERSION } from '../new-boot.ts';
 import type { ExpectedHost } from '../post-reboot-checks.ts';
 import { beginWatchingForCrashes, type CheckingScope } from './verify-host.ts';
 
@@ -50,7 +52,9 @@ export async function checkNewBoot(
   const stopped = listStoppedNews(Object.fromEntries(breakers), update, (await scope.table(LAST_SEEN).get(name))?.kind);
   if (stopped.length === 0) return [];
   const saw = `the host has booted ${formatList(stopped.map(describeVersion))}, which is stopped`;
-  return [{ name: 'stopped version', ok: false, saw }];
+  const isMaintenance = expected.bootId === undefined;
+  const way = isMaintenance ? `To start its servers on that version anyway, run: nightshift undrain ${name} --accept-changes` : '';
+  return [{ name: STOPPED_VERSION, ok: false, saw: joinClauses(saw, way) }];
 }
 
 /** Call it when the host has passed its checks. Returns false if it has booted nothing new. */
@@ -82,11 +86,13 @@ export async function recordNewBoot(
  * Stops what these hosts have newly booted, by the rules for failed reboots. They answer, but still fail their checks. One
  * that does not answer accuses nothing, because it may simply have no power.
  */
-export async function blameNewBoots(ctx: Context<unknown>, scope: StepScope, hosts: readonly BootedHost[]): Promise<void> {
+export async function blameNewBoots(ctx: Context<unknown>, scope: StepScope, hosts: readonly Omit<BootedHost, 'boot'>[]): Promise<void> {
   const failures: Reboot[] = [];
   for (const host of hosts) {
-    const update = await readBootedUpdate(ctx, scope, host);
-    const at = parseBootTime(host.boot) ?? scope.now().getTime();
+    const boot = await askBoot(ctx, host.name, scope.signal);
+    if ('away' in boot) continue;
+    const update = await readBootedUpdate(ctx, scope, { ...host, boot });
+    const at = parseBootTime(boot) ?? scope.now().getTime();
     if (update !== undefined) failures.push({ ...update, name: host.name, verdict: Verdict.failed, at, run: ctx.runId });
   }
   for (const { name } of failures) await storeStops(ctx, scope, name, failures);

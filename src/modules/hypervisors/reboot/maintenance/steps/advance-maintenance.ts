@@ -16,6 +16,7 @@ import {
 } from '../../../tables/maintenances.ts';
 import { isWithFirstRun } from '../../../tables/read-holds.ts';
 import { listUnprepared } from '../due.ts';
+import { prepareBoots } from '../updates/steps/prepare-boots.ts';
 import { closeHosts } from './close-hosts.ts';
 import { runOutageCommands } from './maintenance-commands.ts';
 import { moveServers, planAgain } from './move-servers.ts';
@@ -75,8 +76,9 @@ function takeChanges(ctx: Ctx, run: string): Promise<{ row: Maintenance; now: Ep
 }
 
 async function prepareOutage(ctx: Ctx, stored: Maintenance, now: EpochMs): Promise<Maintenance> {
-  if (listUnprepared(stored, now).length === 0) return stored;
+  if (listUnprepared(stored, now).length === 0) return prepareBoots(ctx, stored, now);
   const planned = await planAgain(ctx, stored, 'plan the outage again');
   const closed = await closeHosts(ctx, planned, now);
-  return now < closed.outage!.stopAt ? moveServers(ctx, closed) : shutDown(ctx, closed, now);
+  if (now < closed.outage!.stopAt) return moveServers(ctx, await prepareBoots(ctx, closed, now));
+  return prepareBoots(ctx, await shutDown(ctx, closed, now), now);
 }

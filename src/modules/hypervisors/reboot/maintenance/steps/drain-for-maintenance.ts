@@ -13,6 +13,7 @@ import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
 import { writeExpectedState } from '../../boot-checks/steps/verify-host.ts';
 import { type PausedSystems, pauseOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
+import { askLastBoot } from '../updates/steps/read-next-boots.ts';
 import { moveStopped } from './move-stopped.ts';
 import { isPersonsDrain } from './plan-maintenance.ts';
 
@@ -95,8 +96,9 @@ async function confirmEmpty(
   const obstacle =
     whyOver(ctx, maintenance, scope.now()) ?? (await whyNotEmpty(ctx, name, scope))?.facts.finding;
   if (obstacle !== undefined) return obstacle;
-  await writeExpectedState(ctx, name, { ...state, serviceId, agents });
-  return { serviceId, agents, staying: staying.length > 0 ? staying : undefined };
+  const lastBoot = await askLastBoot(ctx, name, scope.signal);
+  await writeExpectedState(ctx, name, { ...state, serviceId, agents, lastBoot });
+  return { serviceId, agents, lastBoot, staying: staying.length > 0 ? staying : undefined };
 }
 
 function whyOver({ zone }: Ctx, { until }: HostMaintenance, now: Date): string | undefined {

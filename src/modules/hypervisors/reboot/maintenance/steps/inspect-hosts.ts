@@ -65,8 +65,12 @@ async function inspectReturn(
   const work = readWork(row, name);
   const state = await unlessCloudIsAway(() => findPresentState(clients, scope, { name, work }, reading));
   if (state === undefined) return { kind: 'unknown' };
-  if (state.kind !== 'sound') return { kind: state.kind, why: state.why };
-  return { kind: 'sound', bootedAt: reading.answer.kind === 'answered' ? reading.answer.bootedAt : undefined };
+  const bootedAt = reading.answer.kind === 'answered' ? reading.answer.bootedAt : undefined;
+  if (state.kind === 'sound') return { kind: 'sound', bootedAt };
+  const { kind, why, findings } = state;
+  if (findings === undefined) return { kind, why };
+  const { isVersionStopped } = findings;
+  return { kind: 'broken', why, isVersionStopped, failsSince: isVersionStopped ? undefined : bootedAt };
 }
 
 /** Nova lets owners start their stopped servers on a disabled hypervisor. Only the host itself can show that it is empty. */

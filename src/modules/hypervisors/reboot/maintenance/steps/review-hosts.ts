@@ -18,6 +18,9 @@ import {
   withHosts,
   withServers,
 } from '../../../tables/maintenances.ts';
+import { longestBootTimeout } from '../../../options/boot-timeout.ts';
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
+import { blameNewBoots } from '../../boot-checks/steps/judge-new-boot.ts';
 import { resumeOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
 import { judgeFailedHost } from '../../repair/steps/judge-failed-host.ts';
@@ -55,6 +58,7 @@ export async function reviewHosts(
   const findings = await ctx.step('look at the hypervisors', { effect: 'read' }, (scope) =>
     inspectHosts({ clients: ctx, scope, row: stored, now }),
   );
+  await blameFailingBoots(ctx, stored, findings, now);
   const firstBootAt = findFirstBoot(stored, Object.values(findings));
   const seen = { ...stored, outage: stored.outage && { ...stored.outage, firstBootAt } };
   const updates: HostUpdate[] = [];
@@ -93,6 +97,18 @@ export async function reviewHosts(
   );
 }
 
+/** A host that has had as long as after a reboot, and still fails its checks, speaks against what it has newly booted. */
+async function blameFailingBoots(ctx: Ctx, row: Maintenance, findings: Record<string, HostFinding>, now: EpochMs): Promise<void> {
+  const limit = now - longestBootTimeout(ctx.options) * MINUTE_MS;
+  const failing = Object.entries(findings).flatMap(([name, finding]) => {
+    const expected = readWork(row, name)?.expected;
+    return expected && finding.kind === 'broken' && (finding.failsSince ?? now) < limit ? { name, expected } : [];
+  });
+  if (failing.length === 0) return;
+  const options = { effect: 'idempotent', label: 'Judge the versions of the failing hypervisors' } as const;
+  await tryStep(() => ctx.step('judge the failing boots', options, (scope) => blameNewBoots(ctx, scope, failing)));
+}
+
 function findFirstBoot({ outage }: Maintenance, findings: readonly HostFinding[]): EpochMs | undefined {
   if (outage === undefined) return undefined;
   const boots = findings.flatMap((finding) => (finding.kind === 'sound' ? (finding.bootedAt ?? []) : []));
@@ -111,7 +127,7 @@ async function checkAndStart(
   let why = verdict.kind === 'release' ? verdict.why : '';
   if (verdict.kind === 'check') {
     const judged = await tryStep(async () =>
-      judgeFailedHost(ctx, `check ${name}`, { ...(readWork(row, name) ?? (await readBareWork(ctx, name))), name }),
+      judgeFailedHost(ctx, `check ${name}`, { ...(readWork(row, name) ?? (await readBareWork(ctx, name, askedBack?.acceptChanges))), name }),
     );
     if (!judged.ok) return { host: afterFailedChecks(row, name, judged.error, now) };
     const roleError = await paused?.roles.awaitRecovery();
@@ -136,11 +152,11 @@ async function checkAndStart(
 }
 
 /** Of a host that was never prepared, only Nova's service is known. */
-function readBareWork(ctx: Ctx, name: string): Promise<FailedWork> {
+function readBareWork(ctx: Ctx, name: string, acceptsChanges = false): Promise<FailedWork> {
   const label = `Read the compute service of ${name}`;
   return ctx.step(`service of ${name}`, { effect: 'read', label }, async () => ({
     stage: 'drain' as const,
-    expected: { serviceId: (await ctx.cloud.service(name)).id },
+    expected: { serviceId: (await ctx.cloud.service(name)).id, accepted: acceptsChanges ? ['*'] : [] },
   }));
 }
 
@@ -191,6 +207,7 @@ async function enable(
     problem: undefined,
     refusal: undefined,
     expected: undefined,
+    bootWarning: undefined,
     commandsAt: undefined,
     commandFailure: undefined,
     failedStartAt: undefined,

@@ -32,6 +32,7 @@ import {
 import { writeExpectedState } from '../../boot-checks/steps/verify-host.ts';
 import { type PausedSystems, pauseOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import { listUnprepared } from '../due.ts';
+import { askLastBoot } from '../updates/steps/read-next-boots.ts';
 import { whyUnarmed } from './close-hosts.ts';
 import { whyChanged } from './move-servers.ts';
 import { readNeedForMaintenance } from './plan-maintenance.ts';
@@ -191,10 +192,11 @@ async function recordExpected(ctx: Ctx, row: Maintenance, shutdown: Shutdown): P
   const { name } = shutdown;
   const state = await recordStateBeforeReboot(ctx, name);
   const label = `Record the agents of ${name}`;
-  shutdown.expected = await ctx.step<Json>(`agents of ${name}`, { effect: 'idempotent', label }, async () => {
+  shutdown.expected = await ctx.step<Json>(`agents of ${name}`, { effect: 'idempotent', label }, async ({ signal }) => {
     const agents = (await ctx.cloud.agents(name)).flatMap(({ alive, binary }) => (alive ? [binary] : []));
     const { id: serviceId, disabled } = await ctx.cloud.service(name);
-    const expected = { ...(row.hosts[name]!.expected as object | undefined), ...state, serviceId, agents };
+    const lastBoot = await askLastBoot(ctx, name, signal);
+    const expected = { lastBoot, ...(row.hosts[name]!.expected as object | undefined), ...state, serviceId, agents };
     if (disabled === ctx.disableReason) await writeExpectedState(ctx, name, expected);
     return expected;
   });

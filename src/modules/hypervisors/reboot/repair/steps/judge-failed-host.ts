@@ -27,6 +27,7 @@ import { askPackages } from '../../../updates/package-managers/steps/ask-package
 import { listRemovedVersions } from '../../../updates/patched/boot-versions.ts';
 import { describeNextBootProblem } from '../../../updates/reboot-need/next-boot.ts';
 import { findNeed } from '../../../updates/reboot-need/steps/find-need.ts';
+import { STOPPED_VERSION } from '../../boot-checks/new-boot.ts';
 import {
   type BootReply,
   describeFailedChecks,
@@ -160,7 +161,8 @@ async function findWhatIsStillBroken(
     ...dead.map((binary) => ({ name: binary, ok: false, saw: `the network agent ${binary} is not alive` })),
   ];
   if (failed.length === 0) return undefined;
-  return summarizeFailedChecks(failed, { wasRebooted: expected.bootId !== undefined });
+  const findings = summarizeFailedChecks(failed, { wasRebooted: expected.bootId !== undefined });
+  return failed.some((check) => check.name === STOPPED_VERSION) ? { ...findings, isVersionStopped: true } : findings;
 }
 
 function createRepairInspector(

@@ -19,6 +19,7 @@ import { whyStopped } from '../../../../planner/exclusions.ts';
 import { readExclusions } from '../../../../planner/steps/read-exclusions.ts';
 import { CLAIMS, currentClaim } from '../../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../../tables/last-seen.ts';
+import { listHostsWithStops, type Maintenance, withHosts } from '../../../../tables/maintenances.ts';
 import { type KnownNeed, kernelToBoot, updateOf } from '../../../../tables/reboot-need.ts';
 import { readKernelHistory } from '../../../../tables/steps/kernel-history.ts';
 import { withRememberedKinds } from '../../../../tables/steps/read-kinds.ts';
@@ -28,9 +29,10 @@ import { setPin, storePin, timeToPin } from '../../../../updates/pins/steps/chan
 import { askBootLoader, planPin } from '../../../../updates/pins/steps/plan-pin.ts';
 import { findNeed } from '../../../../updates/reboot-need/steps/find-need.ts';
 import { readRings } from '../../../steps/readiness/check-rings.ts';
+import { listOutgoing, UPDATE_LEAD_MS } from '../../due.ts';
+import { whyUnarmed } from '../../steps/close-hosts.ts';
+import { changeRow } from '../../steps/stored-row.ts';
 
-/** How long before the servers are stopped the updates are installed. */
-export const UPDATE_LEAD_MS = 4 * HOUR_MS;
 /** No installation begins later before the stop, because a cut in the middle of one can leave a host unable to boot. */
 const LAST_INSTALL_LEAD_MS = HOUR_MS;
 const AT_ONCE = 16;
@@ -43,8 +45,28 @@ type DueHost = Pick<KnownNeed, 'bootId' | 'next' | 'brings'> & {
   readonly kernel: string;
 };
 
+/** Installs once for each date. Pins are checked in every run until the cut, because a kernel can be stopped at any time. */
+export async function prepareBoots(ctx: Ctx, row: Maintenance, now: EpochMs): Promise<Maintenance> {
+  const { stopAt, from } = row.outage!;
+  if (now < stopAt - UPDATE_LEAD_MS || now >= from) return row;
+  const unarmed = await ctx.step('check the arming for updates', { effect: 'read' }, async () => whyUnarmed(ctx) ?? null);
+  if (unarmed !== null) return row;
+  const hosts = listOutgoing(row, now);
+  const isInstallDue = row.updatedFor !== from && now < stopAt - LAST_INSTALL_LEAD_MS;
+  const toUpdate = listHostsWithStops(row).filter((name) => isInstallDue && row.hosts[name]?.stage === 'draining');
+  const failures = await installBeforeOutage(ctx, toUpdate, stopAt);
+  const unpinned = await pinBeforeOutage(ctx, hosts);
+  const warned = Object.keys({ ...failures, ...unpinned });
+  return changeRow(ctx, 'record the updates', (current) =>
+    withHosts(
+      { ...current, updatedFor: from },
+      warned.map((name) => [name, { bootWarning: joinClauses(failures[name], unpinned[name]) }]),
+    ),
+  );
+}
+
 /** Installs on those of the hosts that the site's campaign could update now, beside their running servers. */
-export async function installBeforeOutage(
+async function installBeforeOutage(
   ctx: Ctx,
   hosts: readonly string[],
   stopAt: EpochMs,
@@ -55,10 +77,10 @@ export async function installBeforeOutage(
     timeoutMs: 30 * MINUTE_MS,
     label: 'Choose the hypervisors to update',
   } as const;
-  const due = await ctx.step('choose the hosts to update', options, (scope) =>
-    chooseHosts(ctx, scope, hosts),
-  );
-  return forEachHost(due, async ({ name, bootId, next, kernel: intended, brings }) => {
+  const due = await tryStep(() => ctx.step('choose the hosts to update', options, (scope) => chooseHosts(ctx, scope, hosts)));
+  // A later campaign updates them.
+  if (!due.ok) return {};
+  return forEachHost(due.value, async ({ name, bootId, next, kernel: intended, brings }) => {
     const whyNot = async (scope: StepScope, kernel = intended) =>
       scope.now().getTime() > stopAt - LAST_INSTALL_LEAD_MS
         ? 'the outage is too near'
@@ -104,7 +126,7 @@ async function chooseHosts(ctx: Ctx, scope: StepScope, hosts: readonly string[])
 }
 
 /** The pin ends like that of `go-back`: when the stop is lifted, or a corrected kernel is installed. */
-export async function pinBeforeOutage(ctx: Ctx, hosts: readonly string[]): Promise<Warnings> {
+async function pinBeforeOutage(ctx: Ctx, hosts: readonly string[]): Promise<Warnings> {
   const options = { effect: 'read', timeoutMs: 10 * MINUTE_MS, label: 'Check for stopped kernels' } as const;
   const candidates = await ctx.step('check for stopped kernels', options, async (scope) => {
     const found = await mapWithLimit(hosts, AT_ONCE, async (name) => {

@@ -5,7 +5,9 @@ import { decideDrain } from '../../obstacles/servers/drain-policy.ts';
 import type { RebootPlanInput } from '../../planner/reboot-plan.ts';
 import { claimOn } from '../../tables/claims.ts';
 import { holderOf, isRebooting } from '../../tables/holder.ts';
+import { listHostsWithStops, type Maintenance } from '../../tables/maintenances.ts';
 import { notReadyForReboot } from '../../tables/reboot-need.ts';
+import { mayInstallFirst } from '../../updates/install/install-order.ts';
 import { namesIn, type Obstructed } from '../fleet/obstructed.ts';
 import type { Backlog } from './campaign-backlog.ts';
 
@@ -39,6 +41,21 @@ export function withMaintenancesAsClaims<Input extends RebootPlanInput>(input: I
     return enabled;
   });
   return { ...input, fleet: { ...fleet, hypervisors }, exclusions: { ...exclusions, claims } };
+}
+
+/** A host that is left alone until its outage gets its update with that boot, so no restart is to be expected afterwards. */
+export function withoutRestartsAfterOutages(input: RebootPlanInput, rows: readonly Maintenance[]): RebootPlanInput {
+  const { fleet, exclusions, rules } = input;
+  if (!mayInstallFirst(rules)) return input;
+  const updated = new Set(
+    rows.flatMap((row) => {
+      const isStillAhead = row.outage !== undefined && exclusions.now < row.outage.stopAt;
+      return isStillAhead ? listHostsWithStops(row).filter((name) => claimOn(exclusions.claims, name)?.until === row.until) : [];
+    }),
+  );
+  if (updated.size === 0) return input;
+  const servers = fleet.servers.map((server) => (updated.has(server.hypervisor) ? { ...server, status: 'SHUTOFF' } : server));
+  return { ...input, fleet: { ...fleet, servers } };
 }
 
 /**

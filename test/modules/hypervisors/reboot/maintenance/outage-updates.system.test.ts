@@ -90,7 +90,7 @@ it('restarts GPU servers only once for a kernel that appears in the week of thei
   await rack.playOutage();
 
   expect(rack.gpuHost).toMatchObject({ boot: { kernel: NEW } });
-  expect(rack.gpuHost.disabled).toBeUndefined();
+  expect(rack.gpuHost.disabled).toBe(false);
   expect(rack.gpuServersRun()).toEqual([true, true]);
   expect(await site.show(['why', 'hv08'])).toMatch(/during a maintenance/);
 
@@ -109,7 +109,7 @@ it('restarts GPU servers only once for a kernel that appears in the week of thei
     ),
   ).toBeLessThanOrEqual(2);
   expect(
-    rack.mailsToOperators().filter(({ subject, text }) => /will be missed|at risk/i.test(subject + text)),
+    rack.mailsToOperators().filter(({ subject, text }) => /will be missed|at risk|with restarts/i.test(subject + text)),
   ).toEqual([]);
 });
 
@@ -125,7 +125,7 @@ it('pins a host that would boot a stopped kernel, and starts its servers on the 
     expect.stringContaining('hv08 would get kernel 6.1.0-51 with this boot. That kernel is stopped'),
   );
   expect(rack.gpuHost.boot.kernel).toBe(OLD);
-  expect(rack.gpuHost.disabled).toBeUndefined();
+  expect(rack.gpuHost.disabled).toBe(false);
   expect(rack.gpuServersRun()).toEqual([true, true]);
 });
 
@@ -136,7 +136,7 @@ it('leaves servers off if a stopped kernel boots anyway, until an operator types
 
   await rack.playOutage(() => rack.installOn('hv08'));
 
-  expect(rack.gpuHost).toMatchObject({ boot: { kernel: NEW }, disabled: expect.any(String) });
+  expect(rack.gpuHost).toMatchObject({ boot: { kernel: NEW }, disabled: true });
   expect(rack.gpuServersRun()).toEqual([false, false]);
   const alarm = rack.mailsToOperators().at(-1)!.text.replaceAll(/\s+/g, ' ');
   expect(alarm).toContain('kernel 6.1.0-51, which is stopped');
@@ -162,6 +162,6 @@ it('keeps a drained host disabled if it comes back on a stopped kernel', async (
   powerOn(world, host);
   await rack.passClosely(world.now + 4 * HOUR_MS);
 
-  expect(host).toMatchObject({ boot: { kernel: NEW }, disabled: expect.any(String) });
+  expect(host).toMatchObject({ boot: { kernel: NEW }, disabled: true });
   expect(await site.show(['why', host.name])).toMatch(/kernel\s+6\.1\.0-51,\s+which\s+is\s+stopped/);
 });

@@ -11,9 +11,11 @@ import type { Obstructed } from '../../../outlook/fleet/obstructed.ts';
 import {
   markUndrainableAsNotReady,
   withMaintenancesAsClaims,
+  withoutRestartsAfterOutages,
 } from '../../../outlook/forecast/forecast-assumptions.ts';
 import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { holderOf, isRebooting } from '../../../tables/holder.ts';
+import { MAINTENANCES } from '../../../tables/maintenances.ts';
 
 /** A hypervisor does not answer during its reboot, but is not blocked. */
 const NEED_WHILE_BOOTING = {
@@ -34,7 +36,7 @@ export async function readForecastInput(
   plannerInput: RebootPlanInput,
   obstructed: readonly Obstructed[],
 ): Promise<RebootPlanInput> {
-  const input = withMaintenancesAsClaims(plannerInput);
+  const input = withoutRestartsAfterOutages(withMaintenancesAsClaims(plannerInput), [...(await scope.table(MAINTENANCES).all()).values()]);
   const needs = { ...input.needs };
   for (const name of listRebooting(input))
     if (needs[name]?.need === 'unclear') needs[name] = NEED_WHILE_BOOTING;

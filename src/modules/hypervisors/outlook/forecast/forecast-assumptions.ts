@@ -44,17 +44,24 @@ export function withMaintenancesAsClaims<Input extends RebootPlanInput>(input: I
 }
 
 /** A host that is left alone until its outage gets its update with that boot, so no restart is to be expected afterwards. */
-export function withoutRestartsAfterOutages(input: RebootPlanInput, rows: readonly Maintenance[]): RebootPlanInput {
+export function withoutRestartsAfterOutages(
+  input: RebootPlanInput,
+  rows: readonly Maintenance[],
+): RebootPlanInput {
   const { fleet, exclusions, rules } = input;
   if (!mayInstallFirst(rules)) return input;
   const updated = new Set(
     rows.flatMap((row) => {
       const isStillAhead = row.outage !== undefined && exclusions.now < row.outage.stopAt;
-      return isStillAhead ? listHostsWithStops(row).filter((name) => claimOn(exclusions.claims, name)?.until === row.until) : [];
+      return isStillAhead
+        ? listHostsWithStops(row).filter((name) => claimOn(exclusions.claims, name)?.until === row.until)
+        : [];
     }),
   );
   if (updated.size === 0) return input;
-  const servers = fleet.servers.map((server) => (updated.has(server.hypervisor) ? { ...server, status: 'SHUTOFF' } : server));
+  const servers = fleet.servers.map((server) =>
+    updated.has(server.hypervisor) ? { ...server, status: 'SHUTOFF' } : server,
+  );
   return { ...input, fleet: { ...fleet, servers } };
 }
 

@@ -74,7 +74,10 @@ it('records and watches a host that has booted a new kernel, and stops that kern
   await site.passUntil(on(16, '19:10'));
 
   expect(await control.row(REBOOTS, 'hv3')).toMatchObject({ verdict: 'done', kernel: NEW });
-  expect((await control.row(WATCHED_MACHINES, 'hv3'))?.boot).toMatchObject({ kernel: NEW, brings: { previousKernel: OLD } });
+  expect((await control.row(WATCHED_MACHINES, 'hv3'))?.boot).toMatchObject({
+    kernel: NEW,
+    brings: { previousKernel: OLD },
+  });
   expect(await control.row(BREAKERS, BREAKER)).toMatchObject({ state: 'open' });
 
   Object.assign(hv4.boot, { fault: undefined });
@@ -87,7 +90,8 @@ it('records and watches a host that has booted a new kernel, and stops that kern
 it('keeps a host that was drained without a date disabled if it comes back on a stopped kernel', async () => {
   const site = await openRackSite();
   const { world } = site;
-  for (const server of site.servers().filter(({ name }) => name === 'db-2')) actAsOwner(world, server.id, 'stop');
+  for (const server of site.servers().filter(({ name }) => name === 'db-2'))
+    actAsOwner(world, server.id, 'stop');
   await stopKernel(site);
   await site.drain('hv4', { from: undefined, until: '2h', stopServers: false, outsideWindow: true });
   await site.passUntil(world.now + HOUR_MS / 2);

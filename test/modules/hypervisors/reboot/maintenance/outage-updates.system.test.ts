@@ -46,5 +46,7 @@ it('takes GPU servers down only once for a kernel that appears in the week of th
   expect(site.nova.actions.filter(({ action }) => action === 'os-stop')).toHaveLength(2);
   const { [OPERATORS]: toOperators = [], ...toOwners } = Object.groupBy(site.relay.mails, ({ to }) => to);
   expect(Object.values(toOwners).map((mails) => mails!.length)).toEqual([2, 2]);
-  expect(toOperators.filter(({ subject, text }) => /deadline|with restarts/i.test(subject + text))).toEqual([]);
+  expect(toOperators.filter(({ subject, text }) => /deadline|with restarts/i.test(subject + text))).toEqual(
+    [],
+  );
 });

@@ -36,7 +36,9 @@ export async function readForecastInput(
   plannerInput: RebootPlanInput,
   obstructed: readonly Obstructed[],
 ): Promise<RebootPlanInput> {
-  const input = withoutRestartsAfterOutages(withMaintenancesAsClaims(plannerInput), [...(await scope.table(MAINTENANCES).all()).values()]);
+  const input = withoutRestartsAfterOutages(withMaintenancesAsClaims(plannerInput), [
+    ...(await scope.table(MAINTENANCES).all()).values(),
+  ]);
   const needs = { ...input.needs };
   for (const name of listRebooting(input))
     if (needs[name]?.need === 'unclear') needs[name] = NEED_WHILE_BOOTING;

@@ -49,11 +49,17 @@ export async function checkNewBoot(
   const breakers = [...(await scope.table(BREAKERS).all())].filter(
     ([, { causes = [] }]) => !causes.some(({ faults }) => faults.includes(ownFailure)),
   );
-  const stopped = listStoppedNews(Object.fromEntries(breakers), update, (await scope.table(LAST_SEEN).get(name))?.kind);
+  const stopped = listStoppedNews(
+    Object.fromEntries(breakers),
+    update,
+    (await scope.table(LAST_SEEN).get(name))?.kind,
+  );
   if (stopped.length === 0) return [];
   const saw = `the host has booted ${formatList(stopped.map(describeVersion))}, which is stopped`;
   const isMaintenance = expected.bootId === undefined;
-  const way = isMaintenance ? `To start its servers on that version anyway, run: nightshift undrain ${name} --accept-changes` : '';
+  const way = isMaintenance
+    ? `To start its servers on that version anyway, run: nightshift undrain ${name} --accept-changes`
+    : '';
   return [{ name: STOPPED_VERSION, ok: false, saw: joinClauses(saw, way) }];
 }
 
@@ -86,14 +92,19 @@ export async function recordNewBoot(
  * Stops what these hosts have newly booted, by the rules for failed reboots. They answer, but still fail their checks. One
  * that does not answer accuses nothing, because it may simply have no power.
  */
-export async function blameNewBoots(ctx: Context<unknown>, scope: StepScope, hosts: readonly Omit<BootedHost, 'boot'>[]): Promise<void> {
+export async function blameNewBoots(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  hosts: readonly Omit<BootedHost, 'boot'>[],
+): Promise<void> {
   const failures: Reboot[] = [];
   for (const host of hosts) {
     const boot = await askBoot(ctx, host.name, scope.signal);
     if ('away' in boot) continue;
     const update = await readBootedUpdate(ctx, scope, { ...host, boot });
     const at = parseBootTime(boot) ?? scope.now().getTime();
-    if (update !== undefined) failures.push({ ...update, name: host.name, verdict: Verdict.failed, at, run: ctx.runId });
+    if (update !== undefined)
+      failures.push({ ...update, name: host.name, verdict: Verdict.failed, at, run: ctx.runId });
   }
   for (const { name } of failures) await storeStops(ctx, scope, name, failures);
 }

@@ -162,7 +162,9 @@ async function findWhatIsStillBroken(
   ];
   if (failed.length === 0) return undefined;
   const findings = summarizeFailedChecks(failed, { wasRebooted: expected.bootId !== undefined });
-  return failed.some((check) => check.name === STOPPED_VERSION) ? { ...findings, isVersionStopped: true } : findings;
+  return failed.some((check) => check.name === STOPPED_VERSION)
+    ? { ...findings, isVersionStopped: true }
+    : findings;
 }
 
 function createRepairInspector(

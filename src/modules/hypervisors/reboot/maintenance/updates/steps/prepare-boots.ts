@@ -49,11 +49,17 @@ type DueHost = Pick<KnownNeed, 'bootId' | 'next' | 'brings'> & {
 export async function prepareBoots(ctx: Ctx, row: Maintenance, now: EpochMs): Promise<Maintenance> {
   const { stopAt, from } = row.outage!;
   if (now < stopAt - UPDATE_LEAD_MS || now >= from) return row;
-  const unarmed = await ctx.step('check the arming for updates', { effect: 'read' }, async () => whyUnarmed(ctx) ?? null);
+  const unarmed = await ctx.step(
+    'check the arming for updates',
+    { effect: 'read' },
+    async () => whyUnarmed(ctx) ?? null,
+  );
   if (unarmed !== null) return row;
   const hosts = listOutgoing(row, now);
   const isInstallDue = row.updatedFor !== from && now < stopAt - LAST_INSTALL_LEAD_MS;
-  const toUpdate = listHostsWithStops(row).filter((name) => isInstallDue && row.hosts[name]?.stage === 'draining');
+  const toUpdate = listHostsWithStops(row).filter(
+    (name) => isInstallDue && row.hosts[name]?.stage === 'draining',
+  );
   const failures = await installBeforeOutage(ctx, toUpdate, stopAt);
   const unpinned = await pinBeforeOutage(ctx, hosts);
   const warned = Object.keys({ ...failures, ...unpinned });
@@ -66,18 +72,16 @@ export async function prepareBoots(ctx: Ctx, row: Maintenance, now: EpochMs): Pr
 }
 
 /** Installs on those of the hosts that the site's campaign could update now, beside their running servers. */
-async function installBeforeOutage(
-  ctx: Ctx,
-  hosts: readonly string[],
-  stopAt: EpochMs,
-): Promise<Warnings> {
+async function installBeforeOutage(ctx: Ctx, hosts: readonly string[], stopAt: EpochMs): Promise<Warnings> {
   if (hosts.length === 0 || !mayInstallFirst(ctx.options)) return {};
   const options = {
     effect: 'read',
     timeoutMs: 30 * MINUTE_MS,
     label: 'Choose the hypervisors to update',
   } as const;
-  const due = await tryStep(() => ctx.step('choose the hosts to update', options, (scope) => chooseHosts(ctx, scope, hosts)));
+  const due = await tryStep(() =>
+    ctx.step('choose the hosts to update', options, (scope) => chooseHosts(ctx, scope, hosts)),
+  );
   // A later campaign updates them.
   if (!due.ok) return {};
   return forEachHost(due.value, async ({ name, bootId, next, kernel: intended, brings }) => {

@@ -81,8 +81,9 @@ it('records and watches a host that has booted a new kernel, and stops that kern
   expect(await control.row(BREAKERS, BREAKER)).toMatchObject({ state: 'open' });
 
   Object.assign(hv4.boot, { fault: undefined });
-  await site.passUntil(on(16, '19:30'));
+  await site.pass(HOUR_MS / 3);
 
+  expect(await site.rows()).toEqual([]);
   expect([site.disabled(), site.running(RACK)]).toEqual([[], WENT_OFF]);
   expect(await control.row(BREAKERS, BREAKER)).toMatchObject({ state: 'closed' });
 });
@@ -92,13 +93,16 @@ it('keeps a host that was drained without a date disabled if it comes back on a 
   const { world } = site;
   for (const server of site.servers().filter(({ name }) => name === 'db-2'))
     actAsOwner(world, server.id, 'stop');
+  await site.skip(HOUR_MS);
   await stopKernel(site);
-  await site.drain('hv4', { from: undefined, until: '2h', stopServers: false, outsideWindow: true });
+  const run = await site.drain('hv4', { from: undefined, until: '2h', stopServers: false, outsideWindow: true });
+  expect(run.error).toBeUndefined();
   await site.passUntil(world.now + HOUR_MS / 2);
 
   site.switchOff(['hv4']);
   site.switchOn(['hv4']);
-  await site.passUntil(world.now + 2.5 * HOUR_MS);
+  await site.passUntil(world.now + 1.5 * HOUR_MS);
+  await site.pass(HOUR_MS);
 
   expect([world.named('hv4').boot.kernel, site.disabled()]).toEqual([NEW, ['hv4']]);
   expect(lastMailOf(site)).toContain('kernel 6.1.0-28, which is stopped');

@@ -14,6 +14,8 @@ const OUTAGE: Maintenance = {
   reason: 'The power is cut',
   until: UNTIL,
   remindMinutes: 0,
+  since: 0,
+  changedAt: 0,
   hosts: { gpu1: { stage: 'planned' }, hv1: { stage: 'planned' } },
   servers: {
     a: { name: 'a', host: 'gpu1', ramMb: 1, fate: { kind: 'goes-off', cause: { code: 'no-room' } } },

@@ -27,7 +27,13 @@ const HUNG = 'reboot-hypervisors~20261123T220000Z';
 
 /** No daemon is watching here, so a person ends the maintenance that the migration has stored. */
 async function endMaintenance({ engine }: Installation, { world }: MaintenanceSite): Promise<void> {
-  await undrain('hv06', KIM, { engine, control: engine.control, by: 'kim', now: new Date(world.now), zone: 'UTC' });
+  await undrain('hv06', KIM, {
+    engine,
+    control: engine.control,
+    by: 'kim',
+    now: new Date(world.now),
+    zone: 'UTC',
+  });
 }
 
 describe('maintenance that was under way when the previous release was stored', () => {
@@ -113,9 +119,7 @@ it.each(releasesWith('maintenance').filter((release) => release !== PREVIOUS))(
     await answerUntil(installation, site.world.now + 3 * HOUR_MS);
 
     expect(areDisabled()).toEqual([true, true]);
-    expect(await listRetired(installation)).toEqual(
-      expect.arrayContaining(['reboot-hypervisor failed']),
-    );
+    expect(await listRetired(installation)).toEqual(expect.arrayContaining(['reboot-hypervisor failed']));
     expect(await listMaintenances(engine)).toMatchObject([{ hypervisor: 'hv06', state: 'empty', by: 'kim' }]);
 
     for (const { id } of await engine.runs.list({ state: 'needs-decision' }))

@@ -126,7 +126,11 @@ export async function listOpenQuestions(engine: Pick<Engine, 'control'>, run: Ru
 }
 
 /** See `RunNames.cancelWork`. */
-export async function cancelWork(context: RedisActionContext, run: RunRecord, why: string): Promise<string[]> {
+export async function cancelWork(
+  context: RedisActionContext,
+  run: RunRecord,
+  why: string,
+): Promise<string[]> {
   const said = (await contributions('runNames')).map((names) => names.cancelWork(context, run, why));
   return (await Promise.all(said)).filter((text) => text !== undefined);
 }

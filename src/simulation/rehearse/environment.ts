@@ -128,8 +128,8 @@ export async function openEnvironment({
       const { apiMs, rowMs } = pace;
       Object.assign(pace, { apiMs: 0, rowMs: 0 });
       for (const watch of watches)
-      for await (const due of watch.findDue(world.now))
-        if (due.kind === 'new-run' && (await startOnce(virtual.engine, due, world.now))) break;
+        for await (const due of watch.findDue(world.now))
+          if (due.kind === 'new-run' && (await startOnce(virtual.engine, due, world.now))) break;
       Object.assign(pace, { apiMs, rowMs });
     }
   }

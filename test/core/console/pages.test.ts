@@ -17,11 +17,11 @@ import { OWNER_QUESTIONS, OWNER_REPLIES } from '../../../src/modules/openstack/o
 import { releaseRows } from '../../modules/ai-factory/support/release-rows.ts';
 import { ALICES_ROWS } from '../../modules/patching/support/patch-rows.ts';
 import { eventually } from '../../support/engine.ts';
+import { maintenanceRow } from '../../support/maintenance-row.ts';
 import { CLI, jobOf, KIM } from '../engine/support/jobs.ts';
 import { OPERATE, openTestServer, READ, type TestServer } from '../http/support/server.ts';
 import { ConsoleClient, type FetchedPage } from './support/client.ts';
 import { ASKED_FINDING, BOUNCE, ownerReply } from './support/rows.ts';
-import { maintenanceRow } from '../../support/maintenance-row.ts';
 
 const HOSTILE = `<img src="x">'&\u202e`;
 const AT = '2026-11-24T23:05:00.000Z';
@@ -439,7 +439,11 @@ describe('the forms', () => {
   it('the audit log records changes to circuit breakers, exemptions, replies, addresses, releases and personal data', async () => {
     await put(BREAKERS.name, 'reboots', { state: 'open', since: AT, why: 'two failed' });
     const run = `${campaign}~hv07`;
-    await put(MAINTENANCES, run, maintenanceRow('hv07', { stage: 'late', problem: 'a unit failed' }, { run }));
+    await put(
+      MAINTENANCES,
+      run,
+      maintenanceRow('hv07', { stage: 'late', problem: 'a unit failed' }, { run }),
+    );
     expect((await kim.open('/needs')).text.match(/a unit failed/gi)).toHaveLength(1);
     await put(ADDRESSES, 'gone@alpha.example', BOUNCE);
     for (const id of ['a', 'b', 'c']) await put('patch-cases', `id-of-${id}`, ASKED_FINDING);

@@ -276,7 +276,11 @@ function ignoreOutage(error: unknown): void {
   if (codeOf(error) !== CLOUD_UNAVAILABLE) throw error;
 }
 
-function equalFleet(hosts: number, serversPerHost: number, { canaries = [], gpuNodes = [], fleet: own }: Layout) {
+function equalFleet(
+  hosts: number,
+  serversPerHost: number,
+  { canaries = [], gpuNodes = [], fleet: own }: Layout,
+) {
   const hypervisors = Array.from({ length: hosts }, (_, i) => ({
     name: `hv${i + 1}`,
     vcpus: 96,

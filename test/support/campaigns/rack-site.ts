@@ -93,6 +93,12 @@ function rackFleet() {
     ['web-2', 'hv4', 32],
     ['db-2', 'hv4', 64],
   ] as const;
-  const servers = placed.map(([id, hypervisor, gib]) => ({ id, hypervisor, vcpus: 2, ramMb: gib * 1024, diskGb: 10 }));
+  const servers = placed.map(([id, hypervisor, gib]) => ({
+    id,
+    hypervisor,
+    vcpus: 2,
+    ramMb: gib * 1024,
+    diskGb: 10,
+  }));
   return { hypervisors, servers };
 }

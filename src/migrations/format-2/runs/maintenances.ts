@@ -23,7 +23,14 @@ type StoredMaintenance = {
   staying?: string[];
 };
 type StoredChange = { kind?: string; run: string; by: string; until: string | null; acceptChanges: boolean };
-type StoredGuest = { id: string; name: string; ramMb: number; by: string; action: string | null; status?: string };
+type StoredGuest = {
+  id: string;
+  name: string;
+  ramMb: number;
+  by: string;
+  action: string | null;
+  status?: string;
+};
 
 const CONVERT = `${PRELUDE}
 redis.call('HSET', key('table', 'maintenances'), args.run, args.row)
@@ -37,21 +44,36 @@ export async function convertMaintenances(data: StoredData): Promise<void> {
   const changes = await readStoredRows<StoredChange>(data, 'maintenance-changes');
   await forEachRun(data, async (run) => {
     const stored = rows.find((row) => row.run === run.id && row.hypervisor !== undefined);
-    const isDrained = stored !== undefined && stored.state !== 'draining' && stored.state !== 'running commands';
+    const isDrained =
+      stored !== undefined && stored.state !== 'draining' && stored.state !== 'running commands';
     if (!isDrained || !isOpen(run) || run.fields.outdated !== undefined) return;
     const change = changes.get(stored.hypervisor!);
     const row = await toRow(data, run, stored, change?.run === run.id ? change : undefined);
     // The caller of a child run would take a success for the end of the maintenance, and go on to its next host.
     const state = run.fields.attached === undefined ? 'succeeded' : 'cancelled';
-    await data.redis.eval(CONVERT, 1, data.prefix, JSON.stringify({ run: run.id, row: JSON.stringify(row), state }));
+    await data.redis.eval(
+      CONVERT,
+      1,
+      data.prefix,
+      JSON.stringify({ run: run.id, row: JSON.stringify(row), state }),
+    );
   });
 
   // The other rows belong to runs that have ended or are about to be retired.
-  await rewriteRows<StoredMaintenance>(data, 'maintenances', (row) => (row.hypervisor === undefined ? row : undefined));
-  await rewriteRows<StoredChange>(data, 'maintenance-changes', (row) => (row.kind === undefined ? undefined : row));
+  await rewriteRows<StoredMaintenance>(data, 'maintenances', (row) =>
+    row.hypervisor === undefined ? row : undefined,
+  );
+  await rewriteRows<StoredChange>(data, 'maintenance-changes', (row) =>
+    row.kind === undefined ? undefined : row,
+  );
 }
 
-async function toRow(data: StoredData, run: StoredRun, stored: StoredMaintenance, change: StoredChange | undefined) {
+async function toRow(
+  data: StoredData,
+  run: StoredRun,
+  stored: StoredMaintenance,
+  change: StoredChange | undefined,
+) {
   const { hypervisor: name = '', by, reason, state, problem, staying } = stored;
   const journal = await readJournal(data, run);
   const times = [...journal.values()].map(({ startedAt }) => Date.parse(startedAt));
@@ -59,7 +81,8 @@ async function toRow(data: StoredData, run: StoredRun, stored: StoredMaintenance
   const isTaken = await hasSeenChange(data, run, journal, change);
   const end = change?.until && !isTaken ? change.until : stored.until;
   const until = end === null ? null : Date.parse(end);
-  const isAsked = state === 'checking' || run.fields.cancel !== undefined || (change?.until === null && !isTaken);
+  const isAsked =
+    state === 'checking' || run.fields.cancel !== undefined || (change?.until === null && !isTaken);
   const askedBack = { by: change?.by ?? by, at: changedAt, acceptChanges: change?.acceptChanges ?? false };
   const { remindMinutes = 60 } = JSON.parse(run.fields.options ?? '{}') as { remindMinutes?: number };
   const hasReminded = journal.keys().some((key) => key.startsWith('mail reminder'));
@@ -79,7 +102,8 @@ async function toRow(data: StoredData, run: StoredRun, stored: StoredMaintenance
     changedAt,
     until,
     remindMinutes,
-    remindAt: until === null || hasReminded || remindMinutes === 0 ? undefined : until - remindMinutes * MINUTE_MS,
+    remindAt:
+      until === null || hasReminded || remindMinutes === 0 ? undefined : until - remindMinutes * MINUTE_MS,
     hosts: { [name]: host },
     servers: await readStoppedServers(data, run, journal, name),
     reported: [`drained until ${stored.until && Date.parse(stored.until)}`, `not-ready false ${changedAt}`],
@@ -90,7 +114,8 @@ async function toRow(data: StoredData, run: StoredRun, stored: StoredMaintenance
 async function hasSeenChange(data: StoredData, run: StoredRun, journal: Journal, change: Json | undefined) {
   for (const step of journal) {
     const wakeup = step[0].startsWith('wait (') ? await readResult(data, run, step) : undefined;
-    if (JSON.stringify((wakeup as { change?: Json } | undefined)?.change) === JSON.stringify(change)) return true;
+    if (JSON.stringify((wakeup as { change?: Json } | undefined)?.change) === JSON.stringify(change))
+      return true;
   }
   return false;
 }
@@ -99,7 +124,9 @@ async function hasSeenChange(data: StoredData, run: StoredRun, journal: Journal,
 async function readChanges(data: StoredData, run: StoredRun, journal: Journal, name: string) {
   const result = async (key: string) => {
     const record = journal.get(key);
-    return record && ((await readResult(data, run, [key, record])) as Record<string, Json> | null | undefined);
+    return (
+      record && ((await readResult(data, run, [key, record])) as Record<string, Json> | null | undefined)
+    );
   };
   const files = listOrphanedChanges(await readHandback(handbackDir(data.stateDir)));
   const holds = files.filter((file) => file.run === run.id).map(({ hold }) => hold);
@@ -126,11 +153,19 @@ async function readStoppedServers(data: StoredData, run: StoredRun, journal: Jou
   const servers: Record<string, Json> = {};
   for (const step of [...journal].toSorted(([, a], [, b]) => a.n - b.n)) {
     const found = step[0].startsWith('guests of ') ? await readResult(data, run, step) : undefined;
-    const { running = [], guests = running } = (found ?? {}) as { running?: StoredGuest[]; guests?: StoredGuest[] };
+    const { running = [], guests = running } = (found ?? {}) as {
+      running?: StoredGuest[];
+      guests?: StoredGuest[];
+    };
     for (const { id, name, ramMb, by, action, status } of guests) {
       const stop = [...journal].find(([key]) => key.startsWith(`stop ${id} off `))?.[1];
       if (by !== 'stop' || stop === undefined) continue;
-      const off = { kind: 'stopped', at: Date.parse(stop.startedAt), action, wasInError: status === 'ERROR' || undefined };
+      const off = {
+        kind: 'stopped',
+        at: Date.parse(stop.startedAt),
+        action,
+        wasInError: status === 'ERROR' || undefined,
+      };
       servers[id] = { name, host, ramMb, fate: { kind: 'goes-off', cause: { code: 'not-live' } }, off };
     }
   }

@@ -15,7 +15,9 @@ const runNames: RunNames = {
   askingRuns: async ({ control }) =>
     [...(await control.rows(WAITING_HYPERVISORS)).values()].map(({ run }) => run),
   cancelWork: async (context, run, why) =>
-    run.job === DRAIN_JOB ? (await import('./maintenance.ts')).cancelMaintenance(context, run, why) : undefined,
+    run.job === DRAIN_JOB
+      ? (await import('./maintenance.ts')).cancelMaintenance(context, run, why)
+      : undefined,
   openQuestions: async ({ control }, { id, job }) =>
     job === REBOOT_JOB ? listRestartQuestions(control, id) : [],
   findQuestion: async ({ control }, { id, job }, typed) =>

@@ -29,7 +29,9 @@ function switchFor(name: 'stopServers' | 'moveStopped' | 'takeOver' | 'ignoreLim
 /** A field that `startDrain` does not name is passed to the job as the option of the same name. */
 const DrainBody = z.strictObject({
   reason: Why.describe(MaintenanceOptions.shape.reason.description ?? ''),
-  from: timeField('When the hypervisors must be ready to be switched off. By default, the drain begins at once').optional(),
+  from: timeField(
+    'When the hypervisors must be ready to be switched off. By default, the drain begins at once',
+  ).optional(),
   until: timeField('When to enable the hypervisor again').optional(),
   exec: z
     .array(z.string().min(1))
@@ -65,7 +67,8 @@ export const DRAIN_HYPERVISOR = defineAction({
   job: DRAIN_JOB,
   run: ({ hypervisor, ...request }, context) => startDrain(hypervisor, request, context, 'http'),
   description: `Moves the servers off a hypervisor, using the settings of reboot-hypervisors, and keeps it disabled. Operators get a reminder before the maintenance ends. The hypervisor is then checked and enabled. With --from, it plans an outage of several hypervisors or aggregates, and repeating the command changes the dates. This is only a preview unless dryRun is false, the job ${DRAIN_JOB} is armed, and you pass --go.`,
-  epilog: 'Examples:\n  nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go\n  nightshift drain rack-a --from "Sat 05:00" --until "Sat 18:00" --reason "The power is cut" --stop-servers --go',
+  epilog:
+    'Examples:\n  nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go\n  nightshift drain rack-a --from "Sat 05:00" --until "Sat 18:00" --reason "The power is cut" --stop-servers --go',
   flags: { exec: { placeholder: 'command' } },
   print: (started) => [formatStarted(started)],
 });
@@ -82,7 +85,8 @@ export async function startDrain(
   context: ActionContext,
   kind: 'cli' | 'http',
 ) {
-  if (until === undefined && from !== undefined) throw new InvalidField('until', 'is required with a start time');
+  if (until === undefined && from !== undefined)
+    throw new InvalidField('until', 'is required with a start time');
   if (until === undefined && exec.length === 0)
     throw new InvalidField('until', 'is required unless there are commands to run');
   const options = {

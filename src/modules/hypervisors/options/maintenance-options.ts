@@ -14,7 +14,12 @@ const Command = longSiteCommand(z.string()).extend({
 });
 
 export const MaintenanceOptions = z.strictObject({
-  hypervisor: z.string().min(1).describe('Full or short hostname of the hypervisor. With `from`, several hypervisors or aggregates, separated by commas'),
+  hypervisor: z
+    .string()
+    .min(1)
+    .describe(
+      'Full or short hostname of the hypervisor. With `from`, several hypervisors or aggregates, separated by commas',
+    ),
   reason: z
     .string()
     .trim()

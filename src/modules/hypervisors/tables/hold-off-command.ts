@@ -11,10 +11,10 @@ export type HoldOffCommand = {
   readonly unless?: readonly string[];
   /** Instructions for undoing it by hand. Default: `after` over ssh. */
   readonly undo?: string;
-}
+};
 
 /** The command with its templates filled in for one hypervisor. */
 export type FilledHoldOffCommand = HoldOffCommand & {
   /** True when it does not depend on the hypervisor, such as Ceph's `noout`, so that one command serves all. */
   readonly shared: boolean;
-}
+};

@@ -57,7 +57,11 @@ export type Outage = OutageTimes & {
   readonly ignoreLimits: boolean;
   readonly outsideWindow: boolean;
   /** They run on each host that is ready, from `from` on. Placeholders are not filled in yet. */
-  readonly commands: readonly { readonly on: string; readonly run: readonly string[]; readonly withinMinutes: number }[];
+  readonly commands: readonly {
+    readonly on: string;
+    readonly run: readonly string[];
+    readonly withinMinutes: number;
+  }[];
   /** The earliest boot of a host since its servers went off. */
   readonly firstBootAt?: EpochMs | undefined;
 };
@@ -166,7 +170,10 @@ export function withChanges(row: Maintenance, changes: Iterable<MaintenanceChang
 
 function withChange(before: Maintenance, change: MaintenanceChange): Maintenance {
   if (change.kind === 'cancel')
-    return withChange({ ...before, isAwaited: undefined }, { ...change, kind: 'return', hosts: listCancelledHosts(before) });
+    return withChange(
+      { ...before, isAwaited: undefined },
+      { ...change, kind: 'return', hosts: listCancelledHosts(before) },
+    );
   const { at } = change;
   const row = { ...before, changedAt: at, advancedAt: undefined };
   const open = listOpenHosts(row);
@@ -184,9 +191,16 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
   const renewed = open.map((name): HostUpdate => {
     const { stage, waitsForOperator } = row.hosts[name]!;
     const wasOver = stage === 'returning' || stage === 'late' || waitsForOperator;
-    return [name, { ...afresh, askedBack: undefined, ...(wasOver && { stage: 'ready', problem: undefined }) }];
+    return [
+      name,
+      { ...afresh, askedBack: undefined, ...(wasOver && { stage: 'ready', problem: undefined }) },
+    ];
   });
-  const moved = { ...withHosts(row, renewed), until, remindAt: findReminderTime(until, at, row.remindMinutes) };
+  const moved = {
+    ...withHosts(row, renewed),
+    until,
+    remindAt: findReminderTime(until, at, row.remindMinutes),
+  };
   return change.kind === 'new-end' ? moved : { ...moved, outage: change.outage };
 }
 
@@ -231,7 +245,9 @@ export function listCancelledHosts(row: Maintenance): string[] {
 /** The hosts that somebody may have switched off on purpose. */
 export function listHostsThatMayBeOff(row: Maintenance, now: EpochMs): string[] {
   const isOut = now >= (row.outage?.stopAt ?? now);
-  return listOpenHosts(row).filter((name) => isOut || !['planned', 'draining'].includes(row.hosts[name]!.stage));
+  return listOpenHosts(row).filter(
+    (name) => isOut || !['planned', 'draining'].includes(row.hosts[name]!.stage),
+  );
 }
 
 export function listServers({ servers }: Maintenance): (MaintainedServer & { readonly id: string })[] {

@@ -5,7 +5,14 @@ import type { Json } from '../../../core/engine/job.ts';
 import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { parseReason } from './disable-reason.ts';
 import type { HeldHost, Holds } from './holder.ts';
-import { listOpenHosts, MAINTENANCE_CHANGES, MAINTENANCES, type Maintenance, toHostMaintenance, withChanges } from './maintenances.ts';
+import {
+  listOpenHosts,
+  MAINTENANCE_CHANGES,
+  MAINTENANCES,
+  type Maintenance,
+  toHostMaintenance,
+  withChanges,
+} from './maintenances.ts';
 import { RESERVATIONS } from './reservations.ts';
 import { WAITING_HYPERVISORS } from './waiting-hypervisors.ts';
 

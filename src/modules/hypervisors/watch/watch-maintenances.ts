@@ -18,15 +18,22 @@ const LOOK_EVERY_MS = 5 * MINUTE_MS;
 const REPEAT_AFTER_MS = 10 * MINUTE_MS;
 
 /** It asks for no arming, because the runs do so before they disrupt anything, and must undo their work in any case. */
-export function maintenanceWatch({ clientsOf, engine, log }: Pick<BackgroundContext, 'clientsOf' | 'engine' | 'log'>) {
+export function maintenanceWatch({
+  clientsOf,
+  engine,
+  log,
+}: Pick<BackgroundContext, 'clientsOf' | 'engine' | 'log'>) {
   const lastLooks = new Map<string, EpochMs>();
 
   async function* findDue(now: EpochMs): AsyncIterable<DueRun> {
-    const rows = (await readMaintenances(engineSource(engine(), new Date(now)))).filter((row) => !isWithFirstRun(row));
+    const rows = (await readMaintenances(engineSource(engine(), new Date(now)))).filter(
+      (row) => !isWithFirstRun(row),
+    );
     for (const run of lastLooks.keys()) if (!rows.some((row) => row.run === run)) lastLooks.delete(run);
     const open = rows.length === 0 ? [] : (await engine().runs.open()).filter(({ outdated }) => !outdated);
     const idle = rows.filter(
-      ({ run }) => !open.some(({ job, trigger }) => job === DRAIN_JOB && trigger.kind === 'run' && trigger.by === run),
+      ({ run }) =>
+        !open.some(({ job, trigger }) => job === DRAIN_JOB && trigger.kind === 'run' && trigger.by === run),
     );
     const toRun = (row: Maintenance, news: string): DueRun => ({
       kind: 'new-run',

@@ -395,7 +395,11 @@ it('warns if a maintenance returns a hypervisor to service without a required fi
 
   const warnings = [];
   for (const { name } of [fixed!, vulnerable!]) {
-    const { report } = await site.play('drain-hypervisor', { hypervisor: name, reason: 'fan', commands: [{ run: ['true'] }] });
+    const { report } = await site.play('drain-hypervisor', {
+      hypervisor: name,
+      reason: 'fan',
+      commands: [{ run: ['true'] }],
+    });
     warnings.push(report?.sections?.find(({ key }) => key === 'fixes')?.items?.[0]?.facts);
   }
 

@@ -37,29 +37,32 @@ it.each([
   ['undisturbed', undefined],
   ['when the daemon dies after each step has begun', { when: 'after', script: 'begin-step' }],
   ['when the daemon dies before each step is journalled', { when: 'before', script: 'finish-step' }],
-] as const)('moves the half of a rack that fits, stops the rest and starts it again, %s', async (_, point) => {
-  const site = await openRackSite();
-  const killed = point && site.killAtEachStep(point);
+] as const)(
+  'moves the half of a rack that fits, stops the rest and starts it again, %s',
+  async (_, point) => {
+    const site = await openRackSite();
+    const killed = point && site.killAtEachStep(point);
 
-  await planUntil(on(15, '21:00'), site);
-  expect([await site.stages(), site.disabled()]).toEqual([['planned', 'planned'], []]);
-  await site.passUntil(on(16, '04:20'));
-  expect([site.running(RACK), site.disabled()]).toEqual([['db-1', 'db-2'], RACK]);
-  await site.passUntil(on(16, '05:05'));
-  expect([site.running(RACK), await site.stages()]).toEqual([[], ['ready', 'ready']]);
-  site.switchOff();
-  await site.passUntil(on(16, '17:30'));
-  site.switchOn();
-  await site.passUntil(on(16, '18:30'));
+    await planUntil(on(15, '21:00'), site);
+    expect([await site.stages(), site.disabled()]).toEqual([['planned', 'planned'], []]);
+    await site.passUntil(on(16, '04:20'));
+    expect([site.running(RACK), site.disabled()]).toEqual([['db-1', 'db-2'], RACK]);
+    await site.passUntil(on(16, '05:05'));
+    expect([site.running(RACK), await site.stages()]).toEqual([[], ['ready', 'ready']]);
+    site.switchOff();
+    await site.passUntil(on(16, '17:30'));
+    site.switchOn();
+    await site.passUntil(on(16, '18:30'));
 
-  await expectAllBack(site);
-  // One of the stops is that of `idle`, by its owner.
-  expect(['stop', 'start'].map((action) => countActions(site, action))).toEqual([3, 2]);
-  expect(site.events('migration began')).toHaveLength(2);
-  expect(site.events('guest died')).toEqual([]);
-  expect(site.subjects()).toEqual([LAST_DAY, READY, 'rack-a is back']);
-  expect(killed?.size ?? Infinity).toBeGreaterThan(60);
-});
+    await expectAllBack(site);
+    // One of the stops is that of `idle`, by its owner.
+    expect(['stop', 'start'].map((action) => countActions(site, action))).toEqual([3, 2]);
+    expect(site.events('migration began')).toHaveLength(2);
+    expect(site.events('guest died')).toEqual([]);
+    expect(site.subjects()).toEqual([LAST_DAY, READY, 'rack-a is back']);
+    expect(killed?.size ?? Infinity).toBeGreaterThan(60);
+  },
+);
 
 it('starts all servers on Sunday if the daemon is off until then', async () => {
   const site = await planUntil(on(16, '05:05'));
@@ -74,24 +77,27 @@ it('starts all servers on Sunday if the daemon is off until then', async () => {
   expect(site.subjects()).toEqual([LAST_DAY, READY, 'rack-a is back']);
 });
 
-it.each([false, true])('starts the servers that the cut has killed while the daemon was off (Masakari: %s)', async (hasMasakari) => {
-  const site = await openRackSite();
-  if (hasMasakari) installMasakari(site.world, 'marked');
-  await planUntil(on(16, '02:00'), site);
-  await site.stayDown(3 * HOUR_MS);
-  site.switchOff();
-  await site.stayDown(13 * HOUR_MS);
-  site.switchOn();
-  await site.stayDown(5 * MINUTE_MS);
+it.each([false, true])(
+  'starts the servers that the cut has killed while the daemon was off (Masakari: %s)',
+  async (hasMasakari) => {
+    const site = await openRackSite();
+    if (hasMasakari) installMasakari(site.world, 'marked');
+    await planUntil(on(16, '02:00'), site);
+    await site.stayDown(3 * HOUR_MS);
+    site.switchOff();
+    await site.stayDown(13 * HOUR_MS);
+    site.switchOn();
+    await site.stayDown(5 * MINUTE_MS);
 
-  await site.pass(45 * MINUTE_MS);
+    await site.pass(45 * MINUTE_MS);
 
-  expect([await site.rows(), site.running()]).toEqual([[], ALL_THAT_RAN]);
-  expect(site.disabled()).toEqual(hasMasakari ? RACK : []);
-  const { text } = site.mailsToOperators().findLast(({ subject }) => subject.includes('rack-a is back'))!;
-  expect(text).toMatch(/db-\d and db-\d lost power while they were running/);
-  expect(text.includes('Masakari detected host failed')).toBe(hasMasakari);
-});
+    expect([await site.rows(), site.running()]).toEqual([[], ALL_THAT_RAN]);
+    expect(site.disabled()).toEqual(hasMasakari ? RACK : []);
+    const { text } = site.mailsToOperators().findLast(({ subject }) => subject.includes('rack-a is back'))!;
+    expect(text).toMatch(/db-\d and db-\d lost power while they were running/);
+    expect(text.includes('Masakari detected host failed')).toBe(hasMasakari);
+  },
+);
 
 it('reports the delay at 19:00 if Nova returns three hours late, and then needs no command', async () => {
   const site = await planUntil(on(16, '05:05'));

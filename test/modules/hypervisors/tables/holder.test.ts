@@ -20,9 +20,9 @@ const WAIT = { waiting: { hv1: waitRow({ run, since: 0, until }) } };
 const ROW = {
   hypervisor: 'hv1',
   run,
- name: 'rack-a',
- stage: 'ready',
- from: null,
+  name: 'rack-a',
+  stage: 'ready',
+  from: null,
   until,
   by: 'kim',
   reason: 'disk',

@@ -298,7 +298,13 @@ export const DRAINS = [
   ...mutantsOf(
     'src/modules/hypervisors/drain/stop-and-start/steps/start-again.ts',
     [DRAIN_LOOKS, STOPPED],
-    [['each server waits for the start of the one before it', 'await requestStarts(ctx, guests, keySuffix);', '']],
+    [
+      [
+        'each server waits for the start of the one before it',
+        'await requestStarts(ctx, guests, keySuffix);',
+        '',
+      ],
+    ],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/recovery/keep-disabled.ts',

@@ -217,7 +217,8 @@ async function findOtherDrain(
 ): Promise<string | undefined> {
   const holds = await readHolds(holdSource(scope), fleet.hypervisors);
   // A drain on demand that waits for its turn has disabled nothing yet, but goes before our next hypervisor.
-  for (const [name, { state, from }] of Object.entries(holds.maintenances)) if (state === 'draining' && from === null) return name;
+  for (const [name, { state, from }] of Object.entries(holds.maintenances))
+    if (state === 'draining' && from === null) return name;
 
   for (const { name, disabled } of fleet.hypervisors) {
     const holder = holderOf({ name, disabled }, holds);

@@ -213,7 +213,9 @@ async function readWatchedMachines({
     readKernels: async () =>
       new Map((await rows(LAST_SEEN)).entries().map(([name, { answer }]) => [name, answer?.running])),
     claims: Object.fromEntries(await rows(CLAIMS)),
-    inMaintenance: new Set((await rows(MAINTENANCES)).values().flatMap((row) => listHostsThatMayBeOff(row, now))),
+    inMaintenance: new Set(
+      (await rows(MAINTENANCES)).values().flatMap((row) => listHostsThatMayBeOff(row, now)),
+    ),
     sample: { ...DEPTHS[depth].sample, askedAt: memory.askedAt },
   };
 }

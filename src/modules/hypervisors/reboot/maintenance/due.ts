@@ -81,7 +81,9 @@ function listOutageTimes(row: Maintenance, outage: Outage, last: EpochMs): Epoch
   const nights = listServers(row).flatMap(({ fate, end }) => (fate.kind === 'moves' && !end ? fate.at : []));
   const isBehind =
     nights.some((at) => at <= last) ||
-    unprepared.some(({ stage, refusal }) => refusal !== undefined || (stage === 'planned' && closeAt <= last));
+    unprepared.some(
+      ({ stage, refusal }) => refusal !== undefined || (stage === 'planned' && closeAt <= last),
+    );
   return [...fixed, ...new Set(nights), last + (isBehind ? HOUR_MS : DAY_MS)];
 }
 

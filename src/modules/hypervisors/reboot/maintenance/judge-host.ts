@@ -46,7 +46,9 @@ export function judgeHost(
   const verdict = decide(row, name, finding, now);
   if (verdict?.kind !== 'update') return verdict;
   const before: Readonly<Record<string, unknown>> = row.hosts[name]!;
-  return Object.entries(verdict.update).some(([field, value]) => before[field] !== value) ? verdict : undefined;
+  return Object.entries(verdict.update).some(([field, value]) => before[field] !== value)
+    ? verdict
+    : undefined;
 }
 
 function decide(row: Maintenance, name: string, finding: HostFinding, now: EpochMs): HostVerdict | undefined {
@@ -65,7 +67,8 @@ function decide(row: Maintenance, name: string, finding: HostFinding, now: Epoch
   // Without a date, the checks themselves wait for the host, and their failure is left to a person.
   if (outage === undefined && disabled !== undefined) return { kind: 'check' };
 
-  if (finding.kind === 'broken' && finding.isVersionStopped) return update({ stage: 'late', problem: finding.why });
+  if (finding.kind === 'broken' && finding.isVersionStopped)
+    return update({ stage: 'late', problem: finding.why });
   const stage = now - since < LATE_AFTER_MS && host.stage !== 'late' ? 'returning' : 'late';
   if (finding.kind !== 'sound')
     return update({ stage, problem: 'why' in finding ? finding.why : 'OpenStack does not answer' });
@@ -107,10 +110,16 @@ function judgeTakenOver(
 }
 
 function mayTryStarts({ advancedAt }: Maintenance, { failedStartAt }: MaintainedHost, now: EpochMs): boolean {
-  return failedStartAt === undefined || (findNextStartTry(failedStartAt, advancedAt ?? now) ?? Infinity) <= now;
+  return (
+    failedStartAt === undefined || (findNextStartTry(failedStartAt, advancedAt ?? now) ?? Infinity) <= now
+  );
 }
 
-function judgeReadiness(row: Maintenance, host: MaintainedHost, finding: HostFinding): HostVerdict | undefined {
+function judgeReadiness(
+  row: Maintenance,
+  host: MaintainedHost,
+  finding: HostFinding,
+): HostVerdict | undefined {
   if (finding.kind !== 'empty' && finding.kind !== 'occupied') return undefined;
   const whys = [host.refusal, host.commandFailure, finding.kind === 'occupied' ? finding.why : undefined];
   const problem = joinClauses(...whys) || undefined;
@@ -124,7 +133,10 @@ function judgeWaitingHost(name: string, host: MaintainedHost, finding: HostFindi
   const { checks } = host;
   if (checks === undefined || (finding.kind === 'away' && checks === 'unanswered')) return undefined;
   if (finding.kind === 'sound' && checks !== 'passed')
-    return update({ checks: 'passed', problem: describeRecovery(name, { wasAway: checks === 'unanswered' }) });
+    return update({
+      checks: 'passed',
+      problem: describeRecovery(name, { wasAway: checks === 'unanswered' }),
+    });
   // A host that was too late fails some checks while it boots.
   const next = checks === 'passed' ? 'failed' : checks;
   return 'why' in finding ? update({ checks: next, problem: finding.why }) : undefined;

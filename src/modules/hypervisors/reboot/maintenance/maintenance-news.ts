@@ -67,7 +67,9 @@ export function describeProgress(row: Maintenance, reader: Reader): StructuredRe
   const latest = describeReturn(row) ?? describeReadiness(row, outage, reader);
   const period = [outage.from, until!].map((at) => formatInstant(at, reader.zone, reader.now));
   const headline = `${name} is out from ${period[0]} until ${period[1]}.`;
-  return latest?.report ?? { headline, sections: withoutEmptySections([listProblems(row, listOpenHosts(row))]) };
+  return (
+    latest?.report ?? { headline, sections: withoutEmptySections([listProblems(row, listOpenHosts(row))]) }
+  );
 }
 
 function listNewsOfDrain(row: Maintenance, { now, zone }: Reader): News[] {
@@ -81,7 +83,10 @@ function listNewsOfDrain(row: Maintenance, { now, zone }: Reader): News[] {
   if (host.stage !== 'ready' || maintenance.until === null) return [];
   const drained = { ...status, keys: [`drained until ${row.until}`] };
   if (row.remindAt === undefined || now < row.remindAt) return [drained];
-  const reminder = { subject: summarizeReminder(maintenance, zone), report: describeReminder(maintenance, zone) };
+  const reminder = {
+    subject: summarizeReminder(maintenance, zone),
+    report: describeReminder(maintenance, zone),
+  };
   return [drained, { ...reminder, keys: [`reminder of ${row.until}`] }];
 }
 
@@ -89,9 +94,15 @@ function describeDrain(row: Maintenance, zone: string): Omit<News, 'keys'> {
   const [name, { stage, outcome = '' }] = Object.entries(row.hosts)[0]!;
   const maintenance = toHostMaintenance(row, name);
   if (stage !== 'back')
-    return { subject: summarizeMaintenance(maintenance, zone), report: describeMaintenance(maintenance, zone) };
+    return {
+      subject: summarizeMaintenance(maintenance, zone),
+      report: describeMaintenance(maintenance, zone),
+    };
   const subject = `The maintenance of ${name} is over`;
-  return { subject, report: { headline: `${subject}.`, sections: [{ key: 'result', text: toSentences(outcome) }] } };
+  return {
+    subject,
+    report: { headline: `${subject}.`, sections: [{ key: 'result', text: toSentences(outcome) }] },
+  };
 }
 
 function describeRefusals(row: Maintenance, { from }: Outage, { now, zone }: Reader): News | undefined {
@@ -224,7 +235,8 @@ function describeReturn(row: Maintenance): News | undefined {
   let subject = `${row.name} is back${isOver ? '' : `, except ${formatList(exceptions)}`}`;
   if (wasCalledOff) subject = `The outage of ${row.name} is called off`;
   else if (listHostsIn(row, 'back').length === 0) subject = `${row.name} is not back yet`;
-  const stillOff = down.length === 0 ? '' : `${listNames(down)} ${down.length === 1 ? 'is' : 'are'} still off.`;
+  const stillOff =
+    down.length === 0 ? '' : `${listNames(down)} ${down.length === 1 ? 'is' : 'are'} still off.`;
   return {
     keys: isOver ? ['over'] : late.map((name) => `late ${name} ${row.hosts[name]!.checks} ${row.changedAt}`),
     subject,
@@ -247,8 +259,11 @@ function describeServers(servers: readonly MaintainedServer[]): string[] {
   return [
     running.length > 0 && `${formatCount(running.length, 'server runs', 'servers run')} again.`,
     crashed.length > 0 && `${listNames(crashed)} lost power while ${they(crashed)} running, and crashed.`,
-    evacuated.length > 0 && `Masakari or an operator has rebuilt ${listNames(evacuated)} on another hypervisor.`,
-    ...servers.map(({ name, end }) => end?.kind === 'left' && `${plainName(name)} is not running: ${end.why}.`),
+    evacuated.length > 0 &&
+      `Masakari or an operator has rebuilt ${listNames(evacuated)} on another hypervisor.`,
+    ...servers.map(
+      ({ name, end }) => end?.kind === 'left' && `${plainName(name)} is not running: ${end.why}.`,
+    ),
   ].filter((sentence) => sentence !== false);
 }
 

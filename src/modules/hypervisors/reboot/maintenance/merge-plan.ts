@@ -53,7 +53,9 @@ export function withPlan(row: Maintenance, outage: Outage, plan: OutagePlan, now
     const isOff = before?.off !== undefined && !isAfresh;
     const isCutOff = now >= stopAt && planned.fate.kind === 'left-to-you' && planned.fate.ban === 'host-down';
     servers[id] =
-      before !== undefined && (isOff || isCutOff) ? before : { ...before, ...planned, off: undefined, end: undefined };
+      before !== undefined && (isOff || isCutOff)
+        ? before
+        : { ...before, ...planned, off: undefined, end: undefined };
   }
   for (const [id, server] of Object.entries(row.servers)) servers[id] ??= server;
   return { ...row, outage: { ...outage, closeAt, lastCallAt, noticeBy, stopAt }, servers };

@@ -34,6 +34,7 @@ import type {
   TrackedServer,
 } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { server } from '../../../../support/builders.ts';
+import { maintenanceRow } from '../../../../support/maintenance-row.ts';
 import {
   claimUntil,
   crashAt,
@@ -43,7 +44,6 @@ import {
   watched,
   witnesses,
 } from '../../support/watched-machines.ts';
-import { maintenanceRow } from '../../../../support/maintenance-row.ts';
 
 const isoHoursAgo = (hours: number) => toIso(hoursAgo(hours));
 

@@ -71,9 +71,9 @@ const awaited = { ...blocked, waitTerms: { days: 14, asksOwners: true } } as con
 const maintenance = {
   hypervisor: 'hv01',
   run: 'm',
- name: 'rack-a',
- stage: 'ready',
- from: null,
+  name: 'rack-a',
+  stage: 'ready',
+  from: null,
   by: 'kim',
   reason: 'disk',
   state: 'empty',

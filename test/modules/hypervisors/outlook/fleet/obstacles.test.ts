@@ -341,9 +341,9 @@ describe('the overview', () => {
     const maintenance = {
       hypervisor: 'hv1',
       run: 'r',
- name: 'rack-a',
- stage: 'ready' as const,
- from: null,
+      name: 'rack-a',
+      stage: 'ready' as const,
+      from: null,
       by: 'kim',
       reason: 'fan',
       until: day(3),

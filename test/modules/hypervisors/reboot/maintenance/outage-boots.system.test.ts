@@ -95,7 +95,12 @@ it('keeps a host that was drained without a date disabled if it comes back on a 
     actAsOwner(world, server.id, 'stop');
   await site.skip(HOUR_MS);
   await stopKernel(site);
-  const run = await site.drain('hv4', { from: undefined, until: '2h', stopServers: false, outsideWindow: true });
+  const run = await site.drain('hv4', {
+    from: undefined,
+    until: '2h',
+    stopServers: false,
+    outsideWindow: true,
+  });
   expect(run.error).toBeUndefined();
   await site.passUntil(world.now + HOUR_MS / 2);
 

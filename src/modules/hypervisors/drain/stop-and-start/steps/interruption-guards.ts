@@ -32,7 +32,8 @@ export function createInterruptionGuard(
     const whyWaiting = await whyClusterNotReady();
     if (whyWaiting !== undefined) return whyWaiting;
 
-    const whyForbidden = await (move.whyUnannounced?.(scope, server) ?? whyNoticeForbids(ctx, scope, server, settings));
+    const whyForbidden = await (move.whyUnannounced?.(scope, server) ??
+      whyNoticeForbids(ctx, scope, server, settings));
     if (whyForbidden !== undefined) throw new PermanentError(whyForbidden);
     return undefined;
   };

@@ -227,7 +227,8 @@ export class RolePrecautions {
     let failure: string | undefined;
     for (const role of this.#takenDownRow.roles) {
       const prepared = await tryStep(() => this.#prepareEach([role]));
-      if (!prepared.ok) failure ??= joinClauses('the host roles could not be prepared', prepared.error.message);
+      if (!prepared.ok)
+        failure ??= joinClauses('the host roles could not be prepared', prepared.error.message);
     }
     return failure;
   }

@@ -48,7 +48,9 @@ export async function advanceMaintenance(ownCtx: Ctx, run: string): Promise<Main
 
   await ctx.step('finish the work on the maintenance', { effect: 'idempotent' }, async ({ table }) => {
     const isOver = listOpenHosts(row).length === 0;
-    await table(MAINTENANCES).update(run, (last) => (last && !isOver ? { ...last, advancedAt: now } : undefined));
+    await table(MAINTENANCES).update(run, (last) =>
+      last && !isOver ? { ...last, advancedAt: now } : undefined,
+    );
   });
   await ownCtx.release(lease);
   return row;

@@ -8,12 +8,18 @@ import { MAINTENANCE_CHANGES, type Maintenance } from '../../../tables/maintenan
 import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 
 /** A cancellation ends the maintenance too. */
-export async function awaitEnd(ctx: Ctx, { name, hosts }: Pick<Maintenance, 'name' | 'hosts'>): Promise<void> {
+export async function awaitEnd(
+  ctx: Ctx,
+  { name, hosts }: Pick<Maintenance, 'name' | 'hosts'>,
+): Promise<void> {
   const findOpen = async (scope: StepScope) =>
-    (await readMaintenances(holdSource(scope))).find((row) => Object.keys(hosts).some((host) => host in row.hosts));
+    (await readMaintenances(holdSource(scope))).find((row) =>
+      Object.keys(hosts).some((host) => host in row.hosts),
+    );
   let needsOperator = false;
   const wait = {
-    why: () => (needsOperator ? `an operator to run: nightshift undrain ${name}` : 'the end of the maintenance'),
+    why: () =>
+      needsOperator ? `an operator to run: nightshift undrain ${name}` : 'the end of the maintenance',
     withinMs: Number.POSITIVE_INFINITY,
     everyMs: Math.min(ctx.options.waitPollSeconds * 1000, 5 * MINUTE_MS),
     label: 'Wait for the end of the maintenance',

@@ -51,7 +51,12 @@ async function findUnarmed({ cloud, armed }: Ctx, { hosts }: Maintenance): Promi
   return unarmed.length === 0 ? undefined : `${DRAIN_JOB} is not armed for ${formatList(unarmed, 5)}`;
 }
 
-async function planAndStore(ctx: Ctx, scope: StepScope, wanted: Maintenance, from: EpochMs): Promise<string | null> {
+async function planAndStore(
+  ctx: Ctx,
+  scope: StepScope,
+  wanted: Maintenance,
+  from: EpochMs,
+): Promise<string | null> {
   const now = scope.now().getTime();
   const { stopServers, ignoreLimits, outsideWindow, commands } = ctx.options;
   const rows = await readMaintenances(holdSource(scope));

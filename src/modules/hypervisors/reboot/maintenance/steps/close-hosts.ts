@@ -31,7 +31,8 @@ export async function closeHosts(ctx: Ctx, row: Maintenance, now: EpochMs): Prom
     const done = await tryStep(() => (isClosed ? close(ctx, name, holding) : reopen(ctx, name)));
     const refusal = done.ok ? done.value.refusal : done.error.message;
     // A host that is being shut down has the refusals of that step.
-    if (isUntouched(row.hosts[name]!)) updates.push([name, { ...(done.ok && done.value), refusal, problem: refusal }]);
+    if (isUntouched(row.hosts[name]!))
+      updates.push([name, { ...(done.ok && done.value), refusal, problem: refusal }]);
   }
   return changeRow(ctx, 'record which hypervisors are disabled', (current) => withHosts(current, updates));
 }
@@ -53,7 +54,11 @@ function readHoldings(ctx: Ctx, names: readonly string[]): Promise<Record<string
 }
 
 /** A host that somebody else keeps disabled takes no new servers either, so it goes through the outage as it is. */
-async function close(ctx: Ctx, name: string, { disabled, holder, run }: Holding): Promise<Partial<MaintainedHost>> {
+async function close(
+  ctx: Ctx,
+  name: string,
+  { disabled, holder, run }: Holding,
+): Promise<Partial<MaintainedHost>> {
   const closed = { stage: 'draining', disabledByOthers: undefined } as const;
   if (disabled === ctx.disableReason) return closed;
   if (holder === 'somebody-else' || holder === 'nobody') return { ...closed, disabledByOthers: disabled };

@@ -58,7 +58,9 @@ async function inspectReturn(
 ): Promise<HostFinding> {
   const host = row.hosts[name]!;
   const isCalledOff = isUntouched(host) && now < (row.outage?.stopAt ?? 0);
-  const needsLook = host.waitsForOperator ? host.checks !== undefined : row.outage !== undefined && !isCalledOff;
+  const needsLook = host.waitsForOperator
+    ? host.checks !== undefined
+    : row.outage !== undefined && !isCalledOff;
   if (service === undefined || !needsLook) return { kind: 'unknown' };
   const services = new Map([[name, service]]);
   const reading = (await probeMachines(clients, [name], { services, signal: scope.signal })).get(name)!;
@@ -74,7 +76,11 @@ async function inspectReturn(
 }
 
 /** Nova lets owners start their stopped servers on a disabled hypervisor. Only the host itself can show that it is empty. */
-async function inspectGuests(look: Look, name: string, service: ServiceState | undefined): Promise<HostFinding> {
+async function inspectGuests(
+  look: Look,
+  name: string,
+  service: ServiceState | undefined,
+): Promise<HostFinding> {
   const { clients, scope, row } = look;
   const { stage } = row.hosts[name]!;
   const isFirstLook = stage === 'shutting-down';
@@ -99,9 +105,14 @@ async function inspectGuests(look: Look, name: string, service: ServiceState | u
 }
 
 /** While Nova is away, the row says which servers were left running. */
-async function listRunning({ clients, row }: Look, name: string, service: ServiceState | undefined): Promise<string[]> {
+async function listRunning(
+  { clients, row }: Look,
+  name: string,
+  service: ServiceState | undefined,
+): Promise<string[]> {
   const occupancy = service && (await unlessCloudIsAway(() => clients.cloud.occupancy(name)));
-  if (occupancy !== undefined) return occupancy.servers.filter(({ status }) => status === 'ACTIVE').map(serverName);
+  if (occupancy !== undefined)
+    return occupancy.servers.filter(({ status }) => status === 'ACTIVE').map(serverName);
   if (row.hosts[name]!.stage !== 'shutting-down') return [];
   return listServers(row)
     .filter(({ host, fate, off, end }) => host === name && fate.kind !== 'was-off' && !off && !end)

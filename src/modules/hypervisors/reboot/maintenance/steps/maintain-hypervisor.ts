@@ -82,7 +82,9 @@ export async function previewMaintenance(ctx: Ctx, maintenance: HostMaintenance)
     }
     if (isRefused(plan)) return reportRefusal(plan.held);
     if (staleRecords !== undefined) return reportRefusal(staleRecords.facts.finding);
-    const commands = commandsFor(ctx.options.commands, name).map(({ on, run }) => `${asTyped(run)} (on ${on})`);
+    const commands = commandsFor(ctx.options.commands, name).map(
+      ({ on, run }) => `${asTyped(run)} (on ${on})`,
+    );
     ctx.report(describePreview(maintenance, { ...plan, commands }));
     return plan;
   });
@@ -96,7 +98,10 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
   const { name } = row;
   const ctx = inNameOf(ownCtx, row);
   const maintenance = toHostMaintenance(row, name);
-  const refused = (why: string): DrainEnd => ({ kind: 'undone', result: { name, verdict: Verdict.notStarted, why } });
+  const refused = (why: string): DrainEnd => ({
+    kind: 'undone',
+    result: { name, verdict: Verdict.notStarted, why },
+  });
   const busy = await whyBusy(ctx, name);
   if (busy !== null) return refused(busy);
   await ctx
@@ -115,7 +120,9 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
     noteHost(ctx, row);
   });
   const result = await disableForMaintenance(ctx, maintenance);
-  const ended: DrainEnd = result ? { kind: 'undone', result } : await drainAndMaintain(ctx, maintenance, plan);
+  const ended: DrainEnd = result
+    ? { kind: 'undone', result }
+    : await drainAndMaintain(ctx, maintenance, plan);
   if (ended.kind === 'drained') return ended;
   await sendOutcomesOn(ctx, name);
   await ctx.step('end the maintenance', { effect: 'idempotent' }, async ({ table }) =>
@@ -186,7 +193,9 @@ async function drainAndMaintain(
   };
   let expected: DrainedState;
   try {
-    await notifyOfPlan(ctx, campaign, { work: 'maintenance', until: maintenance.until }).catch(ignoreCancellation);
+    await notifyOfPlan(ctx, campaign, { work: 'maintenance', until: maintenance.until }).catch(
+      ignoreCancellation,
+    );
     const emptied = await tryStep(() => drainForMaintenance(ctx, maintenance, { touched, paused }));
     if (!emptied.ok) return await abandon(emptied.error.message);
     if (emptied.value.kind === 'obstructed') return await abandon(emptied.value.why);
@@ -199,7 +208,9 @@ async function drainAndMaintain(
   await ctx.release(`hypervisor ${name}`);
   const { staying, ...state } = expected;
   if (ctx.options.commands.length > 0)
-    await changeRow(ctx, 'begin the commands', (row) => withHosts(row, [[name, { stage: 'running-commands', staying }]]));
+    await changeRow(ctx, 'begin the commands', (row) =>
+      withHosts(row, [[name, { stage: 'running-commands', staying }]]),
+    );
   const commandFailure = (await runCommands(ctx, name))?.message;
   const host: MaintainedHost = {
     ...(commandFailure === undefined

@@ -46,7 +46,11 @@ export async function runOutageCommands(ctx: Ctx, row: Maintenance, now: EpochMs
 }
 
 /** Returns what has gone wrong. Nova may be switched off by now, so only the host says whether it is empty. */
-async function runOnReadyHost(ctx: Ctx, name: string, commands: readonly LongSiteCommand[]): Promise<string | undefined> {
+async function runOnReadyHost(
+  ctx: Ctx,
+  name: string,
+  commands: readonly LongSiteCommand[],
+): Promise<string | undefined> {
   const whyNot = async ({ signal }: StepScope) => {
     const guests = await askGuests(ctx, name, ctx.options.listDomains, signal);
     if (!guests.known) return guests.why;

@@ -30,12 +30,18 @@ import { changeRow } from './stored-row.ts';
 
 type DueMove = { readonly id: string; readonly host: string; readonly to: string };
 /** `refused` concerns all further moves too. */
-type MoveEnd = { readonly kind: 'done' | 'failed' | 'late' } | { readonly kind: 'refused'; readonly why: string };
+type MoveEnd =
+  | { readonly kind: 'done' | 'failed' | 'late' }
+  | { readonly kind: 'refused'; readonly why: string };
 
 /** The earlier plan stays in force if there can be no new one, because the date does not wait. */
 export async function planAgain(ctx: Ctx, stored: Maintenance, key: string): Promise<Maintenance> {
   const planned = await tryStep(() =>
-    changeRow(ctx, key, async (row, scope) => (await unlessCloudIsAway(() => readPlan(ctx, scope, row))) ?? row),
+    changeRow(
+      ctx,
+      key,
+      async (row, scope) => (await unlessCloudIsAway(() => readPlan(ctx, scope, row))) ?? row,
+    ),
   );
   return planned.ok ? planned.value : stored;
 }
@@ -90,7 +96,11 @@ export async function moveServers(ctx: Ctx, row: Maintenance): Promise<Maintenan
 async function whyNotNow(ctx: Ctx, { name }: Maintenance): Promise<string | undefined> {
   const unarmed = await ctx.step('check the arming', { effect: 'read' }, async () => whyUnarmed(ctx) ?? null);
   if (unarmed !== null) return unarmed;
-  const options = { ...ctx.options, gate: { ...ctx.options.gate, patienceMinutes: 0 }, askedBy: 'person' } as const;
+  const options = {
+    ...ctx.options,
+    gate: { ...ctx.options.gate, patienceMinutes: 0 },
+    askedBy: 'person',
+  } as const;
   return (await queueForDrain({ ctx: { ...ctx, options }, name }))?.facts.finding;
 }
 

@@ -7,7 +7,11 @@ import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 
 /** An operator may have installed a fix during the maintenance, which only the next fleet check would show. For use inside a step. */
-export async function warnOfOpenFixes(ctx: Context<unknown>, scope: StepScope, name: string): Promise<ReportSection[]> {
+export async function warnOfOpenFixes(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  name: string,
+): Promise<ReportSection[]> {
   if (ctx.fixes === undefined) return [];
   const ids = (await readViewInStep(ctx, scope)).fixes.flatMap(({ id, unpatched }) =>
     unpatched.some((host) => host.name === name) ? [id] : [],

@@ -29,7 +29,9 @@ export async function openMaintenance(
   jobCtx: JobContext,
 ): Promise<{ ctx: MaintenanceContext; row: Maintenance; from: EpochMs | undefined }> {
   const { options, runId: run, trigger } = jobCtx;
-  const request = await jobCtx.step('read the request', { effect: 'read' }, ({ now }) => readRequest(jobCtx, now()));
+  const request = await jobCtx.step('read the request', { effect: 'read' }, ({ now }) =>
+    readRequest(jobCtx, now()),
+  );
   // This fails outside the step, because resuming the run could not help.
   if ('fault' in request) throw new PermanentError(request.fault);
   const { hosts, from, until, now } = request;
@@ -51,7 +53,11 @@ export async function openMaintenance(
     servers: {},
   };
   const ctx = withRules(jobCtx, request.rules);
-  return { ctx: { ...ctx, takenOver: request.takenOver, disableReason: maintenanceReason(run, reason) }, row, from };
+  return {
+    ctx: { ...ctx, takenOver: request.takenOver, disableReason: maintenanceReason(run, reason) },
+    row,
+    from,
+  };
 }
 
 /** For a run that continues a stored maintenance. It follows the rules of today. */
@@ -95,8 +101,11 @@ async function readRequest(ctx: JobContext, now: Date): Promise<StoredRequest | 
   if (from !== undefined && options.moveStopped) return { fault: 'moveStopped: works only without `from`' };
   const hosts = await resolveHosts(ctx);
   if (from === undefined && hosts.length > 1)
-    return { fault: `${options.hypervisor} is a set of hypervisors, which needs a start time. Add --from (option from)` };
-  const disabled = options.takeOver && from === undefined ? (await ctx.cloud.service(hosts[0]!)).disabled : undefined;
+    return {
+      fault: `${options.hypervisor} is a set of hypervisors, which needs a start time. Add --from (option from)`,
+    };
+  const disabled =
+    options.takeOver && from === undefined ? (await ctx.cloud.service(hosts[0]!)).disabled : undefined;
   // What another run has disabled is never taken over.
   const takenOver = disabled !== undefined && !isOwnReason(disabled) ? disabled : undefined;
   return { hosts, takenOver, from, until, now: now.getTime(), rules: JSON.stringify(configuredRules(ctx)) };
@@ -111,7 +120,9 @@ async function resolveHosts({ cloud, options }: JobContext): Promise<string[]> {
     const members =
       typeof found === 'string'
         ? [found]
-        : (await cloud.hypervisors()).flatMap(({ name, aggregates }) => (aggregates.includes(word) ? name : []));
+        : (await cloud.hypervisors()).flatMap(({ name, aggregates }) =>
+            aggregates.includes(word) ? name : [],
+          );
     if (typeof found !== 'string' && members.length === 0) throw new PermanentError(found.fault);
     for (const name of members) hosts.add(name);
   }

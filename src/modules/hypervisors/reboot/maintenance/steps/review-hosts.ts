@@ -3,11 +3,13 @@
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { codeOf, isUnanswered } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { enableInNova } from '../../../machine/compute-service/steps/disable-and-enable.ts';
 import { Verdict } from '../../../names/verdict.ts';
+import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { isDisabledBy } from '../../../tables/disable-reason.ts';
 import {
@@ -18,8 +20,6 @@ import {
   withHosts,
   withServers,
 } from '../../../tables/maintenances.ts';
-import { longestBootTimeout } from '../../../options/boot-timeout.ts';
-import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import { blameNewBoots } from '../../boot-checks/steps/judge-new-boot.ts';
 import { resumeOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
@@ -69,7 +69,9 @@ export async function reviewHosts(
     else if (verdict !== undefined) returns.push({ name, verdict, finding });
   }
   if (updates.length + returns.length === 0) return stored;
-  const checked = returns.filter(({ name, verdict }) => verdict.kind === 'check' && seen.hosts[name]!.stage !== 'late');
+  const checked = returns.filter(
+    ({ name, verdict }) => verdict.kind === 'check' && seen.hosts[name]!.stage !== 'late',
+  );
   const row = await changeRow(ctx, 'record the state of the hypervisors', (current) =>
     withHosts({ ...current, outage: seen.outage }, [
       ...updates,
@@ -98,15 +100,24 @@ export async function reviewHosts(
 }
 
 /** A host that has had as long as after a reboot, and still fails its checks, speaks against what it has newly booted. */
-async function blameFailingBoots(ctx: Ctx, row: Maintenance, findings: Record<string, HostFinding>, now: EpochMs): Promise<void> {
+async function blameFailingBoots(
+  ctx: Ctx,
+  row: Maintenance,
+  findings: Record<string, HostFinding>,
+  now: EpochMs,
+): Promise<void> {
   const limit = now - longestBootTimeout(ctx.options) * MINUTE_MS;
   const failing = Object.entries(findings).flatMap(([name, finding]) => {
     const expected = readWork(row, name)?.expected;
-    return expected && finding.kind === 'broken' && (finding.failsSince ?? now) < limit ? { name, expected } : [];
+    return expected && finding.kind === 'broken' && (finding.failsSince ?? now) < limit
+      ? { name, expected }
+      : [];
   });
   if (failing.length === 0) return;
   const options = { effect: 'idempotent', label: 'Judge the versions of the failing hypervisors' } as const;
-  await tryStep(() => ctx.step('judge the failing boots', options, (scope) => blameNewBoots(ctx, scope, failing)));
+  await tryStep(() =>
+    ctx.step('judge the failing boots', options, (scope) => blameNewBoots(ctx, scope, failing)),
+  );
 }
 
 function findFirstBoot({ outage }: Maintenance, findings: readonly HostFinding[]): EpochMs | undefined {
@@ -127,11 +138,15 @@ async function checkAndStart(
   let why = verdict.kind === 'release' ? verdict.why : '';
   if (verdict.kind === 'check') {
     const judged = await tryStep(async () =>
-      judgeFailedHost(ctx, `check ${name}`, { ...(readWork(row, name) ?? (await readBareWork(ctx, name, askedBack?.acceptChanges))), name }),
+      judgeFailedHost(ctx, `check ${name}`, {
+        ...(readWork(row, name) ?? (await readBareWork(ctx, name, askedBack?.acceptChanges))),
+        name,
+      }),
     );
     if (!judged.ok) return { host: afterFailedChecks(row, name, judged.error, now) };
     const roleError = await paused?.roles.awaitRecovery();
-    if (roleError !== undefined) return { host: { ...afterFailedChecks(row, name, roleError, now), checks: undefined } };
+    if (roleError !== undefined)
+      return { host: { ...afterFailedChecks(row, name, roleError, now), checks: undefined } };
     const cause = row.until === null ? 'the maintenance commands succeeded' : 'ended as planned';
     why = `${askedBack ? `ended by ${askedBack.by}` : cause}, all ${judged.value.checks.length} checks passed`;
   }
@@ -144,10 +159,17 @@ async function checkAndStart(
   const starter = row.outage && finding.disabled ? { ...ctx, disableReason: finding.disabled } : ctx;
   const { servers, failure, whyPending } = await startServers(starter, row, name, startsAtOnce);
   if (undoError !== undefined)
-    return { servers, host: { ...leftToOperator(joinClauses(undoError.message, failure)), hasFailedUndo: true } };
+    return {
+      servers,
+      host: { ...leftToOperator(joinClauses(undoError.message, failure)), hasFailedUndo: true },
+    };
   if (failure !== undefined)
-    return { servers, host: { ...undone, stage: 'late', problem: failure, failedStartAt: failedStartAt ?? now } };
-  if (whyPending !== undefined) return { servers, host: { ...undone, ...stillReturning(row, name, whyPending, now) } };
+    return {
+      servers,
+      host: { ...undone, stage: 'late', problem: failure, failedStartAt: failedStartAt ?? now },
+    };
+  if (whyPending !== undefined)
+    return { servers, host: { ...undone, ...stillReturning(row, name, whyPending, now) } };
   return { servers, host: undone, why };
 }
 
@@ -161,13 +183,23 @@ function readBareWork(ctx: Ctx, name: string, acceptsChanges = false): Promise<F
 }
 
 /** An outage keeps looking. So does any maintenance whose checks lacked only OpenStack. */
-function afterFailedChecks(row: Maintenance, name: string, error: Error, now: EpochMs): Partial<MaintainedHost> {
+function afterFailedChecks(
+  row: Maintenance,
+  name: string,
+  error: Error,
+  now: EpochMs,
+): Partial<MaintainedHost> {
   if (row.outage !== undefined || codeOf(error) === CLOUD_UNAVAILABLE)
     return stillReturning(row, name, error.message, now);
   return { ...leftToOperator(error.message), checks: isUnanswered(error) ? 'unanswered' : 'failed' };
 }
 
-function stillReturning(row: Maintenance, name: string, problem: string, now: EpochMs): Partial<MaintainedHost> {
+function stillReturning(
+  row: Maintenance,
+  name: string,
+  problem: string,
+  now: EpochMs,
+): Partial<MaintainedHost> {
   const isLate = now - (findReturnTime(row, name, now) ?? now) >= LATE_AFTER_MS;
   return { stage: isLate || row.hosts[name]!.stage === 'late' ? 'late' : 'returning', problem };
 }

@@ -15,8 +15,8 @@ import { awaitShutdown, stopGuest } from '../../../drain/stop-and-start/steps/st
 import { recordStateBeforeReboot } from '../../../machine/probes/steps/ask-state.ts';
 import { unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
 import { assessRoles } from '../../../machine/roles/steps/assess-roles.ts';
-import { byNotice } from '../../../obstacles/servers/drain-policy.ts';
 import { whyNotTold } from '../../../notices/outages/steps/read-outage-notice.ts';
+import { byNotice } from '../../../obstacles/servers/drain-policy.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { ownerRulesOf } from '../../../options/owner-options.ts';
 import {
@@ -73,7 +73,10 @@ export async function shutDown(ctx: Ctx, stored: Maintenance, now: EpochMs): Pro
   } finally {
     // Whatever becomes of this run, the next one knows what to undo and to start.
     row = await changeRow(ctx, 'record what is about to be shut down', (current) =>
-      withServers(withHosts(current, shutdowns.map(toStartedHost)), shutdowns.flatMap((one) => markOff(one, now))),
+      withServers(
+        withHosts(current, shutdowns.map(toStartedHost)),
+        shutdowns.flatMap((one) => markOff(one, now)),
+      ),
     );
   }
   await forEachHost((shutdown) => requestStops(ctx, row, shutdown));
@@ -96,7 +99,10 @@ export async function shutDown(ctx: Ctx, stored: Maintenance, now: EpochMs): Pro
 }
 
 /** Nova accepts a stop for a host that is down, and then leaves the server in the task `powering-off`. */
-function findBlockers(ctx: Ctx, names: readonly string[]): Promise<Record<string, { why: string; isDown: boolean }>> {
+function findBlockers(
+  ctx: Ctx,
+  names: readonly string[],
+): Promise<Record<string, { why: string; isDown: boolean }>> {
   return ctx.step('check which hypervisors are up', { effect: 'read' }, async () => {
     const services = await unlessCloudIsAway(() => ctx.cloud.serviceStates(names));
     const forAll = whyUnarmed(ctx) ?? (services === undefined ? 'OpenStack does not answer' : undefined);
@@ -133,14 +139,17 @@ async function findRoles(
 
 async function listGuests(ctx: Ctx, row: Maintenance, shutdown: Shutdown): Promise<void> {
   const { name } = shutdown;
-  const planned = listServers(row).filter(({ host, fate, end }) => host === name && fate.kind === 'goes-off' && !end);
+  const planned = listServers(row).filter(
+    ({ host, fate, end }) => host === name && fate.kind === 'goes-off' && !end,
+  );
   if (planned.length === 0) return;
   const label = `List the servers to shut down on ${name}`;
   shutdown.guests = await ctx.step(`servers to stop on ${name}`, { effect: 'read', label }, async () => {
     const guests: Guest[] = [];
     for (const { id } of planned) {
       const server = await ctx.cloud.server(id);
-      if (server?.hypervisor !== name || server.status === 'SHUTOFF' || server.task === 'powering-off') continue;
+      if (server?.hypervisor !== name || server.status === 'SHUTOFF' || server.task === 'powering-off')
+        continue;
       const guest = await asGuest(ctx, server, 'stop', ctx.options);
       // The other members of its cluster cannot keep the power on.
       guests.push({ ...guest, cluster: null, target: null, mbPerSecond: ctx.options.mbPerSecond });
@@ -192,14 +201,24 @@ async function recordExpected(ctx: Ctx, row: Maintenance, shutdown: Shutdown): P
   const { name } = shutdown;
   const state = await recordStateBeforeReboot(ctx, name);
   const label = `Record the agents of ${name}`;
-  shutdown.expected = await ctx.step<Json>(`agents of ${name}`, { effect: 'idempotent', label }, async ({ signal }) => {
-    const agents = (await ctx.cloud.agents(name)).flatMap(({ alive, binary }) => (alive ? [binary] : []));
-    const { id: serviceId, disabled } = await ctx.cloud.service(name);
-    const lastBoot = await askLastBoot(ctx, name, signal);
-    const expected = { lastBoot, ...(row.hosts[name]!.expected as object | undefined), ...state, serviceId, agents };
-    if (disabled === ctx.disableReason) await writeExpectedState(ctx, name, expected);
-    return expected;
-  });
+  shutdown.expected = await ctx.step<Json>(
+    `agents of ${name}`,
+    { effect: 'idempotent', label },
+    async ({ signal }) => {
+      const agents = (await ctx.cloud.agents(name)).flatMap(({ alive, binary }) => (alive ? [binary] : []));
+      const { id: serviceId, disabled } = await ctx.cloud.service(name);
+      const lastBoot = await askLastBoot(ctx, name, signal);
+      const expected = {
+        lastBoot,
+        ...(row.hosts[name]!.expected as object | undefined),
+        ...state,
+        serviceId,
+        agents,
+      };
+      if (disabled === ctx.disableReason) await writeExpectedState(ctx, name, expected);
+      return expected;
+    },
+  );
 }
 
 /** All hosts count as down by now, so each role judges the whole set. */

@@ -32,7 +32,12 @@ interface Starts {
 /** Those with `off` and without `end` are to be started. */
 type Found = { readonly servers: [string, MaintainedServer][]; readonly whyPending?: string };
 
-export async function startServers(ctx: Ctx, row: Maintenance, name: string, atOnce: number): Promise<Starts> {
+export async function startServers(
+  ctx: Ctx,
+  row: Maintenance,
+  name: string,
+  atOnce: number,
+): Promise<Starts> {
   const options = { effect: 'read', label: `List the servers to start on ${name}` } as const;
   const found = await tryStep(() =>
     ctx.step<Found>(`servers to start on ${name}`, options, (scope) => findServers(ctx, scope, row, name)),
@@ -41,7 +46,10 @@ export async function startServers(ctx: Ctx, row: Maintenance, name: string, atO
   const { servers, whyPending } = found.value;
   const toStart = servers.flatMap(([id, { name: serverName, off, end }]) => {
     if (off === undefined || end !== undefined) return [];
-    const history = { hasCrashed: off.kind === 'crashed', hasFailedBefore: row.servers[id]?.end?.kind === 'failed' };
+    const history = {
+      hasCrashed: off.kind === 'crashed',
+      hasFailedBefore: row.servers[id]?.end?.kind === 'failed',
+    };
     const { action, wasInError } = off;
     const stop = { by: 'stop', action, wasInError, hypervisor: name, stoppedBy: row.run } as const;
     return { id, name: serverName, ...stop, ...history };
@@ -65,7 +73,12 @@ export async function startServers(ctx: Ctx, row: Maintenance, name: string, atO
   };
 }
 
-async function judgeStart({ cloud }: Ctx, id: string, result: string | Error | null, at: EpochMs): Promise<ServerEnd> {
+async function judgeStart(
+  { cloud }: Ctx,
+  id: string,
+  result: string | Error | null,
+  at: EpochMs,
+): Promise<ServerEnd> {
   if (result === null) return { kind: 'running', at };
   if (result instanceof Error) return { kind: 'failed', at, why: result.message };
   const server = await cloud.server(id);
@@ -81,7 +94,9 @@ async function findServers(ctx: Ctx, scope: StepScope, row: Maintenance, name: s
   const open = listServers(row).filter(({ host, end }) => host === name && (!end || end.kind === 'failed'));
   const servers: [string, MaintainedServer][] = [];
   for (const id of new Set([...open, ...present].map((server) => server.id))) {
-    const known = open.some((server) => server.id === id) ? { ...row.servers[id]!, end: undefined } : undefined;
+    const known = open.some((server) => server.id === id)
+      ? { ...row.servers[id]!, end: undefined }
+      : undefined;
     const judged = await judgeServer(ctx, { name, bootedAt, now }, await ctx.cloud.server(id), known);
     if (judged !== undefined) servers.push([id, { ...row.servers[id], ...judged }]);
   }
@@ -102,7 +117,12 @@ async function findServers(ctx: Ctx, scope: StepScope, row: Maintenance, name: s
 }
 
 /** Undefined unless the host has booted since it was taken out of service. */
-async function findNewBoot(ctx: Ctx, scope: StepScope, row: Maintenance, name: string): Promise<EpochMs | undefined> {
+async function findNewBoot(
+  ctx: Ctx,
+  scope: StepScope,
+  row: Maintenance,
+  name: string,
+): Promise<EpochMs | undefined> {
   const closedAt = Math.max(row.since, row.outage?.closeAt ?? row.since);
   if (scope.now().getTime() < closedAt && row.hosts[name]!.stage === 'planned') return undefined;
   const boot = await askBoot(ctx, name, scope.signal);
@@ -113,7 +133,11 @@ async function findNewBoot(ctx: Ctx, scope: StepScope, row: Maintenance, name: s
 /** Undefined for a server that the maintenance has nothing to do with. */
 async function judgeServer(
   { cloud }: Ctx,
-  { name, bootedAt, now: at }: { readonly name: string; readonly bootedAt: EpochMs | undefined; readonly now: EpochMs },
+  {
+    name,
+    bootedAt,
+    now: at,
+  }: { readonly name: string; readonly bootedAt: EpochMs | undefined; readonly now: EpochMs },
   server: Server | undefined,
   known: MaintainedServer | undefined,
 ): Promise<MaintainedServer | undefined> {
@@ -124,7 +148,12 @@ async function judgeServer(
   // Nova records a stop without a user when it finds a guest gone. Before the boot, that was a shutdown from inside.
   const isAfterBoot = last?.at !== undefined && Date.parse(last.at) >= bootedAt! - CLOCK_MARGIN_MS;
   if (server.hypervisor === name && last?.byNova && last.action === 'stop' && isAfterBoot) {
-    const unplanned = { name: server.name, host: name, ramMb: server.size.ramMb, fate: { kind: 'was-off' } } as const;
+    const unplanned = {
+      name: server.name,
+      host: name,
+      ramMb: server.size.ramMb,
+      fate: { kind: 'was-off' },
+    } as const;
     return { ...(known ?? unplanned), off: crash, end: undefined };
   }
   if (known === undefined) return undefined;
@@ -133,6 +162,7 @@ async function judgeServer(
   if (server.hypervisor !== name)
     return { ...known, off: last?.action === 'evacuate' ? crash : undefined, end: { kind: 'moved', at } };
   if (server.status === 'ACTIVE') return { ...known, end: { kind: 'running', at } };
-  const why = server.status === 'SHUTOFF' ? 'somebody else has shut it down' : `it is in the status ${server.status}`;
+  const why =
+    server.status === 'SHUTOFF' ? 'somebody else has shut it down' : `it is in the status ${server.status}`;
   return { ...known, end: { kind: 'left', at, why } };
 }

@@ -260,7 +260,7 @@ describe('the import rules', () => {
       ['cloud.ts', 'server-actions.ts', 'stop-guest.ts'],
     ],
     ['sends that request', /'os-stop'/, ['server-actions.ts']],
-    ['runs the step of a shutdown', /\bstopGuest\b[^;]*\} from/, ['drain.ts']],
+    ['runs the step of a shutdown', /\bstopGuest\b[^;]*\} from/, ['drain.ts', 'shut-down.ts']],
     [
       'applies the guards of an interruption',
       /= createInterruptionGuard\(/,

@@ -29,7 +29,7 @@ export async function describeChangesSinceOpened(
     limit: CHANGES_SHOWN,
     matches: ({ act }) => changesRowOf(act, subjects),
   });
-  return (await describeEntries(entries.toReversed())).map(
+  return (await describeEntries(entries.toReversed(), visit.zone)).map(
     ({ at, by, what, why }) => `${quoteReason(`${by} ${what} (${when(at, visit)})`, why)}.`,
   );
 }

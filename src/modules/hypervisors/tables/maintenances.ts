@@ -185,7 +185,7 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
       const next = waitsForOperator || stage === 'late' ? 'returning' : stage;
       return [name, { ...afresh, stage: next, askedBack: { by, at, acceptChanges } }];
     };
-    return withHosts(row, open.filter((name) => hosts.includes(name)).map(asked));
+    return withHostUpdates(row, open.filter((name) => hosts.includes(name)).map(asked));
   }
   const { until } = change;
   const renewed = open.map((name): HostUpdate => {
@@ -197,7 +197,7 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
     ];
   });
   const moved = {
-    ...withHosts(row, renewed),
+    ...withHostUpdates(row, renewed),
     until,
     remindAt: findReminderTime(until, at, row.remindMinutes),
   };
@@ -213,7 +213,7 @@ export function findReminderTime(until: EpochMs | null, now: EpochMs, minutes: n
 
 export type HostUpdate = readonly [name: string, Partial<MaintainedHost>];
 
-export function withHosts(row: Maintenance, updates: readonly HostUpdate[]): Maintenance {
+export function withHostUpdates(row: Maintenance, updates: readonly HostUpdate[]): Maintenance {
   const hosts = { ...row.hosts };
   for (const [name, update] of updates) hosts[name] = { ...hosts[name]!, ...update };
   return { ...row, hosts };
@@ -222,7 +222,7 @@ export function withHosts(row: Maintenance, updates: readonly HostUpdate[]): Mai
 export type ServerUpdate = readonly [id: string, Partial<MaintainedServer>];
 
 /** The update of a server that the row lacks must be complete. */
-export function withServers(row: Maintenance, updates: readonly ServerUpdate[]): Maintenance {
+export function withServerUpdates(row: Maintenance, updates: readonly ServerUpdate[]): Maintenance {
   const servers = { ...row.servers };
   for (const [id, update] of updates) servers[id] = { ...servers[id]!, ...update };
   return { ...row, servers };
@@ -250,7 +250,9 @@ export function listHostsThatMayBeOff(row: Maintenance, now: EpochMs): string[] 
   );
 }
 
-export function listServers({ servers }: Maintenance): (MaintainedServer & { readonly id: string })[] {
+export function listMaintainedServers({
+  servers,
+}: Maintenance): (MaintainedServer & { readonly id: string })[] {
   return Object.entries(servers).map(([id, server]) => ({ ...server, id }));
 }
 

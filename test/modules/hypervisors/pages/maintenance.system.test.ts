@@ -40,7 +40,7 @@ async function openConsole() {
     const headers = { authorization: `Bearer ${OPERATE}`, 'content-type': 'application/json' };
     const init = body && { method: 'POST', body: JSON.stringify(body) };
     const answer = await fetch(`${server.url}/api/v1${path}`, { headers, ...init });
-    return { status: answer.status, json: await answer.json() };
+    return { status: answer.status, json: (await answer.json()) as { drains: Record<string, string>[] } };
   };
   const rows = () => readMaintenances(engineSource(engine, new Date(world.now)));
   /** Runs work only while simulated time passes. */

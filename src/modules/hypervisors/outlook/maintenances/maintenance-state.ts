@@ -6,8 +6,8 @@ import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import {
   type HostMaintenance,
   type HostStage,
+  listMaintainedServers,
   listOpenHosts,
-  listServers,
   type MaintainedHost,
   type MaintainedServer,
   type Maintenance,
@@ -78,7 +78,7 @@ export function listHostsInTrouble(row: Maintenance, now: EpochMs): string[] {
 
 /** The servers that need most attention come first. */
 export function listServerStates(row: Maintenance): ServerInMaintenance[] {
-  return listServers(row)
+  return listMaintainedServers(row)
     .map((server) => ({ ...server, state: stateOfServer(server, row.hosts[server.host]) }))
     .toSorted((a, b) => SERVER_STATES.indexOf(a.state) - SERVER_STATES.indexOf(b.state));
 }

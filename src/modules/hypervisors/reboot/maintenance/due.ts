@@ -5,8 +5,8 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findNextStartTry } from '../../drain/stop-and-start/start-tries.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import {
+  listMaintainedServers,
   listOpenHosts,
-  listServers,
   type MaintainedHost,
   type Maintenance,
   type Outage,
@@ -28,12 +28,12 @@ export function isUntouched({ stage }: MaintainedHost): boolean {
 export function findReturnTime(row: Maintenance, name: string, now: EpochMs): EpochMs | undefined {
   const host = row.hosts[name]!;
   if (host.askedBack !== undefined) return host.askedBack.at;
-  if (isPutOff(row, now) && !isUntouched(host)) return row.changedAt;
+  if (isOutagePutOff(row, now) && !isUntouched(host)) return row.changedAt;
   const end = row.until ?? row.changedAt;
   return end <= now ? end : undefined;
 }
 
-export function isPutOff({ outage }: Maintenance, now: EpochMs): boolean {
+export function isOutagePutOff({ outage }: Maintenance, now: EpochMs): boolean {
   return outage !== undefined && now < outage.stopAt - WORTH_STARTING_MS;
 }
 
@@ -78,7 +78,9 @@ function listOutageTimes(row: Maintenance, outage: Outage, last: EpochMs): Epoch
   const unprepared = listUnprepared(row, last).map((name) => row.hosts[name]!);
   if (unprepared.length === 0) return [from];
   if (last >= stopAt) return [from, last + (last < from + HOUR_MS ? STOP_RETRY_MS : HOUR_MS)];
-  const nights = listServers(row).flatMap(({ fate, end }) => (fate.kind === 'moves' && !end ? fate.at : []));
+  const nights = listMaintainedServers(row).flatMap(({ fate, end }) =>
+    fate.kind === 'moves' && !end ? fate.at : [],
+  );
   const isBehind =
     nights.some((at) => at <= last) ||
     unprepared.some(

@@ -6,7 +6,7 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findNextStartTry } from '../../drain/stop-and-start/start-tries.ts';
 import { describeDisabled, isDisabledBy } from '../../tables/disable-reason.ts';
-import { listServers, type MaintainedHost, type Maintenance } from '../../tables/maintenances.ts';
+import { listMaintainedServers, type MaintainedHost, type Maintenance } from '../../tables/maintenances.ts';
 import { findReturnTime, isUntouched, LATE_AFTER_MS } from './due.ts';
 import { describeRecovery } from './maintenance-report.ts';
 
@@ -90,7 +90,7 @@ function judgeTakenOver(
   now: EpochMs,
 ): HostVerdict | undefined {
   const state = disabled === null ? 'enabled in the meantime' : describeDisabled(disabled);
-  const off = listServers(row).filter(({ end }) => end === undefined || end.kind === 'failed');
+  const off = listMaintainedServers(row).filter(({ end }) => end === undefined || end.kind === 'failed');
   const host = row.hosts[name]!;
   if (disabled === null || off.length === 0) {
     // A precaution that could not be undone is tried again only on request.

@@ -15,8 +15,8 @@ import { toSentences } from '../../../../core/reports/text.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import {
   listHostsIn,
+  listMaintainedServers,
   listOpenHosts,
-  listServers,
   type MaintainedServer,
   type Maintenance,
   type Outage,
@@ -147,7 +147,7 @@ function describeFurtherStops(row: Maintenance, { from }: Outage, { now, zone }:
 }
 
 function listStaying(row: Maintenance) {
-  return listServers(row)
+  return listMaintainedServers(row)
     .filter(({ fate, end }) => (fate.kind === 'goes-off' || fate.kind === 'left-to-you') && end === undefined)
     .map((server) => ({ ...server, key: `${server.fate.kind} ${server.id}` }));
 }
@@ -204,7 +204,9 @@ function describeReadiness(row: Maintenance, { from }: Outage, { now, zone }: Re
   if (now < from || hosts.length === 0) return undefined;
   const unready = hosts.filter((name) => row.hosts[name]!.stage !== 'ready');
   const subject = `${row.name} is ${unready.length === 0 ? 'ready' : 'not ready'} to be switched off`;
-  const stopped = listServers(row).filter(({ off, end }) => off?.kind === 'stopped' && end === undefined);
+  const stopped = listMaintainedServers(row).filter(
+    ({ off, end }) => off?.kind === 'stopped' && end === undefined,
+  );
   const end = formatInstant(row.until!, zone, now);
   const text =
     stopped.length === 0
@@ -225,7 +227,9 @@ function describeReturn(row: Maintenance): News | undefined {
   const late = listHostsIn(row, 'late');
   const isOver = listOpenHosts(row).length === 0;
   if (!isOver && (late.length === 0 || listHostsIn(row, 'returning').length > 0)) return undefined;
-  const servers = listServers(row).filter(({ fate, off }) => fate.kind !== 'was-off' || off !== undefined);
+  const servers = listMaintainedServers(row).filter(
+    ({ fate, off }) => fate.kind !== 'was-off' || off !== undefined,
+  );
   const down = servers.filter(({ host, end }) => late.includes(host) && (!end || end.kind === 'failed'));
   const exceptions = [
     ...(late.length > 2 ? [formatCount(late.length, 'hypervisor')] : late.map(shortName)),

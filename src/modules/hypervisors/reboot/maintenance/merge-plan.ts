@@ -3,8 +3,8 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { OtherOutage, OutagePlan, OutageRequest } from '../../names/outage-plan.ts';
 import {
+  listMaintainedServers,
   listOpenHosts,
-  listServers,
   type MaintainedServer,
   type Maintenance,
   type Outage,
@@ -15,7 +15,7 @@ const TRIES_TO_MOVE = 2;
 
 export function toRequest(row: Maintenance, outage: Outage, now: EpochMs): OutageRequest {
   const { from, stopServers, ignoreLimits, outsideWindow } = outage;
-  const servers = listServers(row);
+  const servers = listMaintainedServers(row);
   const hosts = listOutgoing(row, now);
   return {
     name: row.name,
@@ -38,7 +38,9 @@ export function listOthers(rows: readonly Maintenance[], ownRun: string): OtherO
       hosts: listOpenHosts(row),
       from: row.outage?.from ?? null,
       until: row.until,
-      moving: listServers(row).flatMap(({ id, fate, end }) => (fate.kind === 'moves' && !end ? id : [])),
+      moving: listMaintainedServers(row).flatMap(({ id, fate, end }) =>
+        fate.kind === 'moves' && !end ? id : [],
+      ),
     }));
 }
 

@@ -7,7 +7,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { mailKey } from '../../../../openstack/fleet/owners.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import type { ListedServer, OutageEntry } from '../../../names/list-entry.ts';
-import { listServers, type Maintenance } from '../../../tables/maintenances.ts';
+import { listMaintainedServers, type Maintenance } from '../../../tables/maintenances.ts';
 import {
   type FirstNotice,
   maintenanceNewsKey,
@@ -37,7 +37,7 @@ export async function lookUpReaders(
 ): Promise<Map<string, Reader>> {
   const isAhead = row.outage !== undefined && scope.now().getTime() < row.outage.from;
   const wanted = new Set(
-    listServers(row).flatMap(({ id, owner, end, off }) =>
+    listMaintainedServers(row).flatMap(({ id, owner, end, off }) =>
       (isAhead && end === undefined) || (owner === undefined && off !== undefined) ? id : [],
     ),
   );
@@ -76,7 +76,7 @@ export async function findOutageNews(
   }
   // One mail tells an owner of all her servers that are started together.
   const awaited = new Set(
-    listServers(row).flatMap((one) =>
+    listMaintainedServers(row).flatMap((one) =>
       isStarting(row, one, scope.now().getTime()) ? mailKey(one.owner ?? '') : [],
     ),
   );

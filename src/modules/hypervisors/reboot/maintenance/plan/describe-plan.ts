@@ -47,7 +47,7 @@ export function describeOutagePlan(
   const sections: ReportSection[] = [
     {
       key: 'refusals',
-      items: textItems(plan.refusals.map((refusal) => asSentence(describeRefusal(refusal)))),
+      items: textItems(plan.refusals.map((refusal) => asSentence(describeOutageRefusal(refusal)))),
     },
     { key: 'closing', text: isRefused ? '' : `From ${closing} it takes no new servers.` },
     describeMoves(plan.servers, reader),
@@ -76,7 +76,7 @@ function describePeriod({ from, until }: OutageRequest, { zone, now }: Reader): 
     : `from ${day} ${formatClock(from, zone)} to ${formatInstant(until, zone, now)}`;
 }
 
-export function describeRefusal(refusal: OutageRefusal): string {
+export function describeOutageRefusal(refusal: OutageRefusal): string {
   switch (refusal.code) {
     case 'in-maintenance':
       return `the maintenance of ${refusal.other} already includes ${formatList(refusal.hosts, NAMED)}. To end that maintenance, run: nightshift undrain ${refusal.other}`;

@@ -19,7 +19,7 @@ import { listUnprepared } from '../due.ts';
 import { prepareBoots } from '../updates/steps/prepare-boots.ts';
 import { closeHosts } from './close-hosts.ts';
 import { runOutageCommands } from './maintenance-commands.ts';
-import { moveServers, planAgain } from './move-servers.ts';
+import { moveServers, planOutageAgain } from './move-servers.ts';
 import { extendPrecautions } from './precautions.ts';
 import { reviewHosts } from './review-hosts.ts';
 import { shutDown } from './shut-down.ts';
@@ -79,7 +79,7 @@ function takeChanges(ctx: Ctx, run: string): Promise<{ row: Maintenance; now: Ep
 
 async function prepareOutage(ctx: Ctx, stored: Maintenance, now: EpochMs): Promise<Maintenance> {
   if (listUnprepared(stored, now).length === 0) return prepareBoots(ctx, stored, now);
-  const planned = await planAgain(ctx, stored, 'plan the outage again');
+  const planned = await planOutageAgain(ctx, stored, 'plan the outage again');
   const closed = await closeHosts(ctx, planned, now);
   if (now < closed.outage!.stopAt) return moveServers(ctx, await prepareBoots(ctx, closed, now));
   return prepareBoots(ctx, await shutDown(ctx, closed, now), now);

@@ -11,7 +11,7 @@ import {
   type HostUpdate,
   type MaintainedHost,
   type Maintenance,
-  withHosts,
+  withHostUpdates,
 } from '../../../tables/maintenances.ts';
 import { holdSource, readHolds } from '../../../tables/read-holds.ts';
 import { isUntouched, listUnprepared } from '../due.ts';
@@ -34,7 +34,9 @@ export async function closeHosts(ctx: Ctx, row: Maintenance, now: EpochMs): Prom
     if (isUntouched(row.hosts[name]!))
       updates.push([name, { ...(done.ok && done.value), refusal, problem: refusal }]);
   }
-  return changeRow(ctx, 'record which hypervisors are disabled', (current) => withHosts(current, updates));
+  return changeRow(ctx, 'record which hypervisors are disabled', (current) =>
+    withHostUpdates(current, updates),
+  );
 }
 
 /** Null while OpenStack is away. */

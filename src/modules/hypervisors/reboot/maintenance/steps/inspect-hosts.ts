@@ -7,7 +7,7 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
 import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { probeMachines, unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
-import { listOpenHosts, listServers, type Maintenance } from '../../../tables/maintenances.ts';
+import { listMaintainedServers, listOpenHosts, type Maintenance } from '../../../tables/maintenances.ts';
 import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
 import type { CheckingClients, CheckingScope } from '../../boot-checks/steps/verify-host.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
@@ -114,7 +114,7 @@ async function listRunning(
   if (occupancy !== undefined)
     return occupancy.servers.filter(({ status }) => status === 'ACTIVE').map(serverName);
   if (row.hosts[name]!.stage !== 'shutting-down') return [];
-  return listServers(row)
+  return listMaintainedServers(row)
     .filter(({ host, fate, off, end }) => host === name && fate.kind !== 'was-off' && !off && !end)
     .map((server) => plainName(server.name));
 }

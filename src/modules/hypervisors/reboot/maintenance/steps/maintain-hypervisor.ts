@@ -24,8 +24,8 @@ import {
   type Maintenance,
   type ServerUpdate,
   toHostMaintenance,
-  withHosts,
-  withServers,
+  withHostUpdates,
+  withServerUpdates,
 } from '../../../tables/maintenances.ts';
 import { needsOpenRun } from '../../../tables/read-holds.ts';
 import type { HypervisorResult } from '../../reboot-outcome.ts';
@@ -209,7 +209,7 @@ async function drainAndMaintain(
   const { staying, ...state } = expected;
   if (ctx.options.commands.length > 0)
     await changeRow(ctx, 'begin the commands', (row) =>
-      withHosts(row, [[name, { stage: 'running-commands', staying }]]),
+      withHostUpdates(row, [[name, { stage: 'running-commands', staying }]]),
     );
   const commandFailure = (await runCommands(ctx, name))?.message;
   const host: MaintainedHost = {
@@ -224,7 +224,10 @@ async function drainAndMaintain(
     const at = now().getTime();
     const remindAt = findReminderTime(row.until, at, row.remindMinutes);
     const stored = { ...row, remindAt, changedAt: at, advancedAt: at };
-    return withServers(withHosts(stored, [[name, host]]), await listStopped(ctx, name, touched, at));
+    return withServerUpdates(
+      withHostUpdates(stored, [[name, host]]),
+      await listStopped(ctx, name, touched, at),
+    );
   });
   return { kind: 'drained', commandFailure };
 }

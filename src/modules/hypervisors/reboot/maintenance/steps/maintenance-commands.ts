@@ -9,7 +9,7 @@ import { runLongSiteCommand } from '../../../machine/probes/steps/run-site-comma
 import { placeholdersFor } from '../../../names/placeholders.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { fillCommand, type LongSiteCommand } from '../../../options/site-command.ts';
-import { type HostUpdate, type Maintenance, withHosts } from '../../../tables/maintenances.ts';
+import { type HostUpdate, type Maintenance, withHostUpdates } from '../../../tables/maintenances.ts';
 import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
 import { listOutgoing } from '../due.ts';
 import { whyUnarmed } from './close-hosts.ts';
@@ -30,7 +30,7 @@ export async function runOutageCommands(ctx: Ctx, row: Maintenance, now: EpochMs
   });
   if (commands.length === 0 || now < from || names.length === 0) return false;
   const record = (key: string, updates: readonly HostUpdate[]) =>
-    changeRow(ctx, key, (current) => withHosts(current, updates));
+    changeRow(ctx, key, (current) => withHostUpdates(current, updates));
   await record(
     'begin the commands',
     names.map((name) => [name, { stage: 'running-commands', commandsAt: now }]),

@@ -14,12 +14,12 @@ import { readToldAt } from '../../../notices/outages/steps/read-outage-notice.ts
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { BANDWIDTH } from '../../../tables/bandwidth.ts';
 import {
-  listServers,
+  listMaintainedServers,
   MAINTENANCE_CHANGES,
   type Maintenance,
   type ServerUpdate,
-  withHosts,
-  withServers,
+  withHostUpdates,
+  withServerUpdates,
 } from '../../../tables/maintenances.ts';
 import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 import { queueForDrain } from '../../steps/readiness/queue-for-drain.ts';
@@ -35,7 +35,7 @@ type MoveEnd =
   | { readonly kind: 'refused'; readonly why: string };
 
 /** The earlier plan stays in force if there can be no new one, because the date does not wait. */
-export async function planAgain(ctx: Ctx, stored: Maintenance, key: string): Promise<Maintenance> {
+export async function planOutageAgain(ctx: Ctx, stored: Maintenance, key: string): Promise<Maintenance> {
   const planned = await tryStep(() =>
     changeRow(
       ctx,
@@ -53,18 +53,18 @@ async function readPlan(ctx: Ctx, scope: StepScope, row: Maintenance): Promise<M
   const plan = await readOutagePlan(ctx, scope, request, others);
   const present = new Set(plan.servers.map(({ id }) => id));
   const gone: ServerUpdate[] = [];
-  for (const { id, host, off, end } of listServers(row)) {
+  for (const { id, host, off, end } of listMaintainedServers(row)) {
     if (present.has(id) || !request.hosts.includes(host) || off !== undefined || end !== undefined) continue;
     const server = await ctx.cloud.server(id);
     // One that has left after the cut was evacuated, which the return of its host finds out.
     if (server === undefined || now < plan.stopAt)
       gone.push([id, { end: { kind: server === undefined ? 'deleted' : 'moved', at: now } }]);
   }
-  return withServers(withPlan(row, row.outage!, plan, now), gone);
+  return withServerUpdates(withPlan(row, row.outage!, plan, now), gone);
 }
 
 export async function moveServers(ctx: Ctx, row: Maintenance): Promise<Maintenance> {
-  const due = listServers(row).flatMap(({ id, host, fate, end }): DueMove[] => {
+  const due = listMaintainedServers(row).flatMap(({ id, host, fate, end }): DueMove[] => {
     const isDue = fate.kind === 'moves' && fate.at <= ctx.now().getTime() && end === undefined;
     return isDue && row.hosts[host]?.stage === 'draining' ? [{ id, host, to: fate.to }] : [];
   });
@@ -81,15 +81,15 @@ export async function moveServers(ctx: Ctx, row: Maintenance): Promise<Maintenan
   }
   const refused = refusal === undefined ? [] : [...new Set(due.map(({ host }) => host))];
   const counted = await changeRow(ctx, 'record the moves', (current) =>
-    withServers(
-      withHosts(
+    withServerUpdates(
+      withHostUpdates(
         current,
         refused.map((name) => [name, { refusal, problem: refusal }]),
       ),
       failed.map((id) => [id, { failedMoves: (current.servers[id]!.failedMoves ?? 0) + 1 }]),
     ),
   );
-  return planAgain(ctx, counted, 'plan the outage after the moves');
+  return planOutageAgain(ctx, counted, 'plan the outage after the moves');
 }
 
 /** An unhealthy cloud is not waited for, because the next run looks again. */

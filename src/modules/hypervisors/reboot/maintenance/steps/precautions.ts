@@ -6,7 +6,7 @@ import {
   type HostUpdate,
   type Maintenance,
   type Precautions,
-  withHosts,
+  withHostUpdates,
 } from '../../../tables/maintenances.ts';
 import { extendPauses, type PausedSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import { changeRow } from './stored-row.ts';
@@ -46,6 +46,6 @@ export async function extendPrecautions(ctx: Ctx, row: Maintenance): Promise<Mai
       if (why === undefined) updates.push([name, { precautions: toPrecautions(paused) }]);
       else scope.log.warn(why);
     }
-    return withHosts(current, updates);
+    return withHostUpdates(current, updates);
   });
 }

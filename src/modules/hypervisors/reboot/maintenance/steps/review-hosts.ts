@@ -17,15 +17,15 @@ import {
   type MaintainedHost,
   type Maintenance,
   type ServerUpdate,
-  withHosts,
-  withServers,
+  withHostUpdates,
+  withServerUpdates,
 } from '../../../tables/maintenances.ts';
 import { blameNewBoots } from '../../boot-checks/steps/judge-new-boot.ts';
 import { resumeOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
 import { judgeFailedHost } from '../../repair/steps/judge-failed-host.ts';
 import { returnToService } from '../../steps/return-to-service.ts';
-import { findReturnTime, isPutOff, LATE_AFTER_MS } from '../due.ts';
+import { findReturnTime, isOutagePutOff, LATE_AFTER_MS } from '../due.ts';
 import { type HostFinding, type HostVerdict, judgeHost } from '../judge-host.ts';
 import { inspectHosts, readWork } from './inspect-hosts.ts';
 import { toPausedSystems } from './precautions.ts';
@@ -73,7 +73,7 @@ export async function reviewHosts(
     ({ name, verdict }) => verdict.kind === 'check' && seen.hosts[name]!.stage !== 'late',
   );
   const row = await changeRow(ctx, 'record the state of the hypervisors', (current) =>
-    withHosts({ ...current, outage: seen.outage }, [
+    withHostUpdates({ ...current, outage: seen.outage }, [
       ...updates,
       ...checked.map(({ name }): HostUpdate => [name, { stage: 'returning', problem: undefined }]),
     ]),
@@ -92,8 +92,8 @@ export async function reviewHosts(
     ended.push([one.name, { ...host, ...enabled }]);
   }
   return changeRow(ctx, 'record the return', (current) =>
-    withServers(
-      withHosts(current, ended),
+    withServerUpdates(
+      withHostUpdates(current, ended),
       progress.flatMap(({ servers = [] }) => servers),
     ),
   );
@@ -230,7 +230,7 @@ async function enable(
     const enabled = await tryStep(() => enableInNova(ctx, name, terms));
     if (!enabled.ok) return stillReturning(row, name, enabled.error.message, now);
   }
-  const isPlannedAgain = isPutOff(row, now) && askedBack === undefined && finding.kind !== 'removed';
+  const isPlannedAgain = isOutagePutOff(row, now) && askedBack === undefined && finding.kind !== 'removed';
   return {
     stage: isPlannedAgain ? 'planned' : 'back',
     outcome,

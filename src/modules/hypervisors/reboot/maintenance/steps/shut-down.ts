@@ -21,13 +21,13 @@ import type { MaintenanceContext as Ctx } from '../../../options/maintenance-opt
 import { ownerRulesOf } from '../../../options/owner-options.ts';
 import {
   type HostUpdate,
-  listServers,
+  listMaintainedServers,
   type MaintainedHost,
   type Maintenance,
   type Precautions,
   type ServerUpdate,
-  withHosts,
-  withServers,
+  withHostUpdates,
+  withServerUpdates,
 } from '../../../tables/maintenances.ts';
 import { writeExpectedState } from '../../boot-checks/steps/verify-host.ts';
 import { type PausedSystems, pauseOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
@@ -73,8 +73,8 @@ export async function shutDown(ctx: Ctx, stored: Maintenance, now: EpochMs): Pro
   } finally {
     // Whatever becomes of this run, the next one knows what to undo and to start.
     row = await changeRow(ctx, 'record what is about to be shut down', (current) =>
-      withServers(
-        withHosts(current, shutdowns.map(toStartedHost)),
+      withServerUpdates(
+        withHostUpdates(current, shutdowns.map(toStartedHost)),
         shutdowns.flatMap((one) => markOff(one, now)),
       ),
     );
@@ -91,8 +91,8 @@ export async function shutDown(ctx: Ctx, stored: Maintenance, now: EpochMs): Pro
     return [name, { stage: 'shutting-down', refusal, problem: refusal }];
   });
   return changeRow(ctx, 'record the shutdown', (current) =>
-    withServers(
-      withHosts(current, [...blocked, ...shutdowns.map(toFinishedHost)]),
+    withServerUpdates(
+      withHostUpdates(current, [...blocked, ...shutdowns.map(toFinishedHost)]),
       shutdowns.flatMap(({ spared }) => Array.from(spared, (id): ServerUpdate => [id, { off: undefined }])),
     ),
   );
@@ -139,7 +139,7 @@ async function findRoles(
 
 async function listGuests(ctx: Ctx, row: Maintenance, shutdown: Shutdown): Promise<void> {
   const { name } = shutdown;
-  const planned = listServers(row).filter(
+  const planned = listMaintainedServers(row).filter(
     ({ host, fate, end }) => host === name && fate.kind === 'goes-off' && !end,
   );
   if (planned.length === 0) return;

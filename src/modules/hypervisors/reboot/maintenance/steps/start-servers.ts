@@ -11,7 +11,7 @@ import { parseBootTime } from '../../../machine/probes/host-boot.ts';
 import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
-  listServers,
+  listMaintainedServers,
   type MaintainedServer,
   type Maintenance,
   type ServerEnd,
@@ -91,7 +91,9 @@ async function findServers(ctx: Ctx, scope: StepScope, row: Maintenance, name: s
   const now = scope.now().getTime();
   const bootedAt = await findNewBoot(ctx, scope, row, name);
   const present = bootedAt === undefined ? [] : (await ctx.cloud.occupancy(name)).servers;
-  const open = listServers(row).filter(({ host, end }) => host === name && (!end || end.kind === 'failed'));
+  const open = listMaintainedServers(row).filter(
+    ({ host, end }) => host === name && (!end || end.kind === 'failed'),
+  );
   const servers: [string, MaintainedServer][] = [];
   for (const id of new Set([...open, ...present].map((server) => server.id))) {
     const known = open.some((server) => server.id === id)

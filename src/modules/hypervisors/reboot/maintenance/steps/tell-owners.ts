@@ -7,7 +7,12 @@ import { findOutageNews, lookUpReaders } from '../../../notices/outages/steps/fi
 import { findHarm } from '../../../notices/outcomes/steps/find-outcomes.ts';
 import { sendOwnerNews } from '../../../notices/outcomes/steps/send-outcomes.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
-import { listServers, MAINTENANCES, type Maintenance, withServers } from '../../../tables/maintenances.ts';
+import {
+  listMaintainedServers,
+  MAINTENANCES,
+  type Maintenance,
+  withServerUpdates,
+} from '../../../tables/maintenances.ts';
 import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { hasNotBooted, isSuspect, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
@@ -17,7 +22,7 @@ export function tellOwners(ctx: Ctx, run: string): Promise<void> {
     const stored = await scope.table(MAINTENANCES).get(run);
     if (stored === undefined) return [];
     const readers = await lookUpReaders(ctx, scope, stored);
-    const row = withServers(
+    const row = withServerUpdates(
       stored,
       Array.from(readers, ([id, { email }]) => [id, { owner: email ?? undefined }]),
     );
@@ -30,7 +35,7 @@ export function tellOwners(ctx: Ctx, run: string): Promise<void> {
 
 /** The stop has used up any other notice, and its owner hears the end from the maintenance alone. */
 async function forgetUsedNotices({ table }: StepScope, row: Maintenance): Promise<void> {
-  for (const { id, off } of listServers(row)) {
+  for (const { id, off } of listMaintainedServers(row)) {
     const notice = off?.kind === 'stopped' ? await table(OWNER_NOTICES).get(id) : undefined;
     if (notice !== undefined && notice.at <= off!.at) table(OWNER_NOTICES).delete(id);
   }

@@ -7,7 +7,7 @@ import { whySetCannotBeSpared } from '../../../../machine/roles/steps/assess-rol
 import type { OtherOutage, OutagePlan, OutageRequest } from '../../../../names/outage-plan.ts';
 import type { MaintenanceContext } from '../../../../options/maintenance-options.ts';
 import { readNextBoots } from '../../updates/steps/read-next-boots.ts';
-import { describeOutagePlan, describeRefusal } from '../describe-plan.ts';
+import { describeOutagePlan, describeOutageRefusal } from '../describe-plan.ts';
 import { readOutagePlan } from './read-outage-plan.ts';
 
 interface OutagePreview {
@@ -39,6 +39,6 @@ export async function previewOutage(
   return {
     plan,
     report: describeOutagePlan(request, { ...plan, boots }, { now: scope.now().getTime(), zone: ctx.zone }),
-    refusal: refusals.length === 0 ? undefined : joinClauses(...refusals.map(describeRefusal)),
+    refusal: refusals.length === 0 ? undefined : joinClauses(...refusals.map(describeOutageRefusal)),
   };
 }

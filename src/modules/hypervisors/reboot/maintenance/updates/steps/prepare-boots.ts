@@ -19,7 +19,7 @@ import { whyStopped } from '../../../../planner/exclusions.ts';
 import { readExclusions } from '../../../../planner/steps/read-exclusions.ts';
 import { CLAIMS, currentClaim } from '../../../../tables/claims.ts';
 import { LAST_SEEN } from '../../../../tables/last-seen.ts';
-import { listHostsWithStops, type Maintenance, withHosts } from '../../../../tables/maintenances.ts';
+import { listHostsWithStops, type Maintenance, withHostUpdates } from '../../../../tables/maintenances.ts';
 import { type KnownNeed, kernelToBoot, updateOf } from '../../../../tables/reboot-need.ts';
 import { readKernelHistory } from '../../../../tables/steps/kernel-history.ts';
 import { withRememberedKinds } from '../../../../tables/steps/read-kinds.ts';
@@ -64,7 +64,7 @@ export async function prepareBoots(ctx: Ctx, row: Maintenance, now: EpochMs): Pr
   const unpinned = await pinBeforeOutage(ctx, hosts);
   const warned = Object.keys({ ...failures, ...unpinned });
   return changeRow(ctx, 'record the updates', (current) =>
-    withHosts(
+    withHostUpdates(
       { ...current, updatedFor: from },
       warned.map((name) => [name, { bootWarning: joinClauses(failures[name], unpinned[name]) }]),
     ),

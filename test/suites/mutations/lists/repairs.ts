@@ -79,7 +79,7 @@ export const REPAIR_GUARDS = [
   ...mutantsOf(
     `${SOURCE}/reboot/maintenance/steps/inspect-hosts.ts`,
     [`${TESTS}/nights/leftovers.system.test.ts`],
-    [['a broken host in maintenance is called sound', "state.kind !== 'sound'", "state.kind === 'away'"]],
+    [['a broken host in maintenance is called sound', "state.kind === 'sound'", "state.kind !== 'away'"]],
   ),
   ...mutantsOf('src/modules/rolling-updates/steps/install-packages.ts', CONTROLLERS, [
     [

@@ -79,7 +79,7 @@ export async function listNewSteps(
   };
   const passed = [
     done(`check the wait of ${name}`, { result: null, notes: [] }, 'idempotent'),
-    done(`end of the wait of ${name}`, true),
+    done(`end of the wait of ${name}`, 'over'),
     done(`window for ${name}`, true),
     done(`window after the wait of ${name}`, null),
   ];

@@ -47,6 +47,11 @@ export async function listRestartQuestions(control: RunControl, run: string): Pr
     .toSorted(byName);
 }
 
+export async function isAskingAbout(control: RunControl, run: string, nameOrId: string): Promise<boolean> {
+  const { asked } = await readServers(control, run);
+  return asked.some(({ id, name }) => id === nameOrId || name === nameOrId);
+}
+
 /**
  * Finds the question about the server that an operator has typed. The whole key of a question is accepted even if its
  * server is unknown, so that an answer can be given in advance. The result is then undefined.

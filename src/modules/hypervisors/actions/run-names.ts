@@ -4,7 +4,7 @@ import type { RunNames } from '../../../core/actions/run-names.ts';
 import { DRAIN_JOB, REBOOT_JOB, RESET_JOB, RETURN_JOB } from '../names/jobs.ts';
 import { readFailedRuns } from '../reboot/repair/failed-runs.ts';
 import { WAITING_HYPERVISORS } from '../tables/waiting-hypervisors.ts';
-import { findRestartQuestion, listRestartQuestions } from './restart-questions.ts';
+import { findRestartQuestion, isAskingAbout, listRestartQuestions } from './restart-questions.ts';
 
 /** People can name a run of these jobs by the value of its option `hypervisor`. */
 const JOBS_OF_ONE_HYPERVISOR = [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, RESET_JOB];
@@ -18,10 +18,12 @@ const runNames: RunNames = {
     run.job === DRAIN_JOB
       ? (await import('./maintenance.ts')).cancelMaintenance(context, run, why)
       : undefined,
-  openQuestions: async ({ control }, { id, job }) =>
-    job === REBOOT_JOB ? listRestartQuestions(control, id) : [],
+  openQuestions: ({ control }, { id }) => listRestartQuestions(control, id),
+  // A YAML job with the step `reboot` may have other questions too.
   findQuestion: async ({ control }, { id, job }, typed) =>
-    job === REBOOT_JOB ? findRestartQuestion(control, id, typed) : undefined,
+    job === REBOOT_JOB || (await isAskingAbout(control, id, typed))
+      ? findRestartQuestion(control, id, typed)
+      : undefined,
 };
 
 export default runNames;

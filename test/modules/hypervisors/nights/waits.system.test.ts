@@ -5,6 +5,7 @@ import { topRunOf } from '../../../../src/common/run-names.ts';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { APPROVE_RUN } from '../../../../src/core/actions/approve.ts';
 import { findAskingRun, findRun } from '../../../../src/core/actions/run-names.ts';
+import type { Json } from '../../../../src/core/engine/job.ts';
 import { FORECASTS } from '../../../../src/modules/hypervisors/tables/forecasts.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
@@ -103,6 +104,91 @@ it('keeps a YAML job open during the wait, so that its later steps follow the re
 
   expect(await site.engine.runs.list({ job: 'patch' })).toMatchObject([{ state: 'succeeded' }]);
   expect([site.disabled(), site.patched()]).toEqual([[], ['hv1']]);
+});
+
+/** The job `patch` reboots hv1, and has begun to wait for its locked server. */
+async function openWaitingJob(
+  settings: object,
+  jobs: Record<string, Json> = {},
+  ownJobs: Record<string, Json> = {},
+) {
+  const patch = {
+    summary: 'Patch',
+    targets: { from: 'hypervisors', where: { name: ['hv1'] } },
+    steps: [{ name: 'reboot', reboot: { wait: true, owners: OWNERS, waitPollSeconds: 600, ...settings } }],
+  };
+  const site = await openWithLockedServer({
+    hosts: 3,
+    jobs: { patch: { armed: true, window: 'nightly', schedule: '5 22 12 1 *' }, ...jobs },
+    ownJobs: { patch, ...ownJobs },
+  });
+  await site.pass(HOUR_MS / 2);
+  async function agree(): Promise<void> {
+    const id = (await findAskingRun(site.engine, SERVER))!;
+    await APPROVE_RUN.run({ id, key: SERVER, answer: 'yes', why: 'by phone' }, site.asOperator());
+  }
+  return {
+    site,
+    agree,
+    states: async () => (await site.engine.runs.list({ job: 'patch' })).map(({ state }) => state),
+  };
+}
+
+const ONE_RING = { options: { rings: [{ hypervisors: 1 }, 'all'], canary: false } };
+const REBOOT_HV2 = { armed: true, schedule: '40 22 12 1 *', options: { hypervisor: 'hv2' } };
+
+it('keeps a YAML job and its consents waiting while the rings hold the hypervisor back', async () => {
+  const { site, agree, states } = await openWaitingJob(
+    {},
+    { 'reboot-hypervisors': ONE_RING, 'reboot-hypervisor': REBOOT_HV2 },
+  );
+  await site.pass(HOUR_MS / 2);
+  site.world.server('web-hv3-0')!.hypervisor = 'hv2';
+  await agree();
+  await site.pass(1.5 * HOUR_MS);
+  expect([await states(), site.disabled(), site.patched()]).toEqual([['waiting'], ['hv1'], ['hv2']]);
+
+  await site.skip(2 * DAY_MS);
+
+  expect([await states(), site.disabled(), site.patched()]).toEqual([['succeeded'], [], ['hv1', 'hv2']]);
+  expect(site.mailsToOwners().filter(({ subject }) => subject.includes('May we restart'))).toHaveLength(1);
+});
+
+it('fails a YAML job once the rings have held its hypervisor back for `waitDays`', async () => {
+  const jobs = {
+    'reboot-hypervisors': { options: { ...ONE_RING.options, ringDays: 7 } },
+    'reboot-hypervisor': REBOOT_HV2,
+  };
+  const { site, agree, states } = await openWaitingJob({ waitDays: 1 }, jobs);
+  await site.pass(HOUR_MS / 2);
+  await agree();
+  await site.pass(1.5 * HOUR_MS);
+  await site.skip(23 * HOUR_MS);
+  await site.pass(HOUR_MS);
+  await site.skip(DAY_MS);
+
+  expect([await states(), site.disabled(), site.patched()]).toEqual([['failed'], [], ['hv2']]);
+});
+
+it('lets a YAML job wait for the next window if another run has kept its hypervisor until the window closed', async () => {
+  const hold = {
+    summary: 'Hold',
+    targets: { from: 'hypervisors', where: { name: ['hv1'] } },
+    steps: [{ wait: '4h' }],
+  };
+  const { site, agree, states } = await openWaitingJob(
+    {},
+    { hold: { armed: true, schedule: '20 22 12 1 *' } },
+    { hold },
+  );
+  await agree();
+  await site.pass(1.5 * HOUR_MS);
+  await site.skip(4 * HOUR_MS);
+  expect([await states(), site.disabled(), site.patched()]).toEqual([['waiting'], ['hv1'], []]);
+
+  await site.skip(DAY_MS);
+
+  expect([await states(), site.disabled(), site.patched()]).toEqual([['succeeded'], [], ['hv1']]);
 });
 
 it('forecasts no restart that needs a notice, if the site has no mail relay', async () => {

@@ -4,14 +4,13 @@
  */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import { whyOutside } from '../../../../core/steps/maintenance-window.ts';
 import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
-import { longestBootTimeout } from '../../options/boot-timeout.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { type Attempt, returnFailedHost } from '../repair/steps/return-failed-host.ts';
+import { awaitTurn, checkAfterWait } from '../waits/steps/await-turn.ts';
 import { beginWait, giveUpWait } from '../waits/steps/begin-and-end.ts';
 import { beginDowntime, type Downtime, hasStoppedServers } from './downtime.ts';
 import { emptyHypervisor } from './empty-hypervisor.ts';
@@ -90,16 +89,14 @@ async function waitForServers(work: RebootWork, { why }: MustWait): Promise<Hype
     work,
     asReason('waiting', joinClauses('it is now disabled, and is waiting for its servers', why)),
   );
-  if (!(await beginWait(work))) return stillWaiting;
-  if (
-    (await whyOutside(ctx, `window after the wait of ${name}`, longestBootTimeout(ctx.options) * 60_000)) !==
-    null
-  )
-    return stillWaiting;
-  const check = await checkHypervisor(work, { key: `look at ${name} after the wait` });
+  const { askedBy, waitsInRun } = ctx.options;
+  const isReady = await beginWait(work);
+  if (!waitsInRun && (!isReady || askedBy === 'campaign')) return stillWaiting;
+  const check = await (waitsInRun ? awaitTurn(work) : checkAfterWait(work));
+  if (check === undefined) return stillWaiting;
   if (check.kind === 'ready' && check.waitingRun === ctx.runId) return rebootIfNeeded(work, check);
   const isUnneeded = check.kind === 'no-reboot-needed';
-  if (!isUnneeded && !ctx.options.waitsInRun) return stillWaiting;
+  if (!isUnneeded && !waitsInRun) return stillWaiting;
   const end = isUnneeded
     ? ({ why: check.why, code: 'no-reboot-needed' } as const)
     : {

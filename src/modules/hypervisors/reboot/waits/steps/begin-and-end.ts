@@ -2,13 +2,11 @@
 
 import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { waitForWindow } from '../../../../../core/steps/maintenance-window.ts';
 import { OWNER_QUESTIONS } from '../../../../openstack/owners/tables.ts';
 import { enableInNova, handBackSubject } from '../../../machine/compute-service/steps/disable-and-enable.ts';
 import type { StoredReason } from '../../../names/reason.ts';
 import { ReleasedTo } from '../../../names/released-to.ts';
 import { Verdict } from '../../../names/verdict.ts';
-import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import { rebootReason } from '../../../tables/disable-reason.ts';
 import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
@@ -35,29 +33,9 @@ export async function storeWait({ ctx, name }: RebootWork, scope: StepScope, nee
   });
 }
 
-/**
- * Asks the owners, and returns whether this run is to try the reboot itself. It does so if nothing is left to wait for.
- * A YAML job stays open until then, because its later steps count on the reboot.
- */
+/** Asks the owners, and returns whether nothing is left to wait for. */
 export async function beginWait({ ctx, name }: RebootWork): Promise<boolean> {
-  const { askedBy, waitsInRun, waitPollSeconds } = ctx.options;
-  const reviewed = await reviewWait(ctx, name, { asksHost: false });
-  if (!waitsInRun) return reviewed?.isReady === true && askedBy !== 'campaign';
-
-  await ctx.release(`hypervisor ${name}`);
-  const wait = {
-    label: `Wait for the servers that cannot leave ${name}`,
-    why: `the servers that block ${name} to be deleted or shut down, or for their owners to agree to a restart`,
-    withinMs: (waitTermsOf(ctx.options).days + 1) * DAY_MS,
-    everyMs: waitPollSeconds * 1000,
-  };
-  await ctx.waitUntil(`end of the wait of ${name}`, wait, async ({ table }) => {
-    const row = await table(WAITING_HYPERVISORS).get(name);
-    return row?.run !== ctx.runId || row.readySince !== undefined ? true : undefined;
-  });
-  await waitForWindow(ctx, `window for ${name}`, longestBootTimeout(ctx.options) * 60_000);
-  await ctx.lease(`hypervisor ${name}`, 'the hypervisor is reserved for its reboot');
-  return true;
+  return (await reviewWait(ctx, name, { asksHost: false }))?.isReady === true;
 }
 
 /** Call it in the step that disables the hypervisor for its reboot. The owners now expect their outcome from this run. */

@@ -33,9 +33,10 @@ export function formatProgress({ done, total, unit }: NonNullable<RunSummary['pr
   return `${done} of ${total} ${unit}`;
 }
 
-/** By outcome, the names of runs that ended without a fault because a person or the window has said no. */
+/** By outcome, the names of runs that ended without a fault because a person, the window or an obstacle has said no. */
 const HELD_BACK = new Map<string | undefined, string>([
   ['not-approved', 'not approved'],
+  ['held', 'held back'],
   ['held-back', 'held back'],
   ['partly-held-back', 'partly held back'],
 ]);

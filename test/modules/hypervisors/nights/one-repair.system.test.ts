@@ -1,6 +1,7 @@
 /** A repair lets the work go on without a further command. */
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { runStateName } from '../../../../src/core/actions/describe-runs.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
@@ -33,6 +34,18 @@ it('the breaker closes once no more hosts are broken than maxFailed allows', asy
   await site.pass(10 * MINUTE_MS);
 
   expect([site.disabled(), await site.openBreakers()]).toEqual([['hv2'], []]);
+});
+
+it('a scheduled single reboot that has skipped its failed host does not count as a recovery', async () => {
+  const job = { armed: true, schedule: '30 22 * * *', options: { hypervisor: 'hv1', pollMs: 30_000 } };
+  const site = await openDaemonSite({ hosts: 2, jobs: { 'reboot-hypervisor': job } });
+  site.world.state.faults.reboots.hv1 = 'never back';
+  await site.skip(25 * HOUR_MS);
+  await site.pass(10 * MINUTE_MS);
+
+  const runs = await site.engine.runs.list({ job: 'reboot-hypervisor' });
+  expect(runs.map(runStateName)).toEqual(['held back', 'failed']);
+  expect(site.mailsToOperators().filter(({ subject }) => /recovered|no longer/.test(subject))).toEqual([]);
 });
 
 it('a host whose drain has left a server in ERROR is enabled by the repair of that server', async () => {

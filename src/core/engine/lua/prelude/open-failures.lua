@@ -68,7 +68,7 @@ local function read_outcomes(run, state, code)
       outcomes[notes[i]], has_outcome[outcome] = outcome, true
     end
   end
-  if state == 'cancelled' or (state == 'succeeded' and code == 'held-back') then
+  if state == 'cancelled' or (state == 'succeeded' and (code == 'held-back' or code == 'held')) then
     outcomes[WHOLE_RUN] = 'untouched'
   elseif state == 'succeeded' then
     outcomes[WHOLE_RUN] = 'succeeded'

@@ -1,6 +1,7 @@
-/** An owner's request about her findings ends when they do. */
+/** An owner's request about her findings ends when they do, and its acceptance with its exemptions. */
 import { needsDecision, type OwnerReply } from '../../openstack/owners/replies.ts';
 import { isGone, type ServerHistory } from '../findings/finding-history.ts';
+import { type ExemptionRow, exemptionKey, isEnded } from '../policy/exempting.ts';
 
 /** Returns the ids of the replies that would need a decision, if none of their findings were gone. */
 export async function findEndedRequests(
@@ -17,6 +18,22 @@ export async function findEndedRequests(
     )
       ended.add(reply.id);
   return ended;
+}
+
+/** Returns the accepted requests for which a finding is no longer exempt for as long as was granted. */
+export function findLapsedGrants(
+  replies: readonly OwnerReply[],
+  exemptions: Iterable<ExemptionRow>,
+  now: Date,
+): OwnerReply[] {
+  const standing = [...exemptions].flatMap((row) => (isEnded(row, now) ? [] : [row.exemption]));
+  const bySubject = Map.groupBy(standing, (exemption) => exemptionKey(exemption));
+  return replies.filter(({ topic, answer, decision, server, time = 0 }) => {
+    if (topic !== 'patch' || decision?.verdict !== 'accepted' || answer === 'may-stop') return false;
+    const isExempt = (cve: string) =>
+      bySubject.get(exemptionKey({ server: server.id, cve }))?.some(({ until }) => Date.parse(until) >= time);
+    return !(server.findings ?? []).every(isExempt);
+  });
 }
 
 function hasEnded(

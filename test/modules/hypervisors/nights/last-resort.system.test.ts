@@ -172,6 +172,27 @@ it('puts an exception to the operators, and gives a new notice after they have d
   expect(await reply(site, { answer: 'may-stop' })).toContain('Running again');
 });
 
+it('lets an owner choose a night through the same link after her exception was declined', async () => {
+  const site = await openSite({ by: BY });
+  await reply(site, { answer: 'more-time', until: '2027-02-01' });
+  await site.passDays(1);
+  const context = {
+    ...actionContext({ engine: site.engine, config }, 'kim', 'cli'),
+    now: new Date(site.world.now),
+  };
+  const [exception] = await listReplies(context);
+  await DECLINE_REPLY.run({ id: exception!.id, why: 'The fix is urgent.' }, context);
+
+  const refused = await reply(site, { answer: 'more-time' });
+  expect(refused).toMatch(/cannot accept.*another answer below.*<form/s);
+  expect(await reply(site, { answer: 'may-stop', from: '2027-01-14T22:00' })).toContain(
+    'Restart after Thu 14 Jan',
+  );
+  await site.passDays(5);
+
+  expect(site.rebootNights()).toEqual({ gpu1: 4 });
+});
+
 it('mails a request for an exception to the operators at once, and its acceptance to the owner once', async () => {
   const site = await openSite({ by: BY }, [2]);
   const mailsAbout = async (words: string) =>

@@ -247,13 +247,13 @@ async function readSlots(engine: Engine, mail: QuestionMail, list: OwnerList) {
 
 /**
  * The latest answer counts until somebody has acted on it. "Not my server" hands the server to another person at once.
- * An owner who was granted an exception from a restart may still give it up. After a declined answer about patches,
- * she may give another.
+ * An owner who was granted an exception from a restart may still give it up. After a declined answer, she may give
+ * another.
  */
 function mayBeChanged({ topic, answer, decision }: OwnerReply): boolean {
-  if (topic === 'patch' && decision?.verdict === 'declined') return true;
+  if (decision?.verdict === 'declined') return true;
   if (answer === 'not-mine') return false;
-  return decision === undefined || (topic === 'reboot' && decision.verdict === 'accepted');
+  return decision === undefined || topic === 'reboot';
 }
 
 /** A question about a reboot ends with the wait of its hypervisor, or when an operator records the answer. */

@@ -379,6 +379,16 @@ describe('the reply to a patch notice', () => {
     expect(textTo(ALICE, await patchRunOn(2))).toContain('CVE-1');
   });
 
+  it('mails no promise of time whose exemption was ended before the next run', async () => {
+    await submit(linkTo(ALICE, first), { answer: 'more-time', until: dateOn(20) });
+    await api.post(`/api/v1/replies/${(await replies())[0]!.id}/accept`, {});
+    await api.ask(`/api/v1/exemptions/${encodeURIComponent('server web cve CVE-1')}`, { method: 'DELETE' });
+
+    const texts = textTo(ALICE, await patchRunOn(1)) + textTo(ALICE, await patchRunOn(2));
+
+    expect(texts).toMatch(/^(?!.*You have until).*CVE-1/s);
+  });
+
   it('changes the answer for all servers, even if one of them has it already', async () => {
     Object.assign(cloud.servers.get('db')!, { userId: 'alice' });
     const link = linkTo(ALICE, await patchRunOn(1));

@@ -18,6 +18,7 @@ import { decideDrain, isAwaited, losesNetworkWhileMoving } from '../obstacles/se
 import { ownPreferenceOf } from '../obstacles/servers/drain-preference.ts';
 import { isUnchecked } from '../obstacles/unchecked.ts';
 import { currentClaim } from '../tables/claims.ts';
+import { isSameReason } from '../tables/disable-reason.ts';
 import { whyFutile } from '../tables/futile-reboots.ts';
 import { updateOf } from '../tables/reboot-need.ts';
 import { isReserved } from '../tables/reservations.ts';
@@ -38,7 +39,7 @@ export function whyLeftOut(
   const need = needs[name];
   const isCheckMissing = need !== undefined && isUnchecked(need);
   const isDisabledForUs =
-    disabled === ownDisableReason ||
+    isSameReason(disabled, ownDisableReason) ||
     isReserved(reserved, hypervisor) ||
     findWait(input, hypervisor) !== undefined;
   const [hostReason] = findHostReasons({

@@ -11,10 +11,22 @@ const RESERVATION =
 
 /**
  * The reason under which a run disables a hypervisor to reboot it. It contains the run's id, so it is unique: a run
- * that reads back exactly its own reason owns the disabled state. Within Nova's 255 characters.
+ * that reads back its own reason owns the disabled state. Within Nova's 255 characters.
  */
 export function rebootReason(runId: string): string {
+  return `${OWN_PREFIX}${runId}: planned reboot`.slice(0, 255);
+}
+
+/** Releases up to 0.10.0 wrote this for every reboot, and no migration can reach Nova. */
+function earlierRebootReason(runId: string): string {
   return `${OWN_PREFIX}${runId}: reboot for a new kernel`.slice(0, 255);
+}
+
+/** Whether `found` is the reason `own`, so that nobody has taken the hypervisor over. */
+export function isSameReason(found: string | undefined, own: string | undefined): boolean {
+  if (found === own) return true;
+  const [a, b] = [parseReason(found), parseReason(own)];
+  return a?.purpose === 'reboot' && b?.purpose === 'reboot' && a.run === b.run;
 }
 
 /** The reason under which a run disables a hypervisor to remove it from the cloud. */
@@ -62,7 +74,7 @@ export function parseReason(
 ): { readonly run: string; readonly purpose: DisablePurpose } | undefined {
   const run = /^nightshift (\S+): /.exec(reason)?.[1];
   if (run === undefined) return undefined;
-  if (reason === rebootReason(run)) return { run, purpose: 'reboot' };
+  if (reason === rebootReason(run) || reason === earlierRebootReason(run)) return { run, purpose: 'reboot' };
   if (reason === removalReason(run)) return { run, purpose: 'removal' };
   if (reason === lossReason(run)) return { run, purpose: 'loss' };
   if (MAINTENANCE.test(reason)) return { run, purpose: 'maintenance' };
@@ -84,7 +96,7 @@ export function isOfAnotherRun(reason: string, own: string): boolean {
 
 /** Whether `run` has disabled it in order to empty it, for any purpose but a reboot of its own. */
 export function isLeftByDrain(run: string, reason = ''): boolean {
-  return isDisabledBy(run, reason) && reason !== rebootReason(run) && !isLossReason(reason);
+  return isDisabledBy(run, reason) && purposeOf(reason) !== 'reboot' && !isLossReason(reason);
 }
 
 /** The command that shows the run which has written the reason. */

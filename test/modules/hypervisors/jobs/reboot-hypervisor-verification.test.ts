@@ -161,7 +161,7 @@ describe('the checks after a reboot', () => {
     expect(worked.outcome).toBe('failed');
     expect(outcomeOf(worked)).toContain(why.slice(1));
     expect(await findAcceptable()).not.toEqual([]);
-    expect(hv1()).toMatchObject({ reboots: 1, disabled: `nightshift ${ID}: reboot for a new kernel` });
+    expect(hv1()).toMatchObject({ reboots: 1, disabled: `nightshift ${ID}: planned reboot` });
   });
 
   it('enables a hypervisor that has lost a kernel argument, and says so', async () => {
@@ -396,7 +396,7 @@ describe('a canary server', () => {
         'cordon hv1',
         `delete ${called}`,
       ]);
-      expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
+      expect(hv1().disabled).toBe(`nightshift ${ID}: planned reboot`);
       expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
       expect(cloud.servers.has(called)).toBe(false);
     },
@@ -408,7 +408,7 @@ describe('a canary server', () => {
     const worked = await reboot({ canary: { ...canary, timeoutSeconds: 0.05 } });
 
     expect(outcomeOf(worked)).toContain(`. ${called} still exists 50 ms after it was deleted`);
-    expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
+    expect(hv1().disabled).toBe(`nightshift ${ID}: planned reboot`);
     expect(cloud.calls.at(-1)).toBe('cordon hv1');
   });
 
@@ -540,7 +540,7 @@ describe('the observation period after a reboot (soakMinutes)', () => {
       expect(outcomeOf(worked)).toContain(
         `. The hypervisor became unhealthy after its reboot. ${beginSentence(why)}`,
       );
-      expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
+      expect(hv1().disabled).toBe(`nightshift ${ID}: planned reboot`);
       expect((await control.row(LAST_SEEN, 'hv1'))?.disabled).toBe(hv1().disabled);
       expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
     },

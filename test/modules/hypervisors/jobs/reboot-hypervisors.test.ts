@@ -130,7 +130,7 @@ describe('reboot-hypervisors', () => {
       [
         'cordon hv2',
         [
-          `# hv2 is disabled: nightshift ${ID}~hv2: reboot for a new kernel`,
+          `# hv2 is disabled: nightshift ${ID}~hv2: planned reboot`,
           '# If the reason has changed since, do not enable it, but ask the person who changed it.',
           'openstack compute service set --enable "$(openstack hypervisor show hv2 -f value -c service_host)" nova-compute',
         ],
@@ -457,7 +457,7 @@ describe('reboot-hypervisors', () => {
 
         expect(worked.outcome).toBe('failed');
         expect(whyOf(worked, 'hv2')).toMatch(why);
-        expect(hostOf('hv2').disabled).toBe(`nightshift ${ID}~hv2: reboot for a new kernel`);
+        expect(hostOf('hv2').disabled).toBe(`nightshift ${ID}~hv2: planned reboot`);
         expect(cloud.calls).not.toContain('cordon hv1');
         expect(worked.run.report?.headline).toBe(
           `2 hypervisors needed a reboot. 1 needs attention and 1 ${other}.`,

@@ -110,7 +110,7 @@ describe('a night on the simulated cloud', () => {
       ],
       [
         'hv07.site.example',
-        'nightshift reboot-hypervisors~20261124T224100Z~hv07.site.example: reboot for a new kernel',
+        'nightshift reboot-hypervisors~20261124T224100Z~hv07.site.example: planned reboot',
       ],
       ['hv08.site.example', 'disk swap, ask Kim'],
     ]);

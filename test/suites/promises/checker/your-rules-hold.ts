@@ -102,7 +102,7 @@ export const YOUR_RULES_HOLD: Checks = {
           logged(site, 'cordoned').findLast(isEarlier),
           logged(site, 'uncordoned').findLast(isEarlier),
         ];
-        return off !== undefined && off.reason.endsWith('reboot for a new kernel') && off.at > (on?.at ?? 0);
+        return off !== undefined && off.reason.endsWith('planned reboot') && off.at > (on?.at ?? 0);
       };
       const taken = new Set(
         logged(site, 'cordoned')

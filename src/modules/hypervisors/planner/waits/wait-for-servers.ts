@@ -6,7 +6,7 @@ import { expectedEndOf, idleDays } from '../../../openstack/fleet/server-lifetim
 import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
 import { isAwaited } from '../../obstacles/servers/drain-policy.ts';
-import { rebootReason } from '../../tables/disable-reason.ts';
+import { isSameReason, rebootReason } from '../../tables/disable-reason.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { whyServersBlock } from '../blocking-servers.ts';
@@ -20,7 +20,7 @@ export function findWait(
   { name, disabled }: Hypervisor,
 ): WaitingHypervisor | undefined {
   const known = waiting[name];
-  return known !== undefined && disabled === rebootReason(known.run) ? known : undefined;
+  return known !== undefined && isSameReason(disabled, rebootReason(known.run)) ? known : undefined;
 }
 
 /** If somebody has enabled a hypervisor during its wait, no new wait begins until the daemon has ended the old one. */

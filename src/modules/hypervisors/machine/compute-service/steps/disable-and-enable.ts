@@ -13,6 +13,7 @@ import {
   describeDisabled,
   isLossReason,
   isOwnReason,
+  isSameReason,
   ownReason,
   rebootReason,
   removalReason,
@@ -76,10 +77,10 @@ export async function disableInNova(
         disabled === undefined ||
         disabled === ctx.takenOver ||
         isReserved ||
-        (waitingRun !== undefined && disabled === rebootReason(waitingRun)) ||
+        (waitingRun !== undefined && isSameReason(disabled, rebootReason(waitingRun))) ||
         ((goesBack === 'rejected' || goesForward) && isLossReason(disabled));
       // An earlier attempt of this step may already have disabled the hypervisor.
-      const isDisabledByThisRun = disabled === reason;
+      const isDisabledByThisRun = isSameReason(disabled, reason);
       if (!isDisabledByThisRun) {
         const why = mayDisable ? await whyNot(scope) : describeDisabled(disabled);
         if (why !== undefined) {
@@ -100,7 +101,7 @@ export async function disableInNova(
 }
 
 /**
- * Enables the hypervisor again if it is still disabled under exactly `reason`. If one of the moved servers is
+ * Enables the hypervisor again if it is still disabled under `reason`. If one of the moved servers is
  * in ERROR or was lost, this fails and the hypervisor stays disabled.
  */
 export async function enableInNova(
@@ -118,7 +119,7 @@ export async function enableInNova(
       return { to: ReleasedTo.whoeverDisabledIt, why: 'removed from Nova' };
     }
     const { disabled } = service;
-    const isOurs = disabled === reason;
+    const isOurs = isSameReason(disabled, reason);
     if (isOurs && scope.retriedFor?.startsWith(ONLY_SERVERS))
       throw new PermanentError(
         'its servers are running again, but the daemon enables it only while its job is armed and work is not frozen',
@@ -181,7 +182,7 @@ export async function whyNotDisabledAs(
   const service = await findService(cloud, name);
   if (service === undefined) return asReason('no-reboot-needed', REMOVED_FROM_NOVA.why);
   const { disabled } = service;
-  if (disabled !== undefined && reasons.includes(disabled)) return undefined;
+  if (reasons.some((reason) => isSameReason(disabled, reason))) return undefined;
   return disabled === undefined ? ENABLED_BY_OTHERS : asReason(TAKEN_OVER, describeDisabled(disabled));
 }
 

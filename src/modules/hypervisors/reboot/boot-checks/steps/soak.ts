@@ -8,7 +8,7 @@ import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Context } from '../../../../../core/context.ts';
 import { unlessCausedByUser } from '../../../harm/lost-servers/judge-servers.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
-import { describeDisabled, ownReason } from '../../../tables/disable-reason.ts';
+import { describeDisabled, isSameReason, ownReason } from '../../../tables/disable-reason.ts';
 import { disableAgain, enableAgain } from '../../steps/recovery/re-disable.ts';
 
 /** Journals store the values, so only the names may change. */
@@ -61,7 +61,8 @@ async function disableUnhealthy(
   await ctx.step(`take ${name} out after its soak`, { effect: 'idempotent', label }, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
     const isResumed =
-      disabled === ownReason(ctx) || ((scope.resumed || scope.retriedFor !== undefined) && scope.attempt > 1);
+      isSameReason(disabled, ownReason(ctx)) ||
+      ((scope.resumed || scope.retriedFor !== undefined) && scope.attempt > 1);
     const health = isResumed ? await checkHealth(ctx, name, knownErrors) : found;
     if (health.is !== Health.unhealthy) {
       scope.skipped('the hypervisor is healthy again');
@@ -82,7 +83,7 @@ async function checkHealth(
   knownErrors: readonly string[],
 ): Promise<SoakHealth> {
   const { disabled, up, forcedDown } = await ctx.cloud.service(name);
-  if (disabled !== undefined && disabled !== ownReason(ctx))
+  if (disabled !== undefined && !isSameReason(disabled, ownReason(ctx)))
     return { is: Health.disabledByOthers, why: describeDisabled(disabled) };
   if (forcedDown) return { is: Health.unhealthy, why: 'its compute service is forced down' };
   if (!up) return { is: Health.unhealthy, why: 'its compute service is down', isSilent: true };

@@ -16,7 +16,7 @@ import { whyNotDisabledByUs } from '../../../machine/compute-service/steps/disab
 import { reasonsByRecords } from '../../../machine/is-empty.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
 import { whyClaimed } from '../../../tables/claims.ts';
-import { ownReason, rebootReason } from '../../../tables/disable-reason.ts';
+import { isSameReason, ownReason, rebootReason } from '../../../tables/disable-reason.ts';
 import { STALE_RECORDS } from '../../../tables/stale-records.ts';
 
 /** The table of UUIDs that hosts reported before their latest reboot: hypervisor → UUID. */
@@ -94,7 +94,7 @@ async function whyUnsafe(
   reason: string,
   scope: StepScope,
 ): Promise<string | undefined> {
-  if ((await scope.table(EMPTY_REBOOTS).get(name)) !== reason)
+  if (!isSameReason(await scope.table(EMPTY_REBOOTS).get(name), reason))
     return 'the run has no record of requesting a reboot, so the hypervisor may not have been empty; check its console';
   const exclusions = await readExclusions(ctx, scope);
   const claimed = whyClaimed(exclusions.claims, name, exclusions);

@@ -2,7 +2,7 @@
 
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { switchService } from '../../../machine/compute-service/steps/switch-service.ts';
-import { ownReason, writeHowToEnable } from '../../../tables/disable-reason.ts';
+import { isSameReason, ownReason, writeHowToEnable } from '../../../tables/disable-reason.ts';
 
 /** For use inside a step. Does nothing if it is already disabled, whoever did it. */
 export async function disableAgain(ctx: Context<unknown>, scope: StepScope, name: string): Promise<void> {
@@ -16,7 +16,7 @@ export async function disableAgain(ctx: Context<unknown>, scope: StepScope, name
 /** For use inside a step. Enables it if it is disabled under this run's reason; returns whether it was. */
 export async function enableAgain(ctx: Context<unknown>, scope: StepScope, name: string): Promise<boolean> {
   const { disabled } = await ctx.cloud.service(name);
-  const isOurs = disabled === ownReason(ctx);
+  const isOurs = isSameReason(disabled, ownReason(ctx));
   await switchService(ctx, scope, name, { from: disabled, to: isOurs ? undefined : disabled });
   if (isOurs || disabled === undefined) await ctx.handback.clear(`hypervisor ${name}`);
   return isOurs;

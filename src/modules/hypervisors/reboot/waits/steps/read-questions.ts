@@ -15,7 +15,7 @@ import type { OpenQuestion } from '../../../notices/consent/consent-mails.ts';
 import { loadConsentLookup } from '../../../notices/consent/steps/read-consent.ts';
 import { type DrainPolicy, decideDrain, isAwaited } from '../../../obstacles/servers/drain-policy.ts';
 import type { OwnerRules } from '../../../options/owner-options.ts';
-import { rebootReason } from '../../../tables/disable-reason.ts';
+import { isSameReason, rebootReason } from '../../../tables/disable-reason.ts';
 import { OWNER_MAILS } from '../../../tables/owner-notices.ts';
 import type { WaitScope } from '../wait-terms.ts';
 
@@ -45,7 +45,7 @@ export async function readOtherQuestions(
   for (const [id, question] of await table(OWNER_QUESTIONS).all()) {
     if (question.hypervisor === except) continue;
     const service = await findService(cloud, question.hypervisor);
-    if (service?.disabled !== rebootReason(question.run)) continue;
+    if (!isSameReason(service?.disabled, rebootReason(question.run))) continue;
     const server = await cloud.server(id);
     if (server?.hypervisor !== question.hypervisor) continue;
     if (stillNeedsConsent({ server, question }, options)) relevant.push({ server, question });

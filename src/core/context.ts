@@ -104,8 +104,6 @@ export interface Recovery {
   readonly caution?: string;
   /** The run in whose name the change is made. Default: this one. */
   readonly run?: string;
-  /** A table whose row with the ID of that run looks after the change, even once the run has been deleted. */
-  readonly keptIn?: string;
 }
 
 export type Context<Options> = EngineContext<Options> & Clients;

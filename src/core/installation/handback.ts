@@ -18,7 +18,6 @@ const TrailerSchema = z.object({
   command: z.string().optional(),
   summary: z.string().optional(),
   caution: z.string().optional(),
-  keptIn: z.string().optional(),
   undo: z.json().optional(),
 });
 
@@ -86,12 +85,11 @@ async function readOrphan(dir: string, name: string): Promise<Orphan | undefined
     const since = (await unlessMissing(stat(file)))?.mtime.toISOString();
     return since === undefined ? undefined : { ...place, subject: id, run: UNKNOWN_RUN, since };
   }
-  const { run, subject, since, command, summary, caution, keptIn, undo } = trailer;
+  const { run, subject, since, command, summary, caution, undo } = trailer;
   const recovery = command !== undefined && {
     command,
     ...(summary && { summary }),
     ...(caution && { caution }),
-    ...(keptIn && { keptIn }),
     undo: JSON.stringify(undo ?? null),
   };
   return { ...place, subject, run, since, ...recovery };

@@ -6,6 +6,7 @@ import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import type { Engine } from '../engine/engine.ts';
 import { ORPHANS, type Orphan } from '../engine/runs/orphan.ts';
+import { STANDING_RUNS } from '../engine/runs/standing-runs.ts';
 import type { PeriodicTask } from '../engine/upkeep/periodic-tasks.ts';
 import { handbackDir, readHandback, UNKNOWN_RUN } from '../installation/handback.ts';
 
@@ -64,8 +65,8 @@ async function localOrphans(store: Store, stateDir: string): Promise<Orphan[]> {
 }
 
 /** A file that names no run may belong to any unfinished run that is older than the file. */
-async function isAbandoned({ runs, control }: Store, { run, since, keptIn }: Orphan): Promise<boolean> {
-  const isKept = keptIn !== undefined && (await control.row(keptIn, run)) !== undefined;
+async function isAbandoned({ runs, control }: Store, { run, since }: Orphan): Promise<boolean> {
+  const isKept = (await control.row(STANDING_RUNS, run)) === 'in force';
   if (isKept && (await runs.state(run)) === undefined) return false;
   if (run !== UNKNOWN_RUN) return runs.isAbandoned(run);
   return (await runs.open()).every(

@@ -25,6 +25,11 @@ for _, run in ipairs(redis.call('ZRANGE', key('runs'), 0, -1)) do
     redis.call('HDEL', run_key(run), 'retired')
   end
 end
+-- What a run has stored for later may have been called off since.
+for _, run in ipairs(redis.call('HKEYS', key('table', 'standing runs'))) do
+  redis.call('HSET', key('table', 'standing runs'), run, '"outdated"')
+  if redis.call('EXISTS', run_key(run)) == 1 then redis.call('HSET', run_key(run), 'outdated', '1') end
+end
 local parked = 0
 for _, run in ipairs(redis.call('ZRANGE', key('open'), 0, -1)) do
   local hash = run_key(run)

@@ -31,8 +31,6 @@ export const OrphanSchema = z.object({
 export type Orphan = RecordOf<typeof OrphanSchema> & {
   /** What `command` needs to know, as JSON. Only the module that wrote it reads it. */
   readonly undo?: string;
-  /** See `Recovery.keptIn`. */
-  readonly keptIn?: string;
   /** A run has undone it. The row stays until the machine that has the file has deleted it. */
   readonly undone?: true;
 };

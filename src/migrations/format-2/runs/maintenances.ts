@@ -34,6 +34,7 @@ type StoredGuest = {
 
 const CONVERT = `${PRELUDE}
 redis.call('HSET', key('table', 'maintenances'), args.run, args.row)
+redis.call('HSET', key('table', 'standing runs'), args.run, '"in force"')
 redis.call('HSET', run_key(args.run), 'fence', next_fence(args.run))
 disown(args.run)
 close_run(args.run, args.state)

@@ -2,6 +2,7 @@
 
 import type { StepScope } from '../../../core/context.ts';
 import type { Json } from '../../../core/engine/job.ts';
+import { STANDING_RUNS } from '../../../core/engine/runs/standing-runs.ts';
 import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { parseReason } from './disable-reason.ts';
 import type { HeldHost, Holds } from './holder.ts';
@@ -58,7 +59,9 @@ export async function readMaintenances(source: HoldSource): Promise<Maintenance[
   // A run deletes a change as it copies it. In this order, the change is seen at least once.
   const changes = [...(await source.rows(MAINTENANCE_CHANGES)).values()];
   const inForce: Maintenance[] = [];
-  for (const stored of (await source.rows(MAINTENANCES)).values()) {
+  const rows = [...(await source.rows(MAINTENANCES)).values()];
+  const standing = rows.length === 0 ? undefined : await source.rows(STANDING_RUNS);
+  for (const stored of rows.filter(({ run }) => standing?.get(run) !== 'outdated')) {
     const row = withChanges(stored, changes);
     if (!needsOpenRun(row) || (await source.isOpen(row.run))) inForce.push(row);
   }

@@ -1,6 +1,7 @@
 /** Starts a short run whenever a maintenance has something due, or one of its hosts has news. */
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
+import { STANDING_RUNS } from '../../../core/engine/runs/standing-runs.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
@@ -8,7 +9,7 @@ import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { describeNextRun, findNextRun } from '../reboot/maintenance/due.ts';
 import { judgeHost } from '../reboot/maintenance/judge-host.ts';
 import { inspectHosts } from '../reboot/maintenance/steps/inspect-hosts.ts';
-import { listHostsIn, type Maintenance } from '../tables/maintenances.ts';
+import { listHostsIn, MAINTENANCES, type Maintenance } from '../tables/maintenances.ts';
 import { isWithFirstRun, readMaintenances } from '../tables/read-holds.ts';
 import type { DueRun } from './watch-loop.ts';
 import { readOnlyScope } from './watch-waits.ts';
@@ -41,6 +42,10 @@ export function maintenanceWatch({
       repeatAfterMs: REPEAT_AFTER_MS,
       ...describeNextRun(row),
     });
+    for (const [run, standing] of await engine().control.rows(STANDING_RUNS)) {
+      const outdated = standing === 'outdated' ? await engine().control.row(MAINTENANCES, run) : undefined;
+      if (outdated !== undefined) yield toRun(outdated, 'outdated');
+    }
     for (const row of idle) if (findNextRun(row) <= now) yield toRun(row, String(findNextRun(row)));
     for (const row of idle) {
       const news = await findNews(row, now).catch((error: unknown) =>

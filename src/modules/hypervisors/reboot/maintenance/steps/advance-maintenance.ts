@@ -18,12 +18,13 @@ import { isWithFirstRun } from '../../../tables/read-holds.ts';
 import { listUnprepared } from '../due.ts';
 import { prepareBoots } from '../updates/steps/prepare-boots.ts';
 import { closeHosts } from './close-hosts.ts';
+import { dropIfOutdated } from './drop-outdated.ts';
 import { runOutageCommands } from './maintenance-commands.ts';
 import { moveServers, planOutageAgain } from './move-servers.ts';
 import { extendPrecautions } from './precautions.ts';
 import { reviewHosts } from './review-hosts.ts';
 import { shutDown } from './shut-down.ts';
-import { inNameOf } from './stored-row.ts';
+import { deleteRow, inNameOf } from './stored-row.ts';
 import { tellOperators } from './tell-operators.ts';
 import { tellOwners } from './tell-owners.ts';
 
@@ -31,6 +32,7 @@ import { tellOwners } from './tell-owners.ts';
 export async function advanceMaintenance(ownCtx: Ctx, run: string): Promise<Maintenance | undefined> {
   const lease = `maintenance ${run}`;
   await ownCtx.lease(lease, 'it is working on the maintenance').catch(ignoreCancellation);
+  await dropIfOutdated(ownCtx, run);
   const opened = await takeChanges(ownCtx, run);
   if (opened === null) return undefined;
   const { now } = opened;
@@ -47,10 +49,8 @@ export async function advanceMaintenance(ownCtx: Ctx, run: string): Promise<Main
     row = await tellOperators(ownCtx, run, 'tell the operators about the commands');
 
   await ctx.step('finish the work on the maintenance', { effect: 'idempotent' }, async ({ table }) => {
-    const isOver = listOpenHosts(row).length === 0;
-    await table(MAINTENANCES).update(run, (last) =>
-      last && !isOver ? { ...last, advancedAt: now } : undefined,
-    );
+    if (listOpenHosts(row).length === 0) deleteRow(table, run);
+    else await table(MAINTENANCES).update(run, (last) => last && { ...last, advancedAt: now });
   });
   await ownCtx.release(lease);
   return row;

@@ -13,7 +13,6 @@ import type { MaintenanceContext as Ctx } from '../../../options/maintenance-opt
 import {
   listOpenHosts,
   MAINTENANCE_CHANGES,
-  MAINTENANCES,
   type Maintenance,
   type MaintenanceChange,
   type Outage,
@@ -25,6 +24,7 @@ import { listPreviewedKeys } from '../maintenance-news.ts';
 import { listOthers, toRequest, withPlan } from '../merge-plan.ts';
 import { findFixedTimes } from '../plan/schedule-moves.ts';
 import { previewOutage } from '../plan/steps/preview-outage.ts';
+import { storeRow } from './stored-row.ts';
 
 /** Returns why the outage is refused, or null. `wanted` is its row without a plan. */
 export async function beginOutage(ctx: Ctx, wanted: Maintenance, from: EpochMs): Promise<string | null> {
@@ -79,7 +79,7 @@ async function planAndStore(
 
   const planned = withPlan(row, asked, plan, now);
   if (earlier === undefined)
-    scope.table(MAINTENANCES).set(row.run, { ...planned, reported: listPreviewedKeys(planned, now) });
+    storeRow(scope.table, { ...planned, reported: listPreviewedKeys(planned, now) });
   else scope.table(MAINTENANCE_CHANGES).set(`${row.name} ${ctx.runId}`, change(planned.outage!));
   return null;
 }

@@ -52,7 +52,7 @@ import {
   refuse,
 } from './plan-maintenance.ts';
 import { toPrecautions } from './precautions.ts';
-import { changeRow, inNameOf } from './stored-row.ts';
+import { changeRow, deleteRow, inNameOf, storeRow } from './stored-row.ts';
 import { noteHost } from './tell-operators.ts';
 
 type DrainEnd =
@@ -115,8 +115,8 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
   await ctx.step('begin the maintenance', { effect: 'idempotent' }, async ({ table }) => {
     // This run has the lease, so the run of such a row was killed.
     for (const [run, other] of await table(MAINTENANCES).all())
-      if (other.name === name && needsOpenRun(other)) table(MAINTENANCES).delete(run);
-    table(MAINTENANCES).set(row.run, row);
+      if (other.name === name && needsOpenRun(other)) deleteRow(table, run);
+    storeRow(table, row);
     noteHost(ctx, row);
   });
   const result = await disableForMaintenance(ctx, maintenance);
@@ -126,7 +126,7 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
   if (ended.kind === 'drained') return ended;
   await sendOutcomesOn(ctx, name);
   await ctx.step('end the maintenance', { effect: 'idempotent' }, async ({ table }) =>
-    table(MAINTENANCES).delete(row.run),
+    deleteRow(table, row.run),
   );
   return ended;
 }

@@ -2,6 +2,7 @@
 
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { StepScope } from '../../../../../core/context.ts';
+import { STANDING_RUNS } from '../../../../../core/engine/runs/standing-runs.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { maintenanceReason } from '../../../tables/disable-reason.ts';
 import { MAINTENANCES, type Maintenance } from '../../../tables/maintenances.ts';
@@ -15,10 +16,20 @@ export function inNameOf(ctx: Ctx, { run, reason }: Pick<Maintenance, 'run' | 'r
     disableReason: maintenanceReason(run, reason),
     handback: {
       write: (subject, lines, recovery) =>
-        handback.write(subject, lines, recovery && { ...recovery, run, keptIn: MAINTENANCES }),
+        handback.write(subject, lines, recovery && { ...recovery, run }),
       clear: (subject, options = { writtenBy: [run] }) => handback.clear(subject, options),
     },
   };
+}
+
+export function storeRow(table: StepScope['table'], row: Maintenance): void {
+  table(MAINTENANCES).set(row.run, row);
+  table(STANDING_RUNS).set(row.run, 'in force');
+}
+
+export function deleteRow(table: StepScope['table'], run: string): void {
+  table(MAINTENANCES).delete(run);
+  table(STANDING_RUNS).delete(run);
 }
 
 /** A step that replaces the row of `ctx.runId`. The caller holds the lease of the maintenance. */

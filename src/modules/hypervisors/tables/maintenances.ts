@@ -89,6 +89,8 @@ export type MaintainedHost = {
   readonly waitsForOperator?: true | undefined;
   /** Set if the daemon repeats its checks while it waits for an operator: how they have last ended. */
   readonly checks?: 'unanswered' | 'failed' | 'passed' | undefined;
+  /** Its return had begun before it got a new end, and nobody has looked for guests on it since. */
+  readonly needsLook?: true | undefined;
   readonly hasFailedUndo?: true | undefined;
   /** Somebody has asked for its return, whatever the dates say. */
   readonly askedBack?: ReturnRequest | undefined;
@@ -168,6 +170,12 @@ export function withChanges(row: Maintenance, changes: Iterable<MaintenanceChang
   return own.reduce(withChange, row);
 }
 
+const UNSEEN = {
+  stage: 'not-ready',
+  problem: 'Nightshift has not looked at the hypervisor since the end was changed, so servers may be running on it',
+  needsLook: true,
+} as const;
+
 function withChange(before: Maintenance, change: MaintenanceChange): Maintenance {
   if (change.kind === 'cancel')
     return withChange(
@@ -191,10 +199,7 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
   const renewed = open.map((name): HostUpdate => {
     const { stage, waitsForOperator } = row.hosts[name]!;
     const wasOver = stage === 'returning' || stage === 'late' || waitsForOperator;
-    return [
-      name,
-      { ...afresh, askedBack: undefined, ...(wasOver && { stage: 'ready', problem: undefined }) },
-    ];
+    return [name, { ...afresh, askedBack: undefined, ...(wasOver && UNSEEN) }];
   });
   const moved = {
     ...withHostUpdates(row, renewed),

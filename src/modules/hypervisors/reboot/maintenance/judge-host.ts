@@ -124,8 +124,8 @@ function judgeReadiness(
   const whys = [host.refusal, host.commandFailure, finding.kind === 'occupied' ? finding.why : undefined];
   const problem = joinClauses(...whys) || undefined;
   // Whoever has been warned of a started server should see why, even after it has stopped again.
-  if (row.outage === undefined && host.stage === 'not-ready') return undefined;
-  return update({ stage: problem === undefined ? 'ready' : 'not-ready', problem });
+  if (row.outage === undefined && host.stage === 'not-ready' && !host.needsLook) return undefined;
+  return update({ stage: problem === undefined ? 'ready' : 'not-ready', problem, needsLook: undefined });
 }
 
 /** Somebody may still be working on the host, so even a sound one waits for a person. */

@@ -82,8 +82,8 @@ async function inspectGuests(
   service: ServiceState | undefined,
 ): Promise<HostFinding> {
   const { clients, scope, row } = look;
-  const { stage } = row.hosts[name]!;
-  const isFirstLook = stage === 'shutting-down';
+  const { stage, needsLook = false } = row.hosts[name]!;
+  const isFirstLook = stage === 'shutting-down' || needsLook;
   if (row.outage !== undefined && !isFirstLook && !service?.up) return { kind: 'unknown' };
   const running = await listRunning(look, name, service);
   if (stage === 'ready') {
@@ -91,9 +91,9 @@ async function inspectGuests(
     const why = `the hypervisor is no longer empty, so do not switch it off. Somebody has started ${formatList(running, 3)}`;
     return { kind: 'occupied', why };
   }
-  if (row.outage === undefined) return { kind: 'unknown' };
+  if (row.outage === undefined && !needsLook) return { kind: 'unknown' };
   const guests = await askGuests(clients, name, clients.options.listDomains, scope.signal);
-  if (!guests.known && !isFirstLook) return { kind: 'unknown' };
+  if (!guests.known && (!isFirstLook || (needsLook && service === undefined))) return { kind: 'unknown' };
   if (!guests.known && service?.up) return { kind: 'occupied', why: guests.why };
   const count = guests.known ? Math.max(guests.domains.length, guests.processes) : running.length;
   if (count === 0) return { kind: 'empty' };

@@ -238,6 +238,7 @@ async function enable(
     disabledByOthers: isOurs ? undefined : disabled,
     problem: undefined,
     refusal: undefined,
+    needsLook: undefined,
     expected: undefined,
     bootWarning: undefined,
     commandsAt: undefined,

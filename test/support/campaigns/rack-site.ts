@@ -4,7 +4,8 @@
  */
 import { MINUTE_MS } from '../../../src/common/time/duration.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
-import { listMaintenances, undrain } from '../../../src/modules/hypervisors/actions/maintenance.ts';
+import { undrain } from '../../../src/modules/hypervisors/actions/maintenance.ts';
+import { listMaintenances } from '../list-maintenances.ts';
 import { type DrainRequest, startDrain } from '../../../src/modules/hypervisors/actions/start-maintenance.ts';
 import { findNextRun } from '../../../src/modules/hypervisors/reboot/maintenance/due.ts';
 import { MAINTENANCES } from '../../../src/modules/hypervisors/tables/maintenances.ts';

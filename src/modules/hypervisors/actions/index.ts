@@ -36,8 +36,8 @@ const actions: ActionList = {
     },
     DRAIN,
     {
-      usage: 'undrain <hypervisor>',
-      summary: 'end maintenance on a hypervisor, or change the end time',
+      usage: 'undrain <hypervisor...>',
+      summary: 'end maintenance on hypervisors, or change the end time',
       suggestFor: ['uncordon'],
       load: async () => (await import('./maintenance.ts')).UNDRAIN_HYPERVISOR,
     },

@@ -1,9 +1,8 @@
-/** Operator actions for hypervisors in maintenance: list them, and end a maintenance now or at another time. */
+/** Operator actions for hypervisors in maintenance: end a maintenance now or at another time. */
 
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
-import { byName } from '../../../common/names.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
   defineAction,
@@ -19,6 +18,7 @@ import type { RunRecord } from '../../../core/engine/runs/runs.ts';
 import { followAction } from '../../../core/reports/run-actions.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
+import { formatSet, formatSetIs, listWords } from '../names/maintenance-name.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { describeNextRun } from '../reboot/maintenance/due.ts';
 import {
@@ -59,34 +59,29 @@ export const UNDRAIN_HYPERVISOR = defineAction({
   body: UndrainBody.prefault({}),
   result: MaintenanceSchema,
   job: DRAIN_JOB,
+  resolve: async (words, options) => ({ ...options, hypervisor: words.join() }),
   run: ({ hypervisor, ...request }, context) => undrain(hypervisor, request, context),
   description:
     'Checks a drained hypervisor, or all those of an outage, starts their servers and enables them. If a check fails, the hypervisor stays disabled and operators get an email. A drain that is still moving servers is cancelled, and an outage that has not begun is called off.',
   print({ state, stage, from, until, name, run }, { zone }, { hypervisor: typed }) {
     const follow = followAction(run);
     if (until !== null)
-      return [`The maintenance of ${name} now ends on ${formatInstant(new Date(until), zone)}.`];
+      return [`The maintenance of ${formatSet(name)} now ends on ${formatInstant(new Date(until), zone)}.`];
     if (from === null && state === 'draining') return [`The drain of ${name} is being cancelled.`, follow];
     if (stage === 'planned' || stage === 'draining')
-      return [`The outage of ${typed} is being called off.`, follow];
-    return [`${from === null ? name : typed} will be enabled once it has passed its checks.`, follow];
+      return [`The outage of ${formatSet(typed)} is being called off.`, follow];
+    const once = listWords(typed).length === 1 ? 'it has passed its' : 'they have passed their';
+    return [`${from === null ? name : formatSet(typed)} will be enabled once ${once} checks.`, follow];
   },
   warn: ({ run }, { engine }) => warnIfUnattended(engine, run),
 });
-
-/** One record for each hypervisor that is not back yet, also if its maintenance is only planned. */
-export async function listMaintenances(engine: Store): Promise<MaintenanceRecord[]> {
-  return (await readRows(engine))
-    .flatMap((row) => listOpenHosts(row).map((name) => toMaintenanceRecord(toHostMaintenance(row, name))))
-    .toSorted((a, b) => byName(a.hypervisor, b.hypervisor));
-}
 
 function readRows(engine: Store): Promise<Maintenance[]> {
   return readMaintenances(engineSource(engine, new Date()));
 }
 
 /**
- * `typed` is a whole maintenance or one of its hosts. Returns the first such host with its new end, which is null if it
+ * `typed` names hosts or aggregates of one maintenance. Returns the first such host with its new end, which is null if it
  * returns now, and with the run that acts on that.
  */
 export async function undrain(
@@ -139,7 +134,7 @@ export async function cancelMaintenance(
     return `${row.name} needs attention and stays disabled. Once it is repaired, run: nightshift undrain ${row.name}`;
   const request = { by: context.by, at: context.now.getTime(), acceptChanges: false };
   await requestChange(context, row, { kind: 'return', run: row.run, hosts, ...request }, why);
-  return `The maintenance of ${row.name} is ending. Nightshift will return its hypervisors to service.`;
+  return `The maintenance of ${formatSet(row.name)} is ending. Nightshift will return its hypervisors to service.`;
 }
 
 /** Returns the run to follow. A command that opens only Redis knows no jobs, and leaves the run to the daemon. */
@@ -154,14 +149,33 @@ async function requestChange(
   return engine.jobs.has(DRAIN_JOB) ? engine.create({ ...describeNextRun(row), acting: true }) : row.run;
 }
 
+/** Takes the words of `drain`. Those of them whose hosts are back already are ignored. */
 function findMaintenance(typed: string, rows: readonly Maintenance[]): { row: Maintenance; hosts: string[] } {
-  const whole = rows.find(({ name }) => name === typed);
-  if (whole !== undefined && listOpenHosts(whole).length > 0)
-    return { row: whole, hosts: listOpenHosts(whole) };
-  const names = rows.flatMap(listOpenHosts);
-  const name = findHypervisor(typed, names);
-  const row = typeof name === 'string' ? rows.find((one) => listOpenHosts(one).includes(name)) : undefined;
-  if (row !== undefined && typeof name === 'string') return { row, hosts: [name] };
-  const open = formatList(rows.map((one) => one.name));
-  throw new RefusedError(`${typed} is not in maintenance (hypervisors in maintenance: ${open})`);
+  const names = rows.flatMap(({ hosts }) => Object.keys(hosts));
+  const wanted = listWords(typed).flatMap((word) => {
+    const host = findHypervisor(word, [...new Set(names)]);
+    const members =
+      typeof host === 'string'
+        ? [host]
+        : rows.flatMap(({ name, hosts, aggregates = {} }) => {
+            if (name === word) return Object.keys(hosts);
+            return Object.hasOwn(aggregates, word) ? aggregates[word]! : [];
+          });
+    if (members.length === 0) throw notInMaintenance(word, rows);
+    return members;
+  });
+  const found = rows
+    .map((row) => ({ row, hosts: listOpenHosts(row).filter((name) => wanted.includes(name)) }))
+    .filter(({ hosts }) => hosts.length > 0);
+  if (found.length > 1)
+    throw new RefusedError(
+      `${formatList(listWords(typed))} belong to different maintenances. End one at a time, such as: nightshift undrain ${found[0]!.hosts.join(' ')}`,
+    );
+  if (found[0] === undefined) throw notInMaintenance(typed, rows);
+  return found[0];
+}
+
+function notInMaintenance(typed: string, rows: readonly Maintenance[]): RefusedError {
+  const open = formatList(rows.map(({ name }) => name));
+  return new RefusedError(`${formatSetIs(typed)} not in maintenance (hypervisors in maintenance: ${open})`);
 }

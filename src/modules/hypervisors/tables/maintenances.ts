@@ -23,6 +23,8 @@ export type Maintenance = {
   readonly run: string;
   /** The hosts and aggregates as the operator has typed them, such as `rack-a`. Without a date, the full hostname. */
   readonly name: string;
+  /** The hosts of each aggregate in `name`. */
+  readonly aggregates?: Readonly<Record<string, readonly string[]>> | undefined;
   readonly by: string;
   readonly reason: string;
   /** Another run has started `run`, which stays open until the end. If it is killed, its changes are orphans. */

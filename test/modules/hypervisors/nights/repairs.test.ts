@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
-import { listMaintenances } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
+import { listMaintenances } from '../../../support/list-maintenances.ts';
 import { WAITING_HYPERVISORS } from '../../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { beginColdMigration } from '../../../../src/simulation/cloud/cold-migration.ts';
 import { cordon } from '../../../../src/simulation/cloud/cordon.ts';

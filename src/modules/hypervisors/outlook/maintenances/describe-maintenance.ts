@@ -6,6 +6,7 @@ import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { formatSet, formatSetIs, listWords } from '../../names/maintenance-name.ts';
 import {
   type HostMaintenance,
   type HostStage,
@@ -48,12 +49,13 @@ export function describeMaintenanceState(row: Maintenance, now: EpochMs): Report
 
 function describeStages({ name }: Maintenance, stages: ReadonlyMap<HostStage, readonly string[]>): string {
   const [first] = stages.keys();
-  if (stages.size === 1) return `${name} ${name.includes(',') ? 'are' : 'is'} ${STAGE_NAMES[first!]}.`;
+  if (stages.size === 1) return `${formatSetIs(name)} ${STAGE_NAMES[first!]}.`;
   const parts = Array.from(stages, ([stage, hosts]) => {
     const subject = hosts.length > NAMED ? `${hosts.length} hypervisors` : formatList(hosts);
     return `${subject} ${hosts.length === 1 ? 'is' : 'are'} ${STAGE_NAMES[stage]}`;
   });
-  return `In ${name}, ${formatList(parts)}.`;
+  const set = listWords(name).length === 1 ? name : `the outage of ${formatSet(name)}`;
+  return `In ${set}, ${formatList(parts)}.`;
 }
 
 export function describeDates(row: Maintenance, now: EpochMs): ReportText {
@@ -66,7 +68,7 @@ export function describeDates(row: Maintenance, now: EpochMs): ReportText {
     return 'The maintenance lasts until an operator ends it.';
   if (until === null) return 'The maintenance ends when its commands have finished.';
   return outage !== undefined && now < outage.from
-    ? reportText`An outage of ${name} is planned from ${{ at: outage.from }} to ${{ at: until }}.`
+    ? reportText`An outage of ${formatSet(name)} is planned from ${{ at: outage.from }} to ${{ at: until }}.`
     : reportText`The maintenance ends on ${{ at: until }}.`;
 }
 
@@ -117,7 +119,7 @@ export function describeServerInMaintenance(
     const text = server === undefined ? '' : describeServerState(server, row);
     if (server === undefined || text === '') return [];
     const state = isOff(server) ? 'off for' : 'affected by';
-    return [`It is ${state} the maintenance of ${row.name}.`, text];
+    return [`It is ${state} the maintenance of ${formatSet(row.name)}.`, text];
   });
   return joinSentences(texts);
 }

@@ -12,6 +12,7 @@ import {
   withoutEmptySections,
 } from '../../../../core/reports/report.ts';
 import { toSentences } from '../../../../core/reports/text.ts';
+import { formatSet, formatSetIs, listWords } from '../../names/maintenance-name.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import {
   listHostsIn,
@@ -66,7 +67,7 @@ export function describeProgress(row: Maintenance, reader: Reader): StructuredRe
   if (outage === undefined) return describeDrain(row, reader.zone).report;
   const latest = describeReturn(row) ?? describeReadiness(row, outage, reader);
   const period = [outage.from, until!].map((at) => formatInstant(at, reader.zone, reader.now));
-  const headline = `${name} is out from ${period[0]} until ${period[1]}.`;
+  const headline = `${formatSetIs(name)} out from ${period[0]} until ${period[1]}.`;
   return (
     latest?.report ?? { headline, sections: withoutEmptySections([listProblems(row, listOpenHosts(row))]) }
   );
@@ -113,7 +114,7 @@ function describeRefusals(row: Maintenance, { from }: Outage, { now, zone }: Rea
   const hosts = formatList(refused.map(shortName), 2);
   return {
     keys: refused.map((name) => `refused ${name} ${row.hosts[name]!.stage} ${from}`),
-    subject: `${hosts} cannot be prepared for the outage of ${row.name}`,
+    subject: `${hosts} cannot be prepared for the outage of ${formatSet(row.name)}`,
     report: {
       headline: `${hosts} cannot be prepared for the outage on ${formatInstant(from, zone, now)}. Nightshift keeps trying.`,
       sections: [listProblems(row, refused)],
@@ -127,13 +128,14 @@ function describeFurtherStops(row: Maintenance, { from }: Outage, { now, zone }:
   const further = listStaying(row).filter(({ key }) => !reported.has(key));
   if (further.length === 0 || now >= from || listOutgoing(row, now).length === 0) return undefined;
   const count = formatCount(further.length, 'more server');
+  const whose = listWords(row.name).length === 1 ? 'its' : 'their';
   const off = further.filter(({ fate }) => fate.kind === 'goes-off');
   const left = further.filter(({ fate }) => fate.kind === 'left-to-you');
   return {
     keys: further.map(({ key }) => key),
-    subject: `${count} cannot leave ${row.name} before its outage`,
+    subject: `${count} cannot leave ${formatSet(row.name)} before ${whose} outage`,
     report: {
-      headline: `${count} cannot leave ${row.name} before its outage on ${formatInstant(from, zone, now)}.`,
+      headline: `${count} cannot leave ${formatSet(row.name)} before ${whose} outage on ${formatInstant(from, zone, now)}.`,
       sections: withoutEmptySections([
         { key: 'stops', text: off.length === 0 ? '' : `Nightshift will also shut down ${listNames(off)}.` },
         describeLeft(left),
@@ -171,7 +173,7 @@ function lastDayKey({ from }: Outage): string {
 function describeLastDay(row: Maintenance, outage: Outage, { now, zone, boots }: Reader): News | undefined {
   const left = listStaying(row).filter(({ fate }) => fate.kind === 'left-to-you');
   if (!boots || left.length + boots.length === 0) return undefined;
-  const subject = `The outage of ${row.name} begins on ${formatInstant(outage.from, zone, now)}`;
+  const subject = `The outage of ${formatSet(row.name)} begins on ${formatInstant(outage.from, zone, now)}`;
   const sections = [describeLeft(left), { key: 'updates', title: 'Updates', items: textItems(boots) }];
   return {
     keys: [lastDayKey(outage)],
@@ -183,7 +185,7 @@ function describeLastDay(row: Maintenance, outage: Outage, { now, zone, boots }:
 function describeBootWarnings(row: Maintenance, { from }: Outage, { now }: Reader): News | undefined {
   const warned = listOutgoing(row, now).filter((name) => row.hosts[name]!.bootWarning !== undefined);
   if (warned.length === 0 || now >= from) return undefined;
-  const subject = `${formatList(warned.map(shortName), 2)} may not boot well after the outage of ${row.name}`;
+  const subject = `${formatList(warned.map(shortName), 2)} may not boot well after the outage of ${formatSet(row.name)}`;
   const items = warned.map((name) => ({ subject: name, text: asSentence(row.hosts[name]!.bootWarning!) }));
   return {
     keys: warned.map((name) => `boot of ${name} ${from}`),
@@ -203,7 +205,7 @@ function describeReadiness(row: Maintenance, { from }: Outage, { now, zone }: Re
   const hosts = listOutgoing(row, now);
   if (now < from || hosts.length === 0) return undefined;
   const unready = hosts.filter((name) => row.hosts[name]!.stage !== 'ready');
-  const subject = `${row.name} is ${unready.length === 0 ? 'ready' : 'not ready'} to be switched off`;
+  const subject = `${formatSetIs(row.name)} ${unready.length === 0 ? 'ready' : 'not ready'} to be switched off`;
   const stopped = listMaintainedServers(row).filter(
     ({ off, end }) => off?.kind === 'stopped' && end === undefined,
   );
@@ -236,9 +238,9 @@ function describeReturn(row: Maintenance): News | undefined {
     ...(down.length === 0 ? [] : [formatCount(down.length, 'server')]),
   ];
   const wasCalledOff = isOver && Object.values(row.hosts).every(({ wasChecked }) => !wasChecked);
-  let subject = `${row.name} is back${isOver ? '' : `, except ${formatList(exceptions)}`}`;
-  if (wasCalledOff) subject = `The outage of ${row.name} is called off`;
-  else if (listHostsIn(row, 'back').length === 0) subject = `${row.name} is not back yet`;
+  let subject = `${formatSetIs(row.name)} back${isOver ? '' : `, except ${formatList(exceptions)}`}`;
+  if (wasCalledOff) subject = `The outage of ${formatSet(row.name)} is called off`;
+  else if (listHostsIn(row, 'back').length === 0) subject = `${formatSetIs(row.name)} not back yet`;
   const stillOff =
     down.length === 0 ? '' : `${listNames(down)} ${down.length === 1 ? 'is' : 'are'} still off.`;
   return {

@@ -8,6 +8,7 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { REFUSED } from '../../../../../core/steps/refused.ts';
 import { DRAIN_JOB } from '../../../names/jobs.ts';
+import { formatSet } from '../../../names/maintenance-name.ts';
 import { readToldAt } from '../../../notices/outages/steps/read-outage-notice.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
@@ -38,7 +39,7 @@ export async function beginOutage(ctx: Ctx, wanted: Maintenance, from: EpochMs):
   return ctx.step('plan the outage', options, async (scope) => {
     const whyUnarmed = ctx.acting ? await findUnarmed(ctx, wanted) : undefined;
     if (whyUnarmed === undefined) return planAndStore(ctx, scope, wanted, from);
-    ctx.report({ headline: `${wanted.name} cannot be taken out. ${asSentence(whyUnarmed)}`, code: REFUSED });
+    ctx.report({ headline: `${formatSet(wanted.name)} cannot be taken out. ${asSentence(whyUnarmed)}`, code: REFUSED });
     return whyUnarmed;
   });
 }

@@ -1,12 +1,14 @@
 /** Reads the request at the start of a run of `drain-hypervisor`. */
 
 import { PermanentError } from '../../../../../common/errors.ts';
+import { formatList } from '../../../../../common/format.ts';
 import { plainName } from '../../../../../common/names.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { deadlineFrom } from '../../../../../common/time/parse-deadline.ts';
 import type { Context } from '../../../../../core/context.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
+import { listWords } from '../../../names/maintenance-name.ts';
 import type { MaintenanceContext, MaintenanceOrder } from '../../../options/maintenance-options.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
 import { configuredRules, parseStoredRules } from '../../../options/site-rules.ts';
@@ -15,8 +17,8 @@ import { findReminderTime, type Maintenance } from '../../../tables/maintenances
 
 type JobContext = Context<MaintenanceOrder>;
 type Fault = { readonly fault: string };
-type StoredRequest = {
-  readonly hosts: readonly string[];
+type HostSet = { readonly hosts: readonly string[]; readonly aggregates: Record<string, string[]> };
+type StoredRequest = HostSet & {
   readonly takenOver?: string;
   readonly from?: EpochMs;
   readonly until: EpochMs | null;
@@ -41,6 +43,7 @@ export async function openMaintenance(
   const row: Maintenance = {
     run,
     name: from === undefined ? hosts[0]! : options.hypervisor,
+    aggregates: request.aggregates,
     by: trigger.by ?? trigger.kind,
     reason,
     isAwaited: (from === undefined && trigger.kind === 'run') || undefined,
@@ -99,23 +102,25 @@ async function readRequest(ctx: JobContext, now: Date): Promise<StoredRequest | 
   const { from, until = null } = times;
   if (from !== undefined && until! <= from) return { fault: 'until: must be later than `from`' };
   if (from !== undefined && options.moveStopped) return { fault: 'moveStopped: works only without `from`' };
-  const hosts = await resolveHosts(ctx);
+  const { hosts, aggregates } = await resolveHosts(ctx);
   if (from === undefined && hosts.length > 1)
     return {
-      fault: `${options.hypervisor} is a set of hypervisors, which needs a start time. Add --from (option from)`,
+      fault: `several hypervisors can be drained together only for an outage with a start time. To plan one, add --from TIME (option from), such as --from "Sat 05:00". To begin now, drain one hypervisor at a time: ${formatList(hosts, 5)}`,
     };
   const disabled =
     options.takeOver && from === undefined ? (await ctx.cloud.service(hosts[0]!)).disabled : undefined;
   // What another run has disabled is never taken over.
   const takenOver = disabled !== undefined && !isOwnReason(disabled) ? disabled : undefined;
-  return { hosts, takenOver, from, until, now: now.getTime(), rules: JSON.stringify(configuredRules(ctx)) };
+  const rules = JSON.stringify(configuredRules(ctx));
+  return { hosts, aggregates, takenOver, from, until, now: now.getTime(), rules };
 }
 
 /** A word is the name of a hypervisor, or else of an aggregate. */
-async function resolveHosts({ cloud, options }: JobContext): Promise<string[]> {
+async function resolveHosts({ cloud, options }: JobContext): Promise<HostSet> {
   const names = await cloud.hypervisorNames();
   const hosts = new Set<string>();
-  for (const word of options.hypervisor.split(',').map((typed) => typed.trim())) {
+  const typedAggregates: HostSet['aggregates'] = {};
+  for (const word of listWords(options.hypervisor)) {
     const found = findHypervisor(word, names);
     const members =
       typeof found === 'string'
@@ -124,7 +129,8 @@ async function resolveHosts({ cloud, options }: JobContext): Promise<string[]> {
             aggregates.includes(word) ? name : [],
           );
     if (typeof found !== 'string' && members.length === 0) throw new PermanentError(found.fault);
+    if (typeof found !== 'string') typedAggregates[word] = members;
     for (const name of members) hosts.add(name);
   }
-  return [...hosts];
+  return { hosts: [...hosts], aggregates: typedAggregates };
 }

@@ -1,6 +1,7 @@
 /**
  * Up to 0.10.0, a run stayed open for as long as its hypervisor was in maintenance. This stores what those runs knew in
  * their rows, and ends them. Nova's reason, the silences and the hand-back files stay valid, because the row names the run.
+ * A run that another one has called stays open, because its caller would take its end for that of the maintenance.
  */
 
 import { MINUTE_MS } from '../../../common/time/duration.ts';
@@ -37,7 +38,15 @@ redis.call('HSET', key('table', 'maintenances'), args.run, args.row)
 redis.call('HSET', key('table', 'standing runs'), args.run, '"in force"')
 redis.call('HSET', run_key(args.run), 'fence', next_fence(args.run))
 disown(args.run)
-close_run(args.run, args.state)
+if args.state then return close_run(args.run, args.state) end
+local hash = run_key(args.run)
+for _, step in ipairs(args.steps) do redis.call('HSET', hash .. ':journal', step[1], step[2]) end
+redis.call('HSET', hash, 'options', args.options, 'jobVersion', 7)
+redis.call('HDEL', hash, 'jobChanged', 'questions')
+for _, name in ipairs(redis.call('SMEMBERS', hash .. ':leases')) do release(args.run, name) end
+release_slots(args.run)
+leave_slot_queues(args.run)
+requeue(args.run)
 `;
 
 export async function convertMaintenances(data: StoredData): Promise<void> {
@@ -50,14 +59,10 @@ export async function convertMaintenances(data: StoredData): Promise<void> {
     if (!isDrained || !isOpen(run) || run.fields.outdated !== undefined) return;
     const change = changes.get(stored.hypervisor!);
     const row = await toRow(data, run, stored, change?.run === run.id ? change : undefined);
-    // The caller of a child run would take a success for the end of the maintenance, and go on to its next host.
-    const state = run.fields.attached === undefined ? 'succeeded' : 'cancelled';
-    await data.redis.eval(
-      CONVERT,
-      1,
-      data.prefix,
-      JSON.stringify({ run: run.id, row: JSON.stringify(row), state }),
-    );
+    const fate = decideRun(run, await readJournal(data, run));
+    const isAwaited = 'steps' in fate || undefined;
+    const args = { run: run.id, row: JSON.stringify({ ...row, isAwaited }), ...fate };
+    await data.redis.eval(CONVERT, 1, data.prefix, JSON.stringify(args));
   });
 
   // The other rows belong to runs that have ended or are about to be retired.
@@ -67,6 +72,20 @@ export async function convertMaintenances(data: StoredData): Promise<void> {
   await rewriteRows<StoredChange>(data, 'maintenance-changes', (row) =>
     row.kind === undefined ? undefined : row,
   );
+}
+
+/** The state in which the run ends, or the options and records with which it only waits for its row. */
+function decideRun({ id, fields }: StoredRun, journal: Journal) {
+  if (fields.attached === undefined) return { state: 'succeeded' };
+  // Such a run would not have succeeded either.
+  const hasFailed = journal.entries().some(([key, { state }]) => /^command \d+$/.test(key) && state !== 'done');
+  if (hasFailed || fields.cancel !== undefined) return { state: 'cancelled' };
+  const steps = Array.from(journal, ([key, record]) => {
+    const state = record.state === 'begun' || record.state === 'unknown' ? 'skipped' : record.state;
+    return [key, JSON.stringify({ ...record, state, optional: true })];
+  });
+  const options = { ...(JSON.parse(fields.options ?? '{}') as object), maintenance: id };
+  return { steps, options: JSON.stringify(options) };
 }
 
 async function toRow(

@@ -66,7 +66,7 @@ if (isMissing('maintenance')) {
 }
 if (isMissing('orphan')) {
   const orphan = { testBed: await openTestBed(), site: await openMaintenanceSite() };
-  await play(orphan, (installation, site) => playOrphan(installation, site, orphan.testBed.stateDir));
+  await play(orphan, (installation) => playOrphan(installation, orphan.testBed.stateDir));
   await store('orphan', orphan, { unfinished: [], begin: beginReturn });
 }
 if (isMissing('rule')) {

@@ -3,6 +3,7 @@
  * and hv4, with two servers each. hv1 and hv2 have room for one each, so two move and two go off. `idle` on hv3 is off.
  */
 import { MINUTE_MS } from '../../../src/common/time/duration.ts';
+import type { Clients } from '../../../src/core/context.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { undrain } from '../../../src/modules/hypervisors/actions/maintenance.ts';
 import { listMaintenances } from '../list-maintenances.ts';
@@ -23,13 +24,20 @@ export function on(day: number, time: string): number {
   return Date.parse(`2027-01-${day}T${time}Z`);
 }
 
-/** `rules` are the options of campaigns. */
-export async function openRackSite({ rules = {}, more }: { rules?: Settings; more?: Settings } = {}) {
+interface Layout {
+  /** The options of campaigns. */
+  readonly rules?: Settings;
+  readonly more?: Settings;
+  readonly clients?: Partial<Clients>;
+}
+
+export async function openRackSite({ rules = {}, more, clients = {} }: Layout = {}) {
   const options = { pollMs: 10_000, headroom: { hypervisors: 0 }, owners: false, ...rules };
   const site = await openDaemonSite({
     fleet: rackFleet(),
     jobs: { 'drain-hypervisor': { armed: true }, 'reboot-hypervisors': { window: 'nightly', options } },
     more,
+    clients,
   });
   const { world } = site;
   const servers = () => ['hv1', 'hv2', ...RACK].flatMap((name) => world.aboard(world.named(name).host));

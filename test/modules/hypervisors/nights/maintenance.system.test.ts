@@ -170,7 +170,7 @@ describe('a drain for maintenance', () => {
     const { report } = await play('reboot-hypervisors', { ...QUICK, holdOff });
 
     expect(report?.headline).toBe('2 hypervisors needed a reboot. 1 was rebooted and 1 is in maintenance.');
-    expect(report?.lines?.join()).toContain('for maintenance: "disk swap"');
+    expect(report?.lines?.join()).toContain('kim has put it into maintenance: "disk swap"');
     expect([...ceph.flags]).toEqual(['noout']);
     expect(alertmanager.silences).toMatchObject([
       { until: new Date('2026-11-26T12:15Z'), ended: false },

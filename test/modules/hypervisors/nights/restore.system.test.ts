@@ -20,7 +20,9 @@ it.each<Restore>([
 async function openMaintenance() {
   const scene = await openScene();
   const { engine, world, stateDir, start, pass } = scene;
-  const run = await start('drain-hypervisor', DRAIN);
+  // The drain of another job stays open until the end, so it can be killed.
+  const trigger = { kind: 'run', by: 'firmware~1' } as const;
+  const run = await engine.create({ job: 'drain-hypervisor', options: DRAIN, acting: true, trigger });
   await pass(1);
   const dir = handbackDir(stateDir);
   return {
@@ -37,9 +39,7 @@ async function openMaintenance() {
 }
 
 it("a killed run that is resumed leaves a later run's stopped server and hand-back files alone", async () => {
-  const { engine, start, pass, until, undrain, state, returnOrphan, run } = await openMaintenance();
-  await undrain();
-  await pass(0.0001);
+  const { engine, start, pass, until, state, returnOrphan, run } = await openMaintenance();
   await engine.control.kill(run, KIM);
   await returnOrphan();
   await start('drain-hypervisor', { ...DRAIN, reason: 'second disk' });

@@ -110,7 +110,8 @@ it('stops no server whose notice has come back', async () => {
   await site.drain();
   await site.passUntil(on(16, '04:00'));
   const [to = ''] = site.mailsToOwners()[0]!.to;
-  const value = { state: 'bounced', since: new Date(site.world.now).toISOString() };
+  const since = new Date(site.world.now).toISOString();
+  const value = { state: 'bounced', since, why: 'no such user', source: 'bounce' } as const;
   await site.engine.control.setRow(
     { table: ADDRESSES, key: to, value },
     { by: 'kim', why: 'it has bounced' },

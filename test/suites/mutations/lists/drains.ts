@@ -9,6 +9,8 @@ const SOFT_GROUPS = ['test/modules/hypervisors/drain/targets/soft-groups.test.ts
 const TARGET_RULE = ['test/modules/hypervisors/drain/targets/target-ranks.test.ts'];
 const LAST_RESORT_PLANS = ['test/modules/hypervisors/planner/restarts/last-resort.test.ts'];
 const PARALLEL_DRAINS = 'test/modules/hypervisors/planner/parallel/parallel-scheduler.test.ts';
+const OUTAGE_CHANGES = ['test/modules/hypervisors/nights/outage-changes.system.test.ts'];
+const OUTAGE_RULES = ['test/modules/hypervisors/reboot/maintenance/due-and-judged.test.ts'];
 const STOPPED_KERNELS = ['test/modules/hypervisors/harm/breakers/steps/stopped-kernels.test.ts'];
 
 export const DRAINS = [
@@ -599,4 +601,14 @@ export const DRAINS = [
       ['a campaign that is not armed announces restarts', 'Boolean(schedule?.armed) && ', ''],
     ],
   ),
+  ...mutantsOf('src/modules/hypervisors/reboot/maintenance/judge-host.ts', OUTAGE_RULES, [
+    ['a host with a guest is ready to be switched off', "finding.kind === 'occupied' ? finding.why : undefined", 'undefined'],
+    ['a host that may be under repair gets its servers started', '<= expectedAt + RETURNS_BY_ITSELF_MS', '<= Infinity'],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/tables/maintenances.ts', OUTAGE_CHANGES, [
+    ['a new end makes a late host ready without a look', 'wasOver && UNSEEN', "wasOver && { stage: 'ready' }"],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/tables/read-holds.ts', OUTAGE_CHANGES, [
+    ['an outage that a restore has brought back is in force', "standing?.get(run) !== 'outdated'", 'true'],
+  ]),
 ];

@@ -1,0 +1,128 @@
+/** Commands, precautions, changes and a restore of Redis in a planned outage, on the real daemon in simulated time. */
+import { expect, it, onTestFinished } from 'vitest';
+import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { listOrphans } from '../../../../src/core/orphans/find-orphans.ts';
+import { undrain } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
+import { on, openRackSite, RACK } from '../../../support/campaigns/rack-site.ts';
+import { FakeAlertmanager } from '../../../support/fake-site.ts';
+
+type Site = Awaited<ReturnType<typeof openRackSite>>;
+
+const KIM = { by: 'kim', why: 'as agreed' };
+
+/** Returns the function that restores the backup, accepts it and ends the freeze. */
+async function backUp(site: Site): Promise<() => Promise<void>> {
+  const redis = site.redis.connect();
+  onTestFinished(() => redis.disconnect());
+  const keys = await redis.keys('*');
+  const dumps = await Promise.all(keys.map((key) => redis.dumpBuffer(key)));
+  return async () => {
+    const restoring = redis.multi().flushall();
+    for (const [i, key] of keys.entries()) if (dumps[i]) restoring.restore(key, 0, dumps[i]);
+    await restoring.exec();
+    await site.engine.control.acceptRedis(KIM);
+    await site.engine.control.setMode('', KIM);
+  };
+}
+
+it('stops no server for an outage that a restore has brought back, until its command is repeated', async () => {
+  const site = await openRackSite();
+  await site.drain('hv3,hv4');
+  const restore = await backUp(site);
+  await site.undrain('hv4,hv3');
+  expect(await site.rows()).toEqual([]);
+
+  await restore();
+  expect(await site.stages()).toEqual([]);
+  await site.pass(10 * MINUTE_MS);
+
+  const command = `nightshift drain hv3 hv4 --from 2027-01-16T05:00Z --until 2027-01-16T18:00Z --reason 'The power is cut' --stop-servers --go`;
+  expect(site.subjects().at(-1)).toBe('The outage of hv3 and hv4 is no longer planned');
+  expect(site.mailsToOperators().at(-1)?.text).toContain(command);
+  expect(JSON.stringify((await site.status()).needs)).toContain('no longer planned');
+  await site.passUntil(on(16, '05:05'));
+  expect([site.running(RACK).length, site.disabled()]).toEqual([4, []]);
+
+  await site.drain('hv3,hv4', { from: '2027-01-18T05:00', until: '2027-01-18T18:00' });
+  await site.passUntil(on(18, '05:05'));
+  expect([site.running(RACK), site.subjects().at(-1)]).toEqual([[], 'hv3 and hv4 are ready to be switched off']);
+});
+
+it('leaves the hosts and the stopped servers of an outage as orphans after a restore', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  const restore = await backUp(site);
+  await site.passUntil(on(16, '05:05'));
+
+  await restore();
+  await site.pass(10 * MINUTE_MS);
+
+  const commands = (await listOrphans(site.engine, site.stateDir)).map(({ command }) => command);
+  expect(commands.toSorted()).toEqual(['hv3', 'hv3', 'hv4', 'hv4'].map((name) => `nightshift orphan return ${name}`));
+  expect([await site.rows(), site.running(RACK), site.disabled()]).toEqual([[], [], RACK]);
+});
+
+it('calls a late host ready for a new end only after it has seen that no server runs on it', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  await site.passUntil(on(16, '05:05'));
+  site.switchOff();
+  await site.passUntil(on(16, '19:10'));
+  expect(await site.stages()).toEqual(['late', 'late']);
+
+  await undrain('rack-a', { at: '2027-01-17T12:00', why: KIM.why }, site.asOperator());
+  expect(await site.stages()).toEqual(['not-ready', 'not-ready']);
+  await site.pass(10 * MINUTE_MS);
+
+  expect(await site.stages()).toEqual(['ready', 'ready']);
+});
+
+it('takes the words of drain in undrain, in any order or only some of them', async () => {
+  const site = await openRackSite();
+  await site.drain('hv2,rack-a');
+  await expect(site.undrain('hv2,hv1')).rejects.toThrow('hv1 is not in maintenance');
+
+  await site.undrain('rack-a');
+  expect(await site.stages()).toEqual(['planned']);
+  await site.undrain('rack-a,hv2');
+
+  expect(await site.rows()).toEqual([]);
+});
+
+it('runs the commands once at the start of the outage, and only on a host that is empty', async () => {
+  const site = await openRackSite();
+  site.servers().find(({ name }) => name === 'db-2')!.metadata['nightshift:drain'] = 'never';
+  await site.drain('rack-a', { exec: ['sudo systemctl reboot'] });
+  await site.passUntil(on(16, '04:55'));
+  expect(site.events('reboot asked')).toEqual([]);
+
+  await site.passUntil(on(16, '05:05'));
+  await site.pass(30 * MINUTE_MS);
+
+  expect(site.events('reboot asked')).toMatchObject([{ hypervisor: 'hv3' }]);
+  expect([await site.stages(), site.running(RACK)]).toEqual([['ready', 'not-ready'], ['db-2']]);
+});
+
+it('sets noout and silences the alerts just before the outage, keeps both for a later end, and then undoes them', async () => {
+  const alertmanager = new FakeAlertmanager();
+  const rules = { silences: [{ matchers: { host: '{{ hypervisor }}' } }] };
+  const site = await openRackSite({ rules, clients: { alertmanager } });
+  for (const host of Object.values(site.world.state.hypervisors)) host.setup = { services: ['ceph-osd'] };
+  const hv3 = site.world.named('hv3');
+  expect((await site.drain()).error).toContain('Ceph');
+  expect(await site.drain('hv3')).toMatchObject({ state: 'succeeded' });
+  await site.passUntil(on(16, '04:20'));
+  expect([hv3.noout, alertmanager.silences]).toEqual([undefined, []]);
+
+  await site.passUntil(on(16, '05:05'));
+  expect([hv3.noout, await site.stages()]).toEqual([true, ['ready']]);
+  site.switchOff(['hv3']);
+  await site.undrain('hv3', { at: '2027-01-16T20:00' });
+  await site.passUntil(on(16, '19:30'));
+  expect([hv3.noout, alertmanager.silences]).toMatchObject([true, [{ matchers: { host: 'hv3' }, ended: false }]]);
+  expect(alertmanager.silences[0]!.until.getTime()).toBeGreaterThan(on(16, '20:00'));
+
+  site.switchOn(['hv3']);
+  await site.passUntil(on(16, '20:30'));
+  expect([hv3.noout, alertmanager.silences[0]?.ended, site.disabled()]).toEqual([false, true, []]);
+});

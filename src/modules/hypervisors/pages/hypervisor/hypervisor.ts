@@ -65,9 +65,9 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   );
   const claims = await listClaims(control, now.getTime());
   const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));
-  // The hypervisors of an outage share its run, but not its troubles.
-  const isOnlyNeighbour =
-    maintenance !== undefined && !listHostsInTrouble(maintenance, now.getTime()).includes(name);
+  // The hypervisors of an outage share its run, even once they are back, but not its troubles.
+  const shared = overview.maintenances?.find(({ run }) => run === tile.run);
+  const isOnlyNeighbour = shared !== undefined && !listHostsInTrouble(shared, now.getTime()).includes(name);
   const needs = overview.needs.filter(({ run, item, explains }) =>
     explains && item
       ? namesInItem(item).includes(name)

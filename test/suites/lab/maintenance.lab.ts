@@ -45,8 +45,10 @@ it('completes a manual drain although the daemon is killed during a migration an
 
   expect(await listedOn(HV01)).toEqual([]);
   expect(await disabled()).toEqual({ hv01: `nightshift ${id}: maintenance: disk swap` });
-  await site.ask('undrain', 'hv01');
-  await site.reached(id, 'succeeded');
+  expect(await site.ask('drains')).toMatchObject([{ run: id, state: 'empty' }]);
+  const { run } = await site.ask<{ run: string }>('undrain', 'hv01');
+  await site.reached(run, 'succeeded');
+  expect(await site.ask('drains')).toEqual([]);
   expect(await disabled()).toEqual({});
   expect(await cloud.migrations(web)).toMatchObject([{ status: 'completed' }]);
   expect(site.handback()).toEqual([]);

@@ -75,9 +75,10 @@ describe('a hypervisor whose server cannot be moved', () => {
 
   it('drains, reboots, verifies and enables a blocked hypervisor once its unmovable server is deleted', async () => {
     const watching = await watch();
+    const latest = await site.latestCampaign();
     openstack(`openstack server delete ${servers.gpu}`);
 
-    const next = await site.start('--option', `hosts=${HV05}`);
+    const next = await site.campaignAfter(latest);
     await site.reached(next, 'succeeded');
     const { result } = await site.reached(runOf(next, HV05), 'succeeded');
 

@@ -56,7 +56,9 @@ it('reboots four hypervisors, and asks the owner of a server with a vTPM for per
 it('reboots the hypervisor of a vTPM server once the owner agrees, and loses no server', async () => {
   await setMetadata(servers.windows, { 'nightshift:drain': 'stop' });
 
-  await site.reached(runOf(campaign, HV03), 'succeeded');
+  const next = await site.campaignAfter(campaign);
+  await site.reached(next, 'succeeded');
+  await site.reached(runOf(next, HV03), 'succeeded');
 
   const { rebooted, cutOff } = await watching.stop();
   expect(rebooted.toSorted()).toEqual(HYPERVISORS);

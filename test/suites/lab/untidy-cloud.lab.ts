@@ -8,7 +8,9 @@ import { z } from 'zod';
 import type { RunSummary } from '../../../src/core/engine/runs/runs.ts';
 import type { HypervisorStatus } from '../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
 import { newsKey, OWNER_NEWS } from '../../../src/modules/hypervisors/tables/owner-notices.ts';
+import { WAITING_HYPERVISORS } from '../../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { freePort } from '../../support/ports.ts';
+import { hostsBySection } from './support/campaign.ts';
 import {
   act,
   cloud,
@@ -124,6 +126,9 @@ it('reboots every hypervisor once', async () => {
     await until(async () => {
       await site.forgetWhenOwnersWereMailed();
       await actAsOwners();
+      // The daemon starts a campaign of its own for the hypervisors whose owners have agreed.
+      const waits = await Promise.all(HYPERVISORS.map((name) => site.row(WAITING_HYPERVISORS, name)));
+      expect(waits.filter(Boolean)).toEqual([]);
       const runs = await site.ask<RunSummary[]>('runs');
       expect(runs.filter(({ state }) => ['queued', 'running', 'waiting'].includes(state))).toEqual([]);
     });
@@ -175,7 +180,13 @@ it('tells each owner that the servers are running again, and the operators of ea
     expect(new Set(told).size).toBe(HYPERVISORS.length);
     // Each owner has had a question and an outcome.
     for (const owner of told) expect(site.mailsTo(owner).length).toBeGreaterThan(1);
-    expect(ofKind('end-of-the-wait', site.mails())).toHaveLength(HYPERVISORS.length);
+    // A wait has a mail of its own only if it is given up.
+    expect(ofKind('end-of-the-wait', site.mails())).toEqual([]);
+    const campaigns = await site.ask<RunSummary[]>('runs', '--job', 'reboot-hypervisors');
+    const runs = await Promise.all(campaigns.filter(({ acting }) => acting).map(({ id }) => site.show(id)));
+    const rebooted = runs.map((run) => hostsBySection(run).rebooted ?? []).filter(({ length }) => length > 0);
+    expect(rebooted.flat().toSorted()).toEqual(HYPERVISORS);
+    expect(ofKind('report', site.mails()).length).toBeGreaterThanOrEqual(rebooted.length);
   });
 });
 

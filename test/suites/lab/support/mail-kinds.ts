@@ -14,7 +14,7 @@ const KINDS = [
   'failing',
   /** A run has outlasted the next start of its schedule. */
   'skipped',
-  /** A waiting run asks an owner. */
+  /** An owner is asked or notified. */
   'notice',
 ] as const;
 

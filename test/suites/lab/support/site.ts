@@ -184,6 +184,19 @@ export class Site {
     return id;
   }
 
+  async latestCampaign(): Promise<string> {
+    return (await this.ask<RunRecord[]>('runs', '--job', 'reboot-hypervisors'))[0]!.id;
+  }
+
+  /** Waits for the campaign that the daemon starts by itself once a waiting hypervisor is ready. */
+  async campaignAfter(earlier: string): Promise<string> {
+    return await until(async () => {
+      const latest = await this.latestCampaign();
+      expect(latest).not.toBe(earlier);
+      return latest;
+    });
+  }
+
   /** Waits for a log line of this step with this message and returns it. */
   async logged(run: string, step: string | RegExp, message: string): Promise<LogLine> {
     return await until(() => {

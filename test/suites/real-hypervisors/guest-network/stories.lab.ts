@@ -269,7 +269,7 @@ async function expectAllWell(): Promise<void> {
   expect(await site.needs()).toEqual([]);
 }
 
-/** The command ends once the host is empty, but its run goes on until the host is back in service. */
+/** Without an end, the run of the drain itself returns the host to service. */
 async function drain(host: Host): Promise<void> {
   await site.nightshift('drain', host, '--reason', 'test', '--exec', 'true', '--go');
   const { state } = await waitUntil(`the maintenance of ${host} is over`, async () => {

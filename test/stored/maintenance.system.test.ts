@@ -4,9 +4,9 @@ import { listBreakers, resetBreaker } from '../../src/core/actions/breakers.ts';
 import { ownJobs } from '../../src/core/installation/jobs.ts';
 import { listOrphans, syncOrphans } from '../../src/core/orphans/find-orphans.ts';
 import { undrain } from '../../src/modules/hypervisors/actions/maintenance.ts';
-import { listMaintenances } from '../support/list-maintenances.ts';
 import { DEADLINES } from '../../src/modules/hypervisors/tables/deadlines.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
+import { listMaintenances } from '../support/list-maintenances.ts';
 import { type Installation, openInstallation } from './installation.ts';
 import { type MaintenanceSite, openMaintenanceSite } from './maintenance-site.ts';
 import {

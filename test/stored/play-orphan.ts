@@ -7,15 +7,18 @@ import { begin } from './play-maintenance.ts';
 
 export const KILLED = 'drain-hypervisor~20261124T100000Z';
 
-export async function playOrphan(
-  installation: Installation,
-  stateDir: string,
-): Promise<void> {
+export async function playOrphan(installation: Installation, stateDir: string): Promise<void> {
   await installation.play({ upTo: Date.UTC(2026, 10, 24, 10) });
   const maintenance = { hypervisor: 'hv06', reason: 'disk swap', until: '1d', ignoreLimits: true };
   // The drain of another job stays open until the end, so it can be killed.
   const trigger = { kind: 'run', by: 'firmware~1' } as const;
-  await installation.engine.create({ job: 'drain-hypervisor', id: KILLED, options: maintenance, trigger, acting: true });
+  await installation.engine.create({
+    job: 'drain-hypervisor',
+    id: KILLED,
+    options: maintenance,
+    trigger,
+    acting: true,
+  });
   await installation.play({ upTo: Date.UTC(2026, 10, 24, 12) });
   await installation.engine.control.kill(KILLED, KIM);
   await syncOrphans(installation.engine, stateDir);

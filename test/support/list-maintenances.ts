@@ -10,7 +10,9 @@ import {
 } from '../../src/modules/hypervisors/tables/maintenances.ts';
 import { readMaintenances } from '../../src/modules/hypervisors/tables/read-holds.ts';
 
-export async function listMaintenances(engine: Pick<Engine, 'control' | 'runs'>): Promise<MaintenanceRecord[]> {
+export async function listMaintenances(
+  engine: Pick<Engine, 'control' | 'runs'>,
+): Promise<MaintenanceRecord[]> {
   return (await readMaintenances(engineSource(engine, new Date())))
     .flatMap((row) => listOpenHosts(row).map((name) => toMaintenanceRecord(toHostMaintenance(row, name))))
     .toSorted((a, b) => byName(a.hypervisor, b.hypervisor));

@@ -15,7 +15,11 @@ describe.skipIf(!hasCommit(COMMIT))('a YAML job of 0.10.0 (needs its commit in t
       steps: [{ drain: { reason: 'disk swap', until: '90m' } }],
     };
     const jobs = { repair: { armed: true, schedule: '5 22 * * tue' }, 'drain-hypervisor': { armed: true } };
-    const site = await openDaemonSite({ jobs, ownJobs: { repair }, earlierRelease: await loadRelease(COMMIT) });
+    const site = await openDaemonSite({
+      jobs,
+      ownJobs: { repair },
+      earlierRelease: await loadRelease(COMMIT),
+    });
     const readState = async () => [await site.engine.runs.state(RUN), site.disabled()];
     await site.pass(HOUR_MS / 2);
     expect(await readState()).toEqual(['waiting', ['hv1']]);

@@ -6,11 +6,11 @@ import { MINUTE_MS } from '../../../src/common/time/duration.ts';
 import type { Clients } from '../../../src/core/context.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { undrain } from '../../../src/modules/hypervisors/actions/maintenance.ts';
-import { listMaintenances } from '../list-maintenances.ts';
 import { type DrainRequest, startDrain } from '../../../src/modules/hypervisors/actions/start-maintenance.ts';
 import { findNextRun } from '../../../src/modules/hypervisors/reboot/maintenance/due.ts';
 import { MAINTENANCES } from '../../../src/modules/hypervisors/tables/maintenances.ts';
 import { cutPower, powerOn } from '../../../src/simulation/cloud/power.ts';
+import { listMaintenances } from '../list-maintenances.ts';
 import { openDaemonSite } from './daemon-site.ts';
 import { actAsOwner } from './owner-actions.ts';
 

@@ -78,7 +78,9 @@ export async function convertMaintenances(data: StoredData): Promise<void> {
 function decideRun({ id, fields }: StoredRun, journal: Journal) {
   if (fields.attached === undefined) return { state: 'succeeded' };
   // Such a run would not have succeeded either.
-  const hasFailed = journal.entries().some(([key, { state }]) => /^command \d+$/.test(key) && state !== 'done');
+  const hasFailed = journal
+    .entries()
+    .some(([key, { state }]) => /^command \d+$/.test(key) && state !== 'done');
   if (hasFailed || fields.cancel !== undefined) return { state: 'cancelled' };
   const steps = Array.from(journal, ([key, record]) => {
     const state = record.state === 'begun' || record.state === 'unknown' ? 'skipped' : record.state;

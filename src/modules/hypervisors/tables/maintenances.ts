@@ -174,7 +174,8 @@ export function withChanges(row: Maintenance, changes: Iterable<MaintenanceChang
 
 const UNSEEN = {
   stage: 'not-ready',
-  problem: 'Nightshift has not looked at the hypervisor since the end was changed, so servers may be running on it',
+  problem:
+    'Nightshift has not looked at the hypervisor since the end was changed, so servers may be running on it',
   needsLook: true,
 } as const;
 

@@ -8,12 +8,12 @@ import type { Json } from '../../../../src/core/engine/job.ts';
 import { STOP_CAMPAIGN } from '../../../../src/modules/hypervisors/actions/campaigns.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
 import { undrain } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
-import { listMaintenances } from '../../../support/list-maintenances.ts';
 import { ALL_REBOOTS } from '../../../../src/modules/hypervisors/names/breakers.ts';
 import { OWNER_NOTICES } from '../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { REBOOT_REQUESTS } from '../../../../src/modules/hypervisors/tables/reboot-requests.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
 import { FakeAlertmanager, FakeSite } from '../../../support/fake-site.ts';
+import { listMaintenances } from '../../../support/list-maintenances.ts';
 import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, setRunning, takeOut, type Wish } from '../../../support/play-night.ts';
 

@@ -45,7 +45,10 @@ it('stops no server for an outage that a restore has brought back, until its com
 
   await site.drain('hv3,hv4', { from: '2027-01-18T05:00', until: '2027-01-18T18:00' });
   await site.passUntil(on(18, '05:05'));
-  expect([site.running(RACK), site.subjects().at(-1)]).toEqual([[], 'hv3 and hv4 are ready to be switched off']);
+  expect([site.running(RACK), site.subjects().at(-1)]).toEqual([
+    [],
+    'hv3 and hv4 are ready to be switched off',
+  ]);
 });
 
 it('leaves the hosts and the stopped servers of an outage as orphans after a restore', async () => {
@@ -58,7 +61,9 @@ it('leaves the hosts and the stopped servers of an outage as orphans after a res
   await site.pass(10 * MINUTE_MS);
 
   const commands = (await listOrphans(site.engine, site.stateDir)).map(({ command }) => command);
-  expect(commands.toSorted()).toEqual(['hv3', 'hv3', 'hv4', 'hv4'].map((name) => `nightshift orphan return ${name}`));
+  expect(commands.toSorted()).toEqual(
+    ['hv3', 'hv3', 'hv4', 'hv4'].map((name) => `nightshift orphan return ${name}`),
+  );
   expect([await site.rows(), site.running(RACK), site.disabled()]).toEqual([[], [], RACK]);
 });
 
@@ -119,7 +124,10 @@ it('sets noout and silences the alerts just before the outage, keeps both for a 
   site.switchOff(['hv3']);
   await site.undrain('hv3', { at: '2027-01-16T20:00' });
   await site.passUntil(on(16, '19:30'));
-  expect([hv3.noout, alertmanager.silences]).toMatchObject([true, [{ matchers: { host: 'hv3' }, ended: false }]]);
+  expect([hv3.noout, alertmanager.silences]).toMatchObject([
+    true,
+    [{ matchers: { host: 'hv3' }, ended: false }],
+  ]);
   expect(alertmanager.silences[0]!.until.getTime()).toBeGreaterThan(on(16, '20:00'));
 
   site.switchOn(['hv3']);

@@ -602,11 +602,23 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf('src/modules/hypervisors/reboot/maintenance/judge-host.ts', OUTAGE_RULES, [
-    ['a host with a guest is ready to be switched off', "finding.kind === 'occupied' ? finding.why : undefined", 'undefined'],
-    ['a host that may be under repair gets its servers started', '<= expectedAt + RETURNS_BY_ITSELF_MS', '<= Infinity'],
+    [
+      'a host with a guest is ready to be switched off',
+      "finding.kind === 'occupied' ? finding.why : undefined",
+      'undefined',
+    ],
+    [
+      'a host that may be under repair gets its servers started',
+      '<= expectedAt + RETURNS_BY_ITSELF_MS',
+      '<= Infinity',
+    ],
   ]),
   ...mutantsOf('src/modules/hypervisors/tables/maintenances.ts', OUTAGE_CHANGES, [
-    ['a new end makes a late host ready without a look', 'wasOver && UNSEEN', "wasOver && { stage: 'ready' }"],
+    [
+      'a new end makes a late host ready without a look',
+      'wasOver && UNSEEN',
+      "wasOver && { stage: 'ready' }",
+    ],
   ]),
   ...mutantsOf('src/modules/hypervisors/tables/read-holds.ts', OUTAGE_CHANGES, [
     ['an outage that a restore has brought back is in force', "standing?.get(run) !== 'outdated'", 'true'],

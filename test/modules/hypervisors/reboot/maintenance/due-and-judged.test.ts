@@ -1,8 +1,14 @@
 /** When a maintenance needs its next run, and what follows from the present state of one of its hosts. */
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../../src/common/time/duration.ts';
-import { findNextRun, findReturnTime } from '../../../../../src/modules/hypervisors/reboot/maintenance/due.ts';
-import { type HostFinding, judgeHost } from '../../../../../src/modules/hypervisors/reboot/maintenance/judge-host.ts';
+import {
+  findNextRun,
+  findReturnTime,
+} from '../../../../../src/modules/hypervisors/reboot/maintenance/due.ts';
+import {
+  type HostFinding,
+  judgeHost,
+} from '../../../../../src/modules/hypervisors/reboot/maintenance/judge-host.ts';
 import { maintenanceReason } from '../../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import {
   type MaintainedHost,
@@ -66,7 +72,12 @@ describe('the next run of a maintenance', () => {
     ['at the end', outage(), FROM, UNTIL],
     ['for the reminder of a drain', drain({}, { remindAt }), FROM, remindAt],
     ['when a host becomes late', outage({ stage: 'returning' }), UNTIL, UNTIL + HOUR_MS],
-    ['for another try of a start', outage({ stage: 'late', failedStartAt: UNTIL }), UNTIL, UNTIL + 5 * MINUTE_MS],
+    [
+      'for another try of a start',
+      outage({ stage: 'late', failedStartAt: UNTIL }),
+      UNTIL,
+      UNTIL + 5 * MINUTE_MS,
+    ],
     ['only with news from a late host', outage({ stage: 'late' }), UNTIL + HOUR_MS, Infinity],
   ])('comes %s', ([, row, advancedAt, expected]) => {
     expect(findNextRun({ ...row, advancedAt })).toBe(expected);
@@ -100,25 +111,91 @@ describe('the judgement of a host', () => {
     ['an empty host is ready', stopping, empty, FROM, becomes({ stage: 'ready' })],
     ['a host with a guest is not ready', stopping, occupied, FROM, becomes({ stage: 'not-ready' })],
     ['an unseen host is not called ready', stopping, unknown, FROM, undefined],
-    ['an empty host with a refusal is not ready', outage({ refusal: 'Ceph is degraded' }), empty, FROM, becomes({ stage: 'not-ready' })],
+    [
+      'an empty host with a refusal is not ready',
+      outage({ refusal: 'Ceph is degraded' }),
+      empty,
+      FROM,
+      becomes({ stage: 'not-ready' }),
+    ],
     ['what is known is no news', outage(), empty, FROM, undefined],
     ['a host that boots before the end stays out', outage(), sound(FROM), UNTIL - 1, undefined],
     ['a sound host is checked at the end', outage(), sound(UNTIL), UNTIL, CHECK],
     ['a silent host has an hour', outage(), away, UNTIL + HOUR_MS - 1, becomes({ stage: 'returning' })],
     ['a silent host is late after an hour', outage(), away, UNTIL + HOUR_MS, becomes({ stage: 'late' })],
     ['a host that boots within two hours returns by itself', late, sound(UNTIL + 2 * HOUR_MS), later, CHECK],
-    ['a host that boots later waits for an operator', late, sound(later), later, becomes({ waitsForOperator: true })],
-    ['a host that boots with the first of its set returns by itself', outage({ stage: 'late' }, { outage: { ...OUTAGE, firstBootAt: later } }), sound(later), later, CHECK],
-    ['a host that waits for an operator is not checked', outage({ stage: 'late', waitsForOperator: true, checks: 'passed' }), sound(UNTIL), later, undefined],
-    ['a host on a stopped version is late at once', outage(), { kind: 'broken', why: 'its kernel is stopped', isVersionStopped: true }, UNTIL, becomes({ stage: 'late' })],
-    ['a failed start is not repeated before its time', outage({ stage: 'late', failedStartAt: UNTIL }, { advancedAt: UNTIL }), sound(UNTIL), UNTIL + MINUTE_MS, undefined],
-    ['a host whose outage is called off in time needs no checks', outage({ stage: 'draining', askedBack }), unknown, stopAt - 1, RELEASE],
+    [
+      'a host that boots later waits for an operator',
+      late,
+      sound(later),
+      later,
+      becomes({ waitsForOperator: true }),
+    ],
+    [
+      'a host that boots with the first of its set returns by itself',
+      outage({ stage: 'late' }, { outage: { ...OUTAGE, firstBootAt: later } }),
+      sound(later),
+      later,
+      CHECK,
+    ],
+    [
+      'a host that waits for an operator is not checked',
+      outage({ stage: 'late', waitsForOperator: true, checks: 'passed' }),
+      sound(UNTIL),
+      later,
+      undefined,
+    ],
+    [
+      'a host on a stopped version is late at once',
+      outage(),
+      { kind: 'broken', why: 'its kernel is stopped', isVersionStopped: true },
+      UNTIL,
+      becomes({ stage: 'late' }),
+    ],
+    [
+      'a failed start is not repeated before its time',
+      outage({ stage: 'late', failedStartAt: UNTIL }, { advancedAt: UNTIL }),
+      sound(UNTIL),
+      UNTIL + MINUTE_MS,
+      undefined,
+    ],
+    [
+      'a host whose outage is called off in time needs no checks',
+      outage({ stage: 'draining', askedBack }),
+      unknown,
+      stopAt - 1,
+      RELEASE,
+    ],
     ['a host that was removed from Nova is let go', outage(), { kind: 'removed' }, FROM, RELEASE],
     ['a drained host is checked at its end', drain(), unknown, UNTIL, CHECK],
-    ['a drained host that somebody has enabled is let go', drain(), { ...unknown, disabled: null }, FROM, RELEASE],
-    ['no server starts on a drained host that somebody else has disabled', drain({}, { servers: { a: STOPPED } }), { ...unknown, disabled: 'repair' }, UNTIL, becomes({ waitsForOperator: true })],
-    ['a late host with a new end is ready once it is seen empty', extend(drain({ stage: 'late' })), empty, later, becomes({ stage: 'ready' })],
-    ['a late host with a new end and a guest is not ready', extend(late), occupied, later, becomes({ stage: 'not-ready', problem: 'it still runs db-1' })],
+    [
+      'a drained host that somebody has enabled is let go',
+      drain(),
+      { ...unknown, disabled: null },
+      FROM,
+      RELEASE,
+    ],
+    [
+      'no server starts on a drained host that somebody else has disabled',
+      drain({}, { servers: { a: STOPPED } }),
+      { ...unknown, disabled: 'repair' },
+      UNTIL,
+      becomes({ waitsForOperator: true }),
+    ],
+    [
+      'a late host with a new end is ready once it is seen empty',
+      extend(drain({ stage: 'late' })),
+      empty,
+      later,
+      becomes({ stage: 'ready' }),
+    ],
+    [
+      'a late host with a new end and a guest is not ready',
+      extend(late),
+      occupied,
+      later,
+      becomes({ stage: 'not-ready', problem: 'it still runs db-1' }),
+    ],
   ])('says that %s', ([, row, finding, now, expected]) => {
     const verdict = judgeHost(row, 'hv1', { disabled: OURS, ...finding }, now);
     expect({ verdict }).toMatchObject({ verdict: expected });

@@ -39,7 +39,10 @@ export async function beginOutage(ctx: Ctx, wanted: Maintenance, from: EpochMs):
   return ctx.step('plan the outage', options, async (scope) => {
     const whyUnarmed = ctx.acting ? await findUnarmed(ctx, wanted) : undefined;
     if (whyUnarmed === undefined) return planAndStore(ctx, scope, wanted, from);
-    ctx.report({ headline: `${formatSet(wanted.name)} cannot be taken out. ${asSentence(whyUnarmed)}`, code: REFUSED });
+    ctx.report({
+      headline: `${formatSet(wanted.name)} cannot be taken out. ${asSentence(whyUnarmed)}`,
+      code: REFUSED,
+    });
     return whyUnarmed;
   });
 }
@@ -79,8 +82,7 @@ async function planAndStore(
   if (refusal !== undefined || !ctx.acting) return refusal ?? null;
 
   const planned = withPlan(row, asked, plan, now);
-  if (earlier === undefined)
-    storeRow(scope.table, { ...planned, reported: listPreviewedKeys(planned, now) });
+  if (earlier === undefined) storeRow(scope.table, { ...planned, reported: listPreviewedKeys(planned, now) });
   else scope.table(MAINTENANCE_CHANGES).set(`${row.name} ${ctx.runId}`, change(planned.outage!));
   return null;
 }

@@ -58,8 +58,18 @@ function describeDrop(row: Maintenance, outage: Outage, now: EpochMs) {
   };
   const text = 'If it still takes place, repeat your command. Owners then get a new notice.';
   const items =
-    command === undefined ? [orphans] : [orphans, { text, actions: [{ label: 'To plan it again', command }] }];
-  return { command, report: { sections: [{ key: 'why', text: why }, { key: 'next', items }] } };
+    command === undefined
+      ? [orphans]
+      : [orphans, { text, actions: [{ label: 'To plan it again', command }] }];
+  return {
+    command,
+    report: {
+      sections: [
+        { key: 'why', text: why },
+        { key: 'next', items },
+      ],
+    },
+  };
 }
 
 function formatCommand({ name, until, reason }: Maintenance, outage: Outage): string {

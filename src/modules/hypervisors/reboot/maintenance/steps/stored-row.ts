@@ -15,8 +15,7 @@ export function inNameOf(ctx: Ctx, { run, reason }: Pick<Maintenance, 'run' | 'r
     runId: run,
     disableReason: maintenanceReason(run, reason),
     handback: {
-      write: (subject, lines, recovery) =>
-        handback.write(subject, lines, recovery && { ...recovery, run }),
+      write: (subject, lines, recovery) => handback.write(subject, lines, recovery && { ...recovery, run }),
       clear: (subject, options = { writtenBy: [run] }) => handback.clear(subject, options),
     },
   };

@@ -15,6 +15,7 @@ const LONGEST = [
   'restarts',
   'silent-host',
   'hung-host',
+  'outage',
   'cloud-contract',
   'reboot-hypervisors',
   'reboot-hypervisors-crash',

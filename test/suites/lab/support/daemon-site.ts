@@ -19,6 +19,7 @@ import { isOver, type RunRecord, type RunSummary } from '../../../../src/core/en
 import type { DeclaredTable } from '../../../../src/core/engine/table-name.ts';
 import type { HypervisorStatus } from '../../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
 import type { RuleEvidence } from '../../../../src/modules/hypervisors/outlook/standing-rule/rule-evidence.ts';
+import type { MaintenanceRecord } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
 import { COMPILE_CACHE } from '../../../support/compile-cache.ts';
 import { openAround } from '../../../support/open-window.ts';
 import { freePort } from '../../../support/ports.ts';
@@ -160,6 +161,11 @@ export async function setUpSite(plan: SitePlan) {
     hypervisors,
     obstaclesOf: async (machine: string) =>
       (await hypervisors()).find(({ name }) => name === machine)?.obstacles.map(({ code }) => code),
+    /** The stage of each hypervisor that is in a maintenance. */
+    async stages(): Promise<Record<string, string>> {
+      const { drains } = await get<{ drains: MaintenanceRecord[] }>('/drains');
+      return Object.fromEntries(drains.map(({ hypervisor, stage }) => [hypervisor, stage]));
+    },
     evidence: async () => (await get<RuleEvidence>('/security-updates/evidence')).updates,
     async openBreakers(): Promise<string[]> {
       const { breakers } = await get<{ breakers: { name: string; state: string }[] }>('/breakers');

@@ -101,8 +101,11 @@ export async function atMachine(hypervisor: string, act: 'on' | 'reboot'): Promi
   });
 }
 
-/** After `cut`, the host answers neither Nova nor SSH, but its guests run on. After `hang`, they stand still too. */
-export function setHostFault(hypervisor: string, fault: 'cut' | 'hang' | 'wake'): void {
+/**
+ * After `cut`, the host answers neither Nova nor SSH, but its guests run on. After `hang`, they stand still too. After
+ * `off`, it has no power until `atMachine` switches it on.
+ */
+export function setHostFault(hypervisor: string, fault: 'cut' | 'hang' | 'wake' | 'off'): void {
   execFileSync(up, ['host', '--dir', labDir, serviceHost(hypervisor), fault]);
 }
 

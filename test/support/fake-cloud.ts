@@ -553,6 +553,10 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return false;
   }
 
+  async unencryptedVolumes(ids: readonly string[]): Promise<readonly string[]> {
+    return ids;
+  }
+
   async whyMigrationFailed(serverId: string): Promise<string | undefined> {
     this.tick();
     const latest = this.#migrations.findLast((migration) => migration.serverId === serverId);

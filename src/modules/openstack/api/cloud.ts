@@ -9,7 +9,7 @@ import { listCandidates } from './candidates.ts';
 import { readCredentialExpiry } from './credential-expiry.ts';
 import { listDevices } from './devices.ts';
 import { listServersWithDirectPorts } from './direct-ports.ts';
-import { mayHaveEncryptedVolume } from './encrypted-volumes.ts';
+import { listUnencryptedVolumes, mayHaveEncryptedVolume } from './encrypted-volumes.ts';
 import { OpenStackError } from './error.ts';
 import { openFleetReader } from './fleet.ts';
 import { listServerGroups } from './groups.ts';
@@ -172,6 +172,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     openMigrations: () => listOpenMigrations(session),
     progress: (serverId, migrationId) => readProgress(session, serverId, migrationId),
     mayHaveEncryptedVolume: (serverId) => mayHaveEncryptedVolume(session, serverId),
+    unencryptedVolumes: (ids) => listUnencryptedVolumes(session, ids),
     whyMigrationFailed: (serverId) => readWhyActionFailed(session, serverId, ['live-migration', 'migrate']),
     whyStartFailed: (serverId) => readWhyActionFailed(session, serverId, ['start']),
     abortMigration: (serverId, migrationId) => abort(session, serverId, migrationId),

@@ -1,27 +1,24 @@
-/** Finds out whether a server has an encrypted volume, whose key an administrator may not be allowed to read. */
-import { z } from 'zod';
+/** Finds out which volumes are encrypted. An administrator may not be allowed to read their keys. */
 import { OpenStackError } from './error.ts';
 import { readServerRow } from './servers.ts';
 import type { Session } from './session.ts';
-
-const OneVolume = z.object({ volume: z.object({ encrypted: z.boolean() }) });
+import { readVolumes } from './volumes.ts';
 
 export async function mayHaveEncryptedVolume(session: Session, serverId: string): Promise<boolean> {
   const volumes = (await readServerRow(session, serverId))?.['os-extended-volumes:volumes_attached'] ?? [];
-  for (const { id } of volumes) if (!(await isKnownToBeUnencrypted(session, id))) return true;
-  return false;
+  const ids = volumes.map(({ id }) => id);
+  return (await listUnencryptedVolumes(session, ids)).length < ids.length;
 }
 
-async function isKnownToBeUnencrypted(session: Session, id: string): Promise<boolean> {
-  if (!(await session.has('block_storage'))) return false;
+/** See `Cloud.unencryptedVolumes`. */
+export async function listUnencryptedVolumes(session: Session, ids: readonly string[]): Promise<string[]> {
+  if (ids.length === 0 || !(await session.has('block_storage'))) return [];
   try {
-    const { volume } = await session(
-      { service: 'block_storage', method: 'GET', path: `/volumes/${id}` },
-      OneVolume,
-    );
-    return !volume.encrypted;
+    const volumes = await readVolumes(session, ids);
+    const unencrypted = new Set(volumes.flatMap(({ id, encrypted }) => (encrypted === false ? id : [])));
+    return ids.filter((id) => unencrypted.has(id));
   } catch (error) {
-    if (error instanceof OpenStackError) return false;
+    if (error instanceof OpenStackError) return [];
     throw error;
   }
 }

@@ -20,6 +20,8 @@ const LIST_AGAIN_MS = 12 * HOUR_MS;
 const OVERLAP_MS = 2 * MINUTE_MS;
 /** Number of hypervisors to look up at once. */
 const PARALLEL = 8;
+/** For more hypervisors than this, one complete list is cheaper than a list for each. */
+const MOST_RELISTED = 100;
 /** Nova's list of changes has these servers, and its ordinary list does not. */
 const DELETED = new Set(['DELETED', 'SOFT_DELETED']);
 
@@ -44,7 +46,11 @@ export function openFleetReader(
   let known: KnownServers | undefined;
   /** When Nova last changed each server, by id. */
   const updated = new Map<string, string>();
-  return { fleet: () => read('all'), trackedFleet: (fresh = []) => read(fresh), trackedServers };
+  return {
+    fleet: () => read('all'),
+    trackedFleet: (fresh = []) => read(fresh.length > MOST_RELISTED ? 'all' : fresh),
+    trackedServers,
+  };
 
   async function trackedServers(): Promise<readonly TrackedServer[]> {
     return (await readServers()).map((server) => ({ ...server, updatedAt: updated.get(server.id) }));

@@ -4,23 +4,15 @@
  * that they forbid.
  */
 
-import { z } from 'zod';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import { ifVisible, OpenStackError } from './error.ts';
 import { ImageProperties } from './flavor.ts';
-import { readPages } from './pages.ts';
 import type { ServerRow } from './servers.ts';
 import type { Session } from './session.ts';
+import { readVolumes, type Volume } from './volumes.ts';
 
 type Rows = readonly ServerRow[];
 type ByServer = ReadonlyMap<string, ImageProperties>;
-
-const Volume = z.object({
-  id: z.string(),
-  attachments: z.array(z.object({ server_id: z.string().nullish(), device: z.string().nullish() })),
-  volume_image_metadata: ImageProperties.optional(),
-});
-type Volume = z.infer<typeof Volume>;
 
 /** What Glance and Cinder have answered for earlier batches of the same list of servers. */
 export interface EarlierAnswers {
@@ -30,8 +22,6 @@ export interface EarlierAnswers {
 
 const VOLUMES = 'os-extended-volumes:volumes_attached';
 const PARALLEL = 8;
-/** For more volumes than this, the list of all volumes is read instead. */
-const MAX_SINGLE_VOLUMES = 50;
 /** A service that has failed is left alone for this long, so that its timeouts do not slow down every poll. */
 const BACK_OFF_MS = 5 * 60_000;
 
@@ -114,23 +104,4 @@ function bootVolumeOf(row: ServerRow, attached: readonly Volume[]): Volume | und
   const isRoot = ({ attachments }: Volume): boolean =>
     attachments.some(({ server_id: server, device }) => server === row.id && device === root);
   return attached.find(isRoot) ?? attached.find((volume) => volume.volume_image_metadata !== undefined);
-}
-
-const OneVolume = z.object({ volume: Volume });
-
-async function readVolumes(
-  session: Session,
-  ids: readonly string[],
-  earlier: EarlierAnswers,
-): Promise<readonly Volume[]> {
-  const get = { service: 'block_storage', method: 'GET' } as const;
-  if (ids.length > MAX_SINGLE_VOLUMES || earlier.allVolumes !== undefined) {
-    const all = { ...get, path: '/volumes/detail', query: { all_tenants: '1' } };
-    earlier.allVolumes ??= await readPages(session, all, { key: 'volumes', row: Volume });
-    return earlier.allVolumes;
-  }
-  const found = await mapWithLimit(ids, PARALLEL, (id) =>
-    ifVisible(session({ ...get, path: `/volumes/${id}` }, OneVolume)),
-  );
-  return found.flatMap((one) => one?.volume ?? []);
 }

@@ -67,6 +67,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
   const hostNeeds = row.flavor ? hostNeedsOf(row.flavor) : [];
   const extraRequest = row.flavor && extraRequestOf(row.flavor);
   const addresses = Object.values(row.addresses).flatMap((ports) => ports.map(({ addr }) => addr));
+  const volumes = row['os-extended-volumes:volumes_attached'].map(({ id }) => id);
   return {
     id: row.id,
     name: row.name,
@@ -91,6 +92,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
     ...(row.tags.length > 0 && { tags: row.tags }),
     ...(addresses.length > 0 && { addresses }),
     ...(row.image && { image: row.image.id }),
+    ...(volumes.length > 0 && { volumes }),
     ...(usesUefi(image) && { usesUefi: true }),
     createdAt: row.created,
     ...(row.fault?.message && { fault: row.fault.message.trim() }),

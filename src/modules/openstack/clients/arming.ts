@@ -86,6 +86,7 @@ function cloudRules(cloud: Cloud, part: ArmedPart, guard: Guard): MethodRules<Cl
     whyMigrationFailed: HARMLESS,
     whyStartFailed: HARMLESS,
     mayHaveEncryptedVolume: HARMLESS,
+    unencryptedVolumes: HARMLESS,
     actions: HARMLESS,
     diagnostics: HARMLESS,
     domainName: HARMLESS,

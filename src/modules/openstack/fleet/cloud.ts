@@ -126,6 +126,8 @@ export interface Server {
   readonly addresses?: readonly string[];
   /** Id of the image that it was created from; absent if it boots from a volume. */
   readonly image?: string;
+  /** The ids of its volumes; absent if it has none. */
+  readonly volumes?: readonly string[];
   /** Its image or its boot volume asks for UEFI. */
   readonly usesUefi?: true;
   readonly createdAt: string;
@@ -440,6 +442,8 @@ export interface Cloud extends HostServices {
   whyStartFailed(serverId: string): Promise<string | undefined>;
   /** False only if the server has no volumes, or if Cinder says of each that it is not encrypted. */
   mayHaveEncryptedVolume(serverId: string): Promise<boolean>;
+  /** Those of these volumes of which Cinder says that they are not encrypted. Many volumes cost only a few requests. */
+  unencryptedVolumes(ids: readonly string[]): Promise<readonly string[]>;
   /** Requests the abort of a live migration. Not an error if it has already ended. */
   abortMigration(serverId: string, migrationId: string): Promise<void>;
   /** Lets Nova pause the guest of a running live migration until everything is copied. Not an error if it has already ended. */

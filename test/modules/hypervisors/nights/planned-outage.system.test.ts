@@ -64,6 +64,22 @@ it.each([
   },
 );
 
+it('leaves a server with an encrypted volume to the operator, and stops one with a plain volume', async () => {
+  const site = await openRackSite();
+  for (const server of site.servers().filter(({ name }) => name.startsWith('db-'))) {
+    const encrypted = server.name === 'db-1';
+    server.source = { kind: 'volume', id: `root-${server.id}`, properties: {}, encrypted };
+  }
+
+  await site.drain();
+
+  const servers = Object.values((await site.rows())[0]!.servers);
+  expect(Object.fromEntries(servers.map(({ name, fate }) => [name, fate]))).toMatchObject({
+    'db-1': { kind: 'left-to-you', ban: 'encrypted-volume' },
+    'db-2': { kind: 'goes-off' },
+  });
+});
+
 it('starts all servers on Sunday if the daemon is off until then', async () => {
   const site = await planUntil(on(16, '05:05'));
   site.switchOff();

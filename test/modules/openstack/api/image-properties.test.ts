@@ -131,3 +131,22 @@ it('counts a volume that Cinder does not show as encrypted', async () => {
   );
   expect(await cloud.mayHaveEncryptedVolume(id)).toBe(true);
 });
+
+it('finds the unencrypted ones among many volumes in the list of all', async () => {
+  const { cloud, calls } = bootAll('volume', {});
+  Object.assign(servers[0]!.source!, { encrypted: true });
+  const ids = (await cloud.fleet()).servers.flatMap(({ volumes = [] }) => volumes);
+  calls.length = 0;
+
+  const unencrypted = await cloud.unencryptedVolumes([...ids, 'unknown']);
+
+  expect(unencrypted).toEqual(ids.filter((id) => id !== servers[0]!.source!.id));
+  expect([unencrypted.length, calls.length]).toEqual([servers.length - 1, 2]);
+});
+
+it('calls no volume unencrypted while Cinder is failing', async () => {
+  const { cloud, id } = bootAll('volume', {});
+  site.simulator.faults.api.push({ service: 'volume', answer: 501, times: 1 });
+
+  expect(await cloud.unencryptedVolumes([`root-${id}`])).toEqual([]);
+});

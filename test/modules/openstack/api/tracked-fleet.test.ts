@@ -57,6 +57,14 @@ it('sees new metadata on a hypervisor that it reads afresh, although Nova report
   ]);
 });
 
+it('reads one complete list instead of a list for each of very many hypervisors', async () => {
+  const { cloud, seen, servers, first } = await open();
+
+  await cloud.trackedFleet(Array<string>(101).fill(first.hypervisor));
+
+  expect(seen.rows).toBe(servers.length);
+});
+
 it('forgets a deleted server whose row was archived, once it reads that hypervisor afresh', async () => {
   const { cloud, world, first } = await open();
   world.remove(first);

@@ -35,7 +35,7 @@ export interface OutageInput extends RoomTerms {
   readonly fleet: Fleet;
   readonly policy: DrainPolicy;
   readonly speeds: Parameters<typeof estimateDrain>[0];
-  /** The ids of the servers that are known to have an encrypted volume, or one that cannot be checked. */
+  /** The ids of the servers that have an encrypted volume, or one that cannot be checked. */
   readonly encrypted: readonly string[];
   readonly now: EpochMs;
   readonly noticeHours: number;
@@ -86,6 +86,7 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
 
 interface PreparedInput extends OutageInput {
   readonly downHosts: ReadonlySet<string>;
+  readonly encryptedIds: ReadonlySet<string>;
 }
 
 /** An operation that is in progress now will be over long before the outage. */
@@ -99,6 +100,7 @@ function prepareInput(input: OutageInput): PreparedInput {
   return {
     ...input,
     fleet,
+    encryptedIds: new Set(input.encrypted),
     downHosts: new Set(fleet.hypervisors.flatMap(({ name, up }) => (up ? [] : name))),
   };
 }
@@ -124,12 +126,12 @@ function judgeStop(server: Server, cause: WhyStays, input: PreparedInput): Serve
 }
 
 /** What no flag and no notice can lift. */
-function findBan(server: Server, { policy, encrypted, downHosts }: PreparedInput): StopBan | undefined {
+function findBan(server: Server, { policy, encryptedIds, downHosts }: PreparedInput): StopBan | undefined {
   if (downHosts.has(server.hypervisor)) return 'host-down';
   if (server.status !== 'ACTIVE') return 'not-active';
   if (server.locked) return 'locked';
   if (isExemptFromLastResort(server, policy)) return 'policy-never';
-  return whyMightStayOff(server, policy) ?? (encrypted.includes(server.id) ? 'encrypted-volume' : undefined);
+  return whyMightStayOff(server, policy) ?? (encryptedIds.has(server.id) ? 'encrypted-volume' : undefined);
 }
 
 function findMissingPermission(

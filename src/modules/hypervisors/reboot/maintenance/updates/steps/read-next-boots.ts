@@ -6,6 +6,7 @@ import { formatList } from '../../../../../../common/format.ts';
 import { joinClauses } from '../../../../../../common/text/sentence.ts';
 import { BREAKERS } from '../../../../../../core/breakers/breakers.ts';
 import type { Clients, Context, StepScope } from '../../../../../../core/context.ts';
+import { withOneLogin } from '../../../../../../core/hosts/one-login.ts';
 import { readStopFacts } from '../../../../harm/breakers/steps/read-stop-facts.ts';
 import { readMachines } from '../../../../harm/crashed-machines/steps/watch-machine.ts';
 import { findTrial } from '../../../../harm/trial/find-trial.ts';
@@ -50,7 +51,7 @@ export async function readNextBoots(
   const machines = await readMachines(scope);
   const facts = await readStopFacts(ctx, scope);
   const boots = await mapWithLimit(hosts, HOSTS_AT_ONCE, async (host): Promise<NextBoot[]> => {
-    const update = await askNextBoot(ctx, host, scope.signal).catch((error: unknown) => {
+    const update = await withOneLogin(() => askNextBoot(ctx, host, scope.signal)).catch((error: unknown) => {
       scope.signal.throwIfAborted();
       scope.log.warn(joinClauses(`The next boot of ${host} is unknown`, messageOf(error)));
     });

@@ -51,7 +51,7 @@ const seed = Number(values.seed);
 const seeds = Array.from({ length: Number(values.fleets) }, (_, i) => seed + i);
 const settings = values.settings && JSON.parse(values.settings);
 
-const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
+const parts: Readonly<Record<string, () => Promise<Figure[]> | AsyncIterable<Figure>>> = {
   life: () =>
     measureLife({
       seeds,
@@ -90,7 +90,10 @@ const figures: Figure[] = [];
 for (const [name, measure] of Object.entries(parts)) {
   if (values.only !== undefined && values.only !== name) continue;
   console.error(`Measuring: ${name}.`);
-  figures.push(...(await measure()));
+  for await (const figure of await measure()) {
+    console.error(`  ${figure.what}: ${figure.figure}`);
+    figures.push(figure);
+  }
 }
 const measured = { machine: machineWith('private, without a file'), figures };
 console.log(values.json ? JSON.stringify(measured, undefined, 2) : renderMeasured(measured));

@@ -70,11 +70,12 @@ export async function measureDryRun(against: string | undefined): Promise<Figure
   }
 }
 
-/** The preview of an outage, for a rack and for the whole cloud. */
-export async function measureOutagePreviews(): Promise<Figure[]> {
+/** The preview of an outage, for a rack and for the whole cloud. Every second server boots from a volume. */
+export async function* measureOutagePreviews(): AsyncIterable<Figure> {
   const { fleet, simulator, plain } = await openCloud();
+  for (const [i, server] of Object.values(simulator.world.state.servers).entries())
+    if (i % 2 === 0) server.source = { kind: 'volume', id: `root-${server.id}`, properties: {} };
   try {
-    const figures: Figure[] = [];
     for (const [count, mostSeconds] of OUTAGES) {
       // The first ones have GPUs, which would leave nothing to move.
       const hosts = fleet.hypervisors.slice(-count).map(({ name }) => name);
@@ -85,15 +86,14 @@ export async function measureOutagePreviews(): Promise<Figure[]> {
         words: ['drain-hypervisor', ...given.flatMap((option) => ['--option', option])],
         reports: `(${count} hypervisors) is out`,
       });
-      figures.push({
+      yield {
         what: `CPU time of the preview of an outage of ${count} of ${HYPERVISORS} hypervisors`,
         figure: `${cpuSeconds.toFixed(1)} s, with a stall of ${stallMs} ms`,
         bar: `< ${mostSeconds} s and < ${MOST_STALL_MS} ms`,
         met: cpuSeconds < mostSeconds && stallMs < MOST_STALL_MS,
         how: `n=1, all threads of the daemon; ${fleet.servers.length} servers`,
-      });
+      };
     }
-    return figures;
   } finally {
     await simulator.close();
   }

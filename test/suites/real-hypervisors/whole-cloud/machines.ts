@@ -1,8 +1,11 @@
 /** The two machines as their administrator sees them: over SSH as root, without Nightshift. */
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { cloud } from '../../lab/support/cloud.ts';
 import { RING_OF_ONE, type Site, setUpSite } from '../../lab/support/daemon-site.ts';
 import { note, waitUntil } from '../../lab/support/diary.ts';
-import { isSshDown } from '../../lab/support/lab.ts';
+import { isSshDown, labDir, serviceHost } from '../../lab/support/lab.ts';
 import { runAsRoot } from '../support/hosts.ts';
 
 export const HV1 = 'hv1.lab.example';
@@ -57,6 +60,21 @@ export async function commission(machine: Machine): Promise<void> {
   // Nova hears of the machine through another network card than the one that SSH uses.
   await waitUntil(`${machine} answers over SSH`, () => runAsRoot(machine, 'true'), { isExpected: isSshDown });
   await runAsRoot(machine, 'grep -q submenu /boot/grub/grub.cfg || update-grub; apt-get update');
+}
+
+/** Returns once the machine's emulator has ended. */
+export async function powerOff(machine: Machine): Promise<void> {
+  await runAsRoot(machine, 'systemctl poweroff').catch((error: unknown) => {
+    if (!isSshDown(error)) throw error;
+  });
+  await waitUntil(`${machine} is off`, () => !existsSync(join(labDir, `${serviceHost(machine)}.pid`)));
+}
+
+/** The emulator ends with the cloud's process namespace. */
+export function powerOn(machine: Machine): void {
+  const script = join(import.meta.dirname, 'bin/run-machine');
+  spawn(script, [serviceHost(machine)], { stdio: 'ignore' }).unref();
+  note(`${machine} is switched on`);
 }
 
 /** The daemon is not running yet. */

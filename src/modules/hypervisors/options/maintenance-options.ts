@@ -25,7 +25,9 @@ export const MaintenanceOptions = z.strictObject({
     .trim()
     .min(1)
     .max(1000)
-    .describe('Why you are draining the hypervisor. Nova and reports show this reason'),
+    .describe(
+      'Why you are draining the hypervisor. Nova and reports show this reason, and owners read it in the notice of an outage',
+    ),
   from: z
     .string()
     .min(1)
@@ -57,7 +59,7 @@ export const MaintenanceOptions = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Allow servers that must be stopped instead of migrated to stay down until the maintenance ends',
+      'Allow servers that must be stopped instead of migrated to stay down until the maintenance ends. In an outage, that needs a notice but no consent',
     ),
   moveStopped: z
     .boolean()
@@ -74,7 +76,9 @@ export const MaintenanceOptions = z.strictObject({
   ignoreLimits: z
     .boolean()
     .default(false)
-    .describe('Drain the hypervisor even if a reboot budget is used up or a circuit breaker is open'),
+    .describe(
+      'Drain the hypervisor even if a reboot budget is used up or a circuit breaker is open. In an outage, shut servers down even if it is too late for the usual notice',
+    ),
   outsideWindow: rebootSettings.outsideWindow,
   maintenance: z
     .string()

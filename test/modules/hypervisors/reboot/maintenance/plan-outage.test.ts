@@ -377,6 +377,14 @@ describe('the preview', () => {
     ]);
   });
 
+  it('does not date a shutdown in the past', () => {
+    const urgent = { from: MONDAY + 60_000, ignoreLimits: true, outsideWindow: true };
+
+    expect(read(urgent)).toContain(
+      '4 servers, at once. Owners who have not been told yet have no time to prepare.',
+    );
+  });
+
   it('begins with a refusal, and shows what the missing flag would allow', () => {
     const [headline, refusal, ...rest] = read({ stopServers: false });
 

@@ -91,7 +91,8 @@ export async function whySetCannotBeSpared(
     for (const name of labels.keys()) {
       const refusal = await askRoleInOutage(ctx, scope, { name, role }, down);
       if (refusal === undefined || (refusal.isUnconfigured && hasSiteCommandFor(role, commands))) continue;
-      refusals.push(joinClauses(`${name} cannot be spared`, refusal.why));
+      const way = `Choose fewer hypervisors, or look after that yourself and add ${role} to hostRoles.handledBySite until the outage is over`;
+      refusals.push(joinClauses(`${name} cannot be spared`, refusal.why, refusal.isUnconfigured ? '' : way));
       break;
     }
   }

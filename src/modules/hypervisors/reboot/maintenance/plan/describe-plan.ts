@@ -122,10 +122,14 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, { zone, now }:
   const notice = isShortNotice
     ? ' Owners who have not been told yet get their notice at once, with less time than usual.'
     : '';
+  const when =
+    stopAt <= now
+      ? 'at once. Owners who have not been told yet have no time to prepare.'
+      : `on ${formatInstant(stopAt, zone, now)}.${notice}`;
   return {
     key: 'stops',
     title: 'Go off',
-    text: `${formatCount(stops.length, 'server')}, on ${formatInstant(stopAt, zone, now)}.${notice}`,
+    text: `${formatCount(stops.length, 'server')}, ${when}`,
     items: textItems(causes),
   };
 }

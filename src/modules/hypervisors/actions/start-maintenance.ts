@@ -89,6 +89,8 @@ export async function startDrain(
     throw new InvalidField('until', 'is required with a start time');
   if (until === undefined && exec.length === 0)
     throw new InvalidField('until', 'is required unless there are commands to run');
+  if (from !== undefined && parseUntil(until!, context) <= parseFrom(from, context))
+    throw new InvalidField('until', 'must be later than the start. A duration counts from now');
   const options = {
     hypervisor,
     reason,

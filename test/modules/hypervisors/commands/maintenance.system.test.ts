@@ -65,6 +65,7 @@ it.each([
   ['drain hv001 --reason x --until 2h', 1, 'did you mean hv01?'],
   ['drain hv01 hv02 --reason x --until 2h', 1, 'add --from TIME'],
   ['undrain hv02 hv03', 2, 'hv02 is not in maintenance'],
+  ['drain hv01 --reason x --from 2d --until 3h', 2, 'A duration counts from now'],
   ['undrain hv03', 2, 'hv03 is not in maintenance'],
   ['reboot accept hv03', 2, '--difference'],
   ['reboot request --aggregate nowhere --reason x', 2, 'no hypervisor is in an aggregate named nowhere'],

@@ -134,3 +134,29 @@ it('sets noout and silences the alerts just before the outage, keeps both for a 
   await site.passUntil(on(16, '20:30'));
   expect([hv3.noout, alertmanager.silences[0]?.ended, site.disabled()]).toEqual([false, true, []]);
 });
+
+it('tells owners the reason and the dates even if their servers are stopped at once', async () => {
+  const site = await openRackSite({ rules: { owners: {} } });
+  const dates = { from: '2027-01-12T22:25', until: '2027-01-13T06:00' };
+
+  await site.drain('rack-a', { ...dates, ignoreLimits: true, outsideWindow: true });
+  await site.pass(15 * MINUTE_MS);
+
+  expect(site.running(RACK)).toEqual([]);
+  expect(site.mailsToOwners().map(({ text }) => text.replaceAll('\n', ' '))).toEqual([
+    expect.stringContaining('The reason: The power is cut'),
+  ]);
+});
+
+it('says in the preview and at the start that a host which somebody else has disabled stays so', async () => {
+  const site = await openRackSite();
+  Object.assign(site.world.named('hv4'), { disabled: true, disabledReason: 'disk swap' });
+  const sentence = 'Somebody else has disabled hv4: "disk swap". It will stay disabled after the outage.';
+
+  const { report } = await site.drain('hv3,hv4');
+  await site.passUntil(on(16, '05:05'));
+
+  expect(report?.headline).toMatch(/^hv3 and hv4 \(2 hypervisors\) are out/);
+  expect(report?.sections).toContainEqual({ key: 'disabled', items: [{ text: sentence }] });
+  expect(site.mailsToOperators().at(-1)?.text.replaceAll(/\s+/g, ' ')).toContain(sentence);
+});

@@ -25,7 +25,7 @@ import { SERVER_MOVES } from '../../tables/servers.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
 import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
 import { readNoticeRecords } from '../notice-records.ts';
-import { findOutageEntry, isFinal } from '../outages/outage-entry.ts';
+import { findOutageEntry, isLastEntry } from '../outages/outage-entry.ts';
 import type { AnnouncedWork } from '../outcomes/judge-outcome.ts';
 import { findCorrection } from '../restart-dates/late-notices.ts';
 import { restartTermsOf } from '../restart-dates/restart-time.ts';
@@ -115,7 +115,7 @@ async function readMaintenanceEntries(
   for (const { entry: told, maintenance } of news.toSorted((a, b) => isOpen(a) - isOpen(b) || a.at - b.at)) {
     const row = rows.find(({ run }) => run === maintenance);
     const { server } = told;
-    const present = row && !isFinal(told) ? findOutageEntry(row, server.id, told, now) : undefined;
+    const present = row && !isLastEntry(told) ? findOutageEntry(row, server.id, told, now) : undefined;
     entries.set(server.id, present === undefined ? told : { ...present, server });
   }
   return Array.from(entries.values(), (entry) => ({ entry, isUnmailed: false, isOfMaintenance: true }));

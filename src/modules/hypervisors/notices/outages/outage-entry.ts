@@ -99,7 +99,7 @@ function isLongerThanAnnounced(
 }
 
 /** The maintenance has nothing more to say about the server, unless it gets a new date. */
-export function isFinal({ kind }: OutageEntry | ListEntry): boolean {
+export function isLastEntry({ kind }: OutageEntry | ListEntry): boolean {
   return kind === 'running-again' || kind === 'left-down' || kind === 'outage-over';
 }
 

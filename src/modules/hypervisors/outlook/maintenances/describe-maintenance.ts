@@ -67,9 +67,11 @@ export function describeDates(row: Maintenance, now: EpochMs): ReportText {
   if (open.every(({ waitsForOperator }) => waitsForOperator))
     return 'The maintenance lasts until an operator ends it.';
   if (until === null) return 'The maintenance ends when its commands have finished.';
-  return outage !== undefined && now < outage.from
+  if (outage === undefined || now >= outage.from)
+    return reportText`The maintenance ends on ${{ at: until }}.`;
+  return now < outage.stopAt
     ? reportText`An outage of ${formatSet(name)} is planned from ${{ at: outage.from }} to ${{ at: until }}.`
-    : reportText`The maintenance ends on ${{ at: until }}.`;
+    : reportText`The outage begins on ${{ at: outage.from }}, and ends on ${{ at: until }}.`;
 }
 
 /** Each continues the name of one server, and the names or the number of several. */

@@ -2,6 +2,7 @@
 
 import { formatCount, formatInstant, formatList } from '../../../../common/format.ts';
 import { plainName, shortName } from '../../../../common/names.ts';
+import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
@@ -219,7 +220,11 @@ function describeReadiness(row: Maintenance, { from }: Outage, { now, zone }: Re
     subject,
     report: {
       headline: `${subject}.`,
-      sections: withoutEmptySections([listProblems(row, unready), { key: 'end', text }]),
+      sections: withoutEmptySections([
+        listProblems(row, unready),
+        { key: 'end', text },
+        describeKeptDisabled(hosts.map((name) => [name, row.hosts[name]!.disabledByOthers])),
+      ]),
     },
   };
 }
@@ -271,6 +276,18 @@ function describeServers(servers: readonly MaintainedServer[]): string[] {
       ({ name, end }) => end?.kind === 'left' && `${plainName(name)} is not running: ${end.why}.`,
     ),
   ].filter((sentence) => sentence !== false);
+}
+
+/** Takes each host with the reason under which somebody else has disabled it, if any. */
+export function describeKeptDisabled(
+  hosts: readonly (readonly [string, string | undefined])[],
+): ReportSection {
+  const sentences = hosts.flatMap(([name, reason]) =>
+    reason === undefined
+      ? []
+      : `${quoteReason(`Somebody else has disabled ${name}`, reason)}. It will stay disabled after the outage.`,
+  );
+  return { key: 'disabled', items: textItems(sentences) };
 }
 
 function describeLeftDisabled(row: Maintenance): string[] {

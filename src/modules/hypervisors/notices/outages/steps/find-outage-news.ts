@@ -18,7 +18,7 @@ import {
 } from '../../../tables/owner-notices.ts';
 import { type EntryToMail, listServer } from '../../mails/steps/entry-to-mail.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
-import { findOutageEntry, isFinal, isNews, isPutOff, isStarting } from '../outage-entry.ts';
+import { findOutageEntry, isLastEntry, isNews, isPutOff, isStarting } from '../outage-entry.ts';
 
 /** A notice that has not arrived is sent to the same address again no sooner than this. */
 const RESEND_AFTER_MS = HOUR_MS;
@@ -80,7 +80,9 @@ export async function findOutageNews(
       isStarting(row, one, scope.now().getTime()) ? mailKey(one.owner ?? '') : [],
     ),
   );
-  return news.filter(({ entry, owner }) => !(owner && isFinal(entry) && awaited.has(mailKey(owner.email))));
+  return news.filter(
+    ({ entry, owner }) => !(owner && isLastEntry(entry) && awaited.has(mailKey(owner.email))),
+  );
 }
 
 async function findNewsOf(

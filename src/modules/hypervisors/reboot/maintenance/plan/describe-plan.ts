@@ -17,6 +17,7 @@ import {
   textItems,
   withoutEmptySections,
 } from '../../../../../core/reports/report.ts';
+import { formatSet, listWords } from '../../../names/maintenance-name.ts';
 import type {
   OutagePlan,
   OutageRefusal,
@@ -43,20 +44,24 @@ export function describeOutagePlan(
 ): StructuredReport {
   const { zone, now } = reader;
   const closing = plan.closeAt <= now ? 'now on' : formatInstant(plan.closeAt, zone, now);
+  const isOne = listWords(request.name).length === 1;
   const isRefused = plan.refusals.length > 0;
   const sections: ReportSection[] = [
     {
       key: 'refusals',
       items: textItems(plan.refusals.map((refusal) => asSentence(describeOutageRefusal(refusal)))),
     },
-    { key: 'closing', text: isRefused ? '' : `From ${closing} it takes no new servers.` },
+    {
+      key: 'closing',
+      text: isRefused ? '' : `From ${closing} ${isOne ? 'it takes' : 'they take'} no new servers.`,
+    },
     describeMoves(plan.servers, reader),
     describeStops(plan, reader),
     { key: 'left', title: 'Left to you', items: textItems(describeLeft(plan.servers)) },
     { key: 'updates', title: 'Updates', items: textItems(describeNextBoots(plan.boots)) },
     { key: 'losses', title: 'Other outages', items: textItems(plan.losses.map(describeLoss)) },
   ];
-  const verb = isRefused ? 'cannot be taken out' : 'is out';
+  const verb = isRefused ? 'cannot be taken out' : `${isOne ? 'is' : 'are'} out`;
   return {
     headline: `${describeSet(request)} ${verb} ${describePeriod(request, reader)}.`,
     sections: withoutEmptySections(sections),
@@ -66,7 +71,7 @@ export function describeOutagePlan(
 function describeSet({ name, hosts }: OutageRequest): string {
   return hosts.length === 1 && hosts[0]!.startsWith(name)
     ? name
-    : `${name} (${formatCount(hosts.length, 'hypervisor')})`;
+    : `${formatSet(name)} (${formatCount(hosts.length, 'hypervisor')})`;
 }
 
 function describePeriod({ from, until }: OutageRequest, { zone, now }: Reader): string {

@@ -82,5 +82,7 @@ async function prepareOutage(ctx: Ctx, stored: Maintenance, now: EpochMs): Promi
   const planned = await planOutageAgain(ctx, stored, 'plan the outage again');
   const closed = await closeHosts(ctx, planned, now);
   if (now < closed.outage!.stopAt) return moveServers(ctx, await prepareBoots(ctx, closed, now));
+  // Without a notice period, this may be the first run.
+  if (closed.outage!.ignoreLimits) await tellOwners(ctx, closed.run, 'tell the owners before the shutdown');
   return prepareBoots(ctx, await shutDown(ctx, closed, now), now);
 }

@@ -6,11 +6,13 @@ import { asSentence } from '../../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
+import { withoutEmptySections } from '../../../../../core/reports/report.ts';
 import { REFUSED } from '../../../../../core/steps/refused.ts';
 import { DRAIN_JOB } from '../../../names/jobs.ts';
 import { formatSet } from '../../../names/maintenance-name.ts';
 import { readToldAt } from '../../../notices/outages/steps/read-outage-notice.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
+import { isOwnReason } from '../../../tables/disable-reason.ts';
 import {
   listOpenHosts,
   MAINTENANCE_CHANGES,
@@ -21,7 +23,7 @@ import {
 } from '../../../tables/maintenances.ts';
 import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 import { assertConfigured } from '../../steps/readiness/assert-configured.ts';
-import { listPreviewedKeys } from '../maintenance-news.ts';
+import { describeKeptDisabled, listPreviewedKeys } from '../maintenance-news.ts';
 import { listOthers, toRequest, withPlan } from '../merge-plan.ts';
 import { findFixedTimes } from '../plan/schedule-moves.ts';
 import { previewOutage } from '../plan/steps/preview-outage.ts';
@@ -78,7 +80,12 @@ async function planAndStore(
     closedAt: earlier?.outage?.from === from ? toRequest(earlier, earlier.outage, now).closedAt : undefined,
   };
   const { plan, report, refusal } = await previewOutage(ctx, scope, request, listOthers(rows, row.run));
-  ctx.report({ ...report, ...(refusal !== undefined && { code: REFUSED }) });
+  const reasons = await ctx.cloud.disableReasons();
+  const disabled = describeKeptDisabled(
+    request.hosts.map((name) => [name, isOwnReason(reasons.get(name) ?? '') ? undefined : reasons.get(name)]),
+  );
+  const sections = withoutEmptySections([...report.sections, disabled]);
+  ctx.report({ ...report, sections, ...(refusal !== undefined && { code: REFUSED }) });
   if (refusal !== undefined || !ctx.acting) return refusal ?? null;
 
   const planned = withPlan(row, asked, plan, now);

@@ -17,8 +17,8 @@ import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { hasNotBooted, isSuspect, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 
-export function tellOwners(ctx: Ctx, run: string): Promise<void> {
-  return sendOwnerNews(ctx, 'tell the owners', async (scope) => {
+export function tellOwners(ctx: Ctx, run: string, key = 'tell the owners'): Promise<void> {
+  return sendOwnerNews(ctx, key, async (scope) => {
     const stored = await scope.table(MAINTENANCES).get(run);
     if (stored === undefined) return [];
     const readers = await lookUpReaders(ctx, scope, stored);

@@ -21,7 +21,7 @@ const PolicySchema = z.object({
   ),
 });
 
-export async function recordExemptions(data: StoredData): Promise<void> {
+export async function convertExemptions(data: StoredData): Promise<void> {
   const { redis, prefix, config } = data;
   if ((await redis.exists(`${prefix}:table:patch-cases`, `${prefix}:table:patch-totals`)) === 0) return;
   const rows = exemptionRowsOf(config.jobs['patch-compliance']?.options.policy, config.timezone);

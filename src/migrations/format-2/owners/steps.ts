@@ -2,7 +2,7 @@
 
 import type { MigrationStep } from '../../stored-data.ts';
 import { convertAddresses } from './addresses.ts';
-import { recordExemptions } from './exemptions.ts';
+import { convertExemptions } from './exemptions.ts';
 import { convertFindings } from './findings.ts';
 import { withdrawFolderNotices } from './folder-notices.ts';
 import { convertMails } from './mails.ts';
@@ -10,7 +10,7 @@ import { convertRestartNotices } from './restart-notices.ts';
 
 export const OWNER_STEPS: readonly MigrationStep[] = [
   { label: 'Convert the findings on servers', run: convertFindings },
-  { label: 'Record the exemptions of the configuration', run: recordExemptions },
+  { label: 'Record the exemptions of the configuration', run: convertExemptions },
   { label: 'Convert the blocked mail addresses', run: convertAddresses },
   { label: 'Convert the notices and questions to owners', run: convertRestartNotices },
   { label: 'Convert the records of mails', run: convertMails },

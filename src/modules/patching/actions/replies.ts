@@ -298,14 +298,14 @@ function toShownReplies(
 }
 
 /** What has become of a reply that needs no decision. */
-export function describeOutcome({ decision, hasEnded }: ShownReply): string | undefined {
+export function describeReplyOutcome({ decision, hasEnded }: ShownReply): string | undefined {
   if (hasEnded) return 'not needed, the findings are gone';
   return decision && `${decision.verdict} by ${decision.by}`;
 }
 
 function rowOf(reply: ShownReply) {
   const { id, at, from, summary, comment, needsDecision } = reply;
-  const decided = describeOutcome(reply) ?? null;
+  const decided = describeReplyOutcome(reply) ?? null;
   const answer = comment === '' ? summary : `${summary}: "${comment}"`;
   return [id, { at }, serversOf(reply), from, needsDecision ? 'needs a decision' : decided, answer];
 }

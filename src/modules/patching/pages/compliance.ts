@@ -9,8 +9,8 @@ import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { readFindingCounts } from '../actions/findings.ts';
 import { readOpenFindings } from '../actions/open-findings.ts';
 import type { ComplianceState } from '../policy/policy.ts';
-import { summarizeServers } from '../summary.ts';
 import { PATCH_FEEDS } from '../tables.ts';
+import { summarizeServers } from './summary.ts';
 
 export const FINDINGS_PATH = '/compliance/findings';
 

@@ -26,7 +26,7 @@ import { listAddresses } from '../actions/addresses.ts';
 import { formatSubject, listNamedExemptions } from '../actions/exemptions.ts';
 import { listOwners } from '../actions/owners.ts';
 import { previewNotice } from '../actions/preview-notice.ts';
-import { describeOutcome, listReplies, oncePerAnswer, type ShownReply } from '../actions/replies.ts';
+import { describeReplyOutcome, listReplies, oncePerAnswer, type ShownReply } from '../actions/replies.ts';
 import { complianceTab } from './compliance.ts';
 
 export async function ownersPage(visit: Visit): Promise<ConsolePage> {
@@ -83,7 +83,7 @@ export async function repliesPage(visit: Visit): Promise<ConsolePage> {
     const { id, at, from, server, group, summary, comment, answer, needsDecision, decision } = reply;
     return [
       withDetail(group?.names ?? server.name, `${from}, ${when(at, visit)}`),
-      needsDecision ? badge({ tone: 'needs', word: 'needs a decision' }) : describeOutcome(reply),
+      needsDecision ? badge({ tone: 'needs', word: 'needs a decision' }) : describeReplyOutcome(reply),
       withDetail(summary, comment),
       buttons(
         needsDecision &&

@@ -10,7 +10,7 @@ import { Verdict } from '../../names/verdict.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { type Attempt, returnFailedHost } from '../repair/steps/return-failed-host.ts';
-import { awaitTurn, checkAfterWait } from '../waits/steps/await-turn.ts';
+import { awaitTurnAfterWait, checkAfterWait } from '../waits/steps/await-turn.ts';
 import { beginWait, giveUpWait } from '../waits/steps/begin-and-end.ts';
 import { beginDowntime, type Downtime, hasStoppedServers } from './downtime.ts';
 import { emptyHypervisor } from './empty-hypervisor.ts';
@@ -92,7 +92,7 @@ async function waitForServers(work: RebootWork, { why }: MustWait): Promise<Hype
   const { askedBy, waitsInRun } = ctx.options;
   const isReady = await beginWait(work);
   if (!waitsInRun && (!isReady || askedBy === 'campaign')) return stillWaiting;
-  const check = await (waitsInRun ? awaitTurn(work) : checkAfterWait(work));
+  const check = await (waitsInRun ? awaitTurnAfterWait(work) : checkAfterWait(work));
   if (check === undefined) return stillWaiting;
   if (check.kind === 'ready' && check.waitingRun === ctx.runId) return rebootIfNeeded(work, check);
   const isUnneeded = check.kind === 'no-reboot-needed';

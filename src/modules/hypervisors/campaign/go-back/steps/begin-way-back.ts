@@ -1,6 +1,5 @@
 /** What a campaign does first if `go-back` has started it: it rejects the kernel, pins the machines, and says what follows. */
 
-import { isDeepStrictEqual } from 'node:util';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { windowAt } from '../../../../../common/time/window.ts';
@@ -99,7 +98,7 @@ async function findOwnStart(ctx: CampaignContext, scope: StepScope): Promise<Epo
   if (window === undefined || options.outsideWindow) return now;
   const { mayStart, next } = windowAt(window.times, window.zone, now);
   if (mayStart || next === undefined) return now;
-  if (!isDeepStrictEqual(options.hosts, configuredHosts(ctx))) return next.opensAt.getTime();
+  if (JSON.stringify(options.hosts) !== JSON.stringify(configuredHosts(ctx))) return next.opensAt.getTime();
   const starts = await scheduleOf?.(CAMPAIGN_JOB).startsWithin?.(next.startBy.getTime() - now, scope);
   return starts?.some((start) => start >= next.opensAt.getTime()) ? undefined : next.opensAt.getTime();
 }

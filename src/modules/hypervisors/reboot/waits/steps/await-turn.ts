@@ -23,7 +23,7 @@ export async function checkAfterWait(work: RebootWork, suffix = ''): Promise<Hyp
  * Keeps a YAML job open, because its later steps count on the reboot. While the rings, a stop or another obstacle hold the
  * hypervisor back, its wait and the consents stay. The daemon ends the wait if that lasts too long.
  */
-export async function awaitTurn(work: RebootWork): Promise<HypervisorCheck> {
+export async function awaitTurnAfterWait(work: RebootWork): Promise<HypervisorCheck> {
   const { ctx, name } = work;
   for (let turn = 1; ; turn += 1) {
     const suffix = turn === 1 ? '' : `, try ${turn}`;

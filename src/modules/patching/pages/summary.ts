@@ -1,19 +1,19 @@
 /** Where the patching of owners' servers stands, for `status`, the console and the morning mail. */
 
-import { formatCount, formatDay, formatList } from '../../common/format.ts';
-import { plainName } from '../../common/names.ts';
-import { capitalised } from '../../common/text/sentence.ts';
-import { localDay } from '../../common/time/local-time.ts';
-import { dismissible, type JobSummary, type SummarySource } from '../../core/console/job-summaries.ts';
-import type { OperatorNeed } from '../../core/console/needs.ts';
-import { joinSentences } from '../../core/reports/text.ts';
-import { describeSources, SIGNS_OF_LIFE } from '../../core/steps/signs-of-life.ts';
-import type { ServerWithFindings } from './actions/open-findings.ts';
-import { DEFAULT_OWNERS_PER_DAY } from './notices/daily-limit.ts';
-import { exemptionOf } from './policy/exempting.ts';
-import { watchedFeed } from './polls/watched-feed.ts';
-import { describeShortfall } from './reports/describe-shortfall.ts';
-import { countServers, findingStateAt, groupFindings } from './reports/finding-counts.ts';
+import { formatCount, formatDay, formatList } from '../../../common/format.ts';
+import { plainName } from '../../../common/names.ts';
+import { capitalised } from '../../../common/text/sentence.ts';
+import { localDay } from '../../../common/time/local-time.ts';
+import { dismissible, type JobSummary, type SummarySource } from '../../../core/console/job-summaries.ts';
+import type { OperatorNeed } from '../../../core/console/needs.ts';
+import { joinSentences } from '../../../core/reports/text.ts';
+import { describeSources, SIGNS_OF_LIFE } from '../../../core/steps/signs-of-life.ts';
+import type { ServerWithFindings } from '../actions/open-findings.ts';
+import { DEFAULT_OWNERS_PER_DAY } from '../notices/daily-limit.ts';
+import { exemptionOf } from '../policy/exempting.ts';
+import { watchedFeed } from '../polls/watched-feed.ts';
+import { describeShortfall } from '../reports/describe-shortfall.ts';
+import { countServers, findingStateAt, groupFindings } from '../reports/finding-counts.ts';
 import {
   type EscalatedServer,
   EXEMPTIONS,
@@ -21,7 +21,7 @@ import {
   PATCH_ESCALATED,
   PATCH_TOTALS,
   TOTALS_ROW,
-} from './tables.ts';
+} from '../tables.ts';
 
 const ABOUT = { job: 'patch-compliance', title: 'Servers', path: '/compliance' };
 
@@ -61,7 +61,7 @@ async function hasNewExemptions({ rows, config, now }: SummarySource): Promise<b
 }
 
 async function readPresent({ rows, config, now }: SummarySource): Promise<readonly ServerWithFindings[]> {
-  const { readOpenFindings } = await import('./actions/open-findings.ts');
+  const { readOpenFindings } = await import('../actions/open-findings.ts');
   return (await readOpenFindings({ control: { rows }, config, now: new Date(now) })).servers;
 }
 

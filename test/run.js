@@ -440,7 +440,11 @@ async function ci(names) {
     test: () => installed.then(() => test([])),
     compatibility: () => system(IN_CI.compatibility),
     system: () => system(IN_CI.system),
-    promises: async () => addUp([await suite(PROMISES, PROMISES_IN_CI), await suite(HARMS, ['--choice'])]),
+    promises: async () => {
+      const seeds = await suite(PROMISES, PROMISES_IN_CI);
+      const halves = ['1', '2'].map((half) => suite(HARMS, ['--choice', '--half', half]));
+      return addUp([seeds, ...(await Promise.all(halves))]);
+    },
     crash: () => crash(IN_CI.crash),
     containers: () => containers(IN_CI.containers),
     lab: () => lab(IN_CI.lab, { isPatient: true }),

@@ -1,11 +1,12 @@
 /**
  * The table of harms and the table of bad luck: plays each pair of their values, and prints what each story has cost.
  *
- *   npm run test:harms -- [--choice | --all] [--list] [PATTERN...]
+ *   npm run test:harms -- [--choice | --all] [--half 1|2] [--list] [PATTERN...]
  *   npm run test:harms -- --many-kinds
  *
  * A cell is played if its name matches all patterns. `--all` chooses among all combinations, which would take hours
- * together. `var/bench/` gets the events and mails of each story.
+ * together. `--half` takes every other cell, so that two cores can share the work. `var/bench/` gets the events and mails
+ * of each story.
  */
 import '../../../src/use-modules.ts';
 import { parseArgs } from 'node:util';
@@ -23,7 +24,7 @@ import { playUnlikeHosts, UNLIKE_HOSTS_CELLS } from './unlike-hosts.ts';
 const SHOWN_FAULTS = 4;
 const FLAG = { type: 'boolean' } as const;
 const { values, positionals } = parseArgs({
-  options: { choice: FLAG, all: FLAG, list: FLAG, 'many-kinds': FLAG },
+  options: { choice: FLAG, all: FLAG, half: { type: 'string' }, list: FLAG, 'many-kinds': FLAG },
   allowPositionals: true,
 });
 
@@ -45,7 +46,9 @@ const cells = [
   ...select(BAD_LUCK_CELLS),
   ...(values.choice ? [] : [...UNLIKE_HOSTS_CELLS, ...TRIAL_CELLS, ...STAND_IN_CELLS]),
   ...(values.choice ? WAY_BACK_CELLS.filter(({ harm }) => harm === 'guests die') : WAY_BACK_CELLS),
-].filter((cell) => positionals.every((pattern) => new RegExp(pattern).test(nameOf(cell))));
+]
+  .filter((cell) => positionals.every((pattern) => new RegExp(pattern).test(nameOf(cell))))
+  .filter((_, i) => values.half === undefined || Number(values.half) === (i % 2) + 1);
 if (values.list) {
   console.log(cells.map(nameOf).join('\n'));
   process.exit(0);

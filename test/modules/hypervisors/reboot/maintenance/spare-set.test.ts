@@ -1,6 +1,9 @@
 /** Whether Ceph and the routers can spare all hosts of an outage at once. */
 import { expect, it } from 'vitest';
-import { whySetCannotBeSpared } from '../../../../../src/modules/hypervisors/machine/roles/steps/assess-roles.ts';
+import {
+  askHostOfSet,
+  whySetCannotBeSpared,
+} from '../../../../../src/modules/hypervisors/machine/roles/steps/assess-roles.ts';
 import { ConvergedSite } from '../../../../support/converged-site.ts';
 import { memoryScope } from '../../support/memory-scope.ts';
 import { callOn } from '../../support/role-call.ts';
@@ -24,7 +27,7 @@ async function ask(
   return whySetCannotBeSpared(
     { ...ctx, hostRoles: { ...settings, handledBySite } },
     scope,
-    { hosts, alsoDown },
+    { hosts: await Promise.all(hosts.map((name) => askHostOfSet(ctx, scope, name))), alsoDown },
     {},
   );
 }

@@ -62,6 +62,19 @@ export async function assessRoles(
   return Object.fromEntries(assessed);
 }
 
+type HostOfSet = ProbedHost & { readonly whyUnknown?: string };
+
+/** Lists the services of a host for `whySetCannotBeSpared`. */
+export async function askHostOfSet(ctx: Clients, { signal }: CheckScope, name: string): Promise<HostOfSet> {
+  try {
+    return { name, services: parseServices(await askServices(ctx, name, signal)) };
+  } catch (error) {
+    signal.throwIfAborted();
+    const whyUnknown = joinClauses(`it is unknown what else runs on ${name}`, messageOf(error));
+    return { name, services: [], whyUnknown };
+  }
+}
+
 /**
  * Why the hosts cannot all be down at once, together with those in `alsoDown`: the first refusal of each role, and of the
  * hosts whose services cannot be listed.
@@ -69,21 +82,12 @@ export async function assessRoles(
 export async function whySetCannotBeSpared(
   ctx: Clients,
   scope: CheckScope,
-  { hosts, alsoDown }: { readonly hosts: readonly string[]; readonly alsoDown: readonly string[] },
+  { hosts, alsoDown }: { readonly hosts: readonly HostOfSet[]; readonly alsoDown: readonly string[] },
   commands: SiteCommands,
 ): Promise<string[]> {
-  const unknown: string[] = [];
-  const probed = await mapWithLimit(hosts, HOSTS_AT_ONCE, async (name): Promise<ProbedHost> => {
-    try {
-      return { name, services: parseServices(await askServices(ctx, name, scope.signal)) };
-    } catch (error) {
-      scope.signal.throwIfAborted();
-      unknown.push(joinClauses(`it is unknown what else runs on ${name}`, messageOf(error)));
-      return { name, services: [] };
-    }
-  });
-  const detections = await detectRoles(ctx, scope, probed);
-  const refusals = [unknown[0], whyRolesAreUnknown(ctx, detections, commands)];
+  const detections = await detectRoles(ctx, scope, hosts);
+  const unknown = hosts.find(({ whyUnknown }) => whyUnknown !== undefined)?.whyUnknown;
+  const refusals = [unknown, whyRolesAreUnknown(ctx, detections, commands)];
   for (const { role, labels = new Map<string, string>() } of detections) {
     // Masakari does not need its hosts. It only has to be told in time.
     if (role === 'masakari' || isHandledBySite(ctx, role)) continue;

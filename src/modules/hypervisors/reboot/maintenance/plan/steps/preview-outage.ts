@@ -1,14 +1,18 @@
 /** Checks a request for an outage, and says what would happen. Changes nothing. For use inside a step. */
 
+import { mapWithLimit } from '../../../../../../common/concurrency-limit.ts';
 import { joinClauses } from '../../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../../core/context.ts';
+import { withOneLogin } from '../../../../../../core/hosts/one-login.ts';
 import type { StructuredReport } from '../../../../../../core/reports/report.ts';
-import { whySetCannotBeSpared } from '../../../../machine/roles/steps/assess-roles.ts';
+import { askHostOfSet, whySetCannotBeSpared } from '../../../../machine/roles/steps/assess-roles.ts';
 import type { OtherOutage, OutagePlan, OutageRequest } from '../../../../names/outage-plan.ts';
 import type { MaintenanceContext } from '../../../../options/maintenance-options.ts';
-import { readNextBoots } from '../../updates/steps/read-next-boots.ts';
+import { openNextBoots } from '../../updates/steps/read-next-boots.ts';
 import { describeOutagePlan, describeOutageRefusal } from '../describe-plan.ts';
 import { readOutagePlan } from './read-outage-plan.ts';
+
+const HOSTS_AT_ONCE = 16;
 
 interface OutagePreview {
   readonly plan: OutagePlan;
@@ -25,7 +29,15 @@ export async function previewOutage(
 ): Promise<OutagePreview> {
   const forServers = await readOutagePlan(ctx, scope, request, others);
   const up = new Set((await ctx.cloud.hypervisors()).flatMap(({ name, up }) => (up ? name : [])));
-  const hosts = request.hosts.filter((name) => up.has(name));
+  const asked = request.hosts.filter((name) => up.has(name));
+  const readNextBoot = await openNextBoots(ctx, scope);
+  const answers = await mapWithLimit(asked, HOSTS_AT_ONCE, (name) =>
+    withOneLogin(async () => ({
+      host: await askHostOfSet(ctx, scope, name),
+      boots: await readNextBoot(name),
+    })),
+  );
+  const hosts = answers.map(({ host }) => host);
   const alsoDown = others
     .filter(({ from, until }) => (from ?? 0) < request.until && request.from < (until ?? Infinity))
     .flatMap((other) => other.hosts);
@@ -35,7 +47,7 @@ export async function previewOutage(
     ...whys.map((why) => ({ code: 'cannot-be-spared', why }) as const),
   ];
   const plan = { ...forServers, refusals };
-  const boots = await readNextBoots(ctx, scope, hosts);
+  const boots = answers.flatMap((answer) => answer.boots);
   return {
     plan,
     report: describeOutagePlan(request, { ...plan, boots }, { now: scope.now().getTime(), zone: ctx.zone }),

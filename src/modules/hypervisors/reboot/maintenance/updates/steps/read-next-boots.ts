@@ -47,11 +47,21 @@ export async function readNextBoots(
   scope: StepScope,
   hosts: readonly string[],
 ): Promise<NextBoot[]> {
+  const readNextBoot = await openNextBoots(ctx, scope);
+  const boots = await mapWithLimit(hosts, HOSTS_AT_ONCE, (host) => withOneLogin(() => readNextBoot(host)));
+  return boots.flat();
+}
+
+/** The same for one host at a time, so that a caller can ask it more in the same login. */
+export async function openNextBoots(
+  ctx: Context<RebootSettings>,
+  scope: StepScope,
+): Promise<(host: string) => Promise<NextBoot[]>> {
   const breakers = Object.fromEntries(await scope.table(BREAKERS).all());
   const machines = await readMachines(scope);
   const facts = await readStopFacts(ctx, scope);
-  const boots = await mapWithLimit(hosts, HOSTS_AT_ONCE, async (host): Promise<NextBoot[]> => {
-    const update = await withOneLogin(() => askNextBoot(ctx, host, scope.signal)).catch((error: unknown) => {
+  return async (host): Promise<NextBoot[]> => {
+    const update = await askNextBoot(ctx, host, scope.signal).catch((error: unknown) => {
       scope.signal.throwIfAborted();
       scope.log.warn(joinClauses(`The next boot of ${host} is unknown`, messageOf(error)));
     });
@@ -64,6 +74,5 @@ export async function readNextBoots(
     const trial = findTrial(host, facts.rules, facts.hosts);
     const { stage } = judgeBoot({ ...update, trial }, machines, facts.now);
     return [{ host, gain, stage: isOnTrial(stage) ? 'untried' : 'tried' }];
-  });
-  return boots.flat();
+  };
 }

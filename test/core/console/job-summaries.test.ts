@@ -12,6 +12,7 @@ import { formatText } from '../../../src/core/reports/text.ts';
 import { RELEASES } from '../../../src/modules/ai-factory/releases/release-record.ts';
 import { nightOf } from '../../../src/modules/hypervisors/tables/nights.ts';
 import {
+  PATCH_CASES,
   PATCH_DAILY_COUNTS,
   PATCH_ESCALATED,
   PATCH_FEEDS,
@@ -21,6 +22,7 @@ import { pastNights } from '../../modules/hypervisors/support/past-nights.ts';
 import { KIM } from '../engine/support/jobs.ts';
 import { OPERATE, openTestServer, READ, type TestServer } from '../http/support/server.ts';
 import { ConsoleClient } from './support/client.ts';
+import { ASKED_FINDING } from './support/rows.ts';
 
 const HOSTILE = '<img src=x>';
 let site: TestServer;
@@ -67,6 +69,10 @@ afterEach(() => site.close());
 
 it('shows each number alike in status, on the pages and in the morning mail', async () => {
   await announce('2.4.0', {});
+  for (let n = 0; n < 9; n += 1) {
+    const due = toIso(Date.now() + (n < 3 ? -DAY_MS : DAY_MS));
+    await store(PATCH_CASES, `web-${n}`, { cases: ASKED_FINDING.cases.map((one) => ({ ...one, due })) });
+  }
   const kim = await ConsoleClient.signedIn(site.url, OPERATE);
   const facts = Object.fromEntries((await status()).facts.map(({ label, text }) => [label, text]));
   const scope = {

@@ -6,8 +6,8 @@
 /** The commands that texts suggest and that depend on the installation. */
 export const SUGGESTED_COMMANDS =
   `accept-redis address addresses announcement approve audit breaker bundle cancel check-config claim claims
-  daemon decide drain drill exempt findings fleet forecast freeze go-back grep halt health hosts hypervisors import init
-  job jobs kill log mail orphan owners patch patch-report reboot rehearse release releases reload replies reply
+  daemon decide drain drains drill exempt findings fleet forecast freeze go-back grep halt health hosts hypervisors import
+  init job jobs kill log mail orphan owners patch patch-report reboot rehearse release releases reload replies reply
   reset-breaker resume retry run runs schedule schema sessions show status test test-notification thaw
   token unclaim undrain unexempt unpause why`.split(/\s+/);
 

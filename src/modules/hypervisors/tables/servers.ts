@@ -75,6 +75,8 @@ export type ServerMove = {
   readonly runningAt?: EpochMs;
   /** Of a stop: the signs of life that the guest must show again after its start. */
   readonly signsBefore?: readonly Sign[] | undefined;
+  /** Of a stop: the new QEMU in its host's container, which the guests there did not run yet. */
+  readonly comingImage?: string | undefined;
   /** After a stop or a cold migration: the guest has sent packets, and has its signs of life again. */
   readonly hasBooted?: true;
   /** After a stop: the start has failed, or the server was left alone because somebody else had acted on it. */

@@ -11,6 +11,7 @@ import {
   publish,
   readStops,
 } from '../../../suites/harms/small-site.ts';
+import { WAYS_IN } from '../../../suites/harms/ways-in.ts';
 import { Agenda } from '../../../suites/promises/agenda.ts';
 import { logged } from '../../../suites/promises/checker/check.ts';
 import { qemuVersion } from '../../../suites/promises/site/archive.ts';
@@ -90,6 +91,23 @@ it('stops both if a kernel and an image are untried, and neither if both are goo
     const stopped = (await site.stops()).map((name) => name.replace(/ .*/, '')).toSorted();
     expect([stopped, site.reboots()]).toEqual([stops, reboots]);
   }
+});
+
+it('counts a host whose guests are restarted for the rings of an image, and stops the image if they do not boot', async () => {
+  await using site = await openSmallSite([{ kind: 'gpu', hosts: 3, guestsOnEach: 1 }], 'OVN', () => {});
+  const agenda = new Agenda(site);
+  WAYS_IN['hosts that have waited'].prepare(site);
+  deployImage(site, BAD);
+  await site.reload();
+  listen(site, (event) => {
+    if (event.what === 'guest started')
+      (site.world.state.faults.guests ??= {})[event.server] = { what: 'guests do not boot' };
+  });
+
+  for (let night = 0; night < 4; night += 1) await passNight(site, agenda);
+
+  expect((await readStops(site)).map(({ name }) => name)).toEqual([STOP]);
+  expect(logged(site, 'reboot asked')).toHaveLength(2);
 });
 
 it('lets defragmentation empty only the hosts of the first ring, and counts them for it', async () => {

@@ -81,6 +81,11 @@ export const STOPS: readonly Mutant[] = [
       ['defragmentation ignores the rings of an image', 'return isHeld;', 'return false;'],
     ],
   ),
+  ...mutantsOf(
+    `${SOURCE}/harm/trial/steps/record-image.ts`,
+    [`${TESTS}/nights/new-image.system.test.ts`],
+    [['a restart does not count for the rings of an image', 'comingImage === version || ', '']],
+  ),
   ...mutantsOf(`${SOURCE}/names/update.ts`, TRIALS, [
     ['a new QEMU counts as its proven kernel', '|| brings.added.length === 0', '|| true'],
   ]),

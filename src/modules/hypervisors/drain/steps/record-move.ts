@@ -8,7 +8,7 @@ import { recordFirstGuest } from '../../harm/lost-servers/steps/first-guest.ts';
 import { beginSignCheck } from '../../harm/signs/steps/check-signs.ts';
 import { readSignsBeforeWork } from '../../harm/signs/steps/read-signs.ts';
 import { watchServer } from '../../harm/steps/find-harm.ts';
-import { recordImageArrival } from '../../harm/trial/steps/record-image.ts';
+import { readComingImage, recordImageArrival } from '../../harm/trial/steps/record-image.ts';
 import { patienceOf } from '../../names/patience.ts';
 import type { MoveDetails } from '../../tables/journaled-moves.ts';
 import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
@@ -92,7 +92,7 @@ async function recordResult<Result extends StepResult>(
   const { id, name, by, isStopped, wasPaused } = move.guest;
   const { how, to } = result;
   const isAsIntended = by === 'stop' ? how === 'stopping' || how === 'stopped' : how === 'moved';
-  const ofStop = by === 'stop' ? { signsBefore } : {};
+  const ofStop = by === 'stop' ? { signsBefore, comingImage: await readComingImage(scope, move.from) } : {};
   if (isAsIntended) await recordMove(ctx, scope, move, { how: by, to, endedAt: arrivedAt, ...ofStop });
   const hasArrivedRunning = to !== undefined && !isStopped;
   if (!hasArrivedRunning) return result;
@@ -118,7 +118,9 @@ export async function recordMove(
   {
     endedAt,
     ...result
-  }: Pick<ServerMove, 'how' | 'to' | 'failedTo' | 'signsBefore'> & { readonly endedAt?: EpochMs | undefined },
+  }: Pick<ServerMove, 'how' | 'to' | 'failedTo' | 'signsBefore' | 'comingImage'> & {
+    readonly endedAt?: EpochMs | undefined;
+  },
 ): Promise<void> {
   const times = { startedAt: since.getTime(), endedAt: endedAt ?? now().getTime() };
   const { id, name, isStopped } = guest;

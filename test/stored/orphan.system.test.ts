@@ -5,7 +5,7 @@ import { listOrphans, syncOrphans } from '../../src/core/orphans/find-orphans.ts
 import { openTestBed } from '../support/engine.ts';
 import { openInstallation } from './installation.ts';
 import { openMaintenanceSite } from './maintenance-site.ts';
-import { answerUntil, HOUR_MS, load, PREVIOUS, releasesWith, unfinished } from './next-release.ts';
+import { answerUntil, HOUR_MS, load, releasesWith, unfinished } from './next-release.ts';
 import { KILLED } from './play-orphan.ts';
 
 it.each(releasesWith('orphan'))('returns the orphaned hypervisor that %s was returning', async (release) => {
@@ -23,8 +23,11 @@ it.each(releasesWith('orphan'))('returns the orphaned hypervisor that %s was ret
   await answerUntil(installation, site.world.now + HOUR_MS);
   await syncOrphans(installation.engine, testBed.stateDir);
 
-  const killed = release === PREVIOUS ? [expect.stringMatching(`^${KILLED} cancelled`)] : [];
-  expect(await unfinished(installation, before)).toEqual(killed);
+  expect(await unfinished(installation, before)).toEqual([]);
+  expect(await installation.engine.runs.get(KILLED)).toMatchObject({
+    state: 'cancelled',
+    retired: expect.anything(),
+  });
   expect(await listOrphans(installation.engine, testBed.stateDir)).toEqual([]);
   expect(site.world.named('hv06').disabled).toBe(false);
 });

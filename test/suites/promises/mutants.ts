@@ -17,7 +17,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     check: 'an owner hears that an outage lasts longer than announced',
     allows: 'owners hear nothing while the power is late',
     file: `${HYPERVISORS}/notices/outages/outage-entry.ts`,
-    from: 'now >= until + LATE_AFTER_MS',
+    from: "now >= until + (stage === 'late' ? 0 : LATE_AFTER_MS)",
     to: 'false',
     story: 'an-outage-is-late-and-one-is-called-off',
   },

@@ -51,10 +51,11 @@ function isOver({ hosts }: Maintenance, { end, host }: MaintainedServer): boolea
   return end !== undefined || (hosts[host]?.stage ?? 'back') === 'back';
 }
 
+/** A host that is known to stay out gets no hour of grace, and no run would come at the end of that hour. */
 function isLate({ hosts, until }: Maintenance, host: string, now: EpochMs): boolean {
   const { stage, waitsForOperator = false } = hosts[host] ?? {};
   if (until === null) return stage === 'late' || waitsForOperator;
-  return now >= until + LATE_AFTER_MS && stage !== 'back';
+  return now >= until + (stage === 'late' ? 0 : LATE_AFTER_MS) && stage !== 'back';
 }
 
 /**

@@ -122,6 +122,14 @@ it.for<[string, Pass[]]>([
     ],
   ],
   [
+    'a host is known at the end to stay out',
+    [
+      NOTICE,
+      [112, { off: STOPPED, stage: 'late' }, ''],
+      [113, { off: STOPPED, stage: 'late' }, 'still-down'],
+    ],
+  ],
+  [
     'a move is late',
     [
       [49, { fate: MOVES }, ''],

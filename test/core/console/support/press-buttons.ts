@@ -56,6 +56,9 @@ export async function pressEveryButton({ isWindowOpen, prepare, presses }: SiteS
     const [button] = buttons.toSorted((a, b) => rankOf(a) - rankOf(b));
     if (button === undefined) break;
     tried.add(button.name);
+    // Each outage is called off again, because it would keep later buttons from its hypervisor.
+    if (button.name.startsWith('Plan an outage'))
+      for (const name of tried) if (name.startsWith('Call off')) tried.delete(name);
     pressed.push(await pressToTheEnd(site, kim, button));
     for (const { id } of await site.engine.runs.open()) await site.settled(id);
   }

@@ -64,12 +64,15 @@ export async function previewMaintenance(ctx: Ctx, maintenance: HostMaintenance)
   const { hypervisor: name } = maintenance;
   await assertConfigured(ctx, 'settings');
   const staleRecords = await checkStaleRecords(ctx, name);
+  // A real run has asked this before it took the hypervisor's lease.
+  const busy = ctx.acting ? null : await whyBusy(ctx, name);
   return ctx.step('plan', { effect: 'read', label: 'Plan the maintenance' }, async (scope) => {
     const plan = await planMaintenance(ctx, maintenance, scope);
     const reportRefusal = (why: string, code = REFUSED): MaintenancePlan => {
       ctx.report({ ...describeRefusedDrain(name, why, plan.effects), code });
       return refuse(plan, why);
     };
+    if (busy !== null) return reportRefusal(busy);
     if (isRefused(plan) && !ctx.acting && isWindowClosed(ctx, scope.now())) {
       // Whoever reads about the window would start outside it, so any other obstacle is named first.
       const outside = await planMaintenance(

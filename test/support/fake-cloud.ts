@@ -36,6 +36,10 @@ import { FakeHost } from './fake-host.ts';
 import { FakeHostServices } from './fake-host-services.ts';
 import { novaError, requireIdle } from './fake-nova-errors.ts';
 
+function isTestServer({ projectId, name }: Server): boolean {
+  return projectId === 'admin' && isTestServerName(name);
+}
+
 /** Faults of the next migrations of a server. */
 export type MigrationFault =
   | 'refused'
@@ -190,7 +194,8 @@ export class FakeCloud extends FakeHostServices implements Cloud {
 
   async fleet(): Promise<Fleet> {
     this.tick();
-    const servers = [...this.servers.values()].flatMap((server) => this.#asNovaShows(server));
+    const listed = [...this.servers.values()].filter((server) => !isTestServer(server));
+    const servers = listed.flatMap((server) => this.#asNovaShows(server));
     const hypervisors = [...this.hosts.values()].map((host) => host.asHypervisor(this.#usedOn(host.name)));
     return structuredClone({ takenAt: this.at(this.#now), hypervisors, servers, groups: this.groups });
   }
@@ -317,17 +322,22 @@ export class FakeCloud extends FakeHostServices implements Cloud {
   }
 
   /** This cloud has no Glance, so only a written `canary` starts a test server. */
+  /** There is no public image, unless a test offers one. */
+  offeredForTestServers: Awaited<ReturnType<Cloud['testServerParts']>> = { images: [], flavors: [] };
+
   async testServerParts(): ReturnType<Cloud['testServerParts']> {
-    return { images: [], flavors: [] };
+    return structuredClone(this.offeredForTestServers);
   }
 
   async testServers(): Promise<readonly Server[]> {
     this.tick();
-    const own = [...this.servers.values()].filter(({ projectId }) => projectId === 'admin');
-    return structuredClone(own.filter(({ name }) => isTestServerName(name)));
+    return structuredClone([...this.servers.values()].filter(isTestServer));
   }
 
-  deleteTestServer(id: string): Promise<void> {
+  async deleteTestServer(id: string): Promise<void> {
+    const server = this.servers.get(id);
+    if (server !== undefined && !isTestServer(server))
+      throw new OpenStackError(`The server ${id} is not a test server of Nightshift`, { retryable: false });
     return this.deleteServer(id);
   }
 

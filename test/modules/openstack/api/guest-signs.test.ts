@@ -11,7 +11,7 @@ function answering(body: unknown): Session {
 }
 
 it.for([
-  ['a real guest', recorded, { heartbeatSeconds: 1798852539, hasSentPackets: true }],
+  ['a real guest', recorded, { heartbeatSeconds: 1798852539, hasSentPackets: true, writtenBytes: 192512 }],
   ['a guest that uses one of two interfaces', { a_tx_packets: 0, b_tx_packets: 3 }, { hasSentPackets: true }],
   ['a guest that has only received', { a_tx_packets: 0, a_rx_packets: 2 }, { hasSentPackets: false }],
   ['a guest without counters', { memory: 131072, a_tx_packets: -1 }, {}],

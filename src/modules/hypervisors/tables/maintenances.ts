@@ -116,7 +116,7 @@ export type MaintainedHost = {
   readonly wasChecked?: true | undefined;
 };
 
-export type ReturnRequest = {
+type ReturnRequest = {
   readonly by: string;
   readonly at: EpochMs;
   /** Devices, units and clock may differ from before the maintenance. */
@@ -145,7 +145,7 @@ export type MaintainedServer = Omit<PlannedServer, 'id'> & {
   readonly end?: ServerEnd | undefined;
 };
 
-export type ServerOff = {
+type ServerOff = {
   readonly kind: 'stopped' | 'crashed';
   readonly at: EpochMs;
   /** Its newest action in Nova at that time. Any later one by somebody else means that it is left to them. */

@@ -143,7 +143,6 @@ it('keeps a YAML job and its consents waiting while the rings hold the hyperviso
     { 'reboot-hypervisors': ONE_RING, 'reboot-hypervisor': REBOOT_HV2 },
   );
   await site.pass(HOUR_MS / 2);
-  site.world.server('web-hv3-0')!.hypervisor = 'hv2';
   await agree();
   await site.pass(1.5 * HOUR_MS);
   expect([await states(), site.disabled(), site.patched()]).toEqual([['waiting'], ['hv1'], ['hv2']]);

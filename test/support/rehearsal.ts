@@ -34,7 +34,7 @@ export interface Rehearsal {
   /** Every run there is, by id. */
   runs(): Promise<readonly RunSummary[]>;
   /** Every mail so far, in the order in which they left. */
-  mails(): Promise<readonly OutgoingMail[]>;
+  mails(this: void): Promise<readonly OutgoingMail[]>;
   close(): Promise<void>;
 }
 

@@ -90,7 +90,7 @@ export async function erasePerson(control: RunControl, typed: string, actor: Act
       // An exemption is evidence, also if its project is named after her.
       if (isAboutPerson && table === EXEMPTIONS) {
         const erased = withoutAddress({ key: `${key} ${randomUUID()}`, value: row }, person.address);
-        await control.setRow({ table: String(table), ...erased }, actor);
+        await control.setRow({ table, ...erased }, actor);
       }
       if (isAboutPerson) await control.setRow({ table, key }, actor);
       else await control.setRow({ table, key, value: withoutAddress(row, person.address) }, actor);

@@ -61,7 +61,7 @@ it('leaves the hosts and the stopped servers of an outage as orphans after a res
   await site.pass(10 * MINUTE_MS);
 
   const commands = (await listOrphans(site.engine, site.stateDir)).map(({ command }) => command);
-  expect(commands.toSorted()).toEqual(
+  expect(commands.map(String).toSorted()).toEqual(
     ['hv3', 'hv3', 'hv4', 'hv4'].map((name) => `nightshift orphan return ${name}`),
   );
   expect([await site.rows(), site.running(RACK), site.disabled()]).toEqual([[], [], RACK]);

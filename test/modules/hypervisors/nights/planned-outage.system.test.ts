@@ -30,7 +30,7 @@ async function expectAllBack(site: Site): Promise<void> {
 }
 
 function countActions({ world }: Site, action: string): number {
-  return world.state.actions!.filter((one) => one.action === action).length;
+  return world.state.actions.filter((one) => one.action === action).length;
 }
 
 it.each([

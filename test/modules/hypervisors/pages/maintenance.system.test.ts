@@ -83,7 +83,7 @@ async function openConsole() {
       const pages = await Promise.all(PAGES.map(async (path) => [path, (await open(path)).text]));
       const { sections } = await site.status();
       const items = sections.flatMap(({ items = [], summary = items }) => summary);
-      const status = items.map(({ text = '' }) => formatText(text, 'UTC')).join(' ');
+      const status = items.map(({ text }) => formatText(text, 'UTC')).join(' ');
       return {
         ...Object.fromEntries(pages),
         status,

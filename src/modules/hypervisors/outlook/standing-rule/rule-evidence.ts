@@ -103,11 +103,14 @@ export async function readRuleEvidence(
   const rule = start <= view.now && view.now < end ? view.rule : undefined;
   const { updates = [], fixes = [] } = Object.groupBy(records, ({ fix }) => (fix ? 'fixes' : 'updates'));
   const machines = new Map(rule?.machines.map((machine) => [machine.name, machine]));
-  const toRow = ({ isOutOfService: _, ...record }: JudgedRecord) => ({
-    ...record,
-    since: recordStart(record),
-    ...(isOpenRecord(record) && datesOfLists(machines.get(record.machine))),
-  });
+  const toRow = (judged: JudgedRecord) => {
+    const { isOutOfService: _, ...record } = judged;
+    return {
+      ...record,
+      since: recordStart(record),
+      ...(isOpenRecord(record) && datesOfLists(machines.get(record.machine))),
+    };
+  };
   const rows = [...updates.map(toRow), ...listMachineRows(rule?.machines ?? [], updates)];
   return {
     from,

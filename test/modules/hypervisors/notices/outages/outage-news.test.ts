@@ -84,7 +84,12 @@ function openTables() {
     scope,
     at: (count: number) => ((now = hour(count)), scope),
     /** Returns what is mailed, such as `outage stop`. The relay answers at once. */
-    async tell(at: number, row: Maintenance, state: 'accepted' | 'refused' | 'waiting' = 'accepted') {
+    async tell(
+      this: void,
+      at: number,
+      row: Maintenance,
+      state: 'accepted' | 'refused' | 'waiting' = 'accepted',
+    ) {
       now = hour(at);
       const news = await findOutageNews(scope, row, new Map());
       scope.table(NOTICE_RECEIPTS).set(`mail ${at}`, { state, postedAt: now, at: now });

@@ -1,5 +1,5 @@
 /** The plan for an outage: who gets the room, when servers move, what is refused, and what the preview says. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { type SiteWindow, WEEKDAYS } from '../../../../../src/common/time/window.ts';

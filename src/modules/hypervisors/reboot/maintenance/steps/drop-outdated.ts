@@ -74,9 +74,14 @@ function describeDrop(row: Maintenance, outage: Outage, now: EpochMs) {
 
 function formatCommand({ name, until, reason }: Maintenance, outage: Outage): string {
   const formatTime = (at: EpochMs): string => `${toIso(at).slice(0, 16)}Z`;
+  const period = ['--from', formatTime(outage.from), '--until', formatTime(until!)];
   return asTyped([
-    ...['nightshift', 'drain', ...listWords(name)],
-    ...['--from', formatTime(outage.from), '--until', formatTime(until!), '--reason', reason],
+    'nightshift',
+    'drain',
+    ...listWords(name),
+    ...period,
+    '--reason',
+    reason,
     ...outage.commands.flatMap(({ run }) => ['--exec', run[1] === '-c' ? run[2]! : asTyped(run)]),
     ...(outage.stopServers ? ['--stop-servers'] : []),
     ...(outage.ignoreLimits ? ['--ignore-limits'] : []),

@@ -6,7 +6,6 @@
 import { NO_REASON } from '../../../../../common/text/no-reason.ts';
 import { asTyped } from '../../../../../common/text/shell-quote.ts';
 import { whyNotNow } from '../../../../../common/time/window.ts';
-import type { Json } from '../../../../../core/engine/job.ts';
 import { REFUSED, REFUSED_BY_WINDOW } from '../../../../../core/steps/refused.ts';
 import { CLEANUP, isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import { checkStaleRecords } from '../../../drain/steps/check-stale-records.ts';
@@ -220,7 +219,7 @@ async function drainAndMaintain(
       ? { stage: 'ready' }
       : { stage: 'not-ready', problem: commandFailure, waitsForOperator: true }),
     staying,
-    expected: state as Json,
+    expected: state,
     precautions: toPrecautions(paused),
   };
   await changeRow(ctx, 'store the maintenance', async (row, { now }) => {

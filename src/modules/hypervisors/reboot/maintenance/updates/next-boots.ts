@@ -27,7 +27,8 @@ export function describeNextBoots(boots: readonly NextBoot[]): string[] {
       alike.map(({ host }) => host),
       NAMED,
     );
-    const verb = stage.startsWith('stopped') ? 'would get' : alike.length === 1 ? 'gets' : 'get';
+    const get = alike.length === 1 ? 'gets' : 'get';
+    const verb = stage.startsWith('stopped') ? 'would get' : get;
     return `${hosts} ${verb} ${gain} with this boot.${REMARKS[stage]}`;
   });
 }

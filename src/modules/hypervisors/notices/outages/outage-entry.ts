@@ -63,13 +63,14 @@ function isLate({ hosts, until }: Maintenance, host: string, now: EpochMs): bool
  * is spared only once it has moved.
  */
 function announce(
-  { outage, until, reason }: Maintenance,
+  { outage, until, reason, since }: Maintenance,
   { fate }: MaintainedServer,
   told: ListEntry | undefined,
 ): OutageEntry {
   const earlier = told?.kind === 'outage' ? told : undefined;
   const { how, ban } = chooseHow(fate, earlier);
-  const from = outage!.stopAt;
+  // An urgent outage is planned after its usual time for the shutdown.
+  const from = Math.max(outage!.stopAt, since);
   const hasNewDates = earlier !== undefined && (earlier.from !== from || earlier.until !== until);
   return { kind: 'outage', how, ban, from, until: until!, reason, isRenewed: hasNewDates };
 }

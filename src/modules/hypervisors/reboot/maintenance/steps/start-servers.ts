@@ -17,6 +17,7 @@ import {
   type ServerEnd,
   type ServerUpdate,
 } from '../../../tables/maintenances.ts';
+import type { LastBoot } from '../../boot-checks/new-boot.ts';
 
 /** The clocks of the host and of Nova may differ by this much. */
 const CLOCK_MARGIN_MS = MINUTE_MS;
@@ -128,8 +129,14 @@ async function findNewBoot(
   const closedAt = Math.max(row.since, row.outage?.closeAt ?? row.since);
   if (scope.now().getTime() < closedAt && row.hosts[name]!.stage === 'planned') return undefined;
   const boot = await askBoot(ctx, name, scope.signal);
-  const bootedAt = 'away' in boot ? undefined : parseBootTime(boot);
-  return bootedAt !== undefined && bootedAt > row.since ? bootedAt : undefined;
+  if ('away' in boot) return undefined;
+  const bootedAt = parseBootTime(boot);
+  if (bootedAt !== undefined && bootedAt > row.since) return bootedAt;
+  // The host's clock may be behind after a power cut. The id still shows a new boot, which cannot have come before the cut.
+  const { lastBoot } = (row.hosts[name]!.expected ?? {}) as { readonly lastBoot?: LastBoot };
+  return lastBoot !== undefined && lastBoot.bootId !== boot.bootId
+    ? (row.outage?.from ?? row.since)
+    : undefined;
 }
 
 /** Undefined for a server that the maintenance has nothing to do with. */

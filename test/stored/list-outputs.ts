@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import campaignJob from '../../jobs/reboot-hypervisors.ts';
 import { bundle, sha256 } from '../modules/ai-factory/clients/bundles/tar-maker.ts';
 import { startMirror } from '../modules/ai-factory/support/mirror.ts';
 import { releaseRows } from '../modules/ai-factory/support/release-rows.ts';
@@ -10,7 +11,7 @@ import { fleetFile } from '../support/fleet-file.ts';
 import { openSite, type Site } from '../support/nightshift.ts';
 import { openTestSimulator } from '../support/simulator.ts';
 import type { Entry } from './list-interfaces.ts';
-import { load, PREVIOUS } from './next-release.ts';
+import { type Amend, load, PREVIOUS } from './next-release.ts';
 
 const CAMPAIGN = 'reboot-hypervisors~20261124T223000Z';
 const UNDECIDED = 'rotate-keys~20261123T120000Z';
@@ -103,6 +104,16 @@ const THIRD_SESSION = ['status', 'version', 'orphan list'];
 /** The command that release 0.9.0 added. */
 const NINTH_SESSION = ['go-back 6.1.0-28-amd64 --reason test'];
 
+/** The migration retires the sample's campaign, so these are repeated on one that counts as begun by this release. */
+const OPEN_CAMPAIGN_SESSION = [
+  'runs',
+  `show ${CAMPAIGN}`,
+  `stop ${CAMPAIGN} --reason test`,
+  `cancel ${CAMPAIGN}`,
+];
+const keepCampaign: Amend = (redis) =>
+  redis.hset(`{nightshift}:run:${CAMPAIGN}`, 'jobVersion', String(campaignJob.version));
+
 export async function listOutputs(): Promise<Entry[]> {
   const cloud = await openTestSimulator({ hypervisors: 8, servers: 40 });
   onTestFinished(() => cloud.close());
@@ -120,17 +131,22 @@ export async function listOutputs(): Promise<Entry[]> {
   // Only this sample has an obstacle in its summary.
   const [, ...status] = await play(await siteWithSample(how, '0.2.0'), ['forecast', 'status']);
   entries.push(...status);
+  entries.push(...(await play(await siteWithSample({}, PREVIOUS, keepCampaign), OPEN_CAMPAIGN_SESSION)));
   await site.redis.flushall();
   entries.push(...(await play(site, ['accept-redis'])));
   const byName = Map.groupBy(entries, ([name]) => name);
   return [...byName].map(([name, same]) => [name, [...new Set(same.flatMap(([, fields]) => fields))]]);
 }
 
-async function siteWithSample(how: Parameters<typeof openSite>[0] = {}, release = PREVIOUS): Promise<Site> {
+async function siteWithSample(
+  how: Parameters<typeof openSite>[0] = {},
+  release = PREVIOUS,
+  amend?: Amend,
+): Promise<Site> {
   const site = await openSite(how);
   onTestFinished(() => site.close());
   const place = { redis: { connect: () => site.redis.duplicate() }, stateDir: join(site.dir, 'state') };
-  await load(place, release, 'cloud');
+  await load(place, release, 'cloud', amend);
   return site;
 }
 

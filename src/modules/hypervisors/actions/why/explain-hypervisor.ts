@@ -1,5 +1,6 @@
 /** Answers `why` for a hypervisor that a job has seen or a person has claimed. */
 
+import { toIso } from '../../../../common/time/instant.ts';
 import { type ExplainEngine, noteOf, withReport, withRunNote } from '../../../../core/actions/explain.ts';
 import { presentReport } from '../../../../core/actions/why-report.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
@@ -25,6 +26,7 @@ import {
 import { findMaintenanceOf, hostMaintenanceAt } from '../../outlook/maintenances/maintenance-state.ts';
 import { describeClaim } from '../../tables/claims.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
+import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { listClaims, type ShownClaim } from '../claims.ts';
 import { readServersOf } from '../maintenance-servers.ts';
 import { explainHypervisor } from './explain-state.ts';
@@ -46,8 +48,13 @@ export async function whyHypervisor(
   // If no job has seen the hypervisor, a claim is all that is known.
   if (status === undefined) return claim && withRunNote(toClaimNote(claim), latestNote);
 
-  const { seen, reboot, failedMoves } = view.observed.get(name)!;
+  const { seen, reboot, failedMoves, wait } = view.observed.get(name)!;
   const incidents = await readIncidents(engineSource(engine, new Date(view.now)), view);
+  const detailed =
+    latestNote &&
+    (wait !== undefined && status.label === 'blocked'
+      ? await readNoteOfWait(engine, wait, latestNote)
+      : await readDetailedNote(engine, status, latestNote));
   const ofState = explainHypervisor({
     incidents: incidents.filter(({ troubles, waiting = [] }) =>
       [...listTroubledHosts(troubles), ...waiting].includes(name),
@@ -56,9 +63,7 @@ export async function whyHypervisor(
     seen,
     reboot,
     failedMoves,
-    latestNote:
-      latestNote &&
-      (await addAnswers(engine, status, await readDetailedNote(engine, status, latestNote), view.zone)),
+    latestNote: detailed && (await addAnswers(engine, status, detailed, view.zone)),
     earlierNotes: await engine.runs.earlierNotes(subject),
     expectedBy: expectedBy(status, view.forecast && parseForecastTimes(view.forecast), view.now),
     wayBack: explainWayBack(status, view.observed.get(name)!),
@@ -131,6 +136,17 @@ function withComingRestarts(
   return withSection(explanation, { key: 'restarts', text }, zone);
 }
 
+/** Any run may have written the latest note, but the hypervisor and the questions belong to the one that has begun the wait. */
+async function readNoteOfWait(
+  { runs }: ExplainEngine,
+  { run, since }: WaitingHypervisor,
+  latest: SubjectNote,
+): Promise<SubjectNote> {
+  const first = latest.note.verdict === 'waits' ? undefined : await runs.noteOf(run, latest.note.subject);
+  const held = latest.held ?? { run, why: 'it is waiting for its servers', since: toIso(since) };
+  return { ...latest, run, note: first ?? latest.note, held };
+}
+
 /**
  * Prefers the note of the run that has failed on the hypervisor, because that note has the details.
  * The latest note may be a shorter one that a campaign has written since.
@@ -140,8 +156,6 @@ async function readDetailedNote(
   { label, run }: HypervisorStatus,
   latest: SubjectNote,
 ): Promise<SubjectNote> {
-  // Any run may have written the latest note about a wait, but the questions belong to the one that has begun it.
-  if (run !== undefined && label === 'blocked' && latest.note.verdict === 'waits') return { ...latest, run };
   const mayBeShortened = label === 'failed' && latest.note.verdict === NEEDS_ATTENTION;
   if (run === undefined || !mayBeShortened) return latest;
   const notes = (await runs.getWithoutChildren(run))?.notes ?? [];

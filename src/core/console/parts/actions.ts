@@ -86,11 +86,12 @@ function asOptionFields(options: FormValues): FormValues {
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [OPTION_PREFIX + name, value]));
 }
 
-/** Leads to the page of a run's job, with the options of that run filled in. */
-export function againButton(visit: Visit, { id, job, parent }: RunBrief): HtmlContent {
+/** Leads to the page of a run's job, with the options of that run filled in. Work for another run is not repeated alone. */
+export function againButton(visit: Visit, { id, job, parent, trigger }: RunBrief): HtmlContent {
   const definition = visit.engine.jobs.get(job)?.job;
   return (
     parent === undefined &&
+    trigger.kind !== 'run' &&
     definition !== undefined &&
     mayChange(visit, { job }) &&
     permissionToStart(visit.visitor.may, job, definition.restricted === true) !== undefined &&

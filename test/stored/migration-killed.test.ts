@@ -67,7 +67,7 @@ function withoutFileTimes(files: string): string {
 /** Also parses the JSON within strings, because the order of its fields can follow that of a hash in Redis. */
 function parseDeeply(text: string): unknown {
   return JSON.parse(text, (_, value: unknown) =>
-    typeof value === 'string' && /^("|\{")/.test(value) ? parseDeeply(value) : value,
+    typeof value === 'string' && /^("([^"\\]|\\.)*"$|\{")/.test(value) ? parseDeeply(value) : value,
   );
 }
 
@@ -84,6 +84,8 @@ async function contentOf({ redis, stateDir }: TestBed) {
       // The id of an alert ends with its time. A repeated alert would be listed twice.
       if (key.endsWith(':alerts')) return [key, Object.keys(value).map((id) => id.replace(/ \d+$/, ''))];
       if (key.includes(':table:')) return [key, parseDeeply(JSON.stringify(value))];
+      // A lease that the migration hands on is dated by the clock.
+      if (key.endsWith(':lease:fleet')) return [key, { ...value, since: undefined }];
       if (type !== 'hash') return [key, value];
       return [key, Object.fromEntries(Object.entries(value).filter(([field]) => !UNSTEADY.includes(field)))];
     });

@@ -84,7 +84,7 @@ export async function* measureOutagePreviews(): AsyncIterable<Figure> {
       const given = [...options, 'reason=The power is cut', 'stopServers=true'];
       const { cpuSeconds, stallMs } = await dryRun(simulator, BINARY, plain.map(hashName), {
         words: ['drain-hypervisor', ...given.flatMap((option) => ['--option', option])],
-        reports: `(${count} hypervisors) is out`,
+        reports: `(${count} hypervisors) are out`,
       });
       yield {
         what: `CPU time of the preview of an outage of ${count} of ${HYPERVISORS} hypervisors`,

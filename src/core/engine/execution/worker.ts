@@ -319,7 +319,7 @@ export class Worker<Clients extends object> {
         if (hasExpired && overForMs < timings.renewMs) this.#lostToOutage.add(run.id);
         const message = hasExpired
           ? `the lease was not renewed for ${timings.leaseMs / 1000} s, because Redis did not respond or this process was suspended: another process may continue the run`
-          : 'this process has stopped updating the run, because another process took it over or Redis has lost data';
+          : 'this process has stopped updating the run, because it was killed, another process took it over, or Redis has lost data';
         runLog.log.warn(message);
         log.warn(message, { run: run.id });
       }

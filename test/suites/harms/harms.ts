@@ -139,6 +139,8 @@ export const HARMS = {
     expect: (circumstances) => ({
       ...expectMissingSign(circumstances, { isDoubt: circumstances.isLate || !circumstances.hasOvn }),
       ...(circumstances.hasOvn && { aloneStopsOnTrial: ['migrations', 'update'] }),
+      // After the trial, it takes three ports in a day if only Neutron calls them down.
+      ...(!circumstances.hasOvn && circumstances.outlastsTrial && { guests: 3 }),
     }),
   },
   'guests do not boot': {

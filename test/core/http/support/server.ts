@@ -62,8 +62,11 @@ export interface TestServerOptions {
   readonly durable?: boolean;
 }
 
-/** On a busy machine, the real limits take a slow Redis or a slow page for an outage. A test of an outage passes them. */
-const PATIENT = { silenceMs: 60_000, answerMs: 60_000 };
+/**
+ * On a busy machine, the real limits take a slow Redis or a slow page for an outage. On a fast one, a test that reads every
+ * page exceeds a person's rate of requests. A test of a limit passes its own.
+ */
+const PATIENT = { silenceMs: 60_000, answerMs: 60_000, perMinute: 1e6 };
 
 export async function openTestServer({
   jobs = {},

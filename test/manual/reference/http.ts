@@ -20,11 +20,11 @@ export async function allRoutes(server: TestServer): Promise<(readonly [route: s
     );
 }
 
-/** The routes that the list of commands does not have. */
+/** The routes that the list of commands does not have. OpenAPI describes them. */
 export async function routesReference(server: TestServer): Promise<string[]> {
   const ofCommands = new Set((await routesOfCommands()).values());
   const others = (await allRoutes(server)).filter(([route]) => !ofCommands.has(route));
-  return [definitions(others.map(([route, summary]) => [code(route), summary]))];
+  return [others.map(([route]) => `- ${code(route)}`).join('\n')];
 }
 
 export async function metricsReference(server: TestServer): Promise<string[]> {

@@ -2,41 +2,80 @@
 import { stringify } from 'yaml';
 import { code, inline, sentence } from './markdown.ts';
 import { alternatives, descriptionOf, isSchema, type Key, type Schema } from './schema-keys.ts';
+import { sharedDescription } from './shared-descriptions.ts';
 
 /** For each description that a page has shown, the parent of its key. */
 export type KnownKeys = Map<string, string>;
 
-/** Several keys that were already described below another parent share one line, which names that parent. */
+/** Up to this many characters, repeating the description of one key is kinder than referring to it. */
+const SHORT_TEXT = 60;
+
+/**
+ * Keys of one parent share a line if they have a shared description, or if they were already described
+ * below another parent.
+ */
 export function keyList(keys: readonly Key[], known: KnownKeys = new Map()): string {
-  const lines = keys.map((key) => {
-    const steps = key.path.split('.');
-    const parent = steps.slice(0, -1).join('.');
-    const text = describeKey(key);
-    const identity = `${steps.at(-1)}${text}`;
-    const original = known.get(identity);
-    if (original === undefined) known.set(identity, parent);
-    return { name: code(key.path), text, parent, original };
-  });
-  const groups = Map.groupBy(lines, ({ name, parent, original }) =>
-    original ? `${parent} ${original}` : name,
-  );
-  return [...groups.values()]
+  const lines = keys
+    .filter((key) => !onlyIntroduces(key, keys))
+    .map((key) => {
+      const steps = key.path.split('.');
+      const parent = steps.slice(0, -1).join('.');
+      const shared = sharedDescription(key.path);
+      if (shared !== undefined) return { key, group: `${parent} ${shared}`, shared };
+      const identity = `${steps.at(-1)}${describeKey(key, keys)}`;
+      const original = known.get(identity);
+      if (original === undefined) known.set(identity, parent);
+      return { key, group: original ? `${parent} ${original}` : key.path, original };
+    });
+  return [...Map.groupBy(lines, ({ group }) => group).values()]
     .map((group) => {
-      const { text, original } = group[0]!;
-      const names = group.map(({ name }) => name).join(', ');
-      return `- ${names}${group.length > 1 ? `: As in ${code(original!)}.` : text}`;
+      const { key, shared, original } = group[0]!;
+      const members = group.map((line) => line.key);
+      if (shared !== undefined) return `- ${namesWithHints(members)}: ${shared}`;
+      const names = members.map(({ path }) => code(path)).join(', ');
+      const text = describeKey(key, keys);
+      const refersBack = original && (group.length > 1 || text.length > SHORT_TEXT);
+      return `- ${names}${refersBack ? `: As in ${code(original)}.` : text}`;
     })
     .join('\n');
 }
 
-/** Everything that follows the name of a key. */
-function describeKey(key: Key): string {
-  const whole = sentence(descriptionOf(key.schema));
-  const description = onlyTunesTiming(key) ? whole.split(/(?<=\.) (?=[A-Za-z])/)[0]! : whole;
+const sentencesOf = (key: Key): string[] =>
+  sentence(descriptionOf(key.schema)).split(/(?<=\.) (?=[A-Za-z`])/);
+
+/** An optional map inside a setting needs no line if one sentence merely leads to the lines of its own keys. */
+const onlyIntroduces = (key: Key, keys: readonly Key[]): boolean =>
+  key.path.includes('.') && hintOf(key) === '' && sentencesOf(key).length === 1 && hasParts(key, keys);
+
+const hasParts = (key: Key, keys: readonly Key[]): boolean =>
+  keys.some(({ path }) => path.startsWith(`${key.path}.`) || path.startsWith(`${key.path}[].`));
+
+/** A form needs an example of a map or a list. The reference has a line for each of its keys instead. */
+const EXAMPLE = /(, such as|\. Example:) [[{].*?[\]}](?=\.( |$))/;
+
+/** A hint that all keys have is given once. */
+function namesWithHints(keys: readonly Key[]): string {
+  const hasOneHint = new Set(keys.map(hintOf)).size === 1;
+  return keys
+    .map((key) => code(key.path) + (hasOneHint && key !== keys.at(-1) ? '' : hintOf(key)))
+    .join(', ');
+}
+
+/** The default of a key or else its type, in parentheses. */
+function hintOf(key: Key): string {
   const hint =
     defaultOf(key.schema) ?? [key.isRequired && 'required', typeOf(key.schema)].filter(Boolean).join(' ');
+  return hint && ` (${hint})`;
+}
+
+/** Everything that follows the name of a key. */
+function describeKey(key: Key, keys: readonly Key[]): string {
+  const whole = sentencesOf(key)
+    .slice(0, onlyTunesTiming(key) ? 1 : undefined)
+    .join(' ');
+  const description = hasParts(key, keys) ? whole.replace(EXAMPLE, '') : whole;
   const text = [description, listChoices(key.schema, description)].filter(Boolean).join(' ');
-  return `${hint && ` (${hint})`}: ${inline(text)}`;
+  return `${hintOf(key)}: ${inline(text)}`;
 }
 
 /** `job list` has the whole description of a job's own options. Hours and days are a site's policy, not tuning. */

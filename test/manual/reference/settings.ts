@@ -37,13 +37,12 @@ function arrangeKeys(keys: readonly Key[], layout: Layout | undefined) {
   return { common: [...paths].flatMap(keysAt), subjects };
 }
 
-/** The list of some settings, which ends with the names of those that were described first. */
+/** The list of some settings, without those that were described first. */
 function restList(keys: readonly Key[], common: readonly Key[], known: KnownKeys): string {
-  const listed = keys.filter((key) => common.includes(key)).map(({ path }) => code(path));
-  const rest = keys.filter((key) => !common.includes(key));
-  return [keyList(rest, known), listed.length > 0 && `- ${listed.join(', ')}: See above.`]
-    .filter(Boolean)
-    .join('\n');
+  return keyList(
+    keys.filter((key) => !common.includes(key)),
+    known,
+  );
 }
 
 export async function configurationReference(): Promise<string[]> {
@@ -77,6 +76,16 @@ type JobOptions = Awaited<ReturnType<typeof jobOptions>>[number];
 const FIRST_JOBS = [CAMPAIGN_JOB, 'defragment-hypervisors', 'patch-compliance', 'watch-announcements'];
 /** Fewer options than this are not divided by subject. */
 const MANY_OPTIONS = 20;
+/** Nightshift starts these jobs and sets their options, so only `job list` describes those. */
+const STARTED_FOR_USERS = ['check-moved-servers', 'check-waits', 'return-orphan', 'return-reserved'];
+
+/** Leaves out what the command `go-back` sets, and the options of a subject such as "Set by a campaign". */
+function optionsForUsers({ keys, layout }: JobOptions): Key[] {
+  const internal = Object.entries(layout?.subjects ?? {}).flatMap(([title, names]) =>
+    title.startsWith('Set by ') ? names : [],
+  );
+  return keys.filter(({ path }) => ![...internal, 'goBack'].includes(topLevelName(path)));
+}
 
 /** An option that several jobs have is described with the first of them. Required options are always described. */
 export async function jobOptionsReference(): Promise<string[]> {
@@ -86,11 +95,10 @@ export async function jobOptionsReference(): Promise<string[]> {
   return jobs.flatMap((job, index) => [`## ${job.name}`, ...describeJob(job, jobs.slice(0, index), known)]);
 }
 
-function describeJob(
-  { keys, layout }: JobOptions,
-  earlier: readonly JobOptions[],
-  known: KnownKeys,
-): string[] {
+function describeJob(job: JobOptions, earlier: readonly JobOptions[], known: KnownKeys): string[] {
+  if (STARTED_FOR_USERS.includes(job.name)) return ['Nightshift sets these options itself.'];
+  const { layout } = job;
+  const keys = optionsForUsers(job);
   if (keys.length === 0) return ['This job has no options.'];
   const partsOf = (all: readonly Key[], option: string) =>
     all.filter(({ path }) => topLevelName(path) === option);

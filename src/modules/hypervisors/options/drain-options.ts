@@ -197,6 +197,6 @@ export const drainSettings = {
     .max(3600)
     .optional()
     .describe(
-      'How many seconds Nightshift waits for Nova to show that a migration or restart has harmed a server. It waits this long after the first migration to a rebooted hypervisor before it sends more servers there, and after the last server of a run before it reports. The default is 65, and is shorter only if pollMs is 100 or less, as in simulations',
+      'How many seconds Nightshift waits for Nova to show that a migration or restart has harmed a server. It waits this long after the first migration to a rebooted hypervisor before it sends more servers there, and after the last server of a run before it reports. The default is 65',
     ),
 };

@@ -1,0 +1,65 @@
+/**
+ * Benchmark of the main features as their users meet them: by the command line, the API and the console of a real
+ * daemon, on a small and a large site.
+ *
+ *   node test/suites/bench/interfaces.ts [--json] [--only PART] [--hosts 24,700]
+ *
+ * Exit codes: 0 all goals are met, 1 one is missed.
+ */
+import '../../../src/use-modules.ts';
+import { parseArgs } from 'node:util';
+import { type Figure, machineWith, renderMarkdown } from './figures.ts';
+import { exitCodeOf, sized } from './size.ts';
+
+/** Measures a site with this many hosts. Figures of different sites share a row if their `what` is the same. */
+type Part = (hosts: number) => Promise<Figure[]> | AsyncIterable<Figure>;
+
+const parts: Readonly<Record<string, Part>> = {
+  // start
+  // runs
+  // night
+  // servers
+};
+
+const { values } = parseArgs({
+  options: {
+    json: { type: 'boolean' },
+    only: { type: 'string' },
+    hosts: { type: 'string', default: sized({ full: '24,700', tiny: '4' }) },
+  },
+});
+if (values.only !== undefined && !(values.only in parts))
+  throw new Error(`There is no part ${values.only}. Choose from: ${Object.keys(parts).join(', ')}.`);
+const sizes = values.hosts.split(',').map(Number);
+
+const figures: (Figure & { readonly hosts: number })[] = [];
+for (const [name, measure] of Object.entries(parts)) {
+  if (values.only !== undefined && values.only !== name) continue;
+  for (const hosts of sizes) {
+    console.error(`Measuring: ${name}, with ${hosts} hosts.`);
+    for await (const figure of await measure(hosts)) {
+      console.error(`  ${figure.what}: ${figure.figure}`);
+      figures.push({ ...figure, hosts });
+    }
+  }
+}
+const machine = machineWith('private');
+console.log(values.json ? JSON.stringify({ machine, figures }, undefined, 2) : renderTable());
+process.exitCode = exitCodeOf({ missed: figures.some(({ met }) => met === false) });
+
+/** A goal is met if every site meets it. The goal and the method of a row are those of its last site. */
+function renderTable(): string {
+  const head = ['what', ...sizes.map((hosts) => `${hosts} hosts`), 'goal', 'met', 'how'];
+  const rows = [...Map.groupBy(figures, ({ what }) => what)].map(([what, row]) => {
+    const verdicts = row.flatMap(({ met }) => met ?? []);
+    const verdict = verdicts.includes(false) ? 'NO' : 'yes';
+    return [
+      what,
+      ...sizes.map((size) => row.find(({ hosts }) => hosts === size)?.figure ?? ''),
+      row.at(-1)?.bar ?? '',
+      verdicts.length === 0 ? '' : verdict,
+      row.at(-1)?.how ?? '',
+    ];
+  });
+  return [machine, '', ...renderMarkdown(head, rows)].join('\n');
+}

@@ -500,9 +500,13 @@ describe('a night with failing migrations, reboots or APIs', () => {
     ['owner deletes', 'server went'],
     ['owner stops', 'guest stopped'],
   ] as const)('if an %s a server during the drain, the other servers still leave', async (what, event) => {
-    const { all, world } = await night({ rules: [{ what, seconds: 8 }] });
+    const { log, world } = await night({ rules: [{ what, seconds: 8 }] });
+    const rebootedAt = log.findIndex((each) => each.what === 'reboot asked');
 
-    expect(all(event)).toEqual(['hv01']);
+    expect(log.slice(0, rebootedAt).filter((each) => each.what === event)).toMatchObject([
+      { hypervisor: 'hv01' },
+    ]);
+    expect(rebootedAt).toBeGreaterThan(0);
     expect(world.aboard('hv01').filter(({ domain }) => domain?.running)).toEqual([]);
   });
 

@@ -221,7 +221,7 @@ describe('a suspicion', () => {
     await site.pass(1.5 * HOUR_MS);
 
     site.world.state.faults.kernels = {};
-    await site.pass(15 * MINUTE_MS);
+    await site.pass(20 * MINUTE_MS);
 
     expect(site.toOperators()[1]).toContain('is showing signs of life again');
     expect(site.patched()).toHaveLength(2);

@@ -9,9 +9,13 @@ import { memoize } from '../../../common/memoize.ts';
 import { readKeyFile } from '../../config/read-key-file.ts';
 import { type KnownHost, type LookupNames, linesAbout, parseKnownHosts } from './known-hosts.ts';
 
+type FindLines = (name: string) => Promise<KnownHost[]>;
+
 interface ParsedFile {
   readonly text: string;
-  readonly find: (name: string) => Promise<KnownHost[]>;
+  readonly findKeys: FindLines;
+  /** Revocations and authorities. */
+  readonly findMarked: FindLines;
 }
 
 /** So many hashed lines take a few milliseconds. */
@@ -22,11 +26,21 @@ const parsedFiles = new Map<string, ParsedFile>();
 /** Reads the files anew, so that a changed or revoked key counts at once. The lines keep their order. */
 export async function readLinesAbout(files: readonly string[], names: LookupNames): Promise<KnownHost[]> {
   const byFile = files.map(async (file) => {
-    const { find } = await readParsed(file);
-    const found = await Promise.all([...names.exact, ...names.portless].map(find));
-    return [...new Set(found.flat())].toSorted((a, b) => a.line - b.line);
+    const { findKeys, findMarked } = await readParsed(file);
+    const marked = await Promise.all([...names.exact, ...names.portless].map(findMarked));
+    const keys = await findDecidingKeys(findKeys, names);
+    return [...new Set([...marked.flat(), ...keys])].toSorted((a, b) => a.line - b.line);
   });
   return (await Promise.all(byFile)).flat();
+}
+
+/** The first exact name that is listed decides, so the keys of the later names are not needed. */
+async function findDecidingKeys(findKeys: FindLines, { exact, portless }: LookupNames): Promise<KnownHost[]> {
+  for (const name of exact) {
+    const keys = await findKeys(name);
+    if (keys.length > 0) return keys;
+  }
+  return (await Promise.all(portless.map(findKeys))).flat();
 }
 
 async function readParsed(file: string): Promise<ParsedFile> {
@@ -37,10 +51,22 @@ async function readParsed(file: string): Promise<ParsedFile> {
   });
   const earlier = parsedFiles.get(file);
   if (earlier?.text === text) return earlier;
-  const lines = parseKnownHosts(text, file);
-  const parsed: ParsedFile = { text, find: memoize((name) => findInSlices(lines, name)) };
+  const { keys = [], marked = [] } = Object.groupBy(parseKnownHosts(text, file), ({ marker }) =>
+    marker === undefined ? 'keys' : 'marked',
+  );
+  const parsed: ParsedFile = { text, findKeys: createSearch(keys), findMarked: createSearch(marked) };
   parsedFiles.set(file, parsed);
   return parsed;
+}
+
+/** A hashed line lists only one name, so it is left out of the searches for others once that name is known. */
+function createSearch(lines: readonly KnownHost[]): FindLines {
+  const open = new Set(lines);
+  return memoize(async (name) => {
+    const found = await findInSlices([...open], name);
+    for (const line of found) if (line.hosts.startsWith('|')) open.delete(line);
+    return found;
+  });
 }
 
 async function findInSlices(lines: readonly KnownHost[], name: string): Promise<KnownHost[]> {

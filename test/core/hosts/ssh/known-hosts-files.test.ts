@@ -55,7 +55,16 @@ it('sees a revocation that was added after a name was looked up, and keeps the o
   const { file, linesOf } = hashedFleet();
   await linesOf('hv9', 'hv3');
 
-  appendFileSync(file, `@revoked * ${KEY}\n`);
+  appendFileSync(file, `@revoked * ${KEY}\n@revoked hv3 ${KEY}\nhv9 ${KEY}\n`);
 
-  expect(await linesOf('hv9', 'hv3')).toEqual([3, 9, HOSTS + 1]);
+  expect(await linesOf('hv9', 'hv3')).toEqual([9, HOSTS + 1, HOSTS + 2, HOSTS + 3]);
+});
+
+it('searches only until a name is listed, and passes over the lines of hosts that it has found', async () => {
+  const { linesOf, hashCount } = hashedFleet();
+
+  expect(await linesOf('10.0.0.9', 'hv9', 'hv3')).toEqual([9]);
+  expect(await linesOf('hv3')).toEqual([3]);
+
+  expect(hashCount()).toBe(3 * HOSTS - 1);
 });

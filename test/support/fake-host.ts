@@ -21,6 +21,7 @@ import type {
 } from '../../src/modules/openstack/fleet/cloud.ts';
 import { readRequest } from '../../src/simulation/job-testing/read-request.ts';
 import type { FakeCloud } from './fake-cloud.ts';
+import { answerInTurn } from './several-probes.ts';
 
 /** What goes wrong with it. */
 export type HostFault =
@@ -163,6 +164,8 @@ export class FakeHost implements Host {
   }
 
   async run(argv: readonly string[], options: CommandOptions): Promise<CommandResult> {
+    const several = answerInTurn(argv, (probe) => this.run(probe, options));
+    if (several !== undefined) return several;
     this.#cloud.tick();
     if (this.#awayUntil !== undefined || this.fault === 'unreachable')
       throw sshError('connection refused', false);

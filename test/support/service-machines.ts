@@ -21,6 +21,7 @@ import { SUDO_PROBE } from '../../src/modules/hypervisors/machine/probes/sudo-ru
 import { rebootRequest } from '../../src/modules/hypervisors/reboot/steps/reboot.ts';
 import { PACKAGE_PROBE } from '../../src/modules/hypervisors/updates/package-managers/package-probe.ts';
 import { NO_UPDATES } from './fake-host.ts';
+import { answerInTurn } from './several-probes.ts';
 import { thisMachine } from './this-machine.ts';
 
 const [, , REBOOT_SCRIPT] = rebootRequest('', '');
@@ -154,6 +155,8 @@ class ServiceMachine implements Host {
   }
 
   async run(argv: readonly string[]): Promise<CommandResult> {
+    const several = answerInTurn(argv, (probe) => this.run(probe));
+    if (several !== undefined) return several;
     if (this.away > 0) {
       this.away -= 1;
       throw new CallError('connection refused', { retryable: true, sent: false });

@@ -9,7 +9,7 @@ import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
 import { openProcess, work } from '../../../support/run-job.ts';
 import { startQuickSshd } from '../../../support/sshd.ts';
 
-it('logs in once to each hypervisor of a fleet check', async () => {
+it('logs in once to each hypervisor of a fleet check, and sends it three commands', async () => {
   const [testBed, sshd] = await Promise.all([openTestBed(), startQuickSshd()]);
   const hosts = sshHosts({
     user: sshd.user,
@@ -50,6 +50,6 @@ it('logs in once to each hypervisor of a fleet check', async () => {
   });
   await eventually('the end of the dry run', async () => (await work(process, id)).outcome !== 'waiting');
 
-  expect(connections.length).toBeGreaterThan(4);
+  expect(connections).toHaveLength(6);
   expect(new Set(connections).size).toBe(2);
 });

@@ -1,7 +1,9 @@
 /** Things that people and other systems do to the world of a `StagedRun`. */
+import type { Host } from '../../../../src/core/hosts/host.ts';
 import { GUESTS_PROBE } from '../../../../src/modules/hypervisors/machine/probes/host-guests.ts';
 import { ALL_REBOOTS } from '../../../../src/modules/hypervisors/names/breakers.ts';
 import { server } from '../../../support/builders.ts';
+import { answerInTurn } from '../../../support/several-probes.ts';
 import { KIM, type StagedRun } from './staged-run.ts';
 
 export type Change = (run: StagedRun) => unknown;
@@ -25,10 +27,10 @@ export function rebootByHand({ cloud, hv1 }: StagedRun): void {
 
 /** Replaces what hv1 says about its guests. */
 export function answerGuests({ machines, hv1 }: StagedRun, stdout: string): void {
-  machines.set('hv1', {
-    run: async (argv, options) =>
-      argv[2] === GUESTS_PROBE ? { exit: 0, stdout, stderr: '' } : hv1.run(argv, options),
-  });
+  const run: Host['run'] = async (argv, options) =>
+    answerInTurn(argv, (probe) => run(probe, options)) ??
+    (argv[2] === GUESTS_PROBE ? { exit: 0, stdout, stderr: '' } : hv1.run(argv, options));
+  machines.set('hv1', { run });
 }
 
 export function claim({ control, now }: StagedRun) {

@@ -4,7 +4,7 @@ import { BOOT_PROBE } from '../../machine/probes/host-boot.ts';
 import { LIBVIRT_PLACES } from '../../machine/probes/libvirt-places.ts';
 import { CONTAINER_PROBE } from './libvirt-container.ts';
 import { lockProbe } from './package-lock.ts';
-import { PACKAGE_MANAGERS, packageCommandAsRoot } from './package-managers.ts';
+import { mayRunAsRoot, PACKAGE_MANAGERS, packageCommandAsRoot } from './package-managers.ts';
 import { captureInShell } from './probe-output.ts';
 
 export interface PackageQuestion {
@@ -37,14 +37,12 @@ const MANAGER_BRANCHES = Object.entries(PACKAGE_MANAGERS).map(([name, manager]) 
     packageCommandAsRoot(manager, args).map(shellQuote).join(' ');
   const { options, refresh: more, input = '' } = manager.privateLists;
   const refreshPrivately = `echo '${input}' | LC_ALL=C ${asRoot(...options, ...manager.refresh, ...more)}`;
-  // `sudo -l` comes first, because sudo reports a refused command as an incident.
-  const mayBeRoot = `[ "$(id -u)" = 0 ] || { sudo -n -l ${manager.program} && ${asRoot('--version')}; } >/dev/null 2>&1`;
   // The lock is read twice, because an installation may begin or end while the packages are being listed.
   return `${manager.isThere}; then
 echo manager=${name}
 if [ "$3" = refresh ]; then
 ${captureInShell('refresh', asRoot(...manager.refresh))}
-elif [ "$3" = private ] && { ${mayBeRoot}; }; then
+elif [ "$3" = private ] && { ${mayRunAsRoot(manager)}; }; then
 ${captureInShell('refresh', refreshPrivately)}
 if printf '%s\\n' "$answer" | grep -qE '${LOCAL_FAULT}'; then refresh_exit=; else private=yes; fi
 fi

@@ -13,6 +13,10 @@ import type { Clients, Context, StepScope } from '../../../../../core/context.ts
 import type { Host } from '../../../../../core/hosts/host.ts';
 import { withOneLogin } from '../../../../../core/hosts/one-login.ts';
 import { isAtRest } from '../../../machine/is-empty.ts';
+import { bootFilesProbe } from '../../../machine/next-boot/boot-files.ts';
+import { guestsProbe } from '../../../machine/probes/host-guests.ts';
+import type { Probe } from '../../../machine/probes/several-probes.ts';
+import { askingAhead } from '../../../machine/probes/steps/ask-ahead.ts';
 import { askGuests, whyOf } from '../../../machine/probes/steps/ask-host.ts';
 import { askState, type StateSettings } from '../../../machine/probes/steps/ask-state.ts';
 import { assessRoles, type RoleOptions, whyNewRole } from '../../../machine/roles/steps/assess-roles.ts';
@@ -21,8 +25,14 @@ import type { CheckScope } from '../../../names/check-scope.ts';
 import type { NeedSettings } from '../../../options/need-options.ts';
 import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../../../options/reboot-options.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
-import { askRightToInstall, askRightToReboot } from '../../../updates/install/steps/ask-rights.ts';
+import {
+  askRightToInstall,
+  askRightToReboot,
+  listRightToInstallProbes,
+  RIGHT_TO_REBOOT_PROBE,
+} from '../../../updates/install/steps/ask-rights.ts';
 import type { Refresh } from '../../../updates/package-managers/package-probe.ts';
+import type { DueHost } from '../../../updates/reboot-need/steps/add-updates.ts';
 import { type PlannedBoot, whyNextBootIsUnsafe } from '../../../updates/reboot-need/steps/check-next-boot.ts';
 import { findNeed } from '../../../updates/reboot-need/steps/find-need.ts';
 
@@ -52,11 +62,28 @@ export async function examineMachines(
       const kernel = await foreseeKernel?.(name);
       const foreseen =
         kernel === undefined ? settings : { ...settings, nextKernel: asTyped(['echo', kernel]) };
-      const need = await findNeed(ctx, name, scope, { settings: foreseen, refresh: refreshOf?.(name) });
-      return [name, await checkPrerequisites(ctx, scope, { name, need, settings })] as const;
+      const { clients, askAhead } = askingAhead(ctx, name);
+      const need = await findNeed(clients, name, scope, {
+        settings: foreseen,
+        refresh: refreshOf?.(name),
+        onDue: (host) => askAhead(listProbesFor(host, settings)),
+      });
+      return [name, await checkPrerequisites(clients, scope, { name, need, settings })] as const;
     }),
   );
   return assessRoles(ctx, scope, Object.fromEntries(needs), settings);
+}
+
+/** What the checks below and that of the next kernel will ask. A probe that is missing here only costs a command. */
+function listProbesFor({ next, manager }: DueHost, settings: ReadinessSettings): Probe[] {
+  const { bootFiles, isPolling, listDomains, reboot, install, update } = settings;
+  const usesManager = manager !== undefined && install !== undefined && update === undefined;
+  return [
+    ...(bootFiles ? [bootFilesProbe(next, { unpack: !isPolling })] : []),
+    guestsProbe(listDomains),
+    ...(DEFAULT_REBOOT_COMMAND === reboot ? [RIGHT_TO_REBOOT_PROBE] : []),
+    ...(usesManager ? listRightToInstallProbes(manager) : []),
+  ];
 }
 
 export async function examineMachine(

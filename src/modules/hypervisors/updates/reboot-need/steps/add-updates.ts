@@ -17,6 +17,7 @@ import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS, type UpdatedHost } from '../../../tables/updates.ts';
 import { findLeftOut } from '../../install/left-out.ts';
 import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
+import type { PackageManagerName } from '../../package-managers/host-packages.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import { updatedKernel } from '../../patched/boot-kernel.ts';
 import { findBootVersions, findImage } from '../../patched/boot-versions.ts';
@@ -37,11 +38,19 @@ import { joinBatches } from './join-batches.ts';
 
 type Settings = NeedSettings & PackageSettings;
 
+/** A host that is about to be found due, unless one of the remaining questions shows an obstacle. */
+export interface DueHost {
+  readonly next: string;
+  /** Set if it has updates to install. */
+  readonly manager: PackageManagerName | undefined;
+}
+
 interface ReportedNeed {
   readonly name: string;
   readonly need: KnownNeed;
   readonly settings: Settings;
   readonly refresh: Refresh;
+  readonly onDue?: ((host: DueHost) => void) | undefined;
 }
 
 const WAS_UPDATED = { code: 'updated', why: 'the host has been updated, and has not booted since' };
@@ -95,6 +104,7 @@ export async function addUpdates(
   const wayBack = findWayBackNeed(ctx, facts);
   const whyNotReady = whyNotWorthADrain(ctx, checked, settings);
   if (whyNotReady !== undefined) return wayBack ?? notReadyForReboot(whyNotReady);
+  reported.onDue?.({ next: need.next, manager: plan?.selected.length ? host?.manager : undefined });
   const whyInVain = await whyUpdateWouldFail(ctx, scope, {
     name,
     settings,

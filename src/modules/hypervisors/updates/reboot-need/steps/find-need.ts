@@ -16,7 +16,7 @@ import { REBOOT_REQUESTS, type RebootRequest } from '../../../tables/reboot-requ
 import { MISSED_DRIVERS } from '../../../tables/updates.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import { beginCheck } from '../../patched/steps/record-evidence.ts';
-import { addUpdates } from './add-updates.ts';
+import { addUpdates, type DueHost } from './add-updates.ts';
 import { askNeed } from './ask-need.ts';
 
 interface NeedCheck {
@@ -24,6 +24,7 @@ interface NeedCheck {
   /** The time of a reboot that this run has verified, which counts even if the host's clock is wrong. */
   readonly rebootedAt?: Date;
   readonly refresh?: Refresh;
+  readonly onDue?: (host: DueHost) => void;
 }
 
 /**
@@ -34,7 +35,7 @@ export async function findNeed(
   ctx: Clients,
   name: string,
   scope: CheckScope,
-  { settings, rebootedAt, refresh = false }: NeedCheck,
+  { settings, rebootedAt, refresh = false, onDue }: NeedCheck,
 ): Promise<RebootNeed> {
   const { signal, table, now } = scope;
   const openRequests = await readOpenRequests(scope, name, rebootedAt);
@@ -48,7 +49,7 @@ export async function findNeed(
   let boot: Pick<KnownNeed, 'running' | 'bootedAt'> | undefined;
   const onAnswer = (reported: KnownNeed): Promise<RebootNeed> => {
     boot = { running: reported.running, bootedAt: reported.bootedAt };
-    return addUpdates(ctx, scope, { name, need: reported, settings, refresh });
+    return addUpdates(ctx, scope, { name, need: reported, settings, refresh, onDue });
   };
   const need = await askNeed(ctx, name, settings, {
     signal,

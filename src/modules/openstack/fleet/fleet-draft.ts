@@ -1,5 +1,6 @@
 /** A fleet on which migrations can be tried out and undone. */
 
+import { memoizeWeakly } from '../../../common/memoize.ts';
 import { sum } from '../../../common/totals.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from './cloud.ts';
 import { isHardGroup } from './group-ties.ts';
@@ -14,15 +15,31 @@ export interface DraftMove {
   readonly to: string;
 }
 
+/** A forecast makes dozens of drafts of one fleet, and they share these indexes. */
+const indexServers = memoizeWeakly((servers: Fleet['servers']) => ({
+  byId: new Map(servers.map((server) => [server.id, server])),
+  byHost: Map.groupBy(servers, ({ hypervisor }) => hypervisor),
+}));
+
+/** By the id of a member. Nova puts a server into at most one soft group. */
+const indexGroups = memoizeWeakly((groups: Fleet['groups']) => {
+  const hard = new Map<string, ServerGroup[]>();
+  const soft = new Map<string, ServerGroup>();
+  for (const group of groups)
+    for (const id of group.members)
+      if (isHardGroup(group)) hard.set(id, [...(hard.get(id) ?? []), group]);
+      else if (group.members.length > 1) soft.set(id, group);
+  return { hard, soft };
+});
+
 export class FleetDraft {
   readonly #hosts = new Map<string, Hypervisor>();
   readonly #free = new Map<string, Resources>();
-  readonly #servers: Map<string, Server>;
+  readonly #original: ReadonlyMap<string, Server>;
+  /** The servers that have been moved, as they are now. */
+  readonly #moved = new Map<string, Server>();
   readonly #serversOn: Map<string, readonly Server[]>;
-  /** Hard server groups by the id of a member. */
-  readonly #groups = new Map<string, ServerGroup[]>();
-  /** By the id of a member. Nova puts a server into at most one group. */
-  readonly #softGroups = new Map<string, ServerGroup>();
+  readonly #groups: ReturnType<typeof indexGroups>;
   readonly #moves: DraftMove[] = [];
   #fleet: Fleet;
   #hasChanged = false;
@@ -30,18 +47,17 @@ export class FleetDraft {
   constructor(fleet: Fleet) {
     this.#fleet = fleet;
     for (const host of fleet.hypervisors) this.#setHost(host);
-    this.#servers = new Map(fleet.servers.map((server) => [server.id, server]));
-    this.#serversOn = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
-    for (const group of fleet.groups)
-      for (const id of group.members)
-        if (isHardGroup(group)) this.#groups.set(id, [...this.groupsOf(id), group]);
-        else if (group.members.length > 1) this.#softGroups.set(id, group);
+    const { byId, byHost } = indexServers(fleet.servers);
+    this.#original = byId;
+    this.#serversOn = new Map(byHost);
+    this.#groups = indexGroups(fleet.groups);
   }
 
   /** The fleet after the moves so far. */
   get fleet(): Fleet {
-    if (this.#hasChanged)
-      this.#fleet = { ...this.#fleet, hypervisors: [...this.hosts], servers: [...this.#servers.values()] };
+    if (!this.#hasChanged) return this.#fleet;
+    const servers = Array.from(this.#original.values(), (server) => this.#moved.get(server.id) ?? server);
+    this.#fleet = { ...this.#fleet, hypervisors: [...this.hosts], servers };
     this.#hasChanged = false;
     return this.#fleet;
   }
@@ -51,7 +67,7 @@ export class FleetDraft {
     const groups = [
       ...new Set(guests.flatMap(({ id }) => this.groupsOf(id).concat(this.softGroupOf(id) ?? []))),
     ];
-    const servers = groups.flatMap(({ members }) => members.flatMap((id) => this.#servers.get(id) ?? []));
+    const servers = groups.flatMap(({ members }) => members.flatMap((id) => this.#server(id) ?? []));
     return { takenAt: this.#fleet.takenAt, hypervisors: [...this.hosts], servers, groups };
   }
 
@@ -78,26 +94,26 @@ export class FleetDraft {
 
   /** The hard server groups of a server. */
   groupsOf(id: string): readonly ServerGroup[] {
-    return this.#groups.get(id) ?? [];
+    return this.#groups.hard.get(id) ?? [];
   }
 
   /** Undefined also if the server is the only member. */
   softGroupOf(id: string): ServerGroup | undefined {
-    return this.#softGroups.get(id);
+    return this.#groups.soft.get(id);
   }
 
   /** The strain that the server would add to its soft group on `to`, while `drained` is being emptied. */
   strainOfMove({ id }: Server, move: { readonly to: string; readonly drained: string }): number {
     const group = this.softGroupOf(id);
     if (group === undefined) return 0;
-    const homeOf = (member: string) => (member === id ? undefined : this.#servers.get(member)?.hypervisor);
+    const homeOf = (member: string) => (member === id ? undefined : this.#server(member)?.hypervisor);
     return strainOfArrival(group, countMembers(group.members, homeOf), move);
   }
 
   /** The strain that the soft groups of these servers would have, once each has gone to its place. */
   strainAfter(places: ReadonlyMap<string, string>): number {
     const groups = new Set([...places.keys()].flatMap((id) => this.softGroupOf(id) ?? []));
-    const homeOf = (id: string) => places.get(id) ?? this.#servers.get(id)?.hypervisor;
+    const homeOf = (id: string) => places.get(id) ?? this.#server(id)?.hypervisor;
     return sum([...groups].map((group) => strainOf(group, countMembers(group.members, homeOf))));
   }
 
@@ -121,7 +137,7 @@ export class FleetDraft {
 
   /** Moves the server whether it fits or not. */
   move({ id }: Pick<Server, 'id'>, to: string): void {
-    const server = this.#servers.get(id)!;
+    const server = this.#server(id)!;
     this.#moves.push({ server, to });
     this.#relocate(server, { ...server, hypervisor: to });
   }
@@ -136,11 +152,15 @@ export class FleetDraft {
 
   undo(mark: number): void {
     for (const { server } of this.#moves.splice(mark).toReversed())
-      this.#relocate(this.#servers.get(server.id)!, server);
+      this.#relocate(this.#server(server.id)!, server);
+  }
+
+  #server(id: string): Server | undefined {
+    return this.#moved.get(id) ?? this.#original.get(id);
   }
 
   #admits({ policy, members, maxPerHost }: ServerGroup, to: string): boolean {
-    const there = members.filter((id) => this.#servers.get(id)?.hypervisor === to).length;
+    const there = members.filter((id) => this.#server(id)?.hypervisor === to).length;
     return policy === 'affinity' ? there > 0 : there < maxPerHost;
   }
 
@@ -153,7 +173,7 @@ export class FleetDraft {
       this.serversOn(from.name).filter((one) => one !== before),
     );
     this.#serversOn.set(to.name, [...this.serversOn(to.name), after]);
-    this.#servers.set(after.id, after);
+    this.#moved.set(after.id, after);
     this.#hasChanged = true;
   }
 

@@ -1,6 +1,6 @@
 /** How far an update has come through its rollout rings. This is derived from the latest reboot of each hypervisor. */
 
-import { memoize } from '../../../../common/memoize.ts';
+import { memoize, memoizeWeakly } from '../../../../common/memoize.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Fleet, Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
@@ -13,9 +13,9 @@ import { Verdict } from '../../names/verdict.ts';
 import { isRingOfKinds, isWave, type Ring } from '../../options/start-limit-options.ts';
 import type { Claims } from '../../tables/claims.ts';
 import { isOwnReason } from '../../tables/disable-reason.ts';
-import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
+import { type KnownNeed, type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, type RebootRecord } from '../../tables/reboots.ts';
-import { type GuestInput, type GuestSource, RingGuests } from './ring-guests.ts';
+import { type GuestInput, type GuestSource, listOccupied, RingGuests } from './ring-guests.ts';
 
 export interface RingSettings {
   readonly rings: readonly Ring[];
@@ -66,6 +66,12 @@ export interface Rollout {
   readonly passes: readonly Pass[];
 }
 
+/** A forecast asks about each hypervisor for each ring of each night. */
+const describeNeed = memoizeWeakly((need: KnownNeed) => {
+  const update = updateOf(need);
+  return { update, key: trialKey(update) };
+});
+
 /**
  * Returns a function that finds the rollout in which a hypervisor takes its place: that of the version of its update that
  * the fewest hypervisors run. Hosts that differ in their drivers or in how far they lag thus share their rings. It returns
@@ -86,9 +92,8 @@ export function traceRollouts(
   const versionOf = (name: string): string | undefined => {
     const need = input.needs[name];
     if (need === undefined || need.need === 'unclear' || need.goesBack) return undefined;
-    const update = updateOf(need);
+    const { update, key } = describeNeed(need);
     if (bringsNothing(update)) return undefined;
-    const key = trialKey(update);
     const rank = (version: string): number =>
       selectPasses(version, update, records).length || (isLaggedBehind(version) ? 0 : -1);
     if (!chosen.has(key))
@@ -158,7 +163,8 @@ function traceRollout(
     if (freePlaces > 0)
       return withPlacesOfOtherRuns({ ...progress, completed, ring, freePlaces }, verified, input);
     completed.push(members);
-    inNoRing = inNoRing.filter((candidate) => !members.includes(candidate));
+    const placed = new Set(members);
+    inNoRing = inNoRing.filter((candidate) => !placed.has(candidate));
   }
   return { ...progress, completed, ring: undefined, freePlaces: 0 };
 }
@@ -210,9 +216,7 @@ function isSetAside({ name, up, disabled }: Hypervisor, { fleet, machines, lost 
 
 /** The kinds that have running servers. No other kind can try an update. */
 export function listKindsInUse({ hypervisors, servers }: Fleet): Set<string> {
-  const occupied = new Set(
-    servers.flatMap(({ status, hypervisor }) => (status === 'ACTIVE' ? [hypervisor] : [])),
-  );
+  const occupied = listOccupied(servers);
   return new Set(hypervisors.filter(({ name }) => occupied.has(name)).map(kindOf));
 }
 

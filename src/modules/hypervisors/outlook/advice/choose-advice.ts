@@ -10,8 +10,8 @@ import { NO_CHANGES, type SettingSteps, type Speedup, type Speedups } from './sp
 /** A time for each hypervisor. */
 type Dates = Readonly<Record<string, EpochMs>>;
 
-/** Returns when each hypervisor would be back in service after these changes. */
-export type Predict = (changes: readonly Speedup[], assumption: Assumption) => Dates;
+/** Returns when each hypervisor would be back in service after these changes. It may leave out those after `until`. */
+export type Predict = (changes: readonly Speedup[], assumption: Assumption, until?: EpochMs) => Dates;
 
 /** Returns whether these changes reach the goal. */
 type Goal = (changes: readonly Speedup[]) => boolean;
@@ -47,7 +47,8 @@ export function chooseAdvice(
 
   // A longer window reaches into the working day, so it is advised only if nothing else saves a deadline.
   const withWindow = [...speedups.bySetting, speedups.longerWindows];
-  const fewestLate = (settings: readonly SettingSteps[]) => latenessWith(largestSteps(settings)).hypervisors;
+  const fewestLate = (settings: readonly SettingSteps[]) =>
+    countLate(largestSteps(settings), dueDates, predict);
   const needsWindow = fewestLate(withWindow) < fewestLate(speedups.bySetting);
   const changeable = needsWindow ? withWindow : speedups.bySetting;
   const largest = largestSteps(changeable);
@@ -58,7 +59,9 @@ export function chooseAdvice(
     ? ['isOnTimeIfSlow']
     : ['allowsSecondNotice', 'leavesSpareDay', 'isOnTimeIfSlow'];
   const margin = margins.find((name) => goals[name](largest));
-  const comesClosest: Goal = (changes) => !isLater(latenessWith(changes), latenessWith(largest));
+  const comesClosest: Goal = (changes) =>
+    countLate(changes, dueDates, predict) <= latenessWith(largest).hypervisors &&
+    !isLater(latenessWith(changes), latenessWith(largest));
   const meetsGoal = margin === undefined ? comesClosest : goals[margin];
 
   const smallest = shrinkChanges(changeable, meetsGoal);
@@ -114,13 +117,22 @@ function keepReachable(dueDates: Dates, { bySetting, longerWindows }: Speedups, 
 
 function defineGoals(dueDates: Dates, predict: Predict): Record<Margin, Goal> {
   const isOnTime = (assumption: Assumption, spareMs: number) => (changes: readonly Speedup[]) =>
-    measureLateness(predict(changes, assumption), dueDates, spareMs).hypervisors === 0;
+    measureLateness(predict(changes, assumption, lastOf(dueDates)), dueDates, spareMs).hypervisors === 0;
   return {
     isOnTimeIfSlow: isOnTime('slow', 0),
     leavesSpareDay: isOnTime('slow', DAY_MS),
     // Servers that are created during a notice period may need a notice of their own.
     allowsSecondNotice: isOnTime('second-notice', DAY_MS),
   };
+}
+
+/** Slow settings take months, but only the nights before the deadline have to be played to count who misses it. */
+function countLate(changes: readonly Speedup[], dueDates: Dates, predict: Predict): number {
+  return measureLateness(predict(changes, 'usual', lastOf(dueDates)), dueDates).hypervisors;
+}
+
+function lastOf(dates: Dates): EpochMs {
+  return Math.max(...Object.values(dates));
 }
 
 export function largestSteps(settings: readonly SettingSteps[]): Speedup[] {

@@ -52,6 +52,7 @@ export function ownerSections(
 /** The changes that would meet a deadline. Empty if the campaign is fast enough. */
 export function describeAdvice(forecast: CampaignForecast, facts: AdviceFacts): ReportSection[] {
   const { suggestion, ownersHelp } = forecast;
+  if (forecast.isAdvicePostponed) return [];
   if (suggestion === undefined) return describeUnavoidableDelay(forecast, facts);
   const { changes, settings, settingsIfSlow = {}, finish, isEnough, stillBlockedCount } = suggestion;
   const verdict = isEnough

@@ -34,17 +34,14 @@ export function suggestChanges(
   const dueDates = listOpenDueDates(input, backlog);
   const countLate = (changes: readonly Speedup[]) =>
     measureLateness(project(changes, 'usual').dates, dueDates).hypervisors;
-  // Room shrinks and grows, so a round that restarts servers for lack of it often needs a second notice.
-  const isPrecaution =
-    meetsDueDates(project(NO_CHANGES, 'usual'), dueDates) &&
-    backlog.queue.some(({ restartsForRoom }) => restartsForRoom);
+  const isPrecaution = meetsDueDates(project(NO_CHANGES, 'usual'), dueDates) && mayNeedSecondNotice(backlog);
   const usualSpeedups = listSpeedups(scenario, backlog, plannerInput);
   const speedups = isPrecaution
     ? { ...usualSpeedups, longerWindows: [] }
     : withFewerRings(usualSpeedups, input, countLate);
   const basis = fingerprintBasis(input, dueDates, pace, speedups);
-  const predict: Predict = (changes, assumption) =>
-    project(changes, isPrecaution ? 'second-notice' : assumption).dates;
+  const predict: Predict = (changes, assumption, until) =>
+    project(changes, isPrecaution ? 'second-notice' : assumption, until).dates;
   const confirmed =
     earlierAdvice?.basis === basis ? confirmAdvice(earlierAdvice, speedups, dueDates, predict) : undefined;
   const advice = confirmed ?? chooseAdvice(speedups, dueDates, predict);
@@ -68,6 +65,20 @@ export function suggestChanges(
     stillBlockedCount: blocked.length,
     choice: { ...advice.choice, basis },
   };
+}
+
+/** False if the campaign is fast enough, so that `suggestChanges` has nothing to search for. */
+export function mayNeedChanges({ backlog, project }: Projector, input: ForecastInput): boolean {
+  const { hypervisors: late } = measureLateness(
+    project(NO_CHANGES, 'usual').dates,
+    listOpenDueDates(input, backlog),
+  );
+  return late > 0 || mayNeedSecondNotice(backlog);
+}
+
+/** Room shrinks and grows, so a round that restarts servers for lack of it often needs a second notice. */
+function mayNeedSecondNotice({ queue }: Backlog): boolean {
+  return queue.some(({ restartsForRoom }) => restartsForRoom);
 }
 
 /** A trial is given up only for a hypervisor that nothing else gets done in time, and never for a margin. */

@@ -4,7 +4,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { type AveragePace } from '../../planner/prediction.ts';
 import { NO_CHANGES } from '../advice/speedup.ts';
-import { meetsDueDates, type Suggestion, suggestChanges } from '../advice/suggest-changes.ts';
+import { mayNeedChanges, meetsDueDates, type Suggestion, suggestChanges } from '../advice/suggest-changes.ts';
 import { listRestarts } from './campaign-backlog.ts';
 import { type Projection } from './campaign-projection.ts';
 import { finishWithFailures } from './finish-with-failures.ts';
@@ -32,7 +32,12 @@ export interface CampaignForecast extends Omit<Projection, 'nights'> {
   readonly ownersHelp?: OwnersHelp;
   /** The change that meets the deadline or comes closest to it. It assumes that the owners help. */
   readonly suggestion?: Suggestion;
+  /** The dates are final, but nobody has searched for `ownersHelp` and `suggestion` yet. */
+  readonly isAdvicePostponed?: true;
 }
+
+/** For up to this many hypervisors, the search for advice takes only a second or two. */
+const QUICK_SEARCH_HYPERVISORS = 100;
 
 export function forecastCampaign(input: ForecastInput): CampaignForecast {
   const plannerInput = { ...input.plannerInput, fleet: fleetAfterCurrentWork(input.plannerInput) };
@@ -48,7 +53,11 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
   };
   const hasDeadline = Object.keys(input.dueDates).length > 0;
   if (!hasDeadline) return forecast;
-  const advice = adviseOnDeadlines(campaign, { ...input, plannerInput });
+  const isSearchLong = backlog.queue.length + backlog.blocked.length > QUICK_SEARCH_HYPERVISORS;
+  const advice =
+    input.mayPostponeAdvice && isSearchLong && mayNeedChanges(campaign, input)
+      ? { isAdvicePostponed: true as const }
+      : adviseOnDeadlines(campaign, { ...input, plannerInput });
   return { ...forecast, lacksSpareRun: lacksSpareRun(expected, input), ...advice };
 }
 

@@ -3,6 +3,7 @@
  * time, and none fails.
  */
 
+import { memoizeWeakly } from '../../../../common/memoize.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../../common/time/window.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
@@ -51,9 +52,20 @@ interface CampaignConditions extends Scenario, RunConditions {
   readonly plannerInput: RebootPlanInput;
 }
 
-export function projectCampaign(backlog: Backlog, conditions: CampaignConditions): Projection {
-  return new ProjectedCampaign(backlog, conditions).play();
+/** Runs that start after `until` are not played, and their hypervisors get no date. */
+export function projectCampaign(
+  backlog: Backlog,
+  conditions: CampaignConditions,
+  until: EpochMs = Infinity,
+): Projection {
+  return new ProjectedCampaign(backlog, conditions).play(until);
 }
+
+/** What all projections of a forecast share. */
+const prepare = memoizeWeakly((input: RebootPlanInput) => ({
+  sortFacts: findSortFacts(input),
+  fleet: { ...input.fleet, servers: input.fleet.servers.filter(({ status }) => status === 'ERROR') },
+}));
 
 class ProjectedCampaign {
   readonly #conditions: CampaignConditions;
@@ -77,22 +89,23 @@ class ProjectedCampaign {
   readonly #heldByRings = new Set<string>();
 
   constructor({ queue, blocked }: Backlog, conditions: CampaignConditions) {
-    const { fleet, needs, exclusions } = conditions.plannerInput;
+    const { needs, exclusions } = conditions.plannerInput;
+    const { sortFacts, fleet } = prepare(conditions.plannerInput);
     this.#conditions = conditions;
     this.#blocked = blocked;
     this.#remaining = new Map(queue.map((planned) => [planned.name, planned]));
     this.#load = new ProjectedLoad(conditions.plannerInput);
-    this.#sortFacts = findSortFacts(conditions.plannerInput);
-    this.#fleet = { ...fleet, servers: fleet.servers.filter(({ status }) => status === 'ERROR') };
+    this.#sortFacts = sortFacts;
+    this.#fleet = fleet;
     this.#needs = { ...needs };
     this.#latestReboots = { ...exclusions.records };
     this.#machines = { ...exclusions.machines };
   }
 
-  play(): Projection {
+  play(until: EpochMs): Projection {
     let rebootsInFirstRun = 0;
     for (const start of this.#conditions.starts) {
-      if (this.#remaining.size === 0) break;
+      if (this.#remaining.size === 0 || start > until) break;
       const overlapsLastRun = this.#backInServiceAt.values().some((end) => start < end);
       const times = findRunTimes(this.#conditions.window, start, this.#conditions.starts);
       if (times !== undefined && !overlapsLastRun) this.#playRun(times);
@@ -132,8 +145,8 @@ class ProjectedCampaign {
   #playPlan(times: RunTimes, night: EpochMs, turns: number) {
     const { backSeconds: longestRebootSeconds } = this.#conditions.plannerInput.startLimits;
     let predict = predictorFor(this.#latestReboots);
-    const predictSeconds = (planned: PlannedReboot) =>
-      predict({ ...planned, backSeconds: longestRebootSeconds });
+    const predictSeconds = ({ name, drainSeconds }: PlannedReboot) =>
+      predict({ name, drainSeconds, backSeconds: longestRebootSeconds });
     const allowed = this.#applyStartRules(this.#listReady(times, predictSeconds), times, turns);
 
     let { start } = times;
@@ -195,8 +208,9 @@ class ProjectedCampaign {
         order.filter((planned) => !waitsForRoom(planned)).map(({ name }) => name),
         work,
       );
-    const queue = withRingsFirst(ready, createRules(ready).rings);
-    const { rings, budget } = createRules(queue);
+    const unsorted = createRules(ready);
+    const queue = withRingsFirst(ready, unsorted.rings);
+    const { rings, budget } = queue === ready ? unsorted : createRules(queue);
     const whyRefused = (planned: PlannedReboot): string | undefined => {
       if (waitsForRoom(planned)) return `its servers fit elsewhere only after the reboot of ${planned.after}`;
       if (!fitsWindow(planned.needSeconds, times.start, times))

@@ -3,6 +3,7 @@
  * rebooted make its drain longer.
  */
 
+import { memoizeWeakly } from '../../../../common/memoize.ts';
 import type { Resources, Server } from '../../../openstack/fleet/cloud.ts';
 import { FleetDraft } from '../../../openstack/fleet/fleet-draft.ts';
 import { type AvoidedTargets, afterReboot } from '../../drain/targets/avoided-targets.ts';
@@ -16,18 +17,31 @@ import { withoutReservations } from '../../tables/reservations.ts';
 /** What a projected drain knows about the others. */
 type DrainState = Omit<TargetPreferences, keyof AvoidedTargets>;
 
+/** A draft replaces the list of a hypervisor's servers when they change, so most lists are looked at only once. */
+const selectMigratingFor = memoizeWeakly(({ fleet, policy }: RebootPlanInput) => {
+  const ids = new Set(listMigratingServers(fleet.servers, policy).map(({ id }) => id));
+  return memoizeWeakly((servers: readonly Server[]) => servers.filter(({ id }) => ids.has(id)));
+});
+
+const selectSmallestRunning = memoizeWeakly((servers: readonly Server[]): Server[] =>
+  servers
+    .filter(({ status }) => status === 'ACTIVE')
+    .toSorted((a, b) => a.size.ramMb - b.size.ramMb)
+    .slice(0, 1),
+);
+
 export class ProjectedLoad {
   readonly #input: RebootPlanInput;
   readonly #draft: FleetDraft;
-  /** The ids of the servers that a drain would migrate. */
-  readonly #migrating: ReadonlySet<string>;
+  /** Returns the servers that a drain would migrate. */
+  readonly #selectMigrating: (servers: readonly Server[]) => readonly Server[];
   #avoided: AvoidedTargets;
 
   constructor(input: RebootPlanInput) {
     const fleet = withoutReservations(input.fleet, input.reserved);
     this.#input = input;
     this.#draft = new FleetDraft(fleet);
-    this.#migrating = new Set(listMigratingServers(fleet.servers, input.policy).map(({ id }) => id));
+    this.#selectMigrating = selectMigratingFor(input);
     this.#avoided = input.avoided;
   }
 
@@ -41,14 +55,7 @@ export class ProjectedLoad {
 
   /** The smallest running server of each hypervisor that has any. */
   sampleGuests(): Server[] {
-    const isRunning = ({ status }: Server): boolean => status === 'ACTIVE';
-    return [...this.#draft.hosts].flatMap(
-      ({ name }) =>
-        this.#draft
-          .serversOn(name)
-          .filter(isRunning)
-          .toSorted((a, b) => a.size.ramMb - b.size.ramMb)[0] ?? [],
-    );
+    return [...this.#draft.hosts].flatMap(({ name }) => selectSmallestRunning(this.#draft.serversOn(name)));
   }
 
   usedOn(name: string): Resources {
@@ -80,8 +87,8 @@ export class ProjectedLoad {
     return targets;
   }
 
-  #guestsOn(name: string): Server[] {
-    return this.#draft.serversOn(name).filter(({ id }) => this.#migrating.has(id));
+  #guestsOn(name: string): readonly Server[] {
+    return this.#selectMigrating(this.#draft.serversOn(name));
   }
 
   #place(

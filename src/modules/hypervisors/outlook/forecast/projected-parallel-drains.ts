@@ -49,7 +49,7 @@ function chooseNext(
 ): PlannedReboot | undefined {
   const { now, outOfService } = state;
   const { parallel: limits, possibleDrains } = run;
-  if (outOfService.size >= limits.hypervisors) return undefined;
+  if (outOfService.size >= limits.hypervisors || now >= run.startBy) return undefined;
   const migrating = [...outOfService.values()].filter(({ drainedAt }) => drainedAt > now);
   const busyDomains = [...outOfService.values()].map(({ planned }) => planned.domains);
   const isCloudBusy =

@@ -32,6 +32,8 @@ export interface ForecastInput {
   readonly pace?: Partial<AveragePace>;
   /** What the last forecast has advised. It is tried before any search. */
   readonly earlierAdvice?: AdviceChoice | undefined;
+  /** Somebody is waiting for the dates, so a long search for advice is left to a second forecast. */
+  readonly mayPostponeAdvice?: boolean | undefined;
 }
 
 export type Assumption =
@@ -52,7 +54,8 @@ export interface Projector {
   readonly pace: AveragePace;
   /** The work that is left with the site's own settings. */
   readonly backlog: Backlog;
-  readonly project: (changes: readonly Speedup[], assumption: Assumption) => Projection;
+  /** With `until`, hypervisors of later runs may lack their dates. */
+  readonly project: (changes: readonly Speedup[], assumption: Assumption, until?: EpochMs) => Projection;
 }
 
 /** Plans take seconds on a large cloud, so none is made twice. */
@@ -62,7 +65,7 @@ export function createProjector(input: ForecastInput): Projector {
   const paces = varyPace({ ...averagePace(records, input.fixedDrainSeconds), ...input.pace });
   const cachedBacklog = createCache<Backlog>();
   const cachedDrains = createCache<PossibleDrains>();
-  const cachedProjection = createCache<Projection>();
+  const playedSoFar = createCache<Map<EpochMs, Projection>>();
 
   // A plan depends on the schedule only through the dates of notices.
   const hasNotices = plannerInput.lastResort !== undefined || Boolean(plannerInput.notice?.noticeHours);
@@ -72,7 +75,7 @@ export function createProjector(input: ForecastInput): Projector {
     );
   const configuredBacklog = backlogFor(applyChanges(input.scenario, NO_CHANGES));
 
-  const project: Projector['project'] = (changes, assumption) => {
+  const project: Projector['project'] = (changes, assumption, until = Infinity) => {
     const scenario = applyChanges(input.scenario, changes);
     const limits = scenario.parallel;
     const possibleDrains = cachedDrains(limits, () =>
@@ -89,7 +92,12 @@ export function createProjector(input: ForecastInput): Projector {
       assumption === 'second-notice'
         ? withSecondNotice(backlogFor(scenario), plannerInput)
         : backlogFor(scenario);
-    return cachedProjection([scenario, assumption], () => projectCampaign(backlog, conditions));
+    const played = playedSoFar([scenario, assumption], () => new Map());
+    for (const [end, projection] of played) if (end >= until) return projection;
+    const projection = projectCampaign(backlog, conditions, until);
+    const isComplete = projection.ends.length === backlog.queue.length;
+    played.set(isComplete ? Infinity : until, projection);
+    return projection;
   };
   return { pace: paces.usual, backlog: configuredBacklog, project };
 }

@@ -9,6 +9,7 @@ import {
 } from '../../../../../src/modules/hypervisors/campaign/planning/campaign-rules.ts';
 import { campaignSettings } from '../../../../../src/modules/hypervisors/options/campaign-options.ts';
 import { advisoryAddress } from '../../../../../src/modules/hypervisors/options/deadline-option.ts';
+import { AdviceKey } from '../../../../../src/modules/hypervisors/outlook/advice/deadline-advice.ts';
 import { findDeadlines } from '../../../../../src/modules/hypervisors/outlook/deadlines/advisory-deadline.ts';
 import { forecastCampaign } from '../../../../../src/modules/hypervisors/outlook/forecast/campaign-forecast.ts';
 import { describeCampaignForecast } from '../../../../../src/modules/hypervisors/outlook/forecast/describe-forecast.ts';
@@ -39,6 +40,8 @@ const window = {
 
 interface Given {
   readonly earlierAdvice?: AdviceChoice;
+  readonly count?: number;
+  readonly mayPostponeAdvice?: boolean;
   readonly hasLastResort?: boolean;
   readonly noticeHours?: number;
   readonly statuses?: LastResort['statuses'];
@@ -77,9 +80,11 @@ function forecast({
   scenario,
   aggregates = [],
   earlierAdvice,
+  count = 8,
+  mayPostponeAdvice,
 }: Given) {
   const options = Options.parse({ limit: 100, ...given });
-  const hypervisors = Array.from({ length: 8 }, (_, i) =>
+  const hypervisors = Array.from({ length: count }, (_, i) =>
     hypervisor(`hv${i}`, {
       zone: `az${i % 2}`,
       aggregates,
@@ -123,6 +128,7 @@ function forecast({
     rules: parallelRulesOf({ options }),
     dueDates,
     earlierAdvice,
+    mayPostponeAdvice,
     overheadSeconds: 0,
     fixedDrainSeconds: 0,
   });
@@ -598,4 +604,25 @@ it.each([
   });
 
   expect('jobs.reboot-hypervisors.schedule' in advice!).toBe(isDaily);
+});
+
+describe('for somebody who is waiting for the dates', () => {
+  it('leaves out the advice for a large cloud, and says nothing in its place', () => {
+    const whole = forecast({ count: 101 });
+    const { advice, sections, dates, headline } = forecast({ count: 101, mayPostponeAdvice: true });
+
+    expect(whole.advice).toBeDefined();
+    expect({ advice, dates, headline }).toEqual({
+      advice: undefined,
+      dates: whole.dates,
+      headline: whole.headline,
+    });
+    expect(sections).toEqual(
+      whole.sections.filter(({ key }) => !Object.values<string>(AdviceKey).includes(key)),
+    );
+  });
+
+  it('has the advice for a small cloud at once', () => {
+    expect(forecast({ mayPostponeAdvice: true })).toEqual(forecast({}));
+  });
 });

@@ -19,6 +19,7 @@ interface ForecastRequest {
   readonly runs: CampaignRuns;
   readonly pace?: ForecastInput['pace'];
   readonly earlierAdvice?: ForecastInput['earlierAdvice'];
+  readonly mayPostponeAdvice?: ForecastInput['mayPostponeAdvice'];
 }
 
 export function computeForecast(
@@ -30,7 +31,7 @@ export function computeForecast(
 }
 
 export function toForecastInput(options: CampaignSite['options'], request: ForecastRequest): ForecastInput {
-  const { plannerInput, dueDates, runs, pace, earlierAdvice } = request;
+  const { plannerInput, dueDates, runs, pace, earlierAdvice, mayPostponeAdvice } = request;
   const { limit, makeRoom, budgets, ringDays, parallel, parallelEmpty } = options;
   const { window } = plannerInput.startLimits;
   // A function cannot be sent to another thread.
@@ -40,6 +41,7 @@ export function toForecastInput(options: CampaignSite['options'], request: Forec
     dueDates,
     pace,
     earlierAdvice,
+    mayPostponeAdvice,
     rules,
     scenario: { ...runs, window, limit, makeRoom, budgets, ringDays, parallel, parallelEmpty },
     // A drain ends with two checks that find no guest.

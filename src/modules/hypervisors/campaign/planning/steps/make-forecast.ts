@@ -11,6 +11,7 @@ import { earliestDueDates } from '../../../outlook/deadlines/deadline-outlook.ts
 import type { FleetView } from '../../../outlook/fleet/fleet-view.ts';
 import type { Obstructed } from '../../../outlook/fleet/obstructed.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
+import type { CampaignForecast } from '../../../outlook/forecast/campaign-forecast.ts';
 import { describeCampaignForecast } from '../../../outlook/forecast/describe-forecast.ts';
 import { FORECASTS, type StoredForecast } from '../../../tables/forecasts.ts';
 import { computeForecast } from './compute-forecast.ts';
@@ -28,6 +29,8 @@ interface ForecastSubject extends PlannerInputSubject {
   readonly roundStart?: EpochMs;
   /** A run starts then, besides those of the schedule. */
   readonly extraStart?: EpochMs | undefined;
+  /** Gets the forecast without its advice, if a long search for that is about to begin. */
+  readonly beforeAdvice?: (forecast: StoredForecast) => Promise<void>;
 }
 
 export async function makeForecast(
@@ -54,26 +57,33 @@ export async function makeForecast(
 
   const runs = { starts, notBefore, cron: ctx.scheduleOf?.(CAMPAIGN_JOB).cron, concurrency: ctx.concurrency };
   const earlierAdvice = (await scope.table(FORECASTS).get(CAMPAIGN_JOB))?.adviceChoice;
-  const forecast = await computeForecast(scope, site.options, {
-    plannerInput,
-    dueDates,
-    runs,
-    earlierAdvice,
-  });
-
-  const { ownersHelp } = forecast;
-  const owners = ownersHelp === undefined ? {} : await ctx.cloud.owners(ownersHelp.servers);
-  const facts = {
-    now,
-    zone,
-    dueDates,
-    machinesNeedingMoreThanReboot,
-    owners,
-    isScheduled,
-    obstructed,
-    options: site.options,
+  const request = { plannerInput, dueDates, runs, earlierAdvice };
+  const describe = async (forecast: CampaignForecast): Promise<StoredForecast> => {
+    const { ownersHelp } = forecast;
+    const owners = ownersHelp === undefined ? {} : await ctx.cloud.owners(ownersHelp.servers);
+    const facts = {
+      now,
+      zone,
+      dueDates,
+      machinesNeedingMoreThanReboot,
+      owners,
+      isScheduled,
+      obstructed,
+      options: site.options,
+    };
+    return {
+      ...describeCampaignForecast(forecast, facts),
+      ...listAssumedPauseAndClaims(view),
+      run: ctx.runId,
+    };
   };
-  return { ...describeCampaignForecast(forecast, facts), ...listAssumedPauseAndClaims(view), run: ctx.runId };
+
+  const { beforeAdvice } = subject;
+  const mayPostponeAdvice = beforeAdvice !== undefined;
+  const forecast = await computeForecast(scope, site.options, { ...request, mayPostponeAdvice });
+  if (!forecast.isAdvicePostponed) return describe(forecast);
+  await beforeAdvice?.(await describe(forecast));
+  return describe(await computeForecast(scope, site.options, request));
 }
 
 /** Views compare these with the present pause and claims, to find out whether the forecast still holds. */

@@ -1,7 +1,13 @@
 /** Adds the cost of the round, its forecast and the state of the standing rule to the report of a campaign's dry run. */
 
 import type { EpochMs } from '../../../../../common/time/instant.ts';
-import type { ReportSection } from '../../../../../core/reports/report.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { moreToCome } from '../../../../../core/reports/more-to-come.ts';
+import {
+  addSections,
+  type ReportSection,
+  type StructuredReport,
+} from '../../../../../core/reports/report.ts';
 import { toSentences } from '../../../../../core/reports/text.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
@@ -9,11 +15,14 @@ import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts'
 import { findNextTurns, isObstructedSection } from '../../../outlook/fleet/obstructed.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { describeMissingInstall, summarizeRule } from '../../../outlook/standing-rule/rule-report.ts';
-import type { ForecastRecord } from '../../../tables/forecasts.ts';
+import type { ForecastRecord, StoredForecast } from '../../../tables/forecasts.ts';
 import { describeRoundCost } from '../../reports/round-cost.ts';
 import { isDeadlineConfigured } from '../../steps/deadline-reports/campaign-deadline.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
 import { type CampaignPlan, reportOnPlan } from './plan-campaign.ts';
+
+const ADVICE_FOLLOWS =
+  'The plan and its dates are final. Nightshift is now checking which settings would help with the deadline.';
 
 export async function previewForecast(
   ctx: CampaignContext,
@@ -21,31 +30,66 @@ export async function previewForecast(
   deadline: EpochMs | undefined,
 ): Promise<void> {
   if (deadline === undefined && ctx.scheduleOf === undefined) return;
+  // `status` and the console show only a forecast for the site's own settings.
+  const hasOwnDeadline = deadline !== undefined && !isDeadlineConfigured(ctx);
+  const isStored = !hasOwnDeadline && !hasOwnOptions(ctx);
   const label = 'Update the forecast';
   const result = await tryStep(() =>
     ctx.step('forecast', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
+      const beforeAdvice = async (dates: StoredForecast): Promise<void> => {
+        // The rule is judged by these dates. Nobody else sees them, because the step replaces them before it ends.
+        if (isStored) storeForecast(ctx, scope, dates);
+        const rule = hasStandingRule(ctx) ? await describeStandingRule(ctx, scope) : [];
+        const report = reportWithForecast(ctx, plan, { found: dates, rule });
+        ctx.report(addSections(report, moreToCome(ADVICE_FOLLOWS)));
+      };
       const { needs, obstructed } = plan;
-      const forecast = await makeForecast(ctx, scope, { site: ctx, needs, obstructed, deadline });
-      // `status` and the console show only a forecast for the site's own settings.
-      const hasOwnDeadline = deadline !== undefined && !isDeadlineConfigured(ctx);
-      if (!hasOwnDeadline && !hasOwnOptions(ctx)) storeForecast(ctx, scope, forecast);
+      const forecast = await makeForecast(ctx, scope, {
+        site: ctx,
+        needs,
+        obstructed,
+        deadline,
+        beforeAdvice,
+      });
+      if (isStored) storeForecast(ctx, scope, forecast);
       return forecast;
     }),
   );
-  const forecast = result.ok ? result.value : undefined;
+  const rule = hasStandingRule(ctx)
+    ? await ctx.step(
+        'check the standing rule',
+        { effect: 'read', label: 'Check the standing rule' },
+        (scope) => describeStandingRule(ctx, scope),
+      )
+    : [];
+  ctx.report(reportWithForecast(ctx, plan, { found: result.ok ? result.value : result.error, rule }));
+}
+
+interface Outlook {
+  /** The forecast, or why there is none. */
+  readonly found: StoredForecast | Error;
+  readonly rule: readonly string[];
+}
+
+function reportWithForecast(
+  ctx: CampaignContext,
+  plan: CampaignPlan,
+  { found, rule }: Outlook,
+): StructuredReport {
   const zone = ctx.zone ?? ctx.window?.zone ?? 'UTC';
-  const rule = { key: 'rule', title: 'Security updates', text: (await describeStandingRule(ctx)).join(' ') };
-  const sections = result.ok ? forecastSections(result.value) : [failureSection(result.error)];
+  const forecast = found instanceof Error ? undefined : found;
+  const sections = found instanceof Error ? [failureSection(found)] : forecastSections(found);
   // The state of the rule already says that its deadline should be met, and when the work should be done.
-  const isRepeated = rule.text !== '' && ctx.options.by === undefined && forecast?.onTime === true;
-  ctx.report(
-    reportOnPlan(ctx, plan, {
-      fitting: ctx.window && forecast?.firstRun,
-      turns: findNextTurns(forecast?.dates ?? {}, { now: ctx.now().getTime(), zone }),
-      round: forecast && describeRoundCost(plan, forecast, zone),
-      firstSections: [rule, ...sections.filter(({ key }) => !isRepeated || key !== 'forecast')],
-    }),
-  );
+  const isRepeated = rule.length > 0 && ctx.options.by === undefined && forecast?.onTime === true;
+  return reportOnPlan(ctx, plan, {
+    fitting: ctx.window && forecast?.firstRun,
+    turns: findNextTurns(forecast?.dates ?? {}, { now: ctx.now().getTime(), zone }),
+    round: forecast && describeRoundCost(plan, forecast, zone),
+    firstSections: [
+      { key: 'rule', title: 'Security updates', text: rule.join(' ') },
+      ...sections.filter(({ key }) => !isRepeated || key !== 'forecast'),
+    ],
+  });
 }
 
 /** Whether an operator is trying other options than those of the configuration. */
@@ -57,18 +101,16 @@ function failureSection({ message }: Error): ReportSection {
   return { key: 'forecast', title: 'Forecast', text: toSentences('There is no forecast', message) };
 }
 
-/**
- * The state of the standing rule as `status` shows it, which a plan without reboots does not tell. The rule is judged
- * by the configuration, so a run with other options says nothing about it.
- */
-async function describeStandingRule(ctx: CampaignContext): Promise<string[]> {
-  if (ctx.patchWithin === undefined || hasOwnOptions(ctx)) return [];
-  const label = 'Check the standing rule';
-  return ctx.step('check the standing rule', { effect: 'read', label }, async (scope) => {
-    const view = await readViewInStep(ctx, scope);
-    if (view.rule === undefined) return [];
-    return [summarizeRule(view.rule, view), ...describeMissingInstall(view.rule, view.site.rules)];
-  });
+/** The rule is judged by the configuration, so a run with other options says nothing about it. */
+function hasStandingRule(ctx: CampaignContext): boolean {
+  return ctx.patchWithin !== undefined && !hasOwnOptions(ctx);
+}
+
+/** The state of the standing rule as `status` shows it, which a plan without reboots does not tell. */
+async function describeStandingRule(ctx: CampaignContext, scope: StepScope): Promise<string[]> {
+  const view = await readViewInStep(ctx, scope);
+  if (view.rule === undefined) return [];
+  return [summarizeRule(view.rule, view), ...describeMissingInstall(view.rule, view.site.rules)];
 }
 
 /** Returns the sections of the forecast without its obstacles, which the plan already lists. */

@@ -3,9 +3,9 @@
  * time, of months of patching, of rehearsals, and of the start time of a large simulated cloud.
  *
  *   node test/suites/bench/campaign.ts [--json]
- *     [--only life | simulator | sequential | parallel | load | signs | memory | dry-run
- *             | outage | late-drain | forecast | planning | rehearsal | recommend]
- *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001] [--against CHECKOUT_OF_0.6.0]
+ *     [--only life | simulator | sequential | parallel | load | signs | memory
+ *             | late-drain | forecast | planning | rehearsal | recommend]
+ *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001]
  *     [--fleets 5] [--fleet-size 24] [--percent-full 75] [--weeks 26] [--defragment] [--settings JSON]
  *
  * The last line is for `life`, which plays months of operation. `--defragment` adds a second run with defragmentation.
@@ -17,7 +17,6 @@ import { parseArgs } from 'node:util';
 import { measureCampaign } from './campaign-night.ts';
 import { measureCloudLoad } from './cloud-load.ts';
 import { measureDaemonMemory } from './daemon-memory.ts';
-import { measureDryRun, measureOutagePreviews } from './dry-run-cost.ts';
 import { type Figure, machineWith, renderMeasured } from './figures.ts';
 import { measureForecasts } from './forecast-cost.ts';
 import { measureLateDrain } from './late-drain.ts';
@@ -32,7 +31,6 @@ const { values } = parseArgs({
   options: {
     json: { type: 'boolean' },
     only: { type: 'string' },
-    against: { type: 'string' },
     large: { type: 'boolean', default: false },
     seed: { type: 'string', default: '7001' },
     fleets: { type: 'string', default: sized({ full: '5', tiny: '1' }) },
@@ -77,8 +75,6 @@ const parts: Readonly<Record<string, () => Promise<Figure[]> | AsyncIterable<Fig
   load: measureCloudLoad,
   signs: measureSigns,
   memory: measureDaemonMemory,
-  'dry-run': () => measureDryRun(values.against),
-  outage: measureOutagePreviews,
   'late-drain': measureLateDrain,
   forecast: () => measureForecasts(seed),
   planning: measurePlanning,

@@ -12,12 +12,14 @@ import { type Figure, machineWith, renderMarkdown } from './figures.ts';
 import { exitCodeOf, sized } from './size.ts';
 
 /** Measures a site with this many hosts. Figures of different sites share a row if their `what` is the same. */
-type Part = (hosts: number) => Promise<Figure[]> | AsyncIterable<Figure>;
+type Part = (hosts: number) => Promise<Figure[] | AsyncIterable<Figure>> | AsyncIterable<Figure>;
 
 const parts: Readonly<Record<string, Part>> = {
   // start
   // runs
-  // night
+  'dry-run': async (hosts) => (await import('./interfaces-night.ts')).measureDryRun(hosts),
+  outage: async (hosts) => (await import('./interfaces-night.ts')).measureOutagePreviews(hosts),
+  jobs: async (hosts) => (await import('./interfaces-night.ts')).measureJobs(hosts),
   // servers
 };
 

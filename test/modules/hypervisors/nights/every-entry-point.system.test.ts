@@ -3,7 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import { nightTable } from '../../../../src/modules/hypervisors/tables/nights.ts';
+import { WATCHED_MACHINES } from '../../../../src/modules/hypervisors/tables/watched-machines.ts';
 import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
+import { reboot } from '../../../../src/simulation/cloud/power.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
 const TUESDAY = { armed: true, schedule: '30 22 * * tue' };
@@ -69,6 +71,26 @@ it('a YAML job gives an untried kernel only to the first ring', async () => {
 
   expect(site.events('reboot asked').map(({ hypervisor }) => hypervisor)).toEqual(['hv1', 'hv2']);
 });
+
+it.for([
+  ['a YAML job', { rack: TUESDAY }],
+  ['a single reboot', { 'reboot-hypervisor': { ...TUESDAY, options: { hypervisor: 'hv1' } } }],
+  ['a maintenance', { firmware: TUESDAY, 'drain-hypervisor': { armed: true } }],
+] as const)(
+  '%s gives an update the trial of its kind where no fleet check has ever run',
+  async ([, jobs]) => {
+    const drain = { reason: 'Firmware', until: '30m' };
+    const ownJobs = { rack: rebootOf('hv1'), firmware: { ...rebootOf('hv1'), steps: [{ drain }] } };
+    const site = await openDaemonSite({ jobs, ownJobs, gpuNodes: ['hv4'] });
+
+    await site.skip(0.75 * HOUR_MS);
+    if ('firmware' in jobs) reboot(site.world, site.world.named('hv1'));
+    await site.pass(0.75 * HOUR_MS);
+
+    const { boot } = (await site.engine.control.row(WATCHED_MACHINES, 'hv1')) ?? {};
+    expect(boot?.trial).toMatchObject({ kind: expect.any(String), hosts: 2 });
+  },
+);
 
 it.for([
   ['armed', {}, { disabled: 1, mailsToOwners: 1 }],

@@ -1,9 +1,11 @@
 /** The kind that fleet checks store for a host, and what does and does not change it. */
 
 import { expect, it } from 'vitest';
-import type { SeenHypervisor } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { LAST_SEEN, type SeenHypervisor } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { mergeFleetCheck } from '../../../../src/modules/hypervisors/tables/merge-last-seen.ts';
+import { recordKinds } from '../../../../src/modules/hypervisors/tables/steps/record-seen.ts';
 import type { Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
+import { memoryScope } from '../support/memory-scope.ts';
 import { question } from '../support/plan-question.ts';
 
 type Sight = Partial<Hypervisor> & Pick<Server, 'pinned'>;
@@ -42,4 +44,25 @@ it.each<[string, Sight[], string]>([
   }
 
   expect(rows.get('hv1')?.kind).toBe(kind);
+});
+
+it('keeps the rows of hosts that no fleet check has asked in step with Nova, and adds only a kind to the others', async () => {
+  const seen = { at: '2027-01-01T00:00:00.000Z', up: false, aggregates: [], servers: 0 };
+  const answer = { need: 'no', why: 'it runs the newest kernel', at: seen.at };
+  const { scope, stored } = memoryScope('2027-01-12T22:00:00.000Z', [
+    [LAST_SEEN, 'asked', { ...seen, answer }],
+    [LAST_SEEN, 'repaired', seen],
+    [LAST_SEEN, 'removed', seen],
+  ]);
+  const { fleet } = question({ asked: {}, repaired: {}, added: {} });
+
+  await recordKinds({ ...scope, since: scope.now() }, fleet);
+
+  const kind = expect.any(String);
+  expect(Object.keys(stored(LAST_SEEN))).toEqual(['asked', 'repaired', 'added']);
+  expect(stored(LAST_SEEN)).toMatchObject({
+    asked: { ...seen, answer, kind },
+    repaired: { up: true, kind },
+    added: { up: true, kind },
+  });
 });

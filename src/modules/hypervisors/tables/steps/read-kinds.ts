@@ -7,7 +7,7 @@ import { LAST_SEEN, type SeenHypervisor } from '../last-seen.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
-/** By the name of the hypervisor. One that no fleet check has seen is missing. */
+/** By the name of the hypervisor. One that no run has seen is missing. */
 export async function readKinds({ table }: Scope): Promise<Record<string, string>> {
   return listKinds(await table(LAST_SEEN).all(({ kind }) => ({ kind })));
 }

@@ -2,7 +2,6 @@
 
 import type { StepScope } from '../../../../core/context.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
-import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
 import { BATCHES } from '../batches.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../last-seen.ts';
 import { type FleetCheck, mergeFleetCheck } from '../merge-last-seen.ts';
@@ -30,10 +29,20 @@ export async function recordHypervisorChange(
   if (seen !== undefined) table(LAST_SEEN).set(name, { ...seen, ...change });
 }
 
-/** Remembers the kind of one hypervisor before its reboot can change what it shows. Pass a fleet of `withRememberedKinds`. */
-export async function recordKind({ table }: StepScope, fleet: Fleet, name: string): Promise<void> {
-  const host = fleet.hypervisors.find((one) => one.name === name);
-  const seen = await table(LAST_SEEN).get(name);
-  if (host === undefined || seen === undefined || seen.kind === kindOf(host)) return;
-  table(LAST_SEEN).set(name, { ...seen, kind: kindOf(host), hardware: host.hardware });
+/**
+ * Remembers the kinds before a reboot can change what a hypervisor shows. A trial is judged by the rows of all
+ * hypervisors, so those that no fleet check has asked get theirs here. Pass a fleet that this step has read.
+ */
+export async function recordKinds({ table, since, now }: StepScope, fleet: Fleet): Promise<void> {
+  const rows = table(LAST_SEEN);
+  const before = await rows.all();
+  const after = mergeFleetCheck(before, { fleet, needs: {}, at: since.getTime() }, now().getTime());
+  for (const [name, { answer }] of before) if (answer === undefined && !after.has(name)) rows.delete(name);
+  for (const [name, seen] of after) {
+    const stored = before.get(name);
+    const { kind, hardware, up, disabled } = seen;
+    if (stored?.answer === undefined && (up !== stored?.up || disabled !== stored.disabled))
+      rows.set(name, seen);
+    else if (kind !== stored?.kind) rows.set(name, { ...seen, ...stored, kind, hardware });
+  }
 }

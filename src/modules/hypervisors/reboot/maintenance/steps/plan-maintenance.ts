@@ -1,4 +1,4 @@
-/** Decides whether a hypervisor can be drained for a maintenance, and what that does to its servers. Changes nothing. */
+/** Decides whether a hypervisor can be drained for a maintenance, and what that does to its servers. Changes nothing in the cloud. */
 
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../core/context.ts';
@@ -14,6 +14,7 @@ import type { RebootPlan } from '../../../planner/reboot-plan.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
 import type { HostMaintenance } from '../../../tables/maintenances.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
+import { recordKinds } from '../../../tables/steps/record-seen.ts';
 import { askNeed } from '../../../updates/reboot-need/steps/ask-need.ts';
 import { readInputForOne } from '../../steps/readiness/read-input-for-one.ts';
 import { checkReadiness } from '../../steps/readiness/readiness.ts';
@@ -65,7 +66,9 @@ export async function planMaintenance(
     need: await readNeedForMaintenance(ctx, name, scope),
     settings,
   });
-  const fleet = asTakenOver(await ctx.cloud.trackedFleet([name]), name, ctx.takenOver);
+  const tracked = await ctx.cloud.trackedFleet([name]);
+  if (ctx.acting) await recordKinds(scope, tracked);
+  const fleet = asTakenOver(tracked, name, ctx.takenOver);
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   const exclusions = await readOthersExclusions(ctx, scope);
   // An unarmed job still shows what it would do.

@@ -17,7 +17,7 @@ import { isUnderWay, type LastResort, serversToNotify } from '../../../planner/r
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
 import type { KnownNeed, RebootNeed } from '../../../tables/reboot-need.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
-import { recordKind } from '../../../tables/steps/record-seen.ts';
+import { recordKinds } from '../../../tables/steps/record-seen.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import type { Refresh } from '../../../updates/package-managers/package-probe.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
@@ -110,7 +110,7 @@ async function examineHypervisor(
   if (need.need === 'no') return { kind: 'no-reboot-needed', why: need.why };
 
   const fleet = await withRememberedKinds(scope, await ctx.cloud.trackedFleet([name]));
-  await recordKind(scope, fleet, name);
+  await recordKinds(scope, fleet);
   const exclusions = await relevantExclusions(ctx, scope);
   const allStopped = whyAllStopped(exclusions);
   if (allStopped !== undefined) return obstructed(allStopped);

@@ -1,4 +1,4 @@
-/** Plans an outage from the cloud as it is now. Changes nothing. For use inside a step. */
+/** Plans an outage from the cloud as it is now. Changes nothing there. For use inside a step. */
 
 import type { StepScope } from '../../../../../../core/context.ts';
 import { withCandidates } from '../../../../../openstack/fleet/candidates.ts';
@@ -12,6 +12,7 @@ import type { MaintenanceContext } from '../../../../options/maintenance-options
 import { ownerRulesOf } from '../../../../options/owner-options.ts';
 import { BANDWIDTH } from '../../../../tables/bandwidth.ts';
 import { withRememberedKinds } from '../../../../tables/steps/read-kinds.ts';
+import { recordKinds } from '../../../../tables/steps/record-seen.ts';
 import { type OutageInput, planOutage } from '../plan-outage.ts';
 
 const PLANNER = import.meta.resolve('../plan-outage.ts');
@@ -26,13 +27,14 @@ export async function readOutagePlan(
 }
 
 async function readInput(
-  { cloud, options, window }: MaintenanceContext,
+  { acting, cloud, options, window }: MaintenanceContext,
   scope: StepScope,
   request: OutageRequest,
   others: readonly OtherOutage[],
 ): Promise<OutageInput> {
   const sources = new Set([request, ...others].flatMap(({ hosts }) => hosts));
   const tracked = await withRememberedKinds(scope, await cloud.trackedFleet(request.hosts));
+  if (acting) await recordKinds(scope, tracked);
   const fleet = await withCandidates(cloud, tracked, ({ hypervisor }) => sources.has(hypervisor));
   const leaving = fleet.servers.filter(({ hypervisor }) => sources.has(hypervisor));
   const failures = await readFailedDepartures(scope);

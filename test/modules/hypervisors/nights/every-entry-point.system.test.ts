@@ -92,6 +92,41 @@ it.for([
   },
 );
 
+it('a YAML job does not go on with a hypervisor that its run of reboot-hypervisor has not rebooted', async () => {
+  const job = { name: 'reboot-hypervisor', options: { hypervisor: '{{ target.name }}' } };
+  const rack = { ...rebootOf('hv1', 'hv2', 'hv3'), steps: [{ job }, { name: 'afterwards', ssh: ['true'] }] };
+  const jobs = { rack: TUESDAY, 'reboot-hypervisor': { armed: true } };
+  const site = await openDaemonSite({ jobs, ownJobs: { rack } });
+
+  await site.skip(3 * HOUR_MS);
+
+  const [run] = await site.engine.runs.list({ job: 'rack', limit: 1 });
+  const steps = await site.engine.runs.journal(run!.id);
+  expect(site.patched()).toEqual(['hv1', 'hv2']);
+  expect(steps.filter(({ key }) => key.includes('afterwards'))).toHaveLength(2);
+  expect((await site.engine.runs.get(run!.id))?.report?.headline).toBe(
+    '2 hypervisors succeeded and 1 was skipped.',
+  );
+});
+
+it('a YAML job reboots the rest of a list if one hypervisor is skipped, and then ends', async () => {
+  const job = { name: 'reboot-hypervisor', options: { hypervisor: '{{ item }}' } };
+  const steps = [
+    { job, forEach: ['hv1', 'hv2'] },
+    { name: 'afterwards', on: 'hv2', ssh: ['true'] },
+  ];
+  const jobs = { rack: TUESDAY, 'reboot-hypervisor': { armed: true } };
+  const ownJobs = { rack: { summary: 'Reboot a list', steps } };
+  const site = await openDaemonSite({ jobs, ownJobs, gpuNodes: ['hv1'] });
+
+  await site.skip(2 * HOUR_MS);
+
+  const [run] = await site.engine.runs.list({ job: 'rack', limit: 1 });
+  const journal = await site.engine.runs.journal(run!.id);
+  expect([run!.state, site.patched()]).toEqual(['succeeded', ['hv2']]);
+  expect(journal.filter(({ key }) => key.includes('afterwards'))).toEqual([]);
+});
+
 it.for([
   ['armed', {}, { disabled: 1, mailsToOwners: 1 }],
   ['disarmed', { jobs: DISARMED }, { disabled: 0, mailsToOwners: 0 }],

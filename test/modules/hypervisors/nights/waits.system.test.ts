@@ -153,6 +153,22 @@ it('keeps a YAML job and its consents waiting while the rings hold the hyperviso
   expect(site.mailsToOwners().filter(({ subject }) => subject.includes('May we restart'))).toHaveLength(1);
 });
 
+it('keeps a YAML job and its consents waiting if the health check refuses the hypervisor at the last moment', async () => {
+  const { site, agree, states } = await openWaitingJob({ gate: { patienceMinutes: 0, errorServers: 0 } });
+  const neighbour = site.world.server('web-hv2-0')!;
+  site.beforeStep(/^gate before hv1/, () => (neighbour.vmState = 'error'));
+  await agree();
+  for (let look = 0; look < 18 && neighbour.vmState !== 'error'; look += 1) await site.pass(HOUR_MS / 12);
+  await site.pass(HOUR_MS / 6);
+  expect([await states(), site.disabled(), neighbour.vmState]).toEqual([['waiting'], ['hv1'], 'error']);
+
+  neighbour.vmState = 'active';
+  await site.pass(HOUR_MS);
+
+  expect([await states(), site.disabled(), site.patched()]).toEqual([['succeeded'], [], ['hv1']]);
+  expect(site.mailsToOwners().filter(({ subject }) => subject.includes('May we restart'))).toHaveLength(1);
+});
+
 it('fails a YAML job once the rings have held its hypervisor back for `waitDays`', async () => {
   const jobs = {
     'reboot-hypervisors': { options: { ...ONE_RING.options, ringDays: 7 } },

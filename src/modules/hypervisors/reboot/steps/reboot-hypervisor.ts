@@ -10,7 +10,7 @@ import { Verdict } from '../../names/verdict.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
 import { type Attempt, returnFailedHost } from '../repair/steps/return-failed-host.ts';
-import { awaitTurnAfterWait, checkAfterWait } from '../waits/steps/await-turn.ts';
+import { awaitTurnAfterWait, checkAfterWait, isReadyAfterOwnWait } from '../waits/steps/await-turn.ts';
 import { beginWait, giveUpWait } from '../waits/steps/begin-and-end.ts';
 import { beginDowntime, type Downtime, hasStoppedServers } from './downtime.ts';
 import { emptyHypervisor } from './empty-hypervisor.ts';
@@ -66,8 +66,10 @@ async function rebootIfNeeded(work: RebootWork, check: HypervisorCheck): Promise
 
   const notStarted = await takeOutOfService(work, check);
   if (notStarted !== undefined) return notStarted;
-  if (check.kind === 'must-wait') return waitForServers(work, check);
+  return check.kind === 'must-wait' ? waitForServers(work, check) : rebootDisabled(work, check);
+}
 
+async function rebootDisabled(work: RebootWork, check: ReadyToDrain): Promise<HypervisorResult> {
   const downtime = beginDowntime(work, check);
   const result = await drainAndReboot(downtime);
   const { isBackWithoutReboot, ...recorded } = await recordResult(
@@ -94,7 +96,8 @@ async function waitForServers(work: RebootWork, { why }: MustWait): Promise<Hype
   if (!waitsInRun && (!isReady || askedBy === 'campaign')) return stillWaiting;
   const check = await (waitsInRun ? awaitTurnAfterWait(work) : checkAfterWait(work));
   if (check === undefined) return stillWaiting;
-  if (check.kind === 'ready' && check.waitingRun === ctx.runId) return rebootIfNeeded(work, check);
+  if (isReadyAfterOwnWait(work, check))
+    return waitsInRun ? rebootDisabled(work, check) : rebootIfNeeded(work, check);
   const isUnneeded = check.kind === 'no-reboot-needed';
   if (!isUnneeded && !waitsInRun) return stillWaiting;
   const end = isUnneeded

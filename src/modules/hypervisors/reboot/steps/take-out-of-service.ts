@@ -18,10 +18,14 @@ import type { RebootWork } from './reboot-work.ts';
 import { recordOutcome } from './record-outcome.ts';
 import { enableWithoutReboot, skipHypervisor } from './return-to-service.ts';
 
-/** Returns undefined once the hypervisor is disabled for this run, and otherwise the result with which the run ends. */
+/**
+ * Returns undefined once the hypervisor is disabled for this run, and otherwise the result with which the run ends. A run
+ * that has waited for the hypervisor may try again, with another `suffix`.
+ */
 export async function takeOutOfService(
   work: RebootWork,
   check: ReadyToDrain | MustWait,
+  suffix = '',
 ): Promise<HypervisorResult | undefined> {
   const { ctx, name } = work;
   const checkedAt = ctx.now();
@@ -46,10 +50,14 @@ export async function takeOutOfService(
 
   const unhealthy =
     check.kind === 'ready'
-      ? await queueForDrain(work, {
-          isEmpty: check.before.guests === 0,
-          doubtedKind: check.before.doubtedKind,
-        })
+      ? await queueForDrain(
+          work,
+          {
+            isEmpty: check.before.guests === 0,
+            doubtedKind: check.before.doubtedKind,
+          },
+          suffix,
+        )
       : undefined;
   if (unhealthy !== undefined) return skipHypervisor(work, unhealthy);
 
@@ -59,14 +67,14 @@ export async function takeOutOfService(
   };
   const disabled = await tryStep(() =>
     disableInNova(ctx, name, (scope) => whyNotNow(work, { check, checkedAt }, scope), {
-      key: isSecondTime ? `take ${name} after its wait` : undefined,
+      key: isSecondTime ? `take ${name} after its wait${suffix}` : undefined,
       waitingRun,
       record,
       goesBack: check.before?.goesBack,
       goesForward: check.before?.goesForward,
     }),
   );
-  if (!disabled.ok) return undoDisabling(work, check, disabled.error);
+  if (!disabled.ok) return undoDisabling(work, check, disabled.error, suffix);
   return disabled.value && skipHypervisor(work, disabled.value);
 }
 
@@ -85,10 +93,17 @@ async function undoDisabling(
   { ctx, name }: RebootWork,
   check: ReadyToDrain | MustWait,
   error: Error,
+  suffix: string,
 ): Promise<HypervisorResult> {
   if (check.kind === 'ready' && check.waitingRun !== undefined) {
     // If the request has not reached Nova, the hypervisor goes on waiting.
-    await enableInNova(ctx, name, { moved: [], reason: ownReason(ctx), pollMs: ctx.options.pollMs });
+    const step: typeof ctx.step = (key, options, act) =>
+      ctx.step(`${key} after its wait${suffix}`, options, act);
+    await enableInNova(ctx.options.waitsInRun ? { ...ctx, step } : ctx, name, {
+      moved: [],
+      reason: ownReason(ctx),
+      pollMs: ctx.options.pollMs,
+    });
     return skipHypervisor({ ctx, name }, asReason('step-failed', error.message));
   }
   const result = await enableWithoutReboot(ctx, name, { why: error.message, moved: [] });

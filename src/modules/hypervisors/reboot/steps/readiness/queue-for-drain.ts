@@ -20,11 +20,12 @@ interface QueuedHost {
 
 /**
  * Waits until no other run is draining or rebooting a hypervisor. The obstacle is a health check of the cloud that has
- * begun to fail since this run joined the queue.
+ * begun to fail since this run joined the queue. `suffix` sets the steps of a further try apart.
  */
 export async function queueForDrain(
   { ctx, name }: HypervisorWork<QueueSettings>,
   host: QueuedHost = {},
+  suffix = '',
 ): Promise<Reason<ObstacleCode> | undefined> {
   if (ctx.options.isCheckedByCampaign) {
     await takeSlot(ctx, host);
@@ -32,12 +33,14 @@ export async function queueForDrain(
   }
   // A person who starts a run may be repairing the damage of an earlier reboot.
   const baseline = await tryStep(() =>
-    takeBaseline(ctx, `baseline for ${name}`, { acceptsAllFaults: ctx.options.askedBy === 'person' }),
+    takeBaseline(ctx, `baseline for ${name}${suffix}`, {
+      acceptsAllFaults: ctx.options.askedBy === 'person',
+    }),
   );
   if (!baseline.ok)
     return asReason('step-failed', joinClauses('nothing was started', messageOf(baseline.error)));
   await takeSlot(ctx, host);
-  const { why } = await whyUnhealthy(ctx, name, baseline.value, `gate before ${name}`);
+  const { why } = await whyUnhealthy(ctx, name, baseline.value, `gate before ${name}${suffix}`);
   return why === null ? undefined : asReason('unhealthy', why);
 }
 

@@ -5,8 +5,9 @@ import { waitForWindow, whyOutside } from '../../../../../core/steps/maintenance
 import { longestBootTimeout } from '../../../options/boot-timeout.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { checkHypervisor } from '../../steps/readiness/check-hypervisor.ts';
-import type { HypervisorCheck } from '../../steps/readiness/check-result.ts';
+import type { HypervisorCheck, ReadyToDrain } from '../../steps/readiness/check-result.ts';
 import type { RebootWork } from '../../steps/reboot-work.ts';
+import { takeOutOfService } from '../../steps/take-out-of-service.ts';
 import { waitTermsOf } from '../wait-terms.ts';
 
 const TRY_EVERY_MS = 30 * MINUTE_MS;
@@ -20,8 +21,9 @@ export async function checkAfterWait(work: RebootWork, suffix = ''): Promise<Hyp
 }
 
 /**
- * Keeps a YAML job open, because its later steps count on the reboot. While the rings, a stop or another obstacle hold the
- * hypervisor back, its wait and the consents stay. The daemon ends the wait if that lasts too long.
+ * Keeps a YAML job open, because its later steps count on the reboot. While the rings, a stop, the health check or another
+ * obstacle hold the hypervisor back, its wait and the consents stay. The daemon ends the wait if that lasts too long.
+ * A check that is `ready` for this run's wait means that the hypervisor has been taken for its reboot.
  */
 export async function awaitTurnAfterWait(work: RebootWork): Promise<HypervisorCheck> {
   const { ctx, name } = work;
@@ -34,8 +36,17 @@ export async function awaitTurnAfterWait(work: RebootWork): Promise<HypervisorCh
     await ctx.lease(`hypervisor ${name}`, 'the hypervisor is reserved for its reboot');
     const check = await checkAfterWait(work, suffix);
     if (check === undefined) continue;
-    if (!isWaiting || check.kind === 'ready' || check.kind === 'no-reboot-needed') return check;
+    if (isReadyAfterOwnWait(work, check)) {
+      if ((await takeOutOfService(work, check, suffix)) === undefined) return check;
+    } else if (!isWaiting || check.kind === 'ready' || check.kind === 'no-reboot-needed') return check;
   }
+}
+
+export function isReadyAfterOwnWait(
+  { ctx }: RebootWork,
+  check: HypervisorCheck,
+): check is ReadyToDrain & { waitingRun: string } {
+  return check.kind === 'ready' && check.waitingRun === ctx.runId;
 }
 
 /** Returns false if the wait has been given up instead. */

@@ -32,9 +32,9 @@ export function beginSentence(text: string): string {
   return FUNCTION_WORD.test(text) || WORD_OF_STORED_REASON.test(text) ? capitalised(text) : text;
 }
 
-/** A suggested command at the end gets no full stop, which would be copied with it. */
+/** A suggested command at the end gets no full stop, which would be copied with it. A quoted sentence has its own. */
 export function endSentence(text: string): string {
-  const isComplete = text === '' || /[.?!…:]$|(?:^|: +)(?:nightshift|openstack) /.test(text);
+  const isComplete = text === '' || /[.?!…:]$|[.?!]"$|(?:^|: +)(?:nightshift|openstack) /.test(text);
   return isComplete ? text : `${text}.`;
 }
 

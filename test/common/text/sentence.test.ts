@@ -6,6 +6,11 @@ import { joinClauses } from '../../../src/common/text/sentence.ts';
 it.each([
   [['it failed', 'the disk is full'], 'it failed. The disk is full'],
   [['it failed.', undefined, 'cannot read the key'], 'it failed. Cannot read the key'],
+  [
+    ['2.4 is withdrawn: "It loses data."', 'the update stops'],
+    '2.4 is withdrawn: "It loses data." The update stops',
+  ],
+  [['kim has claimed it: "disk swap"', 'it stays'], 'kim has claimed it: "disk swap". It stays'],
   [['it failed', 'hv01 is down'], 'it failed. hv01 is down'],
   [['it failed', 'update failed on hv01'], 'it failed. update failed on hv01'],
   [['it failed', 'left disabled for a person: hv02'], 'it failed. Left disabled for a person: hv02'],

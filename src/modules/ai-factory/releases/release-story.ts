@@ -192,7 +192,9 @@ function listEvents(release: ReleaseRecord, { update, mails }: ReleaseFacts): Re
       .map(({ date, subject }) => ({ at: date, text: `The vendor wrote again: "${subject}".` })),
     confirmed && {
       at: confirmed.at,
-      text: `${plainName(confirmed.by)} confirmed SHA-256 ${confirmed.sha256}: "${plainName(confirmed.why, 300)}".`,
+      text: endSentence(
+        `${plainName(confirmed.by)} confirmed SHA-256 ${confirmed.sha256}: "${plainName(confirmed.why, 300)}"`,
+      ),
     },
     bundle && {
       at: bundle.at,
@@ -200,7 +202,7 @@ function listEvents(release: ReleaseRecord, { update, mails }: ReleaseFacts): Re
     },
     correction && {
       at: correction.at,
-      text: `${plainName(correction.by)} corrected the plan: "${plainName(correction.why, 300)}". ${describeCorrection(correction)}`,
+      text: `${plainName(correction.by)} corrected the plan: ${endSentence(`"${plainName(correction.why, 300)}"`)} ${describeCorrection(correction)}`,
     },
     ...told
       .slice(-MAX_OF_A_KIND)
@@ -237,7 +239,7 @@ function updateEvents({ version, run, told, done, endedAt }: UpdateProgress): Re
       text:
         by === undefined
           ? `${name} was updated to ${version}.`
-          : `${plainName(by)} confirmed the update of ${name}: "${plainName(why, 300)}".`,
+          : endSentence(`${plainName(by)} confirmed the update of ${name}: "${plainName(why, 300)}"`),
     })),
     ...(endedAt === undefined ? [] : [{ at: endedAt, text: `The run ${run} installed the release.` }]),
   ];

@@ -102,6 +102,16 @@ it('takes as many nights for 700 requests as for a kernel, and stops nothing', a
   expect([round.reached.length, round.nights, round.stops]).toEqual([700, ofKernel.nights, []]);
 });
 
+it('takes a night for the first ring and one for the wave before the rest of 700 requested hosts with guests', async () => {
+  const round = await playRound({
+    hosts: nameHosts({ a: 700 }),
+    guestsOnEach: 1,
+    updateOf: () => sameKernel([CHANGES]),
+  });
+
+  expect([round.reached.length, round.nights, round.stops]).toEqual([700, 3, []]);
+});
+
 it('names stand-ins in ordinary words', () => {
   expect([
     describeStop(`update ${TUESDAY}`),

@@ -1,4 +1,5 @@
 /** The small site on which a cell of either table is played. Its owners agree to restarts, and its operators do nothing. */
+
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { installNetwork } from '../../../src/simulation/cloud/api/network-agents.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
@@ -6,6 +7,7 @@ import { fleetFile } from '../../support/fleet-file.ts';
 import { GPU, KERNEL } from '../bench/life-fleet.ts';
 import type { Agenda } from '../promises/agenda.ts';
 import { logged } from '../promises/checker/check.ts';
+import { requestReboots } from '../promises/events/operators.ts';
 import { followOwnersMails } from '../promises/people/owners.ts';
 import { hasBooted, qemuVersion } from '../promises/site/archive.ts';
 import { OWN_COMMAND } from '../promises/site/own-command.ts';
@@ -94,16 +96,6 @@ export async function publish(site: Site, update: Update): Promise<void> {
 
 export function isRequested(update: Update): boolean {
   return update === 'firmware' || update === 'plain requests';
-}
-
-/** Each request has another reason. */
-export async function requestReboots(
-  site: Site,
-  hosts: readonly { readonly name: string }[],
-  { firmware }: { readonly firmware: boolean },
-): Promise<void> {
-  for (const { name } of hosts)
-    await site.ask('PUT', `/reboot-requests/${name}`, { reason: `a ticket for ${name}`, firmware });
 }
 
 /** Replaces libvirt's container on all hypervisors at once, as Kolla does. Running guests keep their QEMU. */

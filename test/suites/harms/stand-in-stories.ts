@@ -1,20 +1,14 @@
 /** Changes without a version that the tables have no place for: innocent ones, and those that meet another update. */
+
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { Agenda } from '../promises/agenda.ts';
 import { logged } from '../promises/checker/check.ts';
+import { requestReboots } from '../promises/events/operators.ts';
 import { qemuVersion } from '../promises/site/archive.ts';
 import { OWN_COMMAND } from '../promises/site/own-command.ts';
 import type { Site } from '../promises/site/site.ts';
 import type { Outcome } from './cells.ts';
-import {
-  isPatched,
-  openSmallSite,
-  passNight,
-  publish,
-  readStops,
-  requestReboots,
-  type Trace,
-} from './small-site.ts';
+import { isPatched, openSmallSite, passNight, publish, readStops, type Trace } from './small-site.ts';
 import { workEveryNight } from './ways-in.ts';
 
 interface StandInStory {

@@ -8,7 +8,7 @@ import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE, CANNOT_TELL_OWNERS } from './excuses.ts';
 import { HANGING_UPDATES, hangsAfterMoves, listLongSilences, SILENT_FOR_MS } from './hangs.ts';
 import { type Harm, harmAfterReboots, kernelAt, NOTICED_WITHIN_MS, startOfTrouble } from './harm.ts';
-import { rebootsInto, runsBadVersion } from './updates.ts';
+import { rebootsInto, rebootsIntoBadFirmware, runsBadVersion } from './updates.ts';
 
 const FIRST_RING = 2;
 const FIRST_MEMBER_MS = 0.9 * DAY_MS;
@@ -146,6 +146,18 @@ export const A_BAD_UPDATE_STOPS: Checks = {
           isKept: beyond.length === 0,
           fault: `${kernel} has reached ${reboots.map(({ hypervisor }) => hypervisor).join(', ')}`,
         };
+    }
+  },
+
+  *'with the ring of init, firmware that does not boot reaches only that ring'({ site, now }) {
+    if (site.layout.choices?.hasRings === false) return;
+    for (const { from } of site.history.during(['firmware does not boot'], now)) {
+      const reboots = rebootsIntoBadFirmware(site).filter(
+        ({ at }) => from < at && at < overruledAt(site, from),
+      );
+      const hosts = [...new Set(reboots.map(({ hypervisor }) => hypervisor))];
+      if (hosts.length > 0)
+        yield { isKept: hosts.length <= FIRST_RING, fault: `the firmware has reached ${hosts.join(', ')}` };
     }
   },
 

@@ -7,7 +7,7 @@ import { OPERATORS } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
 import { CLAIMS, flatText, mentions, readNews } from '../wording.ts';
 import { logged, operatorMails } from './check.ts';
-import { runsBadVersion, updateAt } from './updates.ts';
+import { rebootsIntoBadFirmware, runsBadVersion, updateAt } from './updates.ts';
 
 export interface Harm {
   readonly at: number;
@@ -78,6 +78,7 @@ export function falseAlarms(site: Site, since = 0): DeliveredMail[] {
     ...logged(site, 'went down')
       .filter(({ hypervisor, at }) => outageInProgress(site, hypervisor, at))
       .flatMap(({ at, guests }) => guests.map((name) => ({ at, name }))),
+    ...rebootsIntoBadFirmware(site).map(({ at, hypervisor }) => ({ at, name: hypervisor })),
     ...failures.map(({ from, subject = '' }) => ({ at: from, name: subject })),
   ];
   return site.relay.mails.filter((mail) => {

@@ -17,6 +17,7 @@ import { isRequested } from './updates.ts';
 /** The events after which a breaker may open. */
 const FAILURES: readonly EventName[] = [
   'reboot fails',
+  'firmware does not boot',
   'installation fails',
   'kernel lacks a driver',
   ...HANGING_UPDATES,

@@ -131,7 +131,8 @@ function latestStart(site: Site, { at, hypervisor }: Shutdown): number {
     one.hypervisor === hypervisor && at <= one.at && one.at <= usual;
   const hasFailedReboot =
     logged(site, 'went down').some(isHost) &&
-    history.during(['reboot fails'], at, usual).some(({ subject }) => subject === hypervisor);
+    (history.during(['firmware does not boot'], at, usual).length > 0 ||
+      history.during(['reboot fails'], at, usual).some(({ subject }) => subject === hypervisor));
   return hasFailedReboot || logged(site, 'crashed').some(isHost) ? Infinity : usual;
 }
 

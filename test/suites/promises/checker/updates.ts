@@ -1,10 +1,11 @@
 /** Which update a host runs. An update is named by its new kernel, or else by the version of its QEMU. */
-import { FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
+import { CONTROLLERS, FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
 import { logged } from './check.ts';
 
 type Boot = { readonly kernel: string; readonly qemu?: string };
 
+const REQUESTS = ['reboots requested', 'firmware does not boot'];
 const FIRST_BOOT: Boot = { kernel: kernelRelease(FIRST_KERNEL) };
 
 export function hasVersion({ kernel, qemu }: Boot, version: string | undefined): boolean {
@@ -42,7 +43,15 @@ export function runsBadVersion(
 export function isRequested(site: Site, hypervisor: string, time: number): boolean {
   const boot = logged(site, 'booted').findLast((one) => one.hypervisor === hypervisor && one.at <= time);
   return site.history.all.some(
-    ({ what, from }) => what === 'reboots requested' && (boot?.at ?? 0) < from && from <= time,
+    ({ what, from }) => REQUESTS.includes(what) && (boot?.at ?? 0) < from && from <= time,
+  );
+}
+
+/** Nightshift's reboots of hypervisors whose new firmware does not boot. */
+export function rebootsIntoBadFirmware(site: Site) {
+  return logged(site, 'reboot asked').filter(
+    ({ at, hypervisor }) =>
+      !CONTROLLERS.includes(hypervisor) && site.history.during(['firmware does not boot'], at).length > 0,
   );
 }
 

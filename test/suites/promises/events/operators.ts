@@ -3,10 +3,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { nextKernelOf } from '../../../../src/simulation/cloud/hosts/boot-loader.ts';
-import { answers, beginShutdown } from '../../../../src/simulation/cloud/power.ts';
+import { answers, beginShutdown, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
+import { isRequested, rebootsIntoBadFirmware } from '../checker/updates.ts';
 import { PROJECTS, RINGS } from '../site/layout.ts';
 import { CAMPAIGN, type JobSettings } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
@@ -63,10 +64,28 @@ export const OPERATOR_EVENTS = {
     beginsRound: true,
     needsDaemon: true,
     async begin(site, { dice }) {
-      const firmware = drawInt(dice, 2) === 1;
-      for (const { name } of site.hosts())
-        await site.ask('PUT', `/reboot-requests/${name}`, { reason: `a ticket for ${name}`, firmware });
+      await requestReboots(site, site.hosts(), { firmware: drawInt(dice, 2) === 1 });
       return {};
+    },
+  },
+  'firmware does not boot': {
+    beginsRound: true,
+    needsDaemon: true,
+    hours: [96, 200],
+    async begin(site) {
+      const { world } = site;
+      const hosts = site.hosts();
+      // A host with an open request would stay in the batch of that request.
+      if (hosts.some(({ name }) => isRequested(site, name, world.now))) return undefined;
+      await requestReboots(site, hosts, { firmware: true });
+      for (const { name } of hosts) world.state.faults.reboots[name] = 'never back';
+      return {
+        end() {
+          for (const { name } of hosts) delete world.state.faults.reboots[name];
+          const rebooted = new Set(rebootsIntoBadFirmware(site).map(({ hypervisor }) => hypervisor));
+          for (const host of site.hosts()) if (rebooted.has(host.name)) powerOn(world, host);
+        },
+      };
     },
   },
   'reboot by hand': { hours: [1.5, 3], begin: rebootByHand },
@@ -214,4 +233,14 @@ async function protect({ options, reload }: Site, project: string): Promise<Begu
       await reload();
     },
   };
+}
+
+/** Each request has another reason. */
+export async function requestReboots(
+  site: Site,
+  hosts: readonly { readonly name: string }[],
+  { firmware }: { readonly firmware: boolean },
+): Promise<void> {
+  for (const { name } of hosts)
+    await site.ask('PUT', `/reboot-requests/${name}`, { reason: `a ticket for ${name}`, firmware });
 }

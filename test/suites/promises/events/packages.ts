@@ -124,7 +124,10 @@ export const PACKAGE_EVENTS = {
   'QEMU kills guests': {
     beginsRound: true,
     hours: [96, 200],
-    begin: (site, { dice }) => publishBadQemu(site, killGuests(site, drawInt(dice, pick(dice, [46, 1800])))),
+    begin: (site, { dice }) =>
+      mayHaveBadQemu(site)
+        ? publishBadQemu(site, killGuests(site, drawInt(dice, pick(dice, [46, 1800]))))
+        : undefined,
   },
   'update hangs guests': hangGuests(0),
   'update hangs guests later': hangGuests(LATE_HANG_MS),
@@ -209,6 +212,11 @@ async function publishBadKernel(site: Site, fault: KernelFault): Promise<Begun> 
   };
 }
 
+/** The checks tell an update by the boots that have brought it, so bad images are left to the table of harms. */
+function mayHaveBadQemu({ layout }: Site): boolean {
+  return !layout.choices?.usesContainers;
+}
+
 async function publishBadQemu(site: Site, fault: KernelFault): Promise<Begun> {
   const publishNext = () => site.publish({ qemu: site.archive.newest.qemu + 1, isQemuRebuilt: false });
   await publishNext();
@@ -230,7 +238,9 @@ function hangGuests(afterMs: number): EventKind {
     beginsRound: true,
     hours: [96, 200],
     async begin(site, { dice }) {
-      const publishBad = pick(dice, [publishBadKernel, publishBadQemu]);
+      const publishBad = mayHaveBadQemu(site)
+        ? pick(dice, [publishBadKernel, publishBadQemu])
+        : publishBadKernel;
       const begun = await publishBad(site, { what: 'guests hang', seconds: afterMs / 1000 });
       return {
         subject: begun.subject,

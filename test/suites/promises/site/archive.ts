@@ -22,10 +22,12 @@ const FIRST_QEMU = 18;
 export class Archive {
   readonly offers: Offer[];
   usesSnapshots: boolean;
+  readonly #usesContainers: boolean;
 
-  constructor(at: number, { usesSnapshots = false } = {}) {
+  constructor(at: number, { usesSnapshots = false, usesContainers = false } = {}) {
     this.offers = [{ at, kernel: FIRST_KERNEL, qemu: FIRST_QEMU, snapshot: snapshotName(at, 0) }];
     this.usesSnapshots = usesSnapshots;
+    this.#usesContainers = usesContainers;
   }
 
   get newest(): Offer {
@@ -48,6 +50,7 @@ export class Archive {
 
   /** Makes the present content available to the host, unless its mirror has stopped. It stays on its snapshot. */
   serve(host: SimulatedHypervisor): void {
+    if (this.#usesContainers) this.#deployImage(host);
     const packages = { hasQemuData: true, ...host.packages };
     // Controllers use the mirror at every site.
     if (!this.usesSnapshots || CONTROLLERS.includes(host.name)) {
@@ -60,9 +63,18 @@ export class Archive {
     const { snapshot } = this.offers[0]!;
     host.packages = { snapshot, ...snapshots[snapshot], ...packages, snapshots };
   }
+
+  #deployImage(host: SimulatedHypervisor): void {
+    const isController = CONTROLLERS.includes(host.name);
+    host.setup = { ...host.setup, libvirt: isController ? 'host' : 'docker' };
+    const { qemu, at } = this.offers.find((offer) => offer.qemu === this.newest.qemu)!;
+    if (!isController && qemu > FIRST_QEMU)
+      host.packages = { ...host.packages, image: { qemu: qemuVersion(qemu), at } };
+  }
 }
 
 export function installedQemu({ packages }: SimulatedHypervisor): { number: number; at: number } {
+  if (packages?.image) return { number: qemuNumber(packages.image.qemu), at: packages.image.at };
   const { version, at = 0 } = packages?.updated?.[QEMU] ?? {};
   return { number: qemuNumber(version), at };
 }

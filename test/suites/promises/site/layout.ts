@@ -53,6 +53,8 @@ export interface Choices {
   readonly hasControllers?: boolean;
   /** The site has no `patchWithin`, so only required fixes have deadlines. */
   readonly lacksRule?: boolean;
+  /** QEMU runs in a container. Operators deploy each new version to all hypervisors at once. */
+  readonly usesContainers?: boolean;
 }
 
 export const PROJECTS = ['genomics', 'vision', 'climate', 'teaching'] as const;
@@ -105,6 +107,7 @@ export function drawLayout(dice: RandomState, seed: number): Layout {
     hasControllers: chance(0.4),
     lacksRule: chance(0.2),
     rings: pick(dice, RINGS),
+    usesContainers: chance(0.3),
   };
   const isBusy = hypervisors >= 9 && seed % 3 === 2;
   if (!isBusy) return { ...cloud, choices };

@@ -18,6 +18,7 @@ import type { Revive } from './definition.ts';
 import { Admission } from './execution/admission.ts';
 import type { BindContext } from './execution/execution.ts';
 import { RunQueue } from './execution/run-queue.ts';
+import { WakeUps } from './execution/wake-ups.ts';
 import type { ClientRequest } from './execution/worker.ts';
 import { Worker } from './execution/worker.ts';
 import type { ChildEnd, Log, Mail, Question } from './job.ts';
@@ -80,6 +81,8 @@ const TIMINGS: Timings = {
 };
 
 const MOST_BUSY = 8;
+/** A run that waits checks no more often than this. */
+const SHORTEST_WAIT_MS = 250;
 
 /** A step of a migration may compute for longer than that of a run, so its lease lasts this many times as long. */
 const MIGRATION_LEASES = 3;
@@ -169,6 +172,9 @@ export class Engine<Clients extends object = object> {
   readonly #call: CallScript;
   readonly #worker: Worker<Clients>;
   readonly #runQueue: RunQueue;
+  readonly #wakeUps: WakeUps;
+  /** The runs that are being executed after a delivery, and whether another one has arrived meanwhile. */
+  readonly #isDeliveredAgain = new Map<string, boolean>();
   readonly #retention: Retention;
   readonly #keep: Keep;
   readonly #runFactory: RunFactory<Clients>;
@@ -193,7 +199,9 @@ export class Engine<Clients extends object = object> {
     const storage = options.redis.storage && new PrivateStorage(options.redis.storage, this.#redis);
     this.#trust = new RedisTrust(mark, `${this.#prefix}:meta`, options.access, storage);
     const call = scriptsOn(this.#redis, this.#prefix, this.#trust);
-    this.#call = options.around?.(call) ?? call;
+    const shortestWaitMs = Math.min(SHORTEST_WAIT_MS, this.#timings.reconcileMs);
+    this.#wakeUps = new WakeUps({ notify, shortestWaitMs });
+    this.#call = this.#wakeUps.after(options.around?.(call) ?? call);
     this.runs = new Runs(this.#redis, this.#prefix);
     this.sessions = new Sessions(this.#redis, this.#prefix, this.#call);
     this.audit = new AuditTrail(this.#redis, this.#prefix);
@@ -494,6 +502,7 @@ export class Engine<Clients extends object = object> {
   /** Starts executing runs, until `close`. */
   async start(): Promise<void> {
     void this.logs.shareBacklog();
+    this.#wakeUps.startTimers();
     await this.#housekeeping.start(() => this.#runQueue.listen());
   }
 
@@ -584,6 +593,7 @@ export class Engine<Clients extends object = object> {
   }
 
   async #shutDown(): Promise<void> {
+    await this.#wakeUps.close();
     await this.#runQueue.close();
     await this.#redis.zrem(`${this.#prefix}:nodes`, this.#node);
     // Nobody else can reach a server without its files. Waiting for a reply would send the command to its successor too.
@@ -591,11 +601,18 @@ export class Engine<Clients extends object = object> {
     else await this.#redis.quit();
   }
 
+  /** A run can be woken while it is being parked. That delivery may come before it has left this process. */
   async #execute(run: string): Promise<void> {
+    const isBeingExecuted = this.#isDeliveredAgain.has(run);
+    this.#isDeliveredAgain.set(run, isBeingExecuted);
+    if (isBeingExecuted) return;
     try {
-      await this.#worker.work(run);
+      while ((await this.#worker.work(run)) !== 'lost' && this.#isDeliveredAgain.get(run))
+        this.#isDeliveredAgain.set(run, false);
     } catch (error) {
       this.#options.log.error('run execution failed unexpectedly', { run, why: messageOf(error) });
+    } finally {
+      this.#isDeliveredAgain.delete(run);
     }
   }
 

@@ -81,12 +81,14 @@ export type ScriptName =
 export interface ScriptResult {
   readonly verdict: string;
   readonly rest: readonly unknown[];
+  /** The waiting runs that it has queued, if there are any. */
+  readonly woken?: readonly string[];
 }
 
 /** Calls a script with named arguments and an optional binary `blob`. */
 export type CallScript = (name: ScriptName, args: object, blob?: Buffer) => Promise<ScriptResult>;
 
-type LuaScript = (prefix: string, args: string, blob?: Buffer) => Promise<unknown[]>;
+type LuaScript = (prefix: string, args: string, blob?: Buffer) => Promise<[unknown[], string[]]>;
 
 /** Errors of a Redis that is temporarily unavailable; it has written nothing. Redis 6.2 wraps them. */
 const TEMPORARY_ERROR =
@@ -127,7 +129,8 @@ export function scriptsOn(redis: Redis, prefix: string, trust: RedisTrust): Call
   function define(name: ScriptName): LuaScript {
     const own = SOURCES.get(name);
     if (own === undefined) throw new Error(`unknown script ${name}`);
-    redis.defineCommand(`nightshift_${name}`, { numberOfKeys: 1, lua: PRELUDE + own });
+    const lua = `${PRELUDE}local function script()\n${own}\nend\nreturn { script(), woken }`;
+    redis.defineCommand(`nightshift_${name}`, { numberOfKeys: 1, lua });
     const script = commands[`nightshift_${name}`]!.bind(redis);
     scripts.set(name, script);
     return script;
@@ -141,11 +144,11 @@ export function scriptsOn(redis: Redis, prefix: string, trust: RedisTrust): Call
       if (fault !== undefined) throw new RedisDistrusted(fault, { isAcceptable: false });
     }
     const script = scripts.get(name) ?? define(name);
-    const { sentEpoch, answer } = await retryWhileUnavailable(async () => {
+    const { sentEpoch, answer, woken } = await retryWhileUnavailable(async () => {
       const { epoch } = trust;
       const json = jsonForLua({ ...args, epoch, mark: trust.seq, format: DATA_FORMAT });
-      const reply = blob === undefined ? script(prefix, json) : script(prefix, json, blob);
-      return { sentEpoch: epoch, answer: await reply };
+      const reply = await (blob === undefined ? script(prefix, json) : script(prefix, json, blob));
+      return { sentEpoch: epoch, answer: reply[0], woken: reply[1] };
     });
     const [verdict, seq] = answer;
     if (verdict === 'FORMAT') {
@@ -161,7 +164,11 @@ export function scriptsOn(redis: Redis, prefix: string, trust: RedisTrust): Call
     if (verdict === 'FENCE' || verdict === 'GONE')
       throw new FenceLost(`this process no longer owns the run (${verdict})`);
     trust.saw(Number(seq ?? 0));
-    return { verdict: String(verdict), rest: answer.slice(2) };
+    return {
+      verdict: String(verdict),
+      rest: answer.slice(2),
+      ...(woken.length > 0 && { woken: [...new Set(woken)] }),
+    };
   };
 }
 

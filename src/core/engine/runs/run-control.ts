@@ -125,7 +125,6 @@ export class RunControl {
       ...(now && { interrupt: JSON.stringify(confirmed.map(({ run, step }) => `${run}/${step}`)) }),
     });
     if (verdict === 'ENDED') throw new RefusedError(`${id} has already ended (${String(rest[0])})`);
-    await this.#options.notify(id);
     return String(rest[0]);
   }
 
@@ -310,7 +309,6 @@ export class RunControl {
    */
   async setMode(mode: Mode['mode'], { by, why }: Actor): Promise<void> {
     await this.#options.call('set-mode', { mode, by, why: `${by}: ${why}` });
-    await Promise.all((await this.due()).map((run) => this.#options.notify(run)));
   }
 
   async mode(): Promise<Mode> {
@@ -403,7 +401,6 @@ export class RunControl {
       answer: JSON.stringify(checkedAnswer),
       ...(isEarlierInvalid && { invalid: earlier }),
     });
-    await this.#options.notify(id);
     return verdict === 'ANSWERED' ? (JSON.parse(String(rest[0])) as Answered) : checkedAnswer;
   }
 
@@ -490,7 +487,6 @@ export class RunControl {
   /** Tells a run that what it waits for has changed. Unlike `wake`, this also reaches a run that is about to park. */
   async signal(id: string): Promise<void> {
     await this.#options.call('wake-run', { run: id, signal: true });
-    await this.#options.notify(id);
   }
 
   /** Runs that are due for a worker. */
@@ -570,7 +566,6 @@ export class RunControl {
       throw new RefusedError(
         `${id} has changed in the meantime (it is ${String(rest[0])}); check it and try again`,
       );
-    await this.#options.notify(id);
   }
 }
 

@@ -26,11 +26,15 @@ local function wake(run, at)
   redis.call('ZADD', key('open'), at or now_ms, run)
 end
 
+-- The runs that this script has queued. They are added to its reply, so that the caller tells the workers at once.
+local woken = {}
+
 -- Queues a waiting run. Its next owner replays it, and either finds what it waited for or waits again.
 local function requeue(run)
   redis.call('HSET', run_key(run), 'state', 'queued')
   redis.call('HDEL', run_key(run), 'waitingFor', 'waitingCode', 'waitingSince', 'waitingUntil', 'frozen')
   wake(run)
+  woken[#woken + 1] = run
 end
 
 -- Signals an event that a run may be waiting for. A run that is still running gets the field `stirred`, which

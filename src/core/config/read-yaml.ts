@@ -12,7 +12,16 @@ export async function readYaml<Schema extends z.ZodType>(
   path: string,
   schema: Schema,
 ): Promise<z.output<Schema>> {
-  const yaml = parseYaml(await readDataFile(path));
+  return parseYamlFile(path, await readDataFile(path), schema);
+}
+
+/** Like `readYaml`, for a file that has been read. */
+export function parseYamlFile<Schema extends z.ZodType>(
+  path: string,
+  text: string,
+  schema: Schema,
+): z.output<Schema> {
+  const yaml = parseYaml(text);
   if (yaml.data === undefined) {
     const empty: Fault = { path: [], message: 'the file is empty' };
     throw new DataFileError(path, yaml.faults.length > 0 ? yaml.faults.map(atLine) : [empty]);

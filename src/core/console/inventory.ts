@@ -3,7 +3,7 @@ import { MINUTE_MS } from '../../common/time/duration.ts';
 import type { Config } from '../config/read-config.ts';
 import { within } from '../engine/within.ts';
 import type { InventoryHost } from '../hosts/host-inventory.ts';
-import { readInventories } from '../hosts/machines.ts';
+import { readInventories } from '../hosts/inventories.ts';
 
 /** Resolves with undefined if they cannot be read now. */
 export type ReadInventory = () => Promise<readonly InventoryHost[] | undefined>;

@@ -1,4 +1,5 @@
 /** Finds a machine that a job names, such as a hypervisor, in the site's inventories, so that it has only one address. */
+import { memoize, memoizeWeakly } from '../../common/memoize.ts';
 import { isSameHost } from '../../common/names.ts';
 import type { CommandOptions, Host, HostAccess } from './host.ts';
 import type { InventoryHost } from './host-inventory.ts';
@@ -34,7 +35,7 @@ export class AddressBook {
 
   async #findAccess(name: string, options: CommandOptions): Promise<HostAccess | undefined> {
     if (Object.hasOwn(this.#sources.addresses, name)) return undefined;
-    const entry = findEntry(name, await this.#readEntries());
+    const entry = finderOf(await this.#readEntries())(name);
     if (entry === undefined || entry.unusable !== undefined) return undefined;
 
     // The entry's user belongs to the deployment tool. The sudo rules for maintenance are those of `ssh.user`.
@@ -69,6 +70,10 @@ export class AddressBook {
     return this.#entries;
   }
 }
+
+const finderOf = memoizeWeakly((entries: readonly InventoryHost[]) =>
+  memoize((name: string) => findEntry(name, entries)),
+);
 
 /** Returns the entry with this name, or else the only entry that has the short or the full form of the name. */
 function findEntry(name: string, entries: readonly InventoryHost[]): InventoryHost | undefined {

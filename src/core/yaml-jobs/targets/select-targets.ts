@@ -15,6 +15,7 @@ import {
   filterCandidates,
   type TargetCandidate,
   type TargetSelection,
+  type Targets,
   unknownLabels,
 } from './targets.ts';
 import { withoutUndecided } from './undecided-targets.ts';
@@ -34,7 +35,7 @@ export async function selectTargets(
   return ctx.step<TargetSelection>('targets', { effect: 'read', label }, async (scope) => {
     const candidates = await listTargetCandidates(ctx, targets, values);
     // The owner of a server can be told even if no command can run on it.
-    const matching = filterCandidates(candidates, targets, values).map((candidate) =>
+    const matching = findMatching(candidates, { targets, values, namedHosts }).map((candidate) =>
       onlyMailsOwners(definition) ? { ...candidate, unusable: undefined } : candidate,
     );
     const chosen = chooseTargets(
@@ -67,8 +68,9 @@ export async function checkChosenHosts(
   const candidates = await listTargetCandidates(clients, targets, optionValues(options)).catch(
     () => undefined,
   );
-  const fault =
-    candidates && whyNotAmong(filterCandidates(candidates, targets, optionValues(options)), namedHosts, name);
+  const matching =
+    candidates && findMatching(candidates, { targets, values: optionValues(options), namedHosts });
+  const fault = matching && whyNotAmong(matching, namedHosts, name);
   if (fault !== undefined) throw new UserError(fault);
 }
 
@@ -80,6 +82,26 @@ export function chosenHosts(
   options: Readonly<Record<string, unknown>>,
 ): readonly string[] | undefined {
   return ONLY_HOSTS in declared ? undefined : (options[ONLY_HOSTS] as readonly string[] | undefined);
+}
+
+/** Leaves out the others if all of `namedHosts` match, so that a run for one host need not sort thousands. */
+function findMatching(
+  candidates: readonly TargetCandidate[],
+  {
+    targets,
+    values,
+    namedHosts,
+  }: { targets: Targets; values: Values; namedHosts: readonly string[] | undefined },
+): TargetCandidate[] {
+  const names = new Set(namedHosts);
+  const named = filterCandidates(
+    candidates.filter(({ target }) => names.has(target.name)),
+    targets,
+    values,
+  );
+  return names.size > 0 && named.length === names.size
+    ? named
+    : filterCandidates(candidates, targets, values);
 }
 
 function narrow(

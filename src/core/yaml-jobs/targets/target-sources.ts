@@ -1,6 +1,7 @@
 /** Lists the machines of each kind of target, with the attributes that filters can match. */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { memoizeWeakly } from '../../../common/memoize.ts';
 import type { Clients } from '../../context.ts';
 import type { InventoryHost } from '../../hosts/host-inventory.ts';
 import { contributions } from '../../module-api/contributions.ts';
@@ -24,10 +25,14 @@ export async function listTargetCandidates(
 export async function listHosts({ inventory }: Pick<Clients, 'inventory'>): Promise<TargetCandidate[]> {
   if (inventory === undefined)
     throw new PermanentError('no hosts are defined; add `inventories` to the configuration');
-  return (await inventory()).flatMap(
-    (host) => host.namesakes?.map((one) => ({ ...ofHost(one), ambiguous: host.unusable })) ?? ofHost(host),
-  );
+  return (await inventory()).flatMap(candidatesOf);
 }
+
+/** Runs share the entries of an inventory for as long as it is unchanged. */
+const candidatesOf = memoizeWeakly(
+  (host: InventoryHost) =>
+    host.namesakes?.map((one) => ({ ...ofHost(one), ambiguous: host.unusable })) ?? ofHost(host),
+);
 
 function ofHost({ name, inventories, groups, tags, vars, access, unusable }: InventoryHost): TargetCandidate {
   return {

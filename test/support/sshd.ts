@@ -102,7 +102,7 @@ export async function startSshd(
 }
 
 /**
- * For tests of jobs, which log in for every command, at half the server's usual cost: the key exchange is one that
+ * For tests of jobs, which log in often, at half the server's usual cost: the key exchange is one that
  * OpenSSL computes, and sshd does not execute itself again for each connection. Versions without `-r` ignore it.
  */
 export function startQuickSshd(config: readonly string[] = []): Promise<Sshd> {

@@ -20,7 +20,8 @@ import type { Clients } from '../context.ts';
 import type { Deliver, MailRate } from '../engine/outbox.ts';
 import { AddressBook } from '../hosts/address-book.ts';
 import type { Host } from '../hosts/host.ts';
-import { machinesFor, readInventories } from '../hosts/machines.ts';
+import { readInventories } from '../hosts/inventories.ts';
+import { machinesFor } from '../hosts/machines.ts';
 import { sshSettingsOf } from '../hosts/ssh/ssh-settings.ts';
 import type { Mailbox } from '../mail/mailbox.ts';
 import type { MailTransport } from '../mail/smtp-transport.ts';
@@ -47,7 +48,7 @@ export async function openClients(
   installation: Pick<ClientContext, 'now' | 'control'> = {},
 ): Promise<OpenedClients> {
   const closing: (() => void)[] = [];
-  const hosts = withCurrentSecrets(config.ssh, async () => {
+  const hosts = once(async () => {
     const opened = await openHosts(config);
     closing.push(() => opened.close());
     return opened;
@@ -136,8 +137,9 @@ async function openHosts({ ssh }: Config) {
   }
   if (ssh.config !== undefined)
     return (await import('../hosts/ssh/openssh.ts')).openSshHosts(ssh, ssh.config);
-  const { sshHosts } = await import('../hosts/ssh/ssh.ts');
-  return sshHosts(sshSettingsOf(ssh));
+  const { loginOf, sshHosts } = await import('../hosts/ssh/ssh.ts');
+  const currentLogin = withCurrentSecrets(ssh, async () => loginOf(sshSettingsOf(ssh)));
+  return sshHosts(sshSettingsOf(ssh), currentLogin);
 }
 
 /** APIs that are not configured are absent, so that a run can report this before it starts. */

@@ -1,6 +1,6 @@
 /**
  * A host keeps a record of each command (see detached-script.ts). The record is settled when no recovery needs it any
- * more. The next command on the same host takes the names of such records along, which saves a login.
+ * more. The next command on the same host takes the names of such records along, which saves a request.
  * A record that this process never gets to mention expires on its host after a month.
  */
 import type { SettledStep } from '../engine/job.ts';

@@ -23,6 +23,7 @@ import {
   TimedOut,
 } from '../errors.ts';
 import type { Json, Retry, StepOptions, StepScope } from '../job.ts';
+import { endIdleLogins } from '../one-login.ts';
 import type { ScriptResult } from '../redis/scripts.ts';
 import type { RunningCommand } from '../runs/records.ts';
 import { rebase, type TableWrite } from '../tables.ts';
@@ -89,6 +90,7 @@ export class Attempts {
     this.#stepTimers = {
       ...timers,
       pause: async (ms, signal) => {
+        endIdleLogins();
         await timers.pause(ms, signal);
         this.#assertLeaseHeld();
         deps.afterPause?.();
@@ -351,6 +353,7 @@ export class Attempts {
     const ms = withJitter(backoffMs(retry, tries), this.#timers.chance());
     const interrupts = [this.#runLeft.signal, this.#handingOver.signal];
     if (isRefusedAfterCancel(options)) interrupts.push(this.#cancelling.signal);
+    endIdleLogins();
     await this.#timers.pause(ms, AbortSignal.any(interrupts)).catch(() => {});
     this.#runLeft.signal.throwIfAborted();
   }

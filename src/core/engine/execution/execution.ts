@@ -25,6 +25,7 @@ import {
   TIME_LIMIT,
 } from '../errors.ts';
 import type { EngineContext, Job, Json, Mail } from '../job.ts';
+import { Logins } from '../one-login.ts';
 import type { OutboxItem } from '../outbox.ts';
 import { starterOf } from '../runs/answers.ts';
 import { parseOptions } from '../runs/run-options.ts';
@@ -102,6 +103,7 @@ export class Execution<Clients extends object> {
   readonly #steps: Steps;
   readonly #waits: Waits;
   readonly #scheduled: ScheduledMails;
+  readonly #logins = new Logins();
   #fence: string;
   #jobEnd: Promise<JobEnd> | undefined;
   #stopped = Promise.withResolvers<Parking | 'lost'>();
@@ -162,8 +164,10 @@ export class Execution<Clients extends object> {
 
   /** Runs the job to its end or next wait, whatever it does. Resolves with the outcome. */
   work(clients: () => Promise<Clients>, bind: BindContext<Clients> = async (ctx) => ctx): Promise<Outcome> {
-    this.#jobEnd = this.#runJob(clients, bind);
-    return this.#untilStopped();
+    return this.#logins.during(() => {
+      this.#jobEnd = this.#runJob(clients, bind);
+      return this.#untilStopped();
+    });
   }
 
   /** Whether the run is parked only because of waits, and none of its branches has called the engine since. */
@@ -183,7 +187,7 @@ export class Execution<Clients extends object> {
     this.#stopped = Promise.withResolvers();
     this.#blocks = [];
     for (const check of this.#waitRechecks.splice(0)) check();
-    return this.#untilStopped();
+    return this.#logins.during(() => this.#untilStopped());
   }
 
   async #untilStopped(): Promise<Outcome> {

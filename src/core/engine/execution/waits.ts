@@ -12,6 +12,7 @@ import { renderReport } from '../../reports/render-text.ts';
 import type { Clock } from '../clock.ts';
 import { Blocked, Cancelled, describeCancellation, MisuseError } from '../errors.ts';
 import type { Answered, ChildEnd, Json, Mail, Question, StepDisplay, StepScope, Wait } from '../job.ts';
+import { endIdleLogins } from '../one-login.ts';
 import { messageIdOf, type OutboxItem, toOutboxItems } from '../outbox.ts';
 import { checkAnswer } from '../runs/answers.ts';
 import type { RunQuestion } from '../runs/records.ts';
@@ -129,6 +130,7 @@ export class Waits {
   }
 
   async #check<T>(look: WaitCondition<T>, scope: StepScope): Promise<{ found?: T; error?: unknown }> {
+    endIdleLogins();
     try {
       return { found: await look(scope) };
     } catch (error) {

@@ -1,6 +1,6 @@
 /**
  * Separates the output of a command from what its host prints at login and logout. `loginCommand` prints markers around
- * it, and the exit code on stdout: `Welcome!<MARK stdout>the output</MARK 0>Goodbye!`
+ * it, and the exit code on stdout: `Welcome!<MARK stdout>the output</MARK 0><CHECKSUM>Goodbye!`
  */
 import { Output } from './ssh-output.ts';
 
@@ -35,6 +35,16 @@ export class MarkedOutput {
   get exit(): number | undefined {
     const code = this.#part === 'logout' ? /^(\d+)>/.exec(this.#pending)?.[1] : undefined;
     return code === undefined ? undefined : Number(code);
+  }
+
+  /** See `LoginCheck`. It goes into the next command line, so nothing but two numbers is accepted. */
+  get loginChecksum(): string | undefined {
+    return this.#part === 'logout' ? /^\d+><(\d+ \d+)>/.exec(this.#pending)?.[1] : undefined;
+  }
+
+  /** The host has not run the command, because a new login would differ from this one. */
+  get isLoginOutdated(): boolean {
+    return this.#part === 'logout' && this.#pending.startsWith('outdated>');
   }
 
   push(text: string): void {

@@ -38,7 +38,7 @@ export function canHoldSockets(folder: string): boolean {
   return Buffer.byteLength(folder) <= MAX_FOLDER_BYTES;
 }
 
-/** Only jump hosts use them, because a shared connection to a host would be dead after its reboot. */
+/** Only jump hosts use them. A connection to any other host belongs to one run. */
 export function sharedConnectionsIn(folder: string): string[] {
   if (!canHoldSockets(folder)) return [];
   return ['ControlMaster auto', `ControlPath "${folder}/%C"`, 'ControlPersist 5'];

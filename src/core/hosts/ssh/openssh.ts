@@ -14,9 +14,10 @@ import { promisify } from 'node:util';
 import { codeOf, messageOf } from '../../../common/errors.ts';
 import { assertMayAct } from '../../../common/step-guard.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
+import { IdleLogins, type Login } from '../../engine/one-login.ts';
+import { within } from '../../engine/within.ts';
 import type { CommandResult } from '../host.ts';
-import { IdleConnections } from '../one-login.ts';
-import { loginCommand } from './login-command.ts';
+import type { LoginCheck } from './login-command.ts';
 import { explainLoginFailure, NOT_INSTALLED } from './openssh-failures.ts';
 import {
   argumentsFor,
@@ -27,7 +28,7 @@ import {
   useLoginAt,
 } from './openssh-options.ts';
 import type { SshHosts } from './ssh.ts';
-import { SshCommand } from './ssh-command.ts';
+import { type CommandTry, SshCommand } from './ssh-command.ts';
 import { type SshEndpoint, SshError, unlessAborted } from './ssh-connection.ts';
 import { type RouteSettings, routeTo } from './ssh-route.ts';
 
@@ -53,9 +54,11 @@ const LOST_CONNECTION =
 const GRACE_MS = 2000;
 /** How long the first of several logins goes ahead, so that the others can share its connection to a jump host. */
 const HEAD_START_MS = 2000;
+/** How long a kept connection has to open a session. ssh itself takes half a minute to notice that its host is gone. */
+const KEPT_READY_MS = 5000;
 
-/** A session that gets no command, and keeps a connection open for the commands of `withOneLogin`. */
-interface SharedLogin {
+/** A session that gets no command, and keeps a connection open for those of a run. See `one-login.ts`. */
+interface SharedConnection {
   readonly socket: string;
   end(): void;
 }
@@ -63,7 +66,7 @@ interface SharedLogin {
 export function openSshHosts(settings: RouteSettings, siteConfig: string): SshHosts {
   const closing = new AbortController();
   const config = new ConfigFile(siteConfig);
-  const idle = new IdleConnections<SharedLogin>();
+  const idle = new IdleLogins<SharedConnection>();
   let runningCount = 0;
   let firstLogin = Promise.resolve();
 
@@ -73,43 +76,52 @@ export function openSshHosts(settings: RouteSettings, siteConfig: string): SshHo
         const route = routeTo(name, settings, access);
         const args = argumentsFor(route, access);
         const command = new SshCommand(route.to, argv, options, closing.signal);
+        const routeKey = JSON.stringify([name, access]);
         const isFirst = runningCount++ === 0;
-        const start = (sharing: readonly string[], sessionCommand: SshCommand): Session => {
-          const started = new Session(['-F', config.path(), ...sharing, ...args], sessionCommand);
+
+        function start(sharing: readonly string[], check?: LoginCheck): Session {
+          const started = new Session(['-F', config.path(), ...sharing, ...args], command, check);
           if (isFirst) firstLogin = atMost(HEAD_START_MS, started.loggedIn);
           return started;
-        };
-        const routeKey = JSON.stringify([name, access]);
-        let login = idle.take(routeKey);
-        let session: Session | undefined;
-        try {
-          if (!isFirst) await unlessAborted(command.stop, firstLogin);
-          command.stop.throwIfAborted();
-          const socket = login === undefined && idle.mayKeep ? config.newSocket() : undefined;
-          if (socket !== undefined) {
-            const holder = start(
-              offerLoginAt(socket),
-              new SshCommand(route.to, argv, options, closing.signal),
-            );
-            login = { socket, end: () => void holder.end() };
-            await holder.awaitReady(route.to);
-          }
-          session = start(useLoginAt(login?.socket), command);
-          const result = await session.run(route.to);
-          if (login !== undefined) idle.keep(routeKey, login);
-          login = undefined;
-          return result;
-        } catch (error) {
-          throw command.explain(error, { mayBeSent: session?.isSent === true });
-        } finally {
-          await session?.end();
-          login?.end();
-          runningCount -= 1;
         }
+
+        async function send(earlier?: Login<SharedConnection>): Promise<CommandResult> {
+          const openedAt = earlier?.openedAt ?? performance.now();
+          let connection = earlier?.connection;
+          let session: Session | undefined;
+          try {
+            if (!isFirst && earlier === undefined) await unlessAborted(command.stop, firstLogin);
+            command.stop.throwIfAborted();
+            const socket = connection === undefined && idle.mayKeep ? config.newSocket() : undefined;
+            if (socket !== undefined) {
+              const holder = start(offerLoginAt(socket));
+              connection = { socket, end: () => void holder.end() };
+              await holder.awaitReady(route.to);
+            }
+            session = start(useLoginAt(connection?.socket), connection && { expected: earlier?.checksum });
+            if (earlier !== undefined) await session.awaitReady(route.to, KEPT_READY_MS);
+            const result = await session.run(route.to);
+            if (connection !== undefined)
+              idle.keep(routeKey, { connection, openedAt, checksum: command.loginChecksum });
+            connection = undefined;
+            return result;
+          } catch (error) {
+            const failure = command.explain(error, { mayBeSent: session?.isSent === true });
+            if (earlier === undefined || failure.sent || !failure.retryable) throw failure;
+          } finally {
+            await session?.end();
+            connection?.end();
+          }
+          // The earlier login was lost or out of date.
+          return send();
+        }
+
+        return send(idle.take(routeKey)).finally(() => (runningCount -= 1));
       },
     }),
     close() {
       closing.abort();
+      idle.endAll();
       config.remove();
     },
   };
@@ -137,14 +149,17 @@ class Session {
   readonly loggedIn: Promise<unknown>;
   readonly #ssh: ChildProcessWithoutNullStreams;
   readonly #command: SshCommand;
+  readonly #try: CommandTry;
   readonly #closed: Promise<number | null>;
   #isReady = false;
   #isSent = false;
   /** Error output that seems to be from ssh. It belongs to the command after all if more follows. */
   #ownMessages = '';
 
-  constructor(args: readonly string[], command: SshCommand) {
-    const { mark, input } = command;
+  constructor(args: readonly string[], command: SshCommand, check: LoginCheck | undefined) {
+    this.#try = command.newTry(check);
+    const { mark, stdout, stderr } = this.#try;
+    const { input } = command;
     const program = `exec /usr/bin/env /bin/sh -c '${READ_COMMAND}' sh ${mark} ${input === undefined ? 'stoppable' : ''}`;
     const ready = Promise.withResolvers<void>();
     this.#command = command;
@@ -154,14 +169,14 @@ class Session {
     // A command may end without reading its input.
     this.#ssh.stdin.on('error', () => {});
     this.#ssh.stdout.setEncoding('utf8').on('data', (text: string) => {
-      command.stdout.push(text);
-      this.#isReady ||= command.stdout.loginText.includes(`<${mark} ready>`);
+      stdout.push(text);
+      this.#isReady ||= stdout.loginText.includes(`<${mark} ready>`);
       if (this.#isReady) ready.resolve();
     });
     this.#ssh.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#ownMessages += text;
       if (this.#isSent && LOST_CONNECTION.test(text) && text.endsWith('\r\n')) return;
-      command.stderr.push(this.#ownMessages);
+      stderr.push(this.#ownMessages);
       this.#ownMessages = '';
     });
   }
@@ -170,19 +185,24 @@ class Session {
     return this.#isSent;
   }
 
-  async awaitReady(to: SshEndpoint): Promise<void> {
-    await unlessAborted(this.#command.stop, this.loggedIn);
+  async awaitReady(to: SshEndpoint, withinMs?: number): Promise<void> {
+    const ready = this.loggedIn.then(() => true);
+    const isInTime = await unlessAborted(
+      this.#command.stop,
+      withinMs === undefined ? ready : within(withinMs, ready),
+    );
+    if (!isInTime) throw this.#command.notSent('the connection was lost', undefined);
     if (!this.#isReady) throw await this.#whyNotReady(to);
   }
 
   async run(to: SshEndpoint): Promise<CommandResult> {
     const command = this.#command;
-    const { argv, input, mark, stop } = command;
+    const { input, stop } = command;
     await this.awaitReady(to);
 
     assertMayAct();
     this.#isSent = true;
-    this.#ssh.stdin.write(`${loginCommand(argv, input !== undefined, mark)}\n`);
+    this.#ssh.stdin.write(`${this.#try.line}\n`);
     if (input !== undefined) this.#ssh.stdin.end(input);
     const exit = await unlessAborted(stop, this.#closed);
     // If the connection broke, part of the output may be missing despite an exit code.
@@ -209,7 +229,7 @@ class Session {
       throw codeOf(cause) === 'ENOENT' ? new SshError(NOT_INSTALLED, { retryable: false, cause }) : cause;
     });
     if (exit !== SSH_FAILED && exit !== null) return this.#command.sessionRefused();
-    return explainLoginFailure(to, this.#command.stderr.loginText);
+    return explainLoginFailure(to, this.#try.stderr.loginText);
   }
 }
 

@@ -3,18 +3,27 @@ import { randomBytes } from 'node:crypto';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { timeoutSignal } from '../../engine/timer.ts';
 import type { CommandOptions, CommandResult } from '../host.ts';
+import { type LoginCheck, loginCommand } from './login-command.ts';
 import { MarkedOutput } from './marked-output.ts';
 import { type SshEndpoint, SshError } from './ssh-connection.ts';
+
+/** One try to send a command. */
+export interface CommandTry {
+  /** A random word that makes the markers around the output unique. */
+  readonly mark: string;
+  /** For the login shell. */
+  readonly line: string;
+  readonly stdout: MarkedOutput;
+  readonly stderr: MarkedOutput;
+}
 
 export class SshCommand {
   readonly argv: readonly string[];
   readonly input: string | undefined;
-  /** A random word that makes the markers around the output unique. */
-  readonly mark = randomBytes(8).toString('hex');
   /** Aborts when the command times out or is no longer wanted. */
   readonly stop: AbortSignal;
-  readonly stdout: MarkedOutput;
-  readonly stderr: MarkedOutput;
+  #try!: CommandTry;
+  readonly #onLine: CommandOptions['onLine'];
   readonly #to: SshEndpoint;
   readonly #timeoutMs: number;
   readonly #timeout: AbortSignal;
@@ -30,13 +39,27 @@ export class SshCommand {
     this.#timeoutMs = timeoutMs;
     this.#timeout = timeoutSignal(timeoutMs);
     this.stop = AbortSignal.any([this.#timeout, closing, ...(signal ? [signal] : [])]);
-    this.stdout = new MarkedOutput(this.mark, 'stdout', (line) => onLine?.('stdout', line));
-    this.stderr = new MarkedOutput(this.mark, 'stderr', (line) => onLine?.('stderr', line));
+    this.#onLine = onLine;
+  }
+
+  /** Must be called before each session, so that nothing counts which the host has printed in an earlier one. */
+  newTry(check?: LoginCheck): CommandTry {
+    const mark = randomBytes(8).toString('hex');
+    const output = (stream: 'stdout' | 'stderr') =>
+      new MarkedOutput(mark, stream, (line) => this.#onLine?.(stream, line));
+    const line = loginCommand(this.argv, this.input !== undefined, mark, check);
+    this.#try = { mark, line, stdout: output('stdout'), stderr: output('stderr') };
+    return this.#try;
+  }
+
+  /** See `LoginCheck`. Undefined until the command has ended, and if the host cannot compute it. */
+  get loginChecksum(): string | undefined {
+    return this.#try.stdout.loginChecksum;
   }
 
   /** Quotes what the host has printed instead of running the command. */
   get loginAnswer(): string {
-    const text = toShortLine([this.stdout.loginText, this.stderr.loginText]).trim();
+    const text = toShortLine([this.#try.stdout.loginText, this.#try.stderr.loginText]).trim();
     return text === '' ? 'The host printed nothing' : `The host printed "${text}"`;
   }
 
@@ -45,7 +68,8 @@ export class SshCommand {
    * refused or the output went elsewhere.
    */
   result(): CommandResult | undefined {
-    const { stdout, stderr } = this;
+    const { stdout, stderr } = this.#try;
+    if (stdout.isLoginOutdated) throw this.notSent('the login is out of date', undefined);
     const printed = { stdout: stdout.end(), stderr: stderr.end() };
     if (stdout.exit !== undefined) return { exit: stdout.exit, ...printed };
     if (stdout.hasCommandBegun || stderr.hasCommandBegun)

@@ -5,6 +5,7 @@ import type { Duplex } from 'node:stream';
 import ssh2, { type AgentAuthMethod, type Client, type ParsedKey, type PublicKeyAuthMethod } from 'ssh2';
 import { CallError, type CallFailure } from '../../../common/errors.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
+import { within } from '../../engine/within.ts';
 import {
   describeHostKey,
   explainRefusal,
@@ -18,6 +19,7 @@ import { readLinesAbout } from './known-hosts-files.ts';
 import type { SharedConnections } from './shared-connections.ts';
 
 const CLOSE_MS = 1000;
+const PING_MS = 2000;
 /** Reason code for a refused channel (RFC 4254, 5.1). */
 const ADMINISTRATIVELY_PROHIBITED = 1;
 
@@ -98,6 +100,21 @@ export async function connect(
     if (error instanceof SshError && to.hint) error.message = `${to.hint} ${error.message}`;
     throw error;
   }
+}
+
+/**
+ * A host that has been reset leaves its connections open, and the outcome of a command that is sent on one would be
+ * unknown. ssh2 has no public way to send a keepalive and to wait for the answer.
+ */
+export async function stillAnswers(connection: SshConnection): Promise<boolean> {
+  if (connection.lost) return false;
+  const client = connection.client as Client & { _callbacks: (() => void)[]; _protocol: { ping(): void } };
+  const answer = new Promise<true>((resolve) => {
+    client._callbacks.push(() => resolve(true));
+    client._protocol.ping();
+  });
+  // ssh2 also calls back when the connection closes.
+  return (await within(PING_MS, answer).catch(() => false)) === true && !connection.lost;
 }
 
 /** One use of the shared connection to a jump host. Ending it leaves the other uses alone. */

@@ -4,17 +4,17 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientChannel } from 'ssh2';
 import { assertMayAct } from '../../../common/step-guard.ts';
+import { IdleLogins } from '../../engine/one-login.ts';
 import type { CommandOptions, CommandResult, Host, HostAccess } from '../host.ts';
-import { IdleConnections } from '../one-login.ts';
-import { loginCommand } from './login-command.ts';
 import { SharedConnections } from './shared-connections.ts';
-import { SshCommand } from './ssh-command.ts';
+import { type CommandTry, SshCommand } from './ssh-command.ts';
 import {
   connect,
   type SshConnection,
   SshError,
   type SshLogin,
   type SshRoute,
+  stillAnswers,
   unlessAborted,
 } from './ssh-connection.ts';
 import { parsePrivateKey, readInventoryKey } from './ssh-key.ts';
@@ -54,56 +54,78 @@ export interface SshHosts {
   close(): void;
 }
 
+interface Target {
+  readonly route: SshRoute;
+  readonly access: HostAccess | undefined;
+  /** Commands with the same key may share a login. */
+  readonly key: string;
+}
+
 /** Time between SIGTERM and SIGKILL. */
 const GRACE_MS = 500;
 /** Dropbear ends the connection if a command line has over 9,000 bytes, so it gets that line on standard input. */
 const READ_COMMAND_LINE = `exec /bin/sh -c 'IFS= read -r nightshift_line && eval "$nightshift_line"'`;
 
 /**
- * Opens a new connection for each command: a login takes only 35 ms on a local network, and a pooled connection would be
- * dead after a reboot, just when it matters. Only the connections to jump hosts are shared, and those within
- * `withOneLogin`.
+ * The commands of a run share a login, as `one-login.ts` explains. Other commands log in by themselves, and share only
+ * the connections to jump hosts.
  *
+ * @param currentLogin is called before each login, and takes the place of the keys in `settings`
  * @throws SshError if the settings are invalid: no login method, or an unreadable key.
  */
-export function sshHosts(settings: SshSettings): SshHosts {
-  const login = loginOf(settings);
+export function sshHosts(settings: SshSettings, currentLogin = fixedLogin(settings)): SshHosts {
   // Reports an invalid jump host now, instead of once for each host.
   jumpsOf(settings);
   const closing = new AbortController();
-  const idle = new IdleConnections<SshConnection>();
+  const idle = new IdleLogins<SshConnection>();
 
-  async function run(route: SshRoute, routeKey: string, command: SshCommand): Promise<CommandResult> {
-    const earlier = idle.take(routeKey);
-    let connection = earlier;
+  async function run(target: Target, command: SshCommand): Promise<CommandResult> {
+    const earlier = idle.take(target.key);
+    const openedAt = earlier?.openedAt ?? performance.now();
+    let connection = earlier?.connection;
+    let mayBeSent = false;
     try {
-      connection ??= await connect(login, route, command.stop);
-      const result = await execute(connection, command);
-      idle.keep(routeKey, connection);
+      if (connection !== undefined && !(await stillAnswers(connection)))
+        throw command.notSent('the connection was lost', connection.lost);
+      connection ??= await logIn(target, command.stop);
+      mayBeSent = true;
+      const check = idle.mayKeep ? { expected: earlier?.checksum } : undefined;
+      const result = await execute(connection, command, command.newTry(check));
+      idle.keep(target.key, { connection, openedAt, checksum: command.loginChecksum });
       return result;
     } catch (error) {
       connection?.end();
-      const failure = command.explain(error, { mayBeSent: connection !== undefined });
-      // The host may have closed the earlier connection, or allow only one session for each login.
+      const failure = command.explain(error, { mayBeSent });
+      // The earlier login may be lost or out of date, or the host may allow only one session for each.
       const needsOwnLogin = earlier !== undefined && failure.retryable && !failure.sent;
-      if (needsOwnLogin) return run(route, routeKey, command);
+      if (needsOwnLogin) return run(target, command);
       throw failure;
     }
+  }
+
+  async function logIn({ route, access }: Target, signal: AbortSignal): Promise<SshConnection> {
+    const to = { ...route.to, inventoryKey: await readInventoryKey(access) };
+    return connect(await currentLogin(), { ...route, to }, signal);
   }
 
   return {
     host(name, access) {
       const route = routeTo(name, settings, access);
-      const routeKey = JSON.stringify([name, access]);
+      const target = { route, access, key: JSON.stringify([name, access]) };
       return {
-        async run(argv, options) {
-          const to = { ...route.to, inventoryKey: await readInventoryKey(access) };
-          return run({ ...route, to }, routeKey, new SshCommand(to, argv, options, closing.signal));
-        },
+        run: async (argv, options) => run(target, new SshCommand(route.to, argv, options, closing.signal)),
       };
     },
-    close: () => closing.abort(),
+    close() {
+      closing.abort();
+      idle.endAll();
+    },
   };
+}
+
+function fixedLogin(settings: SshSettings): () => Promise<SshLogin> {
+  const login = loginOf(settings);
+  return async () => login;
 }
 
 /**
@@ -112,9 +134,13 @@ export function sshHosts(settings: SshSettings): SshHosts {
  *
  * If `stop` aborts, terminates the command and throws the reason.
  */
-async function execute(connection: SshConnection, command: SshCommand): Promise<CommandResult> {
-  const { stop, input, stdout, stderr } = command;
-  const channel = await begin(connection, command);
+async function execute(
+  connection: SshConnection,
+  command: SshCommand,
+  { line, stdout, stderr }: CommandTry,
+): Promise<CommandResult> {
+  const { stop, input } = command;
+  const channel = await begin(connection, command, line);
   if (input !== undefined) channel.end(input);
   channel.setEncoding('utf8').on('data', (text: string) => stdout.push(text));
   channel.stderr.setEncoding('utf8').on('data', (text: string) => stderr.push(text));
@@ -136,13 +162,12 @@ async function execute(connection: SshConnection, command: SshCommand): Promise<
   }
 }
 
-async function begin(connection: SshConnection, command: SshCommand): Promise<ClientChannel> {
-  const { argv, stop, input, mark } = command;
+async function begin(connection: SshConnection, command: SshCommand, line: string): Promise<ClientChannel> {
+  const { stop } = command;
   assertMayAct();
   if (stop.aborted) throw command.explain(stop.reason, { mayBeSent: false });
   if (connection.lost) throw command.notSent('the connection was lost', connection.lost);
   const begun = Promise.withResolvers<ClientChannel>();
-  const line = loginCommand(argv, input !== undefined, mark);
   const readsLine = isDropbear(connection);
   try {
     connection.client.exec(readsLine ? READ_COMMAND_LINE : line, (error, channel) => {

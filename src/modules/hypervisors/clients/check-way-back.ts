@@ -5,7 +5,7 @@ import { formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { type Connection, skipped } from '../../../core/connections/check.ts';
 import type { Clients } from '../../../core/context.ts';
-import { withOneLogin } from '../../../core/hosts/one-login.ts';
+import { withOneLogin } from '../../../core/engine/one-login.ts';
 import { cureFlawCommand } from '../machine/next-boot/boot-loader.ts';
 import { warnOfEfiCure } from '../machine/next-boot/efi-menu.ts';
 import { describeSharedCause } from '../machine/probes/steps/ask-host.ts';

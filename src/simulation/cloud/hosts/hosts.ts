@@ -201,7 +201,8 @@ class Listener {
     if (wasSignalled) channel.exit(String(signal.reason));
     else if (mark === undefined) channel.exit(exit);
     else {
-      channel.write(`</${mark} ${exit}>`);
+      // Nothing that counts at login changes on a simulated host, so its checksum is always the same.
+      channel.write(`</${mark} ${exit}><0 0>`);
       channel.exit(0);
     }
     channel.end();

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import ssh2, { type Client, type Connection, type ServerChannel, type Session } from 'ssh2';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { withOneLogin } from '../../../../src/core/hosts/one-login.ts';
+import { withOneLogin } from '../../../../src/core/engine/one-login.ts';
 import {
   type SshError,
   type SshHosts,

@@ -1,6 +1,8 @@
 /** Bugs in the guards that make commands run once and in order, and that keep their failures visible. */
 import { mutantsOf } from '../mutant.ts';
 
+const ONE_LOGIN = ['test/core/hosts/one-login.system.test.ts'];
+
 export const COMMANDS = [
   ...mutantsOf(
     'src/core/hosts/ssh/ssh.ts',
@@ -12,6 +14,15 @@ export const COMMANDS = [
     ['test/core/hosts/ssh/ssh.test.ts'],
     [['a banner becomes the output of `bash -c`', "'export SHLVL=2',", '']],
   ),
+  ...mutantsOf('src/core/hosts/ssh/login-command.ts', ONE_LOGIN, [
+    ['a step runs with the groups of an earlier login', 'if (expected === undefined)', 'if (true)'],
+  ]),
+  ...mutantsOf('src/core/hosts/ssh/ssh.ts', ONE_LOGIN, [
+    ['a command is sent on a dead connection', '!(await stillAnswers(connection))', 'false'],
+  ]),
+  ...mutantsOf('src/core/engine/execution/waits.ts', ONE_LOGIN, [
+    ['a wait checks a host over an earlier login', 'endIdleLogins();', ''],
+  ]),
   ...mutantsOf(
     'src/core/steps/detached-command.ts',
     ['test/core/yaml-jobs/untidy-hosts.test.ts'],

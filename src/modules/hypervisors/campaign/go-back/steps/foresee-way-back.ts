@@ -10,7 +10,7 @@ import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/engine/job.ts';
-import { withOneLogin } from '../../../../../core/hosts/one-login.ts';
+import { withOneLogin } from '../../../../../core/engine/one-login.ts';
 import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { readWatchedServers } from '../../../harm/signs/steps/record-signs.ts';
 import type { BootLoader } from '../../../machine/next-boot/boot-loader.ts';

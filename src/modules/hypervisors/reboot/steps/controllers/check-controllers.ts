@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
-import { withOneLogin } from '../../../../../core/hosts/one-login.ts';
+import { withOneLogin } from '../../../../../core/engine/one-login.ts';
 import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
 import { describeSharedCause } from '../../../machine/probes/steps/ask-host.ts';
 import { ClusterSchema } from '../../../machine/roles/clusters/cluster-schema.ts';

@@ -3,7 +3,7 @@
 import { mapWithLimit } from '../../../../../../common/concurrency-limit.ts';
 import { joinClauses } from '../../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../../core/context.ts';
-import { withOneLogin } from '../../../../../../core/hosts/one-login.ts';
+import { withOneLogin } from '../../../../../../core/engine/one-login.ts';
 import type { StructuredReport } from '../../../../../../core/reports/report.ts';
 import { askHostOfSet, whySetCannotBeSpared } from '../../../../machine/roles/steps/assess-roles.ts';
 import type { OtherOutage, OutagePlan, OutageRequest } from '../../../../names/outage-plan.ts';

@@ -6,7 +6,7 @@ import { formatList } from '../../../../../../common/format.ts';
 import { joinClauses } from '../../../../../../common/text/sentence.ts';
 import { BREAKERS } from '../../../../../../core/breakers/breakers.ts';
 import type { Clients, Context, StepScope } from '../../../../../../core/context.ts';
-import { withOneLogin } from '../../../../../../core/hosts/one-login.ts';
+import { withOneLogin } from '../../../../../../core/engine/one-login.ts';
 import { readStopFacts } from '../../../../harm/breakers/steps/read-stop-facts.ts';
 import { readMachines } from '../../../../harm/crashed-machines/steps/watch-machine.ts';
 import { findTrial } from '../../../../harm/trial/find-trial.ts';

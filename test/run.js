@@ -28,6 +28,7 @@ import { describeResults, runRemaining } from './support/all-suites.js';
 import { COMPILE_CACHE_FOLDER } from './support/compile-cache-folder.js';
 import { CI_PARTS, IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
 import {
+  BENCH_PROGRAMS,
   CHROMIUM,
   CLUSTER_PROGRAMS,
   LAB_PROGRAMS,
@@ -228,7 +229,7 @@ async function bench([name = '', ...args], env = {}) {
   const script = join('test', 'suites', 'bench', `${name}.ts`);
   if (!existsSync(script)) throw new Missing(`There is no ${script} to run.`);
   await installPackages(TEST_RUN);
-  await installPrograms(SYSTEM_PROGRAMS, TEST_RUN);
+  await installPrograms(BENCH_PROGRAMS, TEST_RUN);
   const exit = await run('node', [script, ...args], { ...environment(), ...env });
   return tallyProgram(`bench:${name}`, exit);
 }

@@ -76,6 +76,9 @@ export const RPM_PROGRAMS = [
   { any: ['createrepo_c'], debian: 'createrepo-c' },
 ];
 
+/** What the benchmarks need. @type {readonly Program[]} */
+export const BENCH_PROGRAMS = [...SYSTEM_PROGRAMS, { any: ['clush'], debian: 'clustershell' }];
+
 /** The lab installs what else it needs by itself. @type {readonly Program[]} */
 export const LAB_PROGRAMS = [...SYSTEM_PROGRAMS, { any: ['/usr/bin/python3'], debian: 'python3' }];
 

@@ -16,10 +16,11 @@ type Part = (hosts: number) => Promise<Figure[] | AsyncIterable<Figure>> | Async
 
 const parts: Readonly<Record<string, Part>> = {
   // start
-  // runs
   'dry-run': async (hosts) => (await import('./interfaces-night.ts')).measureDryRun(hosts),
   outage: async (hosts) => (await import('./interfaces-night.ts')).measureOutagePreviews(hosts),
   jobs: async (hosts) => (await import('./interfaces-night.ts')).measureJobs(hosts),
+  queue: async (hosts) => (await import('./interfaces-runs.ts')).measureQueues(hosts),
+  triggers: async () => (await import('./interfaces-runs.ts')).measureTriggers(),
   // servers
 };
 

@@ -6,6 +6,7 @@ import { ConsoleClient } from '../../core/console/support/client.ts';
 import { type OutputSite, openOutputSite } from '../../core/console/support/output-site.ts';
 import { tokenOf } from '../../core/console/support/site.ts';
 import { type Figure, median } from './figures.ts';
+import { cpuTimesOf } from './metered-daemon.ts';
 import { sized } from './size.ts';
 
 const HOSTS = Array.from({ length: sized({ full: 100, tiny: 2 }) }, (_, i) => `web${i + 1}`);
@@ -14,7 +15,6 @@ const LINES = sized({ full: 5000, tiny: 50 });
 const READINGS = sized({ full: 3, tiny: 1 });
 const PAGES = sized({ full: 20, tiny: 2 });
 const WATCH_MS = sized({ full: 15_000, tiny: 1500 });
-const MS_PER_TICK = 10;
 const LINE = 'Unpacking libexample1:amd64 (1.2.3-4) over (1.2.3-3) ...';
 
 interface Usage {
@@ -128,12 +128,8 @@ async function usageOf({ daemon, redis }: OutputSite, work: () => Promise<unknow
   const read = async (): Promise<Usage> => {
     const info = await redis.info();
     const field = (name: string) => Number(new RegExp(`^${name}:(.*)`, 'm').exec(info)?.[1]);
-    const [user, system] = readFileSync(`/proc/${daemon.child.pid}/stat`, 'utf8')
-      .split(') ')[1]!
-      .split(' ')
-      .slice(11);
     return {
-      daemonMs: (Number(user) + Number(system)) * MS_PER_TICK,
+      daemonMs: 1000 * cpuTimesOf(daemon.child.pid!).own,
       redisMs: 1000 * (field('used_cpu_sys') + field('used_cpu_user')),
       commands: field('total_commands_processed'),
     };

@@ -1,6 +1,5 @@
 /** A real daemon with default leases and hashed host keys, and what a run costs it. The simulated cloud runs in this process. */
 import { createHmac, hash, randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { draw } from '../../../src/common/random.ts';
 import type { Report } from '../../../src/core/reports/report.ts';
@@ -12,11 +11,11 @@ import { fleetFile } from '../../support/fleet-file.ts';
 import { openSite } from '../../support/nightshift.ts';
 import { STARTER_OPTIONS } from '../../support/starter-options.ts';
 import { drawGroups } from './full-fleet.ts';
+import { cpuTimesOf } from './metered-daemon.ts';
 
 /** A host usually has three keys. Here they are the same. */
 const KEYS_PER_HOST = 3;
 const PATIENCE_MS = 3_600_000;
-const TICKS_PER_SECOND = 100;
 const TOKEN = `ns_${'n'.repeat(43)}`;
 /** Only the time that the daemon would spend waiting is shortened. */
 const QUICK_CLOUD = {
@@ -70,13 +69,7 @@ export async function openNightSite(hosts: number) {
         child.kill('SIGUSR2');
         return Number(await find(new RegExp(`stall ${++signals}: (\\d+) ms`)));
       },
-      cpuSeconds(): number {
-        const [user, system] = readFileSync(`/proc/${child.pid}/stat`, 'utf8')
-          .split(') ')[1]!
-          .split(' ')
-          .slice(11);
-        return (Number(user) + Number(system)) / TICKS_PER_SECOND;
-      },
+      cpuSeconds: (): number => cpuTimesOf(child.pid!).own,
       async stop(): Promise<void> {
         child.kill();
         await ended;

@@ -19,7 +19,7 @@ export interface Running {
   readonly child: ChildProcess;
   readonly ended: Promise<Ended>;
   /** Resolves once it has said this, on either stream. */
-  says(words: string | RegExp): Promise<void>;
+  readonly says: (words: string | RegExp) => Promise<void>;
 }
 
 export interface Site {

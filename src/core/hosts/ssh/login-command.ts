@@ -5,6 +5,7 @@
  *
  * It is not sent on standard input, because ssh2 cannot send signals once it has closed that.
  */
+import { memoize } from '../../../common/memoize.ts';
 import { shellQuote } from '../../../common/text/shell-quote.ts';
 
 /** Includes the private and unassigned characters, which fish uses internally. */
@@ -77,10 +78,10 @@ export function decodeLoginCommand(line: string): { readonly command: string; re
   return { command: encoded?.replaceAll(/(?:\\\d{3})+/g, fromOctal) ?? line, mark };
 }
 
-/** Encodes every byte as an octal escape, which printf decodes. */
-function toOctal(text: string): string {
-  return [...Buffer.from(text)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
-}
+/** Encodes every byte as an octal escape, which printf decodes. A probe has the same few characters thousands of times. */
+const toOctal = memoize((character: string): string =>
+  [...Buffer.from(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join(''),
+);
 
 function fromOctal(codes: string): string {
   const bytes = codes.slice(1).split('\\');

@@ -39,8 +39,6 @@ export interface Cost {
   readonly stallMs: number;
 }
 
-export type NightSite = Awaited<ReturnType<typeof openNightSite>>;
-
 export function hostName(i: number): string {
   return `cmp${String(i).padStart(4, '0')}`;
 }
@@ -56,10 +54,11 @@ export async function openNightSite(hosts: number) {
   site.write('known-hosts', `${keys.join('\n')}\n`);
 
   async function startDaemon() {
-    const { child, says, ended } = site.start('daemon');
+    const running = site.start('daemon');
+    const { child, ended } = running;
     let said = '';
     for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (text: string) => (said += text));
-    const find = (pattern: RegExp) => says(pattern).then(() => pattern.exec(said)![1]!);
+    const find = (pattern: RegExp) => running.says(pattern).then(() => pattern.exec(said)![1]!);
     const url = await find(/(http:\/\/127\.0\.0\.1:[1-9]\d*)/);
     let signals = 0;
     return {
@@ -122,7 +121,7 @@ export async function openNightSite(hosts: number) {
       await daemon.stop();
       daemon = await startDaemon();
     },
-    async close(): Promise<void> {
+    async [Symbol.asyncDispose](): Promise<void> {
       await daemon.stop();
       await site.close();
       await simulator.close();

@@ -4,13 +4,7 @@ import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { toIso } from '../../../src/common/time/instant.ts';
 import type { Report } from '../../../src/core/reports/report.ts';
 import type { Figure } from './figures.ts';
-import {
-  type Cost,
-  hostName,
-  type NightSite,
-  openNightSite,
-  type RunRequest,
-} from './interfaces-night-site.ts';
+import { type Cost, hostName, openNightSite, type RunRequest } from './interfaces-night-site.ts';
 import { sized } from './size.ts';
 
 const MOST_STALL_MS = 500;
@@ -27,10 +21,9 @@ const RUNS: Readonly<Record<string, RunRequest>> = sized<Record<string, RunReque
     'a shadow report': { job: 'shadow-report' },
     'a check of the deadlines': { job: 'watch-deadline' },
     'a dry run of a defragmentation': { job: 'defragment-hypervisors' },
-    'a dry run of one reboot': { job: 'reboot-hypervisor', options: { hypervisor: hostName(1) } },
     'a dry run of one drain': {
       job: 'drain-hypervisor',
-      options: { hypervisor: hostName(2), reason: 'Repair', until: '8h' },
+      options: { hypervisor: hostName(2), reason: 'Repair', until: '8h', outsideWindow: true },
     },
     'a night with one reboot': { job: 'reboot-hypervisors', go: true, options: { ...AT_ONCE, limit: 1 } },
     'a defragmentation of one host': {
@@ -42,7 +35,7 @@ const RUNS: Readonly<Record<string, RunRequest>> = sized<Record<string, RunReque
 });
 
 export async function* measureDryRun(hosts: number): AsyncIterable<Figure> {
-  await using site = await openDisposably(hosts);
+  await using site = await openNightSite(hosts);
   let secondsUntilDates: number | undefined;
   const cost = await site.measure((cpuSeconds) =>
     site.run({ job: 'reboot-hypervisors' }, (report) => {
@@ -62,7 +55,7 @@ export async function* measureDryRun(hosts: number): AsyncIterable<Figure> {
 
 /** The preview of an outage, for a rack and for the whole cloud. */
 export async function* measureOutagePreviews(hosts: number): AsyncIterable<Figure> {
-  await using site = await openDisposably(hosts);
+  await using site = await openNightSite(hosts);
   const outages = [
     ['40 hosts, or half of a small cloud', Math.min(40, hosts / 2), 15],
     ['all hosts', hosts, 60],
@@ -90,16 +83,11 @@ export async function* measureOutagePreviews(hosts: number): AsyncIterable<Figur
 }
 
 export async function* measureJobs(hosts: number): AsyncIterable<Figure> {
-  await using site = await openDisposably(hosts);
+  await using site = await openNightSite(hosts);
   for (const [what, request] of Object.entries(RUNS))
     yield costFigure(what, await site.measure(() => site.run(request)));
   await site.restart();
   yield costFigure("the daemon's watches between runs", await site.measure(() => sleep(WATCHES_MS)));
-}
-
-async function openDisposably(hosts: number): Promise<NightSite & AsyncDisposable> {
-  const site = await openNightSite(hosts);
-  return { ...site, [Symbol.asyncDispose]: site.close };
 }
 
 function hasDates({ sections = [] }: Report): boolean {

@@ -29,6 +29,8 @@ export interface SimulatorState {
   readonly flavors: readonly SimulatedFlavor[];
   readonly projects: readonly Project[];
   readonly users: readonly User[];
+  /** Absent if Keystone lists all users and projects. */
+  keystone?: KeystoneLists;
   /** Whether Placement tracks PCI devices, which is optional in Nova. */
   countsDevices?: boolean;
   /** Resource providers created below hypervisors, if there are any. */
@@ -53,6 +55,20 @@ export interface SimulatorState {
   readonly events: Event[];
   /** Last assigned number of a server or migration. */
   serial: number;
+}
+
+export interface KeystoneLists {
+  /** Keystone's `list_limit`. */
+  readonly listLimit?: number;
+  /** `max_db_limit`. Only newer releases have it, and with it the parameters `limit` and `marker`. */
+  readonly maxDbLimit?: number;
+  /** The policy allows reading single users and projects, but no lists. */
+  readonly refusesLists?: boolean;
+  /**
+   * Where users come from. A domain with a backend of its own is listed only on request, and an LDAP server that is over
+   * its size limit fails every list.
+   */
+  readonly users?: 'other domain' | 'large directory';
 }
 
 export interface SimulatedMasakari {

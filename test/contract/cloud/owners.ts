@@ -58,6 +58,19 @@ export function ownersContract(open: () => CloudBench, api?: () => Bench): void 
 
     expect(owners).toEqual(email === undefined ? {} : { a: { email, name, by: 'user' } });
   });
+
+  it('gives the same answers about a user and a project if it reads them from Keystone’s lists', async () => {
+    const { name, project } = api().side.tenant;
+    const { id, projectId } = await userNamed(api(), name);
+    const server = { ...NOBODY, userId: id };
+    const deleted = Array.from({ length: 100 }, (_, i) => String(i).padStart(32, 'd'));
+    const orphans = deleted.map((userId) => ({ ...NOBODY, id: userId, userId }));
+
+    expect(await bench.cloud.owners([server, ...orphans])).toEqual(await bench.cloud.owners([server]));
+    expect(await bench.cloud.projectNames([projectId, ...deleted.slice(0, 8)])).toEqual({
+      [projectId]: project,
+    });
+  });
 }
 
 interface Known {

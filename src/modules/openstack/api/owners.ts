@@ -1,32 +1,9 @@
 /** Contacts of servers, from their metadata, or else from Keystone's users and projects. */
 
-import { z } from 'zod';
-import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import type { Owner, OwnershipKeys } from '../fleet/cloud.ts';
-import {
-  type KnownProject,
-  type KnownUser,
-  ownerByMetadata,
-  ownerByProject,
-  ownerByUser,
-} from '../fleet/owners.ts';
-import { ifVisible } from './error.ts';
+import { ownerByMetadata, ownerByProject, ownerByUser } from '../fleet/owners.ts';
+import { readProjects, readUsers } from './keystone-records.ts';
 import type { Session } from './session.ts';
-
-const User = z.object({
-  user: z.object({ name: z.string(), email: z.string().nullish(), enabled: z.boolean().optional() }),
-});
-
-const Project = z.object({
-  project: z.object({
-    name: z.string(),
-    email: z.unknown().optional(),
-    description: z.string().nullish(),
-    enabled: z.boolean().optional(),
-  }),
-});
-
-const PARALLEL = 8;
 
 export async function readOwners(
   session: Session,
@@ -39,10 +16,9 @@ export async function readOwners(
   }
   const unnamed = () => servers.filter(({ id }) => found[id] === undefined);
 
-  const users = await eachOf(
-    unnamed(),
-    ({ userId }) => userId,
-    (id) => readUser(session, id),
+  const users = await readUsers(
+    session,
+    unnamed().map(({ userId }) => userId),
   );
   for (const { id, userId } of unnamed()) {
     const user = users.get(userId);
@@ -65,48 +41,19 @@ export async function readProjectNames(
   session: Session,
   projectIds: readonly string[],
 ): Promise<Record<string, string>> {
-  const names = await eachOf(
-    projectIds,
-    (id) => id,
-    async (id) => (await readProject(session, id))?.name,
+  return Object.fromEntries(
+    Array.from(await readProjects(session, projectIds), ([id, { name }]) => [id, name]),
   );
-  return Object.fromEntries([...names].filter((row): row is [string, string] => row[1] !== undefined));
 }
 
 export async function readProjectContacts(
   session: Session,
   projectIds: readonly string[],
 ): Promise<Record<string, Owner>> {
-  const contacts = await eachOf(
-    projectIds,
-    (id) => id,
-    async (id) => {
-      const project = await readProject(session, id);
-      return project && ownerByProject(project);
-    },
+  return Object.fromEntries(
+    [...(await readProjects(session, projectIds))].flatMap(([id, project]) => {
+      const contact = ownerByProject(project);
+      return contact === undefined ? [] : [[id, contact]];
+    }),
   );
-  return Object.fromEntries([...contacts].filter((row): row is [string, Owner] => row[1] !== undefined));
-}
-
-/** Reads each distinct, non-empty key once. */
-async function eachOf<T, Found>(
-  items: readonly T[],
-  keyOf: (item: T) => string,
-  read: (key: string) => Promise<Found>,
-): Promise<Map<string, Found | undefined>> {
-  const keys = [...new Set(items.map(keyOf))].filter((key) => key !== '');
-  const found = await mapWithLimit(keys, PARALLEL, read);
-  return new Map(keys.map((key, index) => [key, found[index]]));
-}
-
-async function readUser(session: Session, id: string): Promise<KnownUser | undefined> {
-  const path = `/users/${encodeURIComponent(id)}`;
-  const answer = await ifVisible(session({ service: 'identity', method: 'GET', path }, User));
-  return answer?.user;
-}
-
-async function readProject(session: Session, id: string): Promise<KnownProject | undefined> {
-  const path = `/projects/${encodeURIComponent(id)}`;
-  const answer = await ifVisible(session({ service: 'identity', method: 'GET', path }, Project));
-  return answer?.project;
 }

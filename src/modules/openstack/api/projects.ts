@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { Cloud } from '../fleet/cloud.ts';
 import { ifVisible } from './error.ts';
+import { FIRST_PAGE } from './keystone-records.ts';
 import { readProjectNames } from './owners.ts';
 import type { Session } from './session.ts';
 
@@ -12,7 +13,7 @@ const LIST_AGAIN_MS = HOUR_MS;
 
 const ProjectList = z.object({
   projects: z.array(z.object({ id: z.string(), name: z.string() })),
-  /** Set if Keystone's `list_limit` has cut the list. */
+  /** Set if Keystone has cut the list. */
   truncated: z.boolean().default(false),
   links: z.object({ next: z.string().nullish() }).optional(),
 });
@@ -39,7 +40,7 @@ export function openProjectReader(session: Session, listServers: Cloud['trackedS
   /** A user who may not list all projects can still look up those that have servers. */
   async function listProjects(): Promise<CachedProjects> {
     const list = await ifVisible(
-      session({ service: 'identity', method: 'GET', path: '/projects' }, ProjectList),
+      session({ service: 'identity', method: 'GET', path: '/projects', query: FIRST_PAGE }, ProjectList),
     );
     const names = Object.fromEntries(list?.projects.map(({ id, name }) => [id, name]) ?? []);
     const isComplete = list !== undefined && !list.truncated && !list.links?.next;

@@ -47,8 +47,10 @@ export async function findRecipients(
   });
   const projectIds = [...new Set(found.map(([{ projectId }]) => projectId))];
   const owners = await ctx.cloud.owners(found.map(([server]) => server));
-  const contacts = await ctx.cloud.projectContacts(projectIds);
-  const projects = await ctx.cloud.projectNames(projectIds);
+  const [contacts, projects] = await Promise.all([
+    ctx.cloud.projectContacts(projectIds),
+    ctx.cloud.projectNames(projectIds),
+  ]);
   const isCalled = (id: string, reference: string) =>
     isInProject({ projectId: id, projectName: projects[id] }, reference, 'protects');
 

@@ -34,6 +34,7 @@ export interface Keystone {
 
 const DOMAIN = { id: 'default', name: 'Default' };
 const ROLE_IDS = { admin: 'f28fe2991f994e8cac50a79efb3e9663', member: '0e0bc94e859640339af246f8d8b7611f' };
+const UNEXPECTED_ERROR = 'An unexpected error prevented the server from fulfilling your request.';
 const UNAUTHORIZED = 'The request you have made requires authentication.';
 
 /** Tokens are kept in memory only: a restart invalidates them. */
@@ -46,7 +47,7 @@ export function openKeystone(world: World): Keystone {
     ['GET', /^\/v3\/?$/, ({ url }) => ({ status: 200, body: { version: version(url) } })],
     ['POST', /^\/v3\/auth\/tokens$/, signIn],
     ['GET', /^\/v3\/auth\/catalog$/, (ask) => signedIn(ask, () => ({ catalog: catalog(world, ask) }))],
-    ['GET', /^\/v3\/projects$/, (ask) => list(ask, 'projects', projects.map(showProject))],
+    ['GET', /^\/v3\/projects$/, (ask) => limitedList(ask, 'projects', projects, showProject)],
     [
       'GET',
       /^\/v3\/projects\/([^/]+)$/,
@@ -180,8 +181,46 @@ export function openKeystone(world: World): Keystone {
   }
 
   function listUsers(ask: ServiceRequest): ServiceResponse {
-    const name = ask.query.get('name');
-    return list(ask, 'users', users.filter((user) => name === null || user.name === name).map(showUser));
+    const [name, backend] = [ask.query.get('name'), world.state.keystone?.users];
+    if (backend === 'large directory' && name === null) {
+      check(ask);
+      throw refused(500, 'Internal Server Error', UNEXPECTED_ERROR);
+    }
+    const listed = backend === 'other domain' ? users.filter(({ role }) => role === 'admin') : users;
+    return limitedList(
+      ask,
+      'users',
+      listed.filter((user) => name === null || user.name === name),
+      showUser,
+    );
+  }
+
+  function limitedList<Row extends Project | User>(
+    ask: ServiceRequest,
+    key: 'projects' | 'users',
+    rows: readonly Row[],
+    show: (row: Row) => object | undefined,
+  ): ServiceResponse {
+    check(ask);
+    const { listLimit = Infinity, maxDbLimit, refusesLists } = world.state.keystone ?? {};
+    if (refusesLists)
+      throw refused(
+        403,
+        'Forbidden',
+        `You are not authorized to perform the requested action: identity:list_${key}.`,
+      );
+    const query = maxDbLimit === undefined ? undefined : ask.query;
+    const limit = Number(query?.get('limit') ?? listLimit);
+    const rest = rows.slice(rows.findIndex(({ id }) => id === query?.get('marker')) + 1);
+    const page = rest.slice(0, Math.min(limit, maxDbLimit ?? Infinity));
+    // Without any limit of its own, a list that `max_db_limit` has cut looks complete.
+    if (page.length === rest.length || limit === Infinity) return list(ask, key, page.map(show));
+    const self = ask.url + ask.path;
+    const next = query ? `${self}?marker=${page.at(-1)?.id}&limit=${page.length}` : null;
+    return {
+      status: 200,
+      body: { [key]: page.map(show), links: { next, self, previous: null }, truncated: true },
+    };
   }
 
   function listRoles(ask: ServiceRequest): ServiceResponse {

@@ -1,5 +1,6 @@
 /** The cached list of Keystone's projects. */
 import { expect, it } from 'vitest';
+import type { z } from 'zod';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { OpenStackError } from '../../../../src/modules/openstack/api/error.ts';
 import { openProjectReader } from '../../../../src/modules/openstack/api/projects.ts';
@@ -19,7 +20,8 @@ function openKeystone(listing: 'whole' | 'truncated' | 403 | 503) {
     const projects = Object.entries(keystone.names).map(([id, listed]) => ({ id, name: listed }));
     return listing === 'whole' ? { projects } : { projects: [], truncated: true };
   }
-  const session = Object.assign(answer, { novaTime: () => keystone.now }) as unknown as Session;
+  const parsed = async (call: { path: string }, schema: z.ZodType) => schema.parse(await answer(call));
+  const session = Object.assign(parsed, { novaTime: () => keystone.now }) as unknown as Session;
   const read = openProjectReader(session, async () => [server('web', 'hv1', { projectId: 'p1' })]);
   return { keystone, read };
 }

@@ -27,7 +27,7 @@ for _, run in ipairs(redis.call('ZRANGE', key('runs'), 0, -1)) do
 end
 -- What a run has stored for later may have been called off since.
 for _, run in ipairs(redis.call('HKEYS', key('table', 'standing runs'))) do
-  redis.call('HSET', key('table', 'standing runs'), run, '"outdated"')
+  write_row('standing runs', run, '"outdated"')
   if redis.call('EXISTS', run_key(run)) == 1 then redis.call('HSET', run_key(run), 'outdated', '1') end
 end
 local parked = 0

@@ -29,10 +29,6 @@ local function is_older(write)
   return is_readable and (row.at or '') > write.at
 end
 for _, write in ipairs(args.writes or {}) do
-  if not write.value then
-    redis.call('HDEL', key('table', write.table), write.key)
-  elseif not is_older(write) then
-    redis.call('HSET', key('table', write.table), write.key, write.value)
-  end
+  if not write.value or not is_older(write) then write_row(write.table, write.key, write.value) end
 end
 return { 'OK', next_seq() }

@@ -26,14 +26,13 @@ for address, refusal in pairs(args.refused or {}) do
     end
     refusal = cjson.encode(row)
   end
-  redis.call('HSET', key('table', args.refusals), address, refusal)
+  write_row(args.refusals, address, refusal)
 end
 -- A receipt that was deleted, or that is now about a later mail, stays as it is.
 if args.receipt then
-  local receipts = key('table', args.receipt.table)
-  local known = redis.call('HGET', receipts, args.receipt.key)
+  local known = redis.call('HGET', key('table', args.receipt.table), args.receipt.key)
   if known and cjson.decode(known).postedAt == cjson.decode(args.receipt.value).postedAt then
-    redis.call('HSET', receipts, args.receipt.key, args.receipt.value)
+    write_row(args.receipt.table, args.receipt.key, args.receipt.value)
   end
 end
 if args.done then redis.call('HSET', key('outbox', 'done'), args.id, args.done) end

@@ -14,6 +14,7 @@ import { RefusedError, type StepConflict } from '../errors.ts';
 import { asDecided, FAILED, parseJournal, type StepRecord } from '../execution/journal.ts';
 import { settleConflict } from '../execution/replay-check.ts';
 import type { Answered, Json, Mail, Note } from '../job.ts';
+import { readKeptTable } from '../kept-tables.ts';
 import { type OutboxItem, toOutboxItems } from '../outbox.ts';
 import type { ManualChanges } from '../redis/manual-changes.ts';
 import type { RedisTrust } from '../redis/redis-trust.ts';
@@ -471,12 +472,12 @@ export class RunControl {
     return Array.from(new Set(pages.flat()), (key) => key.slice(start.length));
   }
 
-  /** The current rows of a table, by key. */
+  /** The current rows of a table, by key. It is the same object for as long as the table does not change. */
   async rows<Row extends Json>(
     table: DeclaredTable<Row> | PlainTableName,
   ): Promise<ReadonlyMap<string, Row>> {
     const { redis, prefix } = this.#options;
-    return tableIn<Row>(redis, prefix, table, []).all();
+    return readKeptTable<Row>(redis, prefix, table);
   }
 
   /** Makes a waiting run check again now; does nothing to other runs. */

@@ -112,7 +112,7 @@ export const VIEWS = [
     ['a controller has a date although another has failed', ' || failures.size > 0', ''],
   ]),
   ...mutantsOf('src/core/engine/lua/finish-step.lua', EVIDENCE, [
-    ['an older answer replaces a newer one', 'elseif not is_older(write) then', 'else'],
+    ['an older answer replaces a newer one', 'not is_older(write) then', 'true then'],
   ]),
   ...mutantsOf(`${SOURCE}/reboot/steps/reboot-hypervisor.ts`, EVIDENCE, [
     ['a host is not asked after a failed reboot', "await recheckFixes(work, 'failure');", 'void work;'],

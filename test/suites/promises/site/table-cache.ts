@@ -19,6 +19,8 @@ const START = '{nightshift}:table:';
 
 export function cacheTables(access: RedisAccess) {
   const tables = new Map<string, Promise<Record<string, string>>>();
+  /** What `kept-tables.ts` asks before each read, by table. */
+  const versions = new Map<string, Promise<(string | null)[]>>();
 
   function connect() {
     const redis = access.connect();
@@ -27,7 +29,16 @@ export function cacheTables(access: RedisAccess) {
       if (!tables.has(key)) tables.set(key, hgetall(key));
       return tables.get(key)!;
     };
+    const [hmget, hlen] = [redis.hmget.bind(redis), redis.hlen.bind(redis)];
     return Object.assign(redis, {
+      hmget(key: string, ...fields: string[]) {
+        const table = `{nightshift}:${fields.at(-1)}`;
+        if (!table.startsWith(START)) return hmget(key, ...fields);
+        if (!versions.has(table)) versions.set(table, hmget(key, ...fields));
+        return versions.get(table);
+      },
+      hlen: async (key: string) =>
+        key.startsWith(START) ? Object.keys(await readTable(key)).length : hlen(key),
       hgetall: (key: string) => (key.startsWith(START) ? readTable(key) : hgetall(key)),
       hget: async (key: string, row: string) =>
         key.startsWith(START) ? ((await readTable(key))[row] ?? null) : hget(key, row),
@@ -35,8 +46,12 @@ export function cacheTables(access: RedisAccess) {
   }
 
   function forgetChanges(script: ScriptName, { writes = [] }: { writes?: TableWrite[] }): void {
-    if (!PLAIN_SCRIPTS.includes(script)) tables.clear();
-    for (const { table } of writes) tables.delete(START + table);
+    if (!PLAIN_SCRIPTS.includes(script)) forget();
+    for (const { table } of writes) for (const known of [tables, versions]) known.delete(START + table);
+  }
+
+  function forget(): void {
+    for (const known of [tables, versions]) known.clear();
   }
 
   function around(call: CallScript): CallScript {
@@ -46,5 +61,5 @@ export function cacheTables(access: RedisAccess) {
     };
   }
 
-  return { redis: { ...access, connect }, around, forget: () => tables.clear() };
+  return { redis: { ...access, connect }, around, forget };
 }

@@ -29,6 +29,22 @@ end
 
 local function next_seq() return redis.call('HINCRBY', key('meta'), 'seq', 1) end
 
+-- Writes a row of a table, or deletes it if there is no value. Every write to a table must be made here, because
+-- processes keep a table in memory until its version in `meta` changes (kept-tables.ts). The version includes the time,
+-- because a Redis that has lost its last writes reaches the same count again.
+local has_new_version = {}
+local function write_row(name, row, value)
+  if value then
+    redis.call('HSET', key('table', name), row, value)
+  elseif redis.call('HDEL', key('table', name), row) == 0 then
+    return
+  end
+  if has_new_version[name] then return end
+  has_new_version[name] = true
+  local count = redis.call('HINCRBY', key('meta'), 'tableWrites', 1)
+  redis.call('HSET', key('meta'), 'table:' .. name, text(count) .. ' ' .. text(now_us))
+end
+
 -- What people did is also kept apart, for a year, so that the events of busy runs cannot displace it.
 local function audit(run, act, by, why, ends)
   local entry = { 'run', run, 'act', act, 'by', by or '', 'why', why or '', 'via', args.via or '' }

@@ -116,6 +116,6 @@ local function update_failures(job, run, state, outcomes)
     if outcome == 'failed' and not is_known[subject] then table.insert(news, subject) end
   end
   -- A dismissal does not cover what a run has done since it was resumed.
-  if is_dismissed(run) then redis.call('HDEL', key('table', 'dismissed-failures'), run) end
+  if is_dismissed(run) then write_row('dismissed-failures', run) end
   return news, open_count, has_repaired
 end

@@ -21,7 +21,7 @@ local function close_run(run, state, fields)
   local ended_as = redis.call('HGET', hash, 'endedAs')
   redis.call('HDEL', hash, 'owner', 'leaseUntil', 'waitingFor', 'waitingCode', 'waitingSince', 'waitingUntil', 'frozen', 'endedAs')
   redis.call('ZREM', key('open'), run)
-  redis.call('HDEL', key('table', 'undecided targets'), run)
+  write_row('undecided targets', run)
   -- The run was reopened only to stop its commands, and its end has already been recorded.
   if ended_as then
     redis.call('HSET', hash, 'state', ended_as)

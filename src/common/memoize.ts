@@ -1,4 +1,4 @@
-/** Memoization: a function of one argument runs once for each argument. */
+/** Memoization: a function runs only once for the same arguments. */
 
 /** Objects are compared by identity. Every result is kept for as long as the returned function lives. */
 export function memoize<Key, Result>(compute: (key: Key) => Result): (key: Key) => Result {
@@ -21,5 +21,23 @@ export function memoizeWeakly<Key extends object, Value>(compute: (key: Key) => 
     const value = compute(key);
     values.set(key, value);
     return value;
+  };
+}
+
+/**
+ * Keeps the result for the latest arguments, for as long as the first of them exists. Arguments are compared by identity,
+ * so they must never change, and the function must use nothing else.
+ */
+export function memoizeLatest<Args extends readonly [object, ...unknown[]], Result>(
+  compute: (...args: Args) => Result,
+): (...args: Args) => Result {
+  const latest = new WeakMap<object, { readonly args: Args; readonly result: Result }>();
+  return (...args) => {
+    const known = latest.get(args[0]);
+    if (known?.args.length === args.length && known.args.every((arg, i) => Object.is(arg, args[i])))
+      return known.result;
+    const result = compute(...args);
+    latest.set(args[0], { args, result });
+    return result;
   };
 }

@@ -1,6 +1,7 @@
 /** Resolves the words of a question to servers, from what the modules have stored. It does not ask the cloud. */
 
 import { isIP } from 'node:net';
+import { memoizeLatest } from '../../../common/memoize.ts';
 import type { ExplainContext, ExplainEngine } from '../../../core/actions/explain.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
@@ -35,7 +36,8 @@ export interface AmbiguousServers {
 }
 
 export interface ServerKnowledge {
-  list(control: RunControl): Promise<ListedServer[]>;
+  /** Returns the same array for as long as its tables do not change. */
+  list(control: RunControl): Promise<readonly ListedServer[]>;
   /** Undefined if the module has nothing to say. */
   describe(
     engine: ExplainEngine,
@@ -48,20 +50,34 @@ export interface ServerKnowledge {
 const SHORT_ID = /^server\s+([\w-]{4,})…?$/;
 
 /** Each server once. Where modules disagree, the later one counts. */
-export async function listStoredServers(control: RunControl): Promise<ListedServer[]> {
-  const lists = await Promise.all((await contributions('servers')).map((module) => module.list(control)));
-  return Array.from(Map.groupBy(lists.flat(), ({ id }) => id).values(), (entries) =>
-    entries.reduce((earlier, later) => ({
-      ...later,
-      name: later.name || earlier.name,
-      projectId: later.projectId || earlier.projectId,
-      project: later.project ?? earlier.project,
-      addresses: later.addresses ?? earlier.addresses,
-      hypervisor: later.hypervisor ?? earlier.hypervisor,
-      owner: later.owner ?? earlier.owner,
-      recipient: later.recipient ?? earlier.recipient,
-    })),
-  );
+export async function listStoredServers(control: RunControl): Promise<readonly ListedServer[]> {
+  const modules = await contributions('servers');
+  const [first = [], ...others] = await Promise.all(modules.map((module) => module.list(control)));
+  return mergeLists(first, ...others);
+}
+
+type ServerList = readonly ListedServer[];
+
+const mergeLists = memoizeLatest((...lists: [ServerList, ...ServerList[]]): ServerList => {
+  const byId = new Map<string, ListedServer>();
+  for (const list of lists)
+    for (const server of list) byId.set(server.id, mergeServer(byId.get(server.id), server));
+  return [...byId.values()];
+});
+
+function mergeServer(earlier: ListedServer | undefined, later: ListedServer): ListedServer {
+  if (earlier === undefined) return later;
+  return {
+    id: later.id,
+    name: later.name || earlier.name,
+    projectId: later.projectId || earlier.projectId,
+    project: later.project ?? earlier.project,
+    addresses: later.addresses ?? earlier.addresses,
+    image: later.image,
+    hypervisor: later.hypervisor ?? earlier.hypervisor,
+    owner: later.owner ?? earlier.owner,
+    recipient: later.recipient ?? earlier.recipient,
+  };
 }
 
 /** Says who would get the mail about a server. The owner whom a job is already writing to comes before a lookup. */

@@ -1,11 +1,11 @@
 /** The list of open patch findings, and their counts. */
 
 import { z } from 'zod';
+import { memoize, memoizeWeakly } from '../../../common/memoize.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { defineAction } from '../../../core/actions/action.ts';
 import {
   Filter,
-  flatMapInBatches,
   formatPage,
   Named,
   PAGE_FIELDS,
@@ -105,18 +105,22 @@ export async function listFindings(
 ): Promise<RecordOf<typeof FindingList>> {
   const { control, now } = context;
   const { servers, policy } = await readOpenFindings(context);
-  const matches = searchFor(search);
-  const selected = inProject(servers, project).filter(
-    (server) => owner === undefined || (server.owner && ownerRow(server.owner) === mailKey(owner)),
+  const selected = new Set(
+    inProject(servers, project).filter(
+      (server) => owner === undefined || (server.owner && ownerRow(server.owner) === mailKey(owner)),
+    ),
   );
-  const matching = await flatMapInBatches(sortedByName(selected), (server) => {
-    const isMatch = [server.id, server.name, server.projectName, server.owner?.email].some(matches);
-    return server.findings
-      .filter((finding) => isMatch || matches(finding.id))
-      .filter((finding) => state === undefined || findingStateAt(finding, now) === state)
-      .map((finding) => ({ server, finding }));
-  });
-  const all = sortedByKey(matching, ({ finding }) => finding.due);
+  const matches = searchFor(search);
+  const matchesFinding = memoize(matches);
+  const matching = new Set(
+    servers.filter((one) => [one.id, one.name, one.projectName, one.owner?.email].some(matches)),
+  );
+  const all = sortByDueDate(servers).filter(
+    ({ server, finding }) =>
+      selected.has(server) &&
+      (matching.has(server) || matchesFinding(finding.id)) &&
+      (state === undefined || findingStateAt(finding, now) === state),
+  );
   const { log: notices } = await readNoticeLog(control, now);
   const isExploited = exploitedIn((await control.rows(PATCH_KEV)).get(KEV_ROW), policy.kev);
   const findings = pageOf(all, paging).map(({ server, finding }) => ({
@@ -126,6 +130,13 @@ export async function listFindings(
   }));
   return { total: all.length, findings };
 }
+
+const sortByDueDate = memoizeWeakly((servers: readonly ServerWithFindings[]) =>
+  sortedByKey(
+    sortedByName(servers).flatMap((server) => server.findings.map((finding) => ({ server, finding }))),
+    ({ finding }) => finding.due,
+  ),
+);
 
 /** Reads one row, whatever the size of the cloud. Exemptions count from the next poll. Undefined before the first. */
 export async function readFindingCounts(

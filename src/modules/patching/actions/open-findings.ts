@@ -1,17 +1,26 @@
 /** Reads the open findings of the latest poll and applies the current exemptions. Contacts neither the feed nor the cloud. */
 
+import { memoizeLatest, memoizeWeakly } from '../../../common/memoize.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import { type ActionContext, InvalidField } from '../../../core/actions/action.ts';
 import { Filter, flatMapInBatches } from '../../../core/actions/listing.ts';
+import type { JobConfig } from '../../../core/config/schemas/jobs.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import type { EvaluatedFinding, ServerHistory } from '../findings/finding-history.ts';
 import type { RecordedServer } from '../findings/finding-records.ts';
 import { type ExemptionRow, exemptionOf } from '../policy/exempting.ts';
+import { endingsOf } from '../policy/exemptions.ts';
 import { type Policy, PolicySchema } from '../policy/policy.ts';
 import type { OwnerStatus } from '../reports/owner-status.ts';
 import { rowEvaluator } from '../reports/server-status.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS, PATCH_SERVERS } from '../tables.ts';
-import type { PolicySettings } from './owner-records.ts';
+
+/** The part of the configuration with the patch policy. */
+export interface PolicySettings {
+  readonly timezone: string;
+  readonly jobs: Readonly<Record<string, Pick<JobConfig, 'options'>>>;
+}
 
 export type FindingsContext = Pick<ActionContext, 'control' | 'now'> & { readonly config: PolicySettings };
 
@@ -23,15 +32,19 @@ export interface ServerWithFindings extends RecordedServer {
   readonly findings: readonly EvaluatedFinding[];
 }
 
-interface OpenFindings {
+export interface OpenFindings {
   readonly servers: readonly ServerWithFindings[];
   readonly policy: Policy;
   readonly granted: readonly ExemptionRow[];
 }
+type Rows<Row> = ReadonlyMap<string, Row>;
 type InProject = Pick<RecordedServer, 'projectId' | 'projectName'>;
+
+const NO_POLICY = {};
 
 export const ProjectFilter = Filter.describe('Show only the project with this name or ID');
 
+/** The result is the same object until a table, the policy or the set of ended exemptions changes. */
 export async function readOpenFindings({
   control,
   config,
@@ -43,20 +56,57 @@ export async function readOpenFindings({
     control.rows(PATCH_OWNERS),
     control.rows(EXEMPTIONS),
   ]);
-  const policy = PolicySchema.parse(config.jobs['patch-compliance']?.options.policy ?? {});
-  const granted = [...exemptionRows.values()];
-  const exemptions = granted.map(exemptionOf);
-  const evaluate = rowEvaluator({ policy, exemptions, zone: config.timezone, now });
-  const owned = new Map(
-    owners.values().flatMap((owner) => owner.servers.map((server) => [server.id, owner] as const)),
-  );
-  const servers = await flatMapInBatches([...cases], ([id, row]): ServerWithFindings[] => {
-    const server = { name: id, projectId: 'unknown', ...recorded.get(id), id };
-    const findings = evaluate(row, server).filter(({ standing }) => standing !== 'resolved');
-    return findings.length === 0 ? [] : [{ ...server, owner: owned.get(id), history: row, findings }];
-  });
-  return { servers, policy, granted };
+  const [policy, zone] = [readPolicy(config), config.timezone];
+  // Time matters only when an exemption ends, so the findings are evaluated as of the latest end.
+  const asOf = listExemptionEnds(exemptionRows, policy, zone).findLast((end) => end <= now.getTime()) ?? 0;
+  return evaluateServers(cases, recorded, owners, exemptionRows, policy, zone, asOf);
 }
+
+/** The site's policy, else the default. */
+export function readPolicy({ jobs }: PolicySettings): Policy {
+  return parsePolicy((jobs['patch-compliance']?.options.policy as object | undefined) ?? NO_POLICY);
+}
+
+const parsePolicy = memoizeWeakly((written: object) => PolicySchema.parse(written));
+
+/** The earliest first. */
+const listExemptionEnds = memoizeLatest((rows: Rows<ExemptionRow>, policy: Policy, zone: string) =>
+  endingsOf([...policy.exemptions, ...rows.values().map(exemptionOf)], policy.timezone ?? zone)
+    .map(({ endsAt }) => endsAt.getTime())
+    .toSorted((a, b) => a - b),
+);
+
+const evaluateServers = memoizeLatest(
+  async (
+    ...[cases, recorded, owners, exemptionRows, policy, zone, asOf]: [
+      cases: Rows<ServerHistory>,
+      recorded: Rows<RecordedServer>,
+      owners: Rows<OwnerStatus>,
+      exemptionRows: Rows<ExemptionRow>,
+      policy: Policy,
+      zone: string,
+      asOf: EpochMs,
+    ]
+  ): Promise<OpenFindings> => {
+    const granted = [...exemptionRows.values()];
+    const evaluate = rowEvaluator({
+      policy,
+      exemptions: granted.map(exemptionOf),
+      zone,
+      now: new Date(asOf),
+    });
+    const owned = new Map<string, OwnerStatus>();
+    for (const owner of owners.values()) for (const { id } of owner.servers) owned.set(id, owner);
+    const servers = await flatMapInBatches([...cases], ([id, history]): ServerWithFindings[] => {
+      const server = recorded.get(id) ?? { name: id, projectId: 'unknown' };
+      const findings = evaluate(history, { id, projectId: server.projectId, image: server.image }).filter(
+        ({ standing }) => standing !== 'resolved',
+      );
+      return findings.length === 0 ? [] : [{ id, owner: owned.get(id), history, findings, ...server }];
+    });
+    return { servers, policy, granted };
+  },
+);
 
 export function projectOf({ projectId, projectName }: InProject): { id: string; name: string } {
   return { id: projectId, name: projectName ?? projectId };

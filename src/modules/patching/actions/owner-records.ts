@@ -1,7 +1,7 @@
 /** Reads the stored data about owners and their findings, for `why` and for mail previews. */
 
+import { memoize } from '../../../common/memoize.ts';
 import { BREAKERS, whyOpen } from '../../../core/breakers/breakers.ts';
-import type { JobConfig } from '../../../core/config/schemas/jobs.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { indexReplies } from '../../openstack/owners/replies.ts';
@@ -15,19 +15,13 @@ import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { PATCH_NOTICES_BREAKER } from '../notices/mail-breaker.ts';
 import { type NextNotice, nextNotice } from '../notices/next-notice.ts';
 import { exemptionOf } from '../policy/exempting.ts';
-import { PolicySchema } from '../policy/policy.ts';
 import type { KnownOwner } from '../reports/explain-owner.ts';
 import type { OwnedServer, OwnerStatus } from '../reports/owner-status.ts';
 import { rowEvaluator } from '../reports/server-status.ts';
 import { EXEMPTIONS, PATCH_CASES } from '../tables.ts';
+import { type PolicySettings, readPolicy } from './open-findings.ts';
 import { readDeliveryRecords } from './read-delivery-records.ts';
 import { readNoticeLog } from './read-notice-log.ts';
-
-/** The part of the configuration with the patch policy. */
-export interface PolicySettings {
-  readonly timezone: string;
-  readonly jobs: Readonly<Record<string, Pick<JobConfig, 'options'>>>;
-}
 
 export interface OwnerRecords {
   /** The latest run of `patch-compliance`, successful or not. */
@@ -54,16 +48,16 @@ export async function readOwnerRecords(
     runs.list({ job: 'patch-compliance', limit: 1 }),
   ]);
   const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
-  // The site's policy, else the default.
-  const policy = PolicySchema.parse(config.jobs['patch-compliance']?.options.policy ?? {});
+  const policy = readPolicy(config);
   const about = { policy, zone: config.timezone, now };
   const exemptions = [...granted.values()].map(exemptionOf);
 
   const [marks, unreachable] = [presentMarks(deliveries, now), unreachableAddresses(deliveries, now)];
 
+  const evaluatorAt = memoize((at: number) => rowEvaluator({ ...about, exemptions, now: new Date(at) }));
   const findingsOf: OwnerRecords['findingsOf'] = (server, at = now) => {
     const row = cases.get(server.id);
-    return row === undefined ? [] : rowEvaluator({ ...about, exemptions, now: at })(row, server);
+    return row === undefined ? [] : evaluatorAt(at.getTime())(row, server);
   };
   const findMailRecords = ({ email }: OwnerStatus) => ({
     notices: notices.get(mailKey(email)),

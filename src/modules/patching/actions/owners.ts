@@ -1,6 +1,7 @@
 /** The list of owners whose servers have open patch findings. */
 
 import { z } from 'zod';
+import { memoizeWeakly } from '../../../common/memoize.ts';
 import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { defineAction } from '../../../core/actions/action.ts';
@@ -87,43 +88,47 @@ export async function listOwners(
 ): Promise<RecordOf<typeof OwnerList>> {
   const { servers } = await readOpenFindings(context);
   const { log: notices, undelivered } = await readNoticeLog(context.control, context.now);
-  const byOwner = Map.groupBy(inProject(servers, project), ({ owner }) => owner);
-  const owners = [...byOwner]
-    .flatMap(([owner, own]): ListedOwner[] => {
-      if (owner === undefined) return [];
-      const { email, name } = owner;
-      const held = undelivered.get(ownerRow(owner)) ?? owner.held;
-      const lastNotified = lastNoticeIn(notices.get(ownerRow(owner)));
-      return [
-        {
-          email,
-          ...(name !== undefined && { name }),
-          ...summarize(own, context.now),
-          ...(lastNotified !== undefined && { lastNotified }),
-          ...(held && { held: held.why }),
-        },
-      ];
-    })
-    .filter(({ email, name, projects }) => [email, name, ...projects].some(searchFor(search)))
-    .toSorted((a, b) => compareText(a.firstDue, b.firstDue) || compareText(a.email, b.email));
-  return {
-    total: owners.length,
-    owners: pageOf(owners, paging),
-    unowned: byOwner.get(undefined)?.length ?? 0,
-  };
+  const { owned, unowned } = groupByOwner(inProject(servers, project));
+  const matches = searchFor(search);
+  const matching = owned.filter(({ owner, projects }) =>
+    [owner.email, owner.name, ...projects].some(matches),
+  );
+  const owners = pageOf(matching, paging).map(({ owner, own, projects, firstDue }): ListedOwner => {
+    const { email, name } = owner;
+    const held = undelivered.get(ownerRow(owner)) ?? owner.held;
+    const lastNotified = lastNoticeIn(notices.get(ownerRow(owner)));
+    return {
+      email,
+      ...(name !== undefined && { name }),
+      projects,
+      servers: own.length,
+      ...countByState(own, context.now),
+      firstDue,
+      ...(lastNotified !== undefined && { lastNotified }),
+      ...(held && { held: held.why }),
+    };
+  });
+  return { total: matching.length, owners, unowned };
 }
 
-function summarize(servers: readonly ServerWithFindings[], now: Date) {
-  const findings = servers.flatMap((server) => server.findings);
-  const count = (state: FindingState) => findings.filter((one) => findingStateAt(one, now) === state).length;
-  return {
-    projects: [...new Set(servers.map((server) => projectOf(server).name))].toSorted(),
-    servers: servers.length,
-    overdue: count('overdue'),
-    open: count('open'),
-    exempt: count('exempt'),
-    firstDue: findings.map(({ due }) => due).toSorted()[0]!,
-  };
+/** The owner with the earliest due date comes first. */
+const groupByOwner = memoizeWeakly((servers: readonly ServerWithFindings[]) => {
+  const byOwner = Map.groupBy(servers, ({ owner }) => owner);
+  const owned = [...byOwner]
+    .flatMap(([owner, own]) => {
+      if (owner === undefined) return [];
+      const projects = [...new Set(own.map((server) => projectOf(server).name))].toSorted();
+      const dues = own.flatMap(({ findings }) => findings.map(({ due }) => due));
+      return { owner, own, projects, firstDue: dues.reduce((a, b) => (b < a ? b : a)) };
+    })
+    .toSorted((a, b) => compareText(a.firstDue, b.firstDue) || compareText(a.owner.email, b.owner.email));
+  return { owned, unowned: byOwner.get(undefined)?.length ?? 0 };
+});
+
+function countByState(servers: readonly ServerWithFindings[], now: Date): Record<FindingState, number> {
+  const counts = { overdue: 0, open: 0, exempt: 0 };
+  for (const { findings } of servers) for (const one of findings) counts[findingStateAt(one, now)] += 1;
+  return counts;
 }
 
 function lastNoticeIn(row: NoticeRow | undefined): string | undefined {

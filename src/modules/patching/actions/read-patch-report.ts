@@ -1,6 +1,7 @@
 /** The patch report of a period, by project: time to patch, who was late, and exemptions with their end. */
 
 import { z } from 'zod';
+import { memoizeLatest } from '../../../common/memoize.ts';
 import { byName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
@@ -26,6 +27,7 @@ import { readFindingCounts } from './findings.ts';
 import {
   type FindingsContext,
   inProject,
+  type OpenFindings,
   ProjectFilter,
   projectOf,
   readOpenFindings,
@@ -120,16 +122,14 @@ export async function readPatchReport(
   const { control, config, now } = context;
   const period = parsePeriod(query.period, { now, zone: config.timezone });
   if ('fault' in period) throw new InvalidField('period', period.fault);
-  const { servers: affected, policy, granted } = await readOpenFindings(context);
+  const present = await readOpenFindings(context);
+  const { policy, granted } = present;
   const zone = policy.timezone ?? config.timezone;
-  const grantsOf = grantsBy(granted.map(exemptionOf), { now, zone });
-  const open = await flatMapInBatches(affected, ({ history, ...server }) => [
-    { ...server, findings: openSpansOf({ history, grantOf: grantsOf(server, history.exemptAs) }) },
-  ]);
+  const open = await listOpenSpans(present, zone);
   const servers = inProject([...(await readClosedSince(period.from, context)), ...open], query.project);
   const exemptions = granted.flatMap((row) => exemptionAsOf(row, period.to) ?? []);
   const reconstructed = (await control.row(RECONSTRUCTED, 'findings'))?.until ?? 0;
-  const describe = exemptionDescriber(servers);
+  const describe = exemptionDescriber(exemptions.length === 0 ? [] : servers);
   const withFindings = await perServer(servers, period);
   return {
     from: period.from.toISOString(),
@@ -160,6 +160,16 @@ export async function readPatchReport(
       .toSorted((a, b) => compareText(a.until, b.until) || compareText(a.subject, b.subject)),
   };
 }
+
+/** A span has all exemptions of its finding, whether or not they have ended, so it does not depend on the time. */
+const listOpenSpans = memoizeLatest(({ servers, granted }: OpenFindings, zone: string) => {
+  const grantsOf = grantsBy(granted.map(exemptionOf), { now: new Date(0), zone });
+  return flatMapInBatches(servers, (server): ServerSpans[] => {
+    const { id, name, projectId, projectName, history } = server;
+    const findings = openSpansOf({ history, grantOf: grantsOf(server, history.exemptAs) });
+    return [{ id, name, projectId, projectName, findings }];
+  });
+});
 
 /** Undefined if it had not been made by then. */
 function exemptionAsOf(row: ExemptionRow, instant: Date): Exemption | undefined {

@@ -1,5 +1,6 @@
 /** The servers that `patch-compliance` has seen, and what `why` says about their findings. */
 
+import { memoizeLatest } from '../../../common/memoize.ts';
 import { plainName } from '../../../common/names.ts';
 import { type ExplainEngine, noteOf, withReport, withRunNote } from '../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
@@ -8,6 +9,7 @@ import type { ListedServer, ServerKnowledge } from '../../openstack/actions/serv
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { newestFirst } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
+import type { RecordedServer } from '../findings/finding-records.ts';
 import {
   explainOwner,
   explainServer,
@@ -16,6 +18,7 @@ import {
   serverRemarks,
 } from '../reports/explain-owner.ts';
 import { ownerReport, projectReport, serverReport } from '../reports/findings-report.ts';
+import type { OwnerStatus } from '../reports/owner-status.ts';
 import { PATCH_OWNERS, PATCH_SERVERS } from '../tables.ts';
 import { withPatchPolicy } from './explain.ts';
 import { type OwnerRecords, readOwnerRecords } from './owner-records.ts';
@@ -25,15 +28,21 @@ interface Sources extends ExplainEngine, OwnerRecords {
   readonly zone: string;
 }
 
+const listServers = memoizeLatest(
+  (
+    recorded: ReadonlyMap<string, RecordedServer>,
+    owners: ReadonlyMap<string, OwnerStatus>,
+  ): ListedServer[] => [
+    ...owners
+      .values()
+      .flatMap(({ email, servers }) => servers.map((server) => ({ owner: email, ...server }))),
+    ...Array.from(recorded, ([id, server]) => ({ id, project: server.projectName, ...server })),
+  ],
+);
+
 export default {
   async list(control) {
-    const [recorded, owners] = await Promise.all([control.rows(PATCH_SERVERS), control.rows(PATCH_OWNERS)]);
-    return [
-      ...owners
-        .values()
-        .flatMap(({ email, servers }) => servers.map((server) => ({ ...server, owner: email }))),
-      ...Array.from(recorded, ([id, server]) => ({ ...server, id, project: server.projectName })),
-    ];
+    return listServers(...(await Promise.all([control.rows(PATCH_SERVERS), control.rows(PATCH_OWNERS)])));
   },
 
   async describe({ control, runs }, subject, context) {

@@ -5,7 +5,7 @@ import { mailKey } from '../../openstack/fleet/owners.ts';
 import { type ListRequest, type OwnerList, serversBehindLink } from '../../openstack/owners/owner-list.ts';
 import { indexReplies, isDisowned } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
-import type { PolicySettings } from '../actions/owner-records.ts';
+import type { PolicySettings } from '../actions/open-findings.ts';
 import { isGone } from '../findings/finding-history.ts';
 import { withTimeToAct } from '../notices/daily-limit.ts';
 import { noticeClock } from '../notices/notice-clock.ts';

@@ -1,6 +1,7 @@
 /** Where the patching of owners' servers stands, for `status`, the console and the morning mail. */
 
 import { formatCount, formatDay, formatList } from '../../../common/format.ts';
+import { memoizeWeakly } from '../../../common/memoize.ts';
 import { plainName } from '../../../common/names.ts';
 import { capitalised } from '../../../common/text/sentence.ts';
 import { localDay } from '../../../common/time/local-time.ts';
@@ -13,7 +14,7 @@ import { DEFAULT_OWNERS_PER_DAY } from '../notices/daily-limit.ts';
 import { exemptionOf } from '../policy/exempting.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
 import { describeShortfall } from '../reports/describe-shortfall.ts';
-import { countServers, findingStateAt, groupFindings } from '../reports/finding-counts.ts';
+import { countServers, findingStateAt } from '../reports/finding-counts.ts';
 import {
   type EscalatedServer,
   EXEMPTIONS,
@@ -88,7 +89,7 @@ export async function summarizeServers(
       open: Object.values(withFindings).reduce((sum, count) => sum + count, 0),
       overdue: 0,
     };
-  const byState = Object.groupBy(present ? groupFindings(present) : totals.groups, (group) =>
+  const byState = Object.groupBy(present ? listDeadlines(present) : totals.groups, (group) =>
     findingStateAt(group, new Date(now)),
   );
   const [nextDue] = (byState.open ?? []).map(({ due }) => due).toSorted();
@@ -109,6 +110,14 @@ export async function summarizeServers(
     isIdle: open === 0 && byState.overdue === undefined,
   };
 }
+
+/** One finding for each combination of a due date and the end of an exemption. */
+const listDeadlines = memoizeWeakly((servers: readonly ServerWithFindings[]) => {
+  const byDates = new Map<string, { readonly due: string; readonly exemptUntil?: string }>();
+  for (const { findings } of servers)
+    for (const one of findings) byDates.set(one.exemptUntil ? `${one.due} ${one.exemptUntil}` : one.due, one);
+  return [...byDates.values()];
+});
 
 /** The need ends as soon as the configuration has a limit that will do. */
 async function shortfallNeeds({ rows, config }: SummarySource): Promise<OperatorNeed[]> {

@@ -9,6 +9,7 @@ import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import type { LimitShortfall } from '../notices/notice-types.ts';
 import type { ComplianceState } from '../policy/policy.ts';
 import { ruleName } from '../policy/policy-rules.ts';
+import { parseFindingTime } from './report-times.ts';
 
 export const FINDING_STATES = ['overdue', 'open', 'exempt'] as const;
 export type FindingState = (typeof FINDING_STATES)[number];
@@ -49,8 +50,8 @@ export function findingStateAt(
   { due, exemptUntil }: Pick<FindingGroup, 'due' | 'exemptUntil'>,
   now: Date,
 ): FindingState {
-  if (exemptUntil !== undefined && Date.parse(exemptUntil) > now.getTime()) return 'exempt';
-  return Date.parse(due) <= now.getTime() ? 'overdue' : 'open';
+  if (exemptUntil !== undefined && parseFindingTime(exemptUntil) > now.getTime()) return 'exempt';
+  return parseFindingTime(due) <= now.getTime() ? 'overdue' : 'open';
 }
 
 export function groupFindings(servers: Iterable<Pick<EvaluatedServer, 'findings'>>): FindingGroup[] {

@@ -6,6 +6,7 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import type { OverdueTime } from '../findings/finding-history.ts';
 import { type FindingSpan, overdueTimesIn } from '../findings/finding-records.ts';
 import type { ReportPeriod } from './report-period.ts';
+import { parseFindingTime } from './report-times.ts';
 
 const Days = z.number().nullable();
 
@@ -42,10 +43,10 @@ export type PatchStatistics = RecordOf<typeof PatchStatisticsSchema>;
 export function patchStatistics(spans: readonly FindingSpan[], period: ReportPeriod): PatchStatistics {
   const [from, to] = [period.from.getTime(), period.to.getTime()];
   const within = spans.filter((span) => wasOpenWithin(span, period));
-  const found = within.filter(({ since }) => Date.parse(since) >= from).length;
+  const found = within.filter(({ since }) => parseFindingTime(since) >= from).length;
   const closed = within.filter((span) => endOf(span) <= to);
   const patched = closed.filter(({ kind, outcome }) => kind !== 'silence' && outcome === 'fixed');
-  const times = patched.map((span) => endOf(span) - Date.parse(span.since)).toSorted((a, b) => a - b);
+  const times = patched.map((span) => endOf(span) - parseFindingTime(span.since)).toSorted((a, b) => a - b);
   const rank = (index: number) => times[index]!;
   const middle = (times.length - 1) / 2;
   const isEmpty = times.length === 0;
@@ -71,19 +72,19 @@ export function missedDueAt(span: FindingSpan, instant: Date): string | undefine
 /** The due date that was in force when the finding was first overdue within the period. */
 export function firstMissedDue(span: FindingSpan, { from, to }: ReportPeriod): string | undefined {
   return overdueTimesIn(span).find(
-    (time) => Date.parse(time.from) <= to.getTime() && untilOf(time) > from.getTime(),
+    (time) => parseFindingTime(time.from) <= to.getTime() && untilOf(time) > from.getTime(),
   )?.due;
 }
 
 function untilOf({ until }: OverdueTime): number {
-  return until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until);
+  return until === undefined ? Number.POSITIVE_INFINITY : parseFindingTime(until);
 }
 
 /** For how long any of the findings was overdue within the period, also if it has been closed since. In milliseconds. */
 export function timeOverdue(spans: readonly FindingSpan[], { from, to }: ReportPeriod): number {
   const overdue = spans
     .flatMap(overdueTimesIn)
-    .map((time) => ({ start: Date.parse(time.from), end: Math.min(untilOf(time), to.getTime()) }))
+    .map((time) => ({ start: parseFindingTime(time.from), end: Math.min(untilOf(time), to.getTime()) }))
     .toSorted((a, b) => a.start - b.start);
   let [total, countedUntil] = [0, from.getTime()];
   for (const { start, end } of overdue) {
@@ -95,7 +96,7 @@ export function timeOverdue(spans: readonly FindingSpan[], { from, to }: ReportP
 }
 
 export function wasOpenWithin(span: FindingSpan, { from, to }: ReportPeriod): boolean {
-  return Date.parse(span.since) <= to.getTime() && endOf(span) >= from.getTime();
+  return parseFindingTime(span.since) <= to.getTime() && endOf(span) >= from.getTime();
 }
 
 /** Rounded to a tenth. */
@@ -104,5 +105,5 @@ export function inDays(ms: number): number {
 }
 
 function endOf({ closedAt }: FindingSpan): number {
-  return closedAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(closedAt);
+  return closedAt === undefined ? Number.POSITIVE_INFINITY : parseFindingTime(closedAt);
 }

@@ -1,22 +1,30 @@
 /** The servers that the hypervisor jobs have seen, and what `why` says about their places, moves and restarts. */
+import { memoizeLatest } from '../../../../common/memoize.ts';
 import type { ServerKnowledge } from '../../../openstack/actions/server-subjects.ts';
 import { OWNER_NOTICES } from '../../tables/owner-notices.ts';
-import { SERVER_LISTS, SHELVED } from '../../tables/servers.ts';
+import { SERVER_LISTS, SHELVED, type StoredServer } from '../../tables/servers.ts';
 import { readView } from '../read-view.ts';
 import { findServers } from '../servers.ts';
 import { whyServer, whyShelvedServer } from './explain-server.ts';
 import { whyOwner, whyProject } from './explain-server-group.ts';
 
-export default {
-  async list(control) {
-    const notices = await control.rows(OWNER_NOTICES);
-    return [...(await control.rows(SERVER_LISTS))].flatMap(([key, servers]) =>
+const listServers = memoizeLatest(
+  (
+    lists: ReadonlyMap<string, readonly StoredServer[]>,
+    notices: ReadonlyMap<string, { readonly email?: string | null | undefined }>,
+  ) =>
+    [...lists].flatMap(([key, servers]) =>
       servers.map((server) => ({
-        ...server,
         hypervisor: key === SHELVED ? undefined : key,
         owner: notices.get(server.id)?.email ?? undefined,
+        ...server,
       })),
-    );
+    ),
+);
+
+export default {
+  async list(control) {
+    return listServers(await control.rows(SERVER_LISTS), await control.rows(OWNER_NOTICES));
   },
 
   async describe(engine, subject, context) {

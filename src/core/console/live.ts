@@ -5,14 +5,21 @@
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isValidRunId, jobOfRun } from '../../common/run-names.ts';
-import type { App, ServerContext } from '../http/context.ts';
+import type { App } from '../http/context.ts';
 import { mayRead } from '../http/permissions.ts';
 import { Problem } from '../http/problem.ts';
 import { resultIfAvailable } from '../http/redis-timeout.ts';
 import { formValuesOf } from './parts/form-values.ts';
 import { FILTERING_PAGE, MAX_WATCHED_LOGS } from './respond.ts';
+import type { ConsoleContext } from './visit.ts';
 
-export function addEventRoute(app: App, context: ServerContext): void {
+const TIMER_SLACK_MS = 2;
+
+/** Gives a text that changes whenever something that a page shows may have changed. */
+type ReadState = () => Promise<string>;
+
+export function addEventRoute(app: App, context: ConsoleContext): void {
+  const readTableState = tableStateReader(context);
   let streams = 0;
   app.get('/events', { ...FILTERING_PAGE, exposeHeadRoute: false }, ({ query, visitor }, reply) => {
     // A client that disconnected during authentication emits no further `close`.
@@ -26,32 +33,60 @@ export function addEventRoute(app: App, context: ServerContext): void {
       disconnected.abort();
     });
     reply.headers({ 'cache-control': 'no-store', 'x-accel-buffering': 'no' }).type('text/event-stream');
-    const { logs = '' } = formValuesOf(query);
+    const { logs = '', only } = formValuesOf(query);
     const runs = logs
       .split(',', MAX_WATCHED_LOGS)
       .filter((id) => isValidRunId(id) && visitor !== undefined && mayRead(visitor.may, jobOfRun(id)));
+    const readState = only === 'tables' ? readTableState : fullStateReader(context, runs);
+    const everyMs = runs.length > 0 ? context.limits.outputMs : context.limits.liveMs;
     return reply.send(
-      Readable.from(changes(context, runs, AbortSignal.any([disconnected.signal, context.closing]))),
+      Readable.from(
+        changes(context, { readState, everyMs }, AbortSignal.any([disconnected.signal, context.closing])),
+      ),
     );
   });
 }
 
-/** Fires when the revision changes, when the log of one of `runs` grows, and at every heartbeat, because time passes. */
+/** Returns the state of a page that shows only tables. Its frame also has the number of needs, which runs can change. */
+function tableStateReader({ engine, readOverview }: ConsoleContext): ReadState {
+  let counted: { readonly runs: string; readonly needs: Promise<number> } | undefined;
+  const countNeeds = async () => (await readOverview()).needs.length;
+  return async () => {
+    const { tables, runs } = await engine.coarseRevision();
+    if (counted?.runs !== runs) counted = { runs, needs: countNeeds() };
+    const needs = await counted.needs.catch((error: unknown) => {
+      counted = undefined;
+      throw error;
+    });
+    return `${tables} ${needs}`;
+  };
+}
+
+/** Returns the state of any other page: the revision, and the sizes of the logs of `runs`. */
+function fullStateReader({ engine }: ConsoleContext, runs: readonly string[]): ReadState {
+  const sizeOf = async (run: string) => (await engine.logs.readMerged(run, 0, 0)).size;
+  return async () => (await Promise.all([engine.revision(), ...runs.map(sizeOf)])).join();
+}
+
+/**
+ * Fires when the state changes, and at every heartbeat, because time passes. All streams keep the same beat, so that
+ * their pages share one reading of the overview.
+ */
 async function* changes(
-  { engine, ask, limits }: ServerContext,
-  runs: readonly string[],
+  { ask, limits }: ConsoleContext,
+  { readState, everyMs }: { readonly readState: ReadState; readonly everyMs: number },
   signal: AbortSignal,
 ): AsyncGenerator<string> {
-  const sizeOf = async (run: string) => (await engine.logs.readMerged(run, 0, 0)).size;
-  const readState = async () => (await Promise.all([engine.revision(), ...runs.map(sizeOf)])).join();
   let seen: string | undefined;
-  let sentAt = Number.NEGATIVE_INFINITY;
   while (!signal.aborted) {
-    const state = await resultIfAvailable(ask(readState));
-    if (state !== seen || performance.now() - sentAt >= limits.heartbeatMs) {
-      [seen, sentAt] = [state, performance.now()];
+    const beat = Math.floor(performance.now() / limits.heartbeatMs);
+    const state = `${beat} ${await resultIfAvailable(ask(readState))}`;
+    if (state !== seen) {
+      seen = state;
       yield 'event: changed\ndata:\n\n';
     }
-    await sleep(runs.length > 0 ? limits.outputMs : limits.liveMs, undefined, { signal }).catch(() => {});
+    // A timer may fire a little early, and must not end the same interval twice.
+    const pauseMs = everyMs - (performance.now() % everyMs) + TIMER_SLACK_MS;
+    await sleep(pauseMs, undefined, { signal }).catch(() => {});
   }
 }

@@ -86,8 +86,11 @@ function takeMessage(reply: FastifyReply, { config, visitor: { session } }: Visi
 function sendDocument(
   reply: FastifyReply,
   config: Config,
-  { title, body, isStatic, growingLogs = [] }: ConsolePage,
+  { title, body, isStatic, showsOnlyTables, growingLogs = [] }: ConsolePage,
 ): FastifyReply {
+  const watched = showsOnlyTables
+    ? { only: 'tables' }
+    : { logs: growingLogs.slice(0, MAX_WATCHED_LOGS).join() };
   const { markup } = html`<!doctype html>
     <html lang="en" data-theme="${readCookie(reply.request, config, 'theme')}">
     <head>
@@ -98,7 +101,7 @@ function sendDocument(
       <link rel="stylesheet" href="${assetPath('console.css')}">
       <script type="module" src="${assetPath('console.js')}"></script>
     </head>
-    <body${!isStatic && html` data-events="${withQuery('/events', { logs: growingLogs.slice(0, MAX_WATCHED_LOGS).join() })}"`}>${ICON_DEFINITIONS}${body}</body>
+    <body${!isStatic && html` data-events="${withQuery('/events', watched)}"`}>${ICON_DEFINITIONS}${body}</body>
     </html>`;
   const may = reply.request.visitor?.may ?? 'read';
   return reply.headers(HEADERS).send(forInstallation(withoutClosedLinks(may, markup), config));

@@ -35,6 +35,8 @@ export interface ConsolePage {
   readonly body: HtmlContent;
   /** The content is not updated live, because it is being confirmed or is the response to a form. */
   readonly isStatic?: boolean;
+  /** The content comes only from tables and the configuration, so the steps of a run do not update it. */
+  readonly showsOnlyTables?: boolean;
   /** The runs whose new log lines update the page. */
   readonly growingLogs?: readonly string[];
 }

@@ -441,6 +441,15 @@ export class Engine<Clients extends object = object> {
     return (await this.#redis.hmget(`${this.#prefix}:meta`, 'epoch', 'seq')).join(' ');
   }
 
+  /** Two parts of the revision that most steps leave alone: the tables with the mode, and the states of runs. */
+  async coarseRevision(): Promise<{ readonly tables: string; readonly runs: string }> {
+    const [meta, [event]] = await Promise.all([
+      this.#redis.hmget(`${this.#prefix}:meta`, 'epoch', 'tableWrites', 'mode', 'modeSince'),
+      this.#redis.xrevrange(`${this.#prefix}:audit`, '+', '-', 'COUNT', 1),
+    ]);
+    return { tables: meta.join(' '), runs: event?.[0] ?? '' };
+  }
+
   /** The ids of the daemons that are running, here or elsewhere. */
   async daemons(): Promise<string[]> {
     return this.#redis.zrangebyscore(`${this.#prefix}:nodes`, await this.#now(), '+inf');

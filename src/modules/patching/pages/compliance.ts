@@ -63,5 +63,5 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
     subNavigation('Servers', TABS, visit.path),
     content,
   ];
-  return { title, body };
+  return { title, body, showsOnlyTables: true };
 }

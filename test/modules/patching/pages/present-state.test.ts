@@ -1,0 +1,108 @@
+/** The Servers pages keep what they have evaluated, but always show the present state, and reload only for a reason. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { z } from 'zod';
+import type { Job, Json } from '../../../../src/core/engine/job.ts';
+import { listFindings } from '../../../../src/modules/patching/actions/findings.ts';
+import { readOpenFindings } from '../../../../src/modules/patching/actions/open-findings.ts';
+import { ConsoleClient } from '../../../core/console/support/client.ts';
+import { CLI, KIM } from '../../../core/engine/support/jobs.ts';
+import { openEvents } from '../../../core/http/support/events.ts';
+import { OPERATE, openTestServer, type TestServer } from '../../../core/http/support/server.ts';
+import { ALICES_ROWS } from '../support/patch-rows.ts';
+
+const EXEMPTION = { server: 'id-of-web', reason: 'frozen', approvedBy: 'kim', until: '2026-12-10T12:00Z' };
+const NO_POLICY = { timezone: 'UTC', jobs: {} };
+const WITH_EXEMPTION = {
+  ...NO_POLICY,
+  jobs: { 'patch-compliance': { options: { policy: { exemptions: [EXEMPTION] } } } },
+};
+
+const quiet: Job = {
+  summary: 'Does a step',
+  options: z.object({}),
+  run: (ctx) => ctx.step('look', { effect: 'read' }, async () => {}),
+};
+const asking: Job = {
+  ...quiet,
+  run: async (ctx) =>
+    void (await ctx.approval('go', { question: 'Go on?', withinMs: 3_600_000, otherwise: 'no' })),
+};
+
+let server: TestServer;
+
+beforeEach(async () => {
+  server = await openTestServer({ jobs: { quiet, asking }, limits: { liveMs: 5, heartbeatMs: 2 ** 30 } });
+  for (const [table, rows] of Object.entries(ALICES_ROWS))
+    for (const [key, row] of Object.entries(rows)) await put(table, key, row as Json);
+});
+afterEach(() => server.close());
+
+const put = (table: string, key: string, value: Json) =>
+  server.engine.control.setRow({ table, key, value }, KIM);
+const runJob = async (job: string) => server.engine.work(await server.engine.create({ ...CLI, job }));
+const contextAt = (time: string, config: typeof NO_POLICY = NO_POLICY) => ({
+  control: server.engine.control,
+  config,
+  now: new Date(time),
+});
+
+async function stateOfWeb(time: string, config?: typeof NO_POLICY): Promise<string | undefined> {
+  return (await listFindings({ search: 'web' }, contextAt(time, config))).findings[0]?.state;
+}
+
+it('evaluates the findings only once while nothing changes but the time', async () => {
+  const first = await readOpenFindings(contextAt('2026-12-01T00:00Z'));
+
+  expect(await readOpenFindings(contextAt('2026-12-20T00:00Z'))).toBe(first);
+});
+
+it('follows the passing of a deadline, a change of the policy, and the end of an exemption', async () => {
+  expect(await stateOfWeb('2026-12-01T00:00Z')).toBe('open');
+  expect(await stateOfWeb('2026-12-05T00:00Z')).toBe('overdue');
+  expect(await stateOfWeb('2026-12-05T00:00Z', WITH_EXEMPTION)).toBe('exempt');
+  expect(await stateOfWeb('2026-12-10T12:00Z', WITH_EXEMPTION)).toBe('overdue');
+
+  await put('exemptions', 'one', { at: '2026-12-01T00:00:00Z', exemption: EXEMPTION });
+  const standingAt = async (time: string) =>
+    (await readOpenFindings(contextAt(time))).servers.find(({ id }) => id === 'id-of-web')?.findings[0]
+      ?.standing;
+  expect([await standingAt('2026-12-10T11:59Z'), await standingAt('2026-12-10T12:00Z')]).toEqual([
+    'exempt',
+    'open',
+  ]);
+});
+
+it.each(['/compliance/findings', '/search?q=id-of-web', '/why?subject=server+id-of-web'])(
+  'shows the new name of a server on %s',
+  async (path) => {
+    const kim = await ConsoleClient.signedIn(server.url, OPERATE);
+    await kim.open(path);
+
+    await put('patch-servers', 'id-of-web', { name: 'walrus', projectId: 'alpha' });
+
+    expect((await kim.open(path)).text).toContain('walrus');
+  },
+);
+
+it('updates an open Findings page for a table, a freeze and a question, but not for an unrelated run', async () => {
+  const kim = await ConsoleClient.signedIn(server.url, OPERATE);
+  const address = /data-events="([^"]+)"/.exec((await kim.open('/compliance/findings')).html)![1]!;
+  const page = await openEvents(server.url + address, { cookie: kim.cookie });
+  const other = await openEvents(`${server.url}/events`, { cookie: kim.cookie });
+  await Promise.all([page.next(), other.next()]);
+
+  let isUpdated = false;
+  const update = page.next().then(() => (isUpdated = true));
+  // Each event of the other page shows that the streams have looked again.
+  for (let i = 0; i < 5; i += 1) await Promise.all([runJob('quiet'), other.next()]);
+  expect(isUpdated).toBe(false);
+
+  await runJob('asking');
+  await update;
+  await put('patch-servers', 'id-of-web', { name: 'walrus', projectId: 'alpha' });
+  await page.next();
+  await server.post('/api/v1/freeze', { why: 'a test' });
+  expect(await page.next()).toMatchObject({ event: 'changed' });
+  page.hangUp();
+  other.hangUp();
+});

@@ -21,7 +21,7 @@ const parts: Readonly<Record<string, Part>> = {
   jobs: async (hosts) => (await import('./interfaces-night.ts')).measureJobs(hosts),
   queue: async (hosts) => (await import('./interfaces-runs.ts')).measureQueues(hosts),
   triggers: async () => (await import('./interfaces-runs.ts')).measureTriggers(),
-  // servers
+  servers: async (hosts) => (await import('./interfaces-servers.ts')).measureServers(hosts),
 };
 
 const { values } = parseArgs({

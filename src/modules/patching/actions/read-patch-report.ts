@@ -1,14 +1,14 @@
 /** The patch report of a period, by project: time to patch, who was late, and exemptions with their end. */
 
 import { z } from 'zod';
-import { memoizeLatest } from '../../../common/memoize.ts';
+import { memoizeLatest, memoizeWeakly } from '../../../common/memoize.ts';
 import { byName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { InvalidField } from '../../../core/actions/action.ts';
 import { flatMapInBatches, Named, sortedByKey, sortedByName } from '../../../core/actions/listing.ts';
 import { RECONSTRUCTED } from '../../../core/installation/reconstructed.ts';
-import { openSpansOf, type ServerSpans } from '../findings/finding-records.ts';
+import { type FindingSpan, openSpansOf, type ServerSpans } from '../findings/finding-records.ts';
 import { type ExemptionRow, exemptionKey, exemptionOf } from '../policy/exempting.ts';
 import { type Exemption, endingsOf, grantsBy } from '../policy/exemptions.ts';
 import {
@@ -17,11 +17,13 @@ import {
   missedDueAt,
   PatchStatisticsSchema,
   patchStatistics,
+  type SpanTally,
+  tallySpans,
   timeOverdue,
   wasOpenWithin,
 } from '../reports/patch-statistics.ts';
 import { PERIOD_FORMATS, parsePeriod, type ReportPeriod } from '../reports/report-period.ts';
-import { latestTime } from '../reports/report-times.ts';
+import { latestTime, parseFindingTime } from '../reports/report-times.ts';
 import { closedTable, PATCH_ARCHIVES } from '../tables.ts';
 import { readFindingCounts } from './findings.ts';
 import {
@@ -126,11 +128,17 @@ export async function readPatchReport(
   const { policy, granted } = present;
   const zone = policy.timezone ?? config.timezone;
   const open = await listOpenSpans(present, zone);
-  const servers = inProject([...(await readClosedSince(period.from, context)), ...open], query.project);
+  const servers = inProject(
+    joinRecords(open, ...(await readClosedSince(period.from, context))),
+    query.project,
+  );
   const exemptions = granted.flatMap((row) => exemptionAsOf(row, period.to) ?? []);
   const reconstructed = (await control.row(RECONSTRUCTED, 'findings'))?.until ?? 0;
   const describe = exemptionDescriber(exemptions.length === 0 ? [] : servers);
-  const withFindings = await perServer(servers, period);
+  const withFindings = await openWithin(await mergeByServer(servers), period);
+  const projects = await flatMapInBatches(mergeByProject(servers), (project) => [
+    { project: projectOf(project), tally: tallySpans(project.findings, period) },
+  ]);
   return {
     from: period.from.toISOString(),
     to: period.to.toISOString(),
@@ -138,12 +146,9 @@ export async function readPatchReport(
     ...(period.from.getTime() < reconstructed && {
       reconstructedUntil: new Date(reconstructed).toISOString(),
     }),
-    total: patchStatistics(
-      servers.flatMap(({ findings }) => findings),
-      period,
-    ),
+    total: patchStatistics(projects.map(({ tally }) => tally)),
     servers: withFindings.length,
-    projects: await byProject(servers, period),
+    projects: listProjects(projects),
     overdue: await overdueAt(withFindings, period.to),
     late: await lateWithin(withFindings, period),
     exemptions: endingsOf(exemptions, zone)
@@ -177,73 +182,85 @@ function exemptionAsOf(row: ExemptionRow, instant: Date): Exemption | undefined 
   return row.ended && new Date(row.ended.at) > instant ? row.exemption : exemptionOf(row);
 }
 
+type ClosedTable = ReadonlyMap<string, ServerSpans>;
+
 /** Up to today, because what was closed after the period was still open in it. */
-async function readClosedSince(from: Date, { control }: FindingsContext): Promise<ServerSpans[]> {
+async function readClosedSince(from: Date, { control }: FindingsContext): Promise<ClosedTable[]> {
   const first = from.toISOString().slice(0, 7);
   const months = [...(await control.rows(PATCH_ARCHIVES)).keys()].filter((month) => month >= first);
-  const tables = await Promise.all(months.toSorted().map((month) => control.rows(closedTable(month))));
-  return tables.flatMap((rows) => [...rows.values()]);
+  return Promise.all(months.toSorted().map((month) => control.rows(closedTable(month))));
 }
 
-async function byProject(
-  servers: readonly ServerSpans[],
-  period: ReportPeriod,
-): Promise<PatchReport['projects']> {
-  const projects = [...Map.groupBy(servers, ({ projectId }) => projectId).values()];
-  const rows = await flatMapInBatches(projects, (own) => [
-    {
-      ...projectOf(own.at(-1)!),
-      ...patchStatistics(
-        own.flatMap(({ findings }) => findings),
-        period,
-      ),
-    },
-  ]);
-  return rows
+/** The oldest first. */
+const joinRecords = memoizeLatest((open: readonly ServerSpans[], ...closed: ClosedTable[]) => [
+  ...closed.flatMap((rows) => [...rows.values()]),
+  ...open,
+]);
+
+/** The latest of the records, with the findings of all. */
+function mergeRecords(records: readonly ServerSpans[]): ServerSpans {
+  const { id, name, projectId, projectName } = records.at(-1)!;
+  const findings: FindingSpan[] = [];
+  for (const record of records) findings.push(...record.findings);
+  return { id, name, projectId, projectName, findings };
+}
+
+const mergeByProject = memoizeWeakly((records: readonly ServerSpans[]) =>
+  Array.from(Map.groupBy(records, ({ projectId }) => projectId).values(), mergeRecords),
+);
+
+/** One entry for each server, sorted by name. Closing a finding does not change the order of its findings. */
+const mergeByServer = memoizeWeakly(async (records: readonly ServerSpans[]) =>
+  sortedByName(
+    await flatMapInBatches([...Map.groupBy(records, ({ id }) => id).values()], (own) => {
+      const server = mergeRecords(own);
+      return [{ ...server, findings: server.findings.toSorted((a, b) => compareText(a.id, b.id)) }];
+    }),
+  ),
+);
+
+function openWithin(servers: readonly ServerSpans[], period: ReportPeriod): Promise<ServerSpans[]> {
+  return flatMapInBatches(servers, (server) => {
+    const findings = server.findings.filter((span) => wasOpenWithin(span, period));
+    if (findings.length === 0) return [];
+    return [findings.length === server.findings.length ? server : { ...server, findings }];
+  });
+}
+
+function listProjects(
+  tallies: readonly { readonly project: RecordOf<typeof Named>; readonly tally: SpanTally }[],
+): PatchReport['projects'] {
+  return tallies
+    .map(({ project: { id, name }, tally }) => ({ id, name, ...patchStatistics([tally]) }))
     .filter(({ openAtStart, found }) => openAtStart + found > 0)
     .toSorted((a, b) => b.overdue - a.overdue || byName(a.name, b.name));
 }
 
 async function overdueAt(servers: readonly ServerSpans[], end: Date): Promise<PatchReport['overdue']> {
-  const rows = await flatMapInBatches(sortedByName(servers), (server) =>
-    server.findings.flatMap((span) => {
+  const rows = await flatMapInBatches(servers, (record) => {
+    const [server, project] = [{ id: record.id, name: record.name }, projectOf(record)];
+    const own: PatchReport['overdue'][number][] = [];
+    for (const span of record.findings) {
       const { id, since, closedAt } = span;
       const due = missedDueAt(span, end);
-      if (due === undefined) return [];
-      return {
-        id,
-        server: { id: server.id, name: server.name },
-        project: projectOf(server),
-        since,
-        due,
-        daysOverdue: inDays(timeOverdue([span], { from: new Date(since), to: end })),
-        ...(closedAt !== undefined && { closedAt }),
-      };
-    }),
-  );
-  return sortedByKey(rows, ({ due }) => due);
-}
-
-/** One entry for each server, with the findings that were open during the period. Closing one does not change their order. */
-function perServer(records: readonly ServerSpans[], period: ReportPeriod): Promise<ServerSpans[]> {
-  return flatMapInBatches([...Map.groupBy(records, ({ id }) => id).values()], (own) => {
-    const findings = own.flatMap((record) => record.findings).filter((span) => wasOpenWithin(span, period));
-    return findings.length === 0
-      ? []
-      : [{ ...own.at(-1)!, findings: findings.toSorted((a, b) => compareText(a.id, b.id)) }];
+      if (due === undefined) continue;
+      const daysOverdue = inDays(timeOverdue([span], { from: new Date(parseFindingTime(since)), to: end }));
+      const row = { id, server, project, since, due, daysOverdue };
+      own.push(closedAt === undefined ? row : { ...row, closedAt });
+    }
+    return own;
   });
+  return sortedByKey(rows, ({ due }) => due);
 }
 
 async function lateWithin(
   servers: readonly ServerSpans[],
   period: ReportPeriod,
 ): Promise<PatchReport['late']> {
-  const rows = await flatMapInBatches(sortedByName(servers), (server) => {
+  const rows = await flatMapInBatches(servers, (server) => {
     const late = server.findings
-      .flatMap((span) => {
-        const due = firstMissedDue(span, period);
-        return due === undefined ? [] : { span, due };
-      })
+      .map((span) => ({ span, due: firstMissedDue(span, period) ?? '' }))
+      .filter(({ due }) => due !== '')
       .toSorted((a, b) => compareText(a.due, b.due));
     if (late.length === 0) return [];
     const spans = late.map(({ span }) => span);

@@ -40,24 +40,45 @@ export const PatchStatisticsSchema = z.object({
 });
 export type PatchStatistics = RecordOf<typeof PatchStatisticsSchema>;
 
-export function patchStatistics(spans: readonly FindingSpan[], period: ReportPeriod): PatchStatistics {
+/** The statistics that add up, and how long each patched finding took, in milliseconds. */
+export type SpanTally = Omit<PatchStatistics, 'patched' | `${string}Days`> & { readonly times: number[] };
+
+export function tallySpans(spans: readonly FindingSpan[], period: ReportPeriod): SpanTally {
   const [from, to] = [period.from.getTime(), period.to.getTime()];
-  const within = spans.filter((span) => wasOpenWithin(span, period));
-  const found = within.filter(({ since }) => parseFindingTime(since) >= from).length;
-  const closed = within.filter((span) => endOf(span) <= to);
-  const patched = closed.filter(({ kind, outcome }) => kind !== 'silence' && outcome === 'fixed');
-  const times = patched.map((span) => endOf(span) - parseFindingTime(span.since)).toSorted((a, b) => a - b);
+  const counts = { openAtStart: 0, found: 0, patchedLate: 0, closedOtherwise: 0, open: 0, overdue: 0 };
+  const times: number[] = [];
+  for (const span of spans) {
+    if (!wasOpenWithin(span, period)) continue;
+    const [start, end] = [parseFindingTime(span.since), endOf(span)];
+    if (start >= from) counts.found += 1;
+    else counts.openAtStart += 1;
+    if (end > to) {
+      counts.open += 1;
+      if (missedDueAt(span, period.to) !== undefined) counts.overdue += 1;
+    } else if (span.kind !== 'silence' && span.outcome === 'fixed') {
+      times.push(end - start);
+      if (overdueTimesIn(span).length > 0) counts.patchedLate += 1;
+    } else counts.closedOtherwise += 1;
+  }
+  return { times, ...counts };
+}
+
+/** The statistics of all tallies together. */
+export function patchStatistics(tallies: readonly SpanTally[]): PatchStatistics {
+  const sum = (field: Exclude<keyof SpanTally, 'times'>) =>
+    tallies.reduce((total, tally) => total + tally[field], 0);
+  const times = new Float64Array(tallies.flatMap((tally) => tally.times)).toSorted();
   const rank = (index: number) => times[index]!;
   const middle = (times.length - 1) / 2;
   const isEmpty = times.length === 0;
   return {
-    openAtStart: within.length - found,
-    found,
-    patched: patched.length,
-    patchedLate: patched.filter((span) => overdueTimesIn(span).length > 0).length,
-    closedOtherwise: closed.length - patched.length,
-    open: within.length - closed.length,
-    overdue: within.filter((span) => missedDueAt(span, period.to) !== undefined).length,
+    openAtStart: sum('openAtStart'),
+    found: sum('found'),
+    patched: times.length,
+    patchedLate: sum('patchedLate'),
+    closedOtherwise: sum('closedOtherwise'),
+    open: sum('open'),
+    overdue: sum('overdue'),
     medianDays: isEmpty ? null : inDays((rank(Math.floor(middle)) + rank(Math.ceil(middle))) / 2),
     p90Days: isEmpty ? null : inDays(rank(Math.ceil((times.length * 9) / 10) - 1)),
     maxDays: isEmpty ? null : inDays(rank(times.length - 1)),
@@ -66,7 +87,7 @@ export function patchStatistics(spans: readonly FindingSpan[], period: ReportPer
 
 /** The due date that the finding is past at this instant. Undefined unless it is overdue then. */
 export function missedDueAt(span: FindingSpan, instant: Date): string | undefined {
-  return firstMissedDue(span, { from: instant, to: instant });
+  return endOf(span) <= instant.getTime() ? undefined : firstMissedDue(span, { from: instant, to: instant });
 }
 
 /** The due date that was in force when the finding was first overdue within the period. */
@@ -82,10 +103,11 @@ function untilOf({ until }: OverdueTime): number {
 
 /** For how long any of the findings was overdue within the period, also if it has been closed since. In milliseconds. */
 export function timeOverdue(spans: readonly FindingSpan[], { from, to }: ReportPeriod): number {
-  const overdue = spans
-    .flatMap(overdueTimesIn)
-    .map((time) => ({ start: parseFindingTime(time.from), end: Math.min(untilOf(time), to.getTime()) }))
-    .toSorted((a, b) => a.start - b.start);
+  const overdue: { start: number; end: number }[] = [];
+  for (const span of spans)
+    for (const time of overdueTimesIn(span))
+      overdue.push({ start: parseFindingTime(time.from), end: Math.min(untilOf(time), to.getTime()) });
+  if (overdue.length > 1) overdue.sort((a, b) => a.start - b.start);
   let [total, countedUntil] = [0, from.getTime()];
   for (const { start, end } of overdue) {
     if (end <= Math.max(start, countedUntil)) continue;

@@ -5,6 +5,7 @@ import type { FindingSpan } from '../../../../src/modules/patching/findings/find
 import {
   inDays,
   patchStatistics,
+  tallySpans,
   timeOverdue,
 } from '../../../../src/modules/patching/reports/patch-statistics.ts';
 import { parsePeriod } from '../../../../src/modules/patching/reports/report-period.ts';
@@ -29,6 +30,10 @@ const days = (first: number, end: number) => ({
   to: new Date(dayAfter(end).getTime() - 1),
 });
 
+/** Each span has a tally of its own, as if it were of another project. */
+const statisticsOf = (...[spans, period]: Parameters<typeof tallySpans>) =>
+  patchStatistics(spans.map((one) => tallySpans([one], period)));
+
 it('calculates the time to patch only from patched findings', () => {
   const patched = [1, 2, 3, 4, 5, 6, 7, 8, 9, 20].map((took) => span(0, took));
   const others = [
@@ -40,7 +45,7 @@ it('calculates the time to patch only from patched findings', () => {
     span(30),
   ];
 
-  expect(patchStatistics([...patched, ...others], days(0, 30))).toEqual({
+  expect(statisticsOf([...patched, ...others], days(0, 30))).toEqual({
     openAtStart: 1,
     found: 13,
     patched: 10,
@@ -60,9 +65,9 @@ it('starts each report period with the findings that the previous period left op
   );
   fc.assert(
     fc.property(spans, (all) => {
-      const [first, second] = [patchStatistics(all, days(5, 10)), patchStatistics(all, days(10, 15))];
+      const [first, second] = [statisticsOf(all, days(5, 10)), statisticsOf(all, days(10, 15))];
       expect(second.openAtStart).toBe(first.open);
-      expect(patchStatistics(all, days(5, 15))).toMatchObject({
+      expect(statisticsOf(all, days(5, 15))).toMatchObject({
         found: first.found + second.found,
         patched: first.patched + second.patched,
       });

@@ -1,8 +1,10 @@
 /** Benchmark of what people see of a site's servers, of open pages, and of the stalls that any request or patch run causes. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { eventually } from '../../support/engine.ts';
 import { type Figure, median } from './figures.ts';
 import { addPastOfHosts, addPastOfServers } from './interfaces-servers-history.ts';
@@ -146,28 +148,29 @@ async function timeRequest({ request, cpuTimes }: ServerSite, path: string): Pro
 
 /** The unrelated run sends one slow HTTP request in each step. */
 export async function measureOpenPages(site: ServerSite, path = '/compliance/findings'): Promise<Figure> {
-  const slow = createServer((_, response) => setTimeout(() => response.end(), STEP_MS)).listen(
-    0,
-    '127.0.0.1',
-  );
+  let requests = 0;
+  const slow = createServer((_, response) => {
+    requests += 1;
+    setTimeout(() => response.end(), STEP_MS);
+  }).listen(0, '127.0.0.1');
   await once(slow, 'listening');
   const step = { http: { method: 'GET', url: `http://127.0.0.1:${(slow.address() as AddressInfo).port}/` } };
-  const writeJob = (name: string, length: number) =>
-    site.write(
-      `jobs/${name}.yaml`,
-      JSON.stringify({ summary: 'Waits', steps: Array.from({ length }, () => step) }),
-    );
-  writeJob('warm-up', 1);
-  writeJob('busy', BUSY_STEPS);
+  addArmedJob(site, 'warm-up', [step]);
+  addArmedJob(
+    site,
+    'busy',
+    Array.from({ length: BUSY_STEPS }, () => step),
+  );
   const timeRun = async (): Promise<number> => {
-    const before = site.cpuTimes().daemon;
-    await site.runJob('busy');
-    return site.cpuTimes().daemon - before;
+    const before = { cpu: site.cpuTimes().daemon, requests };
+    await site.runJob('busy', { go: true });
+    if (requests - before.requests < BUSY_STEPS) throw new Error('The run has not done its steps.');
+    return site.cpuTimes().daemon - before.cpu;
   };
   const closing = new AbortController();
   try {
     await site.restart();
-    await site.runJob('warm-up');
+    await site.runJob('warm-up', { go: true });
     const alone = await timeRun();
     for (let n = 0; n < OPEN_PAGES; n += 1) await openPage(site, path, closing.signal);
     const watched = await timeRun();
@@ -182,6 +185,15 @@ export async function measureOpenPages(site: ServerSite, path = '/compliance/fin
     closing.abort();
     slow.close();
   }
+}
+
+function addArmedJob({ dir, write }: ServerSite, name: string, steps: readonly object[]): void {
+  const settings = JSON.parse(readFileSync(join(dir, 'nightshift.yaml'), 'utf8')) as { jobs: object };
+  write(
+    'nightshift.yaml',
+    JSON.stringify({ ...settings, jobs: { ...settings.jobs, [name]: { armed: true } } }),
+  );
+  write(`jobs/${name}.yaml`, JSON.stringify({ summary: 'Waits', steps }));
 }
 
 /** Loads the page again at each event, as the console's script does. Resolves after the first event. */

@@ -81,19 +81,20 @@ export function evidenceFiles(fix: FixStatus) {
   });
 }
 
-/** The JSON file has the whole evidence, and the CSV file its rows. */
+/** The JSON file has the whole evidence, and the CSV file its rows. Each is made only when it is read. */
 export function toFiles(
   name: string,
   evidence: object,
   { rows, columns }: { rows: readonly object[]; columns: string[] },
 ) {
-  const table = stringify([...rows], { ...CSV, columns });
   return {
-    csv: { fileName: `${name}.csv`, type: 'text/csv; charset=utf-8', content: table },
-    json: {
-      fileName: `${name}.json`,
-      type: 'application/json',
-      content: `${JSON.stringify(evidence, null, 2)}\n`,
+    get csv() {
+      const content = stringify([...rows], { ...CSV, columns });
+      return { fileName: `${name}.csv`, type: 'text/csv; charset=utf-8', content };
+    },
+    get json() {
+      const content = `${JSON.stringify(evidence, null, 2)}\n`;
+      return { fileName: `${name}.json`, type: 'application/json', content };
     },
   };
 }

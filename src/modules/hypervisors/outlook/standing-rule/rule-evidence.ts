@@ -6,6 +6,7 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, formatInstants, type Present, toIso } from '../../../../common/time/instant.ts';
 import { endOfDay, instantOf, localDay } from '../../../../common/time/local-time.ts';
 import { withIsoDate } from '../../../../common/time/spellings.ts';
+import { flatMapInBatches } from '../../../../core/actions/listing.ts';
 import { describeReconstruction, RECONSTRUCTED } from '../../../../core/installation/reconstructed.ts';
 import { FIX_EVIDENCE } from '../../tables/fix-evidence.ts';
 import {
@@ -111,13 +112,16 @@ export async function readRuleEvidence(
       ...(isOpenRecord(record) && datesOfLists(machines.get(record.machine))),
     };
   };
-  const rows = [...updates.map(toRow), ...listMachineRows(rule?.machines ?? [], updates)];
+  const rows = [
+    ...(await flatMapInBatches(updates, (one) => [toRow(one)])),
+    ...listMachineRows(rule?.machines ?? [], updates),
+  ];
   return {
     from,
     to,
     scope: rule === undefined ? `${SCOPE_OF_RECORDS} ${LIMIT_OF_PROOF}` : describeScope(rule, view),
     note: describeReconstruction((await source.rows(RECONSTRUCTED)).get('updates'), start, view.zone),
-    updates: formatInstants(rows, RECORD_INSTANTS),
+    updates: await flatMapInBatches(rows, (row) => formatInstants([row], RECORD_INSTANTS)),
     fixes: formatInstants(fixes.map(toRow), RECORD_INSTANTS),
   };
 }

@@ -1,6 +1,6 @@
 /** Audit of the cloud: each problem with its age and the command that fixes it. Changes nothing, armed or not. */
 
-import { z } from 'zod';
+import type { z } from 'zod';
 import { isSameValue, layerOptions } from '../src/common/option-layers.ts';
 import { joinClauses } from '../src/common/text/sentence.ts';
 import { type Context, defineJob } from '../src/context.ts';
@@ -21,46 +21,16 @@ import {
   type UndatedAudit,
 } from '../src/modules/hypervisors/audit/steps/run-audit.ts';
 import { checkFleet } from '../src/modules/hypervisors/campaign/planning/steps/check-fleet.ts';
-import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
-import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { readSiteRules, type SiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
+import declaration from './declarations/audit-cloud.ts';
 
 /** The findings of the last audit, by their `findingKey`. */
 const AUDIT = defineTable<KnownFinding>('audit');
 
-const { nextKernel, kernels, bootFiles, bootFreeMb } = needSettings;
-
-const Options = z.strictObject({
-  askHosts: z
-    .boolean()
-    .default(true)
-    .describe('Connect to every hypervisor over SSH to check which kernel it will boot next'),
-  nextKernel,
-  kernels,
-  bootFiles,
-  bootFreeMb,
-  mail: z
-    .boolean()
-    .default(false)
-    .describe(
-      'Email operators about the problems that the audit has newly found, and about those that have been resolved',
-    ),
-  shown: z
-    .int()
-    .positive()
-    .default(20)
-    .describe('Maximum number of findings that the report lists for each kind of problem'),
-});
-
-type Ctx = Context<z.output<typeof Options>>;
+type Ctx = Context<z.output<typeof declaration.options>>;
 
 export default defineJob({
-  title: 'Audit the cloud',
-  summary:
-    'List problems in the cloud, such as orphaned allocations, stuck servers and hypervisors that cannot be drained',
-  version: 5,
-  options: Options,
-  layout: { ...SHARED_LAYOUT, common: ['askHosts', 'mail', 'shown'] },
+  ...declaration,
 
   async run(ctx) {
     const audit = await compareWithLastAudit(ctx, await runAudit(ctx, await askHostsForRebootNeeds(ctx)));
@@ -89,9 +59,9 @@ async function askHostsForRebootNeeds(ctx: Ctx): Promise<HostAnswers> {
 
 /** The hosts are judged as campaigns judge them, with the audit's own settings on top. */
 function readRules(ctx: Ctx): SiteRules {
-  const defaults: Readonly<Record<string, unknown>> = Options.parse({});
+  const defaults: Readonly<Record<string, unknown>> = declaration.options.parse({});
   const own = Object.entries(ctx.options).filter(([name, value]) => !isSameValue(value, defaults[name]));
-  return layerOptions<unknown>(Options, readSiteRules(ctx), Object.fromEntries(own)) as SiteRules;
+  return layerOptions<unknown>(declaration.options, readSiteRules(ctx), Object.fromEntries(own)) as SiteRules;
 }
 
 /** Stores what was found, and mails operators if option `mail` is set. */

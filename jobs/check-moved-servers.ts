@@ -3,7 +3,6 @@
  * no campaign has told them. The daemon starts it when it sees any of these, and for test servers that a run has left behind.
  */
 
-import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { formatCount } from '../src/common/format.ts';
 import { asSentence, joinClauses } from '../src/common/text/sentence.ts';
@@ -18,20 +17,10 @@ import { findOutcomes } from '../src/modules/hypervisors/notices/outcomes/steps/
 import { sendOwnerNews } from '../src/modules/hypervisors/notices/outcomes/steps/send-outcomes.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
 import { listEntitlingJobs } from '../src/modules/openstack/fleet/may-drain.ts';
+import declaration from './declarations/check-moved-servers.ts';
 
 export default defineJob({
-  title: 'Check the moved servers',
-  summary:
-    'Report servers that went down after a migration and machines that crashed after a reboot, and stop the rollout',
-  version: 6,
-  options: z.strictObject({
-    testServers: z
-      .array(z.string().min(1))
-      .optional()
-      .describe(
-        'IDs of test servers that a run has left behind. The job then only deletes these, and refuses any other server',
-      ),
-  }),
+  ...declaration,
 
   async run(ctx) {
     // A loss that a dry run had recorded would never be mailed.

@@ -3,7 +3,6 @@
  * answers, and returns a hypervisor to service if its wait is in vain. The daemon starts it when any of that is due.
  */
 
-import { z } from 'zod';
 import { formatList } from '../src/common/format.ts';
 import { defineJob } from '../src/context.ts';
 import { tryStep } from '../src/core/steps/try-step.ts';
@@ -14,17 +13,10 @@ import {
 } from '../src/modules/hypervisors/campaign/reports/steps/report-wait.ts';
 import { giveUpWait } from '../src/modules/hypervisors/reboot/waits/steps/begin-and-end.ts';
 import { reviewWait } from '../src/modules/hypervisors/reboot/waits/steps/review-wait.ts';
+import declaration from './declarations/check-waits.ts';
 
 export default defineJob({
-  title: 'Check the waiting hypervisors',
-  summary:
-    'Ask and remind the owners of servers that a hypervisor is waiting for, and end a wait that is in vain',
-  options: z.strictObject({
-    hypervisors: z
-      .array(z.string())
-      .default([])
-      .describe('The full hostnames of the waiting hypervisors to check'),
-  }),
+  ...declaration,
 
   async run(ctx) {
     if (!ctx.acting)

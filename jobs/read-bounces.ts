@@ -1,5 +1,5 @@
 /** Marks mail addresses as undeliverable after bounces and rejections by the relay. Works even if the job is not armed. */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { type Context, defineJob } from '../src/context.ts';
 import { tryStep } from '../src/core/steps/try-step.ts';
@@ -14,23 +14,12 @@ import {
   processRefusals,
   readBounces,
 } from '../src/modules/patching/steps/mark-addresses.ts';
+import declaration from './declarations/read-bounces.ts';
 
-const Options = z.strictObject({
-  mailbox: z
-    .string()
-    .default('bounces')
-    .describe(
-      'Name of the mailbox that receives bounces, as configured under `mailboxes`. If this is empty, only addresses that the mail relay rejected are processed',
-    ),
-});
-
-type Ctx = Context<z.output<typeof Options>>;
+type Ctx = Context<z.output<typeof declaration.options>>;
 
 export default defineJob({
-  summary: 'Mark mail addresses as undeliverable after bounces and rejections',
-  version: 4,
-  options: Options,
-  hasNoDryRun: true,
+  ...declaration,
 
   async run(ctx) {
     const bounces = bouncesOf(ctx);

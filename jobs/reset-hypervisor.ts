@@ -1,6 +1,6 @@
 /** Resets a hypervisor that a failed reboot has left disabled. Resuming the run of that reboot then checks and enables it. */
 
-import { z } from 'zod';
+import type { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { asSentence } from '../src/common/text/sentence.ts';
 import { type Context, defineJob, type StepScope } from '../src/context.ts';
@@ -8,7 +8,6 @@ import type { Report } from '../src/core/engine/job.ts';
 import { resumeAction } from '../src/core/reports/run-actions.ts';
 import { NOTHING_TO_DO, REFUSED } from '../src/core/steps/refused.ts';
 import { resolveHypervisor } from '../src/modules/hypervisors/machine/compute-service/steps/resolve-hypervisor.ts';
-import { rebootSettings } from '../src/modules/hypervisors/options/reboot-options.ts';
 import { checkReset } from '../src/modules/hypervisors/reboot/steps/recovery/check-reset.ts';
 import {
   answersInTime,
@@ -19,21 +18,12 @@ import {
 import { describeDisabled, purposeOf } from '../src/modules/hypervisors/tables/disable-reason.ts';
 import { holderOf } from '../src/modules/hypervisors/tables/holder.ts';
 import { holdSource, readHolds } from '../src/modules/hypervisors/tables/read-holds.ts';
+import declaration from './declarations/reset-hypervisor.ts';
 
-const Options = z.strictObject({
-  hypervisor: z.string().min(1).describe('Full or short hostname of the hypervisor'),
-  backWithinMinutes: rebootSettings.backWithinMinutes.describe(
-    'How long to wait for the host to respond after the reset, in minutes',
-  ),
-  pollMs: rebootSettings.pollMs,
-});
-type Ctx = Context<z.output<typeof Options>>;
+type Ctx = Context<z.output<typeof declaration.options>>;
 
 export default defineJob({
-  summary: 'Use the BMC to reset a hypervisor that did not come back from a reboot',
-  version: 7,
-  selectsArmedTargets: true,
-  options: Options,
+  ...declaration,
 
   async run(ctx) {
     const { name, run } = await ctx.step(

@@ -1,6 +1,6 @@
 /** Re-enables the hypervisors that a run reserved for a campaign. The daemon starts it when their reservation ends. */
 
-import { z } from 'zod';
+import type { z } from 'zod';
 import { formatCount, formatInstant, formatList } from '../src/common/format.ts';
 import { type Context, defineJob } from '../src/context.ts';
 import { tryStep } from '../src/core/steps/try-step.ts';
@@ -10,31 +10,12 @@ import {
 } from '../src/modules/hypervisors/machine/compute-service/steps/reserve.ts';
 import { ReleasedTo } from '../src/modules/hypervisors/names/released-to.ts';
 import { Verdict } from '../src/modules/hypervisors/names/verdict.ts';
+import declaration from './declarations/return-reserved.ts';
 
-const Options = z.strictObject({
-  run: z.string().min(1).describe('The ID of the run that reserved the hypervisors'),
-  until: z.iso
-    .datetime()
-    .describe('When the reservation ends, in UTC. Before that time, the run changes nothing'),
-  hypervisors: z
-    .array(z.string())
-    .optional()
-    .describe('Return only these hypervisors, because their announced restarts have been called off'),
-  pollMs: z
-    .int()
-    .positive()
-    .default(2000)
-    .describe('How often to check the reserved hypervisors, in milliseconds'),
-});
-
-type Ctx = Context<z.output<typeof Options>>;
+type Ctx = Context<z.output<typeof declaration.options>>;
 
 export default defineJob({
-  title: 'Return reserved hypervisors',
-  summary: 'Enable hypervisors that were kept empty for a reboot campaign but were not rebooted',
-  version: 5,
-  selectsArmedTargets: true,
-  options: Options,
+  ...declaration,
 
   async run(ctx) {
     const { run, until, hypervisors } = ctx.options;

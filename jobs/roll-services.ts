@@ -12,11 +12,10 @@ import { asTyped } from '../src/common/text/shell-quote.ts';
 import { type Context, defineJob } from '../src/context.ts';
 import { addSections, type Report, textItems } from '../src/core/reports/report.ts';
 import { whyOutside } from '../src/core/steps/maintenance-window.ts';
-import { SHARED_LAYOUT } from '../src/modules/hypervisors/options/option-layout.ts';
 import { isForOneMachine } from '../src/modules/hypervisors/options/snapshot-options.ts';
 import { leftOutSection } from '../src/modules/hypervisors/updates/install/left-out.ts';
 import { oldListsSection } from '../src/modules/hypervisors/updates/patched/old-lists.ts';
-import { RollOptions, type RollSettings } from '../src/modules/rolling-updates/roll-options.ts';
+import type { RollSettings } from '../src/modules/rolling-updates/roll-options.ts';
 import { describeRollingPlan } from '../src/modules/rolling-updates/rolling-report.ts';
 import { awaitHealthyClusters } from '../src/modules/rolling-updates/steps/await-clusters.ts';
 import { concludeRolling } from '../src/modules/rolling-updates/steps/conclude-rolling.ts';
@@ -25,20 +24,12 @@ import { offerToAll } from '../src/modules/rolling-updates/steps/offer-packages.
 import { planServices } from '../src/modules/rolling-updates/steps/plan-services.ts';
 import { preparePackages } from '../src/modules/rolling-updates/steps/prepare-packages.ts';
 import { rollServices } from '../src/modules/rolling-updates/steps/roll-services.ts';
+import declaration from './declarations/roll-services.ts';
 
 type Ctx = Context<RollSettings>;
 
 export default defineJob({
-  summary:
-    'Update, restart or reboot the machines of clustered services one at a time, without losing quorum',
-  version: 9,
-  options: RollOptions,
-  layout: {
-    ...SHARED_LAYOUT,
-    common: ['install', 'restartsOnly'],
-    subjects: { ...SHARED_LAYOUT.subjects, Waiting: ['startWithinSeconds', 'settleMinutes', 'pollSeconds'] },
-  },
-  windowNeededMs: ({ backWithinMinutes }) => backWithinMinutes * 60_000,
+  ...declaration,
 
   async run(ctx) {
     if (!ctx.acting) return preview(ctx);

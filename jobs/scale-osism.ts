@@ -3,7 +3,7 @@
  * empty.
  */
 
-import { z } from 'zod';
+import type { z } from 'zod';
 import { whyNotArmed } from '../src/common/dry-run.ts';
 import { PermanentError } from '../src/common/errors.ts';
 import { formatCount } from '../src/common/format.ts';
@@ -18,60 +18,19 @@ import {
   whyNotVacant,
 } from '../src/modules/hypervisors/reboot/maintenance/steps/drain-for-removal.ts';
 import type { Hypervisor } from '../src/modules/openstack/fleet/cloud.ts';
-import {
-  COMPUTE_ROLES,
-  commandsToAdd,
-  commandsToRemove,
-  REFRESH,
-  SYNC_INVENTORY,
-} from '../src/modules/osism/nodes.ts';
-import {
-  describeUpgrade,
-  Name,
-  type OsismCommand,
-  type OsismPlan,
-  Role,
-} from '../src/modules/osism/osism.ts';
+import { commandsToAdd, commandsToRemove, REFRESH, SYNC_INVENTORY } from '../src/modules/osism/nodes.ts';
+import { describeUpgrade, type OsismCommand, type OsismPlan } from '../src/modules/osism/osism.ts';
 import { checkOsismPlan, runPlan } from '../src/modules/osism/steps/osism-plan.ts';
-import { awaitTurn, osismSettings } from '../src/modules/osism/steps/run-osism-command.ts';
+import { awaitTurn } from '../src/modules/osism/steps/run-osism-command.ts';
 import { ManagerQuery, requireOsism } from '../src/modules/osism/steps/survey-osism.ts';
+import declaration from './declarations/scale-osism.ts';
 
-const Options = z
-  .strictObject({
-    add: Name.optional().describe('The inventory name of the compute node to add'),
-    remove: Name.optional().describe(
-      'The compute node to drain and remove. Without `add` or `remove`, the job only applies the current inventory to all hosts',
-    ),
-    roles: z
-      .array(Role)
-      .default(COMPUTE_ROLES)
-      .describe('The OSISM roles to deploy to a new node after it has been bootstrapped, in order'),
-    firstUser: Name.default('osism').describe(
-      'The existing account on a new node that OSISM uses to create its operator user',
-    ),
-    ...osismSettings,
-  })
-  .refine(({ add, remove }) => add === undefined || remove === undefined, {
-    path: ['remove'],
-    error: 'cannot be combined with `add`',
-  });
-
-type Ctx = Context<z.output<typeof Options>>;
+type Ctx = Context<z.output<typeof declaration.options>>;
 
 const REGISTERS_WITHIN_MS = 30 * 60_000;
 
 export default defineJob({
-  title: 'Scale OSISM',
-  summary: 'Add a compute node to a cloud that OSISM manages, or drain and remove one',
-  version: 5,
-  options: Options,
-  layout: {
-    common: ['add', 'remove'],
-    subjects: {
-      'A new node': ['roles', 'firstUser'],
-      Timing: ['commandMinutes', 'commandWithinHours', 'pollSeconds', 'outsideWindow'],
-    },
-  },
+  ...declaration,
 
   async run(ctx) {
     const { add, remove } = ctx.options;

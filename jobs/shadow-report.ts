@@ -1,38 +1,19 @@
 /** Compares what unarmed campaigns would have done with what operators did. Changes nothing. */
 
-import { z } from 'zod';
 import { compareText } from '../src/common/text/compare-text.ts';
 import { defineJob } from '../src/context.ts';
 import { tryStep } from '../src/core/steps/try-step.ts';
 import { checkFleet } from '../src/modules/hypervisors/campaign/planning/steps/check-fleet.ts';
-import { needSettings } from '../src/modules/hypervisors/options/need-options.ts';
 import { compareShadow } from '../src/modules/hypervisors/shadow/compare-shadow.ts';
 import { countAgreement, countShadow } from '../src/modules/hypervisors/shadow/shadow-case.ts';
 import { listBoots, SHADOW } from '../src/modules/hypervisors/shadow/shadow-night.ts';
 import { describeShadow } from '../src/modules/hypervisors/shadow/shadow-report.ts';
+import declaration from './declarations/shadow-report.ts';
 
 const COMPARER = import.meta.resolve('../src/modules/hypervisors/shadow/compare-shadow.ts');
 
-const Options = z.strictObject({
-  since: z.iso
-    .date()
-    .optional()
-    .describe(
-      'The first night for which planned and actual reboots are compared, as a UTC date such as 2026-11-24. By default, all recorded nights are compared',
-    ),
-  nextKernel: needSettings.nextKernel,
-  shown: z
-    .int()
-    .positive()
-    .default(20)
-    .describe('Maximum number of hypervisors that the report lists for each outcome of the comparison'),
-});
-
 export default defineJob({
-  summary:
-    'Compare the reboots that a campaign planned in dry runs with the reboots that operators performed',
-  version: 5,
-  options: Options,
+  ...declaration,
 
   async run(ctx) {
     const { since = '', shown } = ctx.options;

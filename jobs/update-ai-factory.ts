@@ -7,20 +7,10 @@ import { defineJob } from '../src/context.ts';
 import { nameOf } from '../src/modules/ai-factory/releases/format-release.ts';
 import { planUpdateSteps, previewUpdate } from '../src/modules/ai-factory/steps/preview-update.ts';
 import { awaitOtherUpdates, runUpdate } from '../src/modules/ai-factory/steps/run-update.ts';
-import { UpdateOptions } from '../src/modules/ai-factory/update/update-options.ts';
+import declaration from './declarations/update-ai-factory.ts';
 
 export default defineJob({
-  title: 'Update AI Factory',
-  summary: 'Update AI Factory to a new release, one component at a time',
-  version: 4,
-  options: UpdateOptions,
-  layout: {
-    common: ['backup', 'provision'],
-    subjects: {
-      'The installation': ['envFile', 'again'],
-      Timing: ['noticeHours', 'settleMinutes', 'pollSeconds', 'outsideWindow'],
-    },
-  },
+  ...declaration,
 
   async run(ctx) {
     if (ctx.acting) await awaitOtherUpdates(ctx);

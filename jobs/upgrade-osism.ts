@@ -4,7 +4,7 @@
  * by `reboot-hypervisors`, which drains each of them first.
  */
 
-import { z } from 'zod';
+import type { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { formatList } from '../src/common/format.ts';
 import { shortName } from '../src/common/names.ts';
@@ -17,28 +17,16 @@ import { REFUSED } from '../src/core/steps/refused.ts';
 import {
   checkRollServices,
   rollServicesAfterUpdate,
-  ThenRollServices,
 } from '../src/modules/hypervisors/campaign/steps/roll-after-update.ts';
 import {
   checkCampaign,
   describeCampaign,
   type RebootScope,
   startCampaign,
-  ThenReboot,
 } from '../src/modules/hypervisors/campaign/steps/start-campaign.ts';
-import {
-  customerSettings,
-  describeNotice,
-  MIGRATIONS,
-} from '../src/modules/openstack/owners/customer-mails.ts';
+import { describeNotice, MIGRATIONS } from '../src/modules/openstack/owners/customer-mails.ts';
 import { announceUpdate } from '../src/modules/openstack/owners/steps/notify-customers.ts';
-import {
-  ADVISORY_ID,
-  type FixedTag,
-  findRole,
-  formatTags,
-  parseFixedTags,
-} from '../src/modules/osism/fix.ts';
+import { type FixedTag, findRole, formatTags, parseFixedTags } from '../src/modules/osism/fix.ts';
 import type { ServiceEffect } from '../src/modules/osism/images.ts';
 import { deploymentProbe } from '../src/modules/osism/node-probes.ts';
 import {
@@ -56,7 +44,7 @@ import {
 import { withHealthCheck } from '../src/modules/osism/steps/check-cloud.ts';
 import { fetchAdvisory } from '../src/modules/osism/steps/fetch-advisory.ts';
 import { checkOsismPlan, runPlan } from '../src/modules/osism/steps/osism-plan.ts';
-import { osismSettings, releaseTurn } from '../src/modules/osism/steps/run-osism-command.ts';
+import { releaseTurn } from '../src/modules/osism/steps/run-osism-command.ts';
 import { ManagerQuery, requireOsism } from '../src/modules/osism/steps/survey-osism.ts';
 import {
   assertNoHostIsLeft,
@@ -65,49 +53,9 @@ import {
   verifyContainers,
 } from '../src/modules/osism/steps/verify-containers.ts';
 import { reportUpgrade } from '../src/modules/osism/upgrade-report.ts';
+import declaration from './declarations/upgrade-osism.ts';
 
-const Options = z.strictObject({
-  services: z
-    .array(Role)
-    .default([])
-    .describe(
-      'Replace only the containers of these services, for example [nova] for a security fix. By default, the job upgrades the whole cloud',
-    ),
-  advisory: z
-    .string()
-    .refine(
-      (text) => ADVISORY_ID.test(text) || /^https?:\/\/\S+$/.test(text),
-      'must be an advisory ID such as OSSA-2026-002, or a URL',
-    )
-    .optional()
-    .describe(
-      'Install the fix from this OSISM security advisory. Give its ID, such as OSSA-2026-002, or its URL',
-    ),
-  syncConfiguration: z
-    .boolean()
-    .default(false)
-    .describe(
-      'Update the configuration repository on the OSISM manager before installing a fix that was selected with the option `services` or `advisory`',
-    ),
-  limit: z
-    .string()
-    .min(1)
-    .optional()
-    .describe('The Ansible hosts or groups to update, such as compute, or all:!cmp7 to leave out one node'),
-  from: z
-    .string()
-    .min(1)
-    .optional()
-    .describe(
-      'Start the upgrade at this OSISM role or named command, for example nova, and skip all earlier commands',
-    ),
-  thenReboot: ThenReboot,
-  thenRollServices: ThenRollServices,
-  ...customerSettings,
-  ...osismSettings,
-});
-
-type Ctx = Context<z.output<typeof Options>>;
+type Ctx = Context<z.output<typeof declaration.options>>;
 type Plan = OsismPlan & { readonly reboots?: RebootScope };
 
 /** Table of the latest upgrade of each manager. */
@@ -115,18 +63,7 @@ const UPGRADES = defineTable<OsismUpgradeRecord>('osism-upgrades');
 type OsismUpgradeRecord = { readonly run: string; readonly isDone: boolean };
 
 export default defineJob({
-  title: 'Upgrade OSISM',
-  summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
-  version: 8,
-  options: Options,
-  layout: {
-    common: ['services', 'advisory', 'limit', 'thenReboot', 'thenRollServices'],
-    subjects: {
-      'Where the upgrade starts': ['syncConfiguration', 'from'],
-      'Mails to customers': ['customers', 'noticeHours'],
-      Timing: ['commandMinutes', 'commandWithinHours', 'pollSeconds', 'outsideWindow'],
-    },
-  },
+  ...declaration,
 
   async run(ctx) {
     const { services, advisory, limit, from, customers, noticeHours } = ctx.options;

@@ -1,5 +1,5 @@
 /** Watches for new releases: reads announcements, fetches and verifies bundles, plans updates and notifies operators. */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { type Context, defineJob } from '../src/context.ts';
 import { fetchBundles, type ReleaseClients } from '../src/modules/ai-factory/steps/fetch-bundles.ts';
@@ -8,25 +8,12 @@ import { readGuides } from '../src/modules/ai-factory/steps/plan-release.ts';
 import { readAnnouncements } from '../src/modules/ai-factory/steps/read-announcements.ts';
 import { reportReleases } from '../src/modules/ai-factory/steps/report-releases.ts';
 import { ANNOUNCEMENTS } from '../src/modules/ai-factory/steps/site-view.ts';
+import declaration from './declarations/watch-announcements.ts';
 
-const Options = z.strictObject({
-  source: z
-    .string()
-    .min(1)
-    .optional()
-    .describe(
-      'Read release announcements only from the source with this name in `announcements.sources`. By default, all sources are read',
-    ),
-});
-
-type Ctx = Context<z.output<typeof Options>>;
+type Ctx = Context<z.output<typeof declaration.options>>;
 
 export default defineJob({
-  title: 'Watch releases',
-  summary: 'Watch for new AI Factory releases, download and verify their bundles, and plan the updates',
-  version: 5,
-  options: Options,
-  dryRunNote: 'It downloads and verifies bundles, but copies none to the bastion and sends no mail.',
+  ...declaration,
 
   async run(ctx) {
     const clients = clientsOf(ctx);

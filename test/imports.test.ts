@@ -161,7 +161,7 @@ function largestCycle(files: readonly string[]): string[] {
   return cycles.toSorted((a, b) => b.length - a.length)[0] ?? [];
 }
 
-const FILES = globSync(['src/**/*.{ts,js}', 'jobs/*.ts'], { cwd: ROOT });
+const FILES = globSync(['src/**/*.{ts,js}', 'jobs/**/*.ts'], { cwd: ROOT });
 
 describe('the import rules', () => {
   it('finds no forbidden import in any file', () => {
@@ -217,8 +217,10 @@ describe('the import rules', () => {
   });
 
   it("lets each job import only one module and that module's dependencies, so that other modules can be removed", () => {
-    const mixed = FILES.filter((file) => partOf(file) === 'jobs').filter((file) => {
-      const parts = importsOf(file).map((one) => partOf(normalize(join(dirname(file), one))));
+    const mixed = globSync('jobs/*.ts', { cwd: ROOT }).filter((job) => {
+      const parts = [job, job.replace('jobs/', 'jobs/declarations/')].flatMap((file) =>
+        importsOf(file).map((one) => partOf(normalize(join(dirname(file), one)))),
+      );
       const used = [...new Set(parts.filter((part) => REQUIRES.has(part)))];
       return !used.some((main) => used.every((one) => one === main || REQUIRES.get(main)?.includes(one)));
     });

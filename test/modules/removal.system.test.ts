@@ -20,7 +20,10 @@ function productWithout(modules: readonly string[]) {
   const mentionsOne = (text: string) => modules.some((name) => text.includes(`/modules/${name}/`));
   for (const name of modules) rmSync(join(dir, 'src/modules', name), { recursive: true });
   const jobs = globSync(join(dir, 'jobs/*.ts')).filter((file) => mentionsOne(readFileSync(file, 'utf8')));
-  for (const file of jobs) rmSync(file);
+  for (const file of jobs) {
+    rmSync(file);
+    rmSync(join(dir, 'jobs/declarations', basename(file)));
+  }
   const list = join(dir, 'src/modules.ts');
   const lines = readFileSync(list, 'utf8').split('\n');
   const entries = lines.filter(mentionsOne).map((line) => `  ${line.split(' ')[1]},`);

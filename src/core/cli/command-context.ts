@@ -94,6 +94,7 @@ export async function openInstallationForCommand(
   return open({
     path: config,
     anyFormat,
+    isCommand: true,
     logTo: logOn(terminal),
     program: programForOthers(config),
   });
@@ -145,7 +146,7 @@ export function withRedis(
   };
 }
 
-/** Loads all jobs, which takes longer than most commands. */
+/** All jobs, also if the configuration has errors. */
 export async function loadJobsOf({ jobsDir }: Controls['settings']): Promise<SchemaContext['jobs']> {
   const { availableJobs } = await import('../installation/check-config.ts');
   return availableJobs(jobsDir);

@@ -21,7 +21,6 @@ import { forgetSiteModules } from '../engine/site-modules.ts';
 import { type OpenServer, openServer, type ServerOptions } from '../http/server.ts';
 import { reportBrokenJobs } from '../installation/broken-jobs.ts';
 import { checkByModules } from '../installation/check-by-modules.ts';
-import { keepCheckedJobs } from '../installation/checked-jobs.ts';
 import { type DaemonStatus, removeStatus, writeStatus } from '../installation/daemon-status.ts';
 import { type Installation, type OpenOptions, openInstallation } from '../installation/installation.ts';
 import { releaseMemory } from './release-memory.ts';
@@ -178,8 +177,7 @@ export class Daemon {
 
   async #keepConfiguration(): Promise<void> {
     const { config, text, log } = this.#current;
-    const kept = [keepLastConfiguration(config.stateDir, text), keepCheckedJobs(config.stateDir, text)];
-    await Promise.all(kept).catch((error: unknown) =>
+    await keepLastConfiguration(config.stateDir, text).catch((error: unknown) =>
       log.warn('could not keep a copy of the configuration for `nightshift status`', {
         why: messageOf(error),
       }),

@@ -525,6 +525,9 @@ export class Engine<Clients extends object = object> {
     for (;;) {
       const runTree = (await this.control.due()).filter((id) => isInTree(id, run));
       if (runTree.length === 0 || this.leaving) return;
+      // Loading blocks the process, so it is done while no lease is held.
+      for (const id of runTree)
+        await this.jobs.get((await this.#redis.hget(`${this.#prefix}:run:${id}`, 'job')) ?? '')?.load?.();
       const worked = await Promise.all(runTree.map((id) => this.work(id)));
       if (worked.every((outcome) => outcome === 'refused' || outcome === 'lost')) return;
     }

@@ -19,6 +19,8 @@ export interface RegisteredJob<Clients = unknown> {
    * first run and read back by `EngineOptions.revive`. Without it a run continues with the current version.
    */
   readonly source?: string;
+  /** For a job whose `run` would first have to load its code: does so, and returns the whole job. */
+  readonly load?: () => Promise<Job<z.ZodType, Clients>>;
 }
 
 export type Registry<Clients = unknown> = ReadonlyMap<string, RegisteredJob<Clients>>;

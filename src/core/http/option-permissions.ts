@@ -10,7 +10,7 @@ import { shorten } from '../../common/text/shorten.ts';
 import type { Permission, Requester } from '../config/access.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
-import { ownJobs } from '../installation/jobs.ts';
+import { declaredJobs } from '../installation/declared-jobs.ts';
 import { modulesInUse } from '../module-api/contributions.ts';
 import { formatPermission, mayOperate, mustStayInScope, permissionToStart } from './permissions.ts';
 import { Problem } from './problem.ts';
@@ -21,14 +21,14 @@ const OUTSIDE_WINDOW = 'outsideWindow';
 
 export async function settableOptions(may: Permission, job: string): Promise<(option: string) => boolean> {
   if (may === 'operate') return () => true;
-  if (!(await ownJobs()).has(job)) return (option) => option !== OUTSIDE_WINDOW;
+  if (!(await declaredJobs()).has(job)) return (option) => option !== OUTSIDE_WINDOW;
   return (option) => modulesInUse().some(({ scopeOptions }) => scopeOptions?.includes(option));
 }
 
 /** The configured options for which the permission allows no other value. Lists and some numbers can be narrowed. */
 export async function fixedOptions(config: Config, may: Permission, job: string): Promise<string[]> {
   if (!mustStayInScope(may, job)) return [];
-  const isBuiltIn = (await ownJobs()).has(job);
+  const isBuiltIn = (await declaredJobs()).has(job);
   return Object.entries(config.jobs[job]?.options ?? {})
     .filter(([, value]) => !Array.isArray(value) && !(isBuiltIn && typeof value === 'number'))
     .map(([option]) => option);
@@ -77,7 +77,7 @@ export async function assertMayStart(
   );
   if (!mustStayInScope(may, job)) return;
 
-  const isBuiltIn = (await ownJobs()).has(job);
+  const isBuiltIn = (await declaredJobs()).has(job);
   const scope = isBuiltIn ? { ...defaultsOf(engine.jobs.get(job)?.job.options), ...configured } : configured;
   const wider = changed.filter((option) => !narrows(options[option], scope[option], isBuiltIn));
   refuse(wider, 'to that value would go beyond the configured scope, which needs `withinScope: false`');

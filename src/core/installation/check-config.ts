@@ -6,13 +6,14 @@ import type { SchemaContext } from '../config/schema-context.ts';
 import type { Clients } from '../context.ts';
 import { jobsByName, type Registry } from '../engine/registry.ts';
 import { type BrokenJob, formatBrokenJob, missingJobs, withStandIns } from './broken-jobs.ts';
+import { declaredJobs } from './declared-jobs.ts';
 import { describeIgnoredFiles } from './foreign-job-files.ts';
-import { ownJobs, readSiteFolder, siteJobs } from './jobs.ts';
+import { readSiteFolder, siteJobs } from './jobs.ts';
 
 interface CheckOptions extends Pick<ConfigOptions, 'forDaemon' | 'text'> {
   /** Faults in the site's job files, and missing files, disable these jobs, and become notes. */
   readonly allowBrokenJobs?: boolean;
-  /** Default: they are loaded. */
+  /** Default: those that come with Nightshift. */
   readonly builtInJobs?: Registry<Clients> | undefined;
 }
 
@@ -21,7 +22,7 @@ export async function checkConfig(
   path?: string,
   { forDaemon = false, allowBrokenJobs = false, text, builtInJobs }: CheckOptions = {},
 ): Promise<Config> {
-  const jobs = jobsByName(builtInJobs ?? (await ownJobs()));
+  const jobs = jobsByName(builtInJobs ?? (await declaredJobs()));
   let brokenJobs: readonly BrokenJob[] = [];
   const config = await readConfig({
     path,
@@ -49,7 +50,7 @@ export async function checkConfig(
 
 /** All available jobs. Jobs of the site that cannot be loaded are included by name. */
 export async function availableJobs(jobsDir: string | undefined): Promise<SchemaContext['jobs']> {
-  const ours = jobsByName(await ownJobs());
+  const ours = jobsByName(await declaredJobs());
   try {
     return { ...ours, ...(jobsDir !== undefined && jobsByName(await siteJobs(jobsDir))) };
   } catch (error) {

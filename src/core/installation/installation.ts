@@ -26,6 +26,7 @@ import { orphanTask } from '../orphans/find-orphans.ts';
 import { withStandIns } from './broken-jobs.ts';
 import { checkConfig } from './check-config.ts';
 import { mailHostOf, mailPaceOf, type OpenedClients, openClients } from './clients.ts';
+import { declaredJobs } from './declared-jobs.ts';
 import { heartbeatTasks } from './heartbeat.ts';
 import { ownJobs, readSiteFolder } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
@@ -70,10 +71,10 @@ export interface OpenOptions {
   readonly check?: (config: Config) => Promise<void>;
   /** Settings to use in place of a file that has `faults`. */
   readonly standIn?: StandIn & Pick<NonNullable<Config['standIn']>, 'faults'>;
-  /** Default: they are loaded. */
+  /** Default: those that come with Nightshift. */
   readonly builtInJobs?: Registry<Clients> | undefined;
-  /** The command does no work, so the modules' watches are not loaded. */
-  readonly onlyReads?: boolean;
+  /** A command does not load the modules' watches, and loads the steps of a built-in job only to execute it. */
+  readonly isCommand?: boolean;
   /** Default: the real clock and the configured connections. */
   readonly surroundings?: Partial<Surroundings>;
 }
@@ -103,7 +104,7 @@ export async function openInstallation({
   check,
   standIn,
   builtInJobs,
-  onlyReads = false,
+  isCommand = false,
   surroundings: replaced,
 }: OpenOptions = {}): Promise<Installation> {
   const surroundings = { ...REAL_SURROUNDINGS, ...replaced };
@@ -123,7 +124,7 @@ export async function openInstallation({
   const log = createLog({ secrets, ...(logTo === undefined ? {} : { destination: logTo }) });
   const siteRegistry = config.jobsDir === undefined ? [] : (await readSiteFolder(config.jobsDir)).jobs;
   const jobs = withStandIns(
-    new Map([...(builtInJobs ?? (await ownJobs())), ...siteRegistry]),
+    new Map([...(builtInJobs ?? (await (isCommand ? declaredJobs() : ownJobs()))), ...siteRegistry]),
     config.brokenJobs ?? [],
   );
   const clients = surroundings.adaptClients(
@@ -155,7 +156,7 @@ export async function openInstallation({
   const daemon = { unhealthyReason: () => health.unhealthyReason(), node: () => engine.node };
   const clientsOf = (job: string): Clients => clients.forRun({ job, acting: false });
   const outsideRuns = { config, log, clientsOf, engine: () => engine };
-  const background = (onlyReads ? [] : await contributions('background')).map((start) => start(outsideRuns));
+  const background = (isCommand ? [] : await contributions('background')).map((start) => start(outsideRuns));
   const migrate = (): Promise<void> => engine.migration.run(() => loadMigrationSteps(config));
   const engine: Engine<Clients> = await surroundings.openEngine({
     redis,

@@ -13,8 +13,8 @@ import { JobsNotLoaded, loadJobs, type RegisteredJob, type Registry } from '../e
 import { siteModuleUrl } from '../engine/site-modules.ts';
 import type { YamlJob } from '../yaml-jobs/yaml-job.ts';
 import { type BrokenJob, standInsFor } from './broken-jobs.ts';
+import { declaredJobs } from './declared-jobs.ts';
 import { adviseOnForeignFile } from './foreign-job-files.ts';
-import { OWN_JOBS_FOLDER } from './job-names.ts';
 
 export interface JobFolder {
   /** Includes a stand-in for each broken job. */
@@ -24,9 +24,12 @@ export interface JobFolder {
   readonly warnings: readonly Fault[];
 }
 
-/** The jobs that come with Nightshift. */
+/** The jobs that come with Nightshift, with all their steps. A daemon loads them before it holds any lease. */
 export async function ownJobs(): Promise<Registry<Clients>> {
-  return withoutFaults(await loadFolder(OWN_JOBS_FOLDER));
+  const declared = [...(await declaredJobs()).values()];
+  return toRegistry(
+    await Promise.all(declared.map(async ({ load, ...one }) => ({ ...one, job: await load() }))),
+  );
 }
 
 /** The jobs in a site's folder. Rejects with `JobFilesError`, which has the valid jobs, if files are invalid. */
@@ -36,7 +39,7 @@ export async function siteJobs(folder: string): Promise<Registry<Clients>> {
 
 /** Rejects if a job has the name of a shipped one, because its settings would arm that job. */
 export async function readSiteFolder(folder: string): Promise<JobFolder> {
-  const ours = await ownJobs();
+  const ours = await declaredJobs();
   const theirs = await loadFolder(folder, ours);
   const taken = [...theirs.jobs.keys()].find((name) => ours.has(name));
   if (taken === undefined) return theirs;
@@ -53,7 +56,7 @@ function withoutFaults({ jobs, broken }: JobFolder): Registry<Clients> {
 }
 
 /** `others` are the jobs outside the folder that its jobs may call. */
-async function loadFolder(folder: string, others: Registry<Clients> = new Map()): Promise<JobFolder> {
+async function loadFolder(folder: string, others: Registry<Clients>): Promise<JobFolder> {
   try {
     const scripts = await loadScripts(folder);
     const files = (await readdir(folder)).filter((file) => /\.ya?ml$/.test(file)).toSorted();
@@ -89,7 +92,7 @@ function toRegistry(jobs: readonly RegisteredJob<Clients>[]): Registry<Clients> 
 async function loadScripts(folder: string): Promise<Pick<JobsNotLoaded<Clients>, 'jobs' | 'reasons'>> {
   try {
     return {
-      jobs: await loadJobs<Clients>(folder, folder === OWN_JOBS_FOLDER ? undefined : siteModuleUrl),
+      jobs: await loadJobs<Clients>(folder, siteModuleUrl),
       reasons: new Map(),
     };
   } catch (error) {

@@ -3,18 +3,16 @@ import { existsSync } from 'node:fs';
 import { readControlSettings } from '../config/control-settings.ts';
 import { standInsForConfig } from '../config/last-configuration.ts';
 import { ConfigError, readFirst } from '../config/read-config.ts';
-import { readCheckedJobs } from './checked-jobs.ts';
 import { type Installation, type OpenOptions, openInstallation } from './installation.ts';
 
 /** Throws the errors of the file if it is not certain where the data is, or if there is none. See `Config.standIn`. */
 export async function openDespiteErrors(options: OpenOptions): Promise<Installation> {
-  const place = { path: options.path, env: process.env, cwd: process.cwd() };
-  const settings = await readControlSettings(place).catch(() => undefined);
   try {
-    const builtInJobs = settings && (await readCheckedJobs(settings.stateDir, (await readFirst(place)).text));
-    return await openInstallation({ ...options, builtInJobs, onlyReads: true });
+    return await openInstallation(options);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
+    const place = { path: options.path, env: process.env, cwd: process.cwd() };
+    const settings = await readControlSettings(place).catch(() => undefined);
     if (settings === undefined || !existsSync(settings.stateDir)) throw error;
     for (const standIn of await standInsForConfig(settings.stateDir, (await readFirst(place)).text)) {
       try {

@@ -1,5 +1,5 @@
 /** A fault that passes, or that concerns one job, keeps neither the daemon nor `status` from working. */
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Status } from '../../../src/core/actions/status-schema.ts';
@@ -76,14 +76,12 @@ it('shows the status while the configuration has a typing error', async () => {
   expect(await site.json<Status>('status')).toMatchObject({ daemons: 1 });
 });
 
-it('checks the options of jobs in `status` unless a daemon has accepted exactly this file', async () => {
+it('checks the options of jobs in `status`, also while a daemon runs with other ones', async () => {
   const withLimit = (limit: string) =>
     `${BASE}jobs: { reboot-hypervisors: { options: { limit: ${limit} } } }\n`;
-  const checkedJobs = join(site.dir, 'state/checked-jobs.json');
   site.write('nightshift.yaml', withLimit('3'));
   await site.start('daemon').says('nightshift is ready');
-  await expect.poll(() => existsSync(checkedJobs)).toBe(true);
-  const quick = await site.json<Status>('status');
+  const before = await site.json<Status>('status');
 
   site.write('nightshift.yaml', withLimit('many'));
   expect((await site.json<Status>('status')).needs).toMatchObject([
@@ -91,6 +89,5 @@ it('checks the options of jobs in `status` unless a daemon has accepted exactly 
   ]);
 
   site.write('nightshift.yaml', withLimit('3'));
-  site.write('state/checked-jobs.json', 'damaged');
-  expect(await site.json<Status>('status')).toEqual(quick);
+  expect(await site.json<Status>('status')).toEqual(before);
 });

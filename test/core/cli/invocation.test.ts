@@ -77,7 +77,7 @@ it('every command that a mail suggests is still valid after the configuration fl
     `(?<![\\w/.-])nightshift (?:${names.join('|')})(?![\\w-])(?: (?:${word}))*`,
     'g',
   );
-  const commands = globSync(['jobs/*.ts', 'src/{modules,core/mail,core/yaml-jobs}/**/*.ts'], {
+  const commands = globSync(['jobs/**/*.ts', 'src/{modules,core/mail,core/yaml-jobs}/**/*.ts'], {
     cwd: ROOT,
     exclude: ['src/modules/**/{actions,commands,pages}/**'],
   }).flatMap((file) => {

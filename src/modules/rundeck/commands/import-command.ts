@@ -10,7 +10,7 @@ import { UserError } from '../../../common/user-error.ts';
 import { type GlobalOptions, terminalFor } from '../../../core/cli/command-context.ts';
 import { EXIT } from '../../../core/cli/exit-codes.ts';
 import { readDataFile } from '../../../core/installation/data-files.ts';
-import { ownJobs } from '../../../core/installation/jobs.ts';
+import { declaredJobs } from '../../../core/installation/declared-jobs.ts';
 import type { Fields } from '../fields.ts';
 import {
   fileOf,
@@ -57,7 +57,7 @@ async function importRundeck(files: readonly string[], options: ImportOptions): 
       '--project needs the name of a Rundeck project, which consists of letters, digits and . _ + -',
     );
   const { exported, skipped } = await readExports(files);
-  const jobs = convertJobs(exported, (await ownJobs()).keys(), project);
+  const jobs = convertJobs(exported, (await declaredJobs()).keys(), project);
   await writeAll(importFiles(jobs, skipped), options);
   const hasDrafts = jobs.some(isDraft);
   const terminal = terminalFor(options);

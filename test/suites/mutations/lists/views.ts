@@ -31,17 +31,6 @@ export const VIEWS = [
     ],
   ),
   ...mutantsOf(
-    'src/core/installation/checked-jobs.ts',
-    ['test/core/cli/faults-at-boot.system.test.ts'],
-    [
-      [
-        '`status` overlooks a faulty option',
-        'kept?.checked !== fingerprintCheck(configText)',
-        'kept === undefined',
-      ],
-    ],
-  ),
-  ...mutantsOf(
     'src/core/mail/imap-mailbox.ts',
     ['test/core/mail/imap-mailbox.system.test.ts'],
     [

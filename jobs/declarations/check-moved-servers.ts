@@ -1,0 +1,18 @@
+/** The description and the options of the job check-moved-servers. */
+import { z } from 'zod';
+import { declareJob } from '../../src/core/installation/declare-job.ts';
+
+export default declareJob({
+  title: 'Check the moved servers',
+  summary:
+    'Report servers that went down after a migration and machines that crashed after a reboot, and stop the rollout',
+  version: 6,
+  options: z.strictObject({
+    testServers: z
+      .array(z.string().min(1))
+      .optional()
+      .describe(
+        'IDs of test servers that a run has left behind. The job then only deletes these, and refuses any other server',
+      ),
+  }),
+});

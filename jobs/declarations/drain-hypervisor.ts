@@ -1,0 +1,22 @@
+/** The description and the options of the job drain-hypervisor. */
+
+import { declareJob } from '../../src/core/installation/declare-job.ts';
+import { CAMPAIGN_JOB } from '../../src/modules/hypervisors/names/jobs.ts';
+import { MaintenanceOptions } from '../../src/modules/hypervisors/options/maintenance-options.ts';
+
+export default declareJob({
+  summary: 'Drain hypervisors for maintenance, and enable them again afterwards',
+  version: 7,
+  selectsArmedTargets: true,
+  options: MaintenanceOptions,
+  layout: {
+    common: ['from', 'until', 'stopServers', 'moveStopped'],
+    subjects: {
+      'During the maintenance': ['commands', 'remindMinutes'],
+      Overrides: ['takeOver', 'ignoreLimits', 'outsideWindow'],
+      'Set by the daemon': ['maintenance'],
+    },
+  },
+  windowFrom: CAMPAIGN_JOB,
+  windowNeededMs: ({ from, maintenance }) => ((from ?? maintenance) === undefined ? 0 : undefined),
+});

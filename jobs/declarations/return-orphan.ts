@@ -1,0 +1,15 @@
+/** The description and the options of the job return-orphan. */
+import { z } from 'zod';
+import { declareJob } from '../../src/core/installation/declare-job.ts';
+
+export default declareJob({
+  title: 'Return an orphaned hypervisor',
+  summary: 'Check a hypervisor that a lost or killed run left disabled, and return it to service',
+  version: 6,
+  options: z.strictObject({
+    hypervisor: z
+      .string()
+      .min(1)
+      .describe('Hostname of the hypervisor, as shown by `nightshift orphan list`'),
+  }),
+});

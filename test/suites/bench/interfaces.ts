@@ -15,7 +15,7 @@ import { exitCodeOf, sized } from './size.ts';
 type Part = (hosts: number) => Promise<Figure[] | AsyncIterable<Figure>> | AsyncIterable<Figure>;
 
 const parts: Readonly<Record<string, Part>> = {
-  // start
+  start: async (hosts) => (await import('./interfaces-start.ts')).measureStart(hosts),
   'dry-run': async (hosts) => (await import('./interfaces-night.ts')).measureDryRun(hosts),
   outage: async (hosts) => (await import('./interfaces-night.ts')).measureOutagePreviews(hosts),
   jobs: async (hosts) => (await import('./interfaces-night.ts')).measureJobs(hosts),

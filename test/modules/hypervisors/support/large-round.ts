@@ -33,10 +33,16 @@ function gpuServersOn(host: string) {
   return [0, 1, 2, 3].map((i) => server(`${host}-vm${i}`, host, { projectId: `project-${host}` }));
 }
 
-/** The kernel has been waiting for `days`. */
-export async function storeLargeRound({ control }: Engine, now: EpochMs, days: number): Promise<void> {
+/** The kernel has been waiting for `days`. A smaller cloud has the first `size` of the hypervisors. */
+export async function storeLargeRound(
+  { control }: Engine,
+  now: EpochMs,
+  days: number,
+  size = HOSTS.length,
+): Promise<void> {
+  const hosts = HOSTS.slice(0, size);
   const [at, since] = [toIso(now), toIso(now - days * DAY_MS)];
-  const rows = HOSTS.flatMap((name): [table: string, key: string, value: Json][] => {
+  const rows = hosts.flatMap((name): [table: string, key: string, value: Json][] => {
     const isPatched = PATCHED.includes(name);
     const boot = { bootId: name, running: `6.1.0-${isPatched ? 28 : 18}-amd64`, next: '6.1.0-28-amd64' };
     const answer = {
@@ -59,7 +65,7 @@ export async function storeLargeRound({ control }: Engine, now: EpochMs, days: n
         : [[PLAN_OBSTACLES.name, name, plan] as [string, string, Json]]),
     ];
   });
-  rows.push([FORECASTS, CAMPAIGN_JOB, forecastOfRound(now, days)]);
+  rows.push([FORECASTS, CAMPAIGN_JOB, forecastOfRound(now, days, hosts)]);
   await Promise.all(rows.map(([table, key, value]) => control.setRow({ table, key, value }, KIM)));
 }
 
@@ -71,9 +77,11 @@ function reasonsOf(name: string): Json {
   return [ring, { code: 'servers-block', facts: { servers } }];
 }
 
-function forecastOfRound(now: EpochMs, days: number) {
-  const dates = Object.fromEntries(DATED.map((name, i) => [name, now + (i / 2) * DAY_MS]));
-  const blocked = HOSTS.slice(PATCHED.length + DATED.length, -GPU_NODES.length);
+function forecastOfRound(now: EpochMs, days: number, hosts: readonly string[]) {
+  const dates = Object.fromEntries(
+    DATED.filter((name) => hosts.includes(name)).map((name, i) => [name, now + (i / 2) * DAY_MS]),
+  );
+  const blocked = hosts.slice(PATCHED.length + DATED.length, HOSTS.length - GPU_NODES.length);
   const forecast = {
     dates,
     ends: Object.values(dates),
@@ -98,7 +106,7 @@ function forecastOfRound(now: EpochMs, days: number) {
       stillBlockedCount: 0,
     },
   };
-  const dueDates = Object.fromEntries(HOSTS.map((name) => [name, now + (14 - days) * DAY_MS]));
+  const dueDates = Object.fromEntries(hosts.map((name) => [name, now + (14 - days) * DAY_MS]));
   const options = { maxWaiting: 4, waitDays: 14 };
   const facts = { now, zone: 'UTC', dueDates, owners: {}, isScheduled: true, obstructed: [], options };
   return { ...describeCampaignForecast(forecast, facts), run: 'earlier' };

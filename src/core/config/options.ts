@@ -2,12 +2,12 @@
 import { z } from 'zod';
 import { type Fault, issuesOf, unknownKeys, zodMessage } from '../../common/validation-messages.ts';
 
-/** zod compiles each new schema on first use, which costs more than the check. */
+/** Making a schema costs more than the check. So would compiling it, which `jitless` prevents. */
 const strictSchemas = new WeakMap<z.ZodType, z.ZodType>();
 
 /** Returns all errors at once, including unknown options; empty if the options are valid. */
 export function optionFaults(options: z.ZodType, given: unknown): Fault[] {
-  return issuesOf(strict(options).safeParse(given, { error: zodMessage }).error);
+  return issuesOf(strict(options).safeParse(given, { error: zodMessage, jitless: true }).error);
 }
 
 /** Makes an object schema strict: job files declare plain objects, which would silently drop unknown keys. */

@@ -18,10 +18,16 @@ interface CheckOptions extends Pick<ConfigOptions, 'forDaemon' | 'text'> {
 }
 
 /** Reads and checks the configuration without starting anything. Throws `ConfigError` with all errors. */
-export async function checkConfig(
+export async function checkConfig(path?: string, options?: CheckOptions): Promise<Config> {
+  return (await readConfigWithJobs(path, options)).config;
+}
+
+/** Like `checkConfig`, and also returns the site's own jobs, against which the configuration was checked. */
+export async function readConfigWithJobs(
   path?: string,
   { forDaemon = false, allowBrokenJobs = false, text, builtInJobs }: CheckOptions = {},
-): Promise<Config> {
+): Promise<{ readonly config: Config; readonly jobsOfSite: Registry<Clients> }> {
+  let jobsOfSite: Registry<Clients> = new Map();
   const jobs = jobsByName(builtInJobs ?? (await declaredJobs()));
   let brokenJobs: readonly BrokenJob[] = [];
   const config = await readConfig({
@@ -32,7 +38,10 @@ export async function checkConfig(
     cwd: process.cwd(),
     jobs,
     async siteJobs(folder, configured) {
-      if (!allowBrokenJobs) return jobsByName(await siteJobs(folder));
+      if (!allowBrokenJobs) {
+        jobsOfSite = await siteJobs(folder);
+        return jobsByName(jobsOfSite);
+      }
       const read = await readSiteFolder(folder);
       const missing = missingJobs(configured, {
         folder,
@@ -40,12 +49,16 @@ export async function checkConfig(
         own: [...read.jobs.keys()],
       });
       brokenJobs = [...read.broken, ...missing];
-      return jobsByName(withStandIns(read.jobs, missing));
+      jobsOfSite = withStandIns(read.jobs, missing);
+      return jobsByName(jobsOfSite);
     },
   });
   const ignored = config.jobsDir === undefined ? [] : await describeIgnoredFiles(config.jobsDir);
   const notes = [...(config.notes ?? []), ...ignored, ...brokenJobs.map(formatBrokenJob)];
-  return { ...config, ...(notes.length > 0 && { notes }), ...(brokenJobs.length > 0 && { brokenJobs }) };
+  return {
+    config: { ...config, ...(notes.length > 0 && { notes }), ...(brokenJobs.length > 0 && { brokenJobs }) },
+    jobsOfSite,
+  };
 }
 
 /** All available jobs. Jobs of the site that cannot be loaded are included by name. */

@@ -24,11 +24,11 @@ import { REFUSALS } from '../mail/refusals.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { orphanTask } from '../orphans/find-orphans.ts';
 import { withStandIns } from './broken-jobs.ts';
-import { checkConfig } from './check-config.ts';
+import { readConfigWithJobs } from './check-config.ts';
 import { mailHostOf, mailPaceOf, type OpenedClients, openClients } from './clients.ts';
 import { declaredJobs } from './declared-jobs.ts';
 import { heartbeatTasks } from './heartbeat.ts';
-import { ownJobs, readSiteFolder } from './jobs.ts';
+import { ownJobs } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
 import { loadMigrationSteps } from './migration-steps.ts';
 import { redactor, textRedactor } from './redact.ts';
@@ -108,13 +108,14 @@ export async function openInstallation({
   surroundings: replaced,
 }: OpenOptions = {}): Promise<Installation> {
   const surroundings = { ...REAL_SURROUNDINGS, ...replaced };
+  const read = await readConfigWithJobs(path, {
+    forDaemon: isDaemon,
+    allowBrokenJobs: true,
+    text: standIn?.text,
+    builtInJobs,
+  });
   const config: Config = {
-    ...(await checkConfig(path, {
-      forDaemon: isDaemon,
-      allowBrokenJobs: true,
-      text: standIn?.text,
-      builtInJobs,
-    })),
+    ...read.config,
     ...(standIn && { standIn }),
     ...(program && { program }),
   };
@@ -122,9 +123,8 @@ export async function openInstallation({
   prepareStateDirectory(config);
   const secrets = secretsIn(config);
   const log = createLog({ secrets, ...(logTo === undefined ? {} : { destination: logTo }) });
-  const siteRegistry = config.jobsDir === undefined ? [] : (await readSiteFolder(config.jobsDir)).jobs;
   const jobs = withStandIns(
-    new Map([...(builtInJobs ?? (await (isCommand ? declaredJobs() : ownJobs()))), ...siteRegistry]),
+    new Map([...(builtInJobs ?? (await (isCommand ? declaredJobs() : ownJobs()))), ...read.jobsOfSite]),
     config.brokenJobs ?? [],
   );
   const clients = surroundings.adaptClients(

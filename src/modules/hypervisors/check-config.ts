@@ -6,9 +6,9 @@ import { HOUR_MS } from '../../common/time/duration.ts';
 import type { Config } from '../../core/config/read-config.ts';
 import { nextInstants } from '../../core/engine/schedule.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from './names/jobs.ts';
+import { installsUpdates } from './options/own-update-commands.ts';
 import { fixDeadline } from './options/required-fixes.ts';
 import { parseSite } from './options/site.ts';
-import { installsUpdates } from './outlook/standing-rule/rule-status.ts';
 import { controllersOf } from './tables/controllers.ts';
 
 const STARTS_CHECKED = 30;

@@ -11,7 +11,7 @@ export type OptionValues = Readonly<Record<string, Json | undefined>>;
 
 /** The options with their defaults. Throws a permanent error that names each invalid option. */
 export function parseOptions(job: string, schema: z.ZodType, given: Json): unknown {
-  const { success, data, error } = schema.safeParse(given, { error: zodMessage });
+  const { success, data, error } = schema.safeParse(given, { error: zodMessage, jitless: true });
   if (success) return data;
   const faults = issuesOf(error).map(({ path, message }) => `${formatPath(path) || 'options'}: ${message}`);
   throw new PermanentError(`${job} cannot run with these options: ${faults.join('; ')}`, {
@@ -21,13 +21,16 @@ export function parseOptions(job: string, schema: z.ZodType, given: Json): unkno
 
 /** The options that defaults have filled in or completed, in a form that the schema reads back unchanged. */
 export function appliedDefaults(schema: z.ZodType, given: Json): OptionValues {
-  const { data } = schema.safeParse(given);
+  const { data } = schema.safeParse(given, { jitless: true });
   if (!isMapping<Json>(data) || !isMapping<Json>(given)) return {};
   const filled = Object.entries(data).filter(
     ([name, value]) => !isDeepStrictEqual(value, given[name]) && JSON_VALUE.safeParse(value).success,
   );
   const readsBack = (entries: typeof filled): boolean =>
-    isDeepStrictEqual(schema.safeParse({ ...given, ...Object.fromEntries(entries) }).data, data);
+    isDeepStrictEqual(
+      schema.safeParse({ ...given, ...Object.fromEntries(entries) }, { jitless: true }).data,
+      data,
+    );
   // A transformed value, such as "5m" read as 300000, cannot be parsed a second time.
   return Object.fromEntries(readsBack(filled) ? filled : filled.filter((entry) => readsBack([entry])));
 }

@@ -9,3 +9,7 @@ interface UpdateCommands {
 export function hasOwnUpdateCommands({ update, before = [] }: UpdateCommands): boolean {
   return update !== undefined || before.length > 0;
 }
+
+export function installsUpdates(rules: UpdateCommands & { readonly install?: unknown }): boolean {
+  return rules.install !== undefined || hasOwnUpdateCommands(rules);
+}

@@ -135,5 +135,5 @@ function preset(rules: readonly RuleInput[]): Rules {
 }
 
 function parse(rules: readonly RuleInput[]): Rules {
-  return rules.map((rule) => RuleSchema.parse(rule));
+  return rules.map((rule) => RuleSchema.parse(rule, { jitless: true }));
 }

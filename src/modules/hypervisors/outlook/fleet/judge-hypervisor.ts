@@ -9,6 +9,7 @@ import { formatRoles } from '../../names/roles.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { explainOutcome, explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
+import { installsUpdates } from '../../options/own-update-commands.ts';
 import { listClearedKernels } from '../../tables/bad-kernels.ts';
 import { describeClaim } from '../../tables/claims.ts';
 import { describeDisabled, isDisabledBy, isLossReason, purposeOf } from '../../tables/disable-reason.ts';
@@ -24,7 +25,6 @@ import {
   needsReboot,
 } from '../../updates/reboot-need/current-need.ts';
 import { describeHostMaintenance } from '../maintenances/describe-maintenance.ts';
-import { installsUpdates } from '../standing-rule/rule-status.ts';
 import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
 import { listReasons } from './current-reasons.ts';
 import { withAdviceOnFailedMove } from './failed-move-obstacles.ts';

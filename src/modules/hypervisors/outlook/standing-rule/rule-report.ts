@@ -6,6 +6,7 @@ import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
+import { installsUpdates } from '../../options/own-update-commands.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
 import { RENEW } from '../../updates/patched/describe-patch-verdict.ts';
 import {
@@ -15,13 +16,7 @@ import {
 import { describePatchedCount } from '../deadlines/count-patched.ts';
 import { describeDeadline, judgeDeadline, Outlook } from '../deadlines/deadline-outlook.ts';
 import { describeMachine } from './describe-machine.ts';
-import {
-  installsUpdates,
-  type MachineUnderRule,
-  RULE_STATES,
-  type RuleState,
-  type RuleStatus,
-} from './rule-status.ts';
+import { type MachineUnderRule, RULE_STATES, type RuleState, type RuleStatus } from './rule-status.ts';
 
 export const RULE_PATH = '/compliance/updates';
 

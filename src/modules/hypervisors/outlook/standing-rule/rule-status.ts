@@ -1,7 +1,7 @@
 /** Judges every machine against the standing rule, `patchWithin`. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { hasOwnUpdateCommands } from '../../options/own-update-commands.ts';
+import { installsUpdates } from '../../options/own-update-commands.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import type { SiteSettings } from '../../options/site.ts';
 import type { SiteRules } from '../../options/site-rules.ts';
@@ -151,8 +151,4 @@ function willBeInstalled(
   if (comesWithKernel && !isKernelAllowed(pendingKernel, rules)) return false;
   const refusesRelease = newRelease !== undefined && rules.install !== undefined && !mayUpgradeRelease(rules);
   return installsUpdates(rules) && !refusesRelease;
-}
-
-export function installsUpdates(rules: SiteRules): boolean {
-  return rules.install !== undefined || hasOwnUpdateCommands(rules);
 }

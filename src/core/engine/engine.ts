@@ -145,6 +145,8 @@ export interface EngineOptions<Clients extends object> {
   readonly prefix?: string;
   /** Access to Redis of a process that does not execute runs. Default: it may execute them. */
   readonly access?: Access;
+  /** This process never becomes a daemon, and leaves BullMQ to the daemons. */
+  readonly isCommand?: boolean;
   /** Also opens data that has not been migrated. No run is executed until it has been. */
   readonly anyFormat?: boolean;
   /** Wraps every script call: tests use it to interrupt the engine there. */
@@ -260,6 +262,7 @@ export class Engine<Clients extends object = object> {
     });
     this.#runQueue = new RunQueue({
       connect: () => options.redis.connect(),
+      relay: options.isCommand ? this.#redis : undefined,
       // The name is part of the stored format.
       prefix: `${this.#prefix}:bell`,
       concurrency: concurrency ?? Infinity,

@@ -3,6 +3,7 @@
  * Redis and no directory, and leaves no file that the service cannot read.
  */
 import { accessSync, constants, existsSync } from 'node:fs';
+import { flushCompileCache } from 'node:module';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { PermanentError } from '../../common/errors.ts';
@@ -73,6 +74,7 @@ export async function openControls({
     mailHost: '',
     access,
     anyFormat,
+    isCommand: true,
   });
   const close = () => engine.close();
   if (!engine.isUnused) return { settings, engine, close };
@@ -95,6 +97,8 @@ export async function becomeServiceUser(path: string | undefined): Promise<void>
 function becomeOwner(stateDir: string): void {
   const owner = ownerOf(stateDir);
   if (process.getuid?.() !== 0 || owner === undefined || owner.uid === 0) return;
+  // The cache is in root's home, where nothing can be written afterwards.
+  flushCompileCache();
   process.setgroups?.([owner.gid]);
   process.setgid?.(owner.gid);
   process.setuid?.(owner.uid);

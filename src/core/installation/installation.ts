@@ -163,6 +163,7 @@ export async function openInstallation({
     stateDir,
     jobs,
     anyFormat,
+    isCommand,
     clientsFor: async (run) => {
       if (run.acting && run.isDeferredStart) assertStillArmed(config, run.job);
       await clients.jobSecrets.preload(run.job);

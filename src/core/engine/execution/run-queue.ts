@@ -4,10 +4,16 @@
  * `acquire-run` decides who may execute it.
  */
 import type { ConnectionOptions, Queue, Worker } from 'bullmq';
+import type { Redis } from 'ioredis';
 
 export interface RunQueueOptions {
   /** Opens a connection that this class closes: BullMQ does not close connections that it was given. */
   readonly connect: () => QueueConnection;
+  /**
+   * For a command: the connection on which it asks the daemons to add its deliveries. Loading BullMQ would be a
+   * quarter of its time.
+   */
+  readonly relay?: Redis | undefined;
   /** Prefix of BullMQ's keys; its hash tag keeps them in one slot. */
   readonly prefix: string;
   /** Number of runs that this process executes concurrently; may be infinite. */
@@ -20,7 +26,8 @@ export interface RunQueueOptions {
 }
 
 type QueuedRun = { readonly run: string; readonly isNewWork?: boolean };
-type QueueConnection = ConnectionOptions & { disconnect(): void };
+type QueueConnection = ConnectionOptions & Redis;
+type Delivery = Parameters<RunQueue['notify']>;
 
 const QUEUE = 'runs';
 
@@ -36,6 +43,7 @@ export class RunQueue {
   readonly #connections: QueueConnection[] = [];
   #queue: Promise<Queue> | undefined;
   #worker: Worker | undefined;
+  #subscriber: Redis | undefined;
 
   constructor(options: RunQueueOptions) {
     this.#options = options;
@@ -46,6 +54,7 @@ export class RunQueue {
    * that has begun, because BullMQ hands out the deliveries without a priority first.
    */
   async notify(run: string, delivery: string, isNewWork: boolean): Promise<void> {
+    if (await this.#relay(run, delivery, isNewWork)) return;
     this.#queue ??= this.#openQueue();
     const queue = await this.#queue;
     await queue.add(
@@ -75,10 +84,12 @@ export class RunQueue {
       drainDelay: POLL_EVERY_S,
     });
     this.#worker.on('error', onError);
+    this.#subscriber = this.#subscribe();
   }
 
   /** Stops receiving notifications. The caller hands over the runs in progress. */
   async stopListening(): Promise<void> {
+    this.#subscriber?.removeAllListeners('message');
     await this.#worker?.close(true);
   }
 
@@ -90,6 +101,31 @@ export class RunQueue {
   /** Closes all connections, even if Redis does not respond. */
   disconnect(): void {
     for (const connection of this.#connections) connection.disconnect();
+  }
+
+  /** False if this process must add the delivery itself. A site's Redis user may lack the permission for channels. */
+  async #relay(...delivery: Delivery): Promise<boolean> {
+    const { relay } = this.#options;
+    const receivers = await relay
+      ?.publish(this.#channelOn(relay), JSON.stringify(delivery))
+      .catch(() => undefined);
+    return receivers !== undefined;
+  }
+
+  /** Adds the deliveries that commands relay. */
+  #subscribe(): Redis {
+    const subscriber = this.#connect();
+    // If ioredis subscribed again by itself, a refusal would be an unhandled rejection.
+    subscriber.options.autoResubscribe = false;
+    const add = async (message: string) => this.notify(...(JSON.parse(message) as Delivery));
+    return subscriber
+      .on('ready', () => void subscriber.subscribe(this.#channelOn(subscriber)).catch(() => {}))
+      .on('message', (_: string, message: string) => void add(message).catch(this.#options.onError));
+  }
+
+  /** Unlike keys, channels are shared by all databases of a server. */
+  #channelOn({ options }: Redis): string {
+    return `${this.#options.prefix}:${options.db ?? 0}`;
   }
 
   async #openQueue(): Promise<Queue> {

@@ -33,6 +33,27 @@ async function busyDaemon(copies: number, options: Partial<EngineOptions<object>
   return { engine, restart, did, endCopies: copied.open };
 }
 
+const CHECK = { check: jobOf(async () => {}) };
+
+it.each([
+  ['passes its message to the daemon', '+publish'],
+  ['adds its message to the queue itself if Redis forbids channels', '-publish'],
+])('a command %s, so its run does not wait for the periodic check', async (_, permission) => {
+  const redis = testBed.redis.connect();
+  const daemon = await testBed.engine(CHECK, { timings: { reconcileMs: 3_600_000 } });
+  const command = await testBed.engine(CHECK, { isCommand: true });
+  await daemon.engine.start();
+  await eventually('the daemon to subscribe', async () => (await redis.pubsub('CHANNELS')).length > 0);
+
+  try {
+    await redis.acl('SETUSER', 'default', permission);
+    await inState(command.engine, await command.engine.create({ job: 'check', ...CLI }), 'succeeded');
+  } finally {
+    await redis.acl('SETUSER', 'default', '+@all');
+    redis.disconnect();
+  }
+});
+
 it('by default, 50 long commands delay neither a scheduled check nor the cleanup of another run', async () => {
   const { engine, restart, did } = await busyDaemon(50, {}, RSYNC);
 

@@ -23,6 +23,7 @@ if (isNewEnough && process.features.typescript) {
   // Short commands end before this, and so do not pay for loading it.
   setTimeout(() => void import('./tune-gc.js').then((gc) => gc.tuneGcWhenHeapIsLarge()), 1000).unref();
   void import('./strip-types.js')
+    .then(() => import('./resolve-quickly.js'))
     .then(() => import('./use-modules.ts'))
     .then(() =>
       process.argv[2] === 'demo' ? import('./simulation/demo/main.ts') : import('./core/cli/main.ts'),

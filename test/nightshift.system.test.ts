@@ -59,7 +59,7 @@ let home: string;
 function layOut(folder: string): string {
   mkdirSync(join(folder, 'src/core/cli'), { recursive: true });
   mkdirSync(join(folder, 'node_modules'), { recursive: true });
-  for (const file of ['nightshift.js', 'tune-gc.js', 'strip-types.js'])
+  for (const file of ['nightshift.js', 'tune-gc.js', 'strip-types.js', 'resolve-quickly.js'])
     cpSync(join(repository, 'src', file), join(folder, 'src', file));
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   writeFileSync(join(folder, 'src/use-modules.ts'), '');

@@ -1,6 +1,6 @@
-/** What a command loads. The time that this takes is measured by `npm run bench:cli`. */
+/** What a command loads. The time that this takes is measured by `npm run bench:interfaces`. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -16,7 +16,12 @@ async function loadedBy(line: string): Promise<string> {
   const cwd = mkdtempSync(join(tmpdir(), 'ns-start-up-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const config = join(cwd, 'nightshift.yaml');
-  writeFileSync(config, 'stateDir: state\n');
+  mkdirSync(join(cwd, 'jobs'));
+  writeFileSync(join(cwd, 'jobs/pause.yaml'), 'summary: Wait\nsteps: [{ wait: 1s }]\n');
+  writeFileSync(
+    config,
+    'stateDir: state\njobsDir: jobs\njobs: { reboot-hypervisors: { options: { limit: 2 } } }\n',
+  );
   const args = ['--import', PRINT_LOADED, ENTRY, '-c', config, ...line.split(' ')];
   return (await promisify(execFile)(process.execPath, args, { cwd })).stderr;
 }
@@ -38,4 +43,33 @@ it('the command "runs" loads no job or module code', async () => {
   expect(loaded).toContain('/src/core/engine/engine.ts');
   expect(loaded).not.toMatch(/\/jobs\/[\w-]+\.ts/);
   expect(loaded).not.toMatch(/\/src\/modules\/[\w-]+\/(?!module\.ts|(actions|commands)\/index\.ts)/);
+});
+
+// Importing the jobs' own files would add about a thousand.
+it.for([
+  ['run pause', 550],
+  ['run reboot-hypervisors --at 1h', 550],
+  ['job list', 540],
+  ['check-config', 500],
+  ['findings', 540],
+  ['status', 840],
+] as const)(
+  'the command "%s" loads neither a built-in job nor BullMQ, and at most %i source files',
+  async ([line, most]) => {
+    const loaded = await loadedBy(line);
+
+    expect(loaded).toContain('/jobs/declarations/reboot-hypervisors.ts');
+    expect(loaded).not.toMatch(/\/jobs\/[\w-]+\.ts|\/node_modules\/bullmq\//);
+    expect(loaded.match(/^file:.*\.ts$/gm)!.length).toBeLessThanOrEqual(most);
+  },
+);
+
+it('the command "run" refuses a wrong option of a built-in job without loading its steps', async () => {
+  const { stderr } = await loadedBy('run reboot-hypervisors -o limit=many').then(
+    () => expect.unreachable(),
+    (error: { stderr: string }) => error,
+  );
+
+  expect(stderr).toMatch(/limit.*"many"/);
+  expect(stderr).not.toMatch(/\/jobs\/[\w-]+\.ts/);
 });

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { declareJob } from '../../src/core/installation/declare-job.ts';
 import { COMPUTE_ROLES } from '../../src/modules/osism/nodes.ts';
 import { Name, Role } from '../../src/modules/osism/osism.ts';
-import { osismSettings } from '../../src/modules/osism/steps/run-osism-command.ts';
+import { osismSettings } from '../../src/modules/osism/osism-options.ts';
 
 const Options = z
   .strictObject({

@@ -1,12 +1,11 @@
 /** The description and the options of the job upgrade-osism. */
 import { z } from 'zod';
 import { declareJob } from '../../src/core/installation/declare-job.ts';
-import { ThenRollServices } from '../../src/modules/hypervisors/campaign/steps/roll-after-update.ts';
-import { ThenReboot } from '../../src/modules/hypervisors/campaign/steps/start-campaign.ts';
+import { ThenReboot, ThenRollServices } from '../../src/modules/hypervisors/options/after-update-options.ts';
 import { customerSettings } from '../../src/modules/openstack/owners/customer-mails.ts';
 import { ADVISORY_ID } from '../../src/modules/osism/fix.ts';
 import { Role } from '../../src/modules/osism/osism.ts';
-import { osismSettings } from '../../src/modules/osism/steps/run-osism-command.ts';
+import { osismSettings } from '../../src/modules/osism/osism-options.ts';
 
 const Options = z.strictObject({
   services: z

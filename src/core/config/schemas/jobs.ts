@@ -34,6 +34,49 @@ const Armed = z.union(
   },
 );
 
+/** The keys that are the same for all jobs. Making them again for each job would delay every command. */
+const SHARED_KEYS = {
+  armed: Armed.default(false).describe(
+    'Whether the job may make changes: `true`, `false`, or only within `{ aggregates: [NAME, …] }` or `{ projects: [NAME, …] }`',
+  ),
+  schedule: text(cronFault)
+    .optional()
+    .describe(
+      'When to start the job, as a cron expression such as "30 22 * * mon-thu" or @daily. In addition, `L` is the last day of the month, `fri#3` is its third Friday, and `friL` is its last Friday',
+    ),
+  timezone: text(form.zoneFault)
+    .optional()
+    .describe('The time zone of the schedules of this job, instead of the top-level `timezone`'),
+  overlap: z
+    .enum(['skip', 'queue'])
+    .default('skip')
+    .describe(
+      'What to do if a scheduled run is due while the previous run has not ended: `skip` the new run, or `queue` it',
+    ),
+  catchUp: z
+    .enum(['window', 'none', 'last'])
+    .default('window')
+    .describe(
+      'What to do about scheduled runs that were missed because no daemon was able to start them: `window` starts the most recent one if it was due in the maintenance window that is still open, `last` starts it at any time, and `none` skips them all',
+    ),
+  longWaitHours: Positive.default(24).describe(
+    'Alert the operators once if a run has been waiting for this many hours and it is not known when the wait will end',
+  ),
+  keepSuccessfulRuns: z
+    .int()
+    .min(10)
+    .optional()
+    .describe('How many successful runs of this job are kept, instead of `keep.successfulRuns`'),
+  hidden: z
+    .boolean()
+    .optional()
+    .describe(
+      'Hide the job from `nightshift jobs` and from the list in the web console. It can still be started',
+    ),
+};
+
+const JsonValue: z.ZodType<Json> = z.json();
+
 export type JobConfig = RecordOf<ReturnType<typeof jobSchema>>;
 
 /** An entry for every existing job, including those that the file does not mention. */
@@ -49,18 +92,14 @@ export function jobsSchema({
 
 /** Without `windows`, any name of a window is accepted. */
 export function jobSchema(options: z.ZodType, windows?: readonly string[]) {
+  const { armed, schedule, ...others } = SHARED_KEYS;
+  const configured = configuredOptionsSchema(options).prefault({});
   const windowFault = (name: string) =>
     windows === undefined || windows.includes(name) ? undefined : didYouMeanMessage('window', name, windows);
   return z
     .strictObject({
-      armed: Armed.default(false).describe(
-        'Whether the job may make changes: `true`, `false`, or only within `{ aggregates: [NAME, …] }` or `{ projects: [NAME, …] }`',
-      ),
-      schedule: text(cronFault)
-        .optional()
-        .describe(
-          'When to start the job, as a cron expression such as "30 22 * * mon-thu" or @daily. In addition, `L` is the last day of the month, `fri#3` is its third Friday, and `friL` is its last Friday',
-        ),
+      armed,
+      schedule,
       schedules: z
         .record(
           z.string().regex(/^[a-z][a-z\d-]{0,39}$/),
@@ -68,53 +107,25 @@ export function jobSchema(options: z.ZodType, windows?: readonly string[]) {
             schedule: text(cronFault).describe(
               'When to start the job with these options, as a cron expression',
             ),
-            options: configuredOptionsSchema(options)
-              .prefault({})
-              .describe("Options for the runs of this schedule, on top of the job's `options`"),
+            options: configured.describe(
+              "Options for the runs of this schedule, on top of the job's `options`",
+            ),
           }),
         )
         .optional()
         .describe(
           'Further schedules with their own options, under names that consist of lower-case letters, digits and hyphens',
         ),
-      timezone: text(form.zoneFault)
-        .optional()
-        .describe('The time zone of the schedules of this job, instead of the top-level `timezone`'),
-      overlap: z
-        .enum(['skip', 'queue'])
-        .default('skip')
-        .describe(
-          'What to do if a scheduled run is due while the previous run has not ended: `skip` the new run, or `queue` it',
-        ),
-      catchUp: z
-        .enum(['window', 'none', 'last'])
-        .default('window')
-        .describe(
-          'What to do about scheduled runs that were missed because no daemon was able to start them: `window` starts the most recent one if it was due in the maintenance window that is still open, `last` starts it at any time, and `none` skips them all',
-        ),
-      longWaitHours: Positive.default(24).describe(
-        'Alert the operators once if a run has been waiting for this many hours and it is not known when the wait will end',
-      ),
-      keepSuccessfulRuns: z
-        .int()
-        .min(10)
-        .optional()
-        .describe('How many successful runs of this job are kept, instead of `keep.successfulRuns`'),
-      hidden: z
-        .boolean()
-        .optional()
-        .describe(
-          'Hide the job from `nightshift jobs` and from the list in the web console. It can still be started',
-        ),
+      ...others,
       window: text(windowFault)
         .optional()
         .describe('The name of the maintenance window in which the job may make changes'),
-      options: configuredOptionsSchema(options)
-        .prefault({})
-        .describe('The options for every run of this job. `nightshift jobs NAME` lists the options of a job'),
+      options: configured.describe(
+        'The options for every run of this job. `nightshift jobs NAME` lists the options of a job',
+      ),
     })
     .superRefine((job, ctx) => {
-      for (const schedule of listSchedules(job)) requireOptions(options, schedule, ctx);
+      for (const one of listSchedules(job)) requireOptions(options, one, ctx);
     })
     .prefault({});
 }
@@ -136,9 +147,8 @@ function requireOptions(
 
 /** Options of a job. Required ones may be missing, because they can still be given when a run is started. */
 export function configuredOptionsSchema(options: z.ZodType) {
-  const json: z.ZodType<Json> = z.json();
   return z
-    .record(z.string(), json)
+    .record(z.string(), JsonValue)
     .overwrite((configured) => asMeant(options, configured))
     .superRefine((configured, ctx) => {
       const faults = optionFaults(options, configured).filter(

@@ -2,8 +2,7 @@
 
 import { z } from 'zod';
 import { ADDS, LAYERS } from '../../../common/option-layers.ts';
-import { ThenRollServices } from '../../hypervisors/campaign/steps/roll-after-update.ts';
-import { ThenReboot } from '../../hypervisors/campaign/steps/start-campaign.ts';
+import { ThenReboot, ThenRollServices } from '../../hypervisors/options/after-update-options.ts';
 import { customerSettings } from '../../openstack/owners/customer-mails.ts';
 
 const Names = z.array(z.string().min(1)).default([]);

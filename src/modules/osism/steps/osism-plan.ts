@@ -10,8 +10,9 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { withFailureHeadline } from '../../../core/steps/failure-headline.ts';
 import { type Comparison, compareWithSurvey, prepare } from '../checks.ts';
 import type { OsismCommand, OsismPlan } from '../osism.ts';
+import type { OsismSettings } from '../osism-options.ts';
 import type { Survey } from '../survey.ts';
-import { awaitTurn, type OsismSettings, runOsismCommand } from './run-osism-command.ts';
+import { awaitTurn, runOsismCommand } from './run-osism-command.ts';
 import { ManagerQuery } from './survey-osism.ts';
 
 const WARNING = 'Warning: the run will stop unless one of its earlier commands fixes the following problem';

@@ -3,38 +3,15 @@
  * no other run is working on the hypervisors.
  */
 
-import { z } from 'zod';
 import { formatList } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Context } from '../../../core/context.ts';
 import { waitForWindow, whyOutside } from '../../../core/steps/maintenance-window.ts';
 import { type RemoteCommand, runRemotely } from '../../../core/steps/remote-command.ts';
 import type { OsismCommand } from '../osism.ts';
+import type { OsismSettings } from '../osism-options.ts';
 import { findRunningPlays, parseLock } from '../output.ts';
 import { playResult } from './osism-play-result.ts';
-
-/** Options of every job that runs commands on the manager. */
-export const osismSettings = {
-  commandMinutes: z
-    .number()
-    .positive()
-    .default(60)
-    .describe(
-      'How many minutes an OSISM command is expected to take. A command starts only if it can finish within the maintenance window',
-    ),
-  commandWithinHours: z
-    .number()
-    .positive()
-    .default(12)
-    .describe('How many hours an OSISM command may take before an operator is asked to check its result'),
-  pollSeconds: z
-    .number()
-    .positive()
-    .default(30)
-    .describe('How many seconds to wait between checks of the OSISM manager'),
-  outsideWindow: z.boolean().default(false).describe('Make changes even if the maintenance window is closed'),
-};
-export type OsismSettings = z.output<z.ZodObject<typeof osismSettings>>;
 
 type Ctx = Context<OsismSettings>;
 type GuardedCommand = OsismCommand & { readonly label: string; readonly whyNot: RemoteCommand['whyNot'] };

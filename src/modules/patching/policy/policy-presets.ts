@@ -22,7 +22,7 @@ const SERIOUS: RuleInput = { match: { severity: ['critical', 'high', 'unknown'] 
 const UNHURRIED_REBOOT: RuleInput = { ...REBOOT, grace: '14d', remind: 'weekly' };
 
 /** EGI's deadline for what its security officers tag, those of Cyber Essentials for the rest. */
-export const DEFAULT_RULES: Rules = parse([EGI_CRITICAL, EXPLOITED, REBOOT, SERIOUS, UPDATES, SILENCE]);
+export const defaultRules = parseOnFirstUse([EGI_CRITICAL, EXPLOITED, REBOOT, SERIOUS, UPDATES, SILENCE]);
 
 const TOTAL: Match = { impact: ['total', 'unknown'] };
 const AUTOMATABLE: Match = { automatable: ['yes'] };
@@ -80,7 +80,7 @@ export const PRESET_NAMES = [
   'none',
 ] as const;
 
-export const PRESETS: Readonly<Record<(typeof PRESET_NAMES)[number], Rules>> = {
+export const PRESETS: Readonly<Record<(typeof PRESET_NAMES)[number], () => Rules>> = {
   'cisa-bod-26-04': preset(BOD_26_04),
   'fedramp-vdr-b': fedramp({
     N5: ['4d', '8d', '32d'],
@@ -101,12 +101,12 @@ export const PRESETS: Readonly<Record<(typeof PRESET_NAMES)[number], Rules>> = {
     N2: ['24d', '96d', '192d'],
   }),
   egi: preset([EGI_CRITICAL, { match: { tags: ['EGI-High'] }, grace: '6w', clockStart: 'advisory' }]),
-  recommended: parse([EGI_CRITICAL, EXPLOITED, UNHURRIED_REBOOT, SERIOUS, UPDATES, SILENCE]),
-  none: [],
+  recommended: parseOnFirstUse([EGI_CRITICAL, EXPLOITED, UNHURRIED_REBOOT, SERIOUS, UPDATES, SILENCE]),
+  none: parseOnFirstUse([]),
 };
 
 /** VDR-TFR-PVR and VDR-TFR-KEV. Exploitation counts as automatable unless it is known not to be (VER-EVA-AIA). */
-function fedramp(timeframes: Readonly<Record<Rating, Timeframes>>): Rules {
+function fedramp(timeframes: Readonly<Record<Rating, Timeframes>>): () => Rules {
   return preset(
     RATINGS.flatMap(([rating, severity]) => {
       const [reachable, notReachable, unlikely] = timeframes[rating];
@@ -130,10 +130,12 @@ function fedramp(timeframes: Readonly<Record<Rating, Timeframes>>): Rules {
 }
 
 /** Adds the default rules for findings that name no vulnerability. */
-function preset(rules: readonly RuleInput[]): Rules {
-  return parse([...rules, REBOOT, UPDATES, SILENCE]);
+function preset(rules: readonly RuleInput[]): () => Rules {
+  return parseOnFirstUse([...rules, REBOOT, UPDATES, SILENCE]);
 }
 
-function parse(rules: readonly RuleInput[]): Rules {
-  return rules.map((rule) => RuleSchema.parse(rule, { jitless: true }));
+/** Every command loads this file, and a site uses only one of the lists. */
+function parseOnFirstUse(rules: readonly RuleInput[]): () => Rules {
+  let parsed: Rules | undefined;
+  return () => (parsed ??= rules.map((rule) => RuleSchema.parse(rule)));
 }

@@ -10,7 +10,7 @@ import { offsetFault, type WorkingTime, workdayFault } from '../../../common/tim
 import { ServicesSchema } from '../../openstack/owners/recipient.ts';
 import { ExemptionSchema } from './exemptions.ts';
 import { ExposureSchema } from './exposure.ts';
-import { DEFAULT_RULES, PRESET_NAMES, PRESETS } from './policy-presets.ts';
+import { defaultRules, PRESET_NAMES, PRESETS } from './policy-presets.ts';
 import { addFault, ClockStart, form, RuleSchema, Span } from './rule-schema.ts';
 
 /** States of a server; the first that applies counts. `unknown`: no feed reports on it. */
@@ -205,7 +205,7 @@ export function whyPolicyIsRefused({ rules, preset }: Pick<Policy, 'rules' | 'pr
 
 /** The site's own rules, then those of its preset; the defaults if it has neither. */
 export function rulesOf({ rules, preset }: Pick<Policy, 'rules' | 'preset'>): readonly Rule[] {
-  return preset === undefined ? (rules ?? DEFAULT_RULES) : [...(rules ?? []), ...PRESETS[preset]];
+  return preset === undefined ? (rules ?? defaultRules()) : [...(rules ?? []), ...PRESETS[preset]()];
 }
 
 /** The shortest `notReportingFor` of all rules; undefined without such a rule. */

@@ -1,6 +1,5 @@
 /** Runs the site's rolling update after a platform update, for the control, network and storage nodes. */
 
-import { z } from 'zod';
 import { PermanentError } from '../../../../common/errors.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { Context } from '../../../../core/context.ts';
@@ -10,13 +9,6 @@ import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 
 /** That job starts nothing unless the window has room for one machine. */
 const ONE_MACHINE_MS = 60 * MINUTE_MS;
-
-export const ThenRollServices = z
-  .boolean()
-  .default(false)
-  .describe(
-    `After the update, run ${ROLL_SERVICES_JOB} in its next maintenance window, so that the members of its configured clusters are rebooted if they need it. One member goes first, and the others follow in a later window`,
-  );
 
 type Ctx = Context<{ readonly thenRollServices: boolean }>;
 

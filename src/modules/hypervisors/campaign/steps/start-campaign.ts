@@ -1,5 +1,4 @@
 /** Starts the site's reboot campaign for the hypervisors that a platform update has changed. */
-import { z } from 'zod';
 import { whyNotArmed } from '../../../../common/dry-run.ts';
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
@@ -10,13 +9,6 @@ import { waitUntilOpen } from '../../../../core/steps/maintenance-window.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { configuredRules, readSiteRules } from '../../options/site-rules.ts';
-
-export const ThenReboot = z
-  .boolean()
-  .default(false)
-  .describe(
-    `After the update, start ${CAMPAIGN_JOB} for the updated hypervisors, with its configured options and in its next maintenance window`,
-  );
 
 /** Journals store these values in place of the campaign's options if it is not started. */
 const NOT_ARMED = null;

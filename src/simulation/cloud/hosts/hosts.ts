@@ -158,15 +158,17 @@ class Listener {
   }
 
   #handleSessions(connection: Connection): void {
+    const closing = new AbortController();
+    connection.once('close', () => closing.abort(GONE));
     connection.on('session', (accept) => {
       const session = accept();
       const stop = new AbortController();
-      connection.once('close', () => stop.abort(GONE));
+      const signal = AbortSignal.any([closing.signal, stop.signal]);
       session.on('signal', (allow, _, { name }) => {
         allow?.();
         stop.abort(name);
       });
-      session.once('exec', (allow, _, { command }) => void this.#execute(allow(), command, stop.signal));
+      session.once('exec', (allow, _, { command }) => void this.#execute(allow(), command, signal));
     });
   }
 

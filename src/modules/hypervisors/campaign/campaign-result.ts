@@ -62,6 +62,8 @@ export interface CampaignResult extends CampaignStop {
   readonly strainedGroups?: readonly StrainedGroup[] | undefined;
   /** A sentence about a fault that has interrupted the night, and is over. */
   readonly passedFault?: string | undefined;
+  /** This run has waited for that fault to pass, and has planned nothing since. */
+  readonly isInterrupted?: true | undefined;
   /** The failures of this night had stopped all reboots, and that stop has ended since. */
   readonly isStopOver?: true | undefined;
   /** The site's time zone. */

@@ -14,7 +14,7 @@ import { leftOutSection } from '../../updates/install/left-out.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { loadSection } from './load-section.ts';
 import { missingRoomSection } from './missing-room.ts';
-import { listNewlyDisabled, type NightTally, tallyNight, WHY_CLEARED } from './night-tally.ts';
+import { explainCleared, listNewlyDisabled, type NightTally, tallyNight } from './night-tally.ts';
 import { formatHeadline, separateEarlierFailures, withoutOwnSentence } from './report-headline.ts';
 import {
   campaignSection,
@@ -72,7 +72,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
       ...tally.refusedByCheck.map(outcomeItem),
       ...(stopped === undefined ? [] : postponedItems(unreached, 'campaign-stopped', stopped)),
       ...overLimitItems(tally.overLimit, limit),
-      ...postponedItems(tally.noLongerObstructed, 'obstacle-removed', WHY_CLEARED),
+      ...postponedItems(tally.noLongerObstructed, explainCleared(night).code, explainCleared(night).why),
     ]),
     campaignSection('needsUpdate', pendingUpdateItems(plan.needs ?? {}, namesIn(tally.obstructed))),
     leftOutSection(plan.needs ?? {}, night.outcomes),

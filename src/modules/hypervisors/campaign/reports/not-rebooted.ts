@@ -7,7 +7,7 @@ import { awaitsRing } from '../../outlook/fleet/hypervisor-status.ts';
 import type { Obstructed } from '../../outlook/fleet/obstructed.ts';
 import type { NotRebooted } from '../../tables/nights.ts';
 import type { CampaignResult } from '../campaign-result.ts';
-import { tallyNight, WHY_CLEARED } from './night-tally.ts';
+import { explainCleared, tallyNight } from './night-tally.ts';
 
 const STATES: Readonly<Partial<Record<Obstructed['label'], NotRebooted['state']>>> = {
   // It has failed in an earlier night.
@@ -35,7 +35,7 @@ export function listNotRebooted(night: CampaignResult): NotRebooted[] {
     ...byReason('postponed', refusedByCheck),
     { names: unreached, state: 'postponed', why: whyUnreached },
     { names: overLimit, state: 'postponed', why: `The limit is ${formatCount(limit, 'hypervisor')} per run` },
-    { names: noLongerObstructed, state: 'postponed', why: WHY_CLEARED },
+    { names: noLongerObstructed, state: 'postponed', why: explainCleared(night).why },
   ];
   return groups.filter(({ names }) => names.length > 0);
 }

@@ -100,6 +100,7 @@ it('asks for attention once for all hypervisors that have lost the same kernel a
 it.each([
   ['over-limit', 'it has reached its limit', { limit: 2 }],
   ['campaign-stopped', 'it has stopped', { limit: 3, stopped: 'the window has closed' }],
+  ['campaign-stopped', 'a fault has interrupted it', { limit: 3, isInterrupted: true as const }],
   ['obstacle-removed', 'it could have gone on', { limit: 3 }],
 ])('a night gives the reason %s for a hypervisor whose obstacle has gone, if %s', (code, _, changes) => {
   const { sections } = describeNight({ ...night, ...changes, plan: { ...plan, later: [] }, obstructed: [] });

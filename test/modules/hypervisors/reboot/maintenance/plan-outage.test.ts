@@ -348,9 +348,9 @@ describe('the preview', () => {
     vm('vault-1', 8, policy('never')),
   ];
 
-  function read(request: Partial<OutageRequest>): string[] {
+  function read(request: Partial<OutageRequest>, present = servers): string[] {
     const boots = [{ host: 'a2', gain: 'kernel 6.1.0-51', stage: 'untried' } as const];
-    const planned = { ...plan({ servers, request }), boots };
+    const planned = { ...plan({ servers: present, request }), boots };
     const { headline, sections } = describeOutagePlan(REQUEST, planned, { now: MONDAY, zone: 'UTC' });
     const texts = sections.flatMap(({ title, text, items = [] }) => [
       title,
@@ -375,6 +375,10 @@ describe('the preview', () => {
       'Updates',
       'a2 gets kernel 6.1.0-51 with this boot. That version has not finished its trial.',
     ]);
+  });
+
+  it('does not round the memory of a small server down to nothing', () => {
+    expect(read({}, [vm('tiny', 0.25, GPU)])).toContain('tiny (PCI device of class gpu; 1 GiB)');
   });
 
   it('does not date a shutdown in the past', () => {

@@ -119,7 +119,7 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, { zone, now }:
     Map.groupBy(stops, ({ label }) => label),
     ([label, alike]) => {
       const stopped = alike.map(({ server }) => server);
-      const gib = Math.round(sum(stopped.map(({ ramMb }) => ramMb)) / 1024);
+      const gib = Math.ceil(sum(stopped.map(({ ramMb }) => ramMb)) / 1024);
       return `${listNames(stopped)} (${label}; ${gib} GiB)`;
     },
   );

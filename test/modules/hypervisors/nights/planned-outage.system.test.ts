@@ -2,10 +2,12 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { formatInstant, formatList } from '../../../../src/common/format.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { CANCEL_RUN } from '../../../../src/core/actions/run-control.ts';
 import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
 import { on, openRackSite, RACK } from '../../../support/campaigns/rack-site.ts';
+import { sectionItems, sectionText } from '../../../support/report-sections.ts';
 
 type Site = Awaited<ReturnType<typeof openRackSite>>;
 
@@ -13,6 +15,8 @@ const ALL_THAT_RAN = ['big-1', 'big-2', 'db-1', 'db-2', 'web-1', 'web-2'];
 /** It says that the hosts would boot an untried kernel. */
 const LAST_DAY = 'The outage of rack-a begins on Sat 16 Jan 05:00 UTC';
 const READY = 'rack-a is ready to be switched off';
+/** Work that is announced for a time may begin this much later, because the daemon looks around every five minutes. */
+const LEEWAY_MS = 10 * MINUTE_MS;
 const KIM = { by: 'kim', why: 'an incident' };
 
 async function planUntil(time: number, site?: Site): Promise<Site> {
@@ -33,14 +37,48 @@ function countActions({ world }: Site, action: string): number {
   return world.state.actions.filter((one) => one.action === action).length;
 }
 
+/** What a dry run says will happen. */
+async function preview(site: Site) {
+  const { report } = await site.drain('rack-a', { go: false });
+  const read = (key: string) => [sectionText(report, key), ...sectionItems(report, key)].join(' ');
+  const timeIn = (key: string) => /\w+ \d+ Jan \d\d:\d\d UTC/.exec(read(key))?.[0];
+  const namesIn = (key: string) => ALL_THAT_RAN.filter((name) => read(key).includes(name));
+  return {
+    closing: { hosts: RACK, at: timeIn('closing') },
+    moves: { servers: namesIn('moves'), at: timeIn('moves') },
+    stops: { servers: namesIn('stops'), at: timeIn('stops') },
+    left: namesIn('left'),
+  };
+}
+
+/** The same, from the log of the cloud. Call it just before the power is cut. */
+function observe(site: Site): Awaited<ReturnType<typeof preview>> {
+  const nameOf = (id: string) => site.world.server(id)!.name;
+  const timeOf = (events: readonly { at: number }[]) => {
+    const times = events.map(({ at }) => formatInstant(at - (at % LEEWAY_MS), 'UTC', at));
+    return formatList([...new Set(times)]);
+  };
+  const closed = site.events('cordoned');
+  const stopped = site.events('guest stopped').filter(({ server }) => nameOf(server) !== 'idle');
+  const namesOf = (events: readonly { server: string }[]) =>
+    events.map(({ server }) => nameOf(server)).toSorted();
+  return {
+    closing: { hosts: site.disabled(), at: timeOf(closed) },
+    moves: { servers: namesOf(site.events('moved')), at: timeOf(site.events('migration began')) },
+    stops: { servers: namesOf(stopped), at: timeOf(stopped) },
+    left: site.running(RACK),
+  };
+}
+
 it.each([
   ['undisturbed', undefined],
   ['when the daemon dies after each step has begun', { when: 'after', script: 'begin-step' }],
   ['when the daemon dies before each step is journalled', { when: 'before', script: 'finish-step' }],
 ] as const)(
-  'moves the half of a rack that fits, stops the rest and starts it again, %s',
+  'moves the half of a rack that fits, stops the rest and starts it again, as previewed, %s',
   async (_, point) => {
     const site = await openRackSite();
+    const previewed = await preview(site);
     const killed = point && site.killAtEachStep(point);
 
     await planUntil(on(15, '21:00'), site);
@@ -49,6 +87,7 @@ it.each([
     expect([site.running(RACK), site.disabled()]).toEqual([['db-1', 'db-2'], RACK]);
     await site.passUntil(on(16, '05:05'));
     expect([site.running(RACK), await site.stages()]).toEqual([[], ['ready', 'ready']]);
+    expect(observe(site)).toEqual(previewed);
     site.switchOff();
     await site.passUntil(on(16, '17:30'));
     site.switchOn();
@@ -64,12 +103,14 @@ it.each([
   },
 );
 
-it('leaves a server with an encrypted volume to the operator, and stops one with a plain volume', async () => {
+it('leaves a server with an encrypted volume to the operator, and stops one with a plain volume, as previewed', async () => {
   const site = await openRackSite();
   for (const server of site.servers().filter(({ name }) => name.startsWith('db-'))) {
     const encrypted = server.name === 'db-1';
     server.source = { kind: 'volume', id: `root-${server.id}`, properties: {}, encrypted };
   }
+
+  const previewed = await preview(site);
 
   await site.drain();
 
@@ -78,6 +119,9 @@ it('leaves a server with an encrypted volume to the operator, and stops one with
     'db-1': { kind: 'left-to-you', ban: 'encrypted-volume' },
     'db-2': { kind: 'goes-off' },
   });
+  await site.passUntil(on(16, '05:00'));
+  expect(observe(site)).toEqual(previewed);
+  expect(previewed).toMatchObject({ stops: { servers: ['db-2'] }, left: ['db-1'] });
 });
 
 it('starts all servers on Sunday if the daemon is off until then', async () => {

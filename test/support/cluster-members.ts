@@ -12,13 +12,17 @@ export function withoutTrial(job: string): Record<string, number> {
   return job === 'reboot-hypervisors' ? { ringDays: 0 } : {};
 }
 
-/** Its proxy is healthy whenever the host responds. */
-export function asMember(name: string, host: Host): Host {
+/** Unless `stateOfProxy` says otherwise, its proxy is healthy whenever the host responds. */
+export function asMember(name: string, host: Host, stateOfProxy = (): string | undefined => undefined): Host {
   return {
     async run(argv, options) {
       if (!argv.includes('member')) return host.run(argv, options);
       await host.run(['sh', '-c', BOOT_PROBE], options);
-      return { exit: 0, stdout: `names=${name}\nunit=haproxy active 1\ntold=\n`, stderr: '' };
+      return {
+        exit: 0,
+        stdout: `names=${name}\nunit=haproxy ${stateOfProxy() ?? 'active'} 1\ntold=\n`,
+        stderr: '',
+      };
     },
   };
 }

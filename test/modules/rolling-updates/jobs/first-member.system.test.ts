@@ -1,40 +1,9 @@
 /** The whole daemon with the file of `init`: one of three controllers goes first, and the others follow by themselves. */
 import { expect, it } from 'vitest';
-import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
-import { CONTROLLER_FORECASTS } from '../../../../src/modules/hypervisors/tables/controllers.ts';
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
-import { CONTROLLERS } from '../../../suites/promises/site/layout.ts';
-import { addController } from '../../../suites/promises/site/new-machines.ts';
 import { CAMPAIGN } from '../../../suites/promises/site/settings.ts';
-import { openSite } from '../../../suites/promises/site/site.ts';
-import { START } from '../../../suites/promises/site/start.ts';
-
-const JOB = 'roll-services';
-const SUNDAYS = { days: ['sun'], open: '22:00', startBy: '04:00', backBy: '05:00' };
-const CLUSTERS = { proxy: { units: ['haproxy'], members: CONTROLLERS } };
-
-async function openControllers(job: object) {
-  const layout = { seed: 7, hypervisors: 2, gpuNodes: 0, percentFull: 8, repairs: 'nothing' } as const;
-  const site = await openSite({ ...layout, hasAttentiveOperators: false }, () => {});
-  site.controllers.push(...CONTROLLERS.map((name) => addController(site, name)));
-  Object.assign(site.settings.windows, { weekly: SUNDAYS });
-  site.options.pollMs = 20_000;
-  const options = { clusters: CLUSTERS, install: 'all', pollSeconds: 30 };
-  site.settings.jobs[JOB] = { armed: true, window: 'nightly', options, ...job };
-  await site.reload();
-  return Object.assign(site, {
-    /** Day 0 is a Monday. */
-    untilNoon: (day: number) => site.passUntil(START + day * DAY_MS),
-    publishKernel: () => site.publish({ kernel: site.archive.nextKernel }),
-    kernels: () => site.controllers.map(({ boot }) => boot.kernel.split('-')[1]).join('/'),
-    countRuns: async () => (await site.daemon!.engine.runs.latest(JOB, 9)).length,
-    /** The day at whose noon the forecast expects the waiting controllers to be done. */
-    async forecastDay(): Promise<number> {
-      const { followersAt = 0 } = (await site.daemon!.engine.control.row(CONTROLLER_FORECASTS, JOB)) ?? {};
-      return Math.ceil((followersAt - START) / DAY_MS);
-    },
-  });
-}
+import { CLUSTERS, JOB, openControllers } from './support/controller-site.ts';
 
 it('loses one controller of three to a kernel that hypervisors run well, and stops trying', async () => {
   await using site = await openControllers({ schedule: '0 22 * * wed' });
@@ -56,6 +25,23 @@ it('loses one controller of three to a kernel that hypervisors run well, and sto
     'on',
   ]);
   expect(await site.countRuns()).toBe(3);
+});
+
+it('loses the proxy of one controller of three to a package, and installs that on no other', async () => {
+  await using site = await openControllers({ schedule: '0 22 * * *' });
+  const { controllers } = site;
+  for (const { packages } of controllers)
+    packages!.mirror = { ...packages!.mirror, libssl3: '3.0.99-1~deb12u1' };
+  const listUpdated = () => controllers.filter(({ packages }) => packages?.updated?.['libssl3']);
+
+  // The proxy passes the checks of the night, and fails under the load of the next day.
+  for (const day of [1, 2, 3]) {
+    await site.untilNoon(day);
+    for (const controller of listUpdated()) Object.assign(controller, { units: { haproxy: 'inactive' } });
+  }
+
+  expect(listUpdated().map(({ name }) => name)).toEqual(['ctl1']);
+  expect(await site.show(['status'])).toMatch(/Needs attention.*unhealthy on\s+ctl1/s);
 });
 
 it('lets the others follow in the next night, without a schedule for it and without a mail', async () => {

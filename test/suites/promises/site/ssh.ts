@@ -13,18 +13,24 @@ export function openSsh({ inProcess, world }: InProcessSimulator, installationMs
   return {
     /** A command that has begun before the cut runs to its end, but its result is lost. */
     connect: (name: string): Host =>
-      asMember(name, {
-        async run(argv, options) {
-          if (isCut(name)) throw sshError(`${name} cannot be reached`, false, 'connect ETIMEDOUT');
-          const newestKernel = () => installationMs > 0 && world.named(name).kernels.at(-1);
-          const before = newestKernel();
-          const result = await inProcess.host(name).run(playOwnCommand(world, name, argv, options), options);
-          if (newestKernel() !== before) await world.sleep(installationMs);
-          if (!isCut(name)) return result;
-          const what = `\`${argv[0]}\` was sent to ${name}, but its outcome is unknown`;
-          throw sshError(what, true, 'the connection broke');
+      asMember(
+        name,
+        {
+          async run(argv, options) {
+            if (isCut(name)) throw sshError(`${name} cannot be reached`, false, 'connect ETIMEDOUT');
+            const newestKernel = () => installationMs > 0 && world.named(name).kernels.at(-1);
+            const before = newestKernel();
+            const result = await inProcess
+              .host(name)
+              .run(playOwnCommand(world, name, argv, options), options);
+            if (newestKernel() !== before) await world.sleep(installationMs);
+            if (!isCut(name)) return result;
+            const what = `\`${argv[0]}\` was sent to ${name}, but its outcome is unknown`;
+            throw sshError(what, true, 'the connection broke');
+          },
         },
-      }),
+        () => world.named(name).units?.['haproxy'],
+      ),
     /** Returns the end of the cut. */
     cut(machines: readonly SimulatedHypervisor[]): () => void {
       cuts.add(machines);

@@ -3,8 +3,8 @@ import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { Agenda } from './agenda.ts';
 import { type Breach, Checker } from './checker/index.ts';
 import { listUnfinished } from './checker/it-finishes.ts';
-import { savePeriod } from './checker/the-past-stays.ts';
-import { makeHostsOverdue, playAftermathEvent } from './events/aftermath.ts';
+import { savedReportsOf } from './checker/the-past-stays.ts';
+import { makeOverdue, playAftermathEvent } from './events/aftermath.ts';
 import { followStatus } from './people/operators.ts';
 import { followOwnersMails } from './people/owners.ts';
 import { openSite } from './site/site.ts';
@@ -69,8 +69,8 @@ export async function play(
   }
   if (!isCutShort()) await checker.look({ isEnd: true });
   if (!isCutShort() && site.daemon && aftermath.length > 0) {
-    await makeHostsOverdue(site);
-    await savePeriod(site, START, site.world.now - DAY_MS);
+    await makeOverdue(site);
+    await savedReportsOf(site).save(START, site.world.now - DAY_MS);
     for (const what of aftermath) {
       await playAftermathEvent(site, what);
       await checker.lookBack();

@@ -10,7 +10,7 @@ export interface Story {
   readonly layout: Layout;
   /** In the order of their times. */
   readonly events: readonly StoryEvent[];
-  /** In their order. Only some stories have them, because they take three more days. */
+  /** In their order. Only some stories have them, because they take four more days. */
   readonly aftermath?: readonly AftermathEvent[];
 }
 

@@ -13,9 +13,10 @@ import { readPatchReport } from '../../../../src/modules/patching/actions/read-p
 import { ACCEPT_REPLY } from '../../../../src/modules/patching/actions/replies.ts';
 import { EXEMPTIONS, PATCH_CASES } from '../../../../src/modules/patching/tables.ts';
 import { openTestBed } from '../../../support/engine.ts';
+import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
 import { look, PatchedSite } from '../support/patching.ts';
 import { dayAfter, finding, host } from '../support/polls.ts';
-import { WeeklyReports } from '../support/weekly-reports.ts';
+import { openWeeklyReports } from '../support/weekly-reports.ts';
 
 const CVE = 'CVE-2026-1';
 /** Day 0 is a Friday, and a finding of that day is due at 17:00 on day 14. */
@@ -34,7 +35,7 @@ async function openSite(names: readonly string[]) {
     site.give(name, name, name);
     site.cloud.users.set(name, `${name}@example.org`);
   }
-  const daemon = await site.process(testBed);
+  const daemon = await site.process(testBed, { jobs: REBOOT_JOBS });
   const { control } = daemon.engine;
   const tags = new Map(names.map((name) => [name, 'High']));
   const grace: Record<string, string> = { High: '14d', Longer: '14d', Shorter: '60d', Critical: '7d' };
@@ -158,29 +159,31 @@ const EVENTS: Readonly<Record<string, { first?: Act; later: Act; last?: Act }>> 
   },
 };
 
-it('changes the report of no finished week, whatever happens to a server later', {
+it('changes the reports of no finished week, whatever happens to a server or a hypervisor later', {
   timeout: 300_000,
 }, async () => {
   const events = Object.entries(EVENTS);
   const seed = Number(process.env.PROPERTY_SEED ?? 1);
   const days = fc.sample(fc.noBias(fc.integer({ min: 25, max: 38 })), { seed, numRuns: events.length });
   const site = await openSite(Object.keys(EVENTS));
-  const weeks = new WeeklyReports();
   site.site.now = dayAfter(0);
+  const weeks = openWeeklyReports(site.site, site.daemon.engine, site.context);
   for (const [id, { first }] of events) await first?.(site, id);
 
   for (let day = 0; day <= 52; day += 1) {
     await site.runOn(day);
-    await weeks.save(site.context());
+    await weeks.save();
     site.site.now = dayAfter(day + 0.1);
     for (const [n, [id, { later, last }]] of events.entries()) {
       if (day === days[n]) await later(site, id);
       if (day === days[n]! + 4) await last?.(site, id);
     }
-    if (days.includes(day)) await weeks.expectUnchanged(site.context());
+    if (days.includes(day)) await weeks.expectUnchanged();
   }
 
-  expect(await weeks.expectUnchanged(site.context())).toBeGreaterThan(60);
+  const late = await weeks.expectUnchanged();
+  expect(late.servers).toBeGreaterThan(60);
+  expect(late.hypervisors).toBeGreaterThan(5);
   const { findings } = await listFindings({ state: 'overdue', limit: 100 }, site.context());
   const { overdue } = await readPatchReport({ period: '1d' }, site.context());
   const dueDates = (rows: readonly { server: { id: string }; due: string }[]) =>

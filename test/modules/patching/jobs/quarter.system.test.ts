@@ -12,10 +12,11 @@ import type { PatchFeed } from '../../../../src/modules/patching/polls/patch-fee
 import { PATCH_NOTICES } from '../../../../src/modules/patching/tables.ts';
 import { type Advisory, drawAdvisories, lackedAt, reporterTo } from '../../../support/advisories.ts';
 import { openTestBed } from '../../../support/engine.ts';
+import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
 import { startPakiti } from '../support/pakiti.ts';
 import { look, PatchedSite } from '../support/patching.ts';
 import { servePrometheus, timeOn } from '../support/updating-servers.ts';
-import { WeeklyReports } from '../support/weekly-reports.ts';
+import { openWeeklyReports } from '../support/weekly-reports.ts';
 
 const DAYS = 89;
 const WORKING_DAYS = Array.from({ length: DAYS }, (_, day) => day).filter((day) => day % 7 < 5);
@@ -110,11 +111,12 @@ async function playQuarter(openFeed: OpenFeed) {
       Object.assign(new Error(reply), { retryable: false, refused: [{ address, reply }] }),
     );
   };
-  const daemon = await site.process(testBed, { deliver });
+  const daemon = await site.process(testBed, { deliver, jobs: REBOOT_JOBS });
   const { control } = daemon.engine;
-  const weeks = new WeeklyReports();
   const config = { jobs: { 'patch-compliance': { options: OPTIONS } }, timezone: 'UTC' };
   const context = () => ({ control, config, now: site.now });
+  site.now = new Date(timeOn(0, 9));
+  const weeks = openWeeklyReports(site, daemon.engine, context);
   let granted: { from: number; until: number } | undefined;
 
   async function askForTime(day: number): Promise<void> {
@@ -148,7 +150,7 @@ async function playQuarter(openFeed: OpenFeed) {
       if (guest.bootsAt <= site.now.getTime())
         Object.assign(guest, { bootedAt: guest.bootsAt, bootsAt: Infinity });
     expect(await look(daemon, { options: OPTIONS })).toMatchObject({ state: 'succeeded' });
-    await weeks.save(context());
+    await weeks.save();
     for (const { to, subject } of mails.filter((mail) => mail.day === day && / needs? /.test(mail.subject))) {
       const guest = guests.find(({ name }) => name === to);
       const rebootIn = (days: number) => (guest!.bootsAt = Math.min(guest!.bootsAt, timeOn(day + days, 14)));
@@ -157,7 +159,9 @@ async function playQuarter(openFeed: OpenFeed) {
       if (to === 'slow' && granted === undefined) await askForTime(day);
     }
   }
-  expect(await weeks.expectUnchanged(context())).toBeGreaterThan(0);
+  const late = await weeks.expectUnchanged();
+  expect(late.servers).toBeGreaterThan(0);
+  expect(late.hypervisors).toBeGreaterThan(5);
   const audit = await readPatchReport({ period: '100d' }, context());
   return { mails, refused, granted: granted!, audit };
 }

@@ -6,9 +6,10 @@ import { formatStarterConfig } from '../../../../src/modules/hypervisors/setup/s
 import { readPatchReport } from '../../../../src/modules/patching/actions/read-patch-report.ts';
 import { PATCH_ESCALATED, TOTALS_ROW } from '../../../../src/modules/patching/tables.ts';
 import { openTestBed } from '../../../support/engine.ts';
+import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
 import { look, mailsAt, PatchedSite } from '../support/patching.ts';
 import { CRITICAL, pakitiOver, prometheusOver, timeOn, UpdatingServer } from '../support/updating-servers.ts';
-import { WeeklyReports } from '../support/weekly-reports.ts';
+import { openWeeklyReports } from '../support/weekly-reports.ts';
 
 const OWNERS = Number(process.env.OWNERS ?? 60);
 const WORKING_DAYS = Array.from({ length: 61 }, (_, day) => day).filter((day) => day % 7 < 5);
@@ -31,12 +32,13 @@ async function play(openFeed: typeof pakitiOver) {
     site.cloud.contacts.set(name, { email: contact, by: 'project' });
   }
   site.source = await openFeed(servers, () => site.now);
-  const daemon = await site.process(testBed);
+  const daemon = await site.process(testBed, { jobs: REBOOT_JOBS });
   const { control } = daemon.engine;
   const notices: { server: UpdatingServer; at: number; text: string }[] = [];
   const blames: { server: UpdatingServer; at: number; to: 'owner' | 'contact' | 'operators' }[] = [];
-  const weeks = new WeeklyReports();
   const context = () => ({ control, config: { jobs: {}, timezone: 'UTC' }, now: site.now });
+  site.now = new Date(timeOn(0, 9));
+  const weeks = openWeeklyReports(site, daemon.engine, context);
 
   for (const at of WORKING_DAYS.map((day) => timeOn(day, 9))) {
     site.now = new Date(at);
@@ -54,9 +56,11 @@ async function play(openFeed: typeof pakitiOver) {
     for (const { id } of (await control.row(PATCH_ESCALATED, TOTALS_ROW)) ?? [])
       blames.push({ server: servers.find(({ name }) => name === id)!, at, to: 'operators' });
     testBed.sent.length = 0;
-    await weeks.save(context());
+    await weeks.save();
   }
-  expect(await weeks.expectUnchanged(context())).toBeGreaterThan(0);
+  const late = await weeks.expectUnchanged();
+  expect(late.servers).toBeGreaterThan(0);
+  expect(late.hypervisors).toBeGreaterThan(5);
   return { servers, notices, blames, audit: await readPatchReport({ period: '90d' }, context()) };
 }
 

@@ -32,6 +32,7 @@ export class PatchedSite {
   /** The site has no other. */
   feedName = 'pakiti';
   zone: string | undefined;
+  patchWithin: Clients['patchWithin'];
   /** The options in the site's configuration. */
   configured: Record<string, Json> = {};
   polls = 0;
@@ -51,7 +52,7 @@ export class PatchedSite {
 
   process(
     testBed: TestBed,
-    { deathAt, leaseMs, takeoverMs = leaseMs ?? 6000, deliver, around, speed = 1 }: Living = {},
+    { deathAt, leaseMs, takeoverMs = leaseMs ?? 6000, deliver, around, speed = 1, jobs }: Living = {},
   ): Promise<TestEngine<Clients>> {
     const clients = clientsOver({
       cloud: this.cloud,
@@ -69,30 +70,36 @@ export class PatchedSite {
         };
       },
     });
-    return testBed.engine<Clients>(JOBS, {
-      clientsFor: () =>
-        Promise.resolve({
-          ...clients,
-          zone: this.zone ?? clients.zone,
-          armed: this.armed,
-          optionsOf: () => this.configured,
-          vulnerabilities: this.vulnerabilities,
-        }),
-      prefix: `{${this.place}}`,
-      mailHost: this.place,
-      stateDir: join(testBed.stateDir, this.place),
-      refusals: REFUSALS,
-      clock: { now: () => this.now, realMs: (ms) => ms / speed },
-      takeoverMs,
-      timings: { ...(leaseMs && { leaseMs }), renewMs: takeoverMs / 5, reconcileMs: 1000, graceMs: 30_000 },
-      ...(deathAt && { deathAt }),
-      ...(deliver && { deliver }),
-      ...(around && { around }),
-    });
+    return testBed.engine<Clients>(
+      { ...JOBS, ...jobs },
+      {
+        clientsFor: () =>
+          Promise.resolve({
+            ...clients,
+            zone: this.zone ?? clients.zone,
+            armed: this.armed,
+            patchWithin: this.patchWithin,
+            optionsOf: () => this.configured,
+            vulnerabilities: this.vulnerabilities,
+          }),
+        prefix: `{${this.place}}`,
+        mailHost: this.place,
+        stateDir: join(testBed.stateDir, this.place),
+        refusals: REFUSALS,
+        clock: { now: () => this.now, realMs: (ms) => ms / speed },
+        takeoverMs,
+        timings: { ...(leaseMs && { leaseMs }), renewMs: takeoverMs / 5, reconcileMs: 1000, graceMs: 30_000 },
+        ...(deathAt && { deathAt }),
+        ...(deliver && { deliver }),
+        ...(around && { around }),
+      },
+    );
   }
 }
 
 interface Living {
+  /** Besides `patch-compliance`. */
+  readonly jobs?: typeof JOBS;
   readonly deathAt?: (point: DeathPoint) => boolean;
   readonly takeoverMs?: number;
   /** For a process that is really killed. */

@@ -1,71 +1,74 @@
-/** Saves the patch report of each finished week, and checks later that it still says the same. */
+/** Gives a site of several months hypervisors that are late, and checks that both reports of each finished week stay. */
 import { expect } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
+import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
+import { CAMPAIGN_JOB } from '../../../../src/modules/hypervisors/names/jobs.ts';
+import { readRuleEvidence } from '../../../../src/modules/hypervisors/outlook/standing-rule/rule-evidence.ts';
 import type { FindingsContext } from '../../../../src/modules/patching/actions/open-findings.ts';
-import {
-  type PatchReport,
-  readPatchReport,
-} from '../../../../src/modules/patching/actions/read-patch-report.ts';
-import { PATCH_CASES, PATCH_SERVERS } from '../../../../src/modules/patching/tables.ts';
+import { readPatchReport } from '../../../../src/modules/patching/actions/read-patch-report.ts';
+import { hypervisor } from '../../../support/builders.ts';
+import { FakeHost } from '../../../support/fake-host.ts';
+import { SavedReports } from '../../../support/saved-reports.ts';
+import type { PatchedSite } from './patching.ts';
 
-const NAMES_AND_CLOSING_DATES = new Set(['closedAt', 'name', 'subject', 'approvedBy']);
+type Engine = Awaited<ReturnType<PatchedSite['process']>>['engine'];
 
-export class WeeklyReports {
-  readonly #saved = new Map<string, { report: PatchReport; undecided: Set<string> }>();
+/** By week, from 1. A kernel comes in every week. hv1 boots it a week later, which is late, and the others never do. */
+const EVENTS: Readonly<Record<number, (site: PatchedSite) => unknown>> = {
+  3: ({ cloud }) => cloud.hosts.delete('hv2'),
+  4: ({ cloud }) => cloud.hosts.get('hv3')!.updateService('waits for a disk'),
+  5: ({ cloud }) => (cloud.hosts.get('hv1')!.kernel = '6.1.0-18'),
+  6: (site) => (site.patchWithin = '30d'),
+  7: (site) => (site.patchWithin = undefined),
+};
 
-  /** Call it after every run. The first call in a week saves the week before. */
-  async save(context: FindingsContext): Promise<void> {
-    const { now } = context;
-    const daysAgo = (days: number) => new Date(now.getTime() - days * DAY_MS).toISOString().slice(0, 10);
-    const weekday = now.getUTCDay() || 7;
-    const period = `${daysAgo(weekday + 6)}..${daysAgo(weekday)}`;
-    if (this.#saved.has(period)) return;
-    const report = await readPatchReport({ period }, context);
-    this.#saved.set(period, { report, undecided: await readUndecidedProjects(report, context) });
+/** The site's process needs the job `reboot-hypervisors`. Its first week is that of `site.now`. */
+export function openWeeklyReports(site: PatchedSite, engine: Engine, context: () => FindingsContext) {
+  const { cloud } = site;
+  const start = site.now.getTime();
+  site.patchWithin = '3d';
+  for (const name of ['hv2', 'hv3']) cloud.hosts.set(name, new FakeHost(cloud, hypervisor(name)));
+  const reports = new SavedReports(start, {
+    control: () => engine.control,
+    readPatchReport: (period) => readPatchReport({ period }, context()),
+    async readEvidence(period) {
+      const config = { timezone: 'UTC', jobs: {}, patchWithin: site.patchWithin };
+      const view = await readView(engine, { config, now: site.now });
+      return readRuleEvidence(engine.control, view, period);
+    },
+  });
+  let checkedWeek = 0;
+
+  async function checkHypervisors(week: number): Promise<void> {
+    const hv1 = cloud.hosts.get('hv1')!;
+    if (week > 1) hv1.kernel = hv1.next;
+    for (const host of cloud.hosts.values()) host.next = `6.1.0-${27 + week}`;
+    EVENTS[week]?.(site);
+    const run = await engine.create({
+      job: CAMPAIGN_JOB,
+      options: {},
+      trigger: { kind: 'cron' },
+      acting: false,
+    });
+    await engine.workRunTree(run);
+    expect(await engine.runs.get(run)).toMatchObject({ state: 'succeeded' });
   }
 
-  /** Returns how many rows about late servers were compared. */
-  async expectUnchanged(context: FindingsContext): Promise<number> {
-    let compared = 0;
-    for (const [period, { report, undecided }] of this.#saved) {
-      const today = await readPatchReport({ period }, context);
-      expect(decidedPartOf(today, undecided), period).toEqual(decidedPartOf(report, undecided));
-      compared += report.late.filter(({ project }) => !undecided.has(project.id)).length;
-    }
-    return compared;
-  }
-}
-
-/** A finding is undecided if its absence awaits confirmation, or if it is overdue and no scan has shown that yet. */
-async function readUndecidedProjects(
-  { overdue }: PatchReport,
-  { control }: FindingsContext,
-): Promise<Set<string>> {
-  const [cases, servers] = await Promise.all([control.rows(PATCH_CASES), control.rows(PATCH_SERVERS)]);
-  const isUnproven = (server: string, id: string, missedDue = '') =>
-    overdue.some((row) => row.server.id === server && row.id === id && missedDue < row.due);
-  const undecided = [...cases].filter(([server, history]) =>
-    history.cases.some(
-      ({ id, missed, missedDue }) => missed !== undefined || isUnproven(server, id, missedDue),
-    ),
-  );
-  return new Set(undecided.map(([id]) => servers.get(id)!.projectId));
-}
-
-function decidedPartOf(report: PatchReport, undecided: ReadonlySet<string>) {
-  const asLines = (rows: readonly object[]) =>
-    rows
-      .map((row) =>
-        JSON.stringify(row, (key, value) => (NAMES_AND_CLOSING_DATES.has(key) ? undefined : value)),
-      )
-      .toSorted();
-  const isDecided = ({ project }: { project: { id: string } }) => !undecided.has(project.id);
   return {
-    servers: report.servers,
-    total: undecided.size === 0 ? report.total : undefined,
-    projects: asLines(report.projects.filter((project) => isDecided({ project }))),
-    overdue: asLines(report.overdue.filter(isDecided)),
-    late: asLines(report.late.filter(isDecided)),
-    exemptions: asLines(report.exemptions),
+    /** Call it after every run. The first call in a week saves the week before, and then checks the hypervisors. */
+    async save(): Promise<void> {
+      const now = site.now.getTime();
+      await reports.saveFinishedWeeks(now);
+      const week = Math.floor((now - start) / (7 * DAY_MS)) + 1;
+      if (week > checkedWeek) await checkHypervisors((checkedWeek = week));
+    },
+    /** Returns how many of the compared rows were about late servers, and about late hypervisors. */
+    async expectUnchanged(): Promise<Record<'servers' | 'hypervisors', number>> {
+      const comparisons = await reports.readAgain();
+      for (const { name, before, after } of comparisons) expect(after, name).toEqual(before);
+      const count = (pattern: RegExp) =>
+        comparisons.flatMap(({ before }) => before).filter((row) => pattern.test(row)).length;
+      return { servers: count(/^late /), hypervisors: count(/"state":"(late|overdue)"/) };
+    },
   };
 }

@@ -9,7 +9,7 @@ import { IT_FINISHES } from './it-finishes.ts';
 import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
 import { NO_OWNER_IS_SURPRISED } from './no-owner-is-surprised.ts';
 import { OUTAGES_SURPRISE_NOBODY } from './outages-surprise-nobody.ts';
-import { readSavedPeriodsAgain, saveFinishedWeeks, THE_PAST_STAYS } from './the-past-stays.ts';
+import { readSavedPeriodsAgain, savedReportsOf, THE_PAST_STAYS } from './the-past-stays.ts';
 import { WHAT_IT_SAYS_IS_TRUE } from './what-it-says-is-true.ts';
 import { YOUR_RULES_HOLD } from './your-rules-hold.ts';
 
@@ -51,13 +51,13 @@ export class Checker {
 
   async look(moment: { isEnd?: boolean } = {}): Promise<Views | undefined> {
     const views = this.#site.daemon && (await readViews(this.#site));
-    if (views !== undefined) await saveFinishedWeeks(this.#site);
+    if (views !== undefined) await savedReportsOf(this.#site).saveFinishedWeeks(this.#site.world.now);
     if (views !== undefined && moment.isEnd) await readSavedPeriodsAgain(this.#site);
     this.judge(views, moment);
     return views;
   }
 
-  /** Checks only that the evidence of the past has stayed. */
+  /** Checks only that the reports of the past have stayed. */
   async lookBack(): Promise<void> {
     await readSavedPeriodsAgain(this.#site);
     this.judge(undefined, { only: THE_PAST_STAYS });

@@ -1,6 +1,6 @@
 /**
- * What can happen after a story, once hosts have become overdue. These events change the deadlines that the other checks
- * rely on, so only the evidence of the past is checked after them.
+ * What can happen after a story, once hosts and servers have become overdue. These events change the deadlines that the other checks
+ * rely on, so only the reports of the past are checked after them.
  */
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { cordon } from '../../../../src/simulation/cloud/cordon.ts';
@@ -10,6 +10,7 @@ import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state
 import { kernelAbi } from '../site/layout.ts';
 import { CAMPAIGN } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
+import { SERVER_AFTERMATH, scanServers, setGracePeriod } from './late-servers.ts';
 
 export const AFTERMATH = {
   'overdue host retired'(site) {
@@ -26,17 +27,20 @@ export const AFTERMATH = {
   'overdue kernel withdrawn': (site) => site.publish({ kernel: site.archive.offers.at(-2)!.kernel }),
   'patchWithin raised': (site) => setRule(site, '30d'),
   'patchWithin removed': (site) => setRule(site, undefined),
+  ...SERVER_AFTERMATH,
 } satisfies Record<string, (site: Site) => unknown>;
 
 export type AftermathEvent = keyof typeof AFTERMATH;
 
-/** Offers a kernel that nothing installs, and returns after the day on which it was due. */
-export async function makeHostsOverdue(site: Site): Promise<void> {
+/** Brings a kernel and a finding that nobody fixes, and returns after the day on which they were due. */
+export async function makeOverdue(site: Site): Promise<void> {
   site.settings.jobs[CAMPAIGN].armed = false;
   await setRule(site, '1d');
+  await setGracePeriod(site, '1d');
   await site.publish({ kernel: site.archive.nextKernel });
   await checkFleet(site);
-  await site.passUntil(site.world.now + 2 * DAY_MS);
+  await site.passUntil(site.world.now + 3 * DAY_MS);
+  await checkFleet(site);
 }
 
 export async function playAftermathEvent(site: Site, what: AftermathEvent): Promise<void> {
@@ -49,7 +53,7 @@ export async function playAftermathEvent(site: Site, what: AftermathEvent): Prom
 async function checkFleet(site: Site): Promise<void> {
   await site.passUntil(site.world.now + HOUR_MS / 2);
   await site.ask('POST', `/jobs/${CAMPAIGN}/runs`);
-  await site.passUntil(site.world.now + HOUR_MS / 2);
+  await scanServers(site);
 }
 
 async function setRule({ settings, reload }: Site, patchWithin: string | undefined): Promise<void> {

@@ -1,6 +1,6 @@
 /** The console's forms that plan an outage, change the end of a maintenance, and end it. */
 
-import { formatList } from '../../../../common/format.ts';
+import { formatList, zoneName } from '../../../../common/format.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence, endSentence } from '../../../../common/text/sentence.ts';
 import { actionFields } from '../../../../core/console/forms/action-fields.ts';
@@ -43,6 +43,11 @@ function choice(label: string, no: string, yes: string): Partial<FormField> {
   return { label, help: undefined, select };
 }
 
+/** The name `Etc/GMT-4` has the opposite sign of its offset, which the pages show as `GMT+4`. */
+function nameZone({ zone, now }: Visit): string {
+  return zone.startsWith('Etc/') ? zoneName(now, zone) : zone;
+}
+
 export const MAINTENANCE_FORMS: ConsoleForms = {
   // The page of the job shows the preview, and starts the run only if a repetition of it has the same result.
   outage: {
@@ -61,7 +66,7 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
         {
           name: 'from',
           label: 'Ready to be switched off at',
-          help: `For example Sat 05:00, in the time zone ${visit.zone}.`,
+          help: `For example Sat 05:00, in the time zone ${nameZone(visit)}.`,
           required: true,
         },
         { name: 'until', label: 'Switched on again at', help: 'For example Sat 18:00.', required: true },
@@ -132,7 +137,7 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
         fields: actionFields(UNDRAIN_HYPERVISOR, {
           at: {
             label: 'New end',
-            help: `For example Sat 20:00 or 4h, in the time zone ${visit.zone}.`,
+            help: `For example Sat 20:00 or 4h, in the time zone ${nameZone(visit)}.`,
             required: true,
           },
           acceptChanges: false,
@@ -239,8 +244,8 @@ function asOutageConfirmation(
   const { hypervisor, from } = options as { readonly hypervisor: string; readonly from?: string };
   if (from === undefined) return form;
   const [headline = '', ...others] = form.facts ?? [];
-  const plan = (report?.sections ?? []).flatMap(({ title, text = '', items = [] }) => {
-    const parts = [text, ...items.map((item) => item.text ?? '')].map((part) => formatText(part, zone));
+  const plan = (report?.sections ?? []).flatMap(({ title, text = '', items = [], summary = items }) => {
+    const parts = [text, ...summary.map((item) => item.text ?? '')].map((part) => formatText(part, zone));
     const sentences = parts.filter(Boolean).map(endSentence).join(' ');
     return sentences === '' ? [] : `${title === undefined ? '' : `${title}: `}${sentences}`;
   });

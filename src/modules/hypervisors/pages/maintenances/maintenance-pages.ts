@@ -158,7 +158,10 @@ function serversCard(visit: Visit, row: Maintenance, { key, title, servers }: Se
     badge(SERVER_BADGES[server.state]),
     formatText(describeServerState(server, row), visit.zone),
   ];
-  const list = paged(visit, key, servers, (page) =>
+  const sorted = servers.toSorted(
+    (a, b) => byTone(SERVER_BADGES[a.state], SERVER_BADGES[b.state]) || byName(a.name, b.name),
+  );
+  const list = paged(visit, key, sorted, (page) =>
     table(['Server', 'Hypervisor', 'State', 'Details'], page.map(cells)),
   );
   return card(captioned(title, servers.length), list);

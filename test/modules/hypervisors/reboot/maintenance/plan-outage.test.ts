@@ -340,6 +340,7 @@ describe('a request', () => {
 });
 
 describe('the preview', () => {
+  const READER = { run: 'r', now: MONDAY, zone: 'UTC' };
   const servers = [
     vm('web', 8),
     vm('db', 256),
@@ -351,7 +352,7 @@ describe('the preview', () => {
   function read(request: Partial<OutageRequest>, present = servers): string[] {
     const boots = [{ host: 'a2', gain: 'kernel 6.1.0-51', stage: 'untried' } as const];
     const planned = { ...plan({ servers: present, request }), boots };
-    const { headline, sections } = describeOutagePlan(REQUEST, planned, { now: MONDAY, zone: 'UTC' });
+    const { headline, sections } = describeOutagePlan(REQUEST, planned, READER);
     const texts = sections.flatMap(({ title, text, items = [] }) => [
       title,
       text,
@@ -379,6 +380,19 @@ describe('the preview', () => {
 
   it('does not round the memory of a small server down to nothing', () => {
     expect(read({}, [vm('tiny', 0.25, GPU)])).toContain('tiny (PCI device of class gpu; 1 GiB)');
+  });
+
+  it.each([
+    ['moves', {}],
+    ['stops', GPU],
+    ['left', policy('never')],
+  ])('names ten of many servers under %s, and all of them on request', (key, more) => {
+    const many = Array.from({ length: 14 }, (_, i) => vm(`vm-${i}`, 1, more));
+    const { sections } = describeOutagePlan(REQUEST, { ...plan({ servers: many }), boots: [] }, READER);
+    const { items, summary } = sections.find((section) => section.key === key)!;
+
+    expect([summary, items].map((list) => JSON.stringify(list).match(/vm-\d+/g)?.length)).toEqual([10, 14]);
+    expect(summary?.at(-1)?.actions).toMatchObject([{ command: 'nightshift show r --verbose' }]);
   });
 
   it('does not date a shutdown in the past', () => {

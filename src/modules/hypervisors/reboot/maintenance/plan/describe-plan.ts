@@ -33,6 +33,8 @@ import { describeNextBoots, type NextBoot } from '../updates/next-boots.ts';
 const NAMED = 10;
 
 interface Reader {
+  /** The run whose report this is. */
+  readonly run: string;
   readonly now: EpochMs;
   readonly zone: string;
 }
@@ -57,7 +59,7 @@ export function describeOutagePlan(
     },
     describeMoves(plan.servers, reader),
     describeStops(plan, reader),
-    { key: 'left', title: 'Left to you', items: textItems(describeLeft(plan.servers)) },
+    { key: 'left', title: 'Left to you', ...withEveryName(describeLeft(plan.servers), reader) },
     { key: 'updates', title: 'Updates', items: textItems(describeNextBoots(plan.boots)) },
     { key: 'losses', title: 'Other outages', items: textItems(plan.losses.map(describeLoss)) },
   ];
@@ -96,19 +98,38 @@ export function describeOutageRefusal(refusal: OutageRefusal): string {
   }
 }
 
-function describeMoves(servers: readonly PlannedServer[], { zone, now }: Reader): ReportSection {
+/** Servers with the same fate, and the text that is built around their names. */
+interface Group {
+  readonly servers: readonly PlannedServer[];
+  readonly describe: (names: string) => string;
+}
+
+/** If a group has too many servers for a line, the short texts become the summary of those that name them all. */
+function withEveryName(groups: readonly Group[], { run }: Reader): Pick<ReportSection, 'items' | 'summary'> {
+  const listTexts = (most?: number) =>
+    groups.map(({ servers, describe }) => describe(listNames(servers, most)));
+  const [whole, short] = [listTexts(), listTexts(NAMED)];
+  if (whole.every((text, i) => text === short[i])) return { items: textItems(whole) };
+  const actions = [{ label: 'To see each server', command: `nightshift show ${run} --verbose` }];
+  return { items: textItems(whole), summary: [...textItems(short), { text: '', actions }] };
+}
+
+function describeMoves(servers: readonly PlannedServer[], reader: Reader): ReportSection {
+  const { zone, now } = reader;
   const moves = servers.flatMap((server) =>
     server.fate.kind === 'moves' ? { server, at: server.fate.at } : [],
   );
-  const nights = Array.from(Map.groupBy(moves, ({ at }) => nightOf(at, zone)).values(), (alike) => {
-    const names = listNames(alike.map(({ server }) => server));
-    return `${formatCount(alike.length, 'server')}, from ${formatInstant(alike[0]!.at, zone, now)}: ${names}`;
-  });
-  return { key: 'moves', title: 'Move', items: textItems(nights) };
+  const nights = Array.from(Map.groupBy(moves, ({ at }) => nightOf(at, zone)).values(), (alike) => ({
+    servers: alike.map(({ server }) => server),
+    describe: (names: string) =>
+      `${formatCount(alike.length, 'server')}, from ${formatInstant(alike[0]!.at, zone, now)}: ${names}`,
+  }));
+  return { key: 'moves', title: 'Move', ...withEveryName(nights, reader) };
 }
 
 /** A refused preview shows here what the flag that it asks for would allow. */
-function describeStops({ servers, stopAt, noticeBy }: OutagePlan, { zone, now }: Reader): ReportSection {
+function describeStops({ servers, stopAt, noticeBy }: OutagePlan, reader: Reader): ReportSection {
+  const { zone, now } = reader;
   const stops = servers.flatMap((server) => {
     const { fate } = server;
     const goesOff = fate.kind === 'goes-off' || (fate.kind === 'left-to-you' && !(fate.ban in BANS));
@@ -120,7 +141,7 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, { zone, now }:
     ([label, alike]) => {
       const stopped = alike.map(({ server }) => server);
       const gib = Math.ceil(sum(stopped.map(({ ramMb }) => ramMb)) / 1024);
-      return `${listNames(stopped)} (${label}; ${gib} GiB)`;
+      return { servers: stopped, describe: (names: string) => `${names} (${label}; ${gib} GiB)` };
     },
   );
   const isShortNotice = now > noticeBy && servers.some(({ fate }) => fate.kind === 'goes-off');
@@ -135,7 +156,7 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, { zone, now }:
     key: 'stops',
     title: 'Go off',
     text: `${formatCount(stops.length, 'server')}, ${when}`,
-    items: textItems(causes),
+    ...withEveryName(causes, reader),
   };
 }
 
@@ -160,15 +181,17 @@ const BANS: Partial<Record<StopBan, readonly [string, string]>> = {
   'host-down': ['is on a hypervisor that is down', 'are on a hypervisor that is down'],
 };
 
-function describeLeft(servers: readonly PlannedServer[]): string[] {
+function describeLeft(servers: readonly PlannedServer[]): Group[] {
   const byBan = Map.groupBy(servers, ({ fate }) =>
     fate.kind === 'left-to-you' ? BANS[fate.ban] : undefined,
   );
   return [...byBan].flatMap(([words, alike]) => {
     if (words === undefined) return [];
-    return alike.length === 1
-      ? `${listNames(alike)} ${words[0]}. Unless somebody stops it, it crashes.`
-      : `${listNames(alike)} ${words[1]}. Unless somebody stops them, they crash.`;
+    const rest =
+      alike.length === 1
+        ? `${words[0]}. Unless somebody stops it, it crashes.`
+        : `${words[1]}. Unless somebody stops them, they crash.`;
+    return { servers: alike, describe: (names: string) => `${names} ${rest}` };
   });
 }
 
@@ -180,9 +203,9 @@ function describeLoss({ other, servers }: OutagePlan['losses'][number]): string 
   return `The maintenance of ${other} would lose the room for ${formatCount(servers.length, 'server')}: ${names}.`;
 }
 
-function listNames(servers: readonly PlannedServer[]): string {
+function listNames(servers: readonly PlannedServer[], most?: number): string {
   return formatList(
     servers.map(({ name }) => plainName(name)),
-    NAMED,
+    most,
   );
 }

@@ -50,7 +50,11 @@ export async function previewOutage(
   const boots = answers.flatMap((answer) => answer.boots);
   return {
     plan,
-    report: describeOutagePlan(request, { ...plan, boots }, { now: scope.now().getTime(), zone: ctx.zone }),
+    report: describeOutagePlan(
+      request,
+      { ...plan, boots },
+      { run: ctx.runId, now: scope.now().getTime(), zone: ctx.zone },
+    ),
     refusal: refusals.length === 0 ? undefined : joinClauses(...refusals.map(describeOutageRefusal)),
   };
 }

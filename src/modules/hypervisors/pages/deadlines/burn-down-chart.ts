@@ -11,7 +11,7 @@ export type CountedNight = Required<NightTotals> & { readonly date: string };
 interface Outlook {
   readonly forecast: ForecastRecord | undefined;
   /** How many hypervisors have no date, because somebody has to act. */
-  readonly blocked: number;
+  readonly undated: number;
   readonly zone: string;
 }
 
@@ -52,10 +52,10 @@ export function burnDownChart(nights: readonly CountedNight[], outlook: Outlook)
 }
 
 /** Returns what the chart shows after the last night: the likely end, the deadline and the shaded areas. */
-function plotForecast({ date, left }: CountedNight, { forecast, blocked, zone }: Outlook) {
+function plotForecast({ date, left }: CountedNight, { forecast, undated, zone }: Outlook) {
   // Texts and the chart of the deadline name calendar days, also for work that ends after midnight.
   const toComingDay = (at: string | null | undefined): string | undefined =>
-    at && left > blocked && nightOf(at, zone) > date ? localDay(Date.parse(at), zone) : undefined;
+    at && left > undated && nightOf(at, zone) > date ? localDay(Date.parse(at), zone) : undefined;
   const likelyEnd = toComingDay(forecast?.finishAt);
   const slowEnd = toComingDay(forecast?.latestFinishAt);
   const deadline = forecast?.deadline ? localDay(Date.parse(forecast.deadline), zone) : undefined;
@@ -71,21 +71,21 @@ function plotForecast({ date, left }: CountedNight, { forecast, blocked, zone }:
       title: 'If drains are slow',
       points: [
         [date, left],
-        [likelyEnd ?? date, blocked],
-        [slowEnd, blocked],
+        [likelyEnd ?? date, undated],
+        [slowEnd, undated],
       ],
     });
-  if (blocked > 0 && lastDay > date)
+  if (undated > 0 && lastDay > date)
     areas.push({
       mark: 'undated',
       title: 'No date yet',
       points: [
         [date, 0],
-        [date, blocked],
-        [lastDay, blocked],
+        [date, undated],
+        [lastDay, undated],
         [lastDay, 0],
       ],
     });
-  const end: DayPoint | undefined = likelyEnd === undefined ? undefined : [likelyEnd, blocked];
+  const end: DayPoint | undefined = likelyEnd === undefined ? undefined : [likelyEnd, undated];
   return { end, deadline, areas };
 }

@@ -29,14 +29,14 @@ export function burnDownCard(
   // A forecast from before the last of these nights does not know what happened in it.
   const forecast =
     latestForecast && nightOf(latestForecast.at, zone) >= last.date ? latestForecast : undefined;
-  const blocked = Math.min(forecast?.blocked ?? 0, last.left);
-  const chart = burnDownChart(nights, { forecast, blocked, zone });
+  const undated = Math.min(forecast ? countUndated(forecast) : 0, last.left);
+  const chart = burnDownChart(nights, { forecast, undated, zone });
   const doneCount = last.hypervisors - last.left;
-  // Each part of the bar is a CSS class with a count: finished, expected to finish, and blocked.
+  // Each part of the bar is a CSS class with a count: finished, expected to finish, and without a date.
   const parts = [
     ['finished', doneCount],
-    ['range', last.left - blocked],
-    ['pinned', blocked],
+    ['range', last.left - undated],
+    ['pinned', undated],
   ] as const;
   const summary =
     last.left === 0
@@ -52,6 +52,11 @@ export function burnDownCard(
   ]);
 }
 
+/** Those that need somebody, and those whose date a claim or a reply has opened again. */
+function countUndated({ undated, blocked }: ForecastRecord): number {
+  return undated?.length ?? blocked;
+}
+
 function describeForecast(forecast: ForecastRecord | undefined, left: number, zone: string): HtmlContent {
   if (forecast === undefined)
     return html`<p><strong>There is no current forecast.</strong> Nightshift makes one after each scheduled campaign.</p>`;
@@ -63,12 +68,17 @@ function describeForecast(forecast: ForecastRecord | undefined, left: number, zo
     finishAt && latestFinishAt && day(latestFinishAt) !== day(finishAt)
       ? `If drains are slow or fail, it may take until ${day(latestFinishAt)}.`
       : 'The forecast is based on the schedule and on earlier reboots.';
+  const undated = countUndated(forecast);
+  const whyUndated =
+    blocked === undated
+      ? `${blocked === 1 ? 'It' : 'They'} cannot be rebooted until an operator or a server owner acts.`
+      : 'The next dry run or campaign renews the forecast.';
   return [
     finishAt &&
-      remaining > blocked &&
-      html`<p><strong>${remaining - blocked} more should be done by ${day(finishAt)}.</strong> ${caveat}</p>`,
-    blocked > 0 &&
-      html`<p><strong>${formatCount(blocked, 'hypervisor has', 'hypervisors have')} no date yet.</strong> ${blocked === 1 ? 'It' : 'They'} cannot be rebooted until an operator or a server owner acts.</p>`,
+      remaining > undated &&
+      html`<p><strong>${remaining - undated} more should be done by ${day(finishAt)}.</strong> ${caveat}</p>`,
+    undated > 0 &&
+      html`<p><strong>${formatCount(undated, 'hypervisor has', 'hypervisors have')} no date yet.</strong> ${whyUndated}</p>`,
     deadline && html`<p><strong>The deadline is ${day(deadline)}.</strong> ${describeProspect(onTime)}</p>`,
   ];
 }

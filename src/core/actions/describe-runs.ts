@@ -26,7 +26,9 @@ export function formatRuntime(
 ): string | null {
   if (startedAt === undefined) return null;
   const end = endedAt === undefined ? now : new Date(endedAt);
-  return `${formatDuration(end.getTime() - Date.parse(startedAt))}${endedAt === undefined ? ' so far' : ''}`;
+  // A run may have started after `now` was taken.
+  const ms = Math.max(0, end.getTime() - Date.parse(startedAt));
+  return `${formatDuration(ms)}${endedAt === undefined ? ' so far' : ''}`;
 }
 
 export function formatProgress({ done, total, unit }: NonNullable<RunSummary['progress']>): string {

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import rebootHypervisors from '../../../jobs/reboot-hypervisors.ts';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
-import { runStateName } from '../../../src/core/actions/describe-runs.ts';
+import { formatRuntime, runStateName } from '../../../src/core/actions/describe-runs.ts';
 import { runBadge } from '../../../src/core/console/parts/run-labels.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
 import { DISMISSED_FAILURES } from '../../../src/core/engine/open-failures.ts';
@@ -111,6 +111,10 @@ it.each([
   const run = { id: 'a~1', state: 'succeeded', acting: true, outcome } as RunBrief;
 
   expect([runBadge(run), runStateName(run)]).toEqual([{ word, tone }, word]);
+});
+
+it('gives no negative duration to a run that has started while the page was being read', () => {
+  expect(formatRuntime({ startedAt: new Date(400).toISOString() }, new Date(0))).toBe('0 s so far');
 });
 
 it('shows a refused run with the question that was answered, and with its dismissal', async () => {

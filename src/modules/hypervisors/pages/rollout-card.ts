@@ -61,7 +61,7 @@ export function rolloutCard(visit: Visit): HtmlContent {
       listButtons(visit, row),
     ];
   });
-  return card(captioned('Rollout', 'One row for each kind of hypervisor'), [
+  return card(rows.length > 0 ? captioned('Rollout', 'One row for each kind of hypervisor') : 'Rollout', [
     wayBack &&
       html`<div class="body section"><p>${wayBack}</p>${buttons(listRejected(visit).map((kernel) => undoButton(visit, kernel)))}</div>`,
     rows.length > 0 && table(['Kind', 'State', 'Updated', 'Next', 'Actions'], rows),

@@ -164,7 +164,12 @@ function formatTimes({ patched, patchedLate, medianDays, p90Days }: PatchStatist
   // Days are rounded to a tenth.
   const formatDays = (days: number | null): string =>
     days ? formatCount(days, 'day') : 'about an hour or less';
+  const findings = formatCount(patched, 'patched finding');
+  const late =
+    patchedLate === 0
+      ? 'No finding was patched late.'
+      : `${patchedLate} of ${findings} had still been found after the deadline.`;
   return [
-    `The median time to patch was ${formatDays(medianDays)}, and 90% were patched within ${formatDays(p90Days)}. ${patchedLate} of ${formatCount(patched, 'patched finding')} had still been found after the deadline.`,
+    `The median time to patch was ${formatDays(medianDays)}, and 90% were patched within ${formatDays(p90Days)}. ${late}`,
   ];
 }

@@ -1,6 +1,7 @@
 /** Commands, precautions, changes and a restore of Redis in a planned outage, on the real daemon in simulated time. */
 import { expect, it, onTestFinished } from 'vitest';
 import { MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { listOrphans } from '../../../../src/core/orphans/find-orphans.ts';
 import { undrain } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 import { on, openRackSite, RACK } from '../../../support/campaigns/rack-site.ts';
@@ -24,6 +25,15 @@ async function backUp(site: Site): Promise<() => Promise<void>> {
     await site.engine.control.setMode('', KIM);
   };
 }
+
+it('explains a host of an outage, although no campaign has ever checked it', async () => {
+  const site = await openRackSite();
+  await site.drain('hv3,hv4');
+
+  const known = await explainSubject(site.engine, 'hv3', site.asOperator());
+
+  expect(known?.present?.join(' ')).toContain('The power is cut');
+});
 
 it('stops no server for an outage that a restore has brought back, until its command is repeated', async () => {
   const site = await openRackSite();

@@ -104,7 +104,9 @@ export async function openInstallationForCommand(
 export async function actAsService({ config }: GlobalOptions): Promise<void> {
   if (process.getuid?.() !== 0) return;
   const user = currentUser();
-  const { becomeServiceUser } = await import('../installation/controls.ts');
+  // Loaded first, because the user of the service cannot read root's compile cache.
+  await import('../installation/installation.ts');
+  const { becomeServiceUser } = await import('../installation/service-user.ts');
   await becomeServiceUser(config);
   if (process.getuid() !== 0) rememberedUser = user;
 }

@@ -3,8 +3,6 @@
  * Redis and no directory, and leaves no file that the service cannot read.
  */
 import { accessSync, constants, existsSync } from 'node:fs';
-import { flushCompileCache } from 'node:module';
-import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { PermanentError } from '../../common/errors.ts';
 import { type ControlSettings, readControlSettings } from '../config/control-settings.ts';
@@ -15,6 +13,7 @@ import { Engine } from '../engine/engine.ts';
 import type { Access } from '../engine/redis/redis-trust.ts';
 import { createLog, type LogOptions } from './log.ts';
 import { reachRedis } from './redis-connection.ts';
+import { becomeOwner } from './service-user.ts';
 
 export interface Controls {
   readonly settings: ControlSettings;
@@ -80,37 +79,6 @@ export async function openControls({
   if (!engine.isUnused) return { settings, engine, close };
   await close();
   throw new NoState(`Redis (${engine.redisName})`);
-}
-
-/** Does nothing if the state directory cannot be determined; reading the whole configuration then says why. */
-export async function becomeServiceUser(path: string | undefined): Promise<void> {
-  const settings = await readControlSettings({ path, env: process.env, cwd: process.cwd() }).catch(
-    () => undefined,
-  );
-  if (settings !== undefined) becomeOwner(settings.stateDir);
-}
-
-/**
- * Root switches to the user of the service. Otherwise the service could not use files written to the state directory,
- * or a private Redis started here.
- */
-function becomeOwner(stateDir: string): void {
-  const owner = ownerOf(stateDir);
-  if (process.getuid?.() !== 0 || owner === undefined || owner.uid === 0) return;
-  // The cache is in root's home, where nothing can be written afterwards.
-  flushCompileCache();
-  process.setgroups?.([owner.gid]);
-  process.setgid?.(owner.gid);
-  process.setuid?.(owner.uid);
-  process.env.HOME = homeOf() ?? stateDir;
-}
-
-function homeOf(): string | undefined {
-  try {
-    return userInfo().homedir;
-  } catch {
-    return undefined;
-  }
 }
 
 function mayUse(folder: string): boolean {

@@ -64,6 +64,13 @@ it.for([
   },
 );
 
+it('the command "check-config" loads neither the engine nor a client for Redis', async () => {
+  const loaded = await loadedBy('check-config');
+
+  expect(loaded).toContain('/src/core/installation/check-config.ts');
+  expect(loaded).not.toMatch(/\/engine\/engine\.ts|\/node_modules\/(ioredis|pino)\//);
+});
+
 it('the command "run" refuses a wrong option of a built-in job without loading its steps', async () => {
   const { stderr } = await loadedBy('run reboot-hypervisors -o limit=many').then(
     () => expect.unreachable(),

@@ -17,8 +17,9 @@ import { checkConfig } from '../../installation/check-config.ts';
 import { formatOutdated, localDaemons, outdatedDaemons } from '../../installation/daemon-status.ts';
 import { jobWarnings } from '../../installation/job-warnings.ts';
 import { describeRuntime, OWN_RUNTIME, warnOfOtherRuntimes } from '../../installation/node-runtime.ts';
+import { becomeServiceUser } from '../../installation/service-user.ts';
 import { stateDirectoryFault } from '../../installation/state-directory.ts';
-import { actAsService, type GlobalOptions, terminalFor } from '../command-context.ts';
+import { type GlobalOptions, terminalFor } from '../command-context.ts';
 import { EXIT } from '../exit-codes.ts';
 
 interface CheckOptions extends GlobalOptions {
@@ -48,7 +49,7 @@ export function defineCheckConfig(command: Command): void {
 
 async function check(options: CheckOptions): Promise<number> {
   const terminal = terminalFor(options);
-  await actAsService(options);
+  await becomeServiceUser(options.config);
   const config = await checkConfig(options.config);
   const warnings = [...(await checkByModules(config)), ...(await jobWarnings(config))];
   const { file = null, notes = [] } = config;

@@ -2,8 +2,8 @@
 import { createRequire } from 'node:module';
 import type stringWidth from 'string-width';
 
-/** Latin letters and the punctuation of our own tables, which take one column each. */
-const NARROW = /^[ -~À-ž–…·└]*$/;
+/** Latin letters and the signs of our own tables and progress bars, which take one column each. */
+const NARROW = /^[ -~À-ž–…·└█░]*$/;
 /** A single space: wider gaps separate columns and are not broken. */
 const BETWEEN_WORDS = /(?<=\S) (?=\S)/;
 

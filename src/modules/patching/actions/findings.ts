@@ -100,11 +100,29 @@ export const LIST_FINDINGS = defineAction({
 });
 
 export async function listFindings(
-  { project, owner, search = '', state, ...paging }: Partial<z.output<typeof FindingQuery>>,
+  { limit, page, ...filters }: Partial<z.output<typeof FindingQuery>>,
   context: FindingsContext,
 ): Promise<RecordOf<typeof FindingList>> {
   const { control, now } = context;
   const { servers, policy } = await readOpenFindings(context);
+  const all = selectFindings(servers, filters, now);
+  const { log: notices } = await readNoticeLog(control, now);
+  const isExploited = exploitedIn((await control.rows(PATCH_KEV)).get(KEV_ROW), policy.kev);
+  const findings = pageOf(all, { limit, page }).map(({ server, finding }) => ({
+    ...listed(server, finding, notices),
+    state: findingStateAt(finding, now),
+    exploited: isExploited(finding.id),
+  }));
+  return { total: all.length, findings };
+}
+
+function selectFindings(
+  servers: readonly ServerWithFindings[],
+  { project, owner, search = '', state }: Partial<z.output<typeof FindingQuery>>,
+  now: Date,
+): Readonly<ReturnType<typeof sortByDueDate>> {
+  const all = sortByDueDate(servers);
+  if (search === '' && (project ?? owner ?? state) === undefined) return all;
   const selected = new Set(
     inProject(servers, project).filter(
       (server) => owner === undefined || (server.owner && ownerRow(server.owner) === mailKey(owner)),
@@ -115,20 +133,12 @@ export async function listFindings(
   const matching = new Set(
     servers.filter((one) => [one.id, one.name, one.projectName, one.owner?.email].some(matches)),
   );
-  const all = sortByDueDate(servers).filter(
+  return all.filter(
     ({ server, finding }) =>
       selected.has(server) &&
       (matching.has(server) || matchesFinding(finding.id)) &&
       (state === undefined || findingStateAt(finding, now) === state),
   );
-  const { log: notices } = await readNoticeLog(control, now);
-  const isExploited = exploitedIn((await control.rows(PATCH_KEV)).get(KEV_ROW), policy.kev);
-  const findings = pageOf(all, paging).map(({ server, finding }) => ({
-    ...listed(server, finding, notices),
-    state: findingStateAt(finding, now),
-    exploited: isExploited(finding.id),
-  }));
-  return { total: all.length, findings };
 }
 
 const sortByDueDate = memoizeWeakly((servers: readonly ServerWithFindings[]) =>

@@ -4,8 +4,15 @@ import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { toIso } from '../../../src/common/time/instant.ts';
 import type { Report } from '../../../src/core/reports/report.ts';
 import type { Figure } from './figures.ts';
-import { type Cost, hostName, openNightSite, type RunRequest } from './interfaces-night-site.ts';
+import { hostName } from './interfaces-daemon.ts';
+import { type Cost, openNightSite } from './interfaces-night-site.ts';
 import { sized } from './size.ts';
+
+interface RunRequest {
+  readonly job: string;
+  readonly options?: object;
+  readonly go?: boolean;
+}
 
 const MOST_STALL_MS = 500;
 const MOST_SECONDS_UNTIL_DATES = 20;
@@ -38,7 +45,7 @@ export async function* measureDryRun(hosts: number): AsyncIterable<Figure> {
   await using site = await openNightSite(hosts);
   let secondsUntilDates: number | undefined;
   const cost = await site.measure((cpuSeconds) =>
-    site.run({ job: 'reboot-hypervisors' }, (report) => {
+    site.runJob('reboot-hypervisors', {}, (report) => {
       if (hasDates(report)) secondsUntilDates ??= cpuSeconds();
     }),
   );
@@ -70,7 +77,7 @@ export async function* measureOutagePreviews(hosts: number): AsyncIterable<Figur
       stopServers: true,
     };
     const cost = await site.measure(async () => {
-      const { headline } = await site.run({ job: 'drain-hypervisor', options });
+      const { headline } = await site.runJob('drain-hypervisor', { options });
       if (!headline.includes(' are out')) throw new Error(`the preview says: ${headline}`);
     });
     const figure = costFigure(`the preview of an outage of ${name}`, cost);
@@ -84,8 +91,8 @@ export async function* measureOutagePreviews(hosts: number): AsyncIterable<Figur
 
 export async function* measureJobs(hosts: number): AsyncIterable<Figure> {
   await using site = await openNightSite(hosts);
-  for (const [what, request] of Object.entries(RUNS))
-    yield costFigure(what, await site.measure(() => site.run(request)));
+  for (const [what, { job, ...body }] of Object.entries(RUNS))
+    yield costFigure(what, await site.measure(() => site.runJob(job, body)));
   await site.restart();
   yield costFigure("the daemon's watches between runs", await site.measure(() => sleep(WATCHES_MS)));
 }

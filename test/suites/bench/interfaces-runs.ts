@@ -1,5 +1,5 @@
 /** The parts of `bench:interfaces` about runs that wait for each other, and about many triggers at once. */
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -9,10 +9,9 @@ import { eventually } from '../../support/engine.ts';
 import { openSite } from '../../support/nightshift.ts';
 import { freePort } from '../../support/ports.ts';
 import { type Figure, median, spread } from './figures.ts';
-import { startMeteredDaemon } from './metered-daemon.ts';
+import { fetchWhenAvailable, startMeteredDaemon } from './metered-daemon.ts';
 import { sized } from './size.ts';
 
-const ROUNDS = sized({ full: 3, tiny: 1 });
 const QUEUED = sized({ full: 20, tiny: 2 });
 const QUEUE_WITHIN_S = 3;
 const TRIGGERS = sized({ full: 10, tiny: 2 });
@@ -26,7 +25,7 @@ interface Cost {
   readonly cpu: number;
 }
 
-export async function measureQueues(hosts: number): Promise<Figure[]> {
+export async function measureQueues(hosts: number, rounds: number): Promise<Figure[]> {
   await using site = await openRunSite(hosts);
   const cases = {
     'of a job with `overlap: queue`': () => site.trigger('queued', QUEUED, () => ({})),
@@ -34,7 +33,7 @@ export async function measureQueues(hosts: number): Promise<Figure[]> {
   };
   const figures: Figure[] = [];
   for (const [which, trigger] of Object.entries(cases)) {
-    const costs = await repeat(trigger);
+    const costs = await repeat(rounds, trigger);
     const walls = costs.map(({ wall }) => wall);
     figures.push({
       what: `${QUEUED} runs ${which}`,
@@ -48,11 +47,11 @@ export async function measureQueues(hosts: number): Promise<Figure[]> {
 }
 
 /** The sizes of the inventories do not depend on that of the site. */
-export async function measureTriggers(): Promise<Figure[]> {
-  const [few, many] = [await costOfTriggers(FEW_HOSTS), await costOfTriggers(MANY_HOSTS)];
+export async function measureTriggers(rounds: number): Promise<Figure[]> {
+  const [few, many] = [await costOfTriggers(FEW_HOSTS, rounds), await costOfTriggers(MANY_HOSTS, rounds)];
   const compare = (kind: keyof typeof few) => ({
     figure: `${(many[kind] / few[kind]).toFixed(1)} × the CPU time with ${FEW_HOSTS} hosts`,
-    how: `${many[kind].toFixed(2)} s to ${few[kind].toFixed(2)} s in the daemon and Redis; n=${ROUNDS}`,
+    how: `${many[kind].toFixed(2)} s to ${few[kind].toFixed(2)} s in the daemon and Redis; n=${rounds}`,
   });
   const what = `${TRIGGERS} triggers with ${MANY_HOSTS} hosts in the inventory`;
   return [
@@ -66,20 +65,20 @@ export async function measureTriggers(): Promise<Figure[]> {
   ];
 }
 
-async function costOfTriggers(hosts: number): Promise<{ unchanged: number; edited: number }> {
+async function costOfTriggers(hosts: number, rounds: number): Promise<{ unchanged: number; edited: number }> {
   await using site = await openRunSite(hosts);
   const trigger = () => site.trigger('on-host', TRIGGERS, (n) => ({ onlyHosts: [`node${n}`] }));
-  const unchanged = medianCpu(await repeat(trigger));
-  const edited = await repeat(() => {
+  const unchanged = medianCpu(await repeat(rounds, trigger));
+  const edited = await repeat(rounds, () => {
     site.editInventory();
     return trigger();
   });
   return { unchanged, edited: medianCpu(edited) };
 }
 
-async function repeat(measure: () => Promise<Cost>): Promise<Cost[]> {
+async function repeat(rounds: number, measure: () => Promise<Cost>): Promise<Cost[]> {
   const costs: Cost[] = [];
-  for (let round = 0; round < ROUNDS; round += 1) costs.push(await measure());
+  for (let round = 0; round < rounds; round += 1) costs.push(await measure());
   return costs;
 }
 
@@ -135,9 +134,13 @@ async function openRunSite(hosts: number) {
   );
 
   async function startRun(job: string, options: object): Promise<string> {
-    const response = await fetch(`http://127.0.0.1:${port}/api/v1/jobs/${job}/runs`, {
+    const response = await fetchWhenAvailable(`http://127.0.0.1:${port}/api/v1/jobs/${job}/runs`, {
       method: 'POST',
-      headers: { authorization: `Bearer ${TOKEN}`, 'content-type': 'application/json' },
+      headers: {
+        authorization: `Bearer ${TOKEN}`,
+        'content-type': 'application/json',
+        'idempotency-key': randomUUID(),
+      },
       body: JSON.stringify({ go: true, options }),
     });
     if (!response.ok) throw new Error(`${job} was not started: ${await response.text()}`);

@@ -11,7 +11,8 @@ import {
   PATCH_CASES,
   PATCH_SERVERS,
 } from '../../../src/modules/patching/tables.ts';
-import { hostName, type ServerSite } from './interfaces-servers-site.ts';
+import { hostName } from './interfaces-daemon.ts';
+import type { ServerSite } from './interfaces-servers-site.ts';
 
 const hashOf = (table: string): string => `{nightshift}:table:${table}`;
 const daysBefore = (time: string, days: number): string =>

@@ -3,7 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { toIso } from '../../../src/common/time/instant.ts';
-import { type Caller, FIX, hostName, NEW_KERNEL, type ServerSite } from './interfaces-servers-site.ts';
+import { hostName } from './interfaces-daemon.ts';
+import { type Caller, FIX, NEW_KERNEL, type ServerSite } from './interfaces-servers-site.ts';
 
 /** A test keeps this file equal to the routes of the server. */
 const ROUTES = join(import.meta.dirname, '../../core/http/support/route-rules.txt');

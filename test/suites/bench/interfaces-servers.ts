@@ -24,21 +24,16 @@ const MOST_TIMES_CPU = 2;
 /** With few users, Keystone is asked for each. */
 const MOST_KEYSTONE_REQUESTS = 105;
 const OPEN_PAGES = 5;
-const REPEATS = sized({ full: 3, tiny: 1 });
 /** The run lasts as long as from one heartbeat of a page to the next. */
 const BUSY_STEPS = sized({ full: 30, tiny: 1 });
 const STEP_MS = 500;
 
-export async function* measureServers(hosts: number): AsyncIterable<Figure> {
-  const site = await openServerSite(hosts);
-  try {
-    yield* await fillSite(site);
-    yield* measureAnswers(site);
-    yield await measureOpenPages(site);
-    yield* await measureRoutes(site);
-  } finally {
-    await site.close();
-  }
+export async function* measureServers(hosts: number, rounds: number): AsyncIterable<Figure> {
+  await using site = await openServerSite(hosts);
+  yield* await fillSite(site);
+  yield* measureAnswers(site, rounds);
+  yield await measureOpenPages(site);
+  yield* await measureRoutes(site);
 }
 
 /** Runs the patching job for real, previews a night, and plans the outage of a rack. */
@@ -51,7 +46,7 @@ export async function fillSite(site: ServerSite): Promise<Figure[]> {
     go: true,
     options: { hypervisor: 'rack0', stopServers: true, ...outage },
   });
-  await site.stop();
+  await site.daemon().stop();
   await addPastOfServers(site);
   await addPastOfHosts(site);
   return figures;
@@ -63,7 +58,7 @@ export async function measurePatchRun(site: ServerSite): Promise<Figure[]> {
     if (/^\/identity\/v3\/(users|projects)/.test((message as { request: IncomingMessage }).request.url ?? ''))
       requests += 1;
   };
-  await site.takeStall();
+  await site.daemon().takeStall();
   subscribe('http.server.request.start', count);
   await site.runJob('patch-compliance', { go: true });
   unsubscribe('http.server.request.start', count);
@@ -83,13 +78,13 @@ export async function measurePatchRun(site: ServerSite): Promise<Figure[]> {
     },
     stallFigure(
       'Longest stall in the patching jobs',
-      await site.takeStall(),
+      await site.daemon().takeStall(),
       'a run that mails every owner, a second run, a dry run, and `read-bounces` without a mailbox',
     ),
   ];
 }
 
-export async function* measureAnswers(site: ServerSite): AsyncIterable<Figure> {
+export async function* measureAnswers(site: ServerSite, rounds: number): AsyncIterable<Figure> {
   await site.restart();
   const afterStart = await timeRequest(site, '/compliance/findings');
   yield {
@@ -111,7 +106,7 @@ export async function* measureAnswers(site: ServerSite): AsyncIterable<Figure> {
   };
   for (const [what, path] of Object.entries(paths)) {
     const [cold, warm]: [number[], number[]] = [[], []];
-    for (let n = 0; n < REPEATS; n += 1) {
+    for (let n = 0; n < rounds; n += 1) {
       await markTablesAsChanged(site);
       cold.push(await timeRequest(site, path));
       warm.push(await timeRequest(site, path));
@@ -126,7 +121,7 @@ export async function* measureAnswers(site: ServerSite): AsyncIterable<Figure> {
         figure: `${median(times).toFixed(0)} ms`,
         bar,
         met: median(times) <= MOST_ANSWER_MS,
-        how: `median of ${REPEATS}; CPU time of the main thread and of Redis`,
+        how: `median of ${rounds}; CPU time of the main thread and of Redis`,
       };
   }
 }
@@ -216,11 +211,11 @@ export async function measureRoutes(site: ServerSite): Promise<Figure[]> {
   const results: (RouteRequest & { status: number; stallMs: number })[] = [];
   for (const asked of listRequests(subjects)) {
     await markTablesAsChanged(site);
-    await site.takeStall();
+    await site.daemon().takeStall();
     const before = site.cpuTimes().daemon;
     const response = await site.request(asked.path, asked);
     const { byteLength } = await response.arrayBuffer();
-    const result = { ...asked, status: response.status, stallMs: await site.takeStall() };
+    const result = { ...asked, status: response.status, stallMs: await site.daemon().takeStall() };
     const ms = (site.cpuTimes().daemon - before).toFixed(0);
     console.error(
       `    ${result.status} ${asked.caller ?? 'operator'} ${asked.method} ${asked.path.slice(0, 90)}: ${ms} ms, stall ${result.stallMs} ms, ${byteLength} bytes`,

@@ -14,7 +14,6 @@ import { type Figure, median, spread } from './figures.ts';
 import { sized } from './size.ts';
 
 const ENTRY = join(import.meta.dirname, '../../../src/nightshift.js');
-const ROUNDS = sized({ full: 5, tiny: 1 });
 const MOST = 1.5;
 
 /** With `--at`, `run` checks and creates the run, but nobody executes it. */
@@ -34,7 +33,7 @@ const COMMANDS = sized({
   tiny: ['run pause --at 1h'],
 });
 
-export async function* measureStart(hosts: number): AsyncIterable<Figure> {
+export async function* measureStart(hosts: number, rounds: number): AsyncIterable<Figure> {
   const folder = mkdtempSync(join(tmpdir(), 'ns-bench-start-'));
   const path = join(folder, 'nightshift.yaml');
   mkdirSync(join(folder, 'jobs'));
@@ -49,7 +48,7 @@ export async function* measureStart(hosts: number): AsyncIterable<Figure> {
     const timesOfRuns: number[] = [];
     for (const line of COMMANDS) {
       const ratios: number[] = [];
-      for (let round = 0; round < ROUNDS; round++) {
+      for (let round = 0; round < rounds; round++) {
         timesOfRuns.push(await cpuTimeOf('runs'));
         ratios.push((await cpuTimeOf(line)) / timesOfRuns.at(-1)!);
       }

@@ -2,7 +2,7 @@
  * Benchmark of the main features as their users meet them: by the command line, the API and the console of a real
  * daemon, on a small and a large site.
  *
- *   node test/suites/bench/interfaces.ts [--json] [--only PART] [--hosts 24,700]
+ *   node test/suites/bench/interfaces.ts [--json] [--only PART,PART] [--hosts 24,700] [--rounds 3]
  *
  * Exit codes: 0 all goals are met, 1 one is missed.
  */
@@ -12,35 +12,42 @@ import { type Figure, machineWith, renderMarkdown } from './figures.ts';
 import { exitCodeOf, sized } from './size.ts';
 
 /** Measures a site with this many hosts. Figures of different sites share a row if their `what` is the same. */
-type Part = (hosts: number) => Promise<Figure[] | AsyncIterable<Figure>> | AsyncIterable<Figure>;
+type Part = (
+  hosts: number,
+  rounds: number,
+) => Promise<Figure[] | AsyncIterable<Figure>> | AsyncIterable<Figure>;
 
 const parts: Readonly<Record<string, Part>> = {
-  start: async (hosts) => (await import('./interfaces-start.ts')).measureStart(hosts),
+  start: async (hosts, rounds) => (await import('./interfaces-start.ts')).measureStart(hosts, rounds),
   'dry-run': async (hosts) => (await import('./interfaces-night.ts')).measureDryRun(hosts),
   outage: async (hosts) => (await import('./interfaces-night.ts')).measureOutagePreviews(hosts),
   jobs: async (hosts) => (await import('./interfaces-night.ts')).measureJobs(hosts),
-  queue: async (hosts) => (await import('./interfaces-runs.ts')).measureQueues(hosts),
-  triggers: async () => (await import('./interfaces-runs.ts')).measureTriggers(),
-  servers: async (hosts) => (await import('./interfaces-servers.ts')).measureServers(hosts),
+  queue: async (hosts, rounds) => (await import('./interfaces-runs.ts')).measureQueues(hosts, rounds),
+  triggers: async (_, rounds) => (await import('./interfaces-runs.ts')).measureTriggers(rounds),
+  servers: async (hosts, rounds) => (await import('./interfaces-servers.ts')).measureServers(hosts, rounds),
 };
 
 const { values } = parseArgs({
   options: {
     json: { type: 'boolean' },
-    only: { type: 'string' },
+    only: { type: 'string', default: Object.keys(parts).join() },
+    rounds: { type: 'string', default: sized({ full: '3', tiny: '1' }) },
     hosts: { type: 'string', default: sized({ full: '24,700', tiny: '4' }) },
   },
 });
-if (values.only !== undefined && !(values.only in parts))
-  throw new Error(`There is no part ${values.only}. Choose from: ${Object.keys(parts).join(', ')}.`);
+const chosen = values.only.split(',').map((name) => {
+  const measure = parts[name];
+  if (measure === undefined)
+    throw new Error(`There is no part ${name}. Choose from: ${Object.keys(parts).join(', ')}.`);
+  return { name, measure };
+});
 const sizes = values.hosts.split(',').map(Number);
 
 const figures: (Figure & { readonly hosts: number })[] = [];
-for (const [name, measure] of Object.entries(parts)) {
-  if (values.only !== undefined && values.only !== name) continue;
+for (const { name, measure } of chosen) {
   for (const hosts of sizes) {
     console.error(`Measuring: ${name}, with ${hosts} hosts.`);
-    for await (const figure of await measure(hosts)) {
+    for await (const figure of await measure(hosts, Number(values.rounds))) {
       console.error(`  ${figure.what}: ${figure.figure}`);
       figures.push({ ...figure, hosts });
     }

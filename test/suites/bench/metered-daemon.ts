@@ -1,10 +1,13 @@
-/** A real daemon for a site, and the CPU times of processes. They come from /proc, so this needs Linux. */
+/** A real daemon for a site, requests to it, and the CPU times of processes. They come from /proc, so this needs Linux. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../support/engine.ts';
 import type { Site } from '../../support/nightshift.ts';
+import { sized } from './size.ts';
 
 const TICKS_PER_SECOND = 100;
+const TRIES = sized({ full: 1, tiny: 60 });
 
 /** In seconds: of the process itself, and of the children that it has waited for. */
 export function cpuTimesOf(pid: number): { readonly own: number; readonly children: number } {
@@ -26,4 +29,14 @@ export async function startMeteredDaemon(site: Site): Promise<() => number> {
   const redis = Number(readFileSync(join(site.dir, 'state/redis/redis.pid'), 'utf8'));
   return () =>
     [daemon.child.pid!, redis].map(cpuTimesOf).reduce((sum, { own, children }) => sum + own + children, 0);
+}
+
+/** On a busy machine, the daemon may answer 503. That spoils a measurement, so only the tiny size tries again. */
+export async function fetchWhenAvailable(url: string, init: RequestInit): Promise<Response> {
+  for (let tries = 1; ; tries += 1) {
+    const response = await fetch(url, init);
+    if (response.status !== 503 || tries === TRIES) return response;
+    await response.body?.cancel();
+    await sleep(1000);
+  }
 }

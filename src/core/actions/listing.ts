@@ -31,16 +31,20 @@ export function formatPage(noun: string, total: number, { limit = DEFAULT_LIMIT,
 }
 
 /** A large cloud takes seconds, and the daemon has to renew the leases of its runs meanwhile. */
+export async function mapBatches<T, U>(items: readonly T[], map: (batch: readonly T[]) => U): Promise<U[]> {
+  const results: U[] = [];
+  for (let start = 0; start < items.length; start += BATCH_SIZE) {
+    results.push(map(items.slice(start, start + BATCH_SIZE)));
+    await setImmediate();
+  }
+  return results;
+}
+
 export async function flatMapInBatches<T, U>(
   items: readonly T[],
   map: (item: T) => readonly U[],
 ): Promise<U[]> {
-  const batches: U[][] = [];
-  for (let start = 0; start < items.length; start += BATCH_SIZE) {
-    batches.push(items.slice(start, start + BATCH_SIZE).flatMap(map));
-    await setImmediate();
-  }
-  return batches.flat();
+  return (await mapBatches(items, (batch) => batch.flatMap(map))).flat();
 }
 
 /** A stable sort that is fast if many items share a key, as due dates do. */

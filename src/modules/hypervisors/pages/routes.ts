@@ -7,7 +7,7 @@ import { evidenceFiles, FixEvidenceSchema, fixEvidence } from '../outlook/requir
 import {
   PeriodSchema,
   RuleEvidenceSchema,
-  ruleEvidenceFiles,
+  ruleEvidenceFile,
 } from '../outlook/standing-rule/rule-evidence.ts';
 import { findFix } from './deadlines/fix.ts';
 import { findEvidence } from './deadlines/rule.ts';
@@ -53,7 +53,7 @@ function addRuleRoutes(app: App, { engine, config, ask }: ServerContext): void {
     response: { 200: CSV_TABLE, ...ERROR_RESPONSES },
   };
   app.get('/api/v1/security-updates/evidence.csv', { schema: csv }, async (request, reply) =>
-    sendFile(reply, ruleEvidenceFiles(await read(request.query)).csv),
+    sendFile(reply, await ruleEvidenceFile(await read(request.query), 'csv')),
   );
 }
 

@@ -69,32 +69,32 @@ function evidenceRow(host: HostFix): RecordOf<typeof RowSchema> {
   };
 }
 
-/** Excel needs the byte order mark to read UTF-8, and no cell can run as a formula. */
-const CSV = { header: true, bom: true, escape_formulas: true, quoted_match: ';', cast: { boolean: String } };
-
+/** The JSON file has the whole evidence, and the CSV file its rows. */
 export function evidenceFiles(fix: FixStatus) {
   const evidence = fixEvidence(fix);
   const name = `${fix.id.replaceAll(':', '-')}-evidence`;
-  return toFiles(name, evidence, {
-    rows: [...evidence.hypervisors, ...evidence.controllers],
-    columns: Object.keys(RowSchema.shape),
+  const columns = Object.keys(RowSchema.shape);
+  const lines = toCsvLines([...evidence.hypervisors, ...evidence.controllers], columns);
+  return { csv: csvFile(name, columns, lines), json: jsonFile(name, evidence) };
+}
+
+/** No cell can run as a formula. */
+export function toCsvLines(rows: readonly object[], columns: string[]): string {
+  return stringify([...rows], {
+    columns,
+    escape_formulas: true,
+    quoted_match: ';',
+    cast: { boolean: String },
   });
 }
 
-/** The JSON file has the whole evidence, and the CSV file its rows. Each is made only when it is read. */
-export function toFiles(
-  name: string,
-  evidence: object,
-  { rows, columns }: { rows: readonly object[]; columns: string[] },
-) {
-  return {
-    get csv() {
-      const content = stringify([...rows], { ...CSV, columns });
-      return { fileName: `${name}.csv`, type: 'text/csv; charset=utf-8', content };
-    },
-    get json() {
-      const content = `${JSON.stringify(evidence, null, 2)}\n`;
-      return { fileName: `${name}.json`, type: 'application/json', content };
-    },
-  };
+/** Excel needs the byte order mark to read UTF-8. */
+export function csvFile(name: string, columns: string[], lines: string) {
+  const content = stringify([columns], { bom: true }) + lines;
+  return { fileName: `${name}.csv`, type: 'text/csv; charset=utf-8', content };
+}
+
+export function jsonFile(name: string, evidence: object) {
+  const content = `${JSON.stringify(evidence, null, 2)}\n`;
+  return { fileName: `${name}.json`, type: 'application/json', content };
 }

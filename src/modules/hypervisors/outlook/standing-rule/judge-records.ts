@@ -16,21 +16,15 @@ export interface Period {
   readonly end: EpochMs;
 }
 
-/** The records that were open at any time in the period, with the newest update first. */
-export function judgeRecords(
+/** The records that were open at any time in the period, as they were at its end, with the newest update first. */
+export function recordsOfPeriod(
   records: readonly UpdateRecord[],
   { start, end }: Period,
   now: EpochMs,
-): JudgedRecord[] {
-  const known = records
+): UpdateRecord[] {
+  return records
     .filter((record) => start <= now && recordStart(record) < end && recordEnd(record) >= start)
-    .map((record) => (recordEnd(record) < end ? record : asStillOpen(record)));
-  const byMachine = Map.groupBy(known, ({ machine }) => machine);
-  return known
-    .map((record) => ({
-      ...record,
-      state: judgeRecord(record, byMachine.get(record.machine)!, Math.min(end, now)),
-    }))
+    .map((record) => (recordEnd(record) < end ? record : asStillOpen(record)))
     .toSorted(
       (a, b) =>
         b.firstSeen - a.firstSeen ||
@@ -38,6 +32,15 @@ export function judgeRecords(
         recordStart(b) - recordStart(a) ||
         byName(`${a.package ?? a.fix} ${a.version}`, `${b.package ?? b.fix} ${b.version}`),
     );
+}
+
+/** Returns the function that judges one of the records of a period. */
+export function judgeAmong(
+  records: readonly UpdateRecord[],
+  asOf: EpochMs,
+): (record: UpdateRecord) => JudgedRecord {
+  const byMachine = Map.groupBy(records, ({ machine }) => machine);
+  return (record) => ({ ...record, state: judgeRecord(record, byMachine.get(record.machine)!, asOf) });
 }
 
 export function isOpenRecord(record: UpdateRecord): boolean {

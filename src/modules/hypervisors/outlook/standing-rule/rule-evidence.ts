@@ -6,7 +6,7 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import { type EpochMs, formatInstants, type Present, toIso } from '../../../../common/time/instant.ts';
 import { endOfDay, instantOf, localDay } from '../../../../common/time/local-time.ts';
 import { withIsoDate } from '../../../../common/time/spellings.ts';
-import { flatMapInBatches } from '../../../../core/actions/listing.ts';
+import { flatMapInBatches, mapBatches } from '../../../../core/actions/listing.ts';
 import { describeReconstruction, RECONSTRUCTED } from '../../../../core/installation/reconstructed.ts';
 import { FIX_EVIDENCE } from '../../tables/fix-evidence.ts';
 import {
@@ -18,13 +18,14 @@ import {
   type UpdateRecord,
 } from '../../tables/security-updates.ts';
 import type { FactSource } from '../fleet/stored-facts.ts';
-import { toFiles } from '../required-fixes/evidence-files.ts';
+import { csvFile, jsonFile, toCsvLines } from '../required-fixes/evidence-files.ts';
 import {
   CLOSED_STATES,
   isOpenRecord,
   type JudgedRecord,
-  judgeRecords,
+  judgeAmong,
   type Period,
+  recordsOfPeriod,
 } from './judge-records.ts';
 import { describeScope, LIMIT_OF_PROOF } from './rule-report.ts';
 import { type MachineUnderRule, RULE_STATES, type RuleStatus } from './rule-status.ts';
@@ -134,8 +135,9 @@ export async function readPeriod(
   const to = days.to ?? localDay(now, zone);
   const from = days.from ?? localDay(Date.parse(to) - DEFAULT_DAYS * DAY_MS, 'UTC');
   const period = { start: instantOf(Date.parse(from), zone), end: endOfDay(to, zone) };
-  const records = judgeRecords(await readRecords(source, period.start, now), period, now);
-  return { ...period, from, to, records };
+  const known = recordsOfPeriod(await readRecords(source, period.start, now), period, now);
+  const judge = judgeAmong(known, Math.min(period.end, now));
+  return { ...period, from, to, records: await flatMapInBatches(known, (record) => [judge(record)]) };
 }
 
 /** Reads the open records, and those that have ended in the month of `start` or later. */
@@ -152,7 +154,8 @@ async function readRecords(source: Source, start: EpochMs, now: EpochMs): Promis
   }
   const tables = await Promise.all(months.map((monthStart) => source.rows(endedRecordsTable(monthStart))));
   const records = [...open, ...tables.flatMap((rows) => [...rows.values()])];
-  return [...new Map(records.map((record) => [recordKey(record), record])).values()];
+  const keyed = await flatMapInBatches(records, (record) => [[recordKey(record), record] as const]);
+  return [...new Map(keyed).values()];
 }
 
 /** Rows for the machines whose present state no record shows. */
@@ -172,7 +175,12 @@ function datesOfLists(machine: MachineUnderRule | undefined): Pick<UpdateRecord,
   return { listsAt, contentAt };
 }
 
-export function ruleEvidenceFiles(evidence: RuleEvidence) {
-  const table = { rows: [...evidence.updates, ...evidence.fixes], columns: Object.keys(RowSchema.shape) };
-  return toFiles(`security-updates-${evidence.from}-to-${evidence.to}`, evidence, table);
+export async function ruleEvidenceFile(evidence: RuleEvidence, format: 'csv' | 'json') {
+  const name = `security-updates-${evidence.from}-to-${evidence.to}`;
+  if (format === 'json') return jsonFile(name, evidence);
+  const columns = Object.keys(RowSchema.shape);
+  const parts = await mapBatches([...evidence.updates, ...evidence.fixes], (rows) =>
+    toCsvLines(rows, columns),
+  );
+  return csvFile(name, columns, parts.join(''));
 }

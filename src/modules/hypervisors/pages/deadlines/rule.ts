@@ -23,7 +23,7 @@ import {
   type RuleEvidence,
   readPeriod,
   readRuleEvidence,
-  ruleEvidenceFiles,
+  ruleEvidenceFile,
 } from '../../outlook/standing-rule/rule-evidence.ts';
 import { describeRule, RULE_PATH } from '../../outlook/standing-rule/rule-report.ts';
 import type { RuleStatus } from '../../outlook/standing-rule/rule-status.ts';
@@ -113,7 +113,7 @@ function listUnpatchedPeriods(
 
 export function ruleDownload(format: 'csv' | 'json'): PageHandler {
   return async ({ control, overview, query }) =>
-    ruleEvidenceFiles(await findEvidence(control, overview, query))[format];
+    ruleEvidenceFile(await findEvidence(control, overview, query), format);
 }
 
 function evidenceCard(visit: Visit, { from, to, note, ...evidence }: RuleEvidence): HtmlContent {

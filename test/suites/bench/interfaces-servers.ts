@@ -37,7 +37,7 @@ export async function* measureServers(hosts: number, rounds: number): AsyncItera
 }
 
 /** Runs the patching job for real, previews a night, and plans the outage of a rack. */
-export async function fillSite(site: ServerSite): Promise<Figure[]> {
+async function fillSite(site: ServerSite): Promise<Figure[]> {
   await site.restart();
   const figures = await measurePatchRun(site);
   await site.runJob('reboot-hypervisors');
@@ -52,7 +52,7 @@ export async function fillSite(site: ServerSite): Promise<Figure[]> {
   return figures;
 }
 
-export async function measurePatchRun(site: ServerSite): Promise<Figure[]> {
+async function measurePatchRun(site: ServerSite): Promise<Figure[]> {
   let requests = 0;
   const count = (message: unknown): void => {
     if (/^\/identity\/v3\/(users|projects)/.test((message as { request: IncomingMessage }).request.url ?? ''))
@@ -84,7 +84,7 @@ export async function measurePatchRun(site: ServerSite): Promise<Figure[]> {
   ];
 }
 
-export async function* measureAnswers(site: ServerSite, rounds: number): AsyncIterable<Figure> {
+async function* measureAnswers(site: ServerSite, rounds: number): AsyncIterable<Figure> {
   await site.restart();
   const afterStart = await timeRequest(site, '/compliance/findings');
   yield {
@@ -142,7 +142,7 @@ async function timeRequest({ request, cpuTimes }: ServerSite, path: string): Pro
 }
 
 /** The unrelated run sends one slow HTTP request in each step. */
-export async function measureOpenPages(site: ServerSite, path = '/compliance/findings'): Promise<Figure> {
+async function measureOpenPages(site: ServerSite, path = '/compliance/findings'): Promise<Figure> {
   let requests = 0;
   const slow = createServer((_, response) => {
     requests += 1;
@@ -205,7 +205,7 @@ async function openPage({ request }: ServerSite, path: string, signal: AbortSign
   });
 }
 
-export async function measureRoutes(site: ServerSite): Promise<Figure[]> {
+async function measureRoutes(site: ServerSite): Promise<Figure[]> {
   await site.restart();
   const subjects: Subjects = await findSubjects(site);
   const results: (RouteRequest & { status: number; stallMs: number })[] = [];

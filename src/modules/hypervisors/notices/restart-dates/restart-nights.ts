@@ -1,6 +1,6 @@
 /** The nights for which a restart can be announced. */
 
-import { DAY_MS } from '../../../../common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { firstOfEachOpening, type SiteWindow, windowAt } from '../../../../common/time/window.ts';
 import { LONG_AGO, SAME_RUN_MS } from '../../options/timetable.ts';
@@ -62,4 +62,19 @@ export function periodFrom(
 /** The start of the last night that ends by the due date, or `LONG_AGO` if there is none. */
 export function lastNightBefore(nights: readonly RestartNight[], dueAt = Infinity): EpochMs {
   return nights.findLast(({ end }) => end <= dueAt)?.start ?? LONG_AGO;
+}
+
+/** The last night in which a notice that expires at `until` meets the due date, if a new notice would come too late. */
+export function lastChanceOfNotice(
+  nights: readonly RestartNight[],
+  {
+    until,
+    dueAt,
+    noticeHours,
+  }: { readonly until: EpochMs; readonly dueAt: EpochMs; readonly noticeHours: number },
+): EpochMs | undefined {
+  const night = lastNightBefore(nights, Math.min(until, dueAt));
+  if (night === LONG_AGO) return undefined;
+  const endOfNewNotice = nights[0]!.start + noticeHours * HOUR_MS;
+  return lastNightBefore(nights, dueAt) < endOfNewNotice ? night : undefined;
 }

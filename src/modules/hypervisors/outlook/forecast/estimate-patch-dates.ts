@@ -28,16 +28,24 @@ export function estimatePatchDates(
 ): Map<string, PatchEstimate> {
   const estimates = new Map<string, PatchEstimate>();
   for (const hypervisor of hypervisors) {
-    if (needsSomebody(hypervisor)) estimates.set(hypervisor.name, estimateObstructed(hypervisor));
+    if (needsSomebody(hypervisor)) estimates.set(hypervisor.name, estimateObstructed(hypervisor, facts));
     else if (isPending(hypervisor))
       estimates.set(hypervisor.name, estimatePatchDate(hypervisor, forecast, facts));
   }
   return estimates;
 }
 
-function estimateObstructed({ obstacles }: HypervisorStatus): PatchEstimate {
+/** A server whose owner has to do something, such as unlock it, is not simply expected to end. */
+function estimateObstructed(
+  { name, obstacles }: HypervisorStatus,
+  { observed }: EstimateFacts,
+): PatchEstimate {
+  const { wait, requests } = observed.get(name) ?? {};
+  const hasRequest = (id = ''): boolean => wait === undefined && requests?.has(id) === true;
   const lasting = obstacles.filter(({ who }) => who !== 'nobody');
-  return lasting.every(({ code, who }) => code === 'device' && who === 'owner')
+  return lasting.every(
+    ({ code, who, server }) => code === 'device' && who === 'owner' && !hasRequest(server?.id),
+  )
     ? { kind: 'needs-somebody', awaitedServers: lasting.length }
     : NEEDS_SOMEBODY;
 }

@@ -14,6 +14,17 @@ import { STARTER_OPTIONS } from '../../../../support/starter-options.ts';
 const KERNEL = '6.1.0-30-amd64';
 const NEXT_KERNEL = '6.1.0-31-amd64';
 
+/** The daemon looks at the deadlines at 08:00. */
+async function passUntilMorningOf(
+  site: Awaited<ReturnType<typeof openDaemonSite>>,
+  day: number,
+): Promise<void> {
+  for (let today = new Date(site.world.now).getUTCDate() + 1; today <= day; today += 1) {
+    await site.skip(Date.UTC(2027, 0, today, 8) - site.world.now);
+    await site.pass(HOUR_MS / 3);
+  }
+}
+
 /** The first campaign is on Tuesday 12 January. */
 async function openSite(patchWithin: string) {
   const options = {
@@ -32,13 +43,7 @@ async function openSite(patchWithin: string) {
   offer(KERNEL);
   return Object.assign(site, {
     offer,
-    /** The daemon looks at the deadlines at 08:00. */
-    async passUntilMorningOf(day: number): Promise<void> {
-      for (let today = new Date(site.world.now).getUTCDate() + 1; today <= day; today += 1) {
-        await site.skip(Date.UTC(2027, 0, today, 8) - site.world.now);
-        await site.pass(HOUR_MS / 3);
-      }
-    },
+    passUntilMorningOf: (day: number) => passUntilMorningOf(site, day),
     warnings: () => site.mailsToOperators().filter(({ subject }) => /(will|may) miss|overdue/.test(subject)),
   });
 }
@@ -100,6 +105,54 @@ it('asks for no action while a hypervisor has time to wait for a GPU server to e
   expect([warning?.subject, more]).toEqual([expect.stringContaining('may miss'), []]);
   expect(warning?.text).toMatch(/^There is nothing to do yet\. hv1 is waiting for 1 server to end\./);
   expect(warning?.text).not.toMatch(/needs attention/i);
+});
+
+/** The restart is announced for Thursday 14 January, and the server is locked as that work begins. */
+async function lockAtLastMoment(patchWithin: string) {
+  const options = { rings: [], pollMs: 30_000, owners: { ask: true, otherwise: 'restart' } };
+  const campaign = { armed: true, window: 'nightly', schedule: '30 22 * * *', options };
+  const site = await openDaemonSite({
+    hosts: 2,
+    gpuNodes: ['hv1'],
+    jobs: { 'reboot-hypervisors': campaign },
+    more: { patchWithin },
+  });
+  const server = site.world.server('web-hv1-0')!;
+  // The simulator has planned the end of the server.
+  site.world.forget(server.id);
+  await passUntilMorningOf(site, 14);
+  site.onEvent('cordoned', () => Object.assign(server, { locked: true }));
+  await passUntilMorningOf(site, 15);
+  return Object.assign(site, { server });
+}
+
+it('keeps the notice of a server that is locked at the last moment, if a new one would miss the deadline', async () => {
+  const site = await lockAtLastMoment('5d');
+  expect(site.mailsToOwners().at(-1)?.text).toContain('Restart postponed until after Sat 16 Jan');
+
+  await passUntilMorningOf(site, 16);
+  site.server.locked = false;
+  await passUntilMorningOf(site, 17);
+
+  expect(site.patched()).toEqual(['hv1', 'hv2']);
+});
+
+it('withdraws that notice if there is time for a new one', async () => {
+  const site = await lockAtLastMoment('14d');
+
+  expect(site.mailsToOwners().at(-1)?.text).toContain('We will send you a new date');
+});
+
+it('does not take a GPU server that has to be unlocked for one that will end by itself', async () => {
+  const site = await lockAtLastMoment('5d');
+
+  await passUntilMorningOf(site, 16);
+
+  expect(site.mailsToOwners().at(-1)?.text).toContain('Please unlock');
+  const warnings = site.mailsToOperators().filter(({ subject }) => subject.includes(' miss '));
+  expect(warnings).not.toEqual([]);
+  for (const { text } of warnings) expect(text).toMatch(/^Action needed\..*openstack server unlock/s);
+  expect((await site.status()).facts[0]?.text).toContain('will be missed for hv1 unless somebody acts');
 });
 
 it('sends no warning when a repaired hypervisor is resumed after its deadline, and the next night patches it', async () => {

@@ -99,7 +99,7 @@ async function judgeMissedRestart(
   // Room comes and goes from day to day, and a new date would bind the campaign.
   const dependsOnRoom = entry?.kind === 'restart' && entry.cause === 'no-room';
   if (!isMissed && (isStillTonight || (dependsOnRoom && !isNew))) return undefined;
-  const next = await campaign.findNextNight(restart.hypervisor);
+  const next = await campaign.findNextNight(restart.hypervisor, isMissed ? restart.until : undefined);
   // An obstacle may still be removed before the announced night.
   if (!isMissed && (next === undefined || next < status.from + SAME_NIGHT_MS)) return undefined;
   const reason = chooseDelayReason(await campaign.findObstacles(restart.hypervisor));

@@ -27,8 +27,11 @@ export interface Occasion {
   /** A campaign has finished its night. */
   readonly campaign?: {
     readonly hypervisors: readonly string[];
-    /** The start of the night in which the hypervisor is now expected, if a date can be given. */
-    readonly findNextNight: (hypervisor: string) => Promise<EpochMs | undefined>;
+    /**
+     * The start of the night in which the hypervisor is now expected, if a date can be given. `until` is the end of a
+     * notice whose night was missed.
+     */
+    readonly findNextNight: (hypervisor: string, until?: EpochMs) => Promise<EpochMs | undefined>;
     /** The codes of what keeps the hypervisor from its reboot. */
     readonly findObstacles: (hypervisor: string) => Promise<readonly string[]>;
     readonly noticeHours: number;

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
+import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { nightTable } from '../../../../src/modules/hypervisors/tables/nights.ts';
 import { WATCHED_MACHINES } from '../../../../src/modules/hypervisors/tables/watched-machines.ts';
 import { crashGuest } from '../../../../src/simulation/cloud/crashes.ts';
@@ -59,6 +60,41 @@ describe('a kernel that freezes its hosts after three hours', () => {
     expect(site.events('reboot asked').map(({ hypervisor }) => hypervisor)).toEqual(['hv1', 'hv2']);
     expect(await site.engine.runs.list({ job: Object.keys(later)[0]!, limit: 9 })).toHaveLength(1);
   });
+});
+
+it.for([
+  ['the step reboot', { reboot: {} }],
+  ['the step reboot with options of its own', { reboot: { maxUptimeDays: 400 } }],
+  ['reboot-hypervisor', { job: { name: 'reboot-hypervisor', options: { hypervisor: '{{ target.name }}' } } }],
+] as const)(
+  'a stop is one item with the hosts that it holds, at a site that only uses %s',
+  async ([, step]) => {
+    const rack = { ...rebootOf('hv1', 'hv2', 'hv3', 'hv4'), steps: [step] };
+    const jobs = { rack: TUESDAY, 'reboot-hypervisor': { armed: true } };
+    const site = await openDaemonSite({ jobs, ownJobs: { rack }, more: { patchWithin: '14d' } });
+    site.world.state.faults.kernels = { [NEW_KERNEL]: { what: 'host freezes', seconds: 1800 } };
+
+    await site.pass(2 * HOUR_MS);
+
+    const { sections } = await site.status();
+    expect(JSON.stringify(sections.find(({ key }) => key === 'needs')?.items)).toContain(
+      '2 hosts are waiting',
+    );
+    expect(sections.find(({ key }) => key === 'needs')?.items).toHaveLength(1);
+  },
+);
+
+it('a YAML job with options of its own does not make hosts due beside a scheduled campaign', async () => {
+  const rack = { ...rebootOf('hv1', 'hv2', 'hv3'), steps: [{ reboot: { maxUptimeDays: 400 } }] };
+  const site = await openDaemonSite({
+    jobs: { rack: TUESDAY, 'reboot-hypervisors': WEDNESDAY },
+    ownJobs: { rack },
+  });
+
+  await site.skip(2 * HOUR_MS);
+
+  expect(site.patched()).toEqual(['hv1', 'hv2']);
+  expect((await site.engine.control.row(LAST_SEEN, 'hv3'))!.answer).toBeUndefined();
 });
 
 it('a YAML job gives an untried kernel only to the first ring', async () => {

@@ -64,8 +64,9 @@ function withNewestKernel(update: OpenUpdate, openUpdates: readonly OpenUpdate[]
   return openUpdates.findLast((other) => other.package === KERNEL && other.stage === update.stage) ?? update;
 }
 
-function adviseOn({ package: name, stage, isPassedOver: isSkippedByBootLoader }: OpenUpdate): string {
-  if (name === REPO_SNAPSHOT)
+function adviseOn(update: UpdateUnderRule): string {
+  const { package: name, stage, comesWithReboot, isPassedOver: isSkippedByBootLoader } = update;
+  if (name === REPO_SNAPSHOT || (stage === 'pending' && comesWithReboot))
     return `No reboot is planned. Check that ${CAMPAIGN_JOB} is armed and scheduled for it.`;
   if (isSkippedByBootLoader)
     return 'Its boot loader is pinned to an older kernel. Remove that pin, unless it avoids a faulty kernel.';

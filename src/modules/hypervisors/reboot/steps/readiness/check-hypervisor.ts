@@ -5,6 +5,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { loadReason } from '../../../names/reason.ts';
 import { readConsentsInForce } from '../../../notices/consent/steps/read-consent.ts';
@@ -20,7 +21,7 @@ import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { recordKinds } from '../../../tables/steps/record-seen.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import type { Refresh } from '../../../updates/package-managers/package-probe.ts';
-import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
+import { findNeedAgain, recordNeed } from '../../../updates/reboot-need/steps/find-need.ts';
 import { readBaseline } from '../../boot-checks/steps/reboot-baseline.ts';
 import type { RebootWork } from '../reboot-work.ts';
 import {
@@ -30,7 +31,7 @@ import {
   type ReadyToDrain,
   storeCheck,
 } from './check-result.ts';
-import { whyRingsHold } from './check-rings.ts';
+import { isPlannedByCampaign, whyRingsHold } from './check-rings.ts';
 import { readInputForOne } from './read-input-for-one.ts';
 import { readLastResort } from './read-last-resort.ts';
 import { checkReadiness } from './readiness.ts';
@@ -111,6 +112,7 @@ async function examineHypervisor(
 
   const fleet = await withRememberedKinds(scope, await ctx.cloud.trackedFleet([name]));
   await recordKinds(scope, fleet);
+  if (need.need === 'yes') await recordDue(work, scope, need);
   const exclusions = await relevantExclusions(ctx, scope);
   const allStopped = whyAllStopped(exclusions);
   if (allStopped !== undefined) return obstructed(allStopped);
@@ -157,6 +159,15 @@ async function examineHypervisor(
     unpauses: planned.unpauses,
     waitingRun: wait?.run,
   };
+}
+
+/** Where no campaign has checked the fleet, only this tells the views that the hypervisor is due, and that a stop holds it. */
+async function recordDue(work: RebootWork, scope: StepScope, need: RebootNeed): Promise<void> {
+  if (await isPlannedByCampaign(work, scope)) return;
+  const { ctx, name } = work;
+  const hasSchedule = ctx.scheduleOf?.(CAMPAIGN_JOB).cron !== undefined;
+  const replacesCampaign = ctx.acting && ctx.options.askedBy !== 'person' && !hasSchedule;
+  await recordNeed(ctx, scope, { name, need, at: scope.since.getTime(), replacesCampaign });
 }
 
 function obstructed(why: string, code?: ObstacleCode) {

@@ -56,7 +56,7 @@ export async function readRings(
 }
 
 /** A site's own job may start `reboot-hypervisor` too. */
-async function isPlannedByCampaign({ ctx }: RebootWork, { requestOf }: StepScope): Promise<boolean> {
+export async function isPlannedByCampaign({ ctx }: RebootWork, { requestOf }: StepScope): Promise<boolean> {
   const { kind, by } = ctx.trigger;
   return kind === 'run' && by !== undefined && (await requestOf(by))?.job === CAMPAIGN_JOB;
 }

@@ -1,6 +1,7 @@
 /** A hypervisor's need for a reboot from all sources: the host itself, its packages, its uptime and the requests of people. */
 
 import { shortName } from '../../../../../common/names.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import { isFulfilled } from '../../../machine/probes/external-signs.ts';
 import { parseBootTime } from '../../../machine/probes/host-boot.ts';
@@ -84,9 +85,11 @@ async function readOpenRequests(
   return openRequests;
 }
 
+type RunOnOneHost = Clients & { readonly options: NeedSettings & PackageSettings };
+
 /** Asks the one hypervisor on which a run works. If it needs no reboot any more, or somebody's help, every view learns that. */
 export async function findNeedAgain(
-  ctx: Clients & { readonly options: NeedSettings & PackageSettings },
+  ctx: RunOnOneHost,
   name: string,
   scope: CheckScope,
   refresh?: Refresh,
@@ -94,15 +97,30 @@ export async function findNeedAgain(
   const at = scope.now().getTime();
   const need = await findNeed(ctx, name, scope, { settings: ctx.options, refresh });
   const isNews = need.need === 'no' || (need.need === 'unclear' && need.isLasting);
-  if (!isNews) return need;
-  const seen = await scope.table(LAST_SEEN).get(name);
-  if (seen?.answer === undefined || seen.answer.at > at) return need;
-  const hasBooted =
-    need.need === 'no' && seen.answer.need !== 'unclear' && seen.answer.bootId !== need.bootId;
-  // A run with other options than the site's may judge the need differently, so it stores its answer only after a boot.
-  if (hasBooted || !overridesSiteOptions(ctx, ctx.options, 'need'))
-    scope
-      .table(LAST_SEEN)
-      .set(name, withAnswer(seen, need.need === 'no' ? { ...need, roles: seen.roles } : need, at));
+  if (isNews) await recordNeed(ctx, scope, { name, need, at });
   return need;
+}
+
+interface Answer {
+  readonly name: string;
+  readonly need: RebootNeed;
+  readonly at: EpochMs;
+  /** The site patches with this run's job, so its options count as the site's. */
+  readonly replacesCampaign?: boolean;
+}
+
+/** Stores what one hypervisor has answered outside a fleet check, unless a newer answer is stored. */
+export async function recordNeed(
+  ctx: RunOnOneHost,
+  { table }: CheckScope,
+  { name, need, at, replacesCampaign }: Answer,
+): Promise<void> {
+  const seen = await table(LAST_SEEN).get(name);
+  if (seen === undefined || (seen.answer?.at ?? 0) > at) return;
+  const { answer, roles } = seen;
+  const hasBooted =
+    need.need === 'no' && answer !== undefined && answer.need !== 'unclear' && answer.bootId !== need.bootId;
+  // A run with other options than the site's may judge the need differently, so it stores its answer only after a boot.
+  if (hasBooted || replacesCampaign || !overridesSiteOptions(ctx, ctx.options, 'need'))
+    table(LAST_SEEN).set(name, withAnswer(seen, need.need === 'no' ? { ...need, roles } : need, at));
 }

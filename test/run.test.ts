@@ -184,6 +184,6 @@ it('npm test counts a skipped test only if it is in its tier', () => {
   ]);
 });
 
-it('gives property tests the same values in every run', () => {
-  expect(fc.sample(fc.nat(), 5)).toEqual(fc.sample(fc.nat(), 5));
+it('gives property tests the same values in every run', async () => {
+  expect(await fc.sample(fc.nat(), { numRuns: 5 })).toEqual(await fc.sample(fc.nat(), { numRuns: 5 }));
 });

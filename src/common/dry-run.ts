@@ -6,9 +6,7 @@ import { joinClauses } from './text/sentence.ts';
 
 /** Where a job may act: everywhere, nowhere, or within certain aggregates or projects. */
 export type Armed =
-  | boolean
-  | { readonly aggregates: readonly string[] }
-  | { readonly projects: readonly string[] };
+  boolean | { readonly aggregates: readonly string[] } | { readonly projects: readonly string[] };
 
 export type Acting =
   | { readonly acting: true }

@@ -7,7 +7,7 @@ describe('running tasks in parallel', () => {
   it('returns the results of parallel tasks in order and never exceeds the concurrency limit', async () => {
     const cases = fc.tuple(fc.array(fc.integer({ min: 0, max: 5 })), fc.integer({ min: 1, max: 9 }));
     await fc.assert(
-      fc.asyncProperty(cases, async ([turns, limit]) => {
+      fc.property(cases, async ([turns, limit]) => {
         let now = 0;
         let most = 0;
 

@@ -69,10 +69,10 @@ describe('formatting a duration', () => {
     expect(formatEstimate(6 * MINUTE)).toBe('~6 min');
   });
 
-  it('formats any duration with the largest unit that fits, and with a rounding error of at most the next smaller unit', () => {
+  it('formats any duration with the largest unit that fits, and with a rounding error of at most the next smaller unit', async () => {
     const size: Record<string, number> = { ms: 1, s: SECOND, min: MINUTE, h: HOUR, days: DAY };
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 100 * DAY }), (ms) => {
         const parts = [...formatDuration(ms).matchAll(/(\d+) (\w+)/g)].map(
           ([, n, unit]) => [Number(n), unit!] as const,

@@ -29,7 +29,7 @@ export async function* readLog(
   run: string,
   { start = 0, end = Number.POSITIVE_INFINITY } = {},
 ): AsyncGenerator<{ readonly text: Buffer; readonly next: number }> {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const chunk = await logs.readMerged(run, at, Math.min(CHUNK_BYTES, end - at));
     if (chunk.text.length === 0) return;
     yield chunk;

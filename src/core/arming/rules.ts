@@ -9,8 +9,7 @@ export type PartialArming = Exclude<Armed, boolean>;
 
 /** Where the subject of an act lies. `why` is a clause, such as `hv05 is in no armed aggregate`. */
 export type Placement =
-  | { readonly kind: 'inside' }
-  | { readonly kind: 'outside' | 'unknown'; readonly why: string };
+  { readonly kind: 'inside' } | { readonly kind: 'outside' | 'unknown'; readonly why: string };
 
 export const INSIDE: Placement = { kind: 'inside' };
 

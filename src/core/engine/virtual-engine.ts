@@ -123,7 +123,7 @@ export async function openVirtualEngine<Clients extends object>(
 
   /** Resolves when every active run waits for time or for the simulated world. */
   async function settle(signal: AbortSignal | undefined): Promise<void> {
-    for (let idle = 0; idle < IDLE_TURNS; ) {
+    for (let idle = 0; idle < IDLE_TURNS;) {
       await turn();
       signal?.throwIfAborted();
       // A run is still working unless it is in a pause or is waiting for the simulated world.

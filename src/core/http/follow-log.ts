@@ -61,7 +61,7 @@ export async function* followLog(
 /** One event per line; `at` is the byte offset of the first. */
 function eventsOf(lines: Buffer, at: number): string {
   const events: string[] = [];
-  for (let start = 0; start < lines.length; ) {
+  for (let start = 0; start < lines.length;) {
     const end = lines.indexOf(NEWLINE, start) + 1;
     events.push(`id: ${at + end}\ndata: ${lines.toString('utf8', start, end - 1)}\n\n`);
     start = end;

@@ -2,8 +2,7 @@
 import { Cancelled, CancelledInDoubt, StepFailed } from '../engine/errors.ts';
 
 export type TriedStep<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly error: Error };
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: Error };
 
 /** Options for cleanup steps: they keep trying even if a service is down for most of an hour. */
 export const CLEANUP = { effect: 'idempotent', retry: { tries: 60 } } as const;

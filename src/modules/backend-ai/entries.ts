@@ -90,7 +90,7 @@ async function passOverIncompleteReleases(
 ): Promise<{ readonly hops: readonly Hop[]; readonly passedOver: readonly string[] } | Refusal> {
   const ends = { from: planned[0]!.from, to: planned.at(-1)!.to };
   const passedOver: string[] = [];
-  for (let hops = planned; ; ) {
+  for (let hops = planned; ;) {
     const hop = await findFirst(hops, async ({ to }) => (await shippedBy(to)).revisions.length === 0);
     if (hop === undefined) return { hops, passedOver };
     if (hop.to === ends.to)

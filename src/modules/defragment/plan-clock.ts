@@ -11,7 +11,7 @@ export function endsOf<M extends Timed>(
 ): ReadonlyMap<M, number> {
   const order = new MoveOrder(waves, rules);
   const ends = new Map<M, number>();
-  for (let now = 0; ; ) {
+  for (let now = 0; ;) {
     const begun = order.next();
     order.begin(begun);
     for (const move of begun) ends.set(move, now + move.seconds);

@@ -2,13 +2,7 @@
 
 /** The operation that a failure affects. */
 export type FaultyOperation =
-  | 'migration'
-  | 'arrival'
-  | 'connection'
-  | 'guest'
-  | 'abort'
-  | 'reboot'
-  | 'cordon';
+  'migration' | 'arrival' | 'connection' | 'guest' | 'abort' | 'reboot' | 'cordon';
 
 interface FailureMode {
   readonly on: FaultyOperation;

@@ -35,9 +35,7 @@ export interface DemoSettings {
 
 /** The visitor's file that takes the place of the two days. `feed` is an entry of `feeds` in the configuration. */
 export type OwnInput =
-  | { readonly kind: 'fleet' }
-  | { readonly kind: 'jobs' }
-  | { readonly kind: 'feed'; readonly feed: object };
+  { readonly kind: 'fleet' } | { readonly kind: 'jobs' } | { readonly kind: 'feed'; readonly feed: object };
 
 /** The moment at which the demo has killed the daemon, and the migration that was under way. */
 export interface StagedCrash {

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { PermanentError } from '../../../src/common/errors.ts';
 import { asTyped, quoteArguments, shellQuote } from '../../../src/common/text/shell-quote.ts';
 
-it('quotes any arguments so that a shell reads them back unchanged', () => {
+it('quotes any arguments so that a shell reads them back unchanged', async () => {
   const word = fc.string({
     unit: fc.oneof(
       fc.constantFrom("'", '"', '\\', '$', '`', '\n', ' ', '!', '~', '*'),
@@ -13,7 +13,7 @@ it('quotes any arguments so that a shell reads them back unchanged', () => {
     ),
   });
 
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(
         word.filter((text) => !text.includes('\0')),

@@ -112,12 +112,12 @@ it.each([
   expect(deadlineFrom(text, { now: NOW, zone: 'UTC' })).toEqual({ fault: expect.stringContaining(reason) });
 });
 
-it('reads back the times and days that Nightshift prints, in every time zone', () => {
+it('reads back the times and days that Nightshift prints, in every time zone', async () => {
   const minutesFromNow = fc.integer({ min: -500_000, max: 500_000 });
   const zones = fc.constantFrom('UTC', ...Intl.supportedValuesOf('timeZone'));
   const repeatedHour = (Date.parse('2027-11-07T07:30Z') - NOW.getTime()) / 60_000;
 
-  fc.assert(
+  await fc.assert(
     fc.property(minutesFromNow, zones, fc.boolean(), (minutes, zone, isBrief) => {
       const at = NOW.getTime() + minutes * 60_000;
       const readBack = (format: typeof formatDay) =>

@@ -43,8 +43,8 @@ it.each([
   expect(parseIso(text)).toBeUndefined();
 });
 
-it('reads any instant as JavaScript writes it, also without separators', () => {
-  fc.assert(
+it('reads any instant as JavaScript writes it, also without separators', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: Date.UTC(9999, 0) }), (instant) => {
       const text = new Date(instant).toISOString();
       expect([text, text.replaceAll(/[:-]/g, '')].map(parseIso)).toEqual([instant, instant]);

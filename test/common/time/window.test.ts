@@ -170,18 +170,18 @@ describe('windowAt', () => {
     expect(windowAt(window, 'UTC', new Date('2026-11-24T23:00Z'))).toEqual({ mayStart: false });
   });
 
-  it('a maintenance window is always open if each day ends when the next one begins', () => {
+  it('a maintenance window is always open if each day ends when the next one begins', async () => {
     const window = { ...everyNight, open: '00:00', startBy: '00:00', backBy: '00:00' };
 
-    fc.assert(
+    await fc.assert(
       fc.property(instants, (now) => {
         expect(windowAt(window, 'Europe/London', now).mayStart).toBe(true);
       }),
     );
   });
 
-  it('the maintenance window calculation agrees with a reference implementation that checks every minute', () => {
-    fc.assert(
+  it('the maintenance window calculation agrees with a reference implementation that checks every minute', async () => {
+    await fc.assert(
       fc.property(windows, zones, instants, (window, zone, now) => {
         const state = windowAt(window, zone, now);
 
@@ -328,10 +328,10 @@ describe('firstOfEachOpening', () => {
   /** The clocks change ten days later. */
   const from = Date.parse('2026-10-15T00:00Z');
 
-  it('finds the same starts as a look at the window at each of them', () => {
+  it('finds the same starts as a look at the window at each of them', async () => {
     const minutes = fc.uniqueArray(fc.nat(20 * 24 * 60), { maxLength: 60, size: 'max' });
     const times = fc.constantFrom(nightly, everyNight, { ...everyNight, startBy: '22:00', backBy: '22:00' });
-    fc.assert(
+    await fc.assert(
       fc.property(times, minutes, (window, offsets) => {
         const starts = offsets.map((minute) => from + minute * 60_000).toSorted((a, b) => a - b);
         const allowed = starts.flatMap((start) => {

@@ -132,10 +132,10 @@ describe('endOfWork', () => {
     expect(end('2026-11-20T09:00Z', '2wd', { ...LONDON, holidays })).toBe('2026-11-22T17:00Z');
   });
 
-  it('a due date always falls on a working day, is never before the start date, and moves later as the number of days grows', () => {
+  it('a due date always falls on a working day, is never before the start date, and moves later as the number of days grows', async () => {
     const start = fc.date({ min: new Date('2020-01-01'), max: new Date('2060-01-01'), noInvalidDate: true });
     const zone = fc.constantFrom('Europe/London', 'Pacific/Kiritimati', 'America/St_Johns', 'UTC');
-    fc.assert(
+    await fc.assert(
       fc.property(start, zone, fc.integer({ min: 1, max: 60 }), (from, place, count) => {
         const time = { ...LONDON, zone: place };
         const due = endOfWork(from, { count, working: true }, time);

@@ -289,12 +289,7 @@ it('a fully armed job gets its clients as they are, and so makes no further requ
 
 it('a member of ctx does not compile without a rule', () => {
   type Module =
-    | typeof aiFactory
-    | typeof edpm
-    | typeof hypervisors
-    | typeof openstack
-    | typeof osism
-    | typeof patching;
+    typeof aiFactory | typeof edpm | typeof hypervisors | typeof openstack | typeof osism | typeof patching;
   type KeysOf<Rules> = Rules extends unknown ? keyof Rules : never;
   type Ruled = keyof typeof CLIENT_RULES | KeysOf<ReturnType<Module['open']>['rules']>;
   expectTypeOf<Exclude<keyof Clients, Ruled>>().toBeNever();

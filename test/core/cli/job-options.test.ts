@@ -96,7 +96,7 @@ it('passes string options unchanged to every built-in job', async () => {
   });
   expect(options.length).toBeGreaterThan(20);
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...options), typedTexts, ({ name, schema }, text) => {
       expect(valuesOf(parseOptionFlag(`${name}=${text}`), schema)).toEqual({ [name]: text });
     }),

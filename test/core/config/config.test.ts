@@ -844,7 +844,7 @@ jobs:
     })).value;
 
     await fc.assert(
-      fc.asyncProperty(fc.dictionary(fc.constantFrom(...keys), values), async (content) => {
+      fc.property(fc.dictionary(fc.constantFrom(...keys), values), async (content) => {
         const error: unknown = await read(JSON.stringify(content)).catch((error: unknown) => error);
 
         if (!(error instanceof Error)) return;

@@ -52,8 +52,8 @@ describe('dueInstants', () => {
     },
   );
 
-  it('the scheduled times agree with a reference implementation that checks every minute', () => {
-    fc.assert(
+  it('the scheduled times agree with a reference implementation that checks every minute', async () => {
+    await fc.assert(
       fc.property(expressions, nights, (cron, [zone, evening]) => {
         const after = new Date(evening);
         const upTo = new Date(after.getTime() + 2 * 86_400_000);
@@ -205,8 +205,8 @@ describe('a schedule that was missed in a maintenance window', () => {
 describe('planTick', () => {
   const hourly = { cron: '0 * * * *', zone: 'UTC', overlap: 'skip' } as const;
 
-  it('starts at most the most recent missed scheduled run, and reports the other missed runs', () => {
-    fc.assert(
+  it('starts at most the most recent missed scheduled run, and reports the other missed runs', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 72 }),
         fc.constantFrom('none' as const, 'last' as const),

@@ -50,7 +50,7 @@ function write(machine: string, text: string): void {
 
 async function logOn(engine: Engine, chunkBytes = 2 ** 24): Promise<string> {
   const chunks: Buffer[] = [];
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const { text, next } = await engine.logs.readMerged(run, at, chunkBytes);
     if (text.length === 0) return Buffer.concat(chunks).toString();
     chunks.push(text);

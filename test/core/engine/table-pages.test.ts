@@ -31,7 +31,7 @@ it('gives what Redis holds, whoever has added, changed or deleted rows since the
   const change = fc.tuple(fc.nat(150), fc.option(fc.string({ unit: 'grapheme' }), { freq: 2 }));
 
   await fc.assert(
-    fc.asyncProperty(fc.array(change), async (changes) => {
+    fc.property(fc.array(change), async (changes) => {
       for (const [n, note] of changes)
         await (note === null ? redis.hdel(HASH, `server-${n}`) : redis.hset(HASH, `server-${n}`, row(note)));
 

@@ -167,11 +167,11 @@ describe('an outage', () => {
     expect(outage).toEqual({ since: NOW - MINUTE_MS, isAlarming: true });
   });
 
-  it('has exactly one all-clear after each alarm', () => {
+  it('has exactly one all-clear after each alarm', async () => {
     const stretches = fc.array(
       fc.tuple(fc.nat(20), fc.nat(6)).map(([bad, good]) => 'x'.repeat(bad) + '.'.repeat(good)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(stretches, (looks) => {
         expect(play(`${looks.join('')}....`).join(';')).toMatch(/^(alarm at \d+;all-clear at \d+;?)*$/);
       }),

@@ -54,7 +54,7 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
       (await host.run(['sh', '-c', 'printf "%s|" "$@" | base64', 'sh', ...words], { timeoutMs: 60_000 }))
         .stdout;
     const signs = fc.constantFrom(...'\\\'"!$`%#;&|()<>{}[]*?~^ \n\ta0é'.split(''));
-    const samples = fc.sample(fc.string({ unit: signs }), 400);
+    const samples = await fc.sample(fc.string({ unit: signs }), { numRuns: 400 });
     const unencoded = samples.filter((word) => !/[\\!\n\t]/.test(word));
 
     expect((await host.run(['printenv', 'SHELL'], { timeoutMs: 60_000 })).stdout).toContain(shell);

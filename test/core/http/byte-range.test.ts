@@ -23,10 +23,10 @@ describe('parseRange', () => {
     expect(parseRange(header, 10)).toEqual(range);
   });
 
-  it('returns only byte ranges that are not empty and lie within the file', () => {
+  it('returns only byte ranges that are not empty and lie within the file', async () => {
     const number = fc.option(fc.nat(50), { nil: '' });
 
-    fc.assert(
+    await fc.assert(
       fc.property(number, number, fc.nat(40), (first, last, size) => {
         const range = parseRange(`bytes=${first}-${last}`, size);
         if (range === undefined || range === 'none') return;

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { readCursor, writeCursor } from '../../../src/core/http/cursor.ts';
 
 describe('a cursor', () => {
-  it('a page cursor is unchanged after encoding and decoding', () => {
-    fc.assert(
+  it('a page cursor is unchanged after encoding and decoding', async () => {
+    await fc.assert(
       fc.property(fc.record({ atMs: fc.maxSafeNat(), id: fc.string() }), (position) => {
         expect(readCursor(writeCursor(position))).toEqual(position);
       }),
@@ -19,7 +19,7 @@ describe('a cursor', () => {
     },
   );
 
-  it('decoding a cursor never throws, whatever the input', () => {
-    fc.assert(fc.property(fc.string(), (text) => void readCursor(text)));
+  it('decoding a cursor never throws, whatever the input', async () => {
+    await fc.assert(fc.property(fc.string(), (text) => void readCursor(text)));
   });
 });

@@ -252,7 +252,7 @@ async function fire({
 }
 
 it(`the API answers ${REQUESTS} random requests without an internal error`, async () => {
-  const shots = fc.sample(shot, REQUESTS);
+  const shots = await fc.sample(shot, { numRuns: REQUESTS });
   const statuses = new Map<number, number>();
   const faults: unknown[] = [];
 

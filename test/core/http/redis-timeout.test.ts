@@ -84,7 +84,7 @@ describe('a Redis query with a timeout', () => {
     async function probeBehindSlowPages(): Promise<void> {
       for (let page = 0; page < 5; page += 1) {
         await new Promise((resolve) => setImmediate(resolve));
-        for (const end = performance.now() + QUICK.silenceMs; performance.now() < end; );
+        for (const end = performance.now() + QUICK.silenceMs; performance.now() < end;);
       }
     }
     const ask = withRedisTimeout({ probe: probeBehindSlowPages, ...QUICK });

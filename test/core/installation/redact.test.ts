@@ -104,8 +104,8 @@ describe('a registered secret', () => {
     );
   });
 
-  it('a secret never appears in the log, whatever text surrounds it', () => {
-    fc.assert(
+  it('a secret never appears in the log, whatever text surrounds it', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ minLength: 6, unit: 'grapheme' }),
         fc.string(),

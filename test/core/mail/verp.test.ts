@@ -41,8 +41,8 @@ describe('the VERP envelope sender', () => {
     expect(readerIn(OURS, 'Patchd+B=Alice=Site.example@EXAMPLE.ORG')).toBe('Alice@Site.example');
   });
 
-  it('decodes any recipient from its VERP address', () => {
-    fc.assert(
+  it('decodes any recipient from its VERP address', async () => {
+    await fc.assert(
       fc.property(fc.emailAddress(), (reader) => {
         const sender = bounceAddress(OURS, reader);
         expect(readerIn(OURS, sender)).toBe(sender === OURS ? undefined : reader);

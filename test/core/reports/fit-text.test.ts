@@ -32,9 +32,12 @@ it.each(['nightshift', 'sudo -u ns nightshift', 'npx nightshift -c a.yaml'])(
   },
 );
 
-it('a shell reads the same arguments from a wrapped command', () => {
+it('a shell reads the same arguments from a wrapped command', async () => {
   const word = fc.oneof(fc.stringMatching(/^--[a-z]{1,9}$/), fc.stringMatching(/^[a-z '"\\$~-]{1,16}$/));
-  const commands = fc.sample(fc.array(word, { minLength: 1, maxLength: 12 }), { numRuns: 200, seed: 1 });
+  const commands = await fc.sample(fc.array(word, { minLength: 1, maxLength: 12 }), {
+    numRuns: 200,
+    seed: 1,
+  });
   const script = commands.flatMap((words) => fitCommand('  ', `printf '%s\\n' ${asTyped(words)}`, 40));
 
   const printed = execFileSync('sh', { input: script.join('\n'), encoding: 'utf8' });

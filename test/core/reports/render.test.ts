@@ -96,12 +96,12 @@ describe('a report on the terminal', () => {
     expect(String(said)).toBe('server|show|one two three four five six seven eight|nova-compute|');
   });
 
-  it('loses no word and fits any width', () => {
+  it('loses no word and fits any width', async () => {
     const word = fc.oneof(fc.stringMatching(/^[a-z0-9.-]{1,12}$/), fc.constantFrom('計算機', 'é'));
     const words = (maxLength: number) =>
       fc.array(word, { minLength: 1, maxLength }).map((all) => all.join(' '));
     const items = fc.array(fc.record({ subject: words(4), text: words(30) }), { minLength: 1, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(words(20), items, fc.integer({ min: 30, max: 120 }), (headline, all, width) => {
         const sections = [{ key: 'a', title: 'Title', items: all }];
 

@@ -95,11 +95,11 @@ describe('a table that is too wide', () => {
     ]);
   });
 
-  it('a table keeps every word at any width, and is wider than the terminal only if a single word is too long', () => {
+  it('a table keeps every word at any width, and is wider than the terminal only if a single word is too long', async () => {
     const word = fc.stringMatching(/^[a-z0-9~-]{1,12}$/);
     const text = fc.array(word, { minLength: 1, maxLength: 12 }).map((words) => words.join(' '));
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(word, word, text), { minLength: 1 }),
         fc.integer({ min: 30, max: 90 }),

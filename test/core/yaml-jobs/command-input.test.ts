@@ -48,10 +48,10 @@ function masked(stdin: string, secret: string, prelude = ''): string {
   return spawnSync(program!, args, { input, encoding: 'utf8', maxBuffer: Infinity }).stdout;
 }
 
-it('masks short and long lines alike, wherever the secret is', () => {
+it('masks short and long lines alike, wherever the secret is', async () => {
   const secrets = fc.constantFrom('hunter2', String.raw` a\n.*[&%s'é`, '0000', 'long'.repeat(100));
   const gaps = fc.array(fc.oneof(fc.nat(700), fc.integer({ min: 250, max: 275 })), { minLength: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(secrets, gaps, (secret, lengths) => {
       const texts = lengths.map((length) => ''.padEnd(length, String.raw` %d\ü`));
       expect(masked(texts.join(secret), secret)).toBe(`${texts.join('[secret]')}\n`);

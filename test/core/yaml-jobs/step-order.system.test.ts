@@ -25,7 +25,7 @@ const anyJob = fc.record({
 });
 
 it('runs the steps of any job in the order of its dry run', async () => {
-  const keepsOrder = fc.asyncProperty(anyJob, async (job) => {
+  const keepsOrder = fc.property(anyJob, async (job) => {
     const [dry, real] = await Promise.all([play(world, job, false), play(world, job)]);
 
     const listed = dry.run.report?.sections

@@ -10,8 +10,8 @@ const texts = fc.oneof(
     .map((parts) => parts.join('')),
 );
 
-it('inserts any text into a template unchanged', () => {
-  fc.assert(
+it('inserts any text into a template unchanged', async () => {
+  await fc.assert(
     fc.property(texts, (reason) => {
       const values = new Map([['options.reason', reason]]);
 

@@ -78,10 +78,10 @@ describe('planning the upgrade path', () => {
     expect(wayOf(from, wanted, PUBLISHED)).toBe(why);
   });
 
-  it('never skips a release or a release series, for any set of published releases', () => {
+  it('never skips a release or a release series, for any set of published releases', async () => {
     const release = fc.record({ line: fc.integer({ min: 1, max: 12 }), patch: fc.nat(12) });
     const names = fc.uniqueArray(release, { minLength: 2, maxLength: 40, selector: nameOf });
-    fc.assert(
+    await fc.assert(
       fc.property(names, fc.nat(), fc.nat(), fc.boolean(), (all, one, other, shortest) => {
         const sorted = all.toSorted((a, b) => a.line - b.line || a.patch - b.patch);
         const [from, wanted] = [one % all.length, other % all.length].toSorted((a, b) => a - b);

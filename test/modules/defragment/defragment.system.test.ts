@@ -373,7 +373,7 @@ describe('planDefragmentation', () => {
 });
 
 /** One of them needs a temporary move. */
-const TINY = fc.sample(smallFleets({ hypervisors: [3, 5], servers: [5, 7] }), { seed: 7, numRuns: 60 });
+const TINY = await fc.sample(smallFleets({ hypervisors: [3, 5], servers: [5, 7] }), { seed: 7, numRuns: 60 });
 
 describe('planDefragmentation on small pools', () => {
   it.each(TINY.map((fleet, i) => ({ pool: i + 1, fleet })))(
@@ -396,8 +396,8 @@ describe('planDefragmentation on any fleet', () => {
   const budgets = fc.constantFrom(3, 8, Infinity);
   const runs = { numRuns: 60 };
 
-  it('every defragmentation plan is valid, has correct totals, and stays within the migration limit and the upper bound on empty hypervisors', () => {
-    fc.assert(
+  it('every defragmentation plan is valid, has correct totals, and stays within the migration limit and the upper bound on empty hypervisors', async () => {
+    await fc.assert(
       fc.property(fleets, budgets, (fleet, maxMoves) => {
         const plan = planOf(fleet, { maxMoves });
         expect(checkPlan(fleet, plan, { ...POLICY, maxMoves }).violations).toEqual([]);
@@ -410,8 +410,8 @@ describe('planDefragmentation on any fleet', () => {
     );
   });
 
-  it('with the preferences of a campaign, moves no server to a closed hypervisor or to a member of its soft group', () => {
-    fc.assert(
+  it('with the preferences of a campaign, moves no server to a closed hypervisor or to a member of its soft group', async () => {
+    await fc.assert(
       fc.property(fleets, (fleet) => {
         const members = fleet.servers.filter((_, i) => i % 4 === 0).map(({ id }) => id);
         const group = { id: 'soft', policy: 'soft-anti-affinity', maxPerHost: 1, members } as const;
@@ -431,8 +431,8 @@ describe('planDefragmentation on any fleet', () => {
     );
   });
 
-  it('correctly counts the servers that do not fit on any other hypervisor in use', () => {
-    fc.assert(
+  it('correctly counts the servers that do not fit on any other hypervisor in use', async () => {
+    await fc.assert(
       fc.property(fleets, (fleet) => {
         const plan = planDefragmentation(fleet, POLICY, { isOver: () => false });
         const end = after(fleet, plan);
@@ -449,8 +449,8 @@ describe('planDefragmentation on any fleet', () => {
     );
   });
 
-  it('never moves more memory per emptied hypervisor than maxGibPerHypervisor allows', () => {
-    fc.assert(
+  it('never moves more memory per emptied hypervisor than maxGibPerHypervisor allows', async () => {
+    await fc.assert(
       fc.property(fleets, fc.integer({ min: 1, max: 40 }), (fleet, gib) => {
         const plan = planOf(fleet, { maxGibPerHypervisor: gib });
         const moved = new Set(plan.waves.flat().map(({ server }) => server));
@@ -463,8 +463,8 @@ describe('planDefragmentation on any fleet', () => {
     );
   });
 
-  it('the defragmentation planner never empties fewer hypervisors than a greedy algorithm', () => {
-    fc.assert(
+  it('the defragmentation planner never empties fewer hypervisors than a greedy algorithm', async () => {
+    await fc.assert(
       fc.property(fleets, budgets, (fleet, maxMoves) => {
         const plan = planOf(fleet, { maxMoves });
         expect(plan.emptied.length).toBeGreaterThanOrEqual(emptiedByGreedy(fleet, maxMoves));
@@ -487,9 +487,9 @@ describe('planDefragmentation on any fleet', () => {
     { kind: 'realistic', some: realistic, numRuns: 25 },
   ])(
     'plans no further migrations for a $kind fleet that it has already defragmented, even if the first search was interrupted',
-    ({ some, numRuns }) => {
+    async ({ some, numRuns }) => {
       const patience = fc.constantFrom(0, 3, 40, Infinity);
-      fc.assert(
+      await fc.assert(
         fc.property(some, policies, fc.constantFrom(1, 20), patience, (fleet, policy, iterations, asked) => {
           let asks = 0;
           const first = planDefragmentation(
@@ -508,8 +508,8 @@ describe('planDefragmentation on any fleet', () => {
     },
   );
 
-  it('returns the same defragmentation plan for the same seed', () => {
-    fc.assert(
+  it('returns the same defragmentation plan for the same seed', async () => {
+    await fc.assert(
       fc.property(fleets, fc.nat(), (fleet, seed) => {
         expect(planOf(fleet, { seed })).toEqual(planOf(fleet, { seed }));
       }),

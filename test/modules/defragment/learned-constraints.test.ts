@@ -147,8 +147,8 @@ describe('learnConstraints', () => {
     };
   }
 
-  it('never lets the planner repeat a migration that Nova has refused', () => {
-    fc.assert(
+  it('never lets the planner repeat a migration that Nova has refused', async () => {
+    await fc.assert(
       fc.property(anySite, anyMoves, ({ aggregates, told }, moves) => {
         const ways = tried(...moves);
         const may = moveChecker(aggregates, told, ways);
@@ -157,8 +157,8 @@ describe('learnConstraints', () => {
     );
   });
 
-  it('learning from refused migrations never allows a migration that was forbidden before', () => {
-    fc.assert(
+  it('learning from refused migrations never allows a migration that was forbidden before', async () => {
+    await fc.assert(
       fc.property(anySite, anyMoves, ({ aggregates, told }, moves) => {
         const ways = tried(...moves);
         const [before, after] = [

@@ -205,9 +205,9 @@ describe('MoveOrder on any plan', () => {
     size: 'max',
   });
 
-  it('the order of migrations never overfills a hypervisor, respects the concurrency limits, and never deadlocks', () => {
+  it('the order of migrations never overfills a hypervisor, respects the concurrency limits, and never deadlocks', async () => {
     let moves = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fleets, wishes, limits, ends, fc.boolean(), (fleet, wishes, limits, ends, mayFail) => {
         const waves = wishes === null ? planned(fleet, limits) : shuffled(fleet, wishes, limits);
         moves += waves.flat().length;

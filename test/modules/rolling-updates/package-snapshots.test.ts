@@ -35,9 +35,9 @@ it.each([
   },
 );
 
-it('snapshots with dates in their names are ordered by date', () => {
+it('snapshots with dates in their names are ordered by date', async () => {
   const day = fc.nat(30_000);
-  fc.assert(
+  await fc.assert(
     fc.property(day, day, fc.constantFrom('', '-', '/'), (now, wanted, separator) => {
       const nameOf = (n: number) =>
         new Date(n * 86_400_000).toISOString().slice(0, 10).replaceAll('-', separator);

@@ -251,9 +251,9 @@ describe('a rolling update with random failures', () => {
     machine,
   });
 
-  it('a rolling update never takes an action that would cost a cluster its quorum', () => {
+  it('a rolling update never takes an action that would cost a cluster its quorum', async () => {
     let actions = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(clusters, fc.array(event, { maxLength: 60 }), (clusters, events) => {
         const world = new World(clusters);
         let turn: MachineAction | undefined;
@@ -281,8 +281,8 @@ describe('a rolling update with random failures', () => {
     expect(actions).toBeGreaterThan(100);
   });
 
-  it('a rolling update updates every machine once all cluster members are healthy', () => {
-    fc.assert(
+  it('a rolling update updates every machine once all cluster members are healthy', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(machine, { minLength: 3 }), machine, (members, ill) => {
         const world = new World([members]);
         world.sick.add(ill);

@@ -73,7 +73,7 @@ it.each([
   expect(compare(code, value, option)).toBe(result);
 });
 
-it('never changes the calls of a script without saying so, whatever its arguments and values', () => {
+it('never changes the calls of a script without saying so, whatever its arguments and values', async () => {
   const quoted = ['"X"', "'X'", '"$A X"', '"$(echo X)"', "$(echo 'X')", '`echo "X"`', '${A:-X}', '"${A}X"'];
   const pieces = [
     'X',
@@ -120,7 +120,7 @@ it('never changes the calls of a script without saying so, whatever its argument
   const textOf = (parts: string[], maxLength: number) =>
     fc.string({ unit: fc.constantFrom(...parts), maxLength, minLength: 1 });
 
-  fc.assert(
+  await fc.assert(
     fc.property(textOf(pieces, 6), textOf(signs, 3), (words, value) => {
       expect(compare(`A=b; call ${words}`, value)).not.toBe('differs');
     }),

@@ -16,12 +16,12 @@ it.each([
   expect(mergeSettings(text, CHANGE)).toBe(merged);
 });
 
-it('a file without edits becomes exactly what the demo proposes', () => {
+it('a file without edits becomes exactly what the demo proposes', async () => {
   const mapOf = (value: fc.Arbitrary<unknown>) =>
     fc.dictionary(fc.constantFrom('a', 'b', 'c'), value, { noNullPrototype: true });
   const leaf = fc.constantFrom<unknown>(1, '1', true, [1], []);
   const settings = mapOf(fc.oneof(leaf, mapOf(fc.oneof(leaf, mapOf(leaf)))));
-  fc.assert(
+  await fc.assert(
     fc.property(settings, settings, (before, after) => {
       const text = stringify(before, { aliasDuplicateObjects: false });
       expect(parse(mergeSettings(text, { before, after })!)).toEqual(after);

@@ -7,8 +7,8 @@ import { readRequest, withoutLoader } from '../../../src/simulation/job-testing/
 
 const TEXT = fc.string({ unit: fc.constantFrom("'", '\\', ' ', '\n', 'a', 'input=', 'set -- ') });
 
-it('reads back any words and any input', () => {
-  fc.assert(
+it('reads back any words and any input', async () => {
+  await fc.assert(
     fc.property(fc.array(TEXT), TEXT, (words, input) => {
       expect(readRequest(RUN_REQUEST, formatRequest(words, input))).toEqual({ words, input });
       expect(

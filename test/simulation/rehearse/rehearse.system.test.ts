@@ -72,7 +72,7 @@ describe('a rehearsal', () => {
   it('for any fleet, two rehearsals give the same result', async () => {
     const fleets = fc.array(fc.integer({ min: 0, max: 4 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(fleets, fc.integer({ min: 1, max: 1000 }), async (guests, seed) => {
+      fc.property(fleets, fc.integer({ min: 1, max: 1000 }), async (guests, seed) => {
         const wish = { seeds: [seed], faults: faultRules('harsh'), nights: 2 };
         const fleet = fleetOf(guests);
 

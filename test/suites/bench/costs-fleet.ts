@@ -140,7 +140,7 @@ export function configureNova({ state }: World): void {
 function drawSizes(dice: RandomState, total: number): number[] {
   const oneOfEach = [...PERCENT_OF_SERVERS.keys()];
   const sizes: number[] = [];
-  for (let left = total; left > 0; ) {
+  for (let left = total; left > 0;) {
     const size = oneOfEach.shift() ?? pick(dice, [HUNDRED_SIZES[0]!, ...HUNDRED_SIZES.slice(1)]);
     if (size > left) continue;
     sizes.push(size);

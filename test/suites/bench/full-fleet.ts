@@ -50,7 +50,7 @@ export function fullFleet({ seed, size }: { readonly seed: number; readonly size
       const createdAt = new Date(FIRST_DAY - drawLifeMs(dice, { medianDays: 7, spread: 1.2 })).toISOString();
       addServer(name, 64, { movable: false, pinned: 'PCI device of class gpu', aggregate: 'gpu', createdAt });
     }
-    for (let left = isGpu ? 0 : gib * (0.79 + 0.14 * draw(dice)); left >= 8; ) {
+    for (let left = isGpu ? 0 : gib * (0.79 + 0.14 * draw(dice)); left >= 8;) {
       const fitting = [16, 16, 32, 32, 64, 64].filter((one) => one <= left);
       const serverGib = pick(dice, [8, ...fitting]);
       addServer(name, serverGib, draw(dice) < 0.02 ? { dirtyRatio: 0.5 + 0.4 * draw(dice) } : {});

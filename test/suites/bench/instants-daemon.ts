@@ -57,7 +57,7 @@ async function work([url = '', stateDir = '']: readonly string[]): Promise<void>
       if (said === 'end') {
         await engine.close();
         process.send?.({ worked } satisfies Made);
-        process.disconnect();
+        process.disconnect?.();
         return;
       }
       ({ minute } = said);

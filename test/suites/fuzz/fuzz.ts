@@ -30,10 +30,10 @@ const isWanted = (name: string) => names.length === 0 || names.some((part) => na
 
 console.log(`Seed ${seed}`);
 for (const parser of PARSERS.filter(({ name }) => isWanted(name))) {
-  const random = await fc.check(neverCrashes(parser), { seed, numRuns: Number(values.runs) });
-  const faults = random.failed
-    ? [`crashes on ${JSON.stringify(random.counterexample).slice(0, 500)}: ${String(random.errorInstance)}`]
-    : [];
+  const faults = await fc.assert(neverCrashes(parser), { seed, numRuns: Number(values.runs) }).then(
+    (): string[] => [],
+    (error: Error) => [`crashes with ${String(error.cause)}: ${error.message.slice(0, 700)}`],
+  );
   let slowestMs = 0;
   let blockedMs = 0;
   for (const frame of parser.frames)

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { feed, numbered, type Parser } from './parsers.ts';
 
-export function neverCrashes(parser: Parser): fc.IAsyncProperty<[string]> {
+export function neverCrashes(parser: Parser): fc.Property<[string]> {
   const { frames, pieces, samples = [] } = parser;
   const piece = fc.oneof(
     { weight: 9, arbitrary: fc.constantFrom(...pieces) },
@@ -17,5 +17,5 @@ export function neverCrashes(parser: Parser): fc.IAsyncProperty<[string]> {
       .tuple(fc.nat(sample.length), fc.nat(40), fc.array(piece, { maxLength: 3 }))
       .map(([at, cut, text]) => sample.slice(0, at) + numbered(text) + sample.slice(at + cut)),
   );
-  return fc.asyncProperty(fc.oneof(framed, ...spliced), (text) => feed(parser, text));
+  return fc.property(fc.oneof(framed, ...spliced), (text) => feed(parser, text));
 }

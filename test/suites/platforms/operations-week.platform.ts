@@ -170,7 +170,7 @@ describe.skipIf(!isAble)(
       const key = `{nightshift}:run:${id}`;
       const steps = () => site.redis.hlen(`${key}:journal`);
       const isBusy = async () => ['queued', 'running'].includes((await site.redis.hget(key, 'state')) ?? '');
-      for (let done = 0; ; ) {
+      for (let done = 0; ;) {
         const due = done + 1 + randomInt(maxSteps);
         await eventually('progress', async () => (await steps()) >= due || !(await isBusy()), PATIENCE_MS);
         await sleep(randomInt(200));

@@ -60,8 +60,8 @@ describe.skipIf(!DnfRoot.isInstalled)('the real dnf', () => {
     expect(await lookAt(host, fix)).toMatchObject({ state: 'unknown', finding: 'no-lists' });
   });
 
-  it('orders random versions as the real RPM does', () => {
-    const pairs = fc.sample(versionPairs(['.', '+', '_', '~', '^']), 5000);
+  it('orders random versions as the real RPM does', async () => {
+    const pairs = await fc.sample(versionPairs(['.', '+', '_', '~', '^']), { numRuns: 5000 });
     const script = pairs.map(([a, b]) => `print(rpm.vercmp('${a}', '${b}') .. ' ')`).join('\n');
     using host = new DnfRoot();
     host.put('/compare.lua', script);

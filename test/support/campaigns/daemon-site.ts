@@ -198,7 +198,7 @@ export async function openDaemonSite(layout: Layout) {
     },
     /** Lets the daemon work. It looks around every five minutes. */
     async pass(ms: number): Promise<void> {
-      for (const end = world.now + ms; world.now < end; ) {
+      for (const end = world.now + ms; world.now < end;) {
         await play(Math.min(end, world.now + TURN_MS));
         await daemon.keepHouse(ignoreOutage);
       }

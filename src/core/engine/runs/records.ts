@@ -13,12 +13,7 @@ import { SheetSchema } from '../../reports/sheet.ts';
 export type Effect = 'read' | 'idempotent' | 'verify' | 'once';
 
 export type Json =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly Json[]
-  | { readonly [key: string]: Json | undefined };
+  string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json | undefined };
 
 /** Not validated: values come from a JSON parser. */
 export const AnyJson = z.custom<Json>();

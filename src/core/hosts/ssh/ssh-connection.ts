@@ -51,8 +51,7 @@ export interface SshLogin {
 
 /** The private key that an inventory names for a host. */
 export type InventoryKey =
-  | { readonly kind: 'usable'; readonly key: ParsedKey }
-  | { readonly kind: 'unusable'; readonly why: string };
+  { readonly kind: 'usable'; readonly key: ParsedKey } | { readonly kind: 'unusable'; readonly why: string };
 
 export interface SshEndpoint {
   /** Name for messages. */

@@ -28,7 +28,7 @@ async function readRetries(
   stream: string,
 ): Promise<[retry: string, retried: string][]> {
   const found: [string, string][] = [];
-  for (let start = '-'; ; ) {
+  for (let start = '-'; ;) {
     const entries = await redis.xrange(`${prefix}:${stream}`, start, '+', 'COUNT', ENTRIES_AT_ONCE);
     for (const [, [, run = '', , act, , , , why = '']] of entries) {
       const retried = act === 'create' ? /^retry of (\S+): /.exec(why)?.[1] : undefined;

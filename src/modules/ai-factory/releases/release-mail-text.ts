@@ -47,13 +47,7 @@ import { lineOf } from './version-lines.ts';
 
 /** The reason for a mail. `here` presents a new release, and `disputed` means that its checksums conflict. */
 export type Occasion =
-  | 'here'
-  | 'corrected'
-  | 'withdrawn'
-  | 'disputed'
-  | 'waiting'
-  | 'reminder'
-  | 'unfinished';
+  'here' | 'corrected' | 'withdrawn' | 'disputed' | 'waiting' | 'reminder' | 'unfinished';
 
 export interface ReleaseMail {
   readonly subject: string;

@@ -16,7 +16,7 @@ export function untilStable(
   limits: CheapWinsLimits & ModelPolicy,
   tools: CheapWinsTools,
 ): FinalPlan {
-  for (let all = done; ; ) {
+  for (let all = done; ;) {
     const { model } = all.draft;
     const maxMoves = limits.maxMoves - movesOf(all.sequence);
     const most = limits.most - all.draft.emptied;

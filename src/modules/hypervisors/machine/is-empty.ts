@@ -35,8 +35,7 @@ export interface EmptinessReadings {
 }
 
 export type Emptiness =
-  | { readonly empty: true }
-  | { readonly empty: false; readonly reasons: readonly string[] };
+  { readonly empty: true } | { readonly empty: false; readonly reasons: readonly string[] };
 
 /** Lists every reason against a reboot. Servers that are not running may stay. */
 export function checkEmpty({

@@ -114,8 +114,7 @@ export interface TooEarly {
 }
 
 type NoticeProgress =
-  | { readonly kind: 'not-sent' | 'undelivered' }
-  | { readonly kind: 'running'; readonly endsAt: EpochMs };
+  { readonly kind: 'not-sent' | 'undelivered' } | { readonly kind: 'running'; readonly endsAt: EpochMs };
 
 const ACTS = {
   unpause: 'briefly unpause and move',

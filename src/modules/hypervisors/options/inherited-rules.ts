@@ -13,9 +13,7 @@ type Options = Readonly<Record<string, unknown>>;
 
 /** Only `rebootSettings` and `self` reach every entry point, so no other option can be a rule for all of them. */
 type KindOf<Name> =
-  | (Name extends keyof RebootSettings | 'self' ? 'rule' : 'rule of campaigns')
-  | 'permission'
-  | 'run';
+  (Name extends keyof RebootSettings | 'self' ? 'rule' : 'rule of campaigns') | 'permission' | 'run';
 
 /** A new option of the campaign does not compile until it is listed here. */
 const OPTION_KINDS = {

@@ -13,14 +13,7 @@ export type NoticeTrigger =
 
 /** `over` means that the finding was resolved before its owner heard of it. `Hold` explains the other reasons. */
 export type QuietReason =
-  | 'grace'
-  | 'answered'
-  | 'exempt'
-  | 'not shown'
-  | 'contradictory'
-  | 'over'
-  | 'too new'
-  | 'needs scan';
+  'grace' | 'answered' | 'exempt' | 'not shown' | 'contradictory' | 'over' | 'too new' | 'needs scan';
 
 /** Whether its owner can be asked about the finding: it is open, this poll shows it, and a rule matches it. */
 export function isNotifiable(finding: EvaluatedFinding): boolean {

@@ -110,8 +110,8 @@ describe('verifyHostKey', () => {
     expect(evaluated.verdict).toBe(verdict);
   });
 
-  it('treats a hashed known_hosts entry like a plain entry, for any host and port', () => {
-    fc.assert(
+  it('treats a hashed known_hosts entry like a plain entry, for any host and port', async () => {
+    await fc.assert(
       fc.property(fc.domain(), fc.integer({ min: 1, max: 65_535 }), fc.boolean(), (host, port, isOurs) => {
         const names = lookupNames([host], port);
         const key = text(isOurs ? ours : other);
@@ -127,7 +127,7 @@ describe('verifyHostKey', () => {
     );
   });
 
-  it('finds the same known_hosts lines as ssh-keygen, for any file', () => {
+  it('finds the same known_hosts lines as ssh-keygen, for any file', async () => {
     const name = fc.constantFrom('hv01', 'hv02', '[hv01]:2222', '10.0.0.7', 'HV01.example.org');
     const pattern = fc.oneof(
       name,
@@ -145,7 +145,7 @@ describe('verifyHostKey', () => {
       fc.constant('hv01 ssh-ed25519'),
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line, { minLength: 1, maxLength: 8 }), name, (lines, looked) => {
         writeFileSync(file, `${lines.join('\n')}\n`);
 

@@ -10,10 +10,10 @@ function read(chunks: readonly string[]): { text: string; lines: string[] } {
   return { text: output.end(), lines };
 }
 
-it('returns the same text and lines regardless of how command output is split into chunks', () => {
+it('returns the same text and lines regardless of how command output is split into chunks', async () => {
   const chunk = fc.string({ unit: fc.constantFrom('a', 'ü', '🌙', '\n') });
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(chunk), (chunks) => {
       const whole = chunks.join('');
 
@@ -30,8 +30,8 @@ it('returns the same text and lines regardless of how command output is split in
   );
 });
 
-it('keeps the beginning and end of long command output, and says how much was cut', () => {
-  fc.assert(
+it('keeps the beginning and end of long command output, and says how much was cut', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 1_000_000 }),
       fc.integer({ min: 1000, max: 300_000 }),

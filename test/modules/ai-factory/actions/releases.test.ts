@@ -57,9 +57,9 @@ it('lists releases as announced, disputed or withdrawn, and ignores untrusted ma
   ]);
 });
 
-it('lists the same releases regardless of the order of mails and of duplicates', () => {
+it('lists the same releases regardless of the order of mails and of duplicates', async () => {
   const wanted = releaseRecordsOf(mails);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray([...mails, ...mails], { minLength: mails.length * 2 }), (shuffled) => {
       expect(releaseRecordsOf(shuffled)).toEqual(wanted);
     }),

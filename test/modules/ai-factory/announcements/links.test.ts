@@ -40,7 +40,7 @@ describe('checking whether a link may be followed', () => {
     });
   });
 
-  it('never accepts a link unless it uses https and a trusted host', () => {
+  it('never accepts a link unless it uses https and a trusted host', async () => {
     const part = fc.oneof(
       fc.constantFrom(
         ...hosts,
@@ -49,7 +49,7 @@ describe('checking whether a link may be followed', () => {
       fc.string({ maxLength: 5 }),
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { maxLength: 12 }), (parts) => {
         const evaluated = checkLink(`https://${parts.join('')}`, hosts);
         if ('refused' in evaluated) return;

@@ -160,8 +160,8 @@ const arbitrary = fc.record({
 });
 
 describe('merging the same set of mails', () => {
-  it('produces the same release record regardless of the order of mails and of duplicates', () => {
-    fc.assert(
+  it('produces the same release record regardless of the order of mails and of duplicates', async () => {
+    await fc.assert(
       fc.property(
         fc.array(arbitrary, { minLength: 1, maxLength: 8 }),
         fc.array(fc.nat(), { minLength: 16, maxLength: 16 }),
@@ -177,8 +177,8 @@ describe('merging the same set of mails', () => {
     );
   });
 
-  it('reading the same mails again does not change the release record', () => {
-    fc.assert(
+  it('reading the same mails again does not change the release record', async () => {
+    await fc.assert(
       fc.property(fc.array(arbitrary, { minLength: 1, maxLength: 8 }), (mails) => {
         const known = foldAll(mails);
         for (const mail of mails) {

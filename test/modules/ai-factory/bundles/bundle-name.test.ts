@@ -26,9 +26,9 @@ describe('bundle file names', () => {
     expect(versionInName(PATTERN, name)).toBe(version);
   });
 
-  it('builds a bundle file name from any version, and reads the same version back from it', () => {
+  it('builds a bundle file name from any version, and reads the same version back from it', async () => {
     const n = fc.nat({ max: 9999 });
-    fc.assert(
+    await fc.assert(
       fc.property(n, n, n, fc.constantFrom('', '-rc1', '-beta.2'), (a, b, c, end) => {
         const version = `${a}.${b}.${c}${end}`;
         expect(versionInName(PATTERN, bundleName(PATTERN, version))).toBe(version);

@@ -37,13 +37,13 @@ describe('finding the checksum of a file in a text', () => {
     expect(checksumIn(`${ours}  ${file}\n${other}  ${file}`, isFile)).toMatchObject({ state: 'disputed' });
   });
 
-  it('only ever returns a checksum of 64 hexadecimal digits that appears in the text', () => {
+  it('only ever returns a checksum of 64 hexadecimal digits that appears in the text', async () => {
     const piece = fc.oneof(
       fc.string(),
       fc.constantFrom(ours, other, file, 'SHA256 (', ') = ', '  ', '\n', '*'),
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece), (pieces) => {
         const given = checksumIn(pieces.join(''), isFile);
         if (given.state === 'given') {

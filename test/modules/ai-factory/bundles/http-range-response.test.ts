@@ -32,13 +32,13 @@ describe('parsing the Retry-After header', () => {
     expect(parseRetryAfter(field, now)).toBe(ms);
   });
 
-  it('limits the Retry-After delay to between zero and one day for any input', () => {
+  it('limits the Retry-After delay to between zero and one day for any input', async () => {
     const field = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.integer().map(String),
       fc.date({ noInvalidDate: true }).map((date) => date.toUTCString()),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(field, (field) => {
         const ms = parseRetryAfter(field, now) ?? 0;
         expect(ms).toBeGreaterThanOrEqual(0);
@@ -51,9 +51,9 @@ describe('parsing the Retry-After header', () => {
 describe('interpreting the response to a range request', () => {
   const part = { bytes: 100, etag: '"a"' };
 
-  it('appends a partial response only if it starts where the download stopped and reaches the end of the file', () => {
+  it('appends a partial response only if it starts where the download stopped and reaches the end of the file', async () => {
     const number = fc.nat({ max: 300 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         number,
         number,

@@ -49,8 +49,8 @@ describe('the path of an archive entry', () => {
     expect(() => memberPath(`${'a/'.repeat(100)}b`)).toThrow('more than 100 levels');
   });
 
-  it('never accepts an archive path that escapes the target folder on any operating system', () => {
-    fc.assert(
+  it('never accepts an archive path that escapes the target folder on any operating system', async () => {
+    await fc.assert(
       fc.property(name, (name) => {
         const path = pathOf(name);
         if (path === undefined) return;
@@ -63,8 +63,8 @@ describe('the path of an archive entry', () => {
     );
   });
 
-  it('normalizing an archive path twice gives the same result as normalizing it once', () => {
-    fc.assert(
+  it('normalizing an archive path twice gives the same result as normalizing it once', async () => {
+    await fc.assert(
       fc.property(name, (name) => {
         const path = pathOf(name);
         if (path !== undefined && path !== '') expect(memberPath(path)).toBe(path);
@@ -83,8 +83,8 @@ describe('the path of an archive entry', () => {
     expect(memberPath(name)).toBe(path);
   });
 
-  it('displays an archive path without control characters', () => {
-    fc.assert(
+  it('displays an archive path without control characters', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (name) => {
         expect(quoted(name)).not.toMatch(/[\p{Cc}\p{Cf}\u2028\u2029]/u);
       }),
@@ -93,12 +93,12 @@ describe('the path of an archive entry', () => {
 });
 
 describe('the entries of an archive', () => {
-  it('accepts archive entries only if their paths are unique and no file is also used as a folder', () => {
+  it('accepts archive entries only if their paths are unique and no file is also used as a folder', async () => {
     const header = fc.record({
       name: fc.stringMatching(/^(?:[ab]\/){0,3}[abc]$/),
       type: fc.constantFrom('file' as const, 'directory' as const),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(header, { maxLength: 8 }), (headers) => {
         const members = new ArchiveMembers();
         const files = new Set<string>();

@@ -53,7 +53,7 @@ describe('parsing a checksum file', () => {
     expect(sumOf(parseSums(`${a}  d/x\n${b}  e/x\n`)!, 'x')).toBeUndefined();
   });
 
-  it('parses generated checksum files correctly in every supported format', () => {
+  it('parses generated checksum files correctly in every supported format', async () => {
     const name = fc.stringMatching(/^[A-Za-z0-9_][A-Za-z0-9_.+/-]{0,40}$/);
     const hash = fc.stringMatching(/^[0-9a-f]{64}$/);
     const kinds = [
@@ -62,7 +62,7 @@ describe('parsing a checksum file', () => {
       (sha256: string, name: string) => `SHA256 (${name}) = ${sha256}`,
     ];
     const entry = fc.record({ name, sha256: hash, kind: fc.constantFrom(...kinds) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(entry, { selector: ({ name }) => name, minLength: 1 }), (entries) => {
         const text = entries.map(({ name, sha256, kind }) => `${kind(sha256, name)}\n`).join('');
         expect(parseSums(text)).toEqual(entries.map(({ name, sha256 }) => ({ name, sha256 })));
@@ -70,7 +70,9 @@ describe('parsing a checksum file', () => {
     );
   });
 
-  it('the checksum file parser never throws, whatever the input', () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 300 }), (text) => void parseSums(text)));
+  it('the checksum file parser never throws, whatever the input', async () => {
+    await fc.assert(
+      fc.property(fc.string({ unit: 'binary', maxLength: 300 }), (text) => void parseSums(text)),
+    );
   });
 });

@@ -106,8 +106,8 @@ describe('verifying a bundle', () => {
     expect(verifyBundle({ sha256, ...given })).toMatchObject({ state, why });
   });
 
-  it('refuses a bundle if and only if a checksum or signature contradicts it', () => {
-    fc.assert(
+  it('refuses a bundle if and only if a checksum or signature contradicts it', async () => {
+    await fc.assert(
       fc.property(evidence, (evidence) => {
         const { said, sums } = evidence;
         const states = all(evidence).map(({ state }) => state);
@@ -122,8 +122,8 @@ describe('verifying a bundle', () => {
     );
   });
 
-  it("marks a bundle as verified only on the basis of a trusted key, a signed mail or an operator's checksum", () => {
-    fc.assert(
+  it("marks a bundle as verified only on the basis of a trusted key, a signed mail or an operator's checksum", async () => {
+    await fc.assert(
       fc.property(evidence, (evidence) => {
         const { said, sums, signatures } = evidence;
         const isProved =
@@ -138,8 +138,8 @@ describe('verifying a bundle', () => {
   });
 });
 
-it('a host that the site accepts only verifies a bundle that its checksum matches and nothing contradicts', () => {
-  fc.assert(
+it('a host that the site accepts only verifies a bundle that its checksum matches and nothing contradicts', async () => {
+  await fc.assert(
     fc.property(evidence, (given) => {
       const sums = given.sums && { ...given.sums, trustedHost: 'files.example' };
       const { state } = verifyBundle(given);

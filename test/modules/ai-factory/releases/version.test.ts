@@ -56,14 +56,14 @@ describe('comparing versions', () => {
     expect(inOrder.toReversed().toSorted(compareVersions)).toEqual(inOrder);
   });
 
-  it('the version comparison orders any strings consistently, even invalid versions', () => {
+  it('the version comparison orders any strings consistently, even invalid versions', async () => {
     const number = fc.integer({ min: 0, max: 3 });
     const version = fc
       .tuple(number, number, number, fc.constantFrom('', '-rc1', '-rc2', '-rc.2', '-1', '-x'))
       .map(([a, b, c, pre]) => `${a}.${b}.${c}${pre}`);
     const text = fc.oneof(version, version, fc.string());
 
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, text, (a, b, c) => {
         expect(Math.sign(compareVersions(a, b))).toBe(0 - Math.sign(compareVersions(b, a)));
         if (compareVersions(a, b) <= 0 && compareVersions(b, c) <= 0)

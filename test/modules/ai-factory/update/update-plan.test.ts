@@ -324,8 +324,8 @@ describe('plans with nothing to do', () => {
 describe('properties of every update plan', () => {
   const ids = ['inventory-config', 'openstack', 'management-cluster', 'paas', 'guest-images', 'node-os'];
 
-  it('every update plan lists each component once in the configured order, reports the worst downtime, and can be stored as JSON', () => {
-    fc.assert(
+  it('every update plan lists each component once in the configured order, reports the worst downtime, and can be stored as JSON', async () => {
+    await fc.assert(
       fc.property(
         fc.subarray(ids),
         fc.constantFrom('2.3.8', '2.3.9', '2.4.0', '2.5.0', '3.0.0', undefined),

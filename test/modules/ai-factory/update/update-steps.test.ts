@@ -126,14 +126,14 @@ it.each([
 describe('scheduling the update of a component', () => {
   const times = { now: NOW, zone: 'UTC', window: NIGHTLY, told: [] };
 
-  it('a component starts after its notice period, inside its maintenance window, and never before the previous component', () => {
+  it('a component starts after its notice period, inside its maintenance window, and never before the previous component', async () => {
     const anyTime = fc.date({
       min: new Date('2026-01-01'),
       max: new Date('2027-12-31'),
       noInvalidDate: true,
     });
     const some = fc.subarray(ALL, { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(anyTime, some, (now, components) => {
         const planned = stepsOf({ components });
         const beginnings = planStartTimes(planned, { ...times, now });

@@ -43,9 +43,9 @@ describe('balanceLoad', () => {
     expect([...draft.placement.at]).toEqual([0, 1]);
   });
 
-  it('load balancing never raises the peak load, and does not change the number of empty hypervisors or the number or cost of migrations', () => {
+  it('load balancing never raises the peak load, and does not change the number of empty hypervisors or the number or cost of migrations', async () => {
     const fleets = smallFleets({ hypervisors: [3, 8], servers: [3, 20] });
-    fc.assert(
+    await fc.assert(
       fc.property(fleets, (fleet) => {
         const draft = drafted(fleet);
         const { emptied, moves, cost } = draft;

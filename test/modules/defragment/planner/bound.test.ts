@@ -73,8 +73,8 @@ describe('boundOf', () => {
     (_, bound, expected) => expect(bound).toBe(expected),
   );
 
-  it('the upper bound on empty hypervisors is never below the result of an exhaustive search', () => {
-    fc.assert(
+  it('the upper bound on empty hypervisors is never below the result of an exhaustive search', async () => {
+    await fc.assert(
       fc.property(smallFleets({ hypervisors: [2, 4], servers: [3, 6] }), fc.nat(6), (fleet, maxMoves) => {
         const model = modelOf(fleet, { coolDownHours: 0, maxGibPerHypervisor: Infinity });
         const most = Math.max(

@@ -111,8 +111,8 @@ describe('Placement', () => {
     expect(placement.cellsFor(placement.model.kindOf[1]!, 0)).toBe(0b0110);
   });
 
-  it('a placement of servers returns to its original state when any sequence of changes is undone', () => {
-    fc.assert(
+  it('a placement of servers returns to its original state when any sequence of changes is undone', async () => {
+    await fc.assert(
       fc.property(
         smallFleets({ hypervisors: [3, 5], servers: [5, 9] }),
         fc.array(fc.tuple(fc.nat(8), fc.nat(4)), { maxLength: 12 }),

@@ -133,8 +133,8 @@ it('truncates the JSON result of an audit to the size limit and counts the omitt
 const KINDS: AuditKind[] = ['error', 'orphan', 'down', 'kernel'];
 const keys = fc.uniqueArray(fc.tuple(fc.constantFrom(...KINDS), fc.nat(5)), { selector: String });
 
-it('reports no new or resolved findings if the cloud has not changed', () => {
-  fc.assert(
+it('reports no new or resolved findings if the cloud has not changed', async () => {
+  await fc.assert(
     fc.property(keys, keys, (old, now) => {
       const findings = now.map(([kind, n]) => finding(kind, `x${n}`));
       const first = audit(

@@ -276,12 +276,12 @@ const someServer = fc.record({
 });
 const someHypervisor = fc.record({ up: fc.boolean(), disabled: fc.boolean(), unclear: fc.boolean() });
 
-it('reports each problem once, most serious first, for any cloud', () => {
+it('reports each problem once, most serious first, for any cloud', async () => {
   const cloud = fc.tuple(
     fc.array(someServer, { maxLength: 20 }),
     fc.array(someHypervisor, { minLength: 3, maxLength: 3 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(cloud, ([some, hosts]) => {
       const names = ['hv1', 'hv2', 'hv3'];
       const placed = some.map(({ on, status, pinned }, n) =>

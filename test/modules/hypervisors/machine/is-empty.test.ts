@@ -113,8 +113,8 @@ describe('checkEmpty', () => {
     },
   );
 
-  it('treats a hypervisor as empty exactly when no check finds an obstacle, for any input', () => {
-    fc.assert(
+  it('treats a hypervisor as empty exactly when no check finds an obstacle, for any input', async () => {
+    await fc.assert(
       fc.property(pictures, ({ occupancy, host, tookMs }) => {
         const stopped = new Set(
           occupancy.servers.filter((s) => s.status === 'SHUTOFF' && !s.task).map((s) => s.id),

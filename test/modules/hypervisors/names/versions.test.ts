@@ -27,8 +27,8 @@ it.each([
   ]);
 });
 
-it.skipIf(!existsSync('/usr/bin/dpkg'))('orders random versions as the real dpkg does', () => {
-  const pairs = fc.sample(versionPairs(['.', '+', '~', '-1']), 300);
+it.skipIf(!existsSync('/usr/bin/dpkg'))('orders random versions as the real dpkg does', async () => {
+  const pairs = await fc.sample(versionPairs(['.', '+', '~', '-1']), { numRuns: 300 });
   const script = pairs.map(([a, b]) => {
     const relation = ['lt', 'eq', 'gt'][Math.sign(compareDebVersions(a, b)) + 1];
     return `dpkg --compare-versions '${a}' ${relation} '${b}' || echo 'not ${a} ${relation} ${b}'`;

@@ -29,7 +29,7 @@ function drawSite(seed: number) {
       const hypervisor = `gen${generation}-${index}`;
       const cpu = TRAITS.slice(0, generation);
       hypervisors[hypervisor] = { vcpus: 512, ramMb: HOST_GIB * 1024, reservedRamMb: 0, cpu };
-      for (let left = usedGib + pick(dice, [-32, 0, 0, 32]); left > 0; ) {
+      for (let left = usedGib + pick(dice, [-32, 0, 0, 32]); left > 0;) {
         const gib = Math.min(left, pick(dice, [32, 64, 64, 64]));
         servers.push({ hypervisor, ramMb: gib * 1024 });
         left -= gib;

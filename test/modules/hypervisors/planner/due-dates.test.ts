@@ -21,8 +21,8 @@ it('reboots by due date and then by age, although the hypervisors rebooted last 
   expect(order.map(({ name }) => name)).toEqual(['early', 'late', 'old', 'fresh']);
 });
 
-it('aligns dates without postponing one, advancing one by an hour, or reversing two', () => {
-  fc.assert(
+it('aligns dates without postponing one, advancing one by an hour, or reversing two', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(5 * HOUR_MS)), (times) => {
       const sorted = times.toSorted((a, b) => a - b);
       const aligned = alignDates(Object.fromEntries(sorted.map((at, i) => [`hv${i}`, at]).toReversed()));

@@ -201,7 +201,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     expect(names(plan({ hypervisors, needs, exclusions, startLimits: last }).order)).toEqual(['hv2']);
   });
 
-  it('never schedules a hypervisor whose drain failed ahead of an eligible hypervisor that has had no failed drain', () => {
+  it('never schedules a hypervisor whose drain failed ahead of an eligible hypervisor that has had no failed drain', async () => {
     const end = fc.constantFrom<End>('done', 'back', 'cancelled', 'failed');
     const one = fc.record({
       ends: fc.array(end, { maxLength: 5 }),
@@ -209,7 +209,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
       gib: fc.constantFrom(0, 1, 4, 16),
       isReserved: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(one, { maxLength: 8 }), fc.integer({ min: 1, max: 9 }), (spec, limit) => {
         const kept = { run: 'defragment-hypervisors~1', until: Date.parse('2026-11-26T05:00:00Z') };
         const isKept = ({ isReserved, gib }: (typeof spec)[number]) => isReserved && gib === 0;
@@ -244,8 +244,8 @@ describe('a campaign over many nights', () => {
   const tries = fc.constantFrom(0, 0, 0, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, 1, 2);
   const one = fc.record({ fails: tries, gib: fc.integer({ min: 0, max: 30 }) });
 
-  it('a campaign makes progress every night until all hypervisors that can be drained are rebooted', () => {
-    fc.assert(
+  it('a campaign makes progress every night until all hypervisors that can be drained are rebooted', async () => {
+    await fc.assert(
       fc.property(
         fc.array(one, { minLength: 1, maxLength: 14 }),
         fc.record({ limit: fc.integer({ min: 1, max: 5 }), maxGivenBack: fc.integer({ min: 0, max: 3 }) }),

@@ -354,8 +354,8 @@ describe('planReboots', () => {
     expect(plan.order.map(({ name }) => name)).toEqual(['hv1']);
   });
 
-  it('the reboot plan accounts for every hypervisor exactly once', () => {
-    fc.assert(
+  it('the reboot plan accounts for every hypervisor exactly once', async () => {
+    await fc.assert(
       fc.property(fleets, fc.integer({ min: 1, max: 4 }), (spec, limit) => {
         const hypervisors = spec.map(({ is }, n) => hypervisor(`hv${n}`, is));
         const servers = spec.flatMap(({ guests }, n) =>

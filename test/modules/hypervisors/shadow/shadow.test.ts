@@ -229,8 +229,8 @@ const someNight = fc.record({
   seen: fc.array(fc.boolean(), { minLength: 3, maxLength: 3 }),
 });
 
-it('lists every planned or performed reboot exactly once, and the counts add up', () => {
-  fc.assert(
+it('lists every planned or performed reboot exactly once, and the counts add up', async () => {
+  await fc.assert(
     fc.property(fc.array(someNight, { minLength: 1, maxLength: 6 }), ([...raw]) => {
       const boot = [1, 1, 1];
       const seenIn = NAMES.map(() => new Set<number>());

@@ -62,12 +62,7 @@ import { NOW } from './watched-machines.ts';
 
 export type HostFault = 'fails its checks' | 'crashes' | 'keeps stalling';
 export type GuestFault =
-  | 'dies'
-  | 'hangs'
-  | 'loses its port'
-  | 'has a port down in Neutron'
-  | 'is cut off'
-  | 'does not boot';
+  'dies' | 'hangs' | 'loses its port' | 'has a port down in Neutron' | 'is cut off' | 'does not boot';
 
 export interface Story {
   /** The letter of each name is its kind. */

@@ -44,7 +44,7 @@ export async function openWatchedSite(edit: Edit = {}, fleet = smallFleet({ hype
         host.packages = { ...host.packages, mirror: { ...host.packages?.mirror, kernel } };
     },
     async passDays(days: number): Promise<void> {
-      for (const end = site.world.now + days * DAY_MS; site.world.now < end; ) {
+      for (const end = site.world.now + days * DAY_MS; site.world.now < end;) {
         await keepWatch(site.background(), deadlineWatch).work();
         const day = new Date(site.world.now).getUTCDate();
         await site.pass(Math.min(TICK_MS, end - site.world.now));

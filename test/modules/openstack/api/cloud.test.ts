@@ -227,13 +227,13 @@ describe('reading the hypervisors and servers of a cloud', () => {
 });
 
 describe('capacity', () => {
-  it('calculates capacity as (total - reserved) × ratio, rounded down', () => {
+  it('calculates capacity as (total - reserved) × ratio, rounded down', async () => {
     const inventory = fc.record({
       total: fc.integer({ min: 0, max: 1_000_000 }),
       reserved: fc.integer({ min: 0, max: 1000 }),
       allocation_ratio: fc.double({ min: 0.1, max: 16, noNaN: true }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(inventory, (stock) => {
         const { vcpus, ramMb, diskGb } = capacityOfInventories({ VCPU: stock });
         const exact = (stock.total - stock.reserved) * stock.allocation_ratio;

@@ -47,13 +47,13 @@ describe('the delay before a retry', () => {
     expect(pauseBeforeRetry(failed(status, { idempotent: false })) !== undefined).toBe(comes);
   });
 
-  it('never waits beyond the time limit before a retry, and never waits less than Retry-After asks', () => {
+  it('never waits beyond the time limit before a retry, and never waits less than Retry-After asks', async () => {
     const times = fc.record({
       tries: fc.integer({ min: 1, max: 40 }),
       elapsedMs: fc.integer({ min: 0, max: 45_000 }),
       random: fc.double({ min: 0, max: 1, noNaN: true }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(times, fc.integer({ min: 0, max: 45_000 }), (more, askedMs) => {
         const pause = pauseBeforeRetry(failed(503, more, askedMs));
 

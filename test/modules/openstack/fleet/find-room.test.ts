@@ -191,8 +191,8 @@ describe('findRoom', () => {
     expect(room).toEqual({ found: true, places: new Map([['db-1', 'hv3']]) });
   });
 
-  it('finds a placement whenever one exists, without overfilling a hypervisor or violating a hard server group', () => {
-    fc.assert(
+  it('finds a placement whenever one exists, without overfilling a hypervisor or violating a hard server group', async () => {
+    await fc.assert(
       fc.property(crowded, ({ fleet, guests }) => {
         const from = fleet.hypervisors[0]!;
 

@@ -85,9 +85,9 @@ describe('headroom', () => {
     expect(why({ ...fleet, servers: stopped }, {})).toBeUndefined();
   });
 
-  it('never reports enough headroom if the total demand exceeds the total capacity', () => {
+  it('never reports enough headroom if the total demand exceeds the total capacity', async () => {
     const guests = fc.array(fc.constantFrom(4, 8, 16), { maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(guests, { minLength: 2, maxLength: 5 }),
         fc.integer({ min: 1, max: 2 }),

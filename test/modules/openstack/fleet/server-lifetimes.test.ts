@@ -108,10 +108,10 @@ describe('expectedEndOf', () => {
     });
   });
 
-  it("a server's estimated deletion time is never in the past, and its median is never after its 90th percentile", () => {
+  it("a server's estimated deletion time is never in the past, and its median is never after its 90th percentile", async () => {
     const days = fc.double({ min: 0.01, max: 400, noNaN: true });
     const life = fc.tuple(days, fc.boolean()).map(([length, ended]) => (ended ? length : -length));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(life, { maxLength: 40 }), days, (all, age) => {
         const { medianDays = 0, ninetyDays } = expectedEndOf(lives(...all), gpu('one', age), NOW.getTime());
 

@@ -38,14 +38,14 @@ describe('a time in a feed', () => {
     expect(timeReader('Europe/London')(text)).toBeUndefined();
   });
 
-  it('converts a local time in the same way, regardless of earlier calls', () => {
+  it('converts a local time in the same way, regardless of earlier calls', async () => {
     const zone = 'Australia/Lord_Howe';
     const read = timeReader(zone);
     const minute = fc
       .integer({ min: Date.UTC(2024, 0), max: Date.UTC(2027, 0) })
       .map((ms) => ms - (ms % 1000));
 
-    fc.assert(
+    await fc.assert(
       fc.property(minute, (instant) => {
         const local = new Date(wallClockAt(instant, zone)).toISOString().slice(0, 19).replace('T', ' ');
         const found = Date.parse(read(local) ?? '');
@@ -68,12 +68,12 @@ describe('a text in a feed', () => {
       .replaceAll('"', '&quot;')
       .replaceAll("'", '&#039;');
 
-  it('removes exactly one level of HTML escaping from text in a feed', () => {
+  it('removes exactly one level of HTML escaping from text in a feed', async () => {
     const hostile = fc.string({
       unit: fc.constantFrom('&', '<', '"', "'", ';', 'amp;', 'lt', '#39;', 'a', '\n'),
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(hostile, (text) => {
         expect(unescapeHtml(escape(text))).toBe(text);
         expect(unescapeHtml(unescapeHtml(escape(escape(text))))).toBe(text);

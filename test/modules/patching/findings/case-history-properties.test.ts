@@ -113,8 +113,8 @@ function walk(
 }
 
 describe('for any sequence of polls', () => {
-  it('an incomplete poll closes no findings and does not count towards closing them', () => {
-    fc.assert(
+  it('an incomplete poll closes no findings and does not count towards closing them', async () => {
+    await fc.assert(
       fc.property(history, (polls) => {
         walk(polls, memory(), ({ complete }, before, after) => {
           if (complete) return;
@@ -132,8 +132,8 @@ describe('for any sequence of polls', () => {
     );
   });
 
-  it('a finding is closed only after it is missing from the required number of complete polls of each feed', () => {
-    fc.assert(
+  it('a finding is closed only after it is missing from the required number of complete polls of each feed', async () => {
+    await fc.assert(
       fc.property(history, fc.integer({ min: 1, max: 4 }), (polls, needed) => {
         // By finding and feed: complete polls since the feed last showed it.
         const without = new Map<string, Map<string, number>>();
@@ -165,8 +165,8 @@ describe('for any sequence of polls', () => {
     );
   });
 
-  it('a finding that reappears soon keeps its due date, and a finding that reappears later gets a new due date', () => {
-    fc.assert(
+  it('a finding that reappears soon keeps its due date, and a finding that reappears later gets a new due date', async () => {
+    await fc.assert(
       fc.property(history, (polls) => {
         walk(polls, memory(), ({ takenAt }, before, after) => {
           for (const [key, was] of before) {
@@ -192,8 +192,8 @@ describe('for any sequence of polls', () => {
     );
   });
 
-  it('an open finding is stored once, keeps its start date unless a flag or count was cleared, and never gets a due date in the past', () => {
-    fc.assert(
+  it('an open finding is stored once, keeps its start date unless a flag or count was cleared, and never gets a due date in the past', async () => {
+    await fc.assert(
       fc.property(history, (polls) => {
         const site = memory();
         walk(polls, site, ({ takenAt }, before, after) => {
@@ -214,8 +214,8 @@ describe('for any sequence of polls', () => {
     );
   });
 
-  it('evaluating the same poll of a vulnerability feed again changes nothing', () => {
-    fc.assert(
+  it('evaluating the same poll of a vulnerability feed again changes nothing', async () => {
+    await fc.assert(
       fc.property(history, (polls) => {
         const site = memory();
         for (const one of polls) {
@@ -230,8 +230,8 @@ describe('for any sequence of polls', () => {
     );
   });
 
-  it('a later poll with the same findings changes only time-dependent values', () => {
-    fc.assert(
+  it('a later poll with the same findings changes only time-dependent values', async () => {
+    await fc.assert(
       fc.property(history, (polls) => {
         const site = memory();
         for (const one of polls) site.see(one);
@@ -255,8 +255,8 @@ describe('for any sequence of polls', () => {
     );
   });
 
-  it('every server has exactly one state, and the counts of the states add up', () => {
-    fc.assert(
+  it('every server has exactly one state, and the counts of the states add up', async () => {
+    await fc.assert(
       fc.property(history, (polls) => {
         const site = memory();
         for (const one of polls) {

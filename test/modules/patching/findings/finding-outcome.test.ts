@@ -129,9 +129,9 @@ it('closes a "not reporting" finding when the host disappears from a list of vul
   );
 });
 
-it('closes no findings if two or more hosts are missing from the end of the list', () => {
+it('closes no findings if two or more hosts are missing from the end of the list', async () => {
   const all = [...NAMES, ...strangers];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.shuffledSubarray(all, { minLength: all.length }),
       fc.integer({ min: 2, max: all.length }),

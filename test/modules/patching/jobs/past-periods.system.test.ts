@@ -164,7 +164,7 @@ it('changes the reports of no finished week, whatever happens to a server or a h
 }, async () => {
   const events = Object.entries(EVENTS);
   const seed = Number(process.env.PROPERTY_SEED ?? 1);
-  const days = fc.sample(fc.noBias(fc.integer({ min: 25, max: 38 })), { seed, numRuns: events.length });
+  const days = await fc.sample(fc.noBias(fc.integer({ min: 25, max: 38 })), { seed, numRuns: events.length });
   const site = await openSite(Object.keys(EVENTS));
   site.site.now = dayAfter(0);
   const weeks = openWeeklyReports(site.site, site.daemon.engine, site.context);

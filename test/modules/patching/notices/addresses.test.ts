@@ -49,13 +49,13 @@ describe('addressesIn', () => {
     },
   );
 
-  it('finds any IP address in the format that Neutron uses in host names', () => {
+  it('finds any IP address in the format that Neutron uses in host names', async () => {
     const named = fc.record({
       address: fc.oneof(fc.ipV4(), fc.ipV6()),
       prefix: fc.constantFrom('host-', 'vm-', ''),
       domain: fc.constantFrom('', '.novalocal', '.nubes.example.org'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(named, ({ address, prefix, domain }) => {
         // Neutron never embeds an IPv4 address in an IPv6 address.
         fc.pre(!address.includes(':') || !address.includes('.'));
@@ -66,8 +66,8 @@ describe('addressesIn', () => {
     );
   });
 
-  it('never throws when searching a host name for IP addresses', () => {
-    fc.assert(
+  it('never throws when searching a host name for IP addresses', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 2000 }), (name) => {
         expect(addressesIn(name).every((address) => canonicalAddress(address) === address)).toBe(true);
       }),

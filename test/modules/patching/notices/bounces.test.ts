@@ -302,7 +302,7 @@ describe('malicious bounces', () => {
     expect(Object.keys(read(make(500_000)))).toHaveLength(1);
   });
 
-  it('reads a mail of random bytes without throwing', () => {
+  it('reads a mail of random bytes without throwing', async () => {
     const words = fc.constantFrom(
       '\n',
       '\r\n',
@@ -316,7 +316,7 @@ describe('malicious bounces', () => {
       ' ',
       ID,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(words, fc.string()), { maxLength: 60 }), fc.nat(2000), (parts, at) => {
         const raw = `${report().slice(0, at)}${parts.join('')}${report().slice(at)}`;
         expect(Object.keys(read(raw))).toHaveLength(1);

@@ -45,8 +45,8 @@ it('warns of the limit on a day without a digest', () => {
   expect(runOn(1, 1).shortfall).toMatchObject({ limit: 1, owners: 3, needed: 3 });
 });
 
-it('says on the first day how many owners will lose half of their time, and names a limit that avoids it', () => {
-  fc.assert(
+it('says on the first day how many owners will lose half of their time, and names a limit that avoids it', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 5 }), (count, limit) => {
       const untilThursday = (laterLimit: number) => {
         const runOn = siteWith(count);

@@ -41,10 +41,10 @@ function play(arrivals: readonly Arrival[], days: number, exemptions: readonly E
 describe('later findings on a server', () => {
   const FIRST: Arrival = [0, kernel(0)];
 
-  it('change neither the days nor the kinds of the mails to its owner and her contact', () => {
+  it('change neither the days nor the kinds of the mails to its owner and her contact', async () => {
     const alone = play([FIRST], 40).schedule;
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.integer({ min: 1, max: 39 }), { maxLength: 12 }), (days) => {
         expect(play([FIRST, ...days.map((day): Arrival => [day, kernel(day)])], 40).schedule).toEqual(alone);
       }),

@@ -76,8 +76,8 @@ function sentOf(decisions: readonly NoticeDecision[]): PatchNotice[] {
 
 const histories = fc.array(turn, { minLength: 1, maxLength: 25 });
 
-it('never sends an owner two notices of the same kind on one day, or two notices with the same ID', () => {
-  fc.assert(
+it('never sends an owner two notices of the same kind on one day, or two notices with the same ID', async () => {
+  await fc.assert(
     fc.property(histories, (turns) => {
       const known = new Set<string>();
       runs(turns, (sent) => {
@@ -93,8 +93,8 @@ it('never sends an owner two notices of the same kind on one day, or two notices
   );
 });
 
-it('never lists a closed finding as open, and reports its closure once to the people who were notified of it', () => {
-  fc.assert(
+it('never lists a closed finding as open, and reports its closure once to the people who were notified of it', async () => {
+  await fc.assert(
     fc.property(histories, (turns) => {
       const told = new Set<string>();
       runs(turns, (sent, site) => {
@@ -118,8 +118,8 @@ it('never lists a closed finding as open, and reports its closure once to the pe
   );
 });
 
-it('gives a reason for every postponed notice, and eventually sends it', () => {
-  fc.assert(
+it('gives a reason for every postponed notice, and eventually sends it', async () => {
+  await fc.assert(
     fc.property(histories, (turns) => {
       let last: NoticeSite | undefined;
       runs(turns, (_, site) => {

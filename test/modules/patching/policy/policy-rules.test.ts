@@ -100,7 +100,7 @@ describe('severityOf', () => {
 });
 
 describe('the rules', () => {
-  it('applies the first patch policy rule that matches a finding', () => {
+  it('applies the first patch policy rule that matches a finding', async () => {
     const match = fc.record(
       {
         tags: fc.subarray(['High', 'Critical', 'Low'], { minLength: 1 }),
@@ -116,7 +116,7 @@ describe('the rules', () => {
         .record({ tags: fc.subarray(['High', 'Critical', 'Low']), score: fc.constantFrom(1, 5, 8, 10) })
         .map(advisory),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(match, { minLength: 1, maxLength: 6 }), subject, (matches, one) => {
         const given = matches as Rule['match'][];
         const first = terms(given).findIndex((term) => term.fits(one));

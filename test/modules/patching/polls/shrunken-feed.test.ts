@@ -103,9 +103,9 @@ describe('a list of 20 servers', () => {
   });
 });
 
-it('never closes more findings in one poll than the safety threshold `doubtAt` allows', () => {
+it('never closes more findings in one poll than the safety threshold `doubtAt` allows', async () => {
   const lists = fc.array(fc.uniqueArray(fc.constantFrom(...NAMES)), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(lists, (given) => {
       let rows = first;
       for (const [n, names] of given.entries()) {

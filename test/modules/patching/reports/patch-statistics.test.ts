@@ -59,11 +59,11 @@ it('calculates the time to patch only from patched findings', () => {
   });
 });
 
-it('starts each report period with the findings that the previous period left open, and counts nothing twice', () => {
+it('starts each report period with the findings that the previous period left open, and counts nothing twice', async () => {
   const spans = fc.array(
     fc.tuple(fc.nat(20), fc.option(fc.nat(10), { nil: undefined })).map(([found, took]) => span(found, took)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(spans, (all) => {
       const [first, second] = [statisticsOf(all, days(5, 10)), statisticsOf(all, days(10, 15))];
       expect(second.openAtStart).toBe(first.open);

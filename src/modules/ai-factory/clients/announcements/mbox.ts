@@ -157,7 +157,7 @@ async function* chunksOf(
   file: FileHandle,
   { from, size, signal }: { readonly from: number; readonly size: number; readonly signal: AbortSignal },
 ): AsyncGenerator<Buffer> {
-  for (let at = from; at < size; ) {
+  for (let at = from; at < size;) {
     signal.throwIfAborted();
     const length = Math.min(CHUNK_BYTES, size - at);
     const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, at);

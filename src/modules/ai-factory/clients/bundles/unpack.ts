@@ -186,7 +186,7 @@ async function syncAll(folder: string): Promise<void> {
 }
 
 export async function writeAll(handle: FileHandle, chunk: Buffer): Promise<void> {
-  for (let at = 0; at < chunk.length; ) at += (await handle.write(chunk, at)).bytesWritten;
+  for (let at = 0; at < chunk.length;) at += (await handle.write(chunk, at)).bytesWritten;
 }
 
 /** Free bytes on the folder's disk. */

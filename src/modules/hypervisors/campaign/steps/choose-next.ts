@@ -199,7 +199,7 @@ async function chooseAndAskPlacement(
   choose: (fleet: Fleet) => NextDrain,
 ): Promise<NextDrain> {
   const asked = new Set<string>();
-  for (let fleet = initial; ; ) {
+  for (let fleet = initial; ;) {
     const next = choose(fleet);
     if (next.is !== Next.drainInParallel || asked.has(next.name)) return next;
     asked.add(next.name);

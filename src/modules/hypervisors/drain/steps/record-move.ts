@@ -134,8 +134,7 @@ export async function recordMove(
 
 /** What became of a server that a run had asked to shut down. */
 export type EndOfStop =
-  | { readonly kind: 'running' | 'never stopped' }
-  | { readonly kind: 'failed' | 'left'; readonly why: string };
+  { readonly kind: 'running' | 'never stopped' } | { readonly kind: 'failed' | 'left'; readonly why: string };
 
 /** Completes the entry that the run `stoppedBy` has made in the history of the server, if there is one. */
 export async function recordEndOfStop(

@@ -36,8 +36,7 @@ export interface EndedBoot {
 
 /** `at` is a moment of the orderly shutdown, by the host's clock. `abrupt`: a panic, a reset or a power cut. */
 export type BootEnd =
-  | { readonly kind: 'shutdown'; readonly at: EpochMs }
-  | { readonly kind: 'abrupt' | 'unknown' };
+  { readonly kind: 'shutdown'; readonly at: EpochMs } | { readonly kind: 'abrupt' | 'unknown' };
 
 export function parseBootEnd({ stdout }: Pick<CommandResult, 'stdout'>, boot: EndedBoot): BootEnd {
   const lastJob = parseJobs(stdout).at(-1) ?? findLastJobForRoot(stdout, boot);

@@ -187,8 +187,7 @@ function causeOfVeto({ metadata = {}, tags = [] }: PolicySubject, says: string):
 }
 
 type WayOut =
-  | { readonly kind: 'live' | 'cold' | 'stop' }
-  | { readonly kind: 'none'; readonly cause: ServerCause };
+  { readonly kind: 'live' | 'cold' | 'stop' } | { readonly kind: 'none'; readonly cause: ServerCause };
 
 function noWay(cause: ServerCause): WayOut {
   return { kind: 'none', cause };

@@ -132,7 +132,7 @@ class ProjectedCampaign {
    */
   #playRun(times: RunTimes): void {
     const { limit, ringDays } = this.#conditions;
-    for (let start = times.start, turns = limit; ; ) {
+    for (let start = times.start, turns = limit; ;) {
       const { allowed, rebooted, end, fitsAtEnd } = this.#playPlan({ ...times, start }, times.start, turns);
       const awaitsTurn = allowed === turns || (this.#whyLeftOut.size > 0 && !hasRunForEachRing(ringDays));
       turns -= rebooted;

@@ -92,7 +92,7 @@ function simulate(
   for (const group of groups) {
     remaining.push(...group);
     // Each reboot makes room for others, so repeat until no further hypervisor can go.
-    for (let previousCount = Infinity; remaining.length < previousCount; ) {
+    for (let previousCount = Infinity; remaining.length < previousCount;) {
       previousCount = remaining.length;
       remaining = remaining.filter((name) => !tryReboot(name, 0));
       if (remaining.length < previousCount) continue;

@@ -20,8 +20,7 @@ import { type Downtime, whyBreakerForbidsMove, whyTooLateToReboot } from './down
 
 /** The result of a step, so journals store it. */
 type CheckedMove =
-  | { readonly kind: 'ready'; readonly guest: Guest }
-  | { readonly kind: 'outdated'; readonly why: string };
+  { readonly kind: 'ready'; readonly guest: Guest } | { readonly kind: 'outdated'; readonly why: string };
 
 type RoomMoveResult =
   | { readonly kind: 'done' }

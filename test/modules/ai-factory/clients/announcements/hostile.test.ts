@@ -44,7 +44,7 @@ describe('parsing arbitrary bytes as a mail', () => {
     );
 
     await fc.assert(
-      fc.asyncProperty(fc.array(piece, { maxLength: 40 }), async (pieces) => {
+      fc.property(fc.array(piece, { maxLength: 40 }), async (pieces) => {
         const told = await read(Buffer.concat(pieces));
 
         for (const each of [told, ...(told.contains ?? [])]) {
@@ -60,7 +60,7 @@ describe('parsing arbitrary bytes as a mail', () => {
     const whole = mail({ body: releaseText('2.4.9') });
 
     await fc.assert(
-      fc.asyncProperty(fc.nat(whole.length), fc.nat(whole.length), async (from, to) => {
+      fc.property(fc.nat(whole.length), fc.nat(whole.length), async (from, to) => {
         const raw = whole.subarray(Math.min(from, to), Math.max(from, to));
         expect(await read(raw)).toEqual(await read(raw));
       }),

@@ -59,9 +59,9 @@ describe('telling public IP addresses from private ones', () => {
     expect(isPublicAddress(address)).toBe(true);
   });
 
-  it('treats addresses outside the private ranges as public', () => {
+  it('treats addresses outside the private ranges as public', async () => {
     const last = fc.nat({ max: 255 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom('10.0', '127.0', '169.254', '192.168', '172.20', '100.100'),
         last,

@@ -191,8 +191,8 @@ describe('the ordering of migrations', () => {
   const fleets = smallFleets({ hypervisors: [2, 6], servers: [4, 16] });
   const wish = fc.array(fc.option(fc.nat(5), { freq: 2 }), { minLength: 16, maxLength: 16 });
 
-  it('the order of migrations never passes through an invalid placement, and either moves each server to its target or explains why not', () => {
-    fc.assert(
+  it('the order of migrations never passes through an invalid placement, and either moves each server to its target or explains why not', async () => {
+    await fc.assert(
       fc.property(fleets, wish, limits, fc.boolean(), (fleet, wishes, limits, isFeasible) => {
         const model = modelOf(fleet, POLICY);
         const target = isFeasible ? feasible(model, wishes) : wanted(model, wishes);
@@ -213,8 +213,8 @@ describe('the ordering of migrations', () => {
     );
   });
 
-  it('needs no temporary migrations and skips no server if no hypervisor is both a source and a target', () => {
-    fc.assert(
+  it('needs no temporary migrations and skips no server if no hypervisor is both a source and a target', async () => {
+    await fc.assert(
       fc.property(fleets, wish, limits, (fleet, wishes, limits) => {
         const model = modelOf(fleet, POLICY);
         const target = oneWay(model, wishes);
@@ -225,8 +225,8 @@ describe('the ordering of migrations', () => {
     );
   });
 
-  it('returns the same order of migrations for the same input', () => {
-    fc.assert(
+  it('returns the same order of migrations for the same input', async () => {
+    await fc.assert(
       fc.property(fleets, wish, limits, (fleet, wishes, limits) => {
         const model = modelOf(fleet, POLICY);
         const target = wanted(model, wishes);

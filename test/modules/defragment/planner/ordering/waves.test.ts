@@ -143,8 +143,8 @@ describe('wavesOf', () => {
     inPerHypervisor: fc.integer({ min: 1, max: 3 }),
   });
 
-  it('schedules each migration once, after its dependencies and within the limits, and never takes less time than the theoretical minimum', () => {
-    fc.assert(
+  it('schedules each migration once, after its dependencies and within the limits, and never takes less time than the theoretical minimum', async () => {
+    await fc.assert(
       fc.property(legs, limits, (given, limits) => {
         const timed = given.map((leg, i) => ({ ...leg, waits: leg.waits.filter((before) => before < i) }));
 

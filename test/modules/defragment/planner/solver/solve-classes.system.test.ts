@@ -21,9 +21,9 @@ const solve = await loadSolver();
 /** Trying every placement takes long on a busy machine. */
 vi.setConfig({ testTimeout: 120_000 });
 
-const FLEETS = fc
-  .sample(smallFleets({ hypervisors: [3, 5], servers: [5, 7] }), { seed: 11, numRuns: 40 })
-  .map((fleet, i) => ({ number: i + 1, fleet }));
+const FLEETS = (
+  await fc.sample(smallFleets({ hypervisors: [3, 5], servers: [5, 7] }), { seed: 11, numRuns: 40 })
+).map((fleet, i) => ({ number: i + 1, fleet }));
 
 function startOf(fleet: FleetFile): Placement {
   return new Placement(modelOf(fleet, { coolDownHours: 0, maxGibPerHypervisor: ALL }));

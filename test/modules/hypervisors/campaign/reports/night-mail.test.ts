@@ -175,11 +175,11 @@ describe('the subject', () => {
     expect(write(changes, facts)?.mail.subject).toBe(`[nightshift] ${subject}`);
   });
 
-  it('has at most 78 characters, and says "nothing to do" only without a failure or a stuck hypervisor', () => {
+  it('has at most 78 characters, and says "nothing to do" only without a failure or a stuck hypervisor', async () => {
     const count = fc.oneof(fc.nat(3), fc.nat(1200));
     const prefix = fc.stringMatching(/^[a-z]{1,40}$/);
     const date = fc.constantFrom('2027-05-01', '2027-09-28');
-    fc.assert(
+    await fc.assert(
       fc.property(count, fc.nat(5), fc.nat(5), prefix, date, (rebooted, failed, blocked, name, night) => {
         const outcomes = [
           ...ended(Verdict.rebooted, names(rebooted + 1)),
@@ -219,14 +219,14 @@ it.each<[Partial<HypervisorStatus>[], string[]]>([
   expect(table.map(({ label, text }) => `${label}: ${text}`)).toEqual(rows);
 });
 
-it('has a table whose counts add up, and whose first count is that of status', () => {
+it('has a table whose counts add up, and whose first count is that of status', async () => {
   const drawn = fc.record({
     label: fc.constantFrom(...HYPERVISOR_LABELS),
     patched: fc.boolean(),
     days: fc.option(fc.nat(12), { nil: undefined }),
     role: fc.constantFrom('none', 'none', 'troubled', 'held', 'claimed', 'stuck'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(drawn, { minLength: 1, maxLength: 40, size: 'max' }), (all) => {
       const hosts = all.map((one, i) => ({ ...one, name: `hv${i}` }));
       const withRole = (wanted: string) =>

@@ -329,9 +329,9 @@ describe('describeNight', () => {
     expect(headline).toBe(says);
   });
 
-  it('the report of a night of reboots counts every planned hypervisor once', () => {
+  it('the report of a night of reboots counts every planned hypervisor once', async () => {
     const verdicts = fc.constantFrom('done', 'skipped', 'held', 'given back', 'failed');
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(verdicts, { maxLength: 6 }),
         fc.nat(3),

@@ -97,12 +97,12 @@ describe('a running migration', () => {
     expect(whyNotConverging(historyOf(reports), at * 1000, PATIENCE)).toBe(why);
   });
 
-  it('treats a migration as stalled exactly when neither its disk nor its memory copy has advanced for the configured time', () => {
+  it('treats a migration as stalled exactly when neither its disk nor its memory copy has advanced for the configured time', async () => {
     const falling = (most: number) =>
       fc
         .uniqueArray(fc.integer({ min: 1, max: most }), { minLength: 1 })
         .map((all) => all.toSorted((a, b) => b - a));
-    fc.assert(
+    await fc.assert(
       fc.property(falling(23), falling(219), fc.nat(400), (disks, memories, later) => {
         const reports = [
           ...disks.map((disk) => ({ disk })),

@@ -210,7 +210,7 @@ it.each<[string, Load, Site, string[]]>([
   expect(plannedStrains.map(({ name }) => name)).toEqual(names);
 });
 
-it('never lets soft groups decide whether a hypervisor can be drained, or which servers are restarted', () => {
+it('never lets soft groups decide whether a hypervisor can be drained, or which servers are restarted', async () => {
   const guests = fc.array(fc.constantFrom(4, 8, 16, 24, 32), { minLength: 3, maxLength: 8 });
   const clouds = fc.record({
     hosts: fc.array(guests, { minLength: 3, maxLength: 5 }),
@@ -221,7 +221,7 @@ it('never lets soft groups decide whether a hypervisor can be drained, or which 
     makeRoom: fc.constantFrom(0, 3),
     spare: fc.constantFrom(0, 1),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(clouds, ({ hosts, policies, makeRoom, spare }) => {
       const load = hosts.map((sizes, host) => {
         let left = 128;

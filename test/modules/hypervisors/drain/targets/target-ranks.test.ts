@@ -316,7 +316,7 @@ describe('a round', () => {
     const load: Record<string, Record<string, number>> = {};
     for (let host = 0; host < used + empty; host += 1) {
       const servers: Record<string, number> = {};
-      for (let left = host < used ? Math.floor(1.28 * percent) : 0; left >= 2; ) {
+      for (let left = host < used ? Math.floor(1.28 * percent) : 0; left >= 2;) {
         const sizes = [2, 4, 8, 16].filter((gib) => gib <= left);
         const gib = sizes[pickIndex(random, sizes.length)]!;
         servers[`s${host}-${left}`] = gib;
@@ -394,8 +394,8 @@ describe('a round', () => {
     seed: fc.nat(),
   });
 
-  it('leaves an even pool even, and within its physical memory wherever it can', () => {
-    fc.assert(
+  it('leaves an even pool even, and within its physical memory wherever it can', async () => {
+    await fc.assert(
       fc.property(evenPools, (pool) => {
         const asked = poolOf(pool);
 
@@ -408,7 +408,7 @@ describe('a round', () => {
     );
   });
 
-  it('leaves a packed pool with at most one empty hypervisor fewer, even if it is packed beyond its memory', () => {
+  it('leaves a packed pool with at most one empty hypervisor fewer, even if it is packed beyond its memory', async () => {
     const packedPools = fc
       .record({
         used: fc.integer({ min: 6, max: 60 }),
@@ -420,7 +420,7 @@ describe('a round', () => {
       })
       .map((pool) => ({ ...pool, percent: pool.share * (pool.isBeyondMemory ? pool.ratio : 1) }));
 
-    fc.assert(
+    await fc.assert(
       fc.property(packedPools, (pool) => {
         expect(playRound(poolOf(pool)).ledger.emptyCount).toBeGreaterThanOrEqual(pool.empty - 1);
       }),
@@ -428,11 +428,11 @@ describe('a round', () => {
     );
   });
 
-  it('starts no further drain in parallel that would exceed physical memory', () => {
+  it('starts no further drain in parallel that would exceed physical memory', async () => {
     const parallel = { hypervisors: 100, perZone: 100 };
     const rules = parallelRulesOf({ options: z.object(campaignSettings).parse({ parallel }) });
 
-    fc.assert(
+    await fc.assert(
       fc.property(evenPools, (pool) => {
         const asked = poolOf({ ...pool, used: Math.min(pool.used, 30) });
         const { fleet, avoided } = asked;

@@ -7,12 +7,12 @@ import { causedBy, open, withoutCause } from '../../../../../src/modules/hypervi
 const RESET: Breaker = { state: 'closed', since: 1, why: 'new RAM', by: 'kim' };
 const CAUSES = ['a', 'b', 'c'];
 
-it('is open while harm or any cause remains, and otherwise counts failures from its last reset', () => {
+it('is open while harm or any cause remains, and otherwise counts failures from its last reset', async () => {
   const event = fc.record({
     does: fc.constantFrom('harm', 'begin', 'end', 'end'),
     cause: fc.constantFrom(...CAUSES),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(undefined, RESET), fc.array(event), (first, events) => {
       let breaker = first;
       const remaining = new Set<string>();

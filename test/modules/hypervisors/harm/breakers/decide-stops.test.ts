@@ -132,9 +132,9 @@ it.each([
   }
 });
 
-it('stops any kind that fails twice in a row, and ends every stop with the repairs', () => {
+it('stops any kind that fails twice in a row, and ends every stop with the repairs', async () => {
   const word = fc.constantFrom('a+', 'a+', 'b+', 'b+', 'c+', 'a-', 'b-', 'c!');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { maxLength: 60, size: 'max' }), (words) => {
       const { breakers, reboots } = play([...words, 'b-', 'b-'].join(' '), {});
       const repairs = reboots.flatMap(({ name }) => [failureCause(name), kernelFailureCause(name, 'k')]);

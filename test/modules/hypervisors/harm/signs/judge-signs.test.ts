@@ -85,8 +85,8 @@ it.for<[string, Sign[], Guest, string]>([
   expect(check.state === 'missing' ? toSuspicion(check).kind : check.state).toBe(expected);
 });
 
-it('tells a living guest from a hung one with any clock, however rarely it is read', () => {
-  fc.assert(
+it('tells a living guest from a hung one with any clock, however rarely it is read', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: -86_400, max: 86_400 }),
       fc.integer({ min: 1, max: 600 }),

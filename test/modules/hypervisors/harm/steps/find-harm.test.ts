@@ -54,9 +54,7 @@ const FENCED = { ...DOWN, service: { up: false, disabled: 'Masakari detected hos
 const BOOTED = { answer: { bootId: 'newer', hoursAgo: 1 } } as const;
 
 type Answer =
-  | 'silent'
-  | 'refuses'
-  | { readonly bootId: string; readonly hoursAgo: number; readonly kernel?: string };
+  'silent' | 'refuses' | { readonly bootId: string; readonly hoursAgo: number; readonly kernel?: string };
 
 /** The state of hv1 and of the server `web`. Every other machine is well. */
 interface Case {

@@ -6,9 +6,9 @@ import {
   withoutGuests,
 } from '../../../../../src/modules/hypervisors/harm/trial/guest-time.ts';
 
-it('counts each moment in which any host has a guest, and counts it once', () => {
+it('counts each moment in which any host has a guest, and counts it once', async () => {
   const period = fc.tuple(fc.nat(40), fc.nat(15)).map(([from, length]) => ({ from, until: from + length }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(period, { maxLength: 6 }), fc.integer({ min: 1, max: 30 }), (periods, ms) => {
       const moments = Array.from({ length: 60 }, (_, at) => at).filter((at) =>
         periods.some(({ from, until }) => from <= at && at < until),

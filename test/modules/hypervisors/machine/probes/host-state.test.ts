@@ -340,12 +340,12 @@ describe('checkState', () => {
     ]);
   });
 
-  it('the post-reboot checks report any missing device, but ignore new devices', () => {
+  it('the post-reboot checks report any missing device, but ignore new devices', async () => {
     const address = fc
       .integer({ min: 0, max: 40 })
       .map((slot) => `0000:${slot.toString(16).padStart(2, '0')}:00.0`);
     const pci = fc.dictionary(address, fc.constantFrom('10de:20b5 nvidia', '15b3:1017'), { maxKeys: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(pci, pci, (had, has) => {
         const none = { virtualFunctions: {}, mdevTypes: [], mdevs: [] };
         const isWhole = compareDevices({ ...none, pci: had }, { ...none, pci: has }).every(

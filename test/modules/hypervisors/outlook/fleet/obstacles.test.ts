@@ -371,9 +371,9 @@ describe('the overview', () => {
   });
 });
 
-it('reminds operators of a stuck hypervisor within a week, and never sooner than a week after the last mail', () => {
+it('reminds operators of a stuck hypervisor within a week, and never sooner than a week after the last mail', async () => {
   const stuckFrom = fc.array(fc.nat(20), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(stuckFrom, (firstNights) => {
       const mailed: Record<string, string> = {};
       let lastMail = Number.NEGATIVE_INFINITY;

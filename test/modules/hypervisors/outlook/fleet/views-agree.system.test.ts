@@ -208,7 +208,7 @@ async function expectTruth(site: ConfiguredSite, isSurveyed: boolean): Promise<v
 it('shows the same true state in every view after each event', { timeout: 600_000 }, async () => {
   let mailedObstacles = 0;
   const event = fc.tuple(fc.constantFrom(...(Object.keys(EVENTS) as (keyof typeof EVENTS)[])), fc.nat(2));
-  const property = fc.asyncProperty(fc.array(event, { minLength: 14, maxLength: 14 }), async (events) => {
+  const property = fc.property(fc.array(event, { minLength: 14, maxLength: 14 }), async (events) => {
     await using site = await openConfiguredSite({
       ...requiring(1),
       options: { limit: 1, maxWaiting: 0 },

@@ -44,11 +44,11 @@ describe('batchesOf', () => {
     expect(names(waves)).toEqual([['b1', 'b2'], ['full'], ['a1'], ['a2']]);
   });
 
-  it('reboots each hypervisor once within the concurrency limits, leaving those that need a drain until last, one at a time', () => {
+  it('reboots each hypervisor once within the concurrency limits, leaving those that need a drain until last, one at a time', async () => {
     const domain = fc.constantFrom<FailureDomain>('zone a', 'zone b', 'rack r1', 'rack r2', 'aggregate x');
     const fleet = fc.array(fc.tuple(fc.nat(1), fc.uniqueArray(domain, { maxLength: 3 })), { maxLength: 12 });
     const most = fc.integer({ min: 1, max: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(fleet, fc.tuple(most, most, most), (spec, [atOnce, perZone, perRack]) => {
         const order = spec.map(([guests, domains], i) => one(`hv${i}`, guests, ...domains));
 

@@ -400,8 +400,8 @@ describe('a lack of room', () => {
     hosts: Object.fromEntries(drawn.map(({ isNew }, h) => [`hv${h}`, isNew ? NEW : OLD])),
   }));
 
-  it('ends in any cloud once the advised hypervisor has been added', () => {
-    fc.assert(
+  it('ends in any cloud once the advised hypervisor has been added', async () => {
+    await fc.assert(
       fc.property(fullClouds, ({ cloud, hosts }) => {
         const advice = missingRoomSection(plan(cloud, { hosts }).announcements!).items?.[0]?.text;
         fc.pre(typeof advice === 'string');
@@ -458,8 +458,8 @@ describe('a lack of room', () => {
     ]);
   });
 
-  it('reboots any cloud after one round of notices, and restarts no server without one', () => {
-    fc.assert(
+  it('reboots any cloud after one round of notices, and restarts no server without one', async () => {
+    await fc.assert(
       fc.property(fullClouds, ({ cloud, hosts }) => {
         const first = plan(cloud, { hosts });
         const second = plan(cloud, { hosts }, allAnnounced(first));

@@ -200,8 +200,8 @@ it.each<[string, number, string]>([
   expect(order.map(({ name }) => name).join(' ')).toBe(expected);
 });
 
-it('fills every ring in any order of the queue, and overfills none', () => {
-  fc.assert(
+it('fills every ring in any order of the queue, and overfills none', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.constantFrom(...'bBcCdD'.split('')), { minLength: 2, maxLength: 16 }),
       (kinds) => {

@@ -217,9 +217,9 @@ describe('rollout rings', () => {
     expect(tonight({ servers, verified: { hv1: 9 } }).go).toEqual(['hv2', 'hv3']);
   });
 
-  it('never installs a kernel more than one stage ahead of the finished stages of a rollout', () => {
+  it('never installs a kernel more than one stage ahead of the finished stages of a rollout', async () => {
     const days = fc.constantFrom(0.2, 0.9, 1, 2, 30);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(fc.constantFrom(...NAMES), days), (verified) => {
         const { go } = tonight({ verified, rings: [{ hypervisors: 1 }, { hypervisors: 2 }, 'all'] });
 

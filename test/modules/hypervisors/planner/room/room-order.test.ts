@@ -258,10 +258,10 @@ describe('on random full clouds', () => {
     }
   }
 
-  it('every drain of a plan that needs room is legal move by move, and moves the servers that the plan names', () => {
+  it('every drain of a plan that needs room is legal move by move, and moves the servers that the plan names', async () => {
     const seen = { makesRoom: 0, after: 0 };
 
-    fc.assert(
+    await fc.assert(
       fc.property(clouds, (asked) => {
         const { order } = planReboots(asked);
         if (order.every(({ makesRoom, after }) => !makesRoom && !after)) return;

@@ -461,8 +461,8 @@ describe('any plan', () => {
       });
     });
 
-  it('moves each server at most once, keeps memory, zones, groups and headroom, and stops none that fits', () => {
-    fc.assert(
+  it('moves each server at most once, keeps memory, zones, groups and headroom, and stops none that fits', async () => {
+    await fc.assert(
       fc.property(cases, (input) => {
         expect(listFaults(input, planOutage(input))).toEqual([]);
       }),

@@ -273,8 +273,8 @@ describe('a source with two packages', () => {
   });
 });
 
-it('always counts from the first day on which the oldest update that is not running was offered', () => {
-  fc.assert(
+it('always counts from the first day on which the oldest update that is not running was offered', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), fc.nat(2)), { maxLength: 25 }), (days) => {
       let [running, newest] = [1, 1];
       const history = days.map(([isPublished, applied]) => {

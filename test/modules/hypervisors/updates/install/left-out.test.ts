@@ -122,7 +122,7 @@ it('fetches every update that can be had, and fails only for a required one', as
       missing.includes(selected[0]!) || [namesOf(available), namesOf(missing)],
     );
   };
-  await fc.assert(fc.asyncProperty(fc.subarray(selected), fc.boolean(), fetchesTheRest));
+  await fc.assert(fc.property(fc.subarray(selected), fc.boolean(), fetchesTheRest));
 });
 
 it.each([

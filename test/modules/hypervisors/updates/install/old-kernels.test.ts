@@ -54,9 +54,9 @@ describe('listOldKernels', () => {
     expect(listOldKernels(hostWith(releases, release(40), release(40)))).toEqual([]);
   });
 
-  it('always leaves the running kernel, the next one, and the newest of the older ones', () => {
+  it('always leaves the running kernel, the next one, and the newest of the older ones', async () => {
     const abis = fc.uniqueArray(fc.integer({ min: 1, max: 150 }), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(abis, fc.nat(), fc.nat(), (all, a, b) => {
         const [running, next] = [all[a % all.length]!, all[b % all.length]!];
         const previous = Math.max(0, ...all.filter((abi) => abi < running));

@@ -79,8 +79,8 @@ function updateOn(host: JudgedHost) {
   );
 }
 
-it('names every component that is due in the update of its host, and brings nothing only if nothing has changed', () => {
-  fc.assert(
+it('names every component that is due in the update of its host, and brings nothing only if nothing has changed', async () => {
+  await fc.assert(
     fc.property(STATES, (states) => {
       const host = hostOf(states);
       const due = listComponents(host).flatMap((one) => (listUpdates(one).length > 0 ? one.name : []));

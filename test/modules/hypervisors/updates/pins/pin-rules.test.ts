@@ -87,9 +87,9 @@ it('prefers a kernel that the machine has run, and keeps its flavour', () => {
   ).toEqual([OLDEST, GOOD]);
 });
 
-it('never goes back to a bad or a newer kernel', () => {
+it('never goes back to a bad or a newer kernel', async () => {
   const abis = fc.subarray([9, 10, 49, 50, 51, 52, 100]);
-  fc.assert(
+  await fc.assert(
     fc.property(abis, abis, (installed, bad) => {
       const fallbacks = listFallbacks(
         { running: BAD, next: BAD, installed: installed.map(release) },

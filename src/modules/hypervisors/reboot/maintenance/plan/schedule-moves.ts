@@ -74,7 +74,7 @@ function findLatestStart(
 function listNights(window: SiteWindow | undefined, from: EpochMs, to: EpochMs): Night[] {
   if (window === undefined) return [{ at: from, startBy: to, backBy: to }];
   const nights: Night[] = [];
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const { current, mayStart, next } = windowAt(window.times, window.zone, at);
     if (current !== undefined && mayStart)
       nights.push({

@@ -31,8 +31,7 @@ import { changeRow } from './stored-row.ts';
 type DueMove = { readonly id: string; readonly host: string; readonly to: string };
 /** `refused` concerns all further moves too. */
 type MoveEnd =
-  | { readonly kind: 'done' | 'failed' | 'late' }
-  | { readonly kind: 'refused'; readonly why: string };
+  { readonly kind: 'done' | 'failed' | 'late' } | { readonly kind: 'refused'; readonly why: string };
 
 /** The earlier plan stays in force if there can be no new one, because the date does not wait. */
 export async function planOutageAgain(ctx: Ctx, stored: Maintenance, key: string): Promise<Maintenance> {

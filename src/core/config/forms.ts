@@ -5,17 +5,18 @@
 import { createHash, createPrivateKey } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 import { isAbsolute } from 'node:path';
+import { isMailAddress, splitMailbox } from '../../common/text/mail-address.ts';
 import { quoteValue } from '../../common/validation-messages.ts';
 
 export { daysFault, parseDays, timeFault, zoneFault } from '../../common/time/time-forms.ts';
 
 export function addressFault(address: string): string | undefined {
-  return isAddress(address) ? undefined : `${quoteValue(address)} is not a valid mail address`;
+  return isMailAddress(address) ? undefined : `${quoteValue(address)} is not a valid mail address`;
 }
 
 /** A mail address, optionally with a name before it. */
 export function mailboxFault(mailbox: string): string | undefined {
-  if (isAddress(/^[^<>\r\n]*<([^<>]*)>$/.exec(mailbox)?.[1] ?? mailbox)) return undefined;
+  if (isMailAddress(splitMailbox(mailbox).address)) return undefined;
   return `${quoteValue(mailbox)} is not a valid sender (Name <name@example.org>)`;
 }
 
@@ -127,8 +128,4 @@ function urlFault(given: string, protocols: readonly string[]): string | undefin
     return `${quoteValue(given)} is not a valid URL of the form ${forms}`;
   const hasPassword = url.password !== '' || url.searchParams.has('sentinel_password');
   return hasPassword ? 'contains a password, which must not be written in this file' : undefined;
-}
-
-function isAddress(text: string): boolean {
-  return /^[^\s@<>]+@[^\s@<>]+$/.test(text);
 }

@@ -108,8 +108,9 @@ async function readPage(
   const { uidValidity, exists } = client.mailbox;
   const same = after?.uidValidity === String(uidValidity) && !(await isRestored(client, after));
   const from = same ? after.uid : 0;
-  const found = exists === 0 ? [] : await client.search({ uid: `${from + 1}:*` }, { uid: true });
-  // imapflow returns false instead of throwing.
+  const found =
+    exists === 0 ? [] : await client.search({ uid: `${from + 1}:*` }, { uid: true, strict: true });
+  // For a refusal, imapflow returns false instead of throwing.
   if (!found) throw new Error('the search for new mails failed on the server');
   // `n:*` always matches the last mail of the mailbox, even if its UID is below n.
   const uids = found.filter((uid) => uid > from).toSorted((a, b) => a - b);

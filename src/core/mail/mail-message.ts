@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import addressparser from 'nodemailer/lib/addressparser';
 import MailComposer from 'nodemailer/lib/mail-composer';
+import { isMailAddress, splitMailbox } from '../../common/text/mail-address.ts';
 
 export interface MailMessage {
   /** With or without angle brackets. Identifies a mail that is delivered twice. */
@@ -122,7 +123,8 @@ export async function composeMail(
   const id = mail.messageId.replaceAll(/[<>]/g, '');
   const node = new MailComposer({
     messageId: `<${id}>`,
-    from,
+    // A name such as `Ops@Site` would need quotes, which the configuration does not ask for.
+    from: isOneAddress(from) ? from : splitMailbox(from),
     to: [...mail.to],
     subject: mail.subject,
     text: withCrLf(mail.text),
@@ -158,7 +160,7 @@ function faultsOf(mail: MailMessage & { from: string }): string[] {
     ...(/^(<[^\s<>@]+@[^\s<>@]+>|[^\s<>@]+@[^\s<>@]+)$/.test(mail.messageId)
       ? []
       : ['its Message-ID does not have the form id@host']),
-    ...(isOneAddress(mail.from)
+    ...(isOneAddress(mail.from) || isMailAddress(splitMailbox(mail.from).address)
       ? []
       : [`the sender ${JSON.stringify(mail.from)} is not a single valid address`]),
     ...(mail.to.length > 0 ? [] : ['it has no recipient']),

@@ -1,7 +1,7 @@
 /**
  * Connection pool for an SMTP relay that knows how far a mail got when its connection broke.
  *
- * nodemailer's pool (10.6) reports the same error whether the connection broke at EHLO, at RCPT or after the final dot.
+ * nodemailer's pool reports the same error whether the connection broke at EHLO, at RCPT or after the final dot.
  * The outbox must tell these apart: it pauses all mail in the first case, retries freely in the second, and sends at most
  * one more copy in the third.
  */

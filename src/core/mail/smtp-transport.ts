@@ -4,9 +4,9 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { buffer } from 'node:stream/consumers';
 import { domainToASCII } from 'node:url';
-import addressparser from 'nodemailer/lib/addressparser';
 import Dkim from 'nodemailer/lib/dkim';
 import type { NodemailerError as SmtpError } from 'nodemailer/lib/errors';
+import { splitMailbox } from '../../common/text/mail-address.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { secureContextOf } from '../http-client/tls.ts';
 import {
@@ -208,7 +208,7 @@ function relayOf({ url, from, user, password, accessToken, ca, insecure, timeout
 /** On a machine without a domain, nodemailer would greet with `[127.0.0.1]`, which some relays refuse. */
 export function greetingName(machine: string, from: string): string {
   const hasDomain = machine.includes('.') && isIP(machine) === 0;
-  const senderDomain = addressparser(from, { flatten: true })[0]?.address.split('@').at(-1) ?? '';
+  const senderDomain = splitMailbox(from).address.split('@').at(-1) ?? '';
   return hasDomain ? machine : domainToASCII(senderDomain);
 }
 

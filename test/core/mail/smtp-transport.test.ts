@@ -39,6 +39,7 @@ describe('the greeting', () => {
   it.each([
     ['ops1.cloud.example', 'patching@example.org', 'ops1.cloud.example'],
     ['ops1', '"Ops @ night" <patching@example.org>', 'example.org'],
+    ['ops1', 'Ops@Site <patching@example.org>', 'example.org'],
     ['10.0.0.7', 'patching@bücher.example', 'xn--bcher-kva.example'],
   ])('of %s for %s is %s', (machine, from, name) => {
     expect(greetingName(machine, from)).toBe(name);
@@ -128,6 +129,18 @@ describe('a mail', () => {
     expect(date).toBeLessThanOrEqual(Date.now());
   });
 
+  it.each(['Ops@Site', 'Team @ Site', 'Cloud: operations', 'Cloud :)', 'Cloud (IT', 'Cloud, Inc.'])(
+    'sends a mail whose sender has the name %j without quotes',
+    async (name) => {
+      const { sink, smtp } = await relay();
+
+      await sink.send({ ...mail, from: `${name} <ops@example.org>` });
+
+      expect(smtp.received[0]!.from).toBe('ops@example.org');
+      expect(parsed(smtp.received[0]!.raw).headers.from).toBe(`"${name}" <ops@example.org>`);
+    },
+  );
+
   it.each<{ fault: string; change: object; says: string }>([
     { fault: 'a Message-ID without a host', change: { messageId: 'report' }, says: 'Message-ID' },
     {
@@ -150,6 +163,11 @@ describe('a mail', () => {
       fault: 'a recipient without a host',
       change: { to: ['ann'] },
       says: 'the recipient "ann" is not a single valid address',
+    },
+    {
+      fault: 'a malformed recipient beside a good one',
+      change: { to: ['ann@example.org', 'bob@example..org'] },
+      says: 'the recipient "bob@example..org" is not a single valid address',
     },
     {
       fault: 'a sender with a line break',

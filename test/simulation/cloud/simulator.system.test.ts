@@ -295,7 +295,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(await cloud.allocatedOn(id)).toEqual(['hv01.site.example']);
   });
 
-  it('always generates valid SSH keys, although the ssh2 library sometimes generates invalid ones', () => {
+  it('always generates valid SSH keys, including those that begin with a zero byte', () => {
     const keys = Array.from({ length: 1000 }, makeSshKeys).flatMap(({ host, user }) => [host, user]);
 
     expect(keys.filter((key) => ssh2.utils.parseKey(key) instanceof Error)).toEqual([]);

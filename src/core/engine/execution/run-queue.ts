@@ -115,8 +115,6 @@ export class RunQueue {
   /** Adds the deliveries that commands relay. */
   #subscribe(): Redis {
     const subscriber = this.#connect();
-    // If ioredis subscribed again by itself, a refusal would be an unhandled rejection.
-    subscriber.options.autoResubscribe = false;
     const add = async (message: string) => this.notify(...(JSON.parse(message) as Delivery));
     return subscriber
       .on('ready', () => void subscriber.subscribe(this.#channelOn(subscriber)).catch(() => {}))

@@ -65,6 +65,8 @@ export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
       ...options,
       ...(URL.canParse(address) && { socketTimeout: SILENCE_MS }),
       maxRetriesPerRequest: null,
+      // Otherwise each connection sends a command that Redis and Valkey refuse, and that shows in their error counts.
+      maintNotifications: 'disabled',
       // After a failover behind a proxy, open connections still lead to the former primary.
       reconnectOnError: ({ message }) => /(^| -)READONLY /.test(message),
       // Whichever process notices first restarts a private server that died. BullMQ duplicates connections

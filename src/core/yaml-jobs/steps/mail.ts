@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { formatDay } from '../../../common/format.ts';
+import { isMailAddress } from '../../../common/text/mail-address.ts';
 import { quoteValue } from '../../../common/validation-messages.ts';
 import type { Mail } from '../../engine/job.ts';
 import { contributions } from '../../module-api/contributions.ts';
@@ -19,8 +20,7 @@ import {
   YamlStepFailure,
 } from './step-type.ts';
 
-const ADDRESS = /^[^\s@<>]+@[^\s@<>]+$/;
-const Address = z.string().refine((text) => ADDRESS.test(text) || namesInTemplates(text).length > 0, {
+const Address = z.string().refine((text) => isMailAddress(text) || namesInTemplates(text).length > 0, {
   error: 'must be an email address, `operators` or `owners`',
 });
 const To = z.union([z.literal(['operators', 'owners']), Address, z.array(Address).min(1)], {
@@ -119,9 +119,7 @@ function recipientsOf(to: MailStep['to'], { values }: StepContext): string[] {
           .trim()
           .split(/\s*,\s*/),
   );
-  const invalid = addresses.find(
-    (address) => !ADDRESS.test(address) || (address.includes(':') && ![to].flat().includes(address)),
-  );
+  const invalid = addresses.find((address) => !isMailAddress(address));
   if (invalid !== undefined)
     throw new YamlStepFailure(`no mail was sent: ${quoteValue(invalid)} is not an email address`);
   return addresses;

@@ -2,12 +2,13 @@
 
 import { isIP } from 'node:net';
 import { memoizeLatest } from '../../../common/memoize.ts';
+import { isPlainAddress } from '../../../common/text/mail-address.ts';
 import type { ExplainContext, ExplainEngine } from '../../../core/actions/explain.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
 import { contributions } from '../../../core/module-api/contributions.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
-import { isAddress, mailKey } from '../fleet/owners.ts';
+import { mailKey } from '../fleet/owners.ts';
 
 export interface ListedServer {
   readonly id: string;
@@ -97,7 +98,7 @@ export function resolveSubject(
   if (noun === 'project') return findProject(name, all);
   if (noun === 'server') return findServer(name, all) ?? findByShortId(words, all);
   const owned = all.filter(({ owner }) => owner !== undefined && mailKey(owner) === mailKey(name));
-  const owner = isAddress(name) ? ({ kind: 'owner', name, servers: owned } as const) : undefined;
+  const owner = isPlainAddress(name) ? ({ kind: 'owner', name, servers: owned } as const) : undefined;
   if (noun === 'owner' || owned.length > 0) return owner;
   // Some sites name personal projects after mail addresses.
   return findServer(name, all) ?? findProject(name, all) ?? owner;

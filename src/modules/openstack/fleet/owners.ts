@@ -1,15 +1,9 @@
 /** Finds the owner to notify in the records of a server, a user or a project. */
+import { isPlainAddress } from '../../../common/text/mail-address.ts';
 import type { Owner, OwnershipKeys } from './cloud.ts';
 
 /** Metadata key of a server for a different address to notify. */
 export const OWNER_KEY = 'nightshift:owner';
-
-/** A single plain address, without a display name or anything that could break out of a mail header. */
-const ADDRESS = /^[^\s\p{Cc}@<>()[\]\\,;:"]{1,64}@[^\s\p{Cc}@<>()[\]\\,;:"]{1,189}$/u;
-
-export function isAddress(text: string | null | undefined): text is string {
-  return typeof text === 'string' && ADDRESS.test(text);
-}
 
 /** A user in Keystone. */
 export interface KnownUser {
@@ -51,7 +45,7 @@ export function listAddressesIn(field: unknown): string[] {
   return field
     .split(/[\s\p{Cf},;<>()[\]"]+/u)
     .map((word) => word.replace(/^'?(?:(?:mailto|smtp):)?/i, '').replace(/['.:]+$/, ''))
-    .filter(isAddress);
+    .filter(isPlainAddress);
 }
 
 function firstAddressIn(field: unknown): string | undefined {

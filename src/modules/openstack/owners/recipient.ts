@@ -1,8 +1,9 @@
 /** Finds the person who gets every mail about a server, or the reason why there is none. */
 
 import { z } from 'zod';
+import { isPlainAddress } from '../../../common/text/mail-address.ts';
 import type { Owner, Server } from '../fleet/cloud.ts';
-import { isAddress, mailKey } from '../fleet/owners.ts';
+import { mailKey } from '../fleet/owners.ts';
 import { isInProject } from '../fleet/projects.ts';
 import { isDisowned, type RepliesOf } from './replies.ts';
 
@@ -63,7 +64,7 @@ export function recipientFor(
   const bounces = ({ email }: Owner) => unreachable.has(mailKey(email));
   const contact = contacts[server.projectId];
   const isService = (one: Owner) => belongsToService(one, server.projectId, services);
-  const isFit = (one: Owner) => isAddress(one.email) && !isService(one) && !disowns(one);
+  const isFit = (one: Owner) => isPlainAddress(one.email) && !isService(one) && !disowns(one);
   const takeOver = (reason: Takeover['reason'], from = '') =>
     contact !== undefined && isFit(contact) ? { owner: contact, takeover: { reason, from } } : undefined;
   const disownedBy = ({ email }: Owner) => ({ nobody: `${email} replied "not my server"` });
@@ -75,7 +76,7 @@ export function recipientFor(
     const nobody = `it was created by a service (${found.name}) for an unknown user`;
     return takeOver('service', found.name) ?? { nobody };
   }
-  if (!isAddress(found.email)) return { nobody: 'its owner has no valid mail address' };
+  if (!isPlainAddress(found.email)) return { nobody: 'its owner has no valid mail address' };
   if (found.by === 'project')
     return { owner: found, takeover: { reason: 'no account', from: found.insteadOf ?? '' } };
   // Without a contact who can be reached, the notice is held and operators hear of it.

@@ -4,12 +4,12 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatCount } from '../../../common/format.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
+import { isPlainAddress } from '../../../common/text/mail-address.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { defineAction, Why } from '../../../core/actions/action.ts';
 import { AnyJson } from '../../../core/engine/runs/records.ts';
 import type { Actor, RunControl } from '../../../core/engine/runs/run-control.ts';
 import { contributions } from '../../../core/module-api/contributions.ts';
-import { isAddress } from '../../openstack/fleet/owners.ts';
 import { addressKey } from '../../openstack/owners/undeliverable-addresses.ts';
 import { containsAddress, rowsAbout, withoutAddress } from '../reports/person-rows.ts';
 import { EXEMPTIONS } from '../tables.ts';
@@ -99,7 +99,8 @@ export async function erasePerson(control: RunControl, typed: string, actor: Act
 }
 
 function parseAddress(typed: string): string {
-  if (!isAddress(typed.trim())) throw new UserError(`${JSON.stringify(typed)} is not a valid mail address`);
+  if (!isPlainAddress(typed.trim()))
+    throw new UserError(`${JSON.stringify(typed)} is not a valid mail address`);
   return addressKey(typed);
 }
 

@@ -2,13 +2,13 @@
 
 import { z } from 'zod';
 import { HOLDS, LAYERS } from '../../../common/option-layers.ts';
+import { isPlainAddress } from '../../../common/text/mail-address.ts';
 import { Percent } from '../../../core/config/schema-parts.ts';
-import { isAddress } from '../../openstack/fleet/owners.ts';
 import { DEFAULT_OWNERS_PER_DAY } from '../notices/daily-limit.ts';
 import { MailBreakerSchema } from '../notices/mail-breaker.ts';
 import { PolicySchema } from '../policy/policy.ts';
 
-const Address = z.string().refine(isAddress, { error: 'is not a valid mail address' });
+const Address = z.string().refine(isPlainAddress, { error: 'is not a valid mail address' });
 
 export const PatchOptions = z.strictObject({
   feed: z.string().min(1).describe('Name of the patch feed to read, as configured under `feeds`'),

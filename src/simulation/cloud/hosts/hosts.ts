@@ -44,10 +44,8 @@ export function makeSshKeys(): SshKeys {
   return { host: makeKey(), user: makeKey() };
 }
 
-/** Retries, because ssh2 corrupts keys whose public half starts with a zero byte: one in 256. */
 function makeKey(): string {
-  const made = ssh2.utils.generateKeyPairSync('ed25519').private;
-  return ssh2.utils.parseKey(made) instanceof Error ? makeKey() : made;
+  return ssh2.utils.generateKeyPairSync('ed25519').private;
 }
 
 /**

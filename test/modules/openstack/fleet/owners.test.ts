@@ -1,7 +1,7 @@
 /** Owners found in the records of servers, users and projects. */
 import { expect, it } from 'vitest';
+import { isPlainAddress } from '../../../../src/common/text/mail-address.ts';
 import {
-  isAddress,
   ownerByMetadata,
   ownerByProject,
   ownerByUser,
@@ -19,13 +19,13 @@ it.each([
 ])('uses only the first mail address in %j', (text) => {
   const metadata = { 'nightshift:owner': text };
 
-  expect(isAddress(text)).toBe(false);
+  expect(isPlainAddress(text)).toBe(false);
   expect(ownerByMetadata(server('a', 'hv1', { metadata }))?.email).toBe('alice@alpha.example');
   expect(ownerByUser({ name: 'alice', email: text })?.email).toBe('alice@alpha.example');
 });
 
 it.each(['alice', '', `alice@${'x'.repeat(200)}.example`])('does not accept %j as a mail address', (text) => {
-  expect(isAddress(text)).toBe(false);
+  expect(isPlainAddress(text)).toBe(false);
   expect(ownerByMetadata(server('a', 'hv1', { metadata: { 'nightshift:owner': text } }))).toBeUndefined();
 });
 

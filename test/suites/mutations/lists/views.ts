@@ -35,7 +35,7 @@ export const VIEWS = [
     ['test/core/mail/imap-mailbox.system.test.ts'],
     [
       ['a restored mailbox hides new mails', '!(await isRestored(client, after))', 'true'],
-      ['a failed search counts as an empty mailbox', ':*` }, { uid: true })', ':*` }, { uid: true }) || []'],
+      ['a failed search counts as an empty mailbox', 'strict: true })', 'strict: true }) || []'],
       ['mails that were not fetched are skipped', 'mails.length === 0', 'false'],
       [
         'a refused IDLE is repeated at once',

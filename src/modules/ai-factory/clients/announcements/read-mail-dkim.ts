@@ -51,7 +51,7 @@ function resultOf(result: DKIMResult): DkimAndArc['dkim'][number][] {
   if (domain === undefined) return [];
   const why = status.comment;
   // Anybody can append text after the signed part (RFC 6376, 8.2).
-  if (status.result === 'pass' && isPartial(result))
+  if (status.result === 'pass' && result.canonBodyLengthLimited)
     return [{ domain, result: 'fail', why: 'the signature covers only part of the text' }];
   return [
     {
@@ -60,10 +60,6 @@ function resultOf(result: DKIMResult): DkimAndArc['dkim'][number][] {
       ...(status.result !== 'pass' && why !== undefined && { why }),
     },
   ];
-}
-
-function isPartial({ canonBodyLengthLimited }: DKIMResult & { canonBodyLengthLimited?: boolean }): boolean {
-  return canonBodyLengthLimited === true;
 }
 
 /** mailauth reports a changed text as `neutral`. A DNS error proves nothing. */

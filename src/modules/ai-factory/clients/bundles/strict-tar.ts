@@ -132,6 +132,8 @@ export class StrictTarChecker {
       throw ambiguous('an extended header contains the same field twice');
     if (hasLongName && steering.some(([key]) => key === 'path'))
       throw ambiguous('an archive entry has two names');
+    if (steering.some(([, value]) => value.includes('\0')))
+      throw new ArchiveRefused('control-character', 'the name of an archive entry contains a NUL byte');
     const isLink = type === '1' || type === '2';
     if (steering.some(([key]) => key === 'hdrcharset' || (key === 'linkpath' && !isLink)))
       throw ambiguous(

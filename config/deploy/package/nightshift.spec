@@ -16,11 +16,9 @@ License: Apache-2.0
 
 # Otherwise, every example script in node_modules would add its interpreter.
 AutoReqProv: no
-Requires: ca-certificates, glibc >= 2.28, libgcc, libstdc++, shadow-utils
+Requires: ca-certificates, glibc >= 2.28, libatomic, libgcc, libstdc++, shadow-utils
 # Rocky 9 has redis, and Rocky 10 has valkey.
 Recommends: (valkey or redis >= 6.2)
-# These exist from Rocky 10.1 on. Rocky 9 has the module stream nodejs:24, which a package cannot enable.
-Recommends: nodejs24, nodejs24-full-i18n
 Suggests: openssh-clients
 
 %description

@@ -8,8 +8,8 @@ export interface NodeRuntime {
 export const OWN_RUNTIME: NodeRuntime = { version: process.versions.node, path: process.execPath };
 
 export function describeRuntime({ version, path }: NodeRuntime): string {
-  if (path.includes('/node_modules/node-linux-'))
-    return `${version}, the copy that came with Nightshift; only an upgrade of Nightshift updates it`;
+  if (path.startsWith('/usr/lib/nightshift/'))
+    return `${version}, the copy that came with Nightshift; to update it, build the package again with a newer Node.js`;
   if (path.startsWith('/usr/bin/')) return `${version} in ${path}; the system's updates patch it`;
   return `${version} in ${path}; update it as you installed it, or rebuild the container image`;
 }

@@ -9,6 +9,8 @@ import { CHECKOUT, Deployment, PATIENTLY, sharedFolder } from '../containers/sup
 const FIRST_RELEASE = '15c17ac';
 /** The RPM lists the shell completions, which the first release lacks. */
 const RELEASE_0_8 = 'd286de29c';
+/** Its scripts build the package of any commit up to itself, with the Node.js of that release. */
+const RELEASE_0_10 = 'd44e16793';
 /** What the first release and HEAD log. */
 const READY = /nightshift (works|is ready)/;
 
@@ -19,6 +21,16 @@ async function sourcesOf(commit: string): Promise<string> {
   const dir = sharedFolder();
   await outputOf('sh', '-c', 'git -C "$0" archive "$1" | tar -x -C "$2"', CHECKOUT, commit, dir);
   return dir;
+}
+
+/** Builds the packages of an earlier release and of HEAD in a new folder, and returns their names. */
+async function buildPackages(script: 'build-deb' | 'build-rpm', commit: string) {
+  const [dir, clone] = [sharedFolder(), sharedFolder()];
+  await outputOf('git', 'clone', '--shared', '--no-checkout', CHECKOUT, clone);
+  await outputOf('git', '-C', clone, 'checkout', RELEASE_0_10, '--', 'config/deploy');
+  const earlier = basename(await outputOf(join(clone, 'config/deploy', script), dir, commit));
+  const current = basename(await outputOf(join(CHECKOUT, 'config/deploy', script), dir));
+  return { dir, earlier, current };
 }
 
 /** Boots Debian with the job of the deployment, and with folders of this machine at the given paths. */
@@ -49,6 +61,7 @@ describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeou
   it('completes a run while the container image is upgraded on one daemon at a time', async () => {
     const [earlier, current] = ['localhost/nightshift:earlier', 'localhost/nightshift:test'];
     await docker('pull', 'valkey/valkey:9');
+    await docker('pull', 'docker.io/library/node:24-slim'); // the base of the earlier image
     await docker('build', '--tag', earlier, await sourcesOf(FIRST_RELEASE));
     await docker('build', '--tag', current, await sourcesOf('HEAD'));
     const deployment = new Deployment();
@@ -105,35 +118,38 @@ describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeou
     expect([await unit('ExecMainStatus'), await unit('NRestarts')]).toEqual(['78', '0']);
   });
 
-  it('completes a run while the Debian package is upgraded, and keeps the state when the package is removed', async () => {
-    const dir = sharedFolder();
-    const build = async (commit: string) =>
-      basename(await outputOf(join(CHECKOUT, 'config/deploy/build-deb'), dir, commit));
-    const [earlier, current] = [await build(FIRST_RELEASE), await build('HEAD')];
-    const { sh, unit, expectRunToSurvive } = await boot(new Deployment(), { '/mnt/packages': dir });
-    const install = (file: string) =>
-      `apt-get install --yes -o Dpkg::Options::=--force-unsafe-io /mnt/packages/${file}`;
-    await sh(`${install(earlier)}; ln -s /usr/lib/nightshift/node_modules /app/`);
-    expect(await unit('ActiveState')).toBe('inactive');
+  it.each([
+    ['the first release', FIRST_RELEASE],
+    ['0.10.0', RELEASE_0_10],
+  ])(
+    'completes a run while the Debian package of %s is upgraded, and keeps the state when the package is removed',
+    async (_, commit) => {
+      const { dir, earlier, current } = await buildPackages('build-deb', commit);
+      const { sh, unit, expectRunToSurvive } = await boot(new Deployment(), { '/mnt/packages': dir });
+      const install = (file: string) =>
+        `apt-get install --yes -o Dpkg::Options::=--force-unsafe-io /mnt/packages/${file}`;
+      await sh(`${install(earlier)}; ln -s /usr/lib/nightshift/node_modules /app/`);
+      expect(await unit('ActiveState')).toBe('inactive');
 
-    await expectRunToSurvive(install(current));
+      await expectRunToSurvive(install(current));
 
-    expect(await sh('dpkg --verify nightshift')).toBe('');
-    expect(await sh('cat /usr/share/bash-completion/completions/nightshift')).toContain('complete');
-    await sh('rm /etc/nightshift/nightshift.yaml; nightshift init; systemctl restart nightshift');
-    await expect.poll(() => sh('nightshift health'), PATIENTLY).toContain('is ready');
+      expect(await sh('dpkg --verify nightshift')).toBe('');
+      expect(await sh('nightshift check-config')).toContain(
+        `${process.versions.node}, the copy that came with`,
+      );
+      expect(await sh('cat /usr/share/bash-completion/completions/nightshift')).toContain('complete');
+      await sh('rm /etc/nightshift/nightshift.yaml; nightshift init; systemctl restart nightshift');
+      await expect.poll(() => sh('nightshift health'), PATIENTLY).toContain('is ready');
 
-    await sh(
-      'apt-get purge --yes nightshift; test ! -e /usr/lib/nightshift; test -d /var/lib/nightshift/redis',
-    );
-    expect(await unit('ActiveState')).toBe('inactive');
-  });
+      await sh(
+        'apt-get purge --yes nightshift; test ! -e /usr/lib/nightshift; test -d /var/lib/nightshift/redis',
+      );
+      expect(await unit('ActiveState')).toBe('inactive');
+    },
+  );
 
   it("completes a run while the RPM is upgraded, prefers the system's Node.js, and keeps configuration and data when the RPM is removed", async () => {
-    const dir = sharedFolder();
-    const build = async (commit: string) =>
-      basename(await outputOf(join(CHECKOUT, 'config/deploy/build-rpm'), dir, commit));
-    const [earlier, current] = [await build(RELEASE_0_8), await build('HEAD')];
+    const { dir, earlier, current } = await buildPackages('build-rpm', RELEASE_0_8);
     const { sh, unit, expectRunToSurvive } = await boot(new Deployment(), {
       '/mnt/packages': dir,
       '/mnt/node': process.execPath,
@@ -159,7 +175,7 @@ describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeou
     expect(await sh('cat /usr/share/zsh/site-functions/_nightshift')).toContain('compdef');
 
     await sh(
-      `printf '#!/bin/sh\\nexec /mnt/node --no-strip-types "$@"' | install /dev/stdin /usr/bin/node-24`,
+      `printf '#!/bin/sh\\nexec /mnt/node --no-strip-types "$@"' | install /dev/stdin /usr/bin/node-26`,
     );
     expect(await nodeAfterRestart()).toContain('/usr/lib/nightshift/');
     expect(await sh('nightshift check-config')).toContain('the copy that came with Nightshift');

@@ -1,4 +1,5 @@
 /** A Debian machine with a real systemd, in a container without a network. */
+import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
@@ -6,15 +7,15 @@ import { type ContainerEngine, outputOf } from './container-engine.ts';
 import { CHECKOUT, PATIENTLY, sharedFolder } from './deployment.ts';
 
 const DEBIAN = 'localhost/nightshift-debian:12';
+const PACKAGES = 'systemd,systemd-sysv,dbus,sudo,adduser,redis-server,ca-certificates,libatomic1,rpm';
 
 /** A Debian 12 with systemd, Redis and rpm, and without Node. Takes minutes, so it is kept in var/. */
 async function importDebian({ docker }: ContainerEngine): Promise<void> {
-  const archive = join(CHECKOUT, 'var/containers/debian-with-rpm.tar');
+  const archive = join(CHECKOUT, `var/containers/debian-${hash('sha256', PACKAGES).slice(0, 8)}.tar`);
   if (!existsSync(archive)) {
     const root = join(sharedFolder(), 'debian');
-    const packages = 'systemd,systemd-sysv,dbus,sudo,adduser,redis-server,ca-certificates,rpm';
     await outputOf(join(CHECKOUT, 'src/setup/apt-install'), 'debootstrap');
-    await outputOf('debootstrap', '--variant=minbase', `--include=${packages}`, 'bookworm', root);
+    await outputOf('debootstrap', '--variant=minbase', `--include=${PACKAGES}`, 'bookworm', root);
     mkdirSync(dirname(archive), { recursive: true });
     await outputOf('tar', '-C', root, '--exclude=./var/cache/apt/*', '-cf', `${archive}.part`, '.');
     renameSync(`${archive}.part`, archive);

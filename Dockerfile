@@ -1,10 +1,10 @@
 # The container image of Nightshift. docs/guides/deploy.md says how to run it.
-FROM docker.io/library/node:24-slim AS packages
+FROM docker.io/library/node:26-slim AS packages
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --omit=dev --omit=optional
 
-FROM docker.io/library/node:24-slim
+FROM docker.io/library/node:26-slim
 LABEL org.opencontainers.image.title=Nightshift \
       org.opencontainers.image.description="Maintenance jobs for OpenStack clouds" \
       org.opencontainers.image.licenses=Apache-2.0

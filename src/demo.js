@@ -1,9 +1,10 @@
 /**
  * `npm run demo`: installs missing prerequisites, and runs `nightshift demo` with its files in var/.
  *
- * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: those of the demo (see
- * src/simulation/demo/main.ts), 78 if a prerequisite is missing.
+ * It uses no packages, because it installs them. Exit codes: those of the demo (see src/simulation/demo/main.ts),
+ * 78 if a prerequisite is missing.
  */
+import './setup/require-node.js';
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { environment, installPackages, Missing, provideRedis, ROOT } from './setup/install-prerequisites.js';
@@ -50,7 +51,7 @@ async function demo() {
   await provideRedis(needer);
   await installPackages(needer);
 
-  return start('node', [join('src', 'nightshift.js'), 'demo', ...process.argv.slice(2)], {
+  return start(process.execPath, [join('src', 'nightshift.js'), 'demo', ...process.argv.slice(2)], {
     ...environment(),
     NIGHTSHIFT_DEMO_IN: process.env.NIGHTSHIFT_DEMO_IN || 'var',
     // A fresh clone has no `nightshift` on the PATH.

@@ -2,8 +2,6 @@
  * Module hook for the relative imports within Nightshift and within zod. They name their files exactly, and lead through
  * no symbolic link, so Node need not look at each file, its folders and their package.json. That saves a sixth of the
  * time of a command.
- *
- * Plain JavaScript that old versions of Node can parse.
  */
 import module from 'node:module';
 

@@ -1,15 +1,13 @@
 /**
  * Module hook that strips types when Nightshift is installed as a package: Node does not do so below node_modules. Does
  * nothing in a checkout.
- *
- * Plain JavaScript that old versions of Node can parse.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import module from 'node:module';
 import { join } from 'node:path';
 
-if (import.meta.url.includes('/node_modules/') && 'registerHooks' in module) {
+if (import.meta.url.includes('/node_modules/')) {
   module.registerHooks({
     load(url, context, next) {
       if (!/\/node_modules\/[^?]*\.ts(\?|$)/.test(url)) return next(url, context);

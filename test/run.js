@@ -9,9 +9,10 @@
  *                          | promises [its arguments] | mutations [its arguments] | bench NAME [its arguments]
  *                          | harms [its arguments] | ci [PART...] | all [WORD...]
  *
- * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing
- * requirement, 130 and 143 interrupted.
+ * It uses no packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing requirement,
+ * 130 and 143 interrupted.
  */
+import '../src/setup/require-node.js';
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';

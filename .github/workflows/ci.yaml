@@ -18,7 +18,7 @@ jobs:
         part: [check, bench, test, compatibility, system, promises, crash, containers, lab]
     # The lab needs root and namespaces, and is made of Debian 12's OpenStack packages.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4

@@ -18,7 +18,7 @@ jobs:
         shard: [1, 2, 3, 4, 5, 6]
     # Some tests need root and namespaces.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
@@ -36,7 +36,7 @@ jobs:
           - { name: whole-cloud, command: npm run test:hypervisors -- whole-cloud }
     # These clouds need root and namespaces, and are made of Debian 12's OpenStack packages.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4

@@ -1,9 +1,8 @@
 /**
  * Finds and installs the programs and npm packages that the demo and the tests need.
  *
- * Plain JavaScript for Node 20 without packages, because it installs the packages and the newer Node.
+ * It uses no packages, because it installs them.
  */
-import { spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -38,7 +37,7 @@ export class Missing extends Error {}
 /** @type {Program} */
 export const REDIS = { any: ['redis-server', 'valkey-server'], debian: 'redis-server' };
 
-/** Environment for programs: npm's programs and Node come first in PATH, and colours are off without a terminal. */
+/** Environment for programs: npm's programs come first in PATH, and colours are off without a terminal. */
 export function environment() {
   const plain = process.stdout.isTTY || process.env.FORCE_COLOR !== undefined ? {} : { NO_COLOR: '1' };
   return { ...process.env, ...plain, PATH: [BIN, ...searchPath()].join(delimiter) };
@@ -63,12 +62,12 @@ function isHere(program) {
 }
 
 /**
- * Installs the npm packages of the checkout if they are missing or older than the lock file, and checks the version of
- * Node. The working directory must be the checkout.
+ * Installs the npm packages of the checkout if they are missing or older than the lock file. The working directory
+ * must be the checkout.
  *
  * @param {Needer} needer
  */
-export async function installPackages({ name, run, runsOnlyTheProduct = false }) {
+export async function installPackages({ run, runsOnlyTheProduct = false }) {
   const installed = join(ROOT, 'node_modules', '.package-lock.json');
   const install = chooseInstallation({
     isCurrent:
@@ -77,26 +76,18 @@ export async function installPackages({ name, run, runsOnlyTheProduct = false })
     hasTools: existsSync(join(ROOT, A_TOOL)),
     needsTools: !runsOnlyTheProduct,
   });
-  if (install !== undefined) {
-    process.stdout.write('Installing the npm packages (npm ci).\n');
-    // Use the system's Node, because npm ci first deletes the one in node_modules.
-    const env = { ...process.env, PATH: searchPath().join(delimiter) };
-    // Concurrent runs of npm ci would leave an incomplete folder, so take a lock.
-    const [program, ...args] = [
-      ...(isHere('flock') ? ['flock', 'package-lock.json'] : []),
-      'sh',
-      '-c',
-      install,
-    ];
-    if ((await run(program, args, env)) !== 0) throw new Missing('npm ci failed; see its output above.');
-  }
-
-  const { stdout } = spawnSync('node', ['--version'], { env: environment(), encoding: 'utf8' });
-  const [major = 0, minor = 0] = (stdout ?? '').replace('v', '').split('.').map(Number);
-  if (major < 24 || (major === 24 && minor < 12))
-    throw new Missing(
-      `${name} needs Node 24.12 or newer. npm installs it only on Linux (x64, arm64); found ${stdout?.trim() || 'none'}.`,
-    );
+  if (install === undefined) return;
+  process.stdout.write('Installing the npm packages (npm ci).\n');
+  // Without the programs in node_modules, because npm ci first deletes them.
+  const env = { ...process.env, PATH: searchPath().join(delimiter) };
+  // Concurrent runs of npm ci would leave an incomplete folder, so take a lock.
+  const [program, ...args] = [
+    ...(isHere('flock') ? ['flock', 'package-lock.json'] : []),
+    'sh',
+    '-c',
+    install,
+  ];
+  if ((await run(program, args, env)) !== 0) throw new Missing('npm ci failed; see its output above.');
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Unpacks the distribution's own Redis into the user's cache, so that the demo needs no root on Debian and its relatives.
  *
- * Plain JavaScript for Node 20 without packages, because it runs before they are installed.
+ * It uses no packages, because it runs before they are installed.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';

@@ -14,7 +14,7 @@ import { messageOf } from '../../../../src/common/errors.ts';
 import { eventually } from '../../../support/engine.ts';
 
 const PODMAN = join(import.meta.dirname, 'podman');
-const NODE = 'docker.io/library/node:24-slim';
+const NODE = 'docker.io/library/node:26-slim';
 
 export interface ContainerEngine {
   /** Why there is none; the tests are then skipped. */

@@ -74,7 +74,9 @@ describe('a step that is no longer allowed to make changes', () => {
     onTestFinished(() => hosts.close());
     const file = join(sshd.dir, 'touched');
     let isOver = false;
-    const check = (): void => void (isOver && refuse());
+    const check = (): void => {
+      if (isOver) refuse();
+    };
 
     const running = guarded(check, () => hosts.host('hv01').run(['touch', file], { timeoutMs: 10_000 }));
     isOver = true;

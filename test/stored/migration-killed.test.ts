@@ -97,7 +97,9 @@ it.for(SAMPLES)(
   'migrates the sample $name of $release to the same data, although each step is killed',
   async ({ release, name }) => {
     const [calm, killed] = [await openTestBed(), await openTestBed()];
-    onTestFinished(async () => void (await Promise.all([calm.close(), killed.close()])));
+    onTestFinished(async () => {
+      await Promise.all([calm.close(), killed.close()]);
+    });
     for (const place of [calm, killed]) await loadUnmigrated(place, release, name);
     await migrate(calm, await stepsForSample(calm, release, name));
 

@@ -19,9 +19,10 @@ export async function checkConnections(config: Config, hypervisor?: string): Pro
   const clients = opened.forRun({ job: '', acting: false });
   const context = { config, clients, secrets, hypervisor };
   try {
+    const connectionChecks = await contributions('connectionChecks');
     const results = await Promise.all([
       checkRedis(config),
-      ...(await contributions('connectionChecks')).map((check) => check(context)),
+      ...connectionChecks.map((check) => check(context)),
       checkRelay(config),
       ...checkJobAccess(config, opened),
       ...Object.keys(config.mailboxes).map((name) => checkMailbox(name, clients)),

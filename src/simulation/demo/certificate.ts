@@ -28,7 +28,7 @@ export function selfSignedCertificate(host: string): { cert: string; key: string
   const signature = encode('bits', Buffer.of(0), sign(null, signed, privateKey));
   return {
     cert: new X509Certificate(encode('sequence', signed, ED25519, signature)).toString(),
-    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }),
   };
 }
 

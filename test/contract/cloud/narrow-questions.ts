@@ -22,9 +22,10 @@ export function narrowQuestionsContract(open: () => Bench): void {
     bench = open();
     const { hv } = bench;
     group = await bench.group('narrow');
+    const doomedGroup = await bench.group('doomed');
     const [moving, doomed, sleepy, gpu] = await Promise.all([
       bench.create('moving', { on: hv[0] }),
-      bench.create('doomed', { on: hv[0], group: await bench.group('doomed') }),
+      bench.create('doomed', { on: hv[0], group: doomedGroup }),
       bench.create('sleepy', { on: hv[1], group }),
       bench.create('gpu', { on: hv[4], flavor: 'g1.gpu' }),
     ]);
@@ -52,7 +53,9 @@ export function narrowQuestionsContract(open: () => Bench): void {
           consumer_type: 'UNKNOWN',
         });
         expect(status).toBe(204);
-        onTestFinished(async () => void (await bench.dropAllocations(consumer)));
+        onTestFinished(async () => {
+          await bench.dropAllocations(consumer);
+        });
       }
     }
   }
@@ -86,7 +89,9 @@ export function narrowQuestionsContract(open: () => Bench): void {
       parent_provider_uuid: await providerOf(hv[0]),
     };
     const { body } = await bench.placement('POST', '/resource_providers', child);
-    onTestFinished(async () => void (await bench.placement('DELETE', `/resource_providers/${child.uuid}`)));
+    onTestFinished(async () => {
+      await bench.placement('DELETE', `/resource_providers/${child.uuid}`);
+    });
     await bench.placement('PUT', `/resource_providers/${child.uuid}/inventories`, {
       resource_provider_generation: body.generation,
       inventories: { VGPU: { total: 4 } },
@@ -158,7 +163,9 @@ export function narrowQuestionsContract(open: () => Bench): void {
     await bench.ended(ids.moving);
     await bench.stop(ids.sleepy);
     await bench.act(ids.gpu, { lock: null });
-    onTestFinished(async () => void (await bench.act(ids.gpu, { unlock: null })));
+    onTestFinished(async () => {
+      await bench.act(ids.gpu, { unlock: null });
+    });
     await cloud.deleteServer(ids.doomed);
     await bench.until(async () => expect(await cloud.server(ids.doomed)).toBeUndefined());
 

@@ -59,7 +59,9 @@ async function openSimulatorSide(): Promise<Side & { simulator: Simulator }> {
     start: (name) => systemd('start', name),
     async loseCell(how) {
       simulator.faults.cells['cell1'] = how;
-      return async () => void delete simulator.faults.cells['cell1'];
+      return async () => {
+        delete simulator.faults.cells['cell1'];
+      };
     },
     async hangConductor() {
       simulator.faults.conductor = 'hangs';

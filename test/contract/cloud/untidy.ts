@@ -100,7 +100,9 @@ export function untidyContract(open: () => Bench): void {
   it('does not migrate even the only member of an affinity group', async () => {
     const body = { server_group: { name: 'together', policy: 'affinity' } };
     const group = (await bench.nova('POST', '/os-server-groups', { body })).body.server_group.id;
-    onTestFinished(async () => void (await bench.nova('DELETE', `/os-server-groups/${group}`)));
+    onTestFinished(async () => {
+      await bench.nova('DELETE', `/os-server-groups/${group}`);
+    });
     const id = await bench.create('alone', { on: bench.hv[0], group });
 
     await bench.cloud.liveMigrate(id);

@@ -120,7 +120,9 @@ it.for([PROJECT, AGGREGATE])('a job armed for %j changes nothing else with any c
   const { site, reached, play } = await openSite(armed, async (ctx) => {
     for (const [name, call] of Object.entries(CALLS_OUTSIDE))
       outcomes[name] = await outcomeOf(
-        ctx.step(name, { effect: 'once' }, async (scope) => void (await call(ctx, scope))),
+        ctx.step(name, { effect: 'once' }, async (scope) => {
+          await call(ctx, scope);
+        }),
       );
     outcomes.mail = await outcomeOf(ctx.mail('news', mailTo(OTHER_OWNER)));
     outcomes.child = (await ctx.call('child', 'child', {})).error ?? 'done';

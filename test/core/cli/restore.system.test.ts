@@ -75,7 +75,10 @@ function openMachine() {
     startDaemon: async () => {
       const daemon = spawn(process.execPath, [BINARY, 'daemon'], { cwd: root, env });
       const ended = once(daemon, 'close');
-      stopDaemon = async () => void (daemon.kill(), await ended);
+      stopDaemon = async () => {
+        daemon.kill();
+        await ended;
+      };
       let log = '';
       for (const stream of [daemon.stdout, daemon.stderr]) stream.on('data', (text) => (log += text));
       await eventually('the daemon to start', async () => log.includes('nightshift is ready'));

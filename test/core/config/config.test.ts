@@ -979,7 +979,7 @@ jobs:
 
   it('reads the mail settings for sending, signing and replies', async () => {
     const key = generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey;
-    const pem = key.export({ type: 'pkcs8', format: 'pem' }).toString();
+    const pem = key.export({ type: 'pkcs8', format: 'pem' });
     const { mail } = await read(
       `mail:
   smtp: smtps://relay

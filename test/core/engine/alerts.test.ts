@@ -515,7 +515,9 @@ describe('a run that waits', () => {
     await ctx.lease('hypervisor hv01', 'drains it');
     if (ctx.options.name === 'holds') await ctx.sleep('a while', 1e9);
   });
-  const calls = jobOf(async (ctx) => void (await ctx.call('it', 'waits', { name: 'until' })));
+  const calls = jobOf(async (ctx) => {
+    await ctx.call('it', 'waits', { name: 'until' });
+  });
 
   async function daemon(): Promise<Engine> {
     const { engine } = await testBed.engine({ waits, calls }, { alertMail: tell, longWaitMs: MOST });

@@ -120,7 +120,9 @@ it('a run whose job definition was never stored uses the current definition', as
 });
 
 it('stores the job definition for scheduled runs and child runs too', async () => {
-  const parent = jobOf(async (ctx) => void (await ctx.call('child', 'say', {})));
+  const parent = jobOf(async (ctx) => {
+    await ctx.call('child', 'say', {});
+  });
   const jobs = new Map([
     ['say', stored('old')],
     ['parent', { name: 'parent', job: parent, definition: 'sha256:test' }],

@@ -239,7 +239,9 @@ describe('with the data of an earlier release', () => {
   });
 
   it('begins no further step after another daemon has taken the lease', async () => {
-    const stalled = step('stalled', async () => void (await redis.set(LEASE, 'other')));
+    const stalled = step('stalled', async () => {
+      await redis.set(LEASE, 'other');
+    });
 
     await expect(migrate(await daemonOn('a'), [stalled, ...STEPS])).rejects.toThrow('lost the lease');
 

@@ -16,7 +16,9 @@ afterEach(() => testBed.close());
 async function afterLoss(end: 'waits' | 'fails' = 'waits', job = 'try') {
   const did: string[] = [];
   const { engine } = await testBed.engine({
-    parent: jobOf(async (ctx) => void (await ctx.call('child', 'try', {}))),
+    parent: jobOf(async (ctx) => {
+      await ctx.call('child', 'try', {});
+    }),
     other: jobOf((ctx) => ctx.lease('the host', 'it puts things right')),
     try: jobOf(async (ctx) => {
       const step = (key: string, effect: 'read' | 'idempotent' | 'once') =>
@@ -88,7 +90,9 @@ it.each([
 ])('a successor asks before a step that %s may have run after the backup', async (_, job, child) => {
   const did: string[] = [];
   const { engine } = await testBed.engine({
-    parent: jobOf(async (ctx) => void (await ctx.call('child', 'late', {}))),
+    parent: jobOf(async (ctx) => {
+      await ctx.call('child', 'late', {});
+    }),
     late: jobOf(async (ctx) => {
       const safe = { effect: 'once', isSafeAfterDataLoss: true } as const;
       await ctx.step('reboot', safe, async () => void did.push('reboot'));

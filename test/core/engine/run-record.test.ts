@@ -12,7 +12,9 @@ afterAll(() => testBed.close());
 
 it('never shows a run as waiting for a child run that has ended, even if the child ends during the read', async () => {
   const { engine } = await testBed.engine({
-    parent: jobOf(async (ctx: Context) => void (await ctx.call('hv07', 'child', {}))),
+    parent: jobOf(async (ctx: Context) => {
+      await ctx.call('hv07', 'child', {});
+    }),
     child: jobOf(async () => {}),
   });
   await engine.create({ job: 'parent', ...CLI, id: 'p' });

@@ -59,7 +59,7 @@ describe('the OpenAPI document', () => {
 
   it('a client generated from the OpenAPI document can start a run and read its log', async () => {
     const api = new OpenAPIClientAxios({
-      definition: document as never,
+      definition: document,
       withServer: { url: testServer.url },
       axiosConfigDefaults: { headers: { authorization: `Bearer ${OPERATE}` }, validateStatus: () => true },
     });

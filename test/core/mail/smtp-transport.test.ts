@@ -603,7 +603,7 @@ describe('the envelope sender', () => {
 describe('a signed mail', () => {
   it('a signed mail has a valid DKIM signature that is the same each time', async () => {
     const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-    const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+    const key = privateKey.export({ type: 'pkcs8', format: 'pem' });
     const { sink, smtp } = await relay({
       settings: { dkim: { domain: 'example.org', selector: 'night', key } },
     });

@@ -106,8 +106,18 @@ describe('a protected command', () => {
     const job = { summary: 'Try', options: z.object({}) };
     const { engine } = await world.testBed.engine<Clients>(
       {
-        parent: { ...job, run: async (ctx) => void (await ctx.call('hv1', 'child', {})) },
-        child: { ...job, run: async (ctx) => void (await runRemotely(ctx, 'update', update)) },
+        parent: {
+          ...job,
+          run: async (ctx) => {
+            await ctx.call('hv1', 'child', {});
+          },
+        },
+        child: {
+          ...job,
+          run: async (ctx) => {
+            await runRemotely(ctx, 'update', update);
+          },
+        },
       },
       { clients: { host: () => host } as unknown as Clients },
     );

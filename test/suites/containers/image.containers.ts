@@ -51,7 +51,9 @@ describe.skipIf(engine.missing)('the image', () => {
   it('a container with an arbitrary user ID continues a run after Sentinel has replaced an unresponsive Redis primary', async () => {
     const deployment = new Deployment();
     const network = await new Network().start();
-    onTestFinished(async () => void (await network.stop()));
+    onTestFinished(async () => {
+      await network.stop();
+    });
     async function valkey(content: string, ready: RegExp, ...args: string[]) {
       const container = await start(
         new GenericContainer(VALKEY)

@@ -17,7 +17,9 @@ describe.skipIf(missing).each([
   { image: 'redis:8', program: 'redis-server', version: 'redis_version:8.' },
   { image: 'valkey/valkey:9', program: 'valkey-server', version: 'valkey_version:9.' },
 ])('$image', ({ image, program, version }) => {
-  beforeAll(async () => void (await docker('pull', image)));
+  beforeAll(async () => {
+    await docker('pull', image);
+  });
 
   async function startServer(settings: string, ...args: string[]) {
     const dir = sharedFolder();

@@ -143,7 +143,9 @@ it('in OpenStack releases that support Manila shares, marks a server with a shar
     body: { service: { type: 'sharev2' } },
   } as const;
   const { service } = await session(call, z.object({ service: z.object({ id: z.string() }) }));
-  onTestFinished(async () => void (await send('identity', 'DELETE', `/services/${service.id}`)));
+  onTestFinished(async () => {
+    await send('identity', 'DELETE', `/services/${service.id}`);
+  });
   expect(await openStackCloud(settings).server(files)).not.toHaveProperty('pinned');
   if (RELEASE === 'zed') return;
 

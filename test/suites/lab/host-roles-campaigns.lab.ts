@@ -101,7 +101,9 @@ it.skipIf(NETWORK_AGENTS.length === 0)(
     });
     const remove = () =>
       session({ service: 'network', method: 'DELETE', path: `/routers/${router}` }, z.unknown());
-    onTestFinished(async () => void (await unlessGone(remove())));
+    onTestFinished(async () => {
+      await unlessGone(remove());
+    });
     await cloud.addRouter(router, agents.get(HV01)!);
 
     const refused = await runCampaign(openSite({}), '--go', '--option', `hosts=${HV01}`);

@@ -79,7 +79,9 @@ it.for([
     // Without this folder, fish starts to parse all manual pages in the background.
     mkdirSync(join(home, '.local/share/fish/generated_completions'), { recursive: true });
     await tmux('new-session', '-d', '-x', '200', start);
-    onTestFinished(async () => void (await tmux('kill-server')));
+    onTestFinished(async () => {
+      await tmux('kill-server');
+    });
     await tmux('send-keys', `${setup}; echo 'is' ready`, 'Enter');
     await screen().toContain('is ready');
 

@@ -30,9 +30,9 @@ const deploy = (image: string) => `podman rm --force --ignore nova_libvirt
 it.skipIf(!canRun)('does not count a guest as protected that has outlived its container', async () => {
   const image = provideRoot('hypervisor', '../../real-hypervisors/machines/make-root');
   const host = await openPackageHost('/', 'ubuntu 24.04', ubuntuKernel(31));
-  onTestFinished(
-    async () => void (await host.asRoot(`${VIRSH} destroy guest || true; podman rm --force --all`)),
-  );
+  onTestFinished(async () => {
+    await host.asRoot(`${VIRSH} destroy guest || true; podman rm --force --all`);
+  });
   const fix = host.requiring({ qemu: FIXED }, 'debian 12');
   /** What the standing rule compares. */
   async function compareQemu() {

@@ -103,7 +103,9 @@ export function scopeOf(
     compute: openComputeThread(given.signal, clock),
     table: ((table: string) => tableIn(redis, prefix, table, writes)) as OpenTable,
     answer: (question, run) => deps.answerTo(question, run),
-    signalParent: async () => void (await deps.call('signal-parent', {})),
+    signalParent: async () => {
+      await deps.call('signal-parent', {});
+    },
     activityOf: deps.activityOf,
     hasEnded: async (run) => (await deps.endOf(run)) !== undefined,
     isKnownRun: deps.isKnownRun,

@@ -148,7 +148,10 @@ async function changeTicket(
     { table: HOST_TICKETS, key: host },
     { by: '', why: '' },
   ];
-  if (kind === 'open-ticket') return void (await control.addRow({ ...row, value: ticket }, actor, mail));
+  if (kind === 'open-ticket') {
+    await control.addRow({ ...row, value: ticket }, actor, mail);
+    return;
+  }
   if (mail !== undefined) await vitals.post(mail);
   await control.setRow(row, actor);
 }

@@ -180,7 +180,11 @@ describe('an approval', () => {
   it('keeps the details of a question as data, and repeats them in its plain text', async () => {
     const details = [{ subject: 'Step 1', text: 'Make a backup.' }];
     const question = { question: 'Continue?', details, withinMs: 60_000, otherwise: 'no' } as const;
-    const engine = await daemonFor({ try: async (ctx) => void (await ctx.approval('go', question)) });
+    const engine = await daemonFor({
+      try: async (ctx) => {
+        await ctx.approval('go', question);
+      },
+    });
 
     const run = await inState(engine, await engine.create({ job: 'try', ...CLI }), 'waiting');
 
@@ -428,7 +432,9 @@ describe('a child run', () => {
       const about = gate();
       const heard = gate();
       const jobs = {
-        parent: jobOf(async (ctx) => void (await ctx.call('hv07', 'child', {}))),
+        parent: jobOf(async (ctx) => {
+          await ctx.call('hv07', 'child', {});
+        }),
         child: jobOf(async () => void did.push('rebooted')),
       };
       const { engine: owner } = await testBed.engine(jobs, {
@@ -456,8 +462,12 @@ describe('a child run', () => {
 
   it('cancelling a parent run cancels the child runs that it waits for, but not its independent child runs', async () => {
     const engine = await daemonFor({
-      starts: async (ctx) => void (await ctx.start('hv01', 'child', {})),
-      calls: async (ctx) => void (await ctx.call('hv02', 'child', {})),
+      starts: async (ctx) => {
+        await ctx.start('hv01', 'child', {});
+      },
+      calls: async (ctx) => {
+        await ctx.call('hv02', 'child', {});
+      },
       child: (ctx) => ctx.sleep('long', 3_600_000),
     });
     const starter = await engine.create({ job: 'starts', ...CLI });

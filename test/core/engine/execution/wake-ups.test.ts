@@ -80,7 +80,9 @@ it.each<[string, (ctx: Context) => Promise<unknown>]>([
   ['its pause is over', (ctx) => ctx.sleep('pause', 100)],
 ])('a run continues when %s', async (_, wait) => {
   const { start, reaches } = await startDaemon({
-    parent: jobOf(async (ctx) => void (await wait(ctx))),
+    parent: jobOf(async (ctx) => {
+      await wait(ctx);
+    }),
     child: jobOf(async () => {}),
   });
 
@@ -104,7 +106,11 @@ it('a run continues at the end of a freeze', async () => {
 it('a run continues if it is woken before its daemon has learnt that it is parked', async () => {
   const replied = gate();
   const { operator, start, reaches } = await startDaemon(
-    { ask: jobOf(async (ctx) => void (await ctx.approval('go', question))) },
+    {
+      ask: jobOf(async (ctx) => {
+        await ctx.approval('go', question);
+      }),
+    },
     {
       around: (call) => async (name, args, blob) => {
         const result = await call(name, args, blob);

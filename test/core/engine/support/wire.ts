@@ -24,8 +24,12 @@ export async function wireTo(server: string): Promise<Wire> {
     ] as const) {
       ends.add(from);
       from.on('error', () => {});
-      from.on('data', (bytes) => void (isCut || to.write(bytes)));
-      from.on('close', () => void (isCut || to.destroy()));
+      from.on('data', (bytes) => {
+        if (!isCut) to.write(bytes);
+      });
+      from.on('close', () => {
+        if (!isCut) to.destroy();
+      });
     }
   });
   await new Promise<void>((listens) => listener.listen(socket, listens));

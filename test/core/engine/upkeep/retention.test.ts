@@ -207,7 +207,9 @@ describe('runs', () => {
 
   describe('with parent and child runs', () => {
     const starts = (how: 'start' | 'call') =>
-      jobOf(async (ctx: Context) => void (await ctx[how]('child', 'waits', {})));
+      jobOf(async (ctx: Context) => {
+        await ctx[how]('child', 'waits', {});
+      });
     const waits = jobOf((ctx) => ctx.sleep('rest', 3_600_000));
 
     it('keeps a finished parent run while one of its child runs has not ended', async () => {

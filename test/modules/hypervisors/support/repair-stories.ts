@@ -48,7 +48,9 @@ export async function openRepairSite(more: Record<string, Json> = {}, earlierRel
     includeAllHosts: () => site.reload({ jobs: jobsFor([]) }),
     countRunning: () => servers.filter(({ domain }) => domain?.running).length,
     statusText: async () => JSON.stringify(await site.status()),
-    resume: async () => void (await site.engine.control.resume((await run()).id, KIM)),
+    resume: async () => {
+      await site.engine.control.resume((await run()).id, KIM);
+    },
     enable: async () => uncordon(world, hv1),
     boot(this: void, fault?: RebootFault): void {
       if (fault === undefined) delete world.state.faults.reboots.hv1;

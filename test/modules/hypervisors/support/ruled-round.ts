@@ -478,8 +478,10 @@ class Round {
 
 /** Unlike `memoryScope`, it converts no rows, which would take most of the time. */
 function asTable(rows: Map<string, unknown>) {
-  const set = (key: string, row: unknown): void =>
-    void (row === undefined ? rows.delete(key) : rows.set(key, row));
+  const set = (key: string, row: unknown): void => {
+    if (row === undefined) rows.delete(key);
+    else rows.set(key, row);
+  };
   return {
     get: (key: string) => rows.get(key),
     all: () => new Map(rows),

@@ -24,8 +24,9 @@ const quiet: Job = {
 };
 const asking: Job = {
   ...quiet,
-  run: async (ctx) =>
-    void (await ctx.approval('go', { question: 'Go on?', withinMs: 3_600_000, otherwise: 'no' })),
+  run: async (ctx) => {
+    await ctx.approval('go', { question: 'Go on?', withinMs: 3_600_000, otherwise: 'no' });
+  },
 };
 
 let server: TestServer;

@@ -87,6 +87,8 @@ export async function start(container: GenericContainer): Promise<StartedTestCon
     .withStartupTimeout(180_000)
     .withLogConsumer((stream) => stream.on('data', (text: string) => (log += text)))
     .start();
-  onTestFinished(async () => void (await started.stop()));
+  onTestFinished(async () => {
+    await started.stop();
+  });
   return Object.assign(started, { log: () => log });
 }

@@ -31,7 +31,7 @@ export async function openRelay(trace: (line: string) => void) {
     },
     onData(stream, { envelope }, done) {
       simpleParser(stream, { skipHtmlToText: true, skipTextToHtml: true }, (error, mail) => {
-        if (error) return done(error as Error);
+        if (error) return done(error);
         const { subject = '', text = '', messageId } = mail;
         for (const { address: to } of envelope.rcptTo)
           mails.push({ at: Date.now(), to, subject, text, messageId });

@@ -73,7 +73,9 @@ export async function openSite(
   async function start(): Promise<void> {
     await stop();
     writeFileSync(file, JSON.stringify(settings));
-    const log = (line: string): void => void (/"error"|could not/.test(line) && trace(`log: ${line.trim()}`));
+    const log = (line: string): void => {
+      if (/"error"|could not/.test(line)) trace(`log: ${line.trim()}`);
+    };
     daemon = await startDaemon(file, world, {
       cloud: nova.connect(),
       host: ssh.connect,

@@ -46,7 +46,9 @@ export async function openSite(
 /** Changes a host for the current test. */
 export async function during(host: Host, change: string, undo: string): Promise<void> {
   await asRoot(host, change);
-  onTestFinished(async () => void (await asRoot(host, undo)));
+  onTestFinished(async () => {
+    await asRoot(host, undo);
+  });
 }
 
 /** Empties a hypervisor and returns it to service, which is a campaign without the reboot. */

@@ -40,7 +40,10 @@ it.for<[string, causes: string[], slow: Change, quick: Change, expected: unknown
     defineJob({
       summary: 'Change a breaker',
       options: z.object({}),
-      run: (ctx) => ctx.step('change', { effect: 'read' }, async (scope) => void (await change(scope))),
+      run: (ctx) =>
+        ctx.step('change', { effect: 'read' }, async (scope) => {
+          await change(scope);
+        }),
     });
   const [hasRead, mayEnd] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const { engine } = await testBed.engine({

@@ -65,7 +65,10 @@ export async function testStarts(ctx: Ctx, name: string): Promise<void> {
     { ...options, label: `Delete the test server on ${name}` },
     async (scope) => {
       const remains = await deleteTestServers(ctx, scope);
-      if (remains === undefined) return void (await enableAgain(ctx, scope, name));
+      if (remains === undefined) {
+        await enableAgain(ctx, scope, name);
+        return;
+      }
       await disableAgain(ctx, scope, name);
       throw new PermanentError(remains);
     },

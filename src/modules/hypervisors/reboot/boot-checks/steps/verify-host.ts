@@ -160,7 +160,7 @@ export function writeExpectedState(
 ): Promise<void> {
   return writeHowToEnable(ctx.handback, name, ownReason(ctx), {
     takenOver: ctx.takenOver,
-    expected: { ...expected } as Json,
+    expected: { ...expected },
   });
 }
 

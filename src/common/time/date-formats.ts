@@ -6,9 +6,6 @@ export function formatPerZone(
   options: Intl.DateTimeFormatOptions,
 ): (zone: string) => Intl.DateTimeFormat {
   const formats = new Map<string, Intl.DateTimeFormat>();
-  return (zone) => {
-    const format = formats.get(zone) ?? new Intl.DateTimeFormat(locale, { ...options, timeZone: zone });
-    formats.set(zone, format);
-    return format;
-  };
+  return (zone) =>
+    formats.getOrInsertComputed(zone, () => new Intl.DateTimeFormat(locale, { ...options, timeZone: zone }));
 }

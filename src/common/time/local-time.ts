@@ -1,8 +1,9 @@
 /**
  * Converts between instants and the local time of a time zone, including clock changes.
  *
- * Built on Intl's offsets, because Temporal is behind a flag in Node 24. Luxon puts a skipped 02:30 after 03:00, and
- * its choice between the two occurrences of a repeated time depends on the season in which it is asked.
+ * Built on Intl's offsets. Temporal refuses names of zones that Intl accepts, such as `IST`, and Node can be built
+ * without it. Luxon puts a skipped 02:30 after 03:00, and its choice between the two occurrences of a repeated time
+ * depends on the season in which it is asked.
  */
 
 import { formatPerZone } from './date-formats.ts';

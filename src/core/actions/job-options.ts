@@ -28,10 +28,9 @@ const jsonSchemas = new WeakMap<z.ZodType, z.core.JSONSchema.BaseSchema>();
 
 /** The JSON Schema of a job's options. Cached, because converting a large schema takes milliseconds. */
 export function jsonSchemaOf(schema: z.ZodType): Readonly<z.core.JSONSchema.BaseSchema> {
-  const converted =
-    jsonSchemas.get(schema) ?? z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
-  jsonSchemas.set(schema, converted);
-  return converted;
+  return jsonSchemas.getOrInsertComputed(schema, () =>
+    z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }),
+  );
 }
 
 type OptionSchema = Exclude<z.core.JSONSchema._JSONSchema, boolean>;

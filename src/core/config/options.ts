@@ -13,9 +13,7 @@ export function optionFaults(options: z.ZodType, given: unknown): Fault[] {
 /** Makes an object schema strict: job files declare plain objects, which would silently drop unknown keys. */
 function strict(options: z.ZodType): z.ZodType {
   if (!(options instanceof z.ZodObject)) return options;
-  const known =
-    strictSchemas.get(options) ??
-    options.clone({ ...options.def, catchall: z.never(), error: unknownKeys('option') });
-  strictSchemas.set(options, known);
-  return known;
+  return strictSchemas.getOrInsertComputed(options, () =>
+    options.clone({ ...options.def, catchall: z.never(), error: unknownKeys('option') }),
+  );
 }

@@ -90,18 +90,16 @@ export function openHttpClient(settings: HttpSettings = {}): HttpClient {
     const keepAlive = method !== 'POST';
     const key = `${url.protocol} ${keepAlive} ${proxy?.href}`;
     const route = proxy ? { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } } : { lookup };
-    const agent =
-      agents.get(key) ??
-      (url.protocol === 'https:'
+    return agents.getOrInsertComputed(key, () =>
+      url.protocol === 'https:'
         ? new https.Agent({
             keepAlive,
             ...route,
             secureContext: secureContextOf(settings),
             ...(fingerprints && PINNED_AGENT),
           })
-        : new http.Agent({ keepAlive, ...route }));
-    agents.set(key, agent);
-    return agent;
+        : new http.Agent({ keepAlive, ...route }),
+    );
   }
 
   async function stream(request: HttpRequest): Promise<StreamedResponse> {

@@ -15,9 +15,7 @@ const contexts = new Map<string | undefined, SecureContext>();
 /** Shared per CA, because parsing all authorities for each connection would block the event loop. */
 export function secureContextOf({ ca, certificate }: TlsSettings): SecureContext {
   if (certificate) return createSecureContext({ ca: trustedAuthorities(ca), ...certificate });
-  const context = contexts.get(ca) ?? createSecureContext({ ca: trustedAuthorities(ca) });
-  contexts.set(ca, context);
-  return context;
+  return contexts.getOrInsertComputed(ca, () => createSecureContext({ ca: trustedAuthorities(ca) }));
 }
 
 /**

@@ -32,10 +32,9 @@ export class JobSecrets {
       throw new PermanentError(
         `the job ${job} is not allowed to use the secret ${name}; add the job to \`secrets.${name}.jobs\``,
       );
-    const reading =
-      this.#reading.get(name) ?? this.#read(name, grant.read).finally(() => this.#reading.delete(name));
-    this.#reading.set(name, reading);
-    return reading;
+    return this.#reading.getOrInsertComputed(name, () =>
+      this.#read(name, grant.read).finally(() => this.#reading.delete(name)),
+    );
   }
 
   /** Reads the job's secrets in advance: a host may print one that an earlier daemon gave it. */

@@ -190,8 +190,7 @@ function openRenderer({ shipped, own }: TemplateTexts, zone: string) {
     /** `facts` are `plain`. */
     fill: (name: string, kind: TemplateKind, facts: object): string => {
       const key = `${name}.${kind}`;
-      const template = parsed.get(key) ?? engines[kind].parse(texts[key] ?? '');
-      parsed.set(key, template);
+      const template = parsed.getOrInsertComputed(key, () => engines[kind].parse(texts[key] ?? ''));
       return String(engines[kind].renderSync(template, facts));
     },
   };

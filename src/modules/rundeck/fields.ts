@@ -48,13 +48,11 @@ export class Fields {
   children(key: string): Fields[] {
     const [value, path] = [this.#data[key], this.#pathOf(key)];
     if (typeof value !== 'object' || value === null) return [];
-    const children =
-      this.#children.get(key) ??
-      (Array.isArray(value)
+    return this.#children.getOrInsertComputed(key, () =>
+      Array.isArray(value)
         ? value.map((item, i) => new Fields(item, `${path}[${i}]`))
-        : [new Fields(value, path)]);
-    this.#children.set(key, children);
-    return children;
+        : [new Fields(value, path)],
+    );
   }
 
   /** A copy with other values, of which nothing has been read yet. */

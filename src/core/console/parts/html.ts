@@ -22,8 +22,9 @@ const unindented = new WeakMap<TemplateStringsArray, readonly string[]>();
 const PLAIN = /^[\w .,:/~@()-]*$/;
 
 export function html(literals: TemplateStringsArray, ...values: readonly HtmlContent[]): Html {
-  const parts = unindented.get(literals) ?? literals.map((literal) => literal.replaceAll(/\n +/g, '\n'));
-  unindented.set(literals, parts);
+  const parts = unindented.getOrInsertComputed(literals, () =>
+    literals.map((literal) => literal.replaceAll(/\n +/g, '\n')),
+  );
   return new Markup(parts.reduce((markup, part, i) => markup + part + render(values[i]), ''));
 }
 

@@ -42,9 +42,7 @@ export function computeAside(pool: 'patterns' | 'feeds'): Compute {
 }
 
 function threadsOf(pool: Pool): Promise<Piscina> {
-  const threads = pools.get(pool) ?? openThreads(pool);
-  pools.set(pool, threads);
-  return threads;
+  return pools.getOrInsertComputed(pool, () => openThreads(pool));
 }
 
 async function openThreads(pool: Pool): Promise<Piscina> {

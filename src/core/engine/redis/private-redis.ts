@@ -61,9 +61,9 @@ function socketOf({ stateDir }: PrivateRedisOptions): string {
 /** Uses the running server or starts one; resolves with its socket once it responds. */
 export function ensurePrivateRedis(place: PrivateRedisOptions): Promise<string> {
   const socket = socketOf(place);
-  const pending = starting.get(socket) ?? findOrStart(place, socket).finally(() => starting.delete(socket));
-  starting.set(socket, pending);
-  return pending;
+  return starting.getOrInsertComputed(socket, () =>
+    findOrStart(place, socket).finally(() => starting.delete(socket)),
+  );
 }
 
 async function findOrStart(place: PrivateRedisOptions, socket: string): Promise<string> {

@@ -48,9 +48,7 @@ export class PeriodicTasks {
 
   /** Runs a task now, or waits for the execution in progress. Never rejects. */
   turn(task: HousekeepingTask): Promise<void> {
-    const turn = this.#running.get(task) ?? this.#turn(task);
-    this.#running.set(task, turn);
-    return turn;
+    return this.#running.getOrInsertComputed(task, () => this.#turn(task));
   }
 
   async #turn(task: HousekeepingTask): Promise<void> {

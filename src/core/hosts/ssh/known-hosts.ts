@@ -184,8 +184,7 @@ const salts = new WeakMap<KnownHost, KeyObject>();
 function isHashOf(line: KnownHost, name: string): boolean {
   const [, version, salt = '', ...hash] = line.hosts.split('|');
   if (version !== '1') return false;
-  const key = salts.get(line) ?? createSecretKey(salt, 'base64');
-  salts.set(line, key);
+  const key = salts.getOrInsertComputed(line, () => createSecretKey(salt, 'base64'));
   return createHmac('sha1', key).update(name).digest('base64') === hash.join('|');
 }
 

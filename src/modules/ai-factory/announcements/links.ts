@@ -83,11 +83,8 @@ function faultOf(
   if (!/^https?:$/.test(protocol)) return `the link uses ${protocol.slice(0, -1)} instead of https`;
   if (url.username !== '' || url.password !== '') return 'the link contains a user name or password';
   if (isAddress(hostname)) return 'the link uses an IP address instead of a host name';
-  if (!hosts.includes(hostname)) {
-    const fault = untrustedHosts.get(hostname) ?? whyUntrustedHost(hostname, hosts);
-    untrustedHosts.set(hostname, fault);
-    return fault;
-  }
+  if (!hosts.includes(hostname))
+    return untrustedHosts.getOrInsertComputed(hostname, () => whyUntrustedHost(hostname, hosts));
   // The normalized host is ours, but the written one may look different to a person.
   if (!/^[\p{ASCII}]*$/u.test(link)) return 'the host name imitates a trusted host';
   if (protocol !== 'https:') return 'the link uses http instead of https';

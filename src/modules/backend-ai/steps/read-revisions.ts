@@ -65,11 +65,7 @@ export function packageReader(
     );
   };
   const known = new Map<string, Promise<ShippedPackage>>();
-  return (release) => {
-    const shipped = known.get(release) ?? read(release);
-    known.set(release, shipped);
-    return shipped;
-  };
+  return (release) => known.getOrInsertComputed(release, () => read(release));
 }
 
 type Answer<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly why: string };

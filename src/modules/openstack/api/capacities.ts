@@ -53,8 +53,7 @@ export async function readPhysicalMemory(
   session: Session,
   providers: ReadonlyMap<string, HypervisorResources>,
 ): Promise<ReadonlyMap<string, { readonly physicalRamMb: number }>> {
-  const known = memoryByCapacity.get(session) ?? new Map<string, number | undefined>();
-  memoryByCapacity.set(session, known);
+  const known = memoryByCapacity.getOrInsertComputed(session, () => new Map());
   const alike = Map.groupBy(providers, ([, { capacity }]) => JSON.stringify(capacity));
   const found = new Map<string, { readonly physicalRamMb: number }>();
   await mapWithLimit([...alike], PARALLEL, async ([key, members]) => {

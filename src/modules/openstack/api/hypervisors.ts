@@ -66,10 +66,8 @@ const serviceHosts = new WeakMap<Session, Map<string, string>>();
 const nodeNames = new WeakMap<Session, Map<string, string>>();
 
 function rememberNodes(session: Session, nodes: Iterable<Node>): void {
-  const names = nodeNames.get(session) ?? new Map<string, string>();
-  nodeNames.set(session, names);
-  const hosts = serviceHosts.get(session) ?? new Map<string, string>();
-  serviceHosts.set(session, hosts);
+  const names = nodeNames.getOrInsertComputed(session, () => new Map());
+  const hosts = serviceHosts.getOrInsertComputed(session, () => new Map());
   for (const { id, name, serviceHost, isBareMetal } of nodes) {
     names.set(id, name);
     if (!isBareMetal) hosts.set(name, serviceHost);

@@ -76,9 +76,9 @@ export function readProjects(
   ids: readonly string[],
 ): Promise<ReadonlyMap<string, KnownProject>> {
   const [reads, key] = [projectReadsOf(session), ids.join()];
-  const read = reads.get(key) ?? readRecords(session, PROJECTS, ids).finally(() => reads.delete(key));
-  reads.set(key, read);
-  return read;
+  return reads.getOrInsertComputed(key, () =>
+    readRecords(session, PROJECTS, ids).finally(() => reads.delete(key)),
+  );
 }
 
 async function readRecords<Row>(

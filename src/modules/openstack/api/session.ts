@@ -180,8 +180,7 @@ export function openSession(
   }
 
   function endpointOf(login: KeystoneLogin, service: ServiceType): Promise<ServiceEndpoint> {
-    const known = endpoints.get(login) ?? new Map<ServiceType, Promise<ServiceEndpoint>>();
-    endpoints.set(login, known);
+    const known = endpoints.getOrInsertComputed(login, () => new Map());
     const found = known.get(service);
     if (found !== undefined) return found;
     const asked = discover(login, service);

@@ -80,11 +80,9 @@ const mainCloudChecks = new WeakMap<CheckContext, Promise<CloudConnections>>();
 
 /** The checks of the cloud that Nightshift manages. They run once, however many modules need their result. */
 export function checkMainCloud(context: CheckContext): Promise<CloudConnections> {
-  const checks =
-    mainCloudChecks.get(context) ??
-    checkCloud(mainCloud(context.config), context.secrets, mayDrain(context.config));
-  mainCloudChecks.set(context, checks);
-  return checks;
+  return mainCloudChecks.getOrInsertComputed(context, () =>
+    checkCloud(mainCloud(context.config), context.secrets, mayDrain(context.config)),
+  );
 }
 
 /** Adds the cloud's credential to `secrets`. */

@@ -75,9 +75,9 @@ export function createPollContext(
     reopenMs: durationMs(policy.reopenKeepsClock),
     dueOf: (start, compiledRule) => {
       const key = `${compiledRule.key} ${compiledRule.lastDay} ${start}`;
-      const due = dueDates.get(key) ?? toIsoSeconds(dueDateOf(new Date(start), compiledRule, time));
-      dueDates.set(key, due);
-      return due;
+      return dueDates.getOrInsertComputed(key, () =>
+        toIsoSeconds(dueDateOf(new Date(start), compiledRule, time)),
+      );
     },
   };
 }

@@ -60,8 +60,7 @@ export function contactDrafts(rowOf: RowOf, context: DraftContext): Draft[] {
       ({ finding }) => answeredUntil(finding, owned) <= context.now.getTime(),
     );
     if (findings.length === 0) continue;
-    const reader = readers.get(contactRow(to)) ?? { to, escalated: [] };
-    readers.set(contactRow(to), reader);
+    const reader = readers.getOrInsertComputed(contactRow(to), () => ({ to, escalated: [] }));
     reader.escalated.push({ owned, findings });
   }
   return [...readers]

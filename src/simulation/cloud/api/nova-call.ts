@@ -130,8 +130,7 @@ const knownDays = new Map<number, string>();
 /** Caches the date, because `toISOString` is slow and lists have tens of thousands of times. */
 function toSeconds(at: number): string {
   const from = Math.floor(at / DAY_MS) * DAY_MS;
-  const day = knownDays.get(from) ?? new Date(from).toISOString().slice(0, 11);
-  knownDays.set(from, day);
+  const day = knownDays.getOrInsertComputed(from, () => new Date(from).toISOString().slice(0, 11));
   const seconds = Math.floor((at - from) / 1000);
   return `${day}${two(seconds / 3600)}:${two((seconds / 60) % 60)}:${two(seconds % 60)}`;
 }

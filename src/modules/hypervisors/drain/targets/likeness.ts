@@ -33,10 +33,10 @@ export function likeTargetsIn(
     keys,
   ]);
   const known = likeNamesIn(draft);
-  const names =
-    known.get(sort) ??
-    new Set([...draft.hosts].filter((to) => isLikeTarget(from, to, rules)).map(({ name }) => name));
-  known.set(sort, names);
+  const names = known.getOrInsertComputed(
+    sort,
+    () => new Set([...draft.hosts].filter((to) => isLikeTarget(from, to, rules)).map(({ name }) => name)),
+  );
   return ({ name }) => names.has(name);
 }
 

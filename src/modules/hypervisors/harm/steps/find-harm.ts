@@ -170,8 +170,7 @@ function prepareInspection(
   { table, now, signal, timers }: Scope,
   how: Pick<Inspection, 'settings' | 'depth'>,
 ): Inspection {
-  const memory = memories.get(cloud) ?? new InspectionCache();
-  memories.set(cloud, memory);
+  const memory = memories.getOrInsertComputed(cloud, () => new InspectionCache());
   const pause = (ms: number) => timers.pause(ms, signal);
   return { ...how, rows: (name) => table(name).all(), memory, now: now().getTime(), signal, pause };
 }

@@ -55,9 +55,9 @@ export function hostsOf(
   const lists = new Map<string, readonly Finding[]>();
   const findingsOf = ({ os, marks }: ListedHost): readonly Finding[] => {
     const key = `${marks.join()} ${os}`;
-    const list = lists.get(key) ?? Array.from(marksByCve(marks), ([cve, tags]) => findingOf(cve, tags, os));
-    lists.set(key, list);
-    return list;
+    return lists.getOrInsertComputed(key, () =>
+      Array.from(marksByCve(marks), ([cve, tags]) => findingOf(cve, tags, os)),
+    );
   };
 
   return Array.from(listing.hosts, (host) => {

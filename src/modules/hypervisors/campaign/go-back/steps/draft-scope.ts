@@ -7,11 +7,8 @@ import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
 /** The same scope, but what is written to its tables is seen only through it, and is never stored. */
 export function asDraft(scope: StepScope): StepScope {
   const drafts = new Map<unknown, TypedTable<Json>>();
-  const table = (declared: DeclaredTable<Json>): TypedTable<Json> => {
-    const draft = drafts.get(declared) ?? draftOf(scope.table(declared));
-    drafts.set(declared, draft);
-    return draft;
-  };
+  const table = (declared: DeclaredTable<Json>): TypedTable<Json> =>
+    drafts.getOrInsertComputed(declared, () => draftOf(scope.table(declared)));
   return { ...scope, table: table as StepScope['table'] };
 }
 

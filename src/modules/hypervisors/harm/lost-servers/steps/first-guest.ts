@@ -111,9 +111,7 @@ export async function renewBooking(
 }
 
 function getBookings(cloud: Cloud): Map<string, TargetBooking> {
-  const bookings = bookingsByCloud.get(cloud) ?? new Map<string, TargetBooking>();
-  bookingsByCloud.set(cloud, bookings);
-  return bookings;
+  return bookingsByCloud.getOrInsertComputed(cloud, () => new Map());
 }
 
 function describeFirstGuestRule(hypervisor: string): string {

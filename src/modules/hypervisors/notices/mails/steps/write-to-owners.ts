@@ -169,8 +169,9 @@ function withRevisedDates(
   return news.map((one) => {
     if (one.entry.kind !== 'restart') return one;
     const { from, until } = one.entry;
-    const revisedDates = byPeriod.get(`${from} ${until}`) ?? listRevisedDates({ from, until }, terms);
-    byPeriod.set(`${from} ${until}`, revisedDates);
+    const revisedDates = byPeriod.getOrInsertComputed(`${from} ${until}`, () =>
+      listRevisedDates({ from, until }, terms),
+    );
     return { ...one, revisedDates };
   });
 }

@@ -124,7 +124,7 @@ async function readPage(
     marks.set(mail.uid, markOf(mail));
     mails.push({ uid: mail.uid, receivedAt, raw, isCut: (mail.size ?? 0) > raw.length });
   }
-  // After the server's BYE, imapflow fetches nothing, and the cursor would pass unread mails.
+  // Otherwise the cursor would pass unread mails.
   if (page.length > 0 && mails.length === 0) throw new Error('the server did not send the new mails');
   const uid = page.at(-1) ?? from;
   const mark = marks.get(uid);

@@ -188,7 +188,9 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
     it.each([
       ['EXAMINE', 'TAG NO [SERVERBUG] Internal error', 'Internal error'],
       ['SEARCH', 'TAG NO [SERVERBUG] Internal error', 'search for new mails failed'],
-      ['SEARCH', '* BYE Server shutting down', 'did not send the new mails'],
+      ['SEARCH', '* BYE Server shutting down', 'Connection not available'],
+      ['SEARCH', '* SEARCH one', 'InvalidSearchResponse'],
+      ['FETCH', 'TAG OK Done', 'did not send the new mails'],
       ['FETCH', 'TAG NO [SERVERBUG] Internal error', 'Internal error'],
     ])('fails the read if %s is answered with "%s"', async (command, answer, says) => {
       inbox('one');
@@ -259,7 +261,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       inbox('one');
       const proxy = await startImapProxy(peers, { IDLE: answer });
       const heard = watch(open({ ...proxy.address, pollMs: 100 }));
-      await eventually('several attempts', async () => proxy.count('IDLE') > 3);
+      await eventually('several polls', async () => proxy.count('NOOP') > 3);
 
       expect(proxy.count('IDLE')).toBeLessThanOrEqual(proxy.count('NOOP') + 1);
       expect(heard.troubles.join().includes('has refused IDLE')).toBe(isReported);

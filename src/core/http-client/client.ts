@@ -141,7 +141,7 @@ export function openHttpClient(settings: HttpSettings = {}): HttpClient {
   };
 }
 
-/** A process that was busy has not yet noticed that the server closed an idle connection, and uses it again. */
+/** A server may close an idle connection just as it is used again. */
 function wasClosedWhileIdle({ reusedSocket }: http.ClientRequest, error: unknown): boolean {
   const code = error instanceof HttpError ? codeOf(error.cause) : undefined;
   return reusedSocket && (code === 'ECONNRESET' || code === 'EPIPE');

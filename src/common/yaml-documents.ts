@@ -67,6 +67,12 @@ function composerWithFewErrors(options: Options): Composer {
   return composer;
 }
 
+/** Text copied from a web page has no-break spaces in its indentation and after its keys. */
+export function withOrdinarySpaces(text: string): string {
+  if (!text.includes('\u00A0')) return text;
+  return text.replaceAll(/^[ \u00A0-]*(?:[\w.-]+:\u00A0+)?/gm, (start) => start.replaceAll('\u00A0', ' '));
+}
+
 /** The value of a text with one document. Undefined if the text is not valid YAML or is beyond a limit. */
 export function parseYamlValue(text: string, options?: Options): unknown {
   try {

@@ -19,6 +19,11 @@ export function decodeDespiteDamage(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes);
 }
 
+/** Turns CR LF and a lone CR into LF. */
+export function withUnixLineEnds(text: string): string {
+  return text.replaceAll(/\r\n?/g, '\n');
+}
+
 /** Whether `decodeDespiteDamage` has replaced a byte in this text. */
 export function isDamaged(text: string): boolean {
   return text.includes('\uFFFD');

@@ -6,11 +6,12 @@ import {
   looksLikeUtf16,
   NOT_UTF8,
   NOT_UTF8_CODE,
+  withUnixLineEnds,
 } from '../../common/text/decode-text.ts';
 
 /** Throws for UTF-16, in which nothing would be found, so that a server would be distrusted without a reason. */
 export async function readKeyFile(path: string): Promise<string> {
   const bytes = await readFile(path);
   if (looksLikeUtf16(bytes)) throw new PermanentError(`${path} ${NOT_UTF8}`, { code: NOT_UTF8_CODE });
-  return decodeDespiteDamage(bytes);
+  return withUnixLineEnds(decodeDespiteDamage(bytes));
 }

@@ -100,7 +100,7 @@ export function isReference(text: string): boolean {
 }
 
 /**
- * Reads the secret that `reference` points to, without a final newline. Commands run without a shell: words
+ * Reads the secret that `reference` points to, without final line ends. Commands run without a shell: words
  * are split at spaces, and quotes have no meaning. `isValid` checks later contents of a file. Throws SecretError.
  */
 export async function readSecret(
@@ -165,6 +165,9 @@ async function fromCommand(command: string, context: ResolveContext): Promise<st
   }
 }
 
+/** Also drops blank lines at the end. A space on the last line may belong to a password. */
 function withoutNewline(text: string): string {
-  return text.replace(/\r?\n$/, '');
+  const { length } = text.trimEnd();
+  const lineEnd = text.slice(length).search(/[\r\n]/);
+  return lineEnd === -1 ? text : text.slice(0, length + lineEnd);
 }

@@ -2,7 +2,12 @@
 import { type Document, isAlias, isMap, isScalar, isSeq, visit, type YAMLError, YAMLParseError } from 'yaml';
 import { messageOf } from '../../common/errors.ts';
 import type { Fault } from '../../common/validation-messages.ts';
-import { parseYamlDocuments, type YamlDocuments, YamlLimitError } from '../../common/yaml-documents.ts';
+import {
+  parseYamlDocuments,
+  withOrdinarySpaces,
+  type YamlDocuments,
+  YamlLimitError,
+} from '../../common/yaml-documents.ts';
 
 export interface YamlFile {
   /** The content as plain data; undefined if it is empty or has a syntax error. */
@@ -27,10 +32,7 @@ export function parseYaml(source: string): YamlFile {
   const text = source.replaceAll(/\r(?!\n)/g, '\n');
   const file = parseText(text);
   if (file.faults.length === 0 || !text.includes('\u00A0')) return file;
-  // Text copied from a web page has no-break spaces in its indentation and after its keys.
-  return parseText(
-    text.replaceAll(/^[ \u00A0-]*(?:[\w.-]+:\u00A0+)?/gm, (start) => start.replaceAll('\u00A0', ' ')),
-  );
+  return parseText(withOrdinarySpaces(text));
 }
 
 let latest: { readonly source: string; readonly file: WeakRef<YamlFile> } | undefined;

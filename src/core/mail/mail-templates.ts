@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { messageOf, PermanentError, readingFault } from '../../common/errors.ts';
 import { formatDay, formatInstant } from '../../common/format.ts';
 import { once } from '../../common/once.ts';
-import { decodeText } from '../../common/text/decode-text.ts';
+import { decodeText, withUnixLineEnds } from '../../common/text/decode-text.ts';
 import { EXAMPLE_SITE, exampleLinks } from './mail-examples.ts';
 import {
   type MailLinks,
@@ -84,6 +84,7 @@ async function readFolder(folder: string): Promise<TextsByName> {
     file.slice(0, -'.liquid'.length),
     await readFile(join(folder, file))
       .then(decodeText)
+      .then(withUnixLineEnds)
       .catch((error: unknown) => {
         throw new PermanentError(`${file} ${readingFault(error)}`);
       }),

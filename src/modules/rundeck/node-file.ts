@@ -2,7 +2,8 @@
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import { DataFileError } from '../../common/data-file.ts';
 import { isMapping } from '../../common/is-mapping.ts';
-import { parseYamlValue } from '../../common/yaml-documents.ts';
+import { withUnixLineEnds } from '../../common/text/decode-text.ts';
+import { parseYamlValue, withOrdinarySpaces } from '../../common/yaml-documents.ts';
 import { HOST_NAME, type InventoryHost, type ReadHostFile } from '../../core/hosts/host-inventory.ts';
 
 type RundeckNode = Readonly<Record<string, unknown>>;
@@ -16,7 +17,7 @@ export default readNodeFile;
 
 /** A list of nodes, or a mapping by their names. Numbers stay text, so that the version 22.10 does not become 22.1. */
 function fromYaml(file: string, text: string): RundeckNode[] | undefined {
-  const data = parseYamlValue(text.replaceAll(/\r\n?/g, '\n'), {
+  const data = parseYamlValue(withOrdinarySpaces(withUnixLineEnds(text)), {
     schema: 'failsafe',
     customTags: ['null'],
     merge: true,

@@ -3,6 +3,7 @@ import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import { DataFileError } from '../../common/data-file.ts';
 import { messageOf } from '../../common/errors.ts';
 import { isMapping } from '../../common/is-mapping.ts';
+import { withUnixLineEnds } from '../../common/text/decode-text.ts';
 import { parseYamlDocuments, YamlLimitError } from '../../common/yaml-documents.ts';
 import { Fields } from './fields.ts';
 
@@ -10,7 +11,7 @@ type Mapping = Record<string, unknown>;
 
 /** The format is recognized by the content. Throws `DataFileError`. */
 export function readExport(file: string, content: string): Fields[] {
-  const text = content.replaceAll(/\r\n?/g, '\n');
+  const text = withUnixLineEnds(content);
   try {
     if (text.startsWith('PK\x03'))
       throw new Error('this is an archive; unzip it and import the files in its jobs/ folder');

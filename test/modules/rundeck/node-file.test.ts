@@ -6,6 +6,7 @@ const read = (text: string) => readNodeFile({ inventory: 'site', file: 'resource
 
 it.each([
   'web01: { hostname: "192.0.2.1:2222", username: ops, osVersion: 22.10, tags: "prod, web" }',
+  'web01:\r\n\u00A0\u00A0hostname:\u00A0ops@192.0.2.1:2222\r\n  osVersion: 22.10\r\n  tags: prod, web\r\n',
   '[{"nodename": "web01", "hostname": "ops@192.0.2.1:2222", "osVersion": "22.10", "tags": ["prod", "web"]}]',
   '<project><node name="web01" hostname="192.0.2.1:2222" username="ops" tags="prod,web"><attribute name="osVersion" value="22.10"/></node></project>',
 ])('reads the hosts from a Rundeck node file: %s', (text) => {

@@ -4,12 +4,15 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import ssh2, { type ParsedKey } from 'ssh2';
 import { messageOf } from '../../../common/errors.ts';
+import { withUnixLineEnds } from '../../../common/text/decode-text.ts';
 import type { HostAccess } from '../host.ts';
 import { type InventoryKey, SshError } from './ssh-connection.ts';
 
 /** Slow for an encrypted key: up to a second. @throws SshError */
 export function parsePrivateKey(key: string | Buffer, passphrase: string | undefined): ParsedKey {
-  const text = key.toString().trim();
+  const lines = withUnixLineEnds(key.toString().trim()).split('\n');
+  const text = lines.map((line) => line.trim()).join('\n');
+  if (text === '') throw unreadable('the key is empty');
   const isPkcs8 = /^-----BEGIN (ENCRYPTED )?PRIVATE KEY-----/m.test(text);
   // `openssl ecparam -genkey` writes the parameters of the curve in front of the key.
   const readable = isPkcs8

@@ -42,7 +42,15 @@ it.each([
   expect(await hosts.host('127.0.0.1').run(['true'], { timeoutMs: 60_000 })).toMatchObject({ exit: 0 });
 });
 
+it.each([' \n', '\n  ', '\r\n', '\r'])('reads a pasted key whose lines end in %j', (lineEnd) => {
+  const key = generate("ssh-keygen -t ed25519 -N '' -f id");
+  const publicPart = (text: string) => parsePrivateKey(text, undefined).getPublicSSH();
+
+  expect(publicPart(key.replaceAll('\n', lineEnd))).toEqual(publicPart(key));
+});
+
 it.each([
+  ['echo > id', 'the key is empty'],
   [ENCRYPTED, 'ssh.passphrase is missing or wrong'],
   [
     'openssl genpkey -algorithm ed448 -out id',

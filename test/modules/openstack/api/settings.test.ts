@@ -148,6 +148,14 @@ describe('clouds.yaml', () => {
   });
 });
 
+it('reads a clouds.yaml that was copied from a web page, with no-break spaces', () => {
+  file('clouds.yaml', prod);
+  const clean = read('prod');
+  file('clouds.yaml', prod.replaceAll(' ', '\u00A0'));
+
+  expect(read('prod')).toEqual(clean);
+});
+
 describe('OS_* environment variables', () => {
   const env = {
     OS_AUTH_URL: 'http://127.0.0.1:5000/v3',
@@ -164,6 +172,12 @@ describe('OS_* environment variables', () => {
       authUrl: 'http://127.0.0.1:5000/v3',
       interface: 'internal',
     });
+  });
+
+  it('reads the variables of an openrc file that was saved on Windows', () => {
+    const withCr = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, `${value}\r`]));
+
+    expect(read(undefined, withCr)).toEqual(read(undefined, env));
   });
 
   it('ignores OS_* variables if a cloud is selected', () => {

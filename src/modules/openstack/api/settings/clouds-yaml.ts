@@ -5,7 +5,8 @@ import { join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { codeOf, readingFault } from '../../../../common/errors.ts';
 import { isMapping } from '../../../../common/is-mapping.ts';
-import { decodeText } from '../../../../common/text/decode-text.ts';
+import { decodeText, withUnixLineEnds } from '../../../../common/text/decode-text.ts';
+import { withOrdinarySpaces } from '../../../../common/yaml-documents.ts';
 import type { SettingFaults } from '../faults.ts';
 
 export interface ProcessEnvironment {
@@ -84,7 +85,8 @@ function readFirst(name: string, environment: ProcessEnvironment, faults: Settin
 }
 
 function readFile(path: string, faults: SettingFaults): { path: string; content: Entry } {
-  return { path, content: parse(path, decodeText(readFileSync(path)).replaceAll(/\r\n?/g, '\n'), faults) };
+  const text = withOrdinarySpaces(withUnixLineEnds(decodeText(readFileSync(path))));
+  return { path, content: parse(path, text, faults) };
 }
 
 /** Leaves out the parser's messages, which can quote a password. */

@@ -39,7 +39,12 @@ export interface OpenStackSettings extends TlsSettings {
  * Reads the settings and the files they refer to. Throws one permanent OpenStackError that lists all faults with file and
  * key.
  */
-export function readOpenStackSettings(choice: CloudChoice): OpenStackSettings {
+export function readOpenStackSettings(given: CloudChoice): OpenStackSettings {
+  // The shell keeps the CR at the end of each line of an openrc file that was saved on Windows.
+  const variables = Object.entries(given.env).map(
+    ([name, value]) => [name, value?.replace(/\r$/, '')] as const,
+  );
+  const choice = { ...given, env: Object.fromEntries(variables) };
   const faults = new SettingFaults();
   const source = findSource(choice, faults);
   const settings = source && build(source, choice, faults);

@@ -19,6 +19,7 @@ import {
   listRetired,
   load,
   PREVIOUS,
+  REPLAYED,
   releasesWith,
   tendRetiredRuns,
   unfinished,
@@ -34,7 +35,7 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
   let site: CloudSite;
   let installation: Installation;
   let before: Loaded;
-  const isReplayed = release === PREVIOUS;
+  const isReplayed = REPLAYED.includes(release);
 
   beforeAll(async () => {
     testBed = await openTestBed();
@@ -77,10 +78,10 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
       await control.approve(run, { key: `stop ${id}`, answer: 'yes', ...KIM }, { isStillAsking: true });
   }
 
-  it('retires the campaign, continues its hypervisors if the previous release began them, and completes all other runs', async () => {
+  it('retires the campaign of an earlier release, continues its hypervisors if they can be replayed, and completes all other runs', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
     const retired = await listRetired(installation);
-    if (isReplayed) expect(retired).toEqual(['reboot-hypervisors cancelled']);
+    if (isReplayed) expect(retired).toEqual(release === PREVIOUS ? ['reboot-hypervisors cancelled'] : []);
     else expect(retired).toContain('reboot-hypervisor cancelled');
     const disabled = Object.values(site.world.state.hypervisors).filter((one) => one.disabled);
     expect(disabled).toMatchObject([{ name: 'hv11', disabledReason: 'disk swap, ask Kim' }]);

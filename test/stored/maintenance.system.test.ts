@@ -18,6 +18,7 @@ import {
   listRetired,
   load,
   PREVIOUS,
+  REPLAYED,
   releasesWith,
   tendRetiredRuns,
   unfinished,
@@ -37,7 +38,7 @@ async function endMaintenance({ engine }: Installation, { world }: MaintenanceSi
   });
 }
 
-describe('maintenance that was under way when the previous release was stored', () => {
+describe.each(REPLAYED)('maintenance that was under way when %s was stored', (release) => {
   let testBed: TestBed;
   let site: MaintenanceSite;
   let installation: Installation;
@@ -45,7 +46,7 @@ describe('maintenance that was under way when the previous release was stored', 
 
   beforeAll(async () => {
     testBed = await openTestBed();
-    before = await load(testBed, PREVIOUS, 'maintenance');
+    before = await load(testBed, release, 'maintenance');
     site = await openMaintenanceSite(before.site);
     site.world.advance(site.world.now + HOUR_MS / 6);
     installation = await openInstallation(testBed, site, await ownJobs());
@@ -92,7 +93,9 @@ describe('maintenance that was under way when the previous release was stored', 
   });
 
   it('keeps the deadline that a run was watching, and says when it is done', async () => {
-    expect(await listRetired(installation)).toContain('watch-deadline cancelled');
+    const retired = await listRetired(installation);
+    if (release === PREVIOUS) expect(retired).toContain('watch-deadline cancelled');
+    else expect(retired).toEqual([]);
     expect(installation.mails.filter(({ text }) => text.includes('Reboots due Sat 28 Nov'))).toHaveLength(1);
   });
 
@@ -100,7 +103,7 @@ describe('maintenance that was under way when the previous release was stored', 
     expectMailsOnce(installation, before));
 });
 
-it.each(releasesWith('maintenance').filter((release) => release !== PREVIOUS))(
+it.each(releasesWith('maintenance').filter((release) => !REPLAYED.includes(release)))(
   'stores the maintenance of %s, and leaves its failed reboot to a person, who can end both',
   async (release) => {
     const testBed = await openTestBed();

@@ -6,12 +6,12 @@ import type { DataStep } from '../../src/core/engine/redis/migration.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { PREFIX } from './installation.ts';
 import { loadUnmigrated, migrate, type Place, readSample, stepsForSample } from './migrate-sample.ts';
-import { releasesWith } from './next-release.ts';
+import { CURRENT, releasesWith } from './next-release.ts';
 import { dumpFolder, dumpLastingKeys, loadFolder, readLines } from './sample.ts';
 
-const SAMPLES = releasesWith('cloud').flatMap((release) =>
-  readdirSync(join(import.meta.dirname, release)).map((name) => ({ release, name })),
-);
+const SAMPLES = releasesWith('cloud')
+  .filter((release) => release !== CURRENT)
+  .flatMap((release) => readdirSync(join(import.meta.dirname, release)).map((name) => ({ release, name })));
 /** The count of writes, the audit trail, the list of daemons and BullMQ's keys. */
 const BOOKKEEPING = /^\{nightshift\}:(meta$|audit$|nodes|bell:)/;
 /** Fields that come from Redis's clock or from chance. */
@@ -115,6 +115,20 @@ it.for(SAMPLES)(
     expect(new Set(steps.map(({ label }) => label)).size).toBe(steps.length);
     expect(kills).toBeGreaterThanOrEqual(steps.length);
     expect(await contentOf(killed)).toEqual(await contentOf(calm));
+  },
+);
+
+it.for(readdirSync(join(import.meta.dirname, CURRENT)))(
+  'leaves the sample %s of this release as it is',
+  async (name) => {
+    const place = await openTestBed();
+    onTestFinished(() => place.close());
+    await loadUnmigrated(place, CURRENT, name);
+    const stored = await contentOf(place);
+
+    await migrate(place, await stepsForSample(place, CURRENT, name));
+
+    expect(await contentOf(place)).toEqual(stored);
   },
 );
 

@@ -18,6 +18,7 @@ import {
   KIM,
   load,
   PREVIOUS,
+  REPLAYED,
   releasesWith,
   tendRetiredRuns,
   unfinished,
@@ -55,6 +56,11 @@ async function continueSample(
 
 const RUNNING = { subject: expect.stringMatching(/^Your server .* is running again$/) };
 
+/** The campaign of the previous release is retired, so its night has none. */
+function morningMailAfter(release: string) {
+  return release === PREVIOUS ? [] : [{ to: OPERATORS, text: expect.stringContaining('hv12 got kernel') }];
+}
+
 it.each(releasesWith('rule'))('restarts servers once, on the night that %s announced', async (release) => {
   const { mails, timesOf } = await continueSample(release, 'rule');
 
@@ -71,7 +77,7 @@ it.each(releasesWith('rule'))('restarts servers once, on the night that %s annou
   expect(mails).toMatchObject([...first, RUNNING, RUNNING, { to: OPERATORS }]);
 });
 
-it.each(releasesWith('shutdown').filter((release) => release !== PREVIOUS))(
+it.each(releasesWith('shutdown').filter((release) => !REPLAYED.includes(release)))(
   'starts the servers that %s has shut down, and returns their host without a person',
   async (release) => {
     const { engine, world, mails, timesOf } = await continueSample(release, 'shutdown', undefined, {
@@ -87,14 +93,13 @@ it.each(releasesWith('shutdown').filter((release) => release !== PREVIOUS))(
   },
 );
 
-it.each([PREVIOUS])('reboots the host and starts the servers that %s has shut down', async (release) => {
+it.each(REPLAYED)('reboots the host and starts the servers that %s has shut down', async (release) => {
   const { mails, timesOf } = await continueSample(release, 'shutdown');
 
   const [stops, starts] = [timesOf('guest stopped'), timesOf('guest started')];
   expect([timesOf('booted').length, stops.length, starts.length]).toEqual([2, 2, 2]);
   expect(Math.max(...starts) - Math.min(...stops)).toBeLessThan(HOUR_MS / 2);
-  // The campaign is retired, so its night has no morning mail.
-  expect(mails).toMatchObject([RUNNING, RUNNING]);
+  expect(mails).toMatchObject([RUNNING, RUNNING, ...morningMailAfter(release)]);
 });
 
 async function listOpenBreakers({ control }: Installation['engine']) {
@@ -129,7 +134,8 @@ it.each(releasesWith('slow-boot'))(
     expect(await listOpenBreakers(engine)).toEqual([]);
     const allClear = { subject: expect.stringContaining('hv12 is back in service') };
     const toOperators = mails.filter(({ to }) => to.includes(OPERATORS[0]!));
-    if (release === PREVIOUS) expect(toOperators).toMatchObject([allClear]);
+    if (REPLAYED.includes(release))
+      expect(toOperators).toMatchObject([allClear, ...morningMailAfter(release)]);
     else expect(toOperators).toContainEqual(expect.objectContaining(allClear));
     expect(mails.filter(({ to }) => !to.includes(OPERATORS[0]!))).toMatchObject([RUNNING, RUNNING]);
   },

@@ -7,7 +7,7 @@ import { RUN_STEPS } from '../../src/migrations/format-2/runs/steps.ts';
 import { CLAIMS } from '../../src/modules/hypervisors/tables/claims.ts';
 import { openTestBed } from '../support/engine.ts';
 import { openInstallation, PREFIX } from './installation.ts';
-import { HOUR_MS, KIM, load, releasesWith, tendRetiredRuns } from './next-release.ts';
+import { CURRENT, HOUR_MS, KIM, load, releasesWith, tendRetiredRuns } from './next-release.ts';
 import { openRuleSite } from './rule-site.ts';
 import { dumpRedis, loadRedis, readLines } from './sample.ts';
 
@@ -22,7 +22,11 @@ const PARTS = [
   'slow-boot',
   'updates',
 ];
-const SAMPLES = PARTS.flatMap((part) => releasesWith(part).map((release) => [release, part] as const));
+const SAMPLES = PARTS.flatMap((part) =>
+  releasesWith(part)
+    .filter((release) => release !== CURRENT)
+    .map((release) => [release, part] as const),
+);
 
 async function openRedis() {
   const testBed = await openTestBed();

@@ -18,6 +18,7 @@ import { type MortalEngine, openMortalEngine, type Unfinished, workAndDie } from
 import { beginLast, loseKeys, playCloud, UNFINISHED } from './play-cloud.ts';
 import { beginReset, playMaintenance, RESET } from './play-maintenance.ts';
 import { beginReturn, playOrphan } from './play-orphan.ts';
+import { openOutageSite, playOutage } from './play-outage.ts';
 import {
   beginCheck,
   CHECK,
@@ -73,6 +74,11 @@ if (isMissing('rule')) {
   const rule = { testBed: await openTestBed(), site: await openRuleSite() };
   await play(rule, playRule);
   await store('rule', rule, { unfinished: [CHECK], begin: beginCheck });
+}
+if (isMissing('outage')) {
+  const outage = { testBed: await openTestBed(), site: await openOutageSite() };
+  await play(outage, playOutage);
+  await store('outage', outage, { unfinished: [], begin: async () => {} });
 }
 const stories = {
   shutdown: playUntilShutdown,

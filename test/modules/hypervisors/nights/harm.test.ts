@@ -81,7 +81,7 @@ it('notices deaths during the day before it begins the next night', async () => 
 
   const { report } = await site.campaign();
 
-  expect(site.events('cordoned').filter(({ reason }) => reason.includes('new kernel'))).toHaveLength(2);
+  expect(site.events('cordoned').filter(({ reason }) => reason.endsWith('planned reboot'))).toHaveLength(2);
   expect(await site.openBreakers()).toEqual(BOTH_BREAKERS);
   for (const { server } of site.events('guest died')) expect(report?.lines?.join()).toContain(server);
 });

@@ -18,5 +18,6 @@ export default declareJob({
     },
   },
   windowFrom: CAMPAIGN_JOB,
-  windowNeededMs: ({ from, maintenance }) => ((from ?? maintenance) === undefined ? 0 : undefined),
+  windowNeededMs: ({ maintenance }) => (maintenance === undefined ? 0 : undefined),
+  needsNoWindow: ({ from }) => from !== undefined,
 });

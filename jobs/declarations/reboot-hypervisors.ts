@@ -12,6 +12,7 @@ export default declareJob({
   selectsArmedTargets: true,
   options: z.strictObject({ ...campaignSettings, goBack: GoBackOption.optional() }),
   layout: CAMPAIGN_LAYOUT,
-  // The way back pins the kernels at once, and reboots in the next window. Withdrawing a deadline needs none.
-  windowNeededMs: ({ goBack, by }) => (goBack === undefined && by !== NO_DEADLINE ? 0 : undefined),
+  // The way back pins the kernels at once, and reboots in the next window.
+  windowNeededMs: ({ goBack }) => (goBack === undefined ? 0 : undefined),
+  needsNoWindow: ({ goBack, by }) => goBack === undefined && by === NO_DEADLINE,
 });

@@ -20,7 +20,7 @@ export interface StartSettings extends Pick<Config, 'dryRun' | 'windows' | 'time
 
 export interface WantedStart {
   readonly name: string;
-  readonly job: Pick<Job, 'options' | 'overlap' | 'windowFrom' | 'windowNeededMs'>;
+  readonly job: Pick<Job, 'options' | 'overlap' | 'windowFrom' | 'windowNeededMs' | 'needsNoWindow'>;
   /** Override those of the configuration. */
   readonly options: Options;
   readonly now: Date;
@@ -88,6 +88,7 @@ function judgeWindow(config: StartSettings, wanted: WantedStart): StartVerdict {
   const options = layerOptions(job.options, config.jobs[name]?.options, wanted.options);
   if (window === undefined || options['outsideWindow'] === true) return { kind: 'possible' };
   const { success, data } = job.options.safeParse(options);
+  if (success && job.needsNoWindow?.(data)) return { kind: 'possible' };
   const neededMs = success ? job.windowNeededMs?.(data) : undefined;
   const obstacle = whyNotNow(window, now, neededMs ?? 0);
   if (obstacle === undefined) return { kind: 'possible' };

@@ -531,6 +531,8 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
    * milliseconds. Undefined for a run that waits for the window, or does something useful without it.
    */
   windowNeededMs?(options: z.output<Schema>): number | undefined;
+  /** Whether a run does the same with a closed maintenance window, for example because it only plans later work. */
+  needsNoWindow?(options: z.output<Schema>): boolean;
   /** Boolean options that, if they are true, are also set for the runs that this job starts, where those have them. */
   readonly passesOn?: readonly string[];
   /**

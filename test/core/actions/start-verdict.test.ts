@@ -28,6 +28,7 @@ it.for<[string, Partial<WantedStart>, object]>([
   ['of a job without a window', { name: 'b' }, POSSIBLE],
   ['that ignores the window', { options: { outsideWindow: true } }, POSSIBLE],
   ['by day', {}, WAITS!],
+  ['by day, of a run that only plans', { job: { ...needing(0), needsNoWindow: () => true } }, POSSIBLE],
   ['by day, of a job that does not wait', { job: needing(0) }, IN_VAIN!],
   ['too late in the window', { job: needing(2 * 3_600_000), now: at('03:30') }, IN_VAIN!],
   ['of a job that borrows a window', { name: 'b', job: { ...JOB, windowFrom: 'a' } }, WAITS!],

@@ -112,6 +112,7 @@ it('every view shows the true state and end of an outage, until its last host is
   const CALLED_EMPTY = /[Dd]rained by|has drained|is empty|is ready|No server is running on it/;
 
   expect(site.preview.text).toMatch(/rack-a \(2 hypervisors\) is out on Sat 16 Jan from 05:00 to 18:00/);
+  expect(site.preview.text).not.toMatch(/Start now|window "nightly" is closed/);
   expect(await site.rows()).toEqual([]);
   await site.start(site.preview);
   await site.reach(13, '09:00');

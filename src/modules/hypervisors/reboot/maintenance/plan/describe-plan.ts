@@ -92,7 +92,7 @@ export function describeOutageRefusal(refusal: OutageRefusal): string {
     case 'no-permission':
       return `${formatCount(refusal.servers.length, 'server')} would be off for the whole outage. To accept that, add --stop-servers (option stopServers)`;
     case 'no-notice':
-      return `owners would hear of the shutdown only ${refusal.hoursLeft} h ahead, instead of ${refusal.noticeHours} h. Choose a later start, or add --ignore-limits (option ignoreLimits)`;
+      return `the owners would hear of the shutdown only ${refusal.hoursLeft} h ahead, instead of ${refusal.noticeHours} h. Choose a later start, or add --ignore-limits (option ignoreLimits)`;
     case 'cannot-be-spared':
       return refusal.why;
   }

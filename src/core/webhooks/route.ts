@@ -104,7 +104,7 @@ async function start(
   const { engine, ask } = context;
   const by = userOf(request);
   const typed = Object.fromEntries(Object.entries(texts).map(([option, text]) => [option, [text]]));
-  const hosts = texts[ONLY_HOSTS]?.split(',');
+  const hosts = texts[ONLY_HOSTS]?.split(',').map((host) => host.trim());
   const options = {
     ...valuesOf(typed, findJob(engine.jobs, job).job.options),
     ...(hosts && { [ONLY_HOSTS]: hosts }),

@@ -263,6 +263,15 @@ describe('starting a job', () => {
     });
   });
 
+  it('starts a preview whose list was typed again with spaces after its commas', async () => {
+    const page = await preview({ 'options.hosts': 'invoices, logs' });
+
+    const form = await page.press('Start…', { 'options.hosts': 'invoices, logs' });
+
+    expect(form.text).toContain('Nightshift repeats the dry run first');
+    expect(form.text).toContain('Options: hosts=invoices,logs');
+  });
+
   it('the web console does not start a job if a new dry run differs from the preview', async () => {
     const before = await realRuns();
     const form = await (await preview()).press('Start…');

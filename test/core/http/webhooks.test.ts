@@ -16,12 +16,18 @@ beforeAll(async () => {
         options: z.strictObject({ host: z.string(), gib: z.int() }),
         run: async () => {},
       },
+      clean: {
+        summary: 'Clean',
+        options: z.strictObject({ onlyHosts: z.array(z.string()) }),
+        run: async () => {},
+      },
       deploy: { summary: 'Deploy', options: z.strictObject({}), overlap: 'refuse', run: async () => {} },
     },
     settings: `dryRun: false
 jobs: { deploy: { armed: true } }
 webhooks:
   push: { job: deploy, secret: "cmd:echo ${SECRET}" }
+  hosts: { job: clean, options: { onlyHosts: "{{ payload.hosts }}" } }
   alerts: { job: deploy, go: true, forEach: alerts }
   disk-full:
     job: grow
@@ -57,6 +63,14 @@ it('a webhook starts one dry run for each firing alert, and none when the alert 
     { options: { host: '007' } },
   ]);
   expect((await server.post(PATH, body)).json).toEqual(json);
+});
+
+it('a webhook accepts spaces after the commas between hosts', async () => {
+  const { json } = await server.post('/api/v1/webhooks/hosts', { hosts: 'db01, db02' });
+
+  expect((await server.engine.runs.get((json.runs as string[])[0]!))?.options).toEqual({
+    onlyHosts: ['db01', 'db02'],
+  });
 });
 
 it('a webhook reports that one alert lacks a field, and still starts runs for the other alerts', async () => {

@@ -10,7 +10,7 @@ import { OUTSIDE_WINDOW } from '../../yaml-jobs/options.ts';
 import type { FormValues } from '../parts/form-values.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
-import { OPTION_PREFIX, optionsFrom, settableFields, valuesOfRun } from '../parts/option-fields.ts';
+import { optionsFrom, settableFields, valuesOfRun } from '../parts/option-fields.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import { jobPage } from '../views/jobs.ts';
 import type { Visit } from '../visit.ts';
@@ -33,11 +33,12 @@ export const PREVIEW_FORM: ConsoleForm = {
 };
 
 async function submit(visit: Visit, job: string, values: FormValues): Promise<FormOutcome> {
-  const options = optionsFrom(values, findJob(visit.engine.jobs, job).job.options);
+  const schema = findJob(visit.engine.jobs, job).job.options;
+  const options = optionsFrom(values, schema);
   if (values.start === undefined) return show(await startDryRun(visit, { job, options }));
   const shown = await findPreview(visit, job, subjectOf(visit, 'preview'));
-  const entered = Object.entries(values).filter(([name]) => name.startsWith(OPTION_PREFIX));
-  if (!isDeepStrictEqual(Object.fromEntries(entered), valuesOfRun(visit, shown)))
+  // The values are compared, because `a, b` and `a,b` are the same list.
+  if (!isDeepStrictEqual(options, optionsFrom(valuesOfRun(visit, shown), schema)))
     return {
       ...show(await startDryRun(visit, { job, options })),
       tone: 'needs',

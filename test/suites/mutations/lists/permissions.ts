@@ -86,7 +86,7 @@ export const PERMISSIONS = [
     [
       [
         'Start runs a value that was corrected',
-        '!isDeepStrictEqual(Object.fromEntries(entered), valuesOfRun(visit, shown))',
+        '!isDeepStrictEqual(options, optionsFrom(valuesOfRun(visit, shown), schema))',
         'false',
       ],
     ],

@@ -59,7 +59,9 @@ function rowOf(visit: Visit, finding: ListedFinding): HtmlContent[] {
     ),
     withDetail(
       badge({ tone: FINDING_TONES[state], word: state }),
-      state === 'exempt' && exemptUntil ? `until ${when(exemptUntil, visit)}` : `due ${when(due, visit)}`,
+      state === 'exempt' && exemptUntil
+        ? `until ${when(exemptUntil, visit)}`
+        : `${state === 'overdue' ? 'since' : 'due'} ${when(due, visit)}`,
     ),
     withDetail(id, risks.filter(Boolean).join(', ')),
     owner === undefined

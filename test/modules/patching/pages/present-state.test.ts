@@ -1,5 +1,5 @@
 /** The Servers pages keep what they have evaluated, but always show the present state, and reload only for a reason. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import type { Job, Json } from '../../../../src/core/engine/job.ts';
 import { listFindings } from '../../../../src/modules/patching/actions/findings.ts';
@@ -71,6 +71,15 @@ it('follows the passing of a deadline, a change of the policy, and the end of an
     'exempt',
     'open',
   ]);
+});
+
+it('says since when a finding is overdue after its exemption, and does not call it due', async () => {
+  const kim = await ConsoleClient.signedIn(server.url, OPERATE);
+  await put('exemptions', 'one', { at: '2026-12-01T00:00:00Z', exemption: EXEMPTION });
+  vi.useFakeTimers({ toFake: ['Date'], now: new Date('2026-12-10T15:00Z') });
+  onTestFinished(() => void vi.useRealTimers());
+
+  expect((await kim.open('/compliance/findings?q=web')).text).toMatch(/Overdue ?since today 12:00/);
 });
 
 it.each(['/compliance/findings', '/search?q=id-of-web', '/why?subject=server+id-of-web'])(

@@ -198,7 +198,12 @@ export const SERVERS_DOWN = 'servers-down';
 export const TAKEN_OVER = 'taken-over';
 
 /** `finding` is the error of the step, and `before` says what had happened until then. */
-type Failure = { readonly finding: string; readonly before?: string };
+type Failure = {
+  readonly finding: string;
+  readonly before?: string;
+  /** `before` tells only of a reboot that has passed its checks. */
+  readonly followsGoodBoot?: true | undefined;
+};
 
 /** How a reboot can end once it has begun. `obstacles/describe-outcome.ts` puts these into words. */
 type OutcomeFacts = {

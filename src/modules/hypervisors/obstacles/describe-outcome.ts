@@ -58,14 +58,17 @@ export function explainPresentFailure(failure: RebootRecord, check: RepairCheck 
   return isStillAway ? first : joinClauses(before, check.why);
 }
 
-/** The same for a text that has named the host already: of failed checks, it tells only what they have seen. */
+/** The same for a text that names the host and its reboot itself, and must begin with the fault. */
 export function explainPresentFaults(failure: RebootRecord, check: RepairCheck | undefined): string {
-  const { reason, findings } = failure;
-  const first =
-    findings && reason?.code === CHECKS_FAILED
-      ? { ...failure, reason: { ...reason, facts: { ...reason.facts, finding: findings.faults } } }
-      : failure;
   const latest =
     check?.kind === 'broken' && check.findings ? { ...check, why: check.findings.faults } : check;
-  return explainPresentFailure(first, latest);
+  return explainPresentFailure({ ...failure, reason: keepFaults(failure) }, latest);
+}
+
+/** Of failed checks, only what they have seen is kept, and nothing of those that have passed. */
+function keepFaults({ reason, findings }: RebootRecord): RebootRecord['reason'] {
+  if (reason === undefined || reason.code === 'rebooted') return reason;
+  const { finding, before, followsGoodBoot } = reason.facts;
+  const faults = reason.code === CHECKS_FAILED ? findings?.faults : undefined;
+  return { ...reason, facts: { finding: faults ?? finding, before: followsGoodBoot ? undefined : before } };
 }

@@ -100,6 +100,7 @@ it.for([
   expect([site.disabled(), await site.openBreakers()]).toEqual([site.patched(), [KERNEL]]);
   expect(site.testServers()).toEqual([]);
   expect(site.mails().join()).toContain(`has failed twice on ${site.patched()[0]}, but booted on`);
+  expect(site.mails().join()).toContain(`Needs attention ${site.patched()[0]} A test server of`);
 });
 
 it('a hypervisor returns, and its update goes on, once it can start a guest and is resumed', async () => {

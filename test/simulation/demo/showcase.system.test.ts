@@ -18,6 +18,7 @@ import { failServiceCheck } from './failed-check.ts';
 const { home, demoOnTerminal } = demos();
 const env = { PATH: process.env.PATH, HOME: home, ...COMPILE_CACHE };
 const GPU_NODE = 'hv13';
+const QUICKLY_BY_DAY = ['outsideWindow=true', 'pollMs=20', 'watchSeconds=1'].flatMap((one) => ['-o', one]);
 const REQUIRED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   'drain-hypervisor': ['-o', 'hypervisor=hv02', '-o', 'reason=repair', '-o', 'until=1h'],
 };
@@ -86,11 +87,10 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     settings.setIn(['jobs', 'reboot-hypervisors', 'armed'], { aggregates: ['canary'] });
     writeFileSync(file, settings.toString());
     expect(await nightshift('reload')).toMatchObject({ exit: 0 });
-    const options = ['outsideWindow=true', 'pollMs=20', 'watchSeconds=1'].flatMap((one) => ['-o', one]);
     const kernel = () => loadState(join(home, 'demo/cloud.json'))!.state.hypervisors['hv01']!.boot.kernel;
     expect(kernel()).toBe(OLD_KERNEL);
 
-    const args = ['-c', file, 'run', 'reboot-hypervisors', ...options, '--go', '--follow'];
+    const args = ['-c', file, 'run', 'reboot-hypervisors', ...QUICKLY_BY_DAY, '--go', '--follow'];
     const { exit, out } = await runCommand({ args, cwd: ROOT, env });
 
     expect([exit, kernel()], out).toEqual([0, NEW_KERNEL]);
@@ -198,6 +198,12 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
       .toMatch(/agreed to a restart/);
     // Now only one question is open.
     expect(await onTerminal(command.replace(` ${server}`, ''))).toContain(`May ${server} be restarted?`);
+    await expect
+      .poll(() => onTerminal(`why ${blocked}`, 200), { interval: 1000 })
+      .toMatch(/Their owners have agreed|is patched/);
+
+    // The daemon would wait for the window.
+    await nightshift('run', 'reboot-hypervisors', '--hosts', blocked!, ...QUICKLY_BY_DAY, '--go', '--follow');
 
     await expect
       .poll(() => onTerminal(`why ${blocked}`, 200), { interval: 1000 })

@@ -1,7 +1,7 @@
 /** The image, the systemd unit and both packages, upgraded from an earlier release to HEAD during a run. */
 import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { composeProject } from '../containers/support/compose.ts';
+import { composeProject, DAEMONS } from '../containers/support/compose.ts';
 import { outputOf, useContainerEngine } from '../containers/support/container-engine.ts';
 import { bootDebian } from '../containers/support/debian.ts';
 import { CHECKOUT, Deployment, PATIENTLY, sharedFolder } from '../containers/support/deployment.ts';
@@ -58,7 +58,7 @@ async function boot(deployment: Deployment, folders: Record<string, string>) {
 }
 
 describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeout: 1_800_000 }, () => {
-  it('completes a run while the container image is upgraded on one daemon at a time', async () => {
+  it('completes a run while the container image is upgraded, and the first new daemon waits for the old one', async () => {
     const [earlier, current] = ['localhost/nightshift:earlier', 'localhost/nightshift:test'];
     await docker('pull', 'valkey/valkey:9');
     await docker('pull', 'docker.io/library/node:24-slim'); // the base of the earlier image
@@ -72,12 +72,12 @@ describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeou
     const run = await deployment.startRun(compose.bind(null, 'exec', '-T', 'daemon-1', 'src/nightshift.js'));
 
     await up(current, 'daemon-2');
-    await logs('daemon-2', 'nightshift is ready');
+    await logs('daemon-2', 'once you have stopped the older Nightshift');
     await Promise.all([
       up(current, 'daemon-1'),
       logs('daemon-1', 'hands over').then(() => deployment.release('slow')),
     ]);
-    await logs('daemon-1', 'nightshift is ready');
+    for (const name of DAEMONS) await logs(name, 'nightshift is ready');
 
     await deployment.expectRunToFinish(nightshiftOn('daemon-2'), run);
   });

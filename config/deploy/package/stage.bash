@@ -13,10 +13,10 @@ node "$deploy/../../src/setup/require-node.js"
 node=$(node -p process.execPath)
 # Both packages depend on these libraries, and on no others.
 declared='^(linux-vdso|ld-linux.*|lib(atomic|c|dl|gcc_s|m|pthread|rt|stdc\+\+))\.so'
-lacking=$(ldd "$node" | awk '{ sub(".*/", "", $1); print $1 }' | { grep -Ev "$declared" || true; } | xargs)
-[[ $(node -p 'process.config.variables.icu_small') != true ]] || lacking+="${lacking:+ and }separate locales"
+lacking=$(ldd "$node" | awk '{ sub(".*/", "", $1); print $1 }' | { grep -Ev "$declared" || true; } | sed -n 1p)
+[[ $(node -p process.config.variables.icu_small) != true ]] || lacking=${lacking:-locales}
 if [[ $lacking ]]; then
-    echo "The package cannot carry $node, which needs $lacking. Build it with Node.js from https://nodejs.org." >&2
+    echo "The package cannot carry $node, which needs other files, such as $lacking. Build it with Node.js from https://nodejs.org." >&2
     exit 69
 fi
 

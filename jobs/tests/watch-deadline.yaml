@@ -1,10 +1,7 @@
 tests:
-  - name: reports at once and the next morning, and changes nothing
+  - name: forecasts a deadline that is not at risk, without a mail or a change
     options: { by: 3d, hosts: [hv03] }
-    within: 23h
     expect:
-      state: waiting
+      headline: "1 hypervisor should be done by *, in time for the deadline of Fri 27 Nov."
       never: ["*: reboot", "cloud: cordon *"]
-      mails:
-        - { to: operators@*, subject: "*Reboots due *1 hypervisor left" }
-        - { to: operators@*, subject: "*Reboots due *1 hypervisor left" }
+      mails: []

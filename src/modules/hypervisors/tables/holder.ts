@@ -58,3 +58,8 @@ export function holderOf(
 export function isRebooting(holder: Holder | undefined): holder is Holder & { readonly kind: 'run' } {
   return holder?.kind === 'run' && holder.purpose === 'reboot';
 }
+
+/** Whether the hypervisor is kept disabled for a later campaign, with or without announced restarts. */
+export function isReservation(holder: Holder | undefined): boolean {
+  return holder?.kind === 'reservation' || holder?.kind === 'restart';
+}

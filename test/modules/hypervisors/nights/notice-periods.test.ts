@@ -71,7 +71,7 @@ it.each([
   expect((await control.row(PLAN_OBSTACLES, 'hv1'))?.why).toContain(expected);
 });
 
-it('reports a night only after the relay has had time to accept its notices', async () => {
+it('reports a night only after the relay has had time to accept its notices', { tags: 'quick' }, async () => {
   const options = { owners: { ask: true, otherwise: 'restart' }, pollMs: 60_000 };
   // No hypervisor is rebooted, so the night ends at once.
   const fleet = smallFleet({ hypervisors: 0, gpus: [1] });

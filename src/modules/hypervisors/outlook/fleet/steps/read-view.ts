@@ -2,7 +2,7 @@
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import type { Incident } from '../../../harm/incidents/incidents.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
-import { holderOf } from '../../../tables/holder.ts';
+import { holderOf, isReservation } from '../../../tables/holder.ts';
 import { type HoldSource, readHolds } from '../../../tables/read-holds.ts';
 import { type FleetView, readFleetView } from '../fleet-view.ts';
 import { readIncidents } from '../read-incidents.ts';
@@ -35,7 +35,9 @@ export function stepSource({ table, hasEnded, isKnownRun, activityOf }: ViewScop
       const holds = await readHolds(source);
       return Promise.all(
         hypervisors.map(async ([name, { disabled }]) => {
-          const run = holderOf({ name, disabled }, holds)?.run;
+          const holder = holderOf({ name, disabled }, holds);
+          // A run that has only reserved the hypervisor for a later night is not working on it.
+          const run = isReservation(holder) ? undefined : holder?.run;
           return run !== undefined && (await isOpen(run)) ? run : undefined;
         }),
       );

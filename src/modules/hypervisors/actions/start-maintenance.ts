@@ -30,7 +30,7 @@ function switchFor(name: 'stopServers' | 'moveStopped' | 'takeOver' | 'ignoreLim
 const DrainBody = z.strictObject({
   reason: Why.describe(MaintenanceOptions.shape.reason.description ?? ''),
   from: timeField(
-    'When the hypervisors must be ready to be switched off. By default, the drain begins at once',
+    'When the hypervisors must be ready to be switched off, if the drain is not to begin at once',
   ).optional(),
   until: timeField('When to enable the hypervisor again').optional(),
   exec: z

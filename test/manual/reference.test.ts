@@ -8,6 +8,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { configLayout } from '../../src/core/config/schema.ts';
 import { openTestServer, type TestServer } from '../core/http/support/server.ts';
 import { commandsReference } from './reference/commands.ts';
+import { EXPLAINED_IN_GUIDES } from './reference/explained-in-guides.ts';
 import { allRoutes, metricsReference, routesReference } from './reference/http.ts';
 import { descriptionOf, type Key } from './reference/schema-keys.ts';
 import {
@@ -67,6 +68,14 @@ describe('the reference', () => {
     const keys = [...(await configurationKeys()), ...(await jobOptions()).flatMap((job) => job.keys)];
     for (const [paths] of SHARED_DESCRIPTIONS)
       expect(keys.filter(({ path }) => paths.test(path)).length, String(paths)).toBeGreaterThan(1);
+  });
+
+  test('every link to a guide replaces the rest of a description', async () => {
+    const keys = [...(await configurationKeys()), ...(await jobOptions()).flatMap((job) => job.keys)];
+    const longer = keys.map(({ schema }) => descriptionOf(schema)).filter((text) => text.includes('. '));
+    expect(EXPLAINED_IN_GUIDES.filter(([start]) => !longer.some((text) => text.startsWith(start)))).toEqual(
+      [],
+    );
   });
 
   test('no built-in job shows more than a dozen options first', async () => {

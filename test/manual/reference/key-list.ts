@@ -1,5 +1,7 @@
 /** Describes settings as a Markdown list: a line for each key, with its default or its type in parentheses. */
 import { stringify } from 'yaml';
+import { DEADLINE_FORMATS } from '../../../src/common/time/parse-deadline.ts';
+import { guideFor } from './explained-in-guides.ts';
 import { code, inline, sentence } from './markdown.ts';
 import { alternatives, descriptionOf, isSchema, type Key, type Schema } from './schema-keys.ts';
 import { sharedDescription } from './shared-descriptions.ts';
@@ -70,12 +72,40 @@ function hintOf(key: Key): string {
 
 /** Everything that follows the name of a key. */
 function describeKey(key: Key, keys: readonly Key[]): string {
-  const whole = sentencesOf(key)
-    .slice(0, onlyTunesTiming(key) ? 1 : undefined)
+  const whole = shownSentences(key);
+  const description = withoutUnit(key, hasParts(key, keys) ? whole.replace(EXAMPLE, '') : whole);
+  const text = inline([description, listChoices(key.schema, description)].filter(Boolean).join(' '));
+  return `${hintOf(key)}: ${linkToTimes(text)}${linkToGuide(key)}`;
+}
+
+/** The text below the heading of a top-level key. */
+export function describeSection(key: Key): string {
+  return inline(shownSentences(key)) + linkToGuide(key);
+}
+
+function shownSentences(key: Key): string {
+  const isCut = linkToGuide(key) !== '' || onlyTunesTiming(key);
+  return sentencesOf(key)
+    .slice(0, isCut ? 1 : undefined)
     .join(' ');
-  const description = hasParts(key, keys) ? whole.replace(EXAMPLE, '') : whole;
-  const text = [description, listChoices(key.schema, description)].filter(Boolean).join(' ');
-  return `${hintOf(key)}: ${inline(text)}`;
+}
+
+function linkToGuide({ schema }: Key): string {
+  const guide = guideFor(descriptionOf(schema));
+  return guide === undefined ? '' : ` See [the details](../${guide}).`;
+}
+
+function linkToTimes(text: string): string {
+  const time = '[a time](commands.md#times)';
+  return text
+    .replace(`, ${DEADLINE_FORMATS}`, ` or ${time}`)
+    .replace(`: ${DEADLINE_FORMATS}`, `, as ${time}`);
+}
+
+/** A form shows a label in place of the name, so a description repeats the unit with which the name ends. */
+function withoutUnit({ path }: Key, description: string): string {
+  const unit = /(Ms|Seconds|Minutes|MiB|GiB)$/.exec(path)?.[0].replace('Ms', 'milliseconds');
+  return unit === undefined ? description : description.replace(new RegExp(`, in ${unit}(?=\\.)`, 'i'), '');
 }
 
 /** `job list` has the whole description of a job's own options. Hours and days are a site's policy, not tuning. */

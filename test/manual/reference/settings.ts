@@ -5,9 +5,9 @@ import { arrange, type Layout, topLevelName } from '../../../src/common/settings
 import { configLayout, configSchema } from '../../../src/core/config/schema.ts';
 import { ownJobs } from '../../../src/core/installation/jobs.ts';
 import { CAMPAIGN_JOB } from '../../../src/modules/hypervisors/names/jobs.ts';
-import { type KnownKeys, keyList } from './key-list.ts';
-import { code, inline, sentence } from './markdown.ts';
-import { descriptionOf, type Key, keysOf, toJsonSchema } from './schema-keys.ts';
+import { describeSection, type KnownKeys, keyList } from './key-list.ts';
+import { code } from './markdown.ts';
+import { type Key, keysOf, toJsonSchema } from './schema-keys.ts';
 
 /** The context is the same on every machine, because some defaults depend on it. */
 export async function configurationKeys(): Promise<Key[]> {
@@ -50,7 +50,7 @@ export async function configurationReference(): Promise<string[]> {
   const known: KnownKeys = new Map();
   const describe = ({ name, keys: [section, ...keys] }: Setting) => [
     `### ${name}`,
-    inline(sentence(descriptionOf(section!.schema))),
+    describeSection(section!),
     restList(keys, common, known),
   ];
   return [
@@ -79,12 +79,25 @@ const MANY_OPTIONS = 20;
 /** Nightshift starts these jobs and sets their options, so only `job list` describes those. */
 const STARTED_FOR_USERS = ['check-moved-servers', 'check-waits', 'return-orphan', 'return-reserved'];
 
-/** Leaves out what the command `go-back` sets, and the options of a subject such as "Set by a campaign". */
+/**
+ * Leaves out what the command `go-back` sets, the options of a subject such as "Set by a campaign", and `pollSeconds`,
+ * which is described once with `pollMs`.
+ */
 function optionsForUsers({ keys, layout }: JobOptions): Key[] {
   const internal = Object.entries(layout?.subjects ?? {}).flatMap(([title, names]) =>
     title.startsWith('Set by ') ? names : [],
   );
-  return keys.filter(({ path }) => ![...internal, 'goBack'].includes(topLevelName(path)));
+  return keys.filter(({ path }) => ![...internal, 'goBack', 'pollSeconds'].includes(topLevelName(path)));
+}
+
+/** Names the options that a job has in common with `owner`, or the others if those are fewer. */
+function referTo(owner: JobOptions, options: readonly string[], keys: readonly Key[]): string {
+  const link = `[${code(owner.name)}](#${owner.name})`;
+  const namesOf = (all: readonly Key[]) => new Set(all.map(({ path }) => topLevelName(path)));
+  const others = [...namesOf(optionsForUsers(owner)).difference(namesOf(keys))];
+  return others.length > 0 && others.length < options.length
+    ? `- It also has the other options of ${link}, except ${others.map(code).join(', ')}.`
+    : `- ${options.map(code).join(', ')}: As in ${link}.`;
 }
 
 /** An option that several jobs have is described with the first of them. Required options are always described. */
@@ -108,8 +121,8 @@ function describeJob(job: JobOptions, earlier: readonly JobOptions[], known: Kno
     return earlier.find((other) => isDeepStrictEqual(parts, partsOf(other.keys, option)))?.name;
   };
   const shared = [...new Set(keys.map(({ path }) => topLevelName(path)))].filter(findOwner);
-  const references = [...Map.groupBy(shared, (option) => findOwner(option)!)].map(
-    ([owner, options]) => `- ${options.map(code).join(', ')}: As in [${code(owner)}](#${owner}).`,
+  const references = [...Map.groupBy(shared, (option) => findOwner(option)!)].map(([owner, options]) =>
+    referTo(earlier.find(({ name }) => name === owner)!, options, keys),
   );
   const own = keys.filter(({ path }) => !shared.includes(topLevelName(path)));
   const { common, subjects } = arrangeKeys(own, layout);

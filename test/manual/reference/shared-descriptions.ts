@@ -3,8 +3,11 @@
  * show one key at a time, so the schemas keep a description for each.
  */
 export const SHARED_DESCRIPTIONS: readonly (readonly [paths: RegExp, description: string])[] = [
-  [/^(?!ssh\.).+\.(user|password|token|ca|webhookCa)$/, 'See [connections](#connections).'],
-  [/^poll(Ms|Seconds)$/, 'How often the job checks its progress.'],
+  [
+    /^(?!ssh\.).+\.(user|password|token|ca|webhookCa)$|(prometheus|alertmanager|pakiti)\.url$/,
+    'See [connections](#connections).',
+  ],
+  [/^pollMs$/, 'How often the job checks its progress. Some jobs have `pollSeconds` instead.'],
   [
     /^engine\.(renew|reconcile|hideMail)Ms$/,
     'Internal intervals, in milliseconds. `renewMs` must be at most half of `leaseMs`.',
@@ -29,6 +32,34 @@ export const SHARED_DESCRIPTIONS: readonly (readonly [paths: RegExp, description
   [
     /^announcements\.sources\.NAME\.(maildir|mbox|folder)$/,
     'The path of a Maildir, an mbox file or a folder with .eml files.',
+  ],
+  [
+    /^keep\.(successful|failed)Runs$/,
+    'How many successful runs of each job are kept, and how many failed or cancelled ones. Older ones are deleted a day after they end, unless their failure still needs attention. By default, only `runsDays` applies.',
+  ],
+  [
+    /\.prometheus\.labels\./,
+    'The labels with the ID of the server, its name, its IP address (with or without a port), and the ID of its project.',
+  ],
+  [
+    /\.securityOrigins\./,
+    'Patterns for the `origin` label of `apt_upgrades_pending` and of `yum_upgrades_pending`.',
+  ],
+  [
+    /^parallel\.per(Zone|Rack)$/,
+    'How many hypervisors of one availability zone, and of one rack, may be in progress at once. See `rackPrefixes`.',
+  ],
+  [/^gate\.prometheus\[\]\.(below|above)$/, 'The result must be below or above this number.'],
+  [/^(out|in)PerHypervisor$/, 'Maximum number of concurrent migrations from one hypervisor, and to one.'],
+  [/^policy\.workday\.(from|to)$/, 'The start and the end of the working hours (HH:MM).'],
+  [/^policy\.quietHours\.(from|to)$/, 'The start and the end of the quiet hours (HH:MM).'],
+  [
+    /\.layout\.(unfinished|loginFailed|endOfLife|noFix)$/,
+    'Patterns, by field, which show an unfinished scan, a failed login to the host, an operating system that no longer receives security updates, or that no fix is available.',
+  ],
+  [
+    /\.pakiti\.(cert|key)$/,
+    'The path of a PEM client certificate and its private key, if the Pakiti server requires one.',
   ],
 ];
 

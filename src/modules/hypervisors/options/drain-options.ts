@@ -151,7 +151,7 @@ export const drainSettings = {
     .register(LAYERS, NARROWS)
     .default([])
     .describe(
-      'Patterns for reasons that normally prevent live migration but do not apply in your cloud. Examples are "PCI device of class gpu-vf" if that device is live_migratable (Nova 2025.1), and "virtual GPU" (Nova 2024.1). Add "SR-IOV port" if your guests can do without such a port during a migration, so that their owners need no notice. Add "secret of a vTPM" if Nightshift\'s user can read these secrets, so that it may shut down and cold-migrate servers with a vTPM',
+      'Patterns for reasons that normally prevent live migration but do not apply in your cloud. Examples are "PCI device of class gpu-vf" if that device is live_migratable (Nova 2025.1), "virtual GPU" (Nova 2024.1) and "SR-IOV port". Add "secret of a vTPM" if Nightshift\'s user can read these secrets, so that it may shut down and cold-migrate servers with a vTPM',
     ),
   avoid: z
     .array(z.string())

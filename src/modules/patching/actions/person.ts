@@ -7,11 +7,11 @@ import type { RecordOf } from '../../../common/record-type.ts';
 import { isPlainAddress } from '../../../common/text/mail-address.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { defineAction, Why } from '../../../core/actions/action.ts';
-import { AnyJson } from '../../../core/engine/runs/records.ts';
+import { AnyJson, type Json } from '../../../core/engine/runs/records.ts';
 import type { Actor, RunControl } from '../../../core/engine/runs/run-control.ts';
 import { contributions } from '../../../core/module-api/contributions.ts';
 import { addressKey } from '../../openstack/owners/undeliverable-addresses.ts';
-import { containsAddress, rowsAbout, withoutAddress } from '../reports/person-rows.ts';
+import { containsAddress, rowsAbout, withoutAddress, withoutOtherPeople } from '../reports/person-rows.ts';
 import { EXEMPTIONS } from '../tables.ts';
 
 const PersonSchema = z
@@ -33,7 +33,7 @@ export const EXPORT_PERSON = defineAction({
   result: PersonSchema,
   run: ({ address }, { control }) => exportPerson(control, address),
   description:
-    'Shows every stored record that contains the address, including owned servers, notices, delivery problems and exemptions. Add --json to print the records exactly as they are stored.',
+    "Shows every stored record that contains the address, including owned servers, notices, delivery problems and exemptions. Of a record that several people share, it shows only this person's part. Add --json to print the records in their stored form.",
   print(person) {
     const rows = listRows(person);
     if (rows.length === 0) return [`No data is stored about ${person.address}.`];
@@ -66,8 +66,31 @@ export const ERASE_PERSON = defineAction({
   },
 });
 
-/** All table rows that contain an address. Runs, logs and mails may contain it, too, until they expire. */
+/** It may be handed to the person, so it must not list other owners and their servers. */
 async function exportPerson(control: RunControl, typed: string): Promise<Person> {
+  return toExport(await findRows(control, typed));
+}
+
+async function toExport({ address, tables }: Person): Promise<Person> {
+  const personal = await listPersonalTables();
+  const partOf = (table: string, [key, row]: [string, Json]) =>
+    [
+      key,
+      personal.includes(table) || containsAddress(key, address) ? row : withoutOtherPeople(row, address),
+    ] as const;
+  const parts = Object.entries(tables).map(
+    ([table, rows]) =>
+      [table, Object.fromEntries(Object.entries(rows).map((row) => partOf(table, row)))] as const,
+  );
+  return { address, tables: Object.fromEntries(parts) };
+}
+
+async function listPersonalTables(): Promise<string[]> {
+  return (await contributions('personalTables')).flat();
+}
+
+/** All table rows that contain an address. Runs, logs and mails may contain it, too, until they expire. */
+async function findRows(control: RunControl, typed: string): Promise<Person> {
   const address = parseAddress(typed);
   const tables: Record<string, Person['tables'][string]> = {};
   for (const table of (await control.tableNames()).toSorted()) {
@@ -78,12 +101,12 @@ async function exportPerson(control: RunControl, typed: string): Promise<Person>
 }
 
 /**
- * Erases an address from every table, with an audit entry per row, and returns the old rows. The next run of
+ * Erases an address from every table, with an audit entry per row, and returns her part of the old rows. The next run of
  * `patch-compliance` stores owners of servers with findings again.
  */
 export async function erasePerson(control: RunControl, typed: string, actor: Actor): Promise<Person> {
-  const person = await exportPerson(control, typed);
-  const personal = (await contributions('personalTables')).flat();
+  const person = await findRows(control, typed);
+  const personal = await listPersonalTables();
   for (const [table, rows] of Object.entries(person.tables))
     for (const [key, row] of Object.entries(rows)) {
       const isAboutPerson = personal.includes(table) || containsAddress(key, person.address);
@@ -95,7 +118,7 @@ export async function erasePerson(control: RunControl, typed: string, actor: Act
       if (isAboutPerson) await control.setRow({ table, key }, actor);
       else await control.setRow({ table, key, value: withoutAddress(row, person.address) }, actor);
     }
-  return person;
+  return toExport(person);
 }
 
 function parseAddress(typed: string): string {

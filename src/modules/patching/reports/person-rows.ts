@@ -1,5 +1,7 @@
 /** Finds a mail address in stored rows, and removes it from them. */
 
+import type { Json } from '../../../core/engine/runs/records.ts';
+
 /** Replaces an erased address. */
 const ERASED = '(erased)';
 
@@ -11,6 +13,25 @@ export function rowsAbout<T>(rows: ReadonlyMap<string, T>, address: string): Map
 
 export function containsAddress(text: string, address: string): boolean {
   return buildPattern(address).test(text);
+}
+
+/**
+ * Her part of a row that several people share, such as the servers of a hypervisor. A list, or a map of records, that
+ * names her keeps only the members that do.
+ */
+export function withoutOtherPeople(value: Json, address: string): Json {
+  const namesHer = (part: unknown) => containsAddress(JSON.stringify(part), address);
+  if (!isCollection(value) || !namesHer(value)) return value;
+  if (Array.isArray(value))
+    return value.filter(namesHer).map((item: Json) => withoutOtherPeople(item, address));
+  const fields = Object.entries(value as Readonly<Record<string, Json>>);
+  const isMap = fields.every(([, field]) => isCollection(field));
+  const kept = isMap ? fields.filter(namesHer) : fields;
+  return Object.fromEntries(kept.map(([key, field]) => [key, withoutOtherPeople(field, address)]));
+}
+
+function isCollection(value: Json): boolean {
+  return typeof value === 'object' && value !== null;
 }
 
 /** The row without the address. */

@@ -86,3 +86,26 @@ it('lets read-only tokens export personal data, but requires an operator and a r
   expect([read.status, unsaid.status, erased.status, none.status]).toEqual([403, 422, 200, 404]);
   expect(after.json).toEqual({ address: 'alice@alpha.example', tables: {} });
 });
+
+it('exports only her part of a record that owners share, and keeps the others in it when she is erased', async () => {
+  const { control } = testServer.engine;
+  const serverOf = (email: string) => ({ name: `web-${email[0]}`, recipient: { email } });
+  const [anns, bobs] = [serverOf('ann@alpha.example'), serverOf('bob@beta.example')];
+  const outage = { name: 'rack-a', hosts: ['hv1'] };
+  const rows = { list: [anns, bobs], map: { ...outage, servers: { a: anns, b: bobs } } };
+  for (const [key, value] of Object.entries(rows))
+    await control.setRow({ table: 'shared', key, value }, { by: 'a test', why: 'a look left it' });
+  const path = '/api/v1/people/ann@alpha.example';
+
+  const shown = await testServer.ask(path, { token: READ });
+  const erased = await testServer.post(`${path}/erase`, { why: 'she left' });
+
+  const tables = { shared: { list: [anns], map: { ...outage, servers: { a: anns } } } };
+  expect(shown.json).toEqual({ address: 'ann@alpha.example', tables });
+  expect(erased.json).toEqual(shown.json);
+  const left = { ...anns, recipient: { email: '(erased)' } };
+  expect(Object.fromEntries(await control.rows('shared'))).toEqual({
+    list: [left, bobs],
+    map: { ...outage, servers: { a: left, b: bobs } },
+  });
+});

@@ -41,6 +41,8 @@ export const EXPLAINED_IN_GUIDES: readonly (readonly [start: string, guide: stri
   ['How many minutes the roles may take to recover', 'guides/host-roles.md'],
   ['The ceph command and its leading arguments', 'guides/host-roles.md#ceph'],
   ['Maximum age of the scanner export', 'guides/patch-feeds.md'],
+  ['The OSISM manager host', 'guides/credentials.md#ssh-to-other-machines'],
+  ['Set to false to match findings for which', 'guides/patch-feeds.md#scanner-exports'],
 ];
 
 export function guideFor(description: string): string | undefined {

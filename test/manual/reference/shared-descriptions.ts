@@ -61,6 +61,7 @@ export const SHARED_DESCRIPTIONS: readonly (readonly [paths: RegExp, description
     /\.pakiti\.(cert|key)$/,
     'The path of a PEM client certificate and its private key, if the Pakiti server requires one.',
   ],
+  [/^stopAt\.\w+Percent$/, 'Maximum percentage of mails that may bounce, or be reported as spam.'],
 ];
 
 export function sharedDescription(path: string): string | undefined {

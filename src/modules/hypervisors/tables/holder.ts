@@ -63,3 +63,12 @@ export function isRebooting(holder: Holder | undefined): holder is Holder & { re
 export function isReservation(holder: Holder | undefined): boolean {
   return holder?.kind === 'reservation' || holder?.kind === 'restart';
 }
+
+/**
+ * Whether the run that has disabled the hypervisor works on it for as long as that run is open. A run that has only closed
+ * it to new servers, for a later reboot or after a loss, goes on with other hosts.
+ */
+export function isBeingWorkedOn(holder: Holder | undefined): holder is Holder & { readonly run: string } {
+  if (holder?.kind === 'run') return holder.purpose !== 'reservation' && holder.purpose !== 'loss';
+  return holder?.kind === 'maintenance' || holder?.kind === 'wait';
+}

@@ -2,7 +2,7 @@
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import type { Incident } from '../../../harm/incidents/incidents.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
-import { holderOf, isReservation } from '../../../tables/holder.ts';
+import { holderOf, isBeingWorkedOn } from '../../../tables/holder.ts';
 import { type HoldSource, readHolds } from '../../../tables/read-holds.ts';
 import { type FleetView, readFleetView } from '../fleet-view.ts';
 import { readIncidents } from '../read-incidents.ts';
@@ -36,9 +36,7 @@ export function stepSource({ table, hasEnded, isKnownRun, activityOf }: ViewScop
       return Promise.all(
         hypervisors.map(async ([name, { disabled }]) => {
           const holder = holderOf({ name, disabled }, holds);
-          // A run that has only reserved the hypervisor for a later night is not working on it.
-          const run = isReservation(holder) ? undefined : holder?.run;
-          return run !== undefined && (await isOpen(run)) ? run : undefined;
+          return isBeingWorkedOn(holder) && (await isOpen(holder.run)) ? holder.run : undefined;
         }),
       );
     },

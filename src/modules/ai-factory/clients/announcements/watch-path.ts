@@ -10,6 +10,8 @@ export async function watchPath(path: string, watcher: MailboxWatcher): Promise<
   if (watcher.signal.aborted) return;
   const tell = (): void => watcher.tell();
   watchFile(path, { interval: INTERVAL_MS, persistent: false }, tell);
+  // Mail may have arrived while no daemon was watching.
+  tell();
   await once(watcher.signal, 'abort');
   unwatchFile(path, tell);
 }

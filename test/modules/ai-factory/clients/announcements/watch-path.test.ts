@@ -10,7 +10,7 @@ import {
 import { mboxSource } from '../../../../../src/modules/ai-factory/clients/announcements/mbox.ts';
 import { eventually } from '../../../../support/engine.ts';
 
-it('an mbox, a maildir and a folder each report a new mail', async () => {
+it('an mbox, a maildir and a folder each report at once, and after a new mail', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'nightshift-watch-'));
   const stop = new AbortController();
   onTestFinished(() => {
@@ -26,6 +26,9 @@ it('an mbox, a maildir and a folder each report a new mail', async () => {
     emlFolderSource('folder', { folder: join(dir, 'saved') }),
   ].map(({ name, watch }) => watch!({ signal: stop.signal, tell: () => void told.add(name), troubled() {} }));
 
+  // Mail may have arrived before the watch began.
+  expect(told).toEqual(new Set(['mbox', 'maildir', 'folder']));
+  told.clear();
   let count = 0;
   await eventually('all three to report', async () => {
     count += 1;

@@ -1,6 +1,6 @@
 /** Plays one story on the site of the promises, and sends what operators saw. A site takes over the clock of its process. */
 import '../../../src/use-modules.ts';
-import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { appendFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { toIso } from '../../../src/common/time/instant.ts';
@@ -8,6 +8,7 @@ import { listenLocally } from '../../../src/simulation/demo/ports.ts';
 import { openDownloadSite, prepareRelease } from '../../../src/simulation/demo/vendor.ts';
 import { simulatePakiti } from '../../../src/simulation/pakiti.ts';
 import { ConsoleClient } from '../../core/console/support/client.ts';
+import { eventually } from '../../support/engine.ts';
 import { OPERATORS, PUBLIC_URL, TOKEN } from '../promises/site/settings.ts';
 import { openSite } from '../promises/site/site.ts';
 import { START } from '../promises/site/start.ts';
@@ -29,6 +30,7 @@ const layout = { seed: 4, hypervisors: 5, gpuNodes: 1, percentFull: 55, hasAtten
 const site = await openSite({ ...layout, repairs: 'nothing' }, () => {});
 const { world, settings, folder } = site;
 const pakiti = simulatePakiti('UTC');
+/** An mbox, because a folder is read by its files' ctime, which cannot be set to the simulated time. */
 const inbox = folder.at('inbox');
 const views: Seen['views'][number][] = [];
 const mailsToOperators = () => site.relay.mails.filter(({ to }) => to === OPERATORS);
@@ -56,12 +58,13 @@ async function addSources(cleanup: AsyncDisposableStack, days: string): Promise<
   const { port } = cleanup.use(await listenLocally(server));
   await prepareRelease(folder, START);
   const { announcements } = cleanup.use(await openDownloadSite(folder));
-  mkdirSync(inbox);
+  writeFileSync(inbox, '');
+  utimesSync(inbox, new Date(0), new Date(0));
   pakiti.tag({ cve: CVE, tag: 'EGI-Critical', at: new Date(START) });
   pakiti.vulnerable({ cve: CVE, os: OS, package: 'openssl', fixed: '3.0.15-1' });
   for (const guest of site.servers()) Object.assign(guest, { createdAt: START - 200 * DAY_MS });
   settings.feeds = { pakiti: { pakiti: { url: `http://127.0.0.1:${port}/pakiti` } } };
-  settings.announcements = { ...announcements, sources: { list: { folder: inbox } } };
+  settings.announcements = { ...announcements, sources: { list: { mbox: inbox } } };
   const options = { feed: 'pakiti', policy: { preset: 'recommended' } };
   settings.jobs['patch-compliance'] = { armed: true, schedule: `0 9 * * ${days}`, options };
   settings.jobs['watch-announcements'] = { schedule: `0 8 * * ${days}` };
@@ -78,18 +81,25 @@ function reportToPakiti(unpatched: number): void {
     pakiti.report({ host: name, os: OS, at: new Date(world.now), cves: i < unpatched ? [CVE] : [] });
 }
 
-function receive({ from, subject, list = LIST, body = '' }: Record<string, string>): void {
+/** The daemon watches the mbox in real time, so only seconds are simulated until it has started a run. */
+async function receive({ from, subject, list = LIST, body = '' }: Record<string, string>): Promise<void> {
+  const latestRun = async () => (await site.daemon!.engine.runs.latest('watch-announcements', 1))[0]?.id;
+  const earlierRun = await latestRun();
   const at = new Date(world.now);
-  const file = `${inbox}/${world.now}.eml`;
   const headers = [
+    `From ${from} ${at.toUTCString()}`,
     ...(list === '' ? [] : [`List-Id: <${list}>`]),
     `From: ${from}`,
     `Subject: ${subject}`,
     `Date: ${at.toUTCString()}`,
     `Message-ID: <${world.now}@ai-factory.example>`,
   ];
-  writeFileSync(file, `${headers.join('\n')}\n\n${body}\n`);
-  utimesSync(file, at, at);
+  appendFileSync(inbox, `${headers.join('\n')}\n\n${body}\n\n`);
+  utimesSync(inbox, at, at);
+  await eventually('a run for the new mail', async () => {
+    await site.passUntil(world.now + 1000);
+    return (await latestRun()) !== earlierRun;
+  });
 }
 
 function securityRelease(version: string) {
@@ -114,7 +124,7 @@ const STORIES = {
     ];
     for (const [week, mail] of arrivals.entries()) {
       await passUntilDay(3 + 7 * week);
-      receive(mail);
+      await receive(mail);
     }
     await passUntilDay(65);
     await look();
@@ -127,7 +137,7 @@ const STORIES = {
     reportToPakiti(3);
     await passUntilDay(1);
     refusesLogin = true;
-    rmSync(inbox, { recursive: true });
+    rmSync(inbox);
     await passUntilDay(4);
     await look();
   },
@@ -137,7 +147,7 @@ const STORIES = {
     const schedule = '0 22 * * mon-thu';
     settings.jobs['defragment-hypervisors'] = { armed: true, window: 'nightly', schedule };
     await addSources(cleanup, 'mon-fri');
-    receive(securityRelease('2.4.0'));
+    await receive(securityRelease('2.4.0'));
     for (let day = 0; day < 15; day++) {
       reportToPakiti(Math.max(3, 6 - day));
       if (day === 14) await site.publish({ kernel: site.archive.nextKernel });

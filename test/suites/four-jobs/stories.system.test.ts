@@ -18,8 +18,9 @@ function daysOf({ mails }: Seen, subject: string): number[] {
 it('tells operators once of each mail that may mean a lost list, and of each source that has fallen silent', async () => {
   const seen = await play('sources fall silent');
 
-  expect(daysOf(seen, 'has written about your subscription')).toEqual([7, 14]);
-  expect(daysOf(seen, '1 untrusted mail')).toEqual([21, 28]);
+  // Each is reported on the day of its arrival, and not again by the weekly run.
+  expect(daysOf(seen, 'has written about your subscription')).toEqual([3, 10]);
+  expect(daysOf(seen, '1 untrusted mail')).toEqual([17, 24]);
   expect(daysOf(seen, 'No open findings are known')).toHaveLength(1);
   for (const source of ['the feed pakiti', 'the source list']) {
     const silence = `Nothing has come from ${source} for over 60 days`;
@@ -61,7 +62,8 @@ it('keeps overdue servers and a security release in view, with the same numbers 
     stopped: everywhere(/(\w+) servers? w\w+ shut down/),
     tonight: [/should reboot (.+?)\./, /should reboot (.+?)\./, null],
     emptied: [null, /(\d+) emptied/, null],
-    defragmentation: [null, /with (\d+) migrations/, null],
+    migrations: [null, /Live migrations ?(\d+)/, /(\d+) live migrations/],
+    defragmentation: [null, /with (\d+) migrations/, /including (\d+) by other runs/],
     unpatched: inViews(/(\d+) (?:servers )?need patching/),
     overdue: inViews(/(\d+) are overdue/),
     escalated: inViews(/(\d+) unpatched servers were escalated to you/),
@@ -77,12 +79,6 @@ it('keeps overdue servers and a security release in view, with the same numbers 
   const [rebooted, coming] = latestMail.split('Patched').map((part) => part.match(/hv\d+/g));
   expect(rebooted).toHaveLength(Number(/Hypervisors rebooted ?(\d+)/.exec(firstPage)?.[1]));
   expect(coming).toHaveLength(Number(/(\d+) planned/.exec(firstPage)?.[1]));
-  // The page counts the whole night, and the mail only its own job.
-  const ofCampaign = /(\d+) live migrations/.exec(latestMail)?.[1];
-  const ofDefragmentation = /with (\d+) migrations/.exec(firstPage)?.[1];
-  expect(Number(/Live migrations ?(\d+)/.exec(firstPage)?.[1])).toBe(
-    Number(ofCampaign) + Number(ofDefragmentation) || -1,
-  );
 });
 
 /** The morning mail leaves the other jobs to their own mails. */

@@ -18,6 +18,8 @@ it.each([
   await site.stayDown(minutesAway * MINUTE_MS);
 
   await site.skip(5 * HOUR_MS);
+  // The daemon ends the reservation of a host that the first ring had no place for.
+  await site.pass(10 * MINUTE_MS);
 
   const [defragmentation] = await site.engine.runs.list({ job: 'defragment-hypervisors' });
   const { report } = (await site.engine.runs.get(defragmentation!.id))!;

@@ -14,7 +14,7 @@ import type { CallScript } from './redis/scripts.ts';
 import type { Instant, ScheduleFault } from './runs/records.ts';
 import { type Due, LATE_MS, nextInstants, planTick, type Schedule } from './schedule.ts';
 
-export type { Instant, ScheduleFault } from './runs/records.ts';
+export type { ScheduleFault } from './runs/records.ts';
 
 /** When and how a scheduled job runs. */
 export interface CronJob extends Schedule {

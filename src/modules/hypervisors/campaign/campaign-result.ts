@@ -46,6 +46,8 @@ export interface CampaignResult extends CampaignStop {
   readonly outcomes: readonly RebootOutcome[];
   /** The hypervisors that have obstacles after the night. Absent until then. */
   readonly obstructed?: readonly Obstructed[] | undefined;
+  /** The hypervisors that had obstacles at the start, and need no reboot by now. Absent until the night has been reviewed. */
+  readonly noLongerDue?: readonly string[];
   /** The hypervisors that other runs have worked on. It is absent until the night has been reviewed. */
   readonly byOthers?: TakenByOthers;
   /** The hypervisors that this campaign has disabled as planned, to wait for servers that cannot be migrated. */

@@ -7,7 +7,7 @@ import { PAUSED_SCHEDULES } from '../../../../src/core/engine/schedule-pauses.ts
 import { RELAY_OUTAGES, UNTOLD } from '../../../../src/core/health/relay-outages.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { deleteServer } from '../../../../src/simulation/cloud/servers.ts';
-import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { readNightReports } from '../../../support/campaigns/night-report.ts';
 
 type Site = Awaited<ReturnType<typeof openSite>>;
@@ -321,3 +321,39 @@ it.for([
 
   expect(site.patched()).toEqual(patched);
 });
+
+it.for([
+  ['reboots a hypervisor', 'needs it', ['hv1', 'hv2']],
+  ['does not postpone a hypervisor', 'needs no reboot', ['hv1']],
+] as const)(
+  '%s that has first answered a dry run during a long freeze, and %s',
+  async ([, need, rebooted]) => {
+    const site = await openSite(undefined, { hosts: ['hv1', 'hv2'], owners: { otherwise: 'restart' } });
+    await site.reload({ patchWithin: '14d' });
+    const server = site.world.server('web-hv1-0')!;
+    const kim = { by: 'kim', why: 'an audit' };
+    server.metadata['nightshift:drain'] = 'ask';
+    const hv2 = site.world.named('hv2');
+    if (need === 'needs no reboot') hv2.boot = { ...hv2.boot, kernel: NEW_KERNEL };
+    const reconnect = site.network.cutSsh(['hv2']);
+    await site.engine.control.setMode('freeze', kim);
+    await site.skip(HOUR_MS);
+    reconnect();
+    deleteServer(site.world, server);
+    await site.engine.create({
+      job: 'reboot-hypervisors',
+      options: {},
+      trigger: { kind: 'cli', by: 'kim' },
+      acting: false,
+    });
+    await site.pass(0.75 * HOUR_MS);
+
+    await site.engine.control.setMode('', kim);
+    await site.pass(HOUR_MS);
+
+    const { report } = (await site.engine.runs.get('reboot-hypervisors~20270112T223000Z'))!;
+    expect(site.events('reboot asked').map(({ hypervisor }) => hypervisor)).toEqual(rebooted);
+    expect(report?.sections?.map(({ key }) => key)).toContain('rebooted');
+    expect(JSON.stringify(report)).not.toContain('obstacle-removed');
+  },
+);

@@ -3,10 +3,10 @@ import { tryStep } from '../../../../core/steps/try-step.ts';
 import { isRepeatedFailure } from '../../names/obstacle.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { planReboots } from '../../planner/reboot-order.ts';
-import { listPendingReboots } from '../campaign-progress.ts';
 import type { CampaignStop } from '../campaign-result.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { CampaignPlan } from '../planning/steps/plan-campaign.ts';
+import { readPendingNeeds } from '../planning/steps/read-pending-needs.ts';
 import { PLANNER, readPlannerInput } from '../planning/steps/read-planner-input.ts';
 import type { CampaignNight } from './campaign-night.ts';
 import { listNowWaiting, startWaitingForServers } from './start-waiting-for-servers.ts';
@@ -69,10 +69,10 @@ function chooseHypervisorsToWait(
 ) {
   const { plan } = night;
   const waiting = new Set(plan.waits.map(({ name }) => name));
-  const pending = new Set(listPendingReboots(night)).difference(waiting);
-  const needs = Object.fromEntries(Object.entries(plan.needs).filter(([name]) => pending.has(name)));
   const label = 'Plan the waits for servers whose migration keeps failing';
   return ctx.step('plan the waits for stubborn servers', { effect: 'read', label }, async (scope) => {
+    const pending = Object.entries(await readPendingNeeds(ctx, scope, night));
+    const needs = Object.fromEntries(pending.filter(([name]) => !waiting.has(name)));
     const input = await readPlannerInput(ctx, scope, { site: ctx, needs, deadline: plan.deadline });
     const { waits, stubborn: serversThatKeepFailing = [] } = await scope.compute(PLANNER, planReboots, input);
     const notNeededAsTargets = waits.filter(({ startsFirst }) => startsFirst);

@@ -11,7 +11,7 @@ import { reserve } from '../../../machine/compute-service/steps/reserve.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { chooseClosures } from '../../../planner/restarts/closures.ts';
-import { pendingNeeds } from '../../campaign-progress.ts';
+import { readPendingNeeds } from '../../planning/steps/read-pending-needs.ts';
 import { readPlannerInput } from '../../planning/steps/read-planner-input.ts';
 import { checkBeforeStart } from '../../steps/before-start/start-checks.ts';
 import type { CampaignNight } from '../../steps/campaign-night.ts';
@@ -54,7 +54,7 @@ async function chooseHypervisors(ctx: CampaignContext, scope: StepScope, night: 
   const { plan } = night;
   const plannerInput = await readPlannerInput(ctx, scope, {
     site: ctx,
-    needs: pendingNeeds(night),
+    needs: await readPendingNeeds(ctx, scope, night),
     deadline: plan.deadline,
   });
   const { names, until } = await scope.compute(

@@ -3,17 +3,12 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { planReboots } from '../../../planner/reboot-order.ts';
-import type { LeftOutHypervisor, PlannedReboot } from '../../../planner/reboot-plan.ts';
+import type { LeftOutHypervisor, PlannedReboot, RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { hasRunForEachRing } from '../../../planner/rings/rings.ts';
-import {
-  listLostTurns,
-  listOwedTurns,
-  listQueued,
-  nextRunKey,
-  pendingNeeds,
-} from '../../campaign-progress.ts';
+import { listLostTurns, listOwedTurns, listQueued, nextRunKey } from '../../campaign-progress.ts';
 import type { CampaignNight } from '../../steps/campaign-night.ts';
 import { learnFromReboots } from './learn-from-reboots.ts';
+import { readPendingNeeds } from './read-pending-needs.ts';
 import { PLANNER, readPlannerInput } from './read-planner-input.ts';
 
 /** `label` makes the keys of the checks before this hypervisor differ from those of its earlier turn. */
@@ -29,6 +24,8 @@ interface Request {
 
 type NewPlan = {
   readonly order: readonly PlannedReboot[];
+  /** The answers with which the hypervisors of the order were planned. */
+  readonly needs: RebootPlanInput['needs'];
   /** When each hypervisor may go that has to wait until later in the night. */
   readonly laterTonight: Readonly<Record<string, string>>;
 };
@@ -62,9 +59,10 @@ async function planAgain(
   // The plan must not give away the room that is kept for a restart, nor the place of a waiting hypervisor in its ring.
   const restarting = plan.held.filter(({ reasons }) => reasons?.[0]?.code === 'restart-planned');
   const candidates = new Set([...only, ...restarting.map(({ name }) => name)]);
+  const needs = await readPendingNeeds(ctx, scope, night);
   const plannerInput = await readPlannerInput(ctx, scope, {
     site: ctx,
-    needs: await learnFromReboots(scope, night, pendingNeeds(night)),
+    needs: await learnFromReboots(scope, night, needs),
     only: [...candidates, ...plan.waits.map(({ name }) => name)],
     deadline: plan.deadline,
   });
@@ -74,8 +72,10 @@ async function planAgain(
     limit,
     queued: listQueued(night),
   });
+  const ready = order.filter(({ name }) => candidates.has(name));
   return {
-    order: order.filter(({ name }) => candidates.has(name)),
+    order: ready,
+    needs: Object.fromEntries(ready.map(({ name }) => [name, needs[name]!])),
     laterTonight: Object.fromEntries(
       held.flatMap(({ name, laterTonight }) => (laterTonight === undefined ? [] : [[name, laterTonight]])),
     ),
@@ -97,12 +97,13 @@ export function turnsLeft({ options }: CampaignContext, night: CampaignNight): n
 }
 
 /** Moves these hypervisors to the end of the order, and forgets why they were postponed. */
-function addToOrder(night: CampaignNight, { order, laterTonight }: NewPlan): void {
+function addToOrder(night: CampaignNight, { order, needs, laterTonight }: NewPlan): void {
   const { plan, outcomes } = night;
   const ready = new Set(order.map(({ name }) => name));
   const hasNoNewTurn = ({ name }: { readonly name: string }) => !ready.has(name);
   night.plan = {
     ...plan,
+    needs: { ...plan.needs, ...needs },
     order: [...plan.order.filter(hasNoNewTurn), ...order],
     waits: plan.waits.filter(hasNoNewTurn),
     held: plan.held

@@ -100,7 +100,7 @@ function describeState({ hypervisor, state, until, staying = [] }: HostMaintenan
   return reportText`${hypervisor} ${condition} and stays disabled until ${describeEnd(until)}.`;
 }
 
-function nextSteps({ hypervisor, state, until, problem }: HostMaintenance): ReportSection {
+function nextSteps({ hypervisor, name, state, until, problem }: HostMaintenance): ReportSection {
   if (state === 'running commands' || state === 'checking') return { key: 'next' };
   const undrain = (label: string, flags = ''): ReportAction => ({
     label,
@@ -108,11 +108,12 @@ function nextSteps({ hypervisor, state, until, problem }: HostMaintenance): Repo
     path: withQuery('/do/undrain', { hypervisor, job: DRAIN_JOB }),
   });
   const end = undrain('Check and enable it now');
-  if (state !== NEEDS_ATTENTION)
-    return {
-      key: 'next',
-      items: [{ text: '', actions: [end, undrain('Change the end time', ' --at TIME')] }],
-    };
+  const changeEnd: ReportAction = {
+    label: 'Change the end time',
+    command: `nightshift undrain ${name} --at TIME`,
+    path: withQuery('/do/maintenance-end', { hypervisor: name, job: DRAIN_JOB }),
+  };
+  if (state !== NEEDS_ATTENTION) return { key: 'next', items: [{ text: '', actions: [end, changeEnd] }] };
   const accept = undrain('Accept changed devices or units', ' --accept-changes');
   const item = { text: toSentences(problem ?? ''), actions: until === null ? [end, accept] : [end] };
   return { key: 'attention', state, items: [item] };

@@ -34,3 +34,12 @@ it.each([
 ])('decides whether "%s" claims harm: %s', (text, isHarm) => {
   expect(CLAIMS.harm.test(text)).toBe(isHarm);
 });
+
+it.each([
+  ['Add that capacity, or delete, shelve or shrink servers there.', true],
+  ['Return that capacity to service, or add or free capacity there.', true],
+  ['That helps only this drain.', false],
+])('decides whether "%s" names a next step: %s', (text, isStep) => {
+  expect(sources.some((source) => source.includes(text))).toBe(true);
+  expect([CLAIMS.nextStep.test(text), ADVICE.addCapacity.test(text)]).toEqual([isStep, isStep]);
+});

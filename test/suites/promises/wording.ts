@@ -31,7 +31,7 @@ export const CLAIMS = {
   /** A reminder names only the host. */
   lossOnHost: /because a server went down on it/,
   nextStep:
-    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install|Run|Ask|Check (?:the|that|which)|Find|Give|Correct|Reboot|Contact|Finish|Refresh|Renew|Make sure|Agree with) |See what it is waiting for|remove the cause|is already working on/,
+    /nightshift (?!show|why)\w+|openstack \w+|jobs\.[\w-]+\.|\b(?:Add|Raise|Remove|Set|Lift|Repair|Fix|Enable|Update|Move|Install|Run|Ask|Check (?:the|that|which)|Find|Give|Correct|Reboot|Contact|Finish|Refresh|Renew|Make sure|Agree with) |Return that capacity to service|See what it is waiting for|remove the cause|is already working on/,
 };
 
 /** No story should have these sentences, so a test looks for each in the source. */

@@ -91,7 +91,7 @@ export const APPROVE_RUN = defineRedisAction({
     const name = shortRunName(id);
     const answered = `answered "${question}" with ${formatAnswer(first)}.`;
     const isSame = isSameAnswer(first, given);
-    const advice = isSame ? '' : ` Only the first answer counts, but you can still cancel ${name}.`;
+    const advice = isSame ? '' : ' Only the first answer counts.';
     const said =
       isSame && first.by === by
         ? `${name}: ${answered}`
@@ -103,7 +103,9 @@ export const APPROVE_RUN = defineRedisAction({
   async confirm(first, { engine }, { id, ...given }) {
     const { lines, ...reception } = await awaitReception(engine, id);
     const json = { run: id, ...first, ...reception };
-    if (!isSameAnswer(first, given)) return { lines: [], json };
+    // A question can outlast its run, which then cannot be cancelled.
+    const cancel = reception.daemons === undefined ? [] : [`You can still cancel ${shortRunName(id)}.`];
+    if (!isSameAnswer(first, given)) return { lines: cancel, json };
     const hasContinued = reception.daemons === undefined && !(await listAskingRuns(engine)).includes(id);
     const [run] = hasContinued ? await engine.runs.briefs([id]) : [];
     return {

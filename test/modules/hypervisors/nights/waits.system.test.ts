@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { topRunOf } from '../../../../src/common/run-names.ts';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { APPROVE_RUN } from '../../../../src/core/actions/approve.ts';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { findAskingRun, findRun } from '../../../../src/core/actions/run-names.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { FORECASTS } from '../../../../src/modules/hypervisors/tables/forecasts.ts';
@@ -45,6 +46,29 @@ it('takes a consent by day, and reboots only that hypervisor in the first window
     expect.stringContaining('May we restart'),
     expect.stringContaining('running again'),
   ]);
+});
+
+it("shows an operator's answer at once, and offers neither that command again nor to cancel the ended run", async () => {
+  const options = { owners: OWNERS, hosts: ['hv1'] };
+  const campaign = { armed: true, window: 'nightly', schedule: '30 22 * * tue', options };
+  const site = await openWithLockedServer({ jobs: { 'reboot-hypervisors': campaign } });
+  await site.pass(HOUR_MS);
+  const given = { id: (await findAskingRun(site.engine, SERVER))!, key: SERVER, why: 'by phone' };
+  const why = async () => JSON.stringify(await explainSubject(site.engine, 'hv1', site.asOperator()));
+  expect(await why()).toContain('nightshift approve');
+
+  await APPROVE_RUN.run({ ...given, answer: 'yes' }, site.asOperator());
+
+  expect(await why()).toContain('kim recorded that its owner agrees');
+  expect(await why()).not.toContain('nightshift approve');
+  const no = { ...given, answer: 'no' } as const;
+  const first = await APPROVE_RUN.run(no, site.asOperator());
+  const said = [
+    APPROVE_RUN.print!(first, site.asOperator(), no),
+    await APPROVE_RUN.confirm!(first, site.asOperator(), no),
+  ];
+  expect(JSON.stringify(said)).toContain('Only the first answer counts');
+  expect(JSON.stringify(said)).not.toContain('cancel');
 });
 
 it('reminds no owner while the campaign is disarmed', async () => {

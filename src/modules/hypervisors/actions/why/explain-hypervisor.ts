@@ -11,6 +11,7 @@ import { listTroubledHosts } from '../../harm/incidents/incidents.ts';
 import { findHypervisor } from '../../names/find-hypervisor.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeNotified, describePlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
+import { earliestDueDates } from '../../outlook/deadlines/deadline-outlook.ts';
 import { describeDateCondition } from '../../outlook/fleet/date-condition.ts';
 import { engineSource } from '../../outlook/fleet/engine-source.ts';
 import { expectedBy } from '../../outlook/fleet/fleet-outlook.ts';
@@ -29,6 +30,7 @@ import { parseForecastTimes } from '../../tables/forecasts.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { listClaims, type ShownClaim } from '../claims.ts';
 import { readServersOf } from '../maintenance-servers.ts';
+import { restartQuestionKey } from '../restart-questions.ts';
 import { explainHypervisor } from './explain-state.ts';
 import { withStoredAnswers } from './owner-answers.ts';
 
@@ -68,7 +70,7 @@ export async function whyHypervisor(
     expectedBy: expectedBy(status, view.forecast && parseForecastTimes(view.forecast), view.now),
     wayBack: explainWayBack(status, view.observed.get(name)!),
     dateCondition: describeDateCondition(view),
-    dueAt: view.dueMachines.find((machine) => machine.name === name)?.dueAt,
+    dueAt: earliestDueDates(view.dueMachines)[name],
     now: view.now,
     zone: view.zone,
   });
@@ -87,7 +89,15 @@ async function addAnswers(
   zone: string,
 ): Promise<SubjectNote> {
   if (known.note.verdict !== 'waits') return known;
-  const servers = obstacles.flatMap(({ server }) => server ?? []);
+  const servers = await Promise.all(
+    obstacles
+      .flatMap(({ server }) => server ?? [])
+      .map(async ({ id, name }) => ({
+        id,
+        name,
+        recorded: await control.answerTo(known.run, restartQuestionKey(id)),
+      })),
+  );
   const replies = [...(await control.rows(OWNER_REPLIES)).values()];
   return { ...known, note: withStoredAnswers(known.note, { run: known.run, servers, replies, zone }) };
 }

@@ -21,7 +21,7 @@ export type Answer =
   | { readonly kind: 'no'; readonly by: 'operator' | 'link'; readonly why: string; readonly until?: EpochMs };
 
 /** A reply that an operator has recorded. */
-interface RecordedAnswer {
+export interface RecordedAnswer {
   readonly answer: 'yes' | 'no';
   readonly by: string;
   readonly why: string;
@@ -53,7 +53,7 @@ function answerByLink(reply: OwnerReply | undefined): Answer | undefined {
     : { kind: 'yes', by: 'link', why: 'its owner replied that it may be restarted', from: reply.time };
 }
 
-function answerByOperator({ answer, by, why }: RecordedAnswer): Answer {
+export function answerByOperator({ answer, by, why }: RecordedAnswer): Answer {
   const agrees = answer === 'yes' ? 'agrees' : 'does not agree';
   return {
     kind: answer,

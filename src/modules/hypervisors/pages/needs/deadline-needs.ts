@@ -1,4 +1,4 @@
-/** The items under "Needs attention" for deadlines of the standing rule and of required fixes that are at risk, and for outdated mirrors. */
+/** The items under "Needs attention" for deadlines that are at risk, and for outdated mirrors. */
 import { formatCount, formatList } from '../../../../common/format.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
@@ -6,6 +6,7 @@ import { joinSentences, type ReportText, reportText } from '../../../../core/rep
 import {
   countMachines,
   type DueMachine,
+  describeDangers,
   isUpToOperators,
   judgeDeadline,
 } from '../../outlook/deadlines/deadline-outlook.ts';
@@ -25,7 +26,7 @@ const CAUSES_SHOWN = 2;
 
 /** Leaves out the machines that have a card of their own, because of a freeze, a pause, a claim, an incident or an obstacle. */
 export function deadlineNeeds(view: FleetView, explained: ReadonlySet<string>): OperatorNeed[] {
-  const { rule, fixes, hypervisors, controllers, now } = view;
+  const { rule, fixes, manualDeadlines, hypervisors, controllers, now } = view;
   const overdue = new Set(view.dueMachines.flatMap(({ name, dueAt }) => (dueAt < now ? name : [])));
   const obstructed = [...hypervisors, ...controllers].filter(
     (machine) =>
@@ -38,7 +39,15 @@ export function deadlineNeeds(view: FleetView, explained: ReadonlySet<string>): 
     const atRisk = findAtRisk(fix.dueMachines, [...obstructed, ...needingAction(fix)], now);
     return atRisk.length === 0 ? [] : [fixNeed(fix.id, atRisk)];
   });
-  return [...(atRiskUnderRule.length === 0 ? [] : [ruleNeed(atRiskUnderRule, view)]), ...needsOfFixes];
+  const needsOfOption = manualDeadlines.flatMap(({ dueMachines }) => {
+    const atRisk = findAtRisk(dueMachines, obstructed, now);
+    return atRisk.length === 0 ? [] : [manualDeadlineNeed(atRisk, view)];
+  });
+  return [
+    ...(atRiskUnderRule.length === 0 ? [] : [ruleNeed(atRiskUnderRule, view)]),
+    ...needsOfFixes,
+    ...needsOfOption,
+  ];
 }
 
 function findAtRisk(
@@ -89,6 +98,22 @@ function fixNeed(id: string, atRisk: readonly DueMachine[]): OperatorNeed {
     otherwise: 'The deadline of this fix will not be met.',
     command,
     source: [id, fixPath(id)],
+    forms: [],
+  };
+}
+
+/** A deadline of the option `by` has no line of its own in `status`, so its item names the date. */
+function manualDeadlineNeed(atRisk: readonly DueMachine[], view: FleetView): OperatorNeed {
+  const lines = describeDangers(atRisk, view);
+  const command = 'nightshift forecast';
+  return {
+    tone: 'needs',
+    headline: `A deadline for reboots is at risk on ${countMachines(atRisk)}`,
+    lines,
+    item: { subject: 'Deadline', text: joinSentences(lines), actions: [{ label: 'See the dates', command }] },
+    otherwise: 'The deadline that was given with --by will not be met.',
+    command,
+    source: ['Hypervisors', '/hypervisors'],
     forms: [],
   };
 }

@@ -58,7 +58,7 @@ function expandReason(name: string, reason: Reason, facts: ObstacleFacts): Undat
   const { answer } = facts.seen;
   const sharedCause = reason.code === 'need-unclear' && answer ? asSentence(causeOf(answer)) : undefined;
   const restarts = reason.code === 'restart-planned' ? countRestarts(reason.facts) : undefined;
-  const since = startOfReason(reason);
+  const since = reason.code === 'claimed' ? facts.claim?.since : startOfReason(reason);
   return [{ code: reason.code, cause, sharedCause, restarts, since, ...kind.advise(reason.facts, name) }];
 }
 

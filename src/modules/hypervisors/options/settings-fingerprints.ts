@@ -3,9 +3,10 @@
 import type { Armed } from '../../../common/dry-run.ts';
 import { fingerprint } from '../../../common/fingerprint.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Clients } from '../../../core/context.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../names/jobs.ts';
-import { campaignSettings } from './campaign-options.ts';
+import { type CampaignContext, campaignSettings } from './campaign-options.ts';
 import { needSettings } from './need-options.ts';
 import { configuredRules, readSiteRules } from './site-rules.ts';
 
@@ -73,4 +74,13 @@ export function overridesSiteOptions(source: SiteSource, options: object, conclu
   if (source.optionsOf === undefined) return false;
   const withDefaults = { ...readSiteRules({}), ...options };
   return serializeOptions(withDefaults, conclusion) !== serializeOptions(readSiteRules(source), conclusion);
+}
+
+export function isDeadlineConfigured(ctx: CampaignContext): boolean {
+  return ctx.trigger.kind === 'cron' || readSiteRules(ctx).by === ctx.options.by;
+}
+
+/** Whether a dry run is only trying out this deadline, so that what it concludes belongs in its own report alone. */
+export function isTryingDeadline(ctx: CampaignContext, deadline: EpochMs | undefined): boolean {
+  return !ctx.acting && deadline !== undefined && !isDeadlineConfigured(ctx);
 }

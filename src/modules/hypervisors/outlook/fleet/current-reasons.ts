@@ -3,7 +3,7 @@
  * own state, and planned reasons were stored by the latest plan of a campaign.
  */
 
-import { formatInstants, toIso } from '../../../../common/time/instant.ts';
+import { type EpochMs, formatInstants, toIso } from '../../../../common/time/instant.ts';
 import type { BlockingServer, Reason } from '../../names/reason.ts';
 import { startOfRestarts } from '../../names/reason-times.ts';
 import { whenNotified } from '../../notices/notice-records.ts';
@@ -102,7 +102,7 @@ function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Re
   return reasons
     .filter(({ code }) => code !== 'unexplained' || observed.length === 0)
     .filter((reason) => !isLifted(reason, facts))
-    .flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts));
+    .flatMap((reason) => applyNewReplies(withPresentRestarts(reason, facts), facts, plan?.checkedAt));
 }
 
 const LACKS_OF_ROOM = new Set<Reason['code']>(['no-room', 'capacity-missing', 'room-in-pieces']);
@@ -147,10 +147,16 @@ export function withDeliveredNotices(
   return { ...planned, from: toIso(from), servers, isPostponed: isCampaignDelayed || undefined };
 }
 
-/** A reply that is newer than the plan takes the place of what the plan says about a restart or an exception. */
-function applyNewReplies(reason: Reason, { plan, repliedAt }: StoredFacts): Reason[] {
+/** Whether an owner has replied about a restart or an exception in the hypervisor's plan after this time. */
+export function hasReplyAfter(facts: StoredFacts | undefined, at: EpochMs): boolean {
+  const reasons = facts?.plan?.reasons.flatMap((reason) => applyNewReplies(reason, facts, at)) ?? [];
+  return reasons.some(({ code }) => code === 'new-reply');
+}
+
+/** A reply that is newer than `knownUntil` takes the place of what the plan says about a restart or an exception. */
+function applyNewReplies(reason: Reason, { repliedAt }: StoredFacts, knownUntil: EpochMs = 0): Reason[] {
   const hasNewReply = (server: { readonly id: string }): boolean =>
-    (repliedAt?.get(server.id) ?? 0) > (plan?.checkedAt ?? 0);
+    (repliedAt?.get(server.id) ?? 0) > knownUntil;
   if (reason.code === 'restart-planned') {
     const servers = reason.facts.servers.filter(hasNewReply);
     return servers.length === 0 ? [reason] : [{ code: 'new-reply', facts: { servers } }];

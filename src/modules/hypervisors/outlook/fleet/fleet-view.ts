@@ -29,6 +29,7 @@ import { type RuleStatus, ruleStatus } from '../standing-rule/rule-status.ts';
 import { createOwnersTimeAdder, withOwnersTime } from './apply-owners-time.ts';
 import { findComingRestarts } from './coming-restarts.ts';
 import { type ControllerStatus, readControllers } from './controller-status.ts';
+import { hasReplyAfter } from './current-reasons.ts';
 import { HYPERVISOR_STATES, type HypervisorStatus } from './hypervisor-status.ts';
 import { hypervisorStatus } from './judge-hypervisor.ts';
 import { listMachines, type Machine } from './machines.ts';
@@ -114,8 +115,10 @@ export async function readFleetView(
     addDelays: (due) => addDelays(due).map(addOwnersTime),
   });
   const hasNews = () =>
+    forecast !== undefined &&
     statuses.some(
-      (status) => hasNewClaim(status, forecast, facts) || hasNewReply(status, forecast?.at, observed),
+      (status) =>
+        hasNewClaim(status, forecast, facts) || hasReplyAfter(observed.get(status.name), forecast.at),
     );
   const view = {
     ...facts,
@@ -189,15 +192,6 @@ function withoutKernelWaits(
 ): Map<string, PatchEstimate> {
   const waiting = new Set(statuses.filter(awaitsCorrectedKernel).map(({ name }) => name));
   return new Map([...estimates].filter(([name, { kind }]) => kind !== 'no-forecast' || !waiting.has(name)));
-}
-
-function hasNewReply(
-  { name, obstacles }: HypervisorStatus,
-  forecastAt: EpochMs | undefined,
-  observed: FleetView['observed'],
-): boolean {
-  if (forecastAt === undefined || !obstacles.some(({ code }) => code === 'new-reply')) return false;
-  return [...(observed.get(name)?.repliedAt?.values() ?? [])].some((at) => at > forecastAt);
 }
 
 function isChangeOfOperator(forecastChange: ForecastChange | undefined): boolean {

@@ -69,19 +69,21 @@ export function planTonight({ campaignTimetable, estimates, forecast, now }: Ton
   return {
     kind: 'run',
     start: isRunning ? undefined : start,
-    hypervisors: listDoneBy(endOfRun(campaignTimetable, start), { estimates, forecast }),
+    hypervisors: listDoneBy(endOfRun(campaignTimetable, start), { estimates, forecast, now }),
     undated: pending.filter(([, estimate]) => estimate.kind === 'no-forecast').map(([name]) => name),
   };
 }
 
 function listDoneBy(
   end: EpochMs,
-  { estimates, forecast }: Pick<TonightFacts, 'estimates' | 'forecast'>,
+  { estimates, forecast, now }: Omit<TonightFacts, 'campaignTimetable'>,
 ): PlannedRun['hypervisors'] {
-  const dated = [...estimates].flatMap(([name, estimate]) =>
+  const dated = [...estimates].flatMap(([name, estimate]) => {
+    if (estimate.kind !== 'dated') return [];
+    const ownDate = forecast?.dates[name] ?? estimate.at;
     // A hypervisor that is behind its own date has the end of the campaign as its estimate, but goes next.
-    estimate.kind === 'dated' ? { name, date: forecast?.dates[name] ?? estimate.at } : [],
-  );
+    return { name, date: ownDate <= now ? ownDate : estimate.at };
+  });
   return dated
     .filter(({ date }) => date <= end)
     .toSorted((a, b) => a.date - b.date || byName(a.name, b.name))

@@ -2,6 +2,7 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { claimedUntil, LONG_AGO, type Timetable } from '../../options/timetable.ts';
+import { hasReplyAfter } from '../fleet/current-reasons.ts';
 import { isPending } from '../fleet/fleet-outlook.ts';
 import type { HypervisorStatus } from '../fleet/hypervisor-status.ts';
 import { needsSomebody } from '../fleet/obstacles.ts';
@@ -57,6 +58,8 @@ function estimatePatchDate(
 ): PatchEstimate {
   const { name, unpatchedSince, obstacles } = status;
   if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return NO_FORECAST;
+  // A dry run with other options renews the plan, but not the forecast.
+  if (hasReplyAfter(facts.observed.get(name), forecast.at)) return NO_FORECAST;
   if (checkValidity(forecast, { unpatchedSince }) === 'predates-need') return NO_FORECAST;
   if (hasNewClaim(status, forecast, facts)) return NO_FORECAST;
   const estimate = findDate(forecast, name, facts.now);

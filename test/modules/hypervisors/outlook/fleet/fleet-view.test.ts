@@ -10,6 +10,7 @@ import { readView } from '../../../../../src/modules/hypervisors/actions/read-vi
 import { parseSite } from '../../../../../src/modules/hypervisors/options/site.ts';
 import { fixEvidence } from '../../../../../src/modules/hypervisors/outlook/required-fixes/evidence-files.ts';
 import { countPatched } from '../../../../../src/modules/hypervisors/outlook/required-fixes/fix-report.ts';
+import { CLAIMS } from '../../../../../src/modules/hypervisors/tables/claims.ts';
 import { PLAN_OBSTACLES } from '../../../../../src/modules/hypervisors/tables/plan-obstacles.ts';
 import { REBOOTS } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import { OWNER_REPLIES } from '../../../../../src/modules/openstack/owners/tables.ts';
@@ -214,6 +215,39 @@ it.each([
     expect([restarts.length, Number(forecast?.finishAt !== null)]).toEqual([promises, promises]);
   },
 );
+
+it('gives no date from a forecast that is older than a reply, also after a newer plan', async () => {
+  await using site = await openWithNewKernel();
+  const { observed, now } = await site.view();
+  const server = { id: 's1', name: 'gpu-a' };
+  const reasons = [
+    { code: 'restart-planned', facts: { from: '2027-01-14T22:00:00.000Z', servers: [server] } },
+  ];
+  const rows: [table: string, key: string, value: Json][] = [
+    [OWNER_REPLIES.name, 'r', { topic: 'reboot', server, at: toIso(now + 1000) }],
+    [PLAN_OBSTACLES.name, 'hv1', { ...observed.get('hv1')?.seen.answer, at: toIso(now + 2000), reasons }],
+  ];
+  for (const [table, key, value] of rows)
+    await site.engine.control.setRow({ table, key, value }, { by: 'kim', why: 'a test' });
+
+  expect(await site.view()).toMatchObject({
+    restarts: [{ hypervisor: 'hv1', from: '2027-01-14T22:00:00.000Z' }],
+    tonight: { hypervisors: [], undated: ['hv1'] },
+    isForecastOutdated: true,
+  });
+});
+
+it('counts the age of a claim from its own start', async () => {
+  await using site = await openWithNewKernel();
+  const since = site.world.now + 2 * DAY_MS;
+  await site.pass(3 * DAY_MS);
+  const value = { by: 'kim', reason: 'a benchmark', since, until: since + 9 * DAY_MS };
+  await site.engine.control.setRow({ table: CLAIMS, key: 'hv1', value }, { by: 'kim', why: 'a test' });
+
+  expect((await site.view()).hypervisors.find(({ name }) => name === 'hv1')?.obstacles).toMatchObject([
+    { code: 'claimed', since },
+  ]);
+});
 
 it('promises no restart once the hypervisor has been rebooted later in the night of its plan', async () => {
   await using site = await openWithNewKernel();

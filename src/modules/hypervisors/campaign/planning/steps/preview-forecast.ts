@@ -11,13 +11,12 @@ import {
 import { toSentences } from '../../../../../core/reports/text.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
-import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
+import { isTryingDeadline, overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { findNextTurns, isObstructedSection } from '../../../outlook/fleet/obstructed.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { describeMissingInstall, summarizeRule } from '../../../outlook/standing-rule/rule-report.ts';
 import type { ForecastRecord, StoredForecast } from '../../../tables/forecasts.ts';
 import { describeRoundCost } from '../../reports/round-cost.ts';
-import { isDeadlineConfigured } from '../../steps/deadline-reports/campaign-deadline.ts';
 import { makeForecast, storeForecast } from './make-forecast.ts';
 import { type CampaignPlan, reportOnPlan } from './plan-campaign.ts';
 
@@ -31,8 +30,7 @@ export async function previewForecast(
 ): Promise<void> {
   if (deadline === undefined && ctx.scheduleOf === undefined) return;
   // `status` and the console show only a forecast for the site's own settings.
-  const hasOwnDeadline = deadline !== undefined && !isDeadlineConfigured(ctx);
-  const isStored = !hasOwnDeadline && !hasOwnOptions(ctx);
+  const isStored = !isTryingDeadline(ctx, deadline) && !hasOwnOptions(ctx);
   const label = 'Update the forecast';
   const result = await tryStep(() =>
     ctx.step('forecast', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {

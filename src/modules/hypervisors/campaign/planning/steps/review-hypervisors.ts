@@ -44,6 +44,8 @@ export async function reviewHypervisors(
 interface MadePlan extends Pick<PlannerInputSubject, 'site'> {
   readonly plannerInput: RebootPlanInput;
   readonly plan: RebootPlan;
+  /** The plan rests on a deadline that the site does not have. */
+  readonly isTryingDeadline?: boolean;
 }
 
 /**
@@ -54,9 +56,9 @@ interface MadePlan extends Pick<PlannerInputSubject, 'site'> {
 export async function recordObstacles(
   ctx: Context<unknown>,
   scope: StepScope,
-  { site, plannerInput, plan }: MadePlan,
+  { site, plannerInput, plan, isTryingDeadline = false }: MadePlan,
 ): Promise<Obstructed[]> {
-  const usesSiteRules = !overridesSiteOptions(ctx, site.options, 'plan');
+  const usesSiteRules = !isTryingDeadline && !overridesSiteOptions(ctx, site.options, 'plan');
   if (!usesSiteRules) {
     const needs = await readOpenNeeds(scope, Object.keys(plannerInput.needs));
     await reviewHypervisors(ctx, scope, { site: readCampaignSite(ctx), needs });

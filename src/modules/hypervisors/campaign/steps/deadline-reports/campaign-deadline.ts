@@ -5,7 +5,7 @@ import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
 import type { Context } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
-import { readSiteRules } from '../../../options/site-rules.ts';
+import { isDeadlineConfigured } from '../../../options/settings-fingerprints.ts';
 import { DEADLINES, isOpenDeadline } from '../../../tables/deadlines.ts';
 import { splitHeldHypervisors } from '../../planning/plan-obstacles.ts';
 import type { CampaignPlan } from '../../planning/steps/plan-campaign.ts';
@@ -33,10 +33,6 @@ export async function campaignDeadline(ctx: CampaignContext): Promise<EpochMs | 
   if (!mayIgnore) throw read.error;
   ctx.note({ subject: `deadline ${by}`, verdict: 'ignored', why: read.error.message });
   return undefined;
-}
-
-export function isDeadlineConfigured(ctx: CampaignContext): boolean {
-  return ctx.trigger.kind === 'cron' || readSiteRules(ctx).by === ctx.options.by;
 }
 
 /** A configured duration, such as `8d`, counts from the first run that finds work. */

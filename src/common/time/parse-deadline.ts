@@ -34,8 +34,13 @@ const ZONE_HOURS: Readonly<Record<string, number>> = {
 /** The formats that `parseDeadline` accepts, for people. */
 export const DEADLINE_FORMATS =
   '2026-11-27 (that day included), 2026-11-27T17:00, "Thu 12:00", or a duration from now: 8h, 3d, 2w';
-/** A start needs a time of day. */
+/** The same formats, where they say when something begins. */
+export const FROM_FORMATS = DEADLINE_FORMATS.replace('that day included', 'at 00:00');
+/** The start of a run needs a time of day. */
 export const START_FORMATS = '22:00, "Thu 22:00", 2026-11-27T22:00, or a duration from now such as 8h';
+
+/** Which end of a period a time is. A day alone belongs to the period in both cases. */
+type Edge = 'from' | 'until';
 
 export interface LocalNow {
   readonly now: Date;
@@ -44,19 +49,24 @@ export interface LocalNow {
 }
 
 /** Like `parseDeadline`, but the deadline must be in the future. Returns the error otherwise. */
-export function deadlineFrom(text: string, { now, zone }: LocalNow): Date | { readonly fault: string } {
-  const end = parseDeadline(text, zone, now);
+export function deadlineFrom(
+  text: string,
+  { now, zone }: LocalNow,
+  edge: Edge = 'until',
+): Date | { readonly fault: string } {
+  const end = parseDeadline(text, zone, now, edge);
+  const formats = edge === 'from' ? FROM_FORMATS : DEADLINE_FORMATS;
   if (end === undefined)
-    return { fault: `"${text}" is not a valid time${becauseAmbiguous(text)}; write ${DEADLINE_FORMATS}` };
+    return { fault: `"${text}" is not a valid time${becauseAmbiguous(text)}; write ${formats}` };
   return end > now ? end : { fault: `${formatInstant(end, zone)} is in the past` };
 }
 
 /**
  * Accepts a day (meaning its last minute), a time of a day in `zone`, an instant (`…T17:00Z`, `…T17:00+01:00`), or a
  * duration from `now`. The day may be in words, `today` or `tomorrow`; a weekday or a time alone is its next occurrence.
- * Undefined for anything else, including dates that do not exist.
+ * Undefined for anything else, including dates that do not exist. With the edge `from`, a day means its first minute.
  */
-export function parseDeadline(text: string, zone: string, now: Date): Date | undefined {
+export function parseDeadline(text: string, zone: string, now: Date, edge: Edge = 'until'): Date | undefined {
   const ms = parseDuration(text);
   if (ms !== undefined) return now.getTime() + ms > LATEST_MS ? undefined : new Date(now.getTime() + ms);
   const padded = withPaddedHour(withIsoDate(text, now));
@@ -65,6 +75,7 @@ export function parseDeadline(text: string, zone: string, now: Date): Date | und
   const wall = Date.parse(`${day}T${time ?? '00:00'}${seconds}Z`);
   // Date.parse accepts 31 November as 1 December.
   if (Number.isNaN(wall) || !new Date(wall).toISOString().startsWith(day)) return undefined;
+  if (time === undefined && edge === 'from') return new Date(instantOf(wall, zone));
   // Where the clocks change at midnight, 23:59 is skipped or repeated.
   if (time === undefined) return new Date(endOfDay(day, zone) - MINUTE_MS);
   const instant =

@@ -163,12 +163,8 @@ export const QueryFlag = z.preprocess(
 );
 
 /** A time as people type it. `meaning` says what happens then. */
-export function timeField(meaning: string): z.ZodString {
-  return z
-    .string()
-    .min(1)
-    .max(100)
-    .describe(`${meaning}: ${DEADLINE_FORMATS}; in the time zone of the configuration`);
+export function timeField(meaning: string, formats = DEADLINE_FORMATS): z.ZodString {
+  return z.string().min(1).max(100).describe(`${meaning}: ${formats}; in the time zone of the configuration`);
 }
 
 /** The time in the field `until`. Throws `InvalidField`. */

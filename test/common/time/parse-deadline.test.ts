@@ -129,3 +129,14 @@ it('reads back the times and days that Nightshift prints, in every time zone', a
     { numRuns: upTo(2500), examples: [[repeatedHour, 'America/Chicago', false]] },
   );
 });
+
+it.each([
+  { text: '2026-11-27', zone: 'Europe/Berlin', means: '2026-11-26T23:00:00.000Z' },
+  { text: 'Sat', zone: 'UTC', means: '2026-11-28T00:00:00.000Z' },
+  { text: 'tomorrow', zone: 'UTC', means: '2026-11-25T00:00:00.000Z' },
+  { text: '2026-11-27T17:00', zone: 'UTC', means: '2026-11-27T17:00:00.000Z' },
+  // The clocks skip this midnight.
+  { text: '2027-09-05', zone: 'America/Santiago', means: '2027-09-05T04:00:00.000Z' },
+])('reads $text in $zone as a start at $means', ({ text, zone, means }) => {
+  expect(deadlineFrom(text, { now: NOW, zone }, 'from')).toEqual(new Date(means));
+});

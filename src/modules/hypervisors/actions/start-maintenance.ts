@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { asSentence } from '../../../common/text/sentence.ts';
-import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
+import { deadlineFrom, FROM_FORMATS } from '../../../common/time/parse-deadline.ts';
 import {
   type ActionContext,
   defineAction,
@@ -31,6 +31,7 @@ const DrainBody = z.strictObject({
   reason: Why.describe(MaintenanceOptions.shape.reason.description ?? ''),
   from: timeField(
     'When the hypervisors must be ready to be switched off, if the drain is not to begin at once',
+    FROM_FORMATS,
   ).optional(),
   until: timeField('When to enable the hypervisor again').optional(),
   exec: z
@@ -116,7 +117,7 @@ export async function startDrain(
 }
 
 function parseFrom(text: string, context: ActionContext): Date {
-  const from = deadlineFrom(text, context);
+  const from = deadlineFrom(text, context, 'from');
   if ('fault' in from) throw new InvalidField('from', from.fault);
   return from;
 }

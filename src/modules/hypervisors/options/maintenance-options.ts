@@ -1,7 +1,7 @@
 /** Job options of a maintenance on demand, and the context in which its steps run. */
 
 import { z } from 'zod';
-import { DEADLINE_FORMATS } from '../../../common/time/parse-deadline.ts';
+import { DEADLINE_FORMATS, FROM_FORMATS } from '../../../common/time/parse-deadline.ts';
 import type { Context } from '../../../core/context.ts';
 import { Template } from './option-schemas.ts';
 import { rebootSettings } from './reboot-options.ts';
@@ -33,7 +33,7 @@ export const MaintenanceOptions = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      `When the hypervisors must be ready to be switched off: ${DEADLINE_FORMATS}. By default, the drain begins at once`,
+      `When the hypervisors must be ready to be switched off: ${FROM_FORMATS}. By default, the drain begins at once`,
     ),
   until: z
     .string()

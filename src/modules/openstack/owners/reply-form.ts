@@ -92,7 +92,7 @@ function timeOf(answer: OwnerAnswer, form: ReplyForm, { now, zone }: LocalNow): 
       ? [form.until, 'Enter the new deadline that you would like.']
       : [form.from, 'Enter the date and time from which we may stop the server, or leave that field empty.'];
   if (answer === 'may-stop' && text.trim() === '') return now;
-  const time = parseDeadline(text.trim(), zone, now);
+  const time = parseDeadline(text.trim(), zone, now, answer === 'may-stop' ? 'from' : 'until');
   if (time === undefined) return { fault: missing };
   if (time <= now) {
     if (answer === 'may-stop' && now.getTime() - time.getTime() <= JUST_NOW_MS) return now;

@@ -170,3 +170,22 @@ it('says in the preview and at the start that a host which somebody else has dis
   expect(report?.sections).toContainEqual({ key: 'disabled', items: [{ text: sentence }] });
   expect(site.mailsToOperators().at(-1)?.text.replaceAll(/\s+/g, ' ')).toContain(sentence);
 });
+
+it('takes a day alone as the whole day, in the action and in the options of the job', async () => {
+  const site = await openRackSite();
+  const dates = (day: number) => ({ from: `2027-01-${day}`, until: `2027-01-${day}` });
+  const stored = async () => (await site.rows()).map(({ outage, until }) => [outage?.from, until]);
+
+  await site.drain('rack-a', dates(20));
+  expect(await stored()).toEqual([[on(20, '00:00'), on(20, '23:59')]]);
+
+  const options = { hypervisor: 'rack-a', reason: 'The power is cut', stopServers: true, ...dates(21) };
+  await site.engine.create({
+    job: 'drain-hypervisor',
+    options,
+    trigger: { kind: 'cli', by: 'kim' },
+    acting: true,
+  });
+  await site.pass(10 * MINUTE_MS);
+  expect(await stored()).toEqual([[on(21, '00:00'), on(21, '23:59')]]);
+});

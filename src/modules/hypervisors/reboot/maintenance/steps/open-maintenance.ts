@@ -95,7 +95,7 @@ async function readRequest(ctx: JobContext, now: Date): Promise<StoredRequest | 
   const times: Partial<Record<'from' | 'until', EpochMs>> = {};
   for (const field of ['from', 'until'] as const) {
     const text = options[field];
-    const time = text === undefined ? undefined : deadlineFrom(text, { now, zone });
+    const time = text === undefined ? undefined : deadlineFrom(text, { now, zone }, field);
     if (time !== undefined && 'fault' in time) return { fault: `${field}: ${time.fault}` };
     times[field] = time?.getTime();
   }

@@ -189,3 +189,42 @@ it('takes a day alone as the whole day, in the action and in the options of the 
   await site.pass(10 * MINUTE_MS);
   expect(await stored()).toEqual([[on(21, '00:00'), on(21, '23:59')]]);
 });
+
+const SUNDAY = { from: '2027-01-17T05:00', until: '2027-01-17T18:00' };
+
+it('takes a new reason from a repeated command, and tells the owners', async () => {
+  const site = await openRackSite({ rules: { owners: {} } });
+  await site.drain();
+
+  await site.drain('rack-a', { ...SUNDAY, reason: 'New switches' });
+  await site.drain('rack-a', { ...SUNDAY, reason: 'New cables' });
+
+  expect(await site.rows()).toMatchObject([{ reason: 'New cables', until: on(17, '18:00') }]);
+  expect(
+    site.mailsToOwners().map(({ text }) => /The reason: (.*?)\./.exec(text.replaceAll('\n', ' '))?.[1]),
+  ).toEqual(['The power is cut', 'New switches', 'New cables']);
+});
+
+it('refuses a new reason once the old one is in Nova', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  await site.passUntil(on(16, '03:00'));
+
+  const { error } = await site.drain('rack-a', { ...SUNDAY, reason: 'New switches' });
+
+  expect(error).toContain("--reason 'The power is cut'");
+  expect(await site.rows()).toMatchObject([{ reason: 'The power is cut', until: on(16, '18:00') }]);
+});
+
+it('refuses the hosts and switches of a repeated command that it cannot use', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  await site.undrain('hv4');
+
+  expect((await site.drain('rack-a', SUNDAY)).error).toContain('hv4 cannot be added');
+  expect((await site.drain('hv3', { ...SUNDAY, takeOver: true })).error).toContain('takeOver');
+  expect(await site.rows()).toMatchObject([{ until: on(16, '18:00') }]);
+
+  await site.drain('hv3', SUNDAY);
+  expect(await site.rows()).toMatchObject([{ name: 'rack-a', until: on(17, '18:00') }]);
+});

@@ -86,7 +86,12 @@ function chooseHow(fate: MaintainedServer['fate'], earlier: Way | undefined): Wa
 export function isNews(entry: OutageEntry, told: ListEntry | undefined): boolean {
   if (told === undefined) return true;
   if (entry.kind === 'outage')
-    return told.kind !== 'outage' || entry.how !== told.how || entry.isRenewed === true;
+    return (
+      told.kind !== 'outage' ||
+      entry.how !== told.how ||
+      entry.reason !== told.reason ||
+      entry.isRenewed === true
+    );
   if (entry.kind !== 'down') return entry.kind !== told.kind;
   if (told.kind === 'stop') return isLongerThanAnnounced(entry, told);
   if (told.kind === 'outage') return told.how === 'possible' || told.until !== entry.until;

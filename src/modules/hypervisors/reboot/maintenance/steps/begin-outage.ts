@@ -3,6 +3,7 @@
 import { whyNotArmed } from '../../../../../common/dry-run.ts';
 import { formatList } from '../../../../../common/format.ts';
 import { asSentence } from '../../../../../common/text/sentence.ts';
+import { shellQuote } from '../../../../../common/text/shell-quote.ts';
 import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
@@ -16,6 +17,7 @@ import { isOwnReason } from '../../../tables/disable-reason.ts';
 import {
   listOpenHosts,
   MAINTENANCE_CHANGES,
+  MAINTENANCES,
   type Maintenance,
   type MaintenanceChange,
   type Outage,
@@ -33,20 +35,53 @@ import { storeRow } from './stored-row.ts';
 export async function beginOutage(ctx: Ctx, wanted: Maintenance, from: EpochMs): Promise<string | null> {
   await assertConfigured(ctx, 'settings');
   if (ctx.acting) await ctx.lease('maintenances', 'it is planning an outage');
+  // A new reason is written into the row itself, which no other run may change meanwhile.
+  const reworded = ctx.acting ? await findReworded(ctx, wanted) : null;
+  if (reworded !== null) await ctx.lease(`maintenance ${reworded}`, 'it is changing the reason');
   const options = {
     effect: ctx.acting ? 'idempotent' : 'read',
     label: 'Plan the outage',
     timeoutMs: HOUR_MS,
   } as const;
-  return ctx.step('plan the outage', options, async (scope) => {
+  const refusal = await ctx.step('plan the outage', options, async (scope) => {
     const whyUnarmed = ctx.acting ? await findUnarmed(ctx, wanted) : undefined;
-    if (whyUnarmed === undefined) return planAndStore(ctx, scope, wanted, from);
+    if (whyUnarmed === undefined) return planAndStore(ctx, scope, wanted, { from, reworded });
     ctx.report({
       headline: `${formatSet(wanted.name)} cannot be taken out. ${asSentence(whyUnarmed)}`,
       code: REFUSED,
     });
     return whyUnarmed;
   });
+  if (reworded !== null) await ctx.release(`maintenance ${reworded}`);
+  return refusal;
+}
+
+/** The run that names the outage which is to get another reason, or null. */
+function findReworded(ctx: Ctx, wanted: Maintenance): Promise<string | null> {
+  return ctx.step('find the outage', { effect: 'read', added: true }, async (scope) => {
+    const earlier = findEarlier(await readMaintenances(holdSource(scope)), wanted);
+    return earlier !== undefined && earlier.reason !== wanted.reason && isRewordable(earlier)
+      ? earlier.run
+      : null;
+  });
+}
+
+/** Nightshift knows a host that it has disabled by the exact words of the reason in Nova. */
+function isRewordable(row: Maintenance): boolean {
+  return listOpenHosts(row).every(
+    (name) => row.hosts[name]!.stage === 'planned' && !row.hosts[name]!.refusal,
+  );
+}
+
+/** Refuses what a repeated command could only ignore. */
+function whyUnchangeable(earlier: Maintenance, wanted: Maintenance, mayReword: boolean): string | undefined {
+  const open = listOpenHosts(earlier);
+  const others = Object.keys(wanted.hosts).filter((name) => !open.includes(name));
+  if (others.length > 0)
+    return `${formatList(others, 5)} cannot be added to the outage that is already planned. To change its dates, name only its own hypervisors: ${open.join(' ')}`;
+  if (earlier.reason !== wanted.reason && !(mayReword && isRewordable(earlier)))
+    return `the reason cannot be changed once the drain has begun. To change the dates, repeat the command with --reason ${shellQuote(earlier.reason)}`;
+  return undefined;
 }
 
 async function findUnarmed({ cloud, armed }: Ctx, { hosts }: Maintenance): Promise<string | undefined> {
@@ -61,12 +96,20 @@ async function planAndStore(
   ctx: Ctx,
   scope: StepScope,
   wanted: Maintenance,
-  from: EpochMs,
+  { from, reworded }: { readonly from: EpochMs; readonly reworded: string | null },
 ): Promise<string | null> {
   const now = scope.now().getTime();
   const { stopServers, ignoreLimits, outsideWindow, commands } = ctx.options;
   const rows = await readMaintenances(holdSource(scope));
-  const earlier = rows.find((row) => row.outage !== undefined && isSameSet(row, wanted));
+  const earlier = findEarlier(rows, wanted);
+  const why = earlier && whyUnchangeable(earlier, wanted, !ctx.acting || reworded === earlier.run);
+  if (why !== undefined) {
+    ctx.report({
+      headline: `The outage of ${formatSet(earlier!.name)} stays as it is. ${asSentence(why)}`,
+      code: REFUSED,
+    });
+    return why;
+  }
   const times = { ...findFixedTimes(from, 0), closeAt: now };
   const asked: Outage = { ...times, from, stopServers, ignoreLimits, outsideWindow, commands };
   const change = (outage: Outage): MaintenanceChange => {
@@ -91,10 +134,21 @@ async function planAndStore(
   const planned = withPlan(row, asked, plan, now);
   if (earlier === undefined) storeRow(scope.table, { ...planned, reported: listPreviewedKeys(planned, now) });
   else scope.table(MAINTENANCE_CHANGES).set(`${row.name} ${ctx.runId}`, change(planned.outage!));
+  if (reworded === row.run) {
+    const { by, reason } = wanted;
+    await scope.table(MAINTENANCES).update(reworded, (last) => last && { ...last, by, reason });
+  }
   return null;
 }
 
-function isSameSet(row: Maintenance, { name, hosts }: Maintenance): boolean {
-  const [own, wanted] = [new Set(Object.keys(row.hosts)), new Set(Object.keys(hosts))];
-  return row.name === name || own.symmetricDifference(wanted).size === 0;
+/** The outage that the request changes. It may name all its hosts, or those that are still part of it. */
+function findEarlier(rows: readonly Maintenance[], { name, hosts }: Maintenance): Maintenance | undefined {
+  const wanted = new Set(Object.keys(hosts));
+  const isWanted = (own: readonly string[]): boolean => wanted.symmetricDifference(new Set(own)).size === 0;
+  return rows.find(
+    (row) =>
+      row.outage !== undefined &&
+      listOpenHosts(row).length > 0 &&
+      (row.name === name || isWanted(Object.keys(row.hosts)) || isWanted(listOpenHosts(row))),
+  );
 }

@@ -102,6 +102,11 @@ async function readRequest(ctx: JobContext, now: Date): Promise<StoredRequest | 
   const { from, until = null } = times;
   if (from !== undefined && until! <= from) return { fault: 'until: must be later than `from`' };
   if (from !== undefined && options.moveStopped) return { fault: 'moveStopped: works only without `from`' };
+  if (from !== undefined && options.takeOver)
+    return {
+      fault:
+        'takeOver: works only without `from`. An outage includes a hypervisor that somebody else has disabled, and leaves it disabled',
+    };
   const { hosts, aggregates } = await resolveHosts(ctx);
   if (from === undefined && hosts.length > 1)
     return {

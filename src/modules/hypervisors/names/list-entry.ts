@@ -105,6 +105,9 @@ export type DelayReason =
   | 'no-time'
   | 'late-notice';
 
+/** What an earlier mail has announced. It is only for the wording of the mail that takes it back, and is not stored. */
+export type Announced = { readonly from: EpochMs; readonly reason?: string };
+
 export type OutcomeEntry =
   /** `isUnconfirmed`: it was started, but nothing shows that its guest has booted. */
   | ({
@@ -123,7 +126,11 @@ export type OutcomeEntry =
       readonly until?: EpochMs | undefined;
     } & WentOff)
   /** An announced outage no longer affects a server that Nightshift has not shut down. */
-  | { readonly kind: 'outage-over'; readonly how: 'moved' | 'called-off' | 'ended' }
+  | {
+      readonly kind: 'outage-over';
+      readonly how: 'moved' | 'called-off' | 'ended';
+      readonly announced?: Announced | undefined;
+    }
   | {
       readonly kind: 'harmed';
       readonly noticedAt: EpochMs;

@@ -13,7 +13,7 @@ import {
 } from '../../names/list-entry.ts';
 import { describeRequest } from '../../obstacles/servers/owner-requests.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
-import { describeOutage, OUTAGE_EFFECTS, OUTAGE_OVER } from './describe-outage.ts';
+import { describeOutage, describeOutageOver, OUTAGE_EFFECTS } from './describe-outage.ts';
 
 /** The order of the sections: bad news, what the owner has to do, what is planned, and what is over. */
 const ORDER: readonly ListEntry['kind'][] = [
@@ -122,7 +122,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'outage':
       return describeOutage(entry, zone);
     case 'outage-over':
-      return OUTAGE_OVER[entry.how];
+      return describeOutageOver(entry, zone);
     case 'cold-move':
       return { heading: `Restart on another machine on ${at(entry.from)} or later` };
     case 'unpause':

@@ -1,6 +1,6 @@
 /** Puts the entries about a maintenance with a date into words. */
 
-import { formatInstant } from '../../../../common/format.ts';
+import { formatDay, formatInstant } from '../../../../common/format.ts';
 import { endSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { EntryOf } from '../../names/list-entry.ts';
 import type { StopBan } from '../../names/outage-plan.ts';
@@ -47,7 +47,7 @@ export function describeOutage(
   };
 }
 
-export const OUTAGE_OVER = {
+const OUTAGE_OVER = {
   moved: {
     heading: 'Moved, and no longer affected',
     textForAll: 'Each server is on another machine now, so we will not shut it down for this maintenance.',
@@ -62,3 +62,12 @@ export const OUTAGE_OVER = {
     textForAll: 'We have not shut these servers down. Please start each one that is not running.',
   },
 } as const;
+
+export function describeOutageOver({ how, announced }: EntryOf<'outage-over'>, zone: string) {
+  const { heading, textForAll } = OUTAGE_OVER[how];
+  const which =
+    announced &&
+    `This is about the maintenance that we announced for ${formatDay(announced.from, zone)} ("${announced.reason}").`;
+  const others = 'Any other work that we have announced is not affected.';
+  return { heading, textForAll: [which, textForAll, others].filter(Boolean).join(' ') };
+}

@@ -44,10 +44,12 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
         alike.filter((entry) => entry.kind === 'outage'),
         zone,
       );
-    case 'outage-over':
+    case 'outage-over': {
+      const date = first.announced ? ` on ${day(first.announced.from)}` : '';
       return first.how === 'moved'
-        ? `${servers} ${alike.length === 1 ? 'was' : 'were'} moved, and will not be off`
-        : `the maintenance for ${servers} is ${first.how === 'ended' ? 'over' : 'called off'}`;
+        ? `${servers} ${alike.length === 1 ? 'was' : 'were'} moved, and will not be off${date}`
+        : `the maintenance for ${servers}${date} is ${first.how === 'ended' ? 'over' : 'called off'}`;
+    }
     case 'unpause':
       return `${servers} will be unpaused for a moment on ${day(first.from)} or later`;
     case 'unpause-over':

@@ -131,7 +131,13 @@ it('asks the owner of a locked server to shut it down, and tells her when the ou
 
   await site.undrain();
 
-  expect(site.ownersSubjects()).toEqual([NOTICE, 'The maintenance for 2 of your servers is called off']);
+  expect(site.ownersSubjects()).toEqual([
+    NOTICE,
+    'The maintenance for 2 of your servers on Sat 16 Jan 2027 is called off',
+  ]);
+  expect(site.mailsToOwners()[1]?.text.replaceAll(/\s+/g, ' ')).toContain(
+    'announced for Sat 16 Jan 2027 ("The power is cut")',
+  );
   expect(await site.page()).toEqual(['outage-over: db-1,db-2']);
 });
 

@@ -37,7 +37,7 @@ export async function recordEntry(
   if (!isPlannedEntry(entry)) {
     const row = {
       ...posted,
-      entry,
+      entry: 'announced' in entry ? { ...entry, announced: undefined } : entry,
       hypervisor: work.hypervisor,
       noticeAt: follows?.at,
       isUnsent: news.isUnsent || undefined,

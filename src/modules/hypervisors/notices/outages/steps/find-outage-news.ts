@@ -6,7 +6,7 @@ import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { mailKey } from '../../../../openstack/fleet/owners.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
-import type { ListedServer, OutageEntry } from '../../../names/list-entry.ts';
+import type { ListEntry, ListedServer, OutageEntry } from '../../../names/list-entry.ts';
 import { listMaintainedServers, type Maintenance } from '../../../tables/maintenances.ts';
 import {
   type FirstNotice,
@@ -108,7 +108,7 @@ async function findNewsOf(
   const isUnsent = !(hasChanged || isUnheard) || !(expectsNews || isBadNews(entry));
   const server = row.servers[id];
   const news: EntryToMail = {
-    entry: { ...entry, server: reader.server },
+    entry: { ...withAnnounced(entry, told?.entry), server: reader.server },
     owner: reader.email === null ? undefined : { email: reader.email, by: 'user' },
     work: { kind: 'maintenance', hypervisor: server?.host ?? stored!.hypervisor },
     isUnsent,
@@ -122,6 +122,12 @@ async function findNewsOf(
   // The later entry is the one that stays on record.
   const restart = { kind: 'running-again', downFrom: server.off!.at, downUntil: server.end!.at } as const;
   return [{ ...news, entry: { ...restart, server: reader.server } }, news];
+}
+
+/** She may expect other work as well, so the mail says which maintenance is over. */
+function withAnnounced(entry: OutageEntry, told: ListEntry | undefined): OutageEntry {
+  if (entry.kind !== 'outage-over' || told?.kind !== 'outage') return entry;
+  return { ...entry, announced: { from: told.from, reason: told.reason } };
 }
 
 type Told = SentMail & Pick<OwnerNews, 'entry' | 'isUnsent' | 'firstNotice'>;

@@ -2,8 +2,13 @@
 import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
-import { describeMaintenanceState } from '../../../../src/modules/hypervisors/outlook/maintenances/describe-maintenance.ts';
 import {
+  describeHostMaintenance,
+  describeMaintenanceState,
+  describeServerState,
+} from '../../../../src/modules/hypervisors/outlook/maintenances/describe-maintenance.ts';
+import {
+  hostMaintenanceAt,
   listHostsInTrouble,
   listServerStates,
 } from '../../../../src/modules/hypervisors/outlook/maintenances/maintenance-state.ts';
@@ -50,4 +55,16 @@ it('a summary names the hosts that differ, the end and the servers that are off'
   expect(formatText(describeMaintenanceState(row, FROM + 20 * HOUR_MS), 'UTC')).toMatch(
     /^In rack-a, hv1 is late and hv2 is back in service\. The maintenance was to end on Sat 16 Jan.* 18:00.*\. db-1 is off\.$/,
   );
+});
+
+it('a planned outage does not say that its host is in service, because something else may have disabled it', () => {
+  const row = { ...outage({ stage: 'planned' }), by: 'kim', reason: 'Power' };
+  const text = describeHostMaintenance(hostMaintenanceAt(row, 'hv1', FROM - HOUR_MS));
+  expect(formatText(text, 'UTC')).toMatch(/^An outage is planned from/);
+});
+
+it('an urgent outage names no time for its shutdowns that is before its request', () => {
+  const times = { from: FROM, stopAt: FROM - HOUR_MS / 2, closeAt: FROM - HOUR_MS / 10 };
+  const row = { ...outage({ stage: 'draining' }), outage: times } as Maintenance;
+  expect(formatText(describeServerState(listServerStates(row)[0]!, row), 'UTC')).toContain('04:54');
 });

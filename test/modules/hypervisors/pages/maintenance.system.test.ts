@@ -186,8 +186,17 @@ it('an outage gets new dates through a new preview, and can be called off', {
 
   await site.reach(13, '09:00');
   const callOff = await (await site.open('/maintenances/rack-a')).follow('Call off…');
-  expect(callOff.text).toContain('hv3 and hv4 will stay in service.');
+  expect(callOff.text).toContain('hv3 and hv4 will not be taken out.');
   await site.whileWorking(callOff.press('Call off'));
   await site.pass(10 * MINUTE_MS);
   expect(await site.rows()).toEqual([]);
+});
+
+it('the shutdowns of an urgent outage begin when its hosts are disabled, and not before its request', async () => {
+  const site = await openConsole();
+  await site.drain('rack-a', { from: '20m', until: '2h', ignoreLimits: true, outsideWindow: true });
+
+  const { text } = await site.open('/maintenances/rack-a');
+
+  expect(text).toMatch(/No new servers from(.+?)Shutdowns begin\1Ready/);
 });

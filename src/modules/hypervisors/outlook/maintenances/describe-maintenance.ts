@@ -14,6 +14,7 @@ import {
   type Maintenance,
 } from '../../tables/maintenances.ts';
 import {
+  findFirstStop,
   isOff,
   listServerStates,
   type ServerInMaintenance,
@@ -105,7 +106,7 @@ export function describeServerState(server: ServerInMaintenance, { outage }: Mai
   if (state === 'moves' && fate?.kind === 'moves')
     return reportText`It will be live-migrated, on ${{ at: fate.at }} at the earliest.`;
   if (state === 'goes-off' && outage !== undefined)
-    return reportText`It will be shut down on ${{ at: outage.stopAt }}, and started again at the end.`;
+    return reportText`It will be shut down on ${{ at: findFirstStop(outage) }}, and started again at the end.`;
   if (state === 'left-to-you')
     return 'Nightshift may not shut it down. Unless somebody stops it, it crashes.';
   return isOff(server) || state === 'stopping' ? 'It will be started when its hypervisor is back.' : '';
@@ -127,7 +128,8 @@ export function describeServerInMaintenance(
 }
 
 const HOST_PHRASES: Readonly<Record<HostStage, string>> = {
-  planned: 'It is still in service.',
+  // Something else may have disabled it, and its dates say that the outage is yet to come.
+  planned: '',
   draining: 'It is being drained, so servers may still be running on it.',
   'shutting-down': 'Its remaining servers are being shut down.',
   'running-commands': 'The maintenance commands are running on it.',

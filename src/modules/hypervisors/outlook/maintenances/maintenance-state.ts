@@ -3,6 +3,7 @@
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import type { OutageTimes } from '../../names/outage-plan.ts';
 import {
   type HostMaintenance,
   type HostStage,
@@ -59,6 +60,11 @@ export function stageAt({ hosts, outage }: Maintenance, hypervisor: string, now:
 export function hostMaintenanceAt(row: Maintenance, hypervisor: string, now: EpochMs): HostMaintenance {
   const host = { ...row.hosts[hypervisor]!, stage: stageAt(row, hypervisor, now) };
   return toHostMaintenance({ ...row, hosts: { [hypervisor]: host } }, hypervisor);
+}
+
+/** An urgent outage is planned after its usual time for the shutdown, which then begins as soon as its hosts are disabled. */
+export function findFirstStop({ stopAt, closeAt }: OutageTimes): EpochMs {
+  return Math.max(stopAt, closeAt);
 }
 
 /** Whether the hypervisors would return without checks, because their outage has shut nothing down yet. */

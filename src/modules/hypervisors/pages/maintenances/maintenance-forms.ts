@@ -219,7 +219,7 @@ function describeEnding(row: Maintenance, hosts: readonly string[], now: number)
   const isAhead = row.outage !== undefined && now < row.outage.from;
   return [
     ...new Set(hosts.flatMap((name) => row.hosts[name]!.problem ?? []).map(asSentence)),
-    planned && `${formatList(planned, NAMED)} will stay in service.`,
+    planned && `${formatList(planned, NAMED)} will not be taken out.`,
     closed &&
       (canBeCalledOff(row, hosts, now)
         ? `Nightshift will enable ${formatList(closed, NAMED)} again.`

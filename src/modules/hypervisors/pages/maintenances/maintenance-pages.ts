@@ -36,6 +36,7 @@ import {
   describeServers,
 } from '../../outlook/maintenances/describe-maintenance.ts';
 import {
+  findFirstStop,
   findMaintenanceOf,
   isOff,
   mayStillRun,
@@ -101,7 +102,7 @@ function datesCard(visit: Visit, { outage, until, by, reason, run }: Maintenance
   const timeOf = (at: EpochMs | null | undefined) => at && capitalised(when(at, visit));
   const facts = definitions('pairs', {
     'No new servers from': timeOf(outage?.closeAt),
-    'Shutdowns begin': timeOf(outage?.stopAt),
+    'Shutdowns begin': timeOf(outage && findFirstStop(outage)),
     'Ready to be switched off': timeOf(outage?.from),
     End: timeOf(until),
     Requested: quoteReason(`by ${by}`, reason),

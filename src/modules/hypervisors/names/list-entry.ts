@@ -161,6 +161,8 @@ export type OutcomeEntry =
       readonly reason?: DelayReason | undefined;
       /** Set in a mail that was delayed past this date of the restart. A newer notice may have overtaken that mail. */
       readonly missedDate?: EpochMs;
+      /** Set if the shutdown for a maintenance has used up the notice. */
+      readonly announced?: Announced | undefined;
     };
 
 export type OutageEntry = OutageNotice | OutcomeEntry;

@@ -283,6 +283,13 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         textForAll: `${entry.reason ? `We have to wait, because ${WHY_DELAYED[entry.reason]}` : 'The maintenance is still needed'}. We will send you a new date before we restart anything.`,
       };
     case 'called-off':
+      if (entry.announced !== undefined)
+        return {
+          heading: 'Restart called off',
+          sentences: [`Its restart was announced for ${at(entry.announced.from)}.`],
+          textForAll:
+            'We have shut each server down for other maintenance, and will start it again afterwards. If it still needs a restart then, we will send you a new date first.',
+        };
       return {
         heading: 'Restart called off',
         sentences: [entry.isOff && 'It is shut down. You can start it whenever you like.'],

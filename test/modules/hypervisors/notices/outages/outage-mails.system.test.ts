@@ -2,6 +2,10 @@
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../../src/common/time/duration.ts';
 import readOwnerList from '../../../../../src/modules/hypervisors/clients/owner-list.ts';
+import {
+  NOTICE_RECEIPTS,
+  OWNER_NOTICES,
+} from '../../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { ADDRESSES } from '../../../../../src/modules/openstack/owners/delivery-problems.ts';
 import { newServer, settleOn } from '../../../../../src/simulation/cloud/servers.ts';
 import { on, openRackSite, RACK } from '../../../../support/campaigns/rack-site.ts';
@@ -11,6 +15,7 @@ async function openRack(rules = {}) {
   const { world } = site;
   const email = world.state.users.find(({ id }) => id === world.server('db-1')!.userId)!.email!;
   return Object.assign(site, {
+    email,
     ownersSubjects: () => site.mailsToOwners().map(({ subject }) => subject),
     async page(): Promise<string[]> {
       const { sections } = await readOwnerList(site.engine, email, { now: world.now, zone: 'UTC' });
@@ -164,4 +169,41 @@ it('names the end in the notice of a drain without a date, and says when it has 
     'Your server db-2 is still down',
     'Your server db-2 is running again',
   ]);
+});
+
+it('takes back an announced restart whose notice the shutdown has used up, unless it was postponed before', async () => {
+  const site = await openRack();
+  const { control } = site.engine;
+  const [at, kim] = [site.world.now, { by: 'kim', why: 'a test' }];
+  await control.setRow(
+    { table: NOTICE_RECEIPTS, key: 'mail', value: { state: 'accepted', postedAt: at, at } },
+    kim,
+  );
+  for (const [id, hypervisor, day] of [
+    ['db-1', 'hv3', 17],
+    ['db-2', 'hv4', 13],
+  ] as const) {
+    const nights = { from: on(day, '22:30'), until: on(day + 2, '04:00') };
+    const entry = { kind: 'restart', cause: 'device', server: { id, name: id }, ...nights } as const;
+    const mail = { email: site.email, by: 'user', at, run: 'campaign', receipt: 'mail', entry } as const;
+    const value = {
+      ...mail,
+      work: { kind: 'reboot', hypervisor },
+      restart: { hypervisor, receipt: 'mail', ...nights },
+    } as const;
+    await control.setRow({ table: OWNER_NOTICES, key: id, value }, kim);
+  }
+
+  await site.drain();
+  await site.passUntil(on(16, '05:10'));
+
+  expect(site.ownersSubjects()).toEqual([
+    NOTICE,
+    'The restart of your server db-2 is postponed',
+    'The restart of your server db-1 is called off',
+  ]);
+  expect(site.mailsToOwners()[2]?.text.replaceAll(/\s+/g, ' ')).toContain(
+    'announced for Sun 17 Jan 2027 22:30',
+  );
+  expect([(await control.rows(OWNER_NOTICES)).size, await site.page()]).toEqual([0, ['down: db-1,db-2']]);
 });

@@ -3,17 +3,12 @@
 import type { StepScope } from '../../../../../core/context.ts';
 import { awaitSigns } from '../../../harm/signs/steps/check-signs.ts';
 import type { EntryToMail } from '../../../notices/mails/steps/entry-to-mail.ts';
+import { endUsedNotices } from '../../../notices/outages/steps/end-used-notices.ts';
 import { findOutageNews, lookUpReaders } from '../../../notices/outages/steps/find-outage-news.ts';
 import { findHarm } from '../../../notices/outcomes/steps/find-outcomes.ts';
 import { sendOwnerNews } from '../../../notices/outcomes/steps/send-outcomes.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
-import {
-  listMaintainedServers,
-  MAINTENANCES,
-  type Maintenance,
-  withServerUpdates,
-} from '../../../tables/maintenances.ts';
-import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
+import { MAINTENANCES, withServerUpdates } from '../../../tables/maintenances.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { hasNotBooted, isSuspect, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 
@@ -28,17 +23,8 @@ export function tellOwners(ctx: Ctx, run: string, key = 'tell the owners'): Prom
     );
     if (readers.size > 0) scope.table(MAINTENANCES).set(run, row);
     const news = await findOutageNews(scope, row, readers);
-    await forgetUsedNotices(scope, row);
-    return withBootResults(ctx, scope, news);
+    return withBootResults(ctx, scope, [...news, ...(await endUsedNotices(scope, row))]);
   });
-}
-
-/** The stop has used up any other notice, and its owner hears the end from the maintenance alone. */
-async function forgetUsedNotices({ table }: StepScope, row: Maintenance): Promise<void> {
-  for (const { id, off } of listMaintainedServers(row)) {
-    const notice = off?.kind === 'stopped' ? await table(OWNER_NOTICES).get(id) : undefined;
-    if (notice !== undefined && notice.at <= off!.at) table(OWNER_NOTICES).delete(id);
-  }
 }
 
 /** A server is said to run again only once it has had time to boot. One that has not is reported as harmed instead. */

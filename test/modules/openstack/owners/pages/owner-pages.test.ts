@@ -256,6 +256,7 @@ describe('links in mails to owners', () => {
       [{ answer: 'more-time', until: dateOn(2) }, 'In that mail, the deadline for web is already'],
       [{ answer: 'more-time', until: dateOn(91) }, 'Choose a date before'],
       [{ answer: 'may-stop', from: `${dateOn(0)}T11:00` }, 'is in the past'],
+      [{ answer: 'may-stop', from: dateOn(0) }, 'is in the past'],
       [{ answer: 'may-stop', from: 'soon' }, 'Enter the date and time'],
     ] as const) {
       const { status, text } = await submit(link, { ...fields, comment: '<b>busy' });

@@ -1,6 +1,6 @@
 /** Describes settings as a Markdown list: a line for each key, with its default or its type in parentheses. */
 import { stringify } from 'yaml';
-import { DEADLINE_FORMATS } from '../../../src/common/time/parse-deadline.ts';
+import { DEADLINE_FORMATS, FROM_FORMATS } from '../../../src/common/time/parse-deadline.ts';
 import { guideFor } from './explained-in-guides.ts';
 import { code, inline, sentence } from './markdown.ts';
 import { alternatives, descriptionOf, isSchema, type Key, type Schema } from './schema-keys.ts';
@@ -99,6 +99,7 @@ function linkToTimes(text: string): string {
   const time = '[a time](commands.md#times)';
   return text
     .replace(`, ${DEADLINE_FORMATS}`, ` or ${time}`)
+    .replace(`: ${FROM_FORMATS}`, `, as ${time}`)
     .replace(`: ${DEADLINE_FORMATS}`, `, as ${time}`);
 }
 

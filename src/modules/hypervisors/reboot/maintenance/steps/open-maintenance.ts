@@ -95,13 +95,18 @@ async function readRequest(ctx: JobContext, now: Date): Promise<StoredRequest | 
   const times: Partial<Record<'from' | 'until', EpochMs>> = {};
   for (const field of ['from', 'until'] as const) {
     const text = options[field];
-    const time = text === undefined ? undefined : deadlineFrom(text, { now, zone });
+    const time = text === undefined ? undefined : deadlineFrom(text, { now, zone }, field);
     if (time !== undefined && 'fault' in time) return { fault: `${field}: ${time.fault}` };
     times[field] = time?.getTime();
   }
   const { from, until = null } = times;
   if (from !== undefined && until! <= from) return { fault: 'until: must be later than `from`' };
   if (from !== undefined && options.moveStopped) return { fault: 'moveStopped: works only without `from`' };
+  if (from !== undefined && options.takeOver)
+    return {
+      fault:
+        'takeOver: works only without `from`. An outage includes a hypervisor that somebody else has disabled, and leaves it disabled',
+    };
   const { hosts, aggregates } = await resolveHosts(ctx);
   if (from === undefined && hosts.length > 1)
     return {

@@ -53,7 +53,7 @@ export const MaintenanceOptions = z.strictObject({
     .nonnegative()
     .default(60)
     .describe(
-      'When to remind operators that the maintenance is about to end, in minutes before its end. 0 turns the reminder off',
+      'When to remind operators that the maintenance is about to end, in minutes before its end. 0 turns the reminder off. An outage with `from` has none',
     ),
   stopServers: z
     .boolean()

@@ -106,7 +106,7 @@ export type DelayReason =
   | 'late-notice';
 
 /** What an earlier mail has announced. It is only for the wording of the mail that takes it back, and is not stored. */
-export type Announced = { readonly from: EpochMs; readonly reason?: string };
+type Announced = { readonly from: EpochMs; readonly reason?: string };
 
 export type OutcomeEntry =
   /** `isUnconfirmed`: it was started, but nothing shows that its guest has booted. */

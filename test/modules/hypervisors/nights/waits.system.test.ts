@@ -64,7 +64,7 @@ it("shows an operator's answer at once, and offers neither that command again no
   const no = { ...given, answer: 'no' } as const;
   const first = await APPROVE_RUN.run(no, site.asOperator());
   const said = [
-    APPROVE_RUN.print!(first, site.asOperator(), no),
+    APPROVE_RUN.print(first, site.asOperator(), no),
     await APPROVE_RUN.confirm!(first, site.asOperator(), no),
   ];
   expect(JSON.stringify(said)).toContain('Only the first answer counts');

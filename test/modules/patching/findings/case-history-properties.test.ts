@@ -68,6 +68,11 @@ const SECOND_REBOOT = [true, false, false, true].map((rebootRequired, hours) =>
   poll(hoursLater(hours), [host('db', [], { rebootRequired, lastReport: hoursLater(hours).toISOString() })]),
 );
 
+/** Two polls rate the finding so low that it is withdrawn. */
+const RATED_HIGH_AGAIN = ['High', 'Info', 'Info', 'High'].map((tag, hours) =>
+  poll(hoursLater(hours), [host('web', [finding('CVE-2026-2', { tags: [tag] })])]),
+);
+
 const reportAt = (hours: number) =>
   host('ml', [finding('CVE-2026-1', { tags: ['High'] })], { lastReport: hoursLater(hours).toISOString() });
 
@@ -172,10 +177,8 @@ describe('for any sequence of polls', () => {
           for (const [key, was] of before) {
             const now = after.get(key);
             if (was.resolvedAt === undefined || now === undefined || now.resolvedAt !== undefined) continue;
-            // The owner was released from a withdrawn finding. A flag or count that was fixed returns for a new update.
-            const startsAnew =
-              was.outcome === 'withdrawn' ||
-              (was.outcome === 'fixed' && [REBOOT_REQUIRED, PENDING_UPDATES].includes(was.id));
+            // A flag or count that was fixed returns for a new update.
+            const startsAnew = was.outcome === 'fixed' && [REBOOT_REQUIRED, PENDING_UPDATES].includes(was.id);
             const inTime = !startsAnew && Date.parse(takenAt) - Date.parse(was.resolvedAt) <= REOPEN_MS;
 
             expect(now.since === was.since).toBe(inTime);
@@ -188,7 +191,7 @@ describe('for any sequence of polls', () => {
           }
         });
       }),
-      { numRuns: upTo(100), examples: [[SECOND_REBOOT]] },
+      { numRuns: upTo(100), examples: [[SECOND_REBOOT], [RATED_HIGH_AGAIN]] },
     );
   });
 

@@ -8,9 +8,8 @@ import { type Checks, isNew, logged, operatorMails, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE, CANNOT_TELL_OWNERS } from './excuses.ts';
 import { HANGING_UPDATES, hangsAfterMoves, listLongSilences, SILENT_FOR_MS } from './hangs.ts';
 import { type Harm, harmAfterReboots, kernelAt, NOTICED_WITHIN_MS, startOfTrouble } from './harm.ts';
-import { rebootsInto, rebootsIntoBadFirmware, runsBadVersion } from './updates.ts';
+import { FIRST_RING, rebootsInto, rebootsIntoBadFirmware, runsBadVersion } from './updates.ts';
 
-const FIRST_RING = 2;
 const FIRST_MEMBER_MS = 0.9 * DAY_MS;
 /** The manual's time for moved servers. */
 const WATCHED_MS = 5 * DAY_MS;

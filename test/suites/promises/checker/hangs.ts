@@ -5,7 +5,7 @@ import { fleetOf } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
 import { logged } from './check.ts';
 import type { Harm } from './harm.ts';
-import { runsBadVersion, updateAt } from './updates.ts';
+import { blamedUpdateAt, runsBadVersion } from './updates.ts';
 
 const LATE_HANGS = {
   'update hangs guests later': LATE_HANG_MS,
@@ -76,7 +76,7 @@ function listHangs(site: Site, event: string, shownAfterMs: number): Harm[] {
       !changes.some((one) => one.server === server && since < one.at && one.at <= at) &&
       !site.history.all.some(({ subject, from }) => subject === server && from <= at);
     if (request?.action !== 'os-migrateLive' || !isUndisturbed) return [];
-    const update = updateAt(site, hypervisor, since);
+    const update = blamedUpdateAt(site, [event], hypervisor, since);
     return [{ at, since, hypervisor, update, servers: [server], kind: 'guest hung' }];
   });
 }

@@ -7,7 +7,7 @@ import { OPERATORS } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
 import { CLAIMS, flatText, mentions, readNews } from '../wording.ts';
 import { logged, operatorMails } from './check.ts';
-import { rebootsIntoBadFirmware, runsBadVersion, updateAt } from './updates.ts';
+import { blamedUpdateAt, rebootsIntoBadFirmware, runsBadVersion, updateAt } from './updates.ts';
 
 export interface Harm {
   readonly at: number;
@@ -55,9 +55,9 @@ export function harmAfterReboots(site: Site): Harm[] {
     const isByUpdate = runsBadVersion(site, KILLING_UPDATES, hypervisor, at);
     const isWithHost = downs.some((one) => one.hypervisor === hypervisor && one.at === at);
     const wasMoved = arrivals.some((one) => one.server === server && one.at < at && at - one.at < DAY_MS);
-    return isByUpdate && wasMoved && !isWithHost
-      ? [{ at, hypervisor, update: updateAt(site, hypervisor, at), servers: [server], kind: 'guest died' }]
-      : [];
+    if (!isByUpdate || !wasMoved || isWithHost) return [];
+    const update = blamedUpdateAt(site, KILLING_UPDATES, hypervisor, at);
+    return [{ at, hypervisor, update, servers: [server], kind: 'guest died' }];
   });
   return [...crashes, ...deaths].toSorted((a, b) => a.at - b.at);
 }

@@ -1,4 +1,5 @@
 /** Which update a host runs. An update is named by its new kernel, or else by the version of its QEMU. */
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { CONTROLLERS, FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
 import { logged } from './check.ts';
@@ -6,6 +7,7 @@ import { logged } from './check.ts';
 type Boot = { readonly kernel: string; readonly qemu?: string };
 
 const REQUESTS = ['reboots requested', 'firmware does not boot'];
+export const FIRST_RING = 2;
 const FIRST_BOOT: Boot = { kernel: kernelRelease(FIRST_KERNEL) };
 
 export function hasVersion({ kernel, qemu }: Boot, version: string | undefined): boolean {
@@ -25,6 +27,21 @@ export function updateAt(site: Site, hypervisor: string, time: number): string {
   const { kernel, qemu } = boots.at(-1)!;
   const before = boots.findLast((boot) => boot.kernel !== kernel || boot.qemu !== qemu);
   return before?.kernel === kernel ? (qemu ?? kernel) : kernel;
+}
+
+/** The update that is to blame for harm by one of these events. A bad QEMU is no fault of a tried kernel that came with it. */
+export function blamedUpdateAt(
+  site: Site,
+  events: readonly string[],
+  hypervisor: string,
+  time: number,
+): string {
+  const { kernel, qemu } = listBoots(site, hypervisor, time).at(-1)!;
+  const hasBadQemu =
+    qemu !== undefined && site.history.during(events, time).some(({ subject }) => subject === qemu);
+  const earlier = logged(site, 'booted').filter((boot) => boot.kernel === kernel && boot.at < time - DAY_MS);
+  const isKernelTried = new Set(earlier.map((boot) => boot.hypervisor)).size > FIRST_RING;
+  return hasBadQemu && isKernelTried ? qemu : updateAt(site, hypervisor, time);
 }
 
 /** Whether the host runs the bad version of one of these events. */

@@ -144,7 +144,9 @@ describe('servers that cannot be moved', () => {
     expect((await mails()).filter(({ subject }) => subject.startsWith('May we'))).toHaveLength(2);
   });
 
-  it('stops no server whose owner has withdrawn her consent since the daemon saw it', async () => {
+  it('stops no server whose owner has withdrawn her consent since the daemon saw it', {
+    tags: 'quick',
+  }, async () => {
     await campaign({ owners });
     await process.engine.control.setMode('freeze', KIM);
     for (const id of ['gpu-a', 'gpu-b', 'gpu-c']) agree(id);

@@ -48,6 +48,25 @@ it('takes a consent by day, and reboots only that hypervisor in the first window
   ]);
 });
 
+it('stops no server in an unscheduled night for a kernel that an emptied hypervisor could boot first', async () => {
+  const options = { owners: OWNERS, rings: [], waitPollSeconds: 1800 };
+  const campaign = { armed: true, window: 'nightly', schedule: '30 22 * * tue', options };
+  const site = await openWithLockedServer({ hosts: 3, jobs: { 'reboot-hypervisors': campaign } });
+  await site.pass(2 * HOUR_MS);
+  await site.skip(12 * HOUR_MS);
+
+  for (const host of Object.values(site.world.state.hypervisors))
+    host.kernels = [...host.kernels, '6.1.0-99-amd64'];
+  const id = (await findAskingRun(site.engine, SERVER))!;
+  await APPROVE_RUN.run({ id, key: SERVER, answer: 'yes', why: 'by phone' }, site.asOperator());
+  await site.pass(HOUR_MS);
+  await site.skip(9 * HOUR_MS);
+  await site.pass(HOUR_MS);
+
+  expect(await site.engine.runs.list({ job: 'reboot-hypervisors' })).toHaveLength(2);
+  expect([site.events('guest stopped'), site.disabled()]).toEqual([[], ['hv1']]);
+});
+
 it("shows an operator's answer at once, and offers neither that command again nor to cancel the ended run", async () => {
   const options = { owners: OWNERS, hosts: ['hv1'] };
   const campaign = { armed: true, window: 'nightly', schedule: '30 22 * * tue', options };

@@ -7,6 +7,7 @@ const PAUSED = [`${TESTS}/jobs/paused-server.test.ts`];
 const DIRECT_PORTS = [`${TESTS}/nights/direct-ports.test.ts`];
 const FIRST_BOOTS = [`${TESTS}/jobs/first-boots.test.ts`];
 const FORECAST = [`${TESTS}/outlook/forecast/owners-dates.test.ts`];
+const WAITS = [`${TESTS}/nights/waits.system.test.ts`];
 const NIGHTS = [`${TESTS}/nights/owners-dates.system.test.ts`];
 
 export const DATES = [
@@ -50,7 +51,7 @@ export const DATES = [
     [`${TESTS}/planner/restarts/last-resort.test.ts`],
     [['a later plan overfills a ring', ', ...(input.queued ?? [])', '']],
   ),
-  ...mutantsOf(`${SOURCE}/campaign/planning/steps/await-first-boot.ts`, NIGHTS, [
+  ...mutantsOf(`${SOURCE}/campaign/planning/steps/await-first-boot.ts`, WAITS, [
     ['a hypervisor that has waited boots an update first', 'return Object.fromEntries(held);', 'return {};'],
   ]),
   ...mutantsOf(`${SOURCE}/outlook/forecast/owners-dates.ts`, NIGHTS, [

@@ -12,7 +12,7 @@ LABEL org.opencontainers.image.title=Nightshift \
 ENV NODE_ENV=production XDG_CACHE_HOME=/var/lib/nightshift/cache
 WORKDIR /app
 COPY --from=packages /app/node_modules node_modules
-COPY package.json LICENSE ./
+COPY package.json CHANGELOG.md LICENSE ./
 COPY config config
 COPY docs docs
 COPY jobs jobs

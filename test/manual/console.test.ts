@@ -58,7 +58,7 @@ async function findBroken(links: readonly string[]): Promise<string[]> {
 }
 
 describe('the manual in the console', () => {
-  it.each(globSync('docs/**/*.md', { cwd: join(import.meta.dirname, '../..') }))(
+  it.each(globSync(['docs/**/*.md', 'CHANGELOG.md'], { cwd: join(import.meta.dirname, '../..') }))(
     'shows %s with working links, images and anchors',
     async (file) => {
       const page = await open(manualPath(file));
@@ -85,6 +85,10 @@ describe('the manual in the console', () => {
       expect(linksOf(await open(path))).toContain('/manual/guides/host-roles');
     },
   );
+
+  it('leads from the upgrade guide to the changelog', async () => {
+    expect(linksOf(await open('/manual/guides/upgrade'))).toContain('/manual/changelog');
+  });
 
   it('shows an image instead of offering to save it', async () => {
     const { headers } = await open('/manual/images/night.png');

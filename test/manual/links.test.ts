@@ -36,7 +36,7 @@ function resolves(target: string): boolean {
 }
 
 describe('the manual', () => {
-  const pages = ['README.md', ...filesIn('docs', '.github', 'src', 'test').filter(isPage)];
+  const pages = ['README.md', 'CHANGELOG.md', ...filesIn('docs', '.github', 'src', 'test').filter(isPage)];
 
   test('finds no link in the manual to a file or heading that does not exist', () => {
     const broken = pages.flatMap((page) =>

@@ -24,7 +24,7 @@ export function sourceFingerprint(ownFiles) {
     .flatMap((folder) => readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())
     .map((entry) => relative(ROOT, join(entry.parentPath, entry.name)))
-    .concat('package.json', 'package-lock.json', 'Dockerfile', 'README.md')
+    .concat('package.json', 'package-lock.json', 'Dockerfile', 'README.md', 'CHANGELOG.md')
     .filter((path) => isDependency(path, ownFiles));
   for (const path of paths.toSorted()) hash.update(`${path}\0`).update(readFileSync(join(ROOT, path)));
   return hash.digest('hex').slice(0, 16);

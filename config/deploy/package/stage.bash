@@ -29,7 +29,7 @@ app=$root$prefix
 
 mkdir -p "$output"
 install -d "$root" "$app" "$root/usr/bin"
-git -C "$deploy/../.." archive HEAD .npmrc LICENSE README.md package.json package-lock.json config docs jobs src |
+git -C "$deploy/../.." archive HEAD .npmrc CHANGELOG.md LICENSE README.md package.json package-lock.json config docs jobs src |
     tar -x --no-same-owner --no-same-permissions -C "$app"
 SOURCE_DATE_EPOCH=$(git -C "$deploy" log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
@@ -56,6 +56,7 @@ else
     echo "Do not pass this package on to others: it lacks the licence of Node.js, which is not installed with $node." >&2
 fi
 ln -s ../../../lib/nightshift/docs "$root/usr/share/doc/nightshift/manual"
+ln -s ../../../lib/nightshift/CHANGELOG.md "$root/usr/share/doc/nightshift/CHANGELOG.md"
 nightshift completion bash | put usr/share/bash-completion/completions/nightshift
 nightshift completion zsh | put "$zsh_completions/_nightshift"
 nightshift completion fish | put usr/share/fish/vendor_completions.d/nightshift.fish

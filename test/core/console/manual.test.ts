@@ -79,6 +79,15 @@ describe('the files of the manual', () => {
       expect(await manual.find(`/manual/${name}`), name).toBeUndefined();
   });
 
+  it('include the changelog, which the search leaves out', async () => {
+    const root = createRoot();
+    writeFileSync(join(root, 'CHANGELOG.md'), '# Changelog\nA reboot is faster.');
+    const manual = await readManual(root);
+
+    expect(await manual.find('/manual/changelog')).toMatchObject({ title: 'Changelog' });
+    expect((await manual.openSearch())('reboot', 5).hits).toEqual([]);
+  });
+
   it('may be missing, as in an image that leaves out documentation', async () => {
     const manual = await readManual(createRoot());
     expect(await manual.find('/manual')).toBeUndefined();

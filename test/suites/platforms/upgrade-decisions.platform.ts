@@ -1,6 +1,6 @@
 /**
  * An earlier release and this version plan the same clouds and feeds with the same configuration. A different decision is a
- * fault, unless the upgrade guide announces it.
+ * fault, unless the changelog announces it.
  */
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -16,9 +16,9 @@ import type { World } from '../../../src/simulation/cloud/world.ts';
 import { planWithBoth } from './upgrade/plan-with-both.ts';
 import { hasCommit, isLater, releasesFrom } from './upgrade/release.ts';
 
-const GUIDE = readFileSync(new URL('../../../docs/guides/upgrade.md', import.meta.url), 'utf8');
+const CHANGELOG = readFileSync(new URL('../../../CHANGELOG.md', import.meta.url), 'utf8');
 
-/** The earlier decision, the present one, and the words with which the guide announces that. */
+/** The earlier decision, the present one, and the words with which the changelog announces that. */
 type Change = [before: string | undefined, now: string, announcement: string];
 
 interface Case {
@@ -208,7 +208,7 @@ describe.each(releasesFrom('0.4.0'))(
         expect(Object.fromEntries(different.map((key) => [key, [earlier[key], present[key]]]))).toEqual(
           Object.fromEntries(Object.entries(changes).map(([key, [from, to]]) => [key, [from, to]])),
         );
-        for (const [, , announcement] of Object.values(changes)) expect(GUIDE).toContain(announcement);
+        for (const [, , announcement] of Object.values(changes)) expect(CHANGELOG).toContain(announcement);
       },
     );
   },

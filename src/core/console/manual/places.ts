@@ -8,11 +8,14 @@ export const MANUAL_PLACE = /(?<![\w/.-])(docs\/[\w/-]+\.md(?:#[\w-]+)?)/;
 
 export const MANUAL_PATH = '/manual';
 export const INDEX_FILE = 'docs/README.md';
+/** The only page outside `docs/`. */
+export const CHANGELOG_FILE = 'CHANGELOG.md';
 
-/** The address of a place, or of an image below `docs/`. */
+/** The address of a place, of the changelog, or of an image below `docs/`. */
 export function manualPath(place: string): string {
   return place
     .replace(INDEX_FILE, 'docs')
+    .replace(CHANGELOG_FILE, 'docs/changelog')
     .replace(/^docs/, MANUAL_PATH)
     .replace(/\.md(?=#|$)/, '');
 }

@@ -1,9 +1,9 @@
-/** Reads the manual from the folder `docs` of the installation. Requests only choose from its list, and never name a file. */
+/** Reads the folder `docs` and the changelog of the installation. Requests only choose from this list, and never name a file. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { once } from '../../../common/once.ts';
 import { type ManualPage, parsePage } from './parse-page.ts';
-import { manualPath } from './places.ts';
+import { CHANGELOG_FILE, manualPath } from './places.ts';
 import { indexManual, type SearchManual } from './search.ts';
 
 export interface Manual {
@@ -22,7 +22,10 @@ export async function readManual(root: string): Promise<Manual> {
       throw error;
     },
   );
-  const files = entries
+  const changelog = (await readdir(root, { withFileTypes: true })).filter(
+    ({ name }) => name === CHANGELOG_FILE,
+  );
+  const files = [...entries, ...changelog]
     .filter((entry) => entry.isFile() && /\.(md|png)$/.test(entry.name))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
     .toSorted();
@@ -41,7 +44,8 @@ export async function readManual(root: string): Promise<Manual> {
     openSearch: once(async () => {
       // One at a time, so that the daemon keeps renewing its leases.
       const parsed: ManualPage[] = [];
-      for (const open of pages.values()) parsed.push(await open());
+      // The changelog is left out, because it would answer with what earlier releases did.
+      for (const [file, open] of pages) if (file !== CHANGELOG_FILE) parsed.push(await open());
       return indexManual(parsed);
     }),
   };

@@ -29,7 +29,7 @@ export async function showManual(visit: Visit): Promise<ConsolePage | ConsoleDow
 }
 
 function describeMissingPage(path: string, { files }: Manual): string {
-  if (files.size === 0)
+  if (!files.has(INDEX_FILE))
     return 'This installation has no manual, because its folder docs is missing or empty.';
   const meant = didYouMean(path.slice(0, MAX_QUERY_LENGTH), [...files].map(manualPath));
   return `The manual has no such page.${meant === undefined ? '' : ` Did you mean ${meant}?`}`;

@@ -17,13 +17,13 @@ import { withQuery } from '../../../core/console/parts/links.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { Tone } from '../../../core/reports/verdicts.ts';
-import { kernelBreaker } from '../harm/breakers/reboot-breakers.ts';
 import { kernelOfBreaker } from '../names/breakers.ts';
 import { describeVersion } from '../names/update.ts';
 import { labelStoredKind } from '../outlook/fleet/kind-labels.ts';
 import { type KindProgress, STATE_LABELS } from '../outlook/fleet/rollouts.ts';
 import { describeWayBack } from '../outlook/fleet/way-back.ts';
 import { listRejectedKernels } from '../tables/bad-kernels.ts';
+import { kernelBreaker } from '../tables/reboot-breakers.ts';
 
 const TONES: Readonly<Record<KindProgress['state'], Tone>> = {
   stopped: 'failed',

@@ -2,12 +2,12 @@
 
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { type Breakers, whyOpen } from '../../../core/breakers/breakers.ts';
-import { findUpdateStop } from '../harm/breakers/reboot-breakers.ts';
 import { ALL_REBOOTS, LIVE_MIGRATION } from '../names/breakers.ts';
 import type { Reason } from '../names/reason.ts';
 import { type Update } from '../names/update.ts';
 import { type Claims, currentClaim } from '../tables/claims.ts';
 import type { FutileReboot } from '../tables/futile-reboots.ts';
+import { findUpdateStop } from '../tables/reboot-breakers.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
 import type { WatchedMachines } from '../tables/watched-machines.ts';
 

@@ -3,11 +3,11 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { isSuperseded } from '../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { followGrubbyCommand } from '../../../../src/modules/hypervisors/machine/next-boot/pin-commands.ts';
 import { compareReleases, isNewerKernel } from '../../../../src/modules/hypervisors/names/kernel-releases.ts';
 import { olderKernelSection } from '../../../../src/modules/hypervisors/outlook/fleet/older-kernels.ts';
 import { isSameOrNewer } from '../../../../src/modules/hypervisors/reboot/repair/ways-back.ts';
+import { isSuperseded } from '../../../../src/modules/hypervisors/tables/reboot-breakers.ts';
 import { LaidOutHost } from '../../../support/laid-out-host.ts';
 
 /** The versions of packages, the oldest first. */

@@ -1,9 +1,9 @@
 /** Which update a host answers for after it has gone back, or has been rebooted since a loss. */
 import { expect, it } from 'vitest';
 import { hasLeftUpdateOf } from '../../../../src/modules/hypervisors/drain/targets/trial-targets.ts';
-import { updateBreaker } from '../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { judgeTrial } from '../../../../src/modules/hypervisors/harm/trial/stage.ts';
 import { withKeptTrial } from '../../../../src/modules/hypervisors/names/update.ts';
+import { updateBreaker } from '../../../../src/modules/hypervisors/tables/reboot-breakers.ts';
 import type { LostServer } from '../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import { hoursAgo, NOW, watched } from '../support/watched-machines.ts';
 

@@ -1,8 +1,8 @@
 /** A scheduled reboot that is stopped, or loses its daemon, while one of its requests is on the way. */
 import { expect } from 'vitest';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
-import { kernelBreaker } from '../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { ALL_REBOOTS } from '../../../../src/modules/hypervisors/names/breakers.ts';
+import { kernelBreaker } from '../../../../src/modules/hypervisors/tables/reboot-breakers.ts';
 import { server } from '../../../support/builders.ts';
 import { eventually } from '../../../support/engine.ts';
 import { UPDATE, UPDATE_PROBE } from '../../../support/fake-host.ts';

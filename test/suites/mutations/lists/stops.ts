@@ -110,7 +110,7 @@ export const STOPS: readonly Mutant[] = [
     ['a tried kernel speaks for a new QEMU', 'STAGES.find(', 'STAGES.findLast('],
     ['later reboots excuse earlier harm', 'pass.at <= at', 'true'],
   ]),
-  ...mutantsOf(`${SOURCE}/harm/breakers/reboot-breakers.ts`, TRIALS, [
+  ...mutantsOf(`${SOURCE}/tables/reboot-breakers.ts`, TRIALS, [
     ['new microcode excuses a stopped QEMU', 'accused.some(needsFirstRing)', 'false'],
     ['two stopped batches hold no third', 'own ?? findStopOfSort(breakers, update)', 'own'],
     ['two kinds with different microcode stop only themselves', 'stoppedKinds.size > 1', 'false'],

@@ -2,7 +2,7 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import { namesIn, type Obstructed } from '../../outlook/fleet/obstructed.ts';
-import { lacksUpdate } from '../../updates/reboot-need/current-need.ts';
+import { lacksUpdate } from '../../tables/current-need.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
 import { countStates, type StateCount } from './report-parts.ts';
 

@@ -2,10 +2,10 @@
 
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
-import { kernelBreaker, listAccused, type StoppedTarget } from '../../harm/breakers/reboot-breakers.ts';
 import { imageOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
 import type { Reason, ReasonFacts } from '../../names/reason.ts';
 import { packageNameIn } from '../../names/update.ts';
+import { kernelBreaker, listAccused, type StoppedTarget } from '../../tables/reboot-breakers.ts';
 
 export interface AvoidedTargets {
   /** Hypervisors that get servers only if no other has room. */

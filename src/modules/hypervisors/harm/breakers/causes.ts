@@ -5,8 +5,9 @@
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { type Breaker, onlyPartOf } from '../../../../core/breakers/breakers.ts';
+import { type Breaker, type Breakers, onlyPartOf } from '../../../../core/breakers/breakers.ts';
 import { listSuspectedVersions, suspectsKernel, type Update } from '../../names/update.ts';
+import type { RebootRecord } from '../../tables/reboots.ts';
 
 /** Causes are stored, so never change their form. */
 export function silenceCause(machine: string): string {
@@ -95,4 +96,22 @@ export function withoutCause(breaker: Breaker, cause: string, now: EpochMs): Bre
 export function isSinceLastReset(breaker: Breaker | undefined, at: EpochMs): boolean {
   const reset = breaker?.state === 'closed' ? breaker : breaker?.lastReset;
   return reset === undefined || at > reset.since;
+}
+
+/** The breakers that would still be open if these failed hypervisors were back in service. */
+export function withoutPassingFailures(
+  breakers: Breakers,
+  failures: ReadonlyMap<string, RebootRecord>,
+  now: EpochMs,
+): Breakers {
+  const causes = [...failures].flatMap(([name, failure]) => [
+    failureCause(name),
+    updateFailureCause(name, failure),
+  ]);
+  const staysOpen = (breaker: Breaker) =>
+    causes.reduce((rest, cause) => withoutCause(rest, cause, now), breaker).state === 'open';
+  // A rejection that was taken back explains the pins that are left.
+  return Object.fromEntries(
+    Object.entries(breakers).filter(([, breaker]) => staysOpen(breaker) || breaker.wasRejected),
+  );
 }

@@ -15,11 +15,11 @@ import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import type { StopRules } from '../../options/stop-rules.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import { nightOf } from '../../tables/nights.ts';
+import { nameInOwnStop, runsAccused, updateBreaker } from '../../tables/reboot-breakers.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import { findTrial, type KnownHosts } from '../trial/find-trial.ts';
 import { judgeTrial, type Pass } from '../trial/stage.ts';
 import { causedBy, failureCause, isSinceLastReset, type Opening, updateFailureCause } from './causes.ts';
-import { nameInOwnStop, runsAccused, updateBreaker } from './reboot-breakers.ts';
 
 export interface StopFacts {
   readonly rules: StopRules;

@@ -2,11 +2,11 @@
 import { formatList } from '../../../../common/format.ts';
 import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
 import { nightOf } from '../../tables/nights.ts';
+import { updateBreaker } from '../../tables/reboot-breakers.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
 import { causedBy, errorCause, isSinceLastReset } from './causes.ts';
 import type { Stop, StopFacts } from './decide-stops.ts';
-import { updateBreaker } from './reboot-breakers.ts';
 
 /** `maxFailed` applies here too, because a defragmentation records no failed hypervisors. */
 export function decideErrorStops(

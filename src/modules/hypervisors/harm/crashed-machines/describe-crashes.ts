@@ -11,7 +11,7 @@ import { JOURNAL_SUDO_RULE } from '../../machine/probes/boot-end.ts';
 import { announceStop } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeUpdate } from '../../names/update.ts';
-import { updateBreaker } from '../breakers/reboot-breakers.ts';
+import { updateBreaker } from '../../tables/reboot-breakers.ts';
 import { type MachineCrash } from './crashes.ts';
 
 const MAX_NAMED = 3;

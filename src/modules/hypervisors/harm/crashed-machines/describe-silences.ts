@@ -10,7 +10,7 @@ import { joinSentences, type ReportText, reportText } from '../../../../core/rep
 import { announceStop, describeStop } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { describeUpdate, hasUpdate } from '../../names/update.ts';
-import { updateBreaker } from '../breakers/reboot-breakers.ts';
+import { updateBreaker } from '../../tables/reboot-breakers.ts';
 import type { MachineSilence } from './crashes.ts';
 
 /** Enough for the hosts behind one switch. */

@@ -8,10 +8,10 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { describeUpdate, isSameUpdate } from '../../names/update.ts';
 import type { FailedArrivals } from '../../tables/failed-arrivals.ts';
+import { updateBreaker } from '../../tables/reboot-breakers.ts';
 import type { ServerMove } from '../../tables/servers.ts';
 import { isWatched, type WatchedMachines } from '../../tables/watched-machines.ts';
 import { isSinceLastReset } from '../breakers/causes.ts';
-import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { isOnTrial } from '../trial/stage.ts';
 import { stageOn } from '../trial/watched-boots.ts';
 

@@ -5,8 +5,8 @@
 
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
+import { bringsAccused } from '../../tables/reboot-breakers.ts';
 import { hasNotBooted, isSuspect, type WatchedServer } from '../../tables/watched-servers.ts';
-import { bringsAccused } from '../breakers/reboot-breakers.ts';
 import { countNormalLosses } from '../lost-servers/blame-losses.ts';
 import {
   accuse,

@@ -14,6 +14,7 @@ import { CHECKS_FAILED } from '../../names/reason.ts';
 import { describeUpdate, hasUpdate } from '../../names/update.ts';
 import { explainPresentFaults } from '../../obstacles/describe-outcome.ts';
 import type { Claim } from '../../tables/claims.ts';
+import { listAccused, updateBreaker } from '../../tables/reboot-breakers.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { RepairCheck } from '../../tables/repair-checks.ts';
 import { isHostFailure, type LostServer, type Suspect } from '../../tables/watched-servers.ts';
@@ -24,7 +25,6 @@ import {
   updateFailureCause,
   withdrawalCause,
 } from '../breakers/causes.ts';
-import { listAccused, updateBreaker } from '../breakers/reboot-breakers.ts';
 import type { MachineSilence, OpenCrash } from '../crashed-machines/crashes.ts';
 import { listUpdateBreakersOf } from '../lost-servers/blame-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';

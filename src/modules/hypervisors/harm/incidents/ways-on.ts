@@ -9,9 +9,9 @@ import { ALL_REBOOTS, kernelOfBreaker, LIVE_MIGRATION } from '../../names/breake
 import { SERVERS_DOWN } from '../../names/reason.ts';
 import { goBackAction } from '../../tables/bad-kernels.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
+import { listAccused } from '../../tables/reboot-breakers.ts';
 import { presentFindings } from '../../tables/repair-checks.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
-import { listAccused } from '../breakers/reboot-breakers.ts';
 import { resetStateCommand } from '../lost-servers/describe-losses.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
 import { suspectItem } from '../signs/describe-signs.ts';

@@ -4,10 +4,10 @@ import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { hasUpdate } from '../../names/update.ts';
+import { updateBreaker } from '../../tables/reboot-breakers.ts';
 import { isWatched, type WatchedMachines } from '../../tables/watched-machines.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { isHostFailure, type NoticedLoss } from '../../tables/watched-servers.ts';
-import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import { chooseSuspected, listSuspectedUpdates } from '../trial/suspected-updates.ts';
 import { WATCHED_FOR_MS } from './judge-servers.ts';
 

@@ -13,6 +13,7 @@ import { ALL_REBOOTS, targetBreaker } from '../../names/breakers.ts';
 import { hasUpdate } from '../../names/update.ts';
 import { readRunStart } from '../../options/steps/run-start.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
+import { updateBreaker } from '../../tables/reboot-breakers.ts';
 import {
   isSuspect,
   LOST_SERVERS,
@@ -22,7 +23,6 @@ import {
   WATCHED_SERVERS,
   type WatchedServer,
 } from '../../tables/watched-servers.ts';
-import { updateBreaker } from '../breakers/reboot-breakers.ts';
 import {
   listCrashes,
   listSilences,

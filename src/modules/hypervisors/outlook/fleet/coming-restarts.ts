@@ -4,7 +4,7 @@ import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { isLaterTurn } from '../../obstacles/ends-by-itself.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
-import { findOpenNeed } from '../../updates/reboot-need/current-need.ts';
+import { findOpenNeed } from '../../tables/current-need.ts';
 import { listReasons, withDeliveredNotices } from './current-reasons.ts';
 import type { StoredFacts } from './stored-facts.ts';
 

@@ -15,13 +15,13 @@ import {
   MEMBER_TRIALS,
   UNVERIFIED_CONTROLLERS,
 } from '../../tables/controllers.ts';
+import { needsReboot } from '../../tables/current-need.ts';
 import { FIX_EVIDENCE, type HostEvidence } from '../../tables/fix-evidence.ts';
 import type { SeenMachine } from '../../tables/last-seen.ts';
 import { isGoingBack, type RebootNeed } from '../../tables/reboot-need.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
 import { judgePatched } from '../../updates/patched/patch-verdict.ts';
 import { whyNoUpdates } from '../../updates/patched/update-rules.ts';
-import { needsReboot } from '../../updates/reboot-need/current-need.ts';
 import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate, patchedBy } from '../forecast/patch-estimate.ts';
 import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
 import type { MachineStatus } from './hypervisor-status.ts';

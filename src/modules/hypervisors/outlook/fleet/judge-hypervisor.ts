@@ -12,6 +12,7 @@ import { withWhy } from '../../obstacles/describe-reason.ts';
 import { installsUpdates } from '../../options/own-update-commands.ts';
 import { listClearedKernels } from '../../tables/bad-kernels.ts';
 import { describeClaim } from '../../tables/claims.ts';
+import { findRebootSinceAnswer, findUnpatchedSince, needsReboot } from '../../tables/current-need.ts';
 import { describeDisabled, isDisabledBy, isLossReason, purposeOf } from '../../tables/disable-reason.ts';
 import type { HostMaintenance } from '../../tables/maintenances.ts';
 import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
@@ -19,11 +20,6 @@ import { isUnrepaired } from '../../tables/repair-checks.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
 import { isPatched } from '../../updates/patched/patch-verdict.ts';
 import { whyNotAllowed, whyNoUpdates } from '../../updates/patched/update-rules.ts';
-import {
-  findRebootSinceAnswer,
-  findUnpatchedSince,
-  needsReboot,
-} from '../../updates/reboot-need/current-need.ts';
 import { describeHostMaintenance } from '../maintenances/describe-maintenance.ts';
 import { countOtherUpdates, withPatchVerdict } from './apply-patch-verdict.ts';
 import { listReasons } from './current-reasons.ts';

@@ -3,8 +3,8 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { parseBootTime } from '../../machine/probes/host-boot.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { findRebootSinceAnswer } from '../../tables/current-need.ts';
 import type { UpdateStatus } from '../../tables/updates.ts';
-import { findRebootSinceAnswer } from '../../updates/reboot-need/current-need.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
 /** Returns the pending updates of a hypervisor that needs no reboot. */

@@ -2,10 +2,10 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
+import { findOpenNeed } from '../../tables/current-need.ts';
 import { purposeOf } from '../../tables/disable-reason.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
 import { isGoingBack, isGoingForward } from '../../tables/reboot-need.ts';
-import { findOpenNeed } from '../../updates/reboot-need/current-need.ts';
 import { NO_FORECAST, type PatchEstimate } from '../forecast/patch-estimate.ts';
 import type { ControllerStatus } from './controller-status.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';

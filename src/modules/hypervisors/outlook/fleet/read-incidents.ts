@@ -4,7 +4,6 @@ import { once } from '../../../../common/once.ts';
 import { BREAKERS, onlyPartOf, resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { ReportItem } from '../../../../core/reports/report.ts';
 import { reportText } from '../../../../core/reports/text.ts';
-import { kernelBreaker, runsAccused } from '../../harm/breakers/reboot-breakers.ts';
 import {
   listCrashes,
   listOpenCrashes,
@@ -25,6 +24,7 @@ import { Verdict } from '../../names/verdict.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import { currentClaim, describeClaim } from '../../tables/claims.ts';
 import { isLossReason } from '../../tables/disable-reason.ts';
+import { kernelBreaker, runsAccused } from '../../tables/reboot-breakers.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../../tables/servers.ts';
 import { WATCHED_MACHINES, type WatchedMachines } from '../../tables/watched-machines.ts';

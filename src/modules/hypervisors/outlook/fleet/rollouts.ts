@@ -5,7 +5,6 @@ import { byName } from '../../../../common/names.ts';
 import { beginSentence } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
-import { findUpdateStop } from '../../harm/breakers/reboot-breakers.ts';
 import { isOnTrial } from '../../harm/trial/stage.ts';
 import { judgeBoot } from '../../harm/trial/watched-boots.ts';
 import {
@@ -16,6 +15,7 @@ import {
   type Update,
 } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { findUpdateStop } from '../../tables/reboot-breakers.ts';
 import { updateOf } from '../../tables/reboot-need.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
 import type { StoredFacts } from './stored-facts.ts';

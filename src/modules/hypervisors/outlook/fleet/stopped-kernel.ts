@@ -1,11 +1,11 @@
 /** Marks the machines that run a stopped kernel, or would boot it next. */
 
 import { type Breakers, isOpenFor } from '../../../../core/breakers/breakers.ts';
-import { kernelBreaker } from '../../harm/breakers/reboot-breakers.ts';
 import { shortRelease } from '../../names/update.ts';
 import { KERNEL } from '../../options/required-fixes.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import type { HostEvidence } from '../../tables/fix-evidence.ts';
+import { kernelBreaker } from '../../tables/reboot-breakers.ts';
 import type { OpenUpdate } from '../../tables/security-updates.ts';
 import type { HypervisorStatus, MachineStatus } from './hypervisor-status.ts';
 

@@ -4,8 +4,8 @@
  */
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
-import { runsAccused, updateBreaker } from '../../harm/breakers/reboot-breakers.ts';
 import { describeUpdate } from '../../names/update.ts';
+import { runsAccused, updateBreaker } from '../../tables/reboot-breakers.ts';
 import type { WatchedBoot, WatchedMachines } from '../../tables/watched-machines.ts';
 import { isWatched } from '../../tables/watched-machines.ts';
 

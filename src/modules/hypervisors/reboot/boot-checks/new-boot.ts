@@ -1,7 +1,6 @@
 /** What a boot that Nightshift has not requested has brought to a host, such as the one after a power cut. */
 
 import type { Breakers } from '../../../../core/breakers/breakers.ts';
-import { findUpdateStop, kernelBreaker, listAccused } from '../../harm/breakers/reboot-breakers.ts';
 import { isNewerKernel } from '../../names/kernel-releases.ts';
 import {
   type BootChange,
@@ -11,6 +10,7 @@ import {
   sortByWeight,
   type Update,
 } from '../../names/update.ts';
+import { findUpdateStop, kernelBreaker, listAccused } from '../../tables/reboot-breakers.ts';
 
 /** The name of the check that fails for a stopped version. */
 export const STOPPED_VERSION = 'stopped version';

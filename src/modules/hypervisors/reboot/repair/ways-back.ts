@@ -4,10 +4,10 @@
  */
 
 import { formatList } from '../../../../common/format.ts';
-import { runsAccused, updateBreaker } from '../../harm/breakers/reboot-breakers.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
 import { isNewerKernel } from '../../names/kernel-releases.ts';
 import { hasNewKernel, type Update } from '../../names/update.ts';
+import { runsAccused, updateBreaker } from '../../tables/reboot-breakers.ts';
 import type { ExpectedBoot } from '../boot-checks/post-reboot-checks.ts';
 import type { FailedWork } from './failed-work.ts';
 

@@ -12,7 +12,6 @@ import { handbackDir, handbackIn } from '../../../../../src/core/installation/ha
 import { readColumn } from '../../../../../src/core/reports/sheet.ts';
 import { CLAIM_HYPERVISOR } from '../../../../../src/modules/hypervisors/actions/claims.ts';
 import { whyHypervisor } from '../../../../../src/modules/hypervisors/actions/why/explain-hypervisor.ts';
-import { kernelBreaker } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { followGrubbyCommand } from '../../../../../src/modules/hypervisors/machine/next-boot/pin-commands.ts';
 import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
 import { shortRelease } from '../../../../../src/modules/hypervisors/names/update.ts';
@@ -23,6 +22,7 @@ import { describeFix } from '../../../../../src/modules/hypervisors/outlook/requ
 import { describeRule } from '../../../../../src/modules/hypervisors/outlook/standing-rule/rule-report.ts';
 import { deadlineNeeds } from '../../../../../src/modules/hypervisors/pages/needs/deadline-needs.ts';
 import { waitingForOthersSection } from '../../../../../src/modules/hypervisors/pages/status.ts';
+import { kernelBreaker } from '../../../../../src/modules/hypervisors/tables/reboot-breakers.ts';
 import { leftoverWatch } from '../../../../../src/modules/hypervisors/watch/watch-leftovers.ts';
 import { outdatedCheckWatch } from '../../../../../src/modules/hypervisors/watch/watch-outdated-checks.ts';
 import { crashGuest, crashHost } from '../../../../../src/simulation/cloud/crashes.ts';

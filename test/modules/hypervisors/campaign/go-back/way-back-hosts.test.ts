@@ -3,8 +3,8 @@
 
 import { expect, it } from 'vitest';
 import { listBreakers } from '../../../../../src/core/actions/breakers.ts';
-import { kernelBreaker } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import { LAST_SEEN } from '../../../../../src/modules/hypervisors/tables/last-seen.ts';
+import { kernelBreaker } from '../../../../../src/modules/hypervisors/tables/reboot-breakers.ts';
 import { BAD, CORRECTED, GOOD, openBadKernelSite } from '../../support/bad-kernel-site.ts';
 
 const ROCKY = ['13.1.el9_3', '18.1.el9_3', '18.1.el9_3.0.1'].map((ending) => `5.14.0-362.${ending}.x86_64`);

@@ -1,6 +1,6 @@
 /** When the breaker of a kernel has nothing left to protect. */
 import { expect, it } from 'vitest';
-import { isSuperseded } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
+import { isSuperseded } from '../../../../../src/modules/hypervisors/tables/reboot-breakers.ts';
 import { needsReboot } from '../../../../support/builders.ts';
 
 const machine = (running: string, next = running) => ({ ...needsReboot(), running, next });

@@ -4,15 +4,15 @@ import { DAY_MS } from '../../../../../src/common/time/duration.ts';
 import type { Breaker } from '../../../../../src/core/breakers/breakers.ts';
 import { causedBy } from '../../../../../src/modules/hypervisors/harm/breakers/causes.ts';
 import {
-  findUpdateStop,
-  updateBreaker,
-} from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
-import {
   judgeTrial,
   type Pass,
   type Stage,
 } from '../../../../../src/modules/hypervisors/harm/trial/stage.ts';
 import { type Update } from '../../../../../src/modules/hypervisors/names/update.ts';
+import {
+  findUpdateStop,
+  updateBreaker,
+} from '../../../../../src/modules/hypervisors/tables/reboot-breakers.ts';
 import { newKernel, sameKernel } from '../../support/updates.ts';
 import { hoursAgo, KERNEL, NOW } from '../../support/watched-machines.ts';
 

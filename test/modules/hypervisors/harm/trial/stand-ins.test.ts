@@ -1,15 +1,15 @@
 /** A change without a version is tried, accused and stopped through its stand-in. */
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
+import { judgeTrial, listTriedVersions } from '../../../../../src/modules/hypervisors/harm/trial/stage.ts';
+import { announceStop, describeStop } from '../../../../../src/modules/hypervisors/names/breakers.ts';
+import { describeGainOf, type Update } from '../../../../../src/modules/hypervisors/names/update.ts';
 import {
   findUpdateStop,
   lacksAccused,
   runsAccused,
   updateBreaker,
-} from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
-import { judgeTrial, listTriedVersions } from '../../../../../src/modules/hypervisors/harm/trial/stage.ts';
-import { announceStop, describeStop } from '../../../../../src/modules/hypervisors/names/breakers.ts';
-import { describeGainOf, type Update } from '../../../../../src/modules/hypervisors/names/update.ts';
+} from '../../../../../src/modules/hypervisors/tables/reboot-breakers.ts';
 import { nameHosts, playRound } from '../../support/ruled-round.ts';
 import { newKernel, sameKernel } from '../../support/updates.ts';
 import { hoursAgo, KERNEL, NOW } from '../../support/watched-machines.ts';

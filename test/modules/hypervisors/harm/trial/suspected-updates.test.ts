@@ -1,11 +1,11 @@
 /** What the harm to a guest speaks against: the recent boot of its hypervisor, a new image, both or neither. */
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
-import { updateBreaker } from '../../../../../src/modules/hypervisors/harm/breakers/reboot-breakers.ts';
 import {
   chooseSuspected,
   listSuspectedUpdates,
 } from '../../../../../src/modules/hypervisors/harm/trial/suspected-updates.ts';
+import { updateBreaker } from '../../../../../src/modules/hypervisors/tables/reboot-breakers.ts';
 import { watched } from '../../support/watched-machines.ts';
 
 const NOW = 3 * DAY_MS;

@@ -4,12 +4,12 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { causedBy, open, withdrawalCause } from '../../../harm/breakers/causes.ts';
-import { kernelBreaker } from '../../../harm/breakers/reboot-breakers.ts';
 import { endCause } from '../../../harm/breakers/steps/change-breakers.ts';
 import { readStopAlarm } from '../../../harm/incidents/steps/read-alarm.ts';
 import { isRejected } from '../../../tables/bad-kernels.ts';
 import { FIX_EVIDENCE } from '../../../tables/fix-evidence.ts';
 import { forgetWithdrawal, readWithdrawals, recordWithdrawal } from '../../../tables/mailed-reminders.ts';
+import { kernelBreaker } from '../../../tables/reboot-breakers.ts';
 import {
   hasWithdrawalEnded,
   listWithdrawnKernels,

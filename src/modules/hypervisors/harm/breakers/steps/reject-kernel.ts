@@ -4,10 +4,10 @@ import { NO_REASON, quoteReason } from '../../../../../common/text/no-reason.ts'
 import { BREAKERS, type Breaker } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/engine/job.ts';
 import { ALL_REBOOTS } from '../../../names/breakers.ts';
+import { kernelBreaker } from '../../../tables/reboot-breakers.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { LOST_SERVERS, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 import { withoutHarmOf } from '../explained-harm.ts';
-import { kernelBreaker } from '../reboot-breakers.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
 

@@ -6,8 +6,8 @@
 import { parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import { probeMachines } from '../../../machine/probes/steps/probe-machines.ts';
+import { runsAccused, updateBreaker } from '../../../tables/reboot-breakers.ts';
 import type { Outage, Silence, WatchedBoot } from '../../../tables/watched-machines.ts';
-import { runsAccused, updateBreaker } from '../../breakers/reboot-breakers.ts';
 import { hasFailedTogether, hasOtherHistory, hasStayedUp } from '../judge-machines.ts';
 import type { MachineChange } from '../machine-change.ts';
 

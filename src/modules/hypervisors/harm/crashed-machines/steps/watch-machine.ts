@@ -12,6 +12,7 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { hasUpdate, type Update } from '../../../names/update.ts';
+import { nameInOwnStop, updateBreaker } from '../../../tables/reboot-breakers.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import {
   type Crash,
@@ -23,7 +24,6 @@ import {
   type WatchedMachines,
 } from '../../../tables/watched-machines.ts';
 import { causedBy, isSinceLastReset, silenceCause } from '../../breakers/causes.ts';
-import { nameInOwnStop, updateBreaker } from '../../breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../../breakers/steps/change-breakers.ts';
 import { isOnTrial } from '../../trial/stage.ts';
 import { stageOn } from '../../trial/watched-boots.ts';

@@ -3,11 +3,11 @@
 import { formatInstants } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
+import { findOpenNeed, needsReboot, withKnownKernel } from '../../../tables/current-need.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import { type RebootNeed, SITE_UPDATE_SIGN } from '../../../tables/reboot-need.ts';
+import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { KERNEL_UPDATES } from '../../../tables/updates.ts';
-import { findOpenNeed, needsReboot } from '../../../updates/reboot-need/current-need.ts';
 
 const ALL_HOSTS: readonly string[] = [];
 
@@ -30,12 +30,6 @@ export async function readOpenNeeds(
       needs[name] = withKnownKernel(formatInstants(need, { at: true }), kernelUpdates);
   }
   return needs;
-}
-
-/** Which kernel the site's own commands install may have become known since the answer, on another hypervisor. */
-function withKnownKernel(need: RebootNeed, kernelUpdates: ReadonlyMap<string, string>): RebootNeed {
-  if (need.need !== 'yes' || !need.signs?.includes(SITE_UPDATE_SIGN)) return need;
-  return { ...need, kernelAfterUpdate: kernelUpdates.get(need.next) ?? need.kernelAfterUpdate };
 }
 
 /** Returns the names of the hypervisors that are known to need a reboot. */

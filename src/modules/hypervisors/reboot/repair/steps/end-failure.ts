@@ -12,10 +12,10 @@ import {
   updateFailureCause,
   withoutCause,
 } from '../../../harm/breakers/causes.ts';
-import { nameInOwnStop, updateBreaker } from '../../../harm/breakers/reboot-breakers.ts';
 import { endCause, openBreaker } from '../../../harm/breakers/steps/change-breakers.ts';
 import { ALL_REBOOTS, describeStop } from '../../../names/breakers.ts';
 import { type Update } from '../../../names/update.ts';
+import { nameInOwnStop, updateBreaker } from '../../../tables/reboot-breakers.ts';
 import type { RebootRecord } from '../../../tables/reboots.ts';
 import { WAYS_BACK, type WayBack } from '../ways-back.ts';
 

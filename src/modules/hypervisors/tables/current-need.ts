@@ -1,10 +1,10 @@
 /** Decides whether a hypervisor needs a reboot now, from its answer to the last check, or from a reboot since then. */
 
-import type { EpochMs } from '../../../../common/time/instant.ts';
-import { Verdict } from '../../names/verdict.ts';
-import type { HostAnswer, SeenHypervisor } from '../../tables/last-seen.ts';
-import type { RebootNeed } from '../../tables/reboot-need.ts';
-import type { RebootRecord } from '../../tables/reboots.ts';
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { Verdict } from '../names/verdict.ts';
+import type { HostAnswer, SeenHypervisor } from './last-seen.ts';
+import { type RebootNeed, SITE_UPDATE_SIGN } from './reboot-need.ts';
+import type { RebootRecord } from './reboots.ts';
 
 export interface Observations {
   readonly seen: SeenHypervisor;
@@ -12,7 +12,13 @@ export interface Observations {
 }
 
 /** Returns the last reboot, successful or not, if the host has not been asked since. */
-export function findRebootSinceAnswer({ seen, reboot }: Observations): RebootRecord | undefined {
+export function findRebootSinceAnswer({
+  seen,
+  reboot,
+}: {
+  readonly seen: Pick<SeenHypervisor, 'answer'>;
+  readonly reboot?: RebootRecord | undefined;
+}): RebootRecord | undefined {
   if (reboot === undefined || reboot.verdict === Verdict.returnedToService) return undefined;
   return seen.answer === undefined || reboot.at >= seen.answer.at ? reboot : undefined;
 }
@@ -40,4 +46,10 @@ export function needsReboot(need: Pick<RebootNeed, 'need'> & { readonly unfit?: 
 /** Whether a host asks for no reboot only because an update that would need one has not been installed. */
 export function lacksUpdate(need: RebootNeed): boolean {
   return need.need === 'no' && need.updates?.kind === 'pending' && need.updates.roles !== undefined;
+}
+
+/** Which kernel the site's own commands install may have become known since the answer, on another hypervisor. */
+export function withKnownKernel(need: RebootNeed, kernelUpdates: ReadonlyMap<string, string>): RebootNeed {
+  if (need.need !== 'yes' || !need.signs?.includes(SITE_UPDATE_SIGN)) return need;
+  return { ...need, kernelAfterUpdate: kernelUpdates.get(need.next) ?? need.kernelAfterUpdate };
 }

@@ -1,11 +1,10 @@
 /** What the stored breakers say about updates. */
 
-import { byName } from '../../../../common/names.ts';
-import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { Breaker, Breakers } from '../../../../core/breakers/breakers.ts';
-import { isOpenFor, onlyPartOf } from '../../../../core/breakers/breakers.ts';
-import { compareReleases } from '../../names/kernel-releases.ts';
-import { isBatch, isStandIn } from '../../names/stand-ins.ts';
+import { byName } from '../../../common/names.ts';
+import type { Breaker, Breakers } from '../../../core/breakers/breakers.ts';
+import { isOpenFor, onlyPartOf } from '../../../core/breakers/breakers.ts';
+import { compareReleases } from '../names/kernel-releases.ts';
+import { isBatch, isStandIn } from '../names/stand-ins.ts';
 import {
   describeUpdate,
   listNewVersions,
@@ -16,10 +15,8 @@ import {
   suspectsKernel,
   type Update,
   withoutStandIns,
-} from '../../names/update.ts';
-import { kernelToBoot, type RebootNeed } from '../../tables/reboot-need.ts';
-import type { RebootRecord } from '../../tables/reboots.ts';
-import { failureCause, updateFailureCause, withoutCause } from './causes.ts';
+} from '../names/update.ts';
+import { kernelToBoot, type RebootNeed } from './reboot-need.ts';
 
 /** A hypervisor that an open breaker keeps servers off, and the kernel that it is running. */
 export type StoppedTarget = {
@@ -163,22 +160,4 @@ export function isSuperseded(
     .map((need) => (breaker?.rejected ? need.next : kernelToBoot(need)))
     .filter((next) => next.startsWith(`${major}.${minor}.`));
   return inSeries.length > 0 && inSeries.every((next) => compareReleases(next, kernel) > 0);
-}
-
-/** The breakers that would still be open if these failed hypervisors were back in service. */
-export function withoutPassingFailures(
-  breakers: Breakers,
-  failures: ReadonlyMap<string, RebootRecord>,
-  now: EpochMs,
-): Breakers {
-  const causes = [...failures].flatMap(([name, failure]) => [
-    failureCause(name),
-    updateFailureCause(name, failure),
-  ]);
-  const staysOpen = (breaker: Breaker) =>
-    causes.reduce((rest, cause) => withoutCause(rest, cause, now), breaker).state === 'open';
-  // A rejection that was taken back explains the pins that are left.
-  return Object.fromEntries(
-    Object.entries(breakers).filter(([, breaker]) => staysOpen(breaker) || breaker.wasRejected),
-  );
 }

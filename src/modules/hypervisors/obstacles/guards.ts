@@ -62,7 +62,7 @@ function findStop(guard: StopGuard, { breakers }: HostFacts, name: string | unde
   return breaker?.state === 'open' ? { guard, name, breaker } : undefined;
 }
 
-export function describeRefusal(refusal: Refusal, zone = 'UTC'): string {
+export function describeHostRefusal(refusal: Refusal, zone = 'UTC'): string {
   switch (refusal.guard) {
     case 'outage':
       return `it is closed for the outage of ${refusal.name}`;

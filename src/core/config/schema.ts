@@ -132,7 +132,7 @@ function coreSchema(site: SchemaContext) {
     mail: mailSchema(site)
       .optional()
       .describe(
-        'Settings for outgoing mail. Without this section, mails are saved in the `mail` folder of the state directory and are not sent',
+        'Settings for outgoing mail. Without this section, notices to owners wait until there is a relay, and other mails are only saved in the `mail` folder of the state directory',
       ),
     mailboxes: mailboxesSchema(site)
       .default({})

@@ -44,7 +44,7 @@ async function checkRelay(config: Config): Promise<Connection> {
   if (mail === undefined || 'folder' in mail)
     return skipped(
       'mail relay',
-      `\`mail.smtp\` is not set, so mails are saved in ${mail?.folder ?? join(stateDir, 'mail')}`,
+      `\`mail.smtp\` is not set, so mails are saved in ${mail?.folder ?? join(stateDir, 'mail')}${mail ? '' : ', and notices to owners wait for a relay'}`,
     );
   const fix =
     'Check `mail.user` and `mail.password`, and that the relay accepts this machine. Use smtps:// for port 465, and smtp:// for ports with STARTTLS.';

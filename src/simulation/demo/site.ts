@@ -134,6 +134,8 @@ function adaptToInput(first: FirstConfig, { input, simulator }: SiteOptions): Fi
   if (input.kind === 'fleet') return withJobs({ [DEFRAGMENT_JOB]: {}, [CAMPAIGN_JOB]: { rings: [] } });
   const policy = {
     preset: 'recommended',
+    // The visitor has only one scan, and wants to see its notices.
+    waitForAutoUpdates: '0d',
     digest: { days: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] },
   };
   return {

@@ -1,7 +1,7 @@
 /** The way of a new operator: `init`, `check-config --connect` and a dry run, on the simulated cloud over HTTP and SSH. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
@@ -93,6 +93,17 @@ it('accepts the example configuration unchanged', async () => {
   );
 
   expect({ exit, out }).toEqual({ exit: 0, out: expect.stringContaining('none, because dryRun is true') });
+});
+
+it.for([
+  ['without the section mail', '{}', 'notices to owners wait for one'],
+  ['in a folder', 'mail: { folder: out }', 'which counts as delivered'],
+] as const)('says what becomes of notices %s', async ([, config, words]) => {
+  const file = join(site.dir, 'only-mail.yaml');
+  onTestFinished(() => rmSync(file));
+  writeFileSync(file, config);
+
+  expect((await site.nightshift('-c', file, 'check-config')).out.replaceAll(/\s+/g, ' ')).toContain(words);
 });
 
 describe('the configuration that init writes, with mail and a feed added', () => {

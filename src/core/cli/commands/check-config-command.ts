@@ -118,9 +118,14 @@ function summarize({ dryRun, jobs, timezone: zone, mail }: Config, now: Date): s
   return [
     `  changes   ${dryRun ? 'none, because dryRun is true' : changes}`,
     `  schedule  ${schedule ?? 'no jobs'}`,
-    `  mail      ${mail !== undefined && 'smtp' in mail ? `sent through ${mail.smtp}` : 'kept in a folder, not sent'}`,
+    `  mail      ${describeMail(mail)}`,
     `  Node.js   ${describeRuntime(OWN_RUNTIME)}`,
   ];
+}
+
+function describeMail(mail: Config['mail']): string {
+  if (mail === undefined) return 'not sent, because there is no relay; notices to owners wait for one';
+  return 'smtp' in mail ? `sent through ${mail.smtp}` : `saved in ${mail.folder}, which counts as delivered`;
 }
 
 /** Lines are not wrapped, because they contain commands to copy. */

@@ -5,7 +5,7 @@ import { ORPHAN } from '../../../core/actions/index.ts';
 /** Its command has a handler of its own. */
 export const DRAIN: ActionEntry = {
   usage: 'drain <hypervisor...>',
-  summary: 'move all servers off a hypervisor (a preview without --go)',
+  summary: 'drain a hypervisor, or plan an outage (a preview without --go)',
   suggestFor: ['cordon', 'evacuate'],
   load: async () => (await import('./start-maintenance.ts')).DRAIN_HYPERVISOR,
 };

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { ADDS_ENTRIES, LAYERS, NARROWS } from '../../../common/option-layers.ts';
 
-/** How long a test server may take to boot, unless the site has written the option `canary`. */
+/** How long a test server may take to boot, unless the site has set `canary.timeoutSeconds`. */
 export const BOOT_SECONDS = 600;
 
 const Canary = z.strictObject({
@@ -29,7 +29,7 @@ const Canary = z.strictObject({
   timeoutSeconds: z
     .number()
     .positive()
-    .default(300)
+    .default(BOOT_SECONDS)
     .describe('How long the test server may take to boot, in seconds'),
 });
 

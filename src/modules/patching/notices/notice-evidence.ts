@@ -1,7 +1,6 @@
 /** What the time of a scan proves: that a finding has outlasted automatic updates, or its deadline. */
-import { durationMs } from '../../../common/time/duration.ts';
 import type { EvaluatedFinding, EvaluatedServer } from '../findings/finding-history.ts';
-import type { Policy } from '../policy/policy.ts';
+import { autoUpdateWaitMs, type Policy } from '../policy/policy.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import { askedSince, type NoticeTimes } from './notice-log.ts';
 
@@ -44,9 +43,10 @@ export function deadlineState(
 export function waitsUntil(
   { kind, since, due, exploited, rule }: EvaluatedFinding,
   observed: number,
-  { waitForAutoUpdates }: Pick<Policy, 'waitForAutoUpdates'>,
+  policy: Pick<Policy, 'waitForAutoUpdates' | 'preset'>,
 ): number {
-  if (waitForAutoUpdates === undefined || exploited || rule?.critical || kind === 'silence') return 0;
+  const waitMs = autoUpdateWaitMs(policy);
+  if (waitMs === 0 || exploited || rule?.critical || kind === 'silence') return 0;
   const found = Date.parse(since);
-  return observed >= found + durationMs(waitForAutoUpdates) ? 0 : (found + Date.parse(due)) / 2;
+  return observed >= found + waitMs ? 0 : (found + Date.parse(due)) / 2;
 }

@@ -129,6 +129,16 @@ describe('the wait for automatic updates', () => {
     expect([mailsIn(run(site, 0)), mailsIn(run(site, day, scanned))]).toEqual([[], mails]);
   });
 
+  it.each([
+    [{ preset: 'recommended' }, [[], ['first alice']]],
+    [{ preset: 'recommended', waitForAutoUpdates: '0d' }, [['first alice'], []]],
+    [{ preset: 'egi' }, [['first alice'], []]],
+  ])('lasts three days with the recommended preset, unless the site turns it off (%j)', (chosen, mails) => {
+    const site = siteOf({ ...chosen, rules: [{ match: {}, grace: '14d', remind: 'weekly' }] });
+
+    expect([mailsIn(run(site, 0, -1)), mailsIn(run(site, 4))]).toEqual(mails);
+  });
+
   it.each([{ kev: [CVE] }, { rules: [{ match: {}, grace: '14d', critical: true }] }])(
     'does not delay an urgent notice (%j)',
     (urgent) => {

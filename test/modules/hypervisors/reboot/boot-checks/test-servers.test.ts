@@ -4,6 +4,7 @@ import {
   testServerSections,
 } from '../../../../../src/modules/hypervisors/campaign/reports/start-news.ts';
 import { checkTestServer } from '../../../../../src/modules/hypervisors/clients/check-test-server.ts';
+import { verificationSettings } from '../../../../../src/modules/hypervisors/options/verification-options.ts';
 import {
   chooseTestServers,
   listHostsToCompare,
@@ -131,4 +132,8 @@ it.for([
   cloud.testServerParts = async () => parts;
 
   expect(await checkTestServer(cloud, 'hv1', { canary: undefined, armed: true })).toMatchObject(connection);
+});
+
+it('gives a test server that the site describes the usual ten minutes to boot', () => {
+  expect(verificationSettings.canary.parse({ image: 'cirros' })).toMatchObject({ timeoutSeconds: 600 });
 });

@@ -54,7 +54,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
     'moved-while-paused',
     'group',
   ],
-  'docs/guides/gpu-nodes.md#live-migrations-that-fail': ['keeps-failing', 'drain-failed', 'no-departures'],
+  'docs/guides/troubleshoot.md#live-migrations-that-fail': ['keeps-failing', 'drain-failed', 'no-departures'],
   'docs/guides/health-checks.md#which-kernel-boots-next': ['kernel-pinned'],
   'docs/guides/bad-kernel.md': ['awaits-kernel', 'kernel-cleared', 'harmed-guests'],
   'docs/reference/stops.md': ['disabled-after-loss'],

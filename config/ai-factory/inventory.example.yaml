@@ -8,7 +8,7 @@ installed:
   AI Factory: 2.3.9
   # Optional: components that also have their own releases. Without an entry, you get no reminders for that component.
   #Node OS: 2026.11.1
-  #Management cluster: 1.31.3
+  #Management cluster: 1.31.3   # the K3s version
   #Guest images: 2026-12-15     # the date of the announcement, if the release has no version number
 
 # The nodes whose operating system is provided by AI Factory, in groups of your choice.

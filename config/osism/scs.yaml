@@ -1,7 +1,17 @@
 # The commands that upgrade an OSISM cloud, in the order taught by the operator training of the Sovereign Cloud Stack.
 # To change them, copy this file and set osism.sequence in the configuration to the path of your copy.
 # Add any other services that you run, such as Ceph or Manila. See testbed.yaml for examples.
-# The keys are explained in docs/jobs/upgrade-osism.md.
+#
+# `before` lists reminders for the dry run, and `pullFirst` pulls all images first. Each of the `commands` has these keys:
+#
+#   apply, action,  The role to apply, or your own play with `environment: custom`. Collections, reboots and plays
+#   environment     that destroy data are rejected.
+#   arguments       Arguments for Ansible, which OSISM passes through a shell.
+#   run, name       Instead of `apply`, a program with its arguments, and a name for it.
+#   operatorUser    Runs the command as the owner of /opt/configuration.
+#   when            `offered` if the manager has the role, `deployed` for the nodes that run the service, `traefik` or
+#                   `netbox` if that service is enabled, or `rabbitmq-migration`.
+#   felt            Who may notice the command, and how. Customers get this text, unless it starts with `operators`.
 
 before:
   - read the OSISM release notes, and rehearse the upgrade on a test cloud

@@ -1,6 +1,6 @@
 # The commands that upgrade an OSISM cloud, in the order used by OSISM's own testbed (July 2026). Networking is upgraded
 # after the message queue, followed by Ceph. Neutron and Nova come before the services that depend on them.
-# The keys are explained in docs/jobs/upgrade-osism.md.
+# The keys are explained in scs.yaml.
 
 before:
   - read the OSISM release notes, and rehearse the upgrade on a test cloud

@@ -1,6 +1,8 @@
 # Rights of the roles nightshift-reader and nightshift-drainer in Nova. See docs/guides/credentials.md.
 # All other roles keep their default rights, from Zed to 2026.1 and with either value of `enforce_new_defaults`.
 # If your site has changed one of these rules, add the part that names Nightshift to your own rule.
+# If it has changed os-server-shares:show, check the rules that refer to that one.
+# With the old defaults, the two roles can also read single shares of servers, and on Zed os-tenant-networks.
 nightshift_reads: "role:nightshift-reader or role:nightshift-drainer"
 nightshift_only: "rule:nightshift_reads and not role:admin and not role:member and not role:reader"
 

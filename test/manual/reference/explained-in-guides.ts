@@ -41,6 +41,10 @@ export const EXPLAINED_IN_GUIDES: readonly (readonly [start: string, guide: stri
   ['How many minutes the roles may take to recover', 'guides/host-roles.md'],
   ['The ceph command and its leading arguments', 'guides/host-roles.md#ceph'],
   ['Maximum age of the scanner export', 'guides/patch-feeds.md'],
+  ['Treat the findings as urgent', 'jobs/patch-compliance.md#when-owners-get-mail'],
+  ['Limits for detecting a faulty patch feed', 'guides/patch-feeds.md#lists-that-are-not-trusted'],
+  ['Path of the channel file', 'jobs/watch-announcements.md#follow-the-list'],
+  ['How many servers are migrated off one', 'guides/control-reboots.md#drain-several-hypervisors-at-once'],
   ['The OSISM manager host', 'guides/credentials.md#ssh-to-other-machines'],
   ['Set to false to match findings for which', 'guides/patch-feeds.md#scanner-exports'],
 ];

@@ -7,6 +7,14 @@ export const SHARED_DESCRIPTIONS: readonly (readonly [paths: RegExp, description
     /^(?!ssh\.).+\.(user|password|token|ca|webhookCa)$|(prometheus|alertmanager|pakiti)\.url$/,
     'See [connections](#connections).',
   ],
+  [
+    /^classes\[\]\.(name|tag|flavor)$/,
+    "Patterns that the server's name, one of its tags, and the name of its flavor must match. `*` matches any text, and `?` one character.",
+  ],
+  [
+    /^rundeck\.jobs\.NAME\.(group|project)$/,
+    "The job's group and project in Rundeck. The default project is nightshift.",
+  ],
   [/^pollMs$/, 'How often the job checks its progress. Some jobs have `pollSeconds` instead.'],
   [
     /^engine\.(renew|reconcile|hideMail)Ms$/,

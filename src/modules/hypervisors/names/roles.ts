@@ -18,8 +18,8 @@ export type DetectedRole = {
   readonly name: RoleName;
   /** For people: `Ceph OSDs`. */
   readonly label: string;
-  /** Nightshift does nothing about it. `assumed`: only because the job has a command of its own for this role. */
-  readonly leftToSite?: 'declared' | 'assumed';
+  /** Nightshift does nothing about it, because it is listed in `hostRoles.handledBySite`. */
+  readonly leftToSite?: 'declared';
 };
 
 /** The roles of a host, and why one of them forbids taking it down now. */
@@ -28,15 +28,11 @@ export type RoleAssessment = {
   readonly blockedByRole?: string;
 };
 
-const REMARKS = {
-  declared: 'listed in hostRoles.handledBySite, so Nightshift does not handle it',
-  assumed:
-    'warning: not checked, and assumed to be handled by your holdOff or gate commands; to confirm that, use hostRoles.handledBySite',
-};
+const LEFT_TO_SITE = 'listed in hostRoles.handledBySite, so Nightshift does not handle it';
 
 /** Lists the roles, with a remark on each that is left to the site. */
 export function formatRoles(roles: readonly DetectedRole[]): string {
   return formatList(
-    roles.map(({ label, leftToSite }) => (leftToSite ? `${label} (${REMARKS[leftToSite]})` : label)),
+    roles.map(({ label, leftToSite }) => (leftToSite === 'declared' ? `${label} (${LEFT_TO_SITE})` : label)),
   );
 }

@@ -290,32 +290,29 @@ describe('hypervisors with Ceph OSDs', () => {
       expect(site.reboots).toEqual(['hv2', 'hv3']);
     });
 
-    const NO_KEY = '[errno 2] RADOS object not found (error connecting to the cluster)';
-    const NO_QUORUM = '[errno 110] RADOS timed out (error connecting to the cluster)';
-    const BLOCKED = /^held: Ceph cannot be queried/;
-
     it.each([
-      [
-        'relies on a noout command if it has no access',
-        'noout',
-        [],
-        NO_KEY,
-        /^done: .*Ceph OSDs \(warning: not checked.*handledBySite/,
-      ],
-      ['does not rely on an unrelated command', 'downtime', [], NO_KEY, BLOCKED],
-      ['does not rely on a noout command if hostRoles.ceph is set', 'noout', ['ceph1'], NO_KEY, BLOCKED],
-      ['does not rely on a noout command if Ceph times out', 'noout', [], NO_QUORUM, BLOCKED],
-    ])('%s', { tags: 'quick' }, async (_, name, on, stderr, outcome) => {
-      site.settings = { ceph: { on } };
-      site.machines.set('admin', new FakeSite());
-      site.machines.set('hv1', {
-        run: async (argv, options) =>
-          argv.includes('ceph') ? { exit: 1, stdout: '', stderr } : site.cloud.host('hv1').run(argv, options),
-      });
-      const holdOff = [{ name, on: 'admin', before: ['flag', 'set', 'a'], after: ['flag', 'unset', 'a'] }];
+      [[], /^held: Ceph cannot be queried/],
+      [['ceph'], /^done: .*Ceph OSDs \(listed in hostRoles.handledBySite/],
+    ])(
+      'leaves Ceph to a noout command only if handledBySite says so: %j',
+      { tags: 'quick' },
+      async (handledBySite, outcome) => {
+        const stderr = '[errno 2] RADOS object not found (error connecting to the cluster)';
+        site.settings = { handledBySite };
+        site.machines.set('admin', new FakeSite());
+        site.machines.set('hv1', {
+          run: async (argv, options) =>
+            argv.includes('ceph')
+              ? { exit: 1, stdout: '', stderr }
+              : site.cloud.host('hv1').run(argv, options),
+        });
+        const holdOff = [
+          { name: 'noout', on: 'admin', before: ['flag', 'set', 'a'], after: ['flag', 'unset', 'a'] },
+        ];
 
-      expect(said(await campaign({ holdOff, hosts: ['hv1'] }))).toMatch(outcome);
-    });
+        expect(said(await campaign({ holdOff, hosts: ['hv1'] }))).toMatch(outcome);
+      },
+    );
   });
 });
 

@@ -118,7 +118,12 @@ export const DRAINS = [
       ['consent overrides a later pause', 'status === askedIn?.status', 'true'],
 
       ['a server is stopped although the site forbids it', 'if (!policy.allow[preference])', 'if (false)'],
-      ['an agreement outlasts a change of preference', ': !hasVeto(own)', ': true'],
+      [
+        'an agreement outlasts a new policy never',
+        'if (hasVeto(preferenceOf(server, policy))) return false;',
+        '',
+      ],
+      ["a class beats a project's never", " && preference !== 'never'", ''],
       [
         'a busy server counts as stopped',
         '|| task !== undefined)',

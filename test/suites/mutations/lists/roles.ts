@@ -235,8 +235,11 @@ export const ROLES = [
         'if (detectionFailure !== undefined)',
         'if (false)',
       ],
-      ['any command covers a role', ' && hasSiteCommandFor(role.name, commands)', ''],
-      ['a command covers a check that has failed', ' && refusal.isUnconfigured', ''],
+      [
+        'a role that is not set up is left to the site',
+        ' && !refusal.isOtherRebooting',
+        ' && !refusal.isOtherRebooting && !refusal.isUnconfigured',
+      ],
     ],
   ),
   ...mutantsOf(

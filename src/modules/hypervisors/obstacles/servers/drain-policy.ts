@@ -343,15 +343,15 @@ export function needsDeviceElsewhere(server: PolicySubject, policy: DrainPolicy)
   );
 }
 
-/** An agreement lapses when the owner withdraws it through the preference, or changes the state of the server. */
+/** An agreement lapses when the owner withdraws it or changes the state of the server, and under the policy `never`. */
 function hasAgreed(server: PolicySubject, policy: DrainPolicy): boolean {
   const agreement = policy.agreed?.[server.id ?? ''];
   if (agreement === undefined) return false;
   if (agreement.by === 'notice') return !isExemptFromLastResort(server, policy);
   if (!isCoveredByConsent(server, agreement.askedIn)) return false;
-  const own = ownPreferenceOf(server);
+  if (hasVeto(preferenceOf(server, policy))) return false;
   const wasGivenByPreference = agreement.by === 'owner';
-  return wasGivenByPreference ? own?.preference === 'stop' : !hasVeto(own);
+  return !wasGivenByPreference || ownPreferenceOf(server)?.preference === 'stop';
 }
 
 /** Permits the restart of these servers as the last resort, for which a notice takes the place of consent. */
@@ -425,7 +425,7 @@ export function preferenceOf(server: PolicySubject, policy: DrainPolicy): Stated
   );
 }
 
-/** A server's class comes before its project. */
+/** A server's class comes before its project, unless the project has the policy `never`. */
 function findRuleFor(
   {
     name = '',
@@ -439,13 +439,13 @@ function findRuleFor(
   { projects, classes }: DrainRules,
 ): StatedPreference | undefined {
   const project = { projectId, projectName, isProjectNameShared };
-  const serverClass = classOf({ ...project, name, metadata, tags, flavor }, classes);
-  if (serverClass?.drain !== undefined)
-    return { preference: serverClass.drain, says: `class ${serverClass.class}: ${serverClass.drain}` };
   const matching = Object.entries(projects).filter(([key, value]) =>
     isInProject(project, key, ruleEffectOf(value)),
   );
   // An id is more exact than a name, which several projects may share.
   const [, preference] = matching.find(([key]) => key === projectId) ?? matching[0] ?? [];
+  const serverClass = classOf({ ...project, name, metadata, tags, flavor }, classes);
+  if (serverClass?.drain !== undefined && preference !== 'never')
+    return { preference: serverClass.drain, says: `class ${serverClass.class}: ${serverClass.drain}` };
   return preference && { preference, says: `project ${plainName(projectName ?? projectId)}: ${preference}` };
 }

@@ -18,16 +18,12 @@ const HANDLING: Readonly<Record<RoleName, string>> = {
   kubernetes: CLUSTER_MEMBER,
 };
 
-const LEFT_TO_SITE: Readonly<Record<NonNullable<DetectedRole['leftToSite']>, string>> = {
-  declared: 'Nightshift does not check this role, because it is listed in hostRoles.handledBySite.',
-  assumed: 'Nightshift does not check this role. It assumes that your holdOff or gate commands handle it.',
-};
+const LEFT_TO_SITE = 'Nightshift does not check this role, because it is listed in hostRoles.handledBySite.';
 
 export function rolesCard(roles: readonly DetectedRole[] = []): HtmlContent {
   const items = roles.map(({ name, label, leftToSite }) => ({
     name: capitalised(label),
-    detail: leftToSite ? LEFT_TO_SITE[leftToSite] : HANDLING[name],
-    tone: leftToSite === 'assumed' ? ('needs' as const) : undefined,
+    detail: leftToSite === 'declared' ? LEFT_TO_SITE : HANDLING[name],
   }));
   return items.length > 0 && card('Also on this hypervisor', itemList(items));
 }

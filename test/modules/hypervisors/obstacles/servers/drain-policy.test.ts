@@ -502,3 +502,37 @@ describe('a GPU server whose owner is not asked', () => {
     expect(decideDrain(gpu, { ...EVERYTHING, ...options })).toMatchObject({ does: 'blocks', isAwaited });
   });
 });
+
+describe('a project with the policy never', () => {
+  const render = server('render-1', 'hv1');
+  const site: DrainPolicy = {
+    projects: { [render.projectId]: 'never' },
+    classes: [],
+    allow: { cold: true, stop: true },
+  };
+  const withClass = (drain: 'live' | 'cold' | 'stop' | 'ask'): DrainPolicy => ({
+    ...site,
+    classes: [{ class: 'batch', name: 'render*', drain }],
+  });
+  const PROTECTED = { does: 'blocks', cause: { code: 'policy-never', isSiteRule: true }, canAsk: false };
+
+  it.each(['live', 'cold', 'stop', 'ask'] as const)('beats a class with the policy %s', (drain) => {
+    expect(decideDrain(render, withClass(drain))).toMatchObject(PROTECTED);
+  });
+
+  it.each(['link', 'operator', 'notice'] as const)('beats an earlier agreement by %s', (by) => {
+    expect(decideDrain(render, { ...site, agreed: { [render.id]: { by } } })).toMatchObject(PROTECTED);
+  });
+
+  it("gives way to the owner's own policy on her server", () => {
+    const own = { ...render, metadata: { 'nightshift:drain': 'live' } };
+
+    expect(decideDrain(own, withClass('stop'))).toEqual({ does: 'live' });
+  });
+
+  it('is the only policy of a project that beats a class', () => {
+    const projects = { [render.projectId]: 'ask' } as const;
+
+    expect(decideDrain(render, { ...withClass('stop'), projects })).toEqual({ does: 'stop' });
+  });
+});

@@ -7,7 +7,6 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
 import { markOccupied } from '../../../drain/steps/find-occupied.ts';
 import { closeSupersededBreakers } from '../../../harm/breakers/steps/stopped-kernels.ts';
-import type { SiteCommands } from '../../../machine/roles/site-recipes.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../../obstacles/unchecked.ts';
@@ -25,7 +24,7 @@ import { pruneEvidence } from '../../../updates/patched/steps/prune-evidence.ts'
 import { foreseeLifts, type LiftSettings } from '../../../updates/pins/steps/foresee-lifts.ts';
 import { followWithdrawals, mailWithdrawals } from '../../go-back/steps/follow-withdrawals.ts';
 
-export interface FleetCheckSettings extends LiftSettings, SiteCommands {
+export interface FleetCheckSettings extends LiftSettings {
   /** The hypervisors to ask. An empty list means all. */
   readonly hosts: readonly string[];
   /**

@@ -10,14 +10,13 @@ import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { parseServices } from '../../probes/service-probe.ts';
 import { whyOf } from '../../probes/steps/ask-host.ts';
 import type { ClusteredService } from '../clusters/cluster-schema.ts';
-import { hasSiteCommandFor, type SiteCommands } from '../site-recipes.ts';
 import { askRole, askRoleInOutage } from './ask-roles.ts';
 import { askServices } from './ask-services.ts';
 import type { ProbedHost } from './host-role.ts';
 import { ROLES } from './role-list.ts';
 
 /** The options with which a job protects some roles by itself. */
-export interface RoleOptions extends SiteCommands {
+export interface RoleOptions {
   /** The job protects the quorum of these clusters, so their roles are left out. */
   readonly clusters?: Readonly<Record<string, ClusteredService>>;
 }
@@ -42,7 +41,7 @@ export async function assessRoles(
     need.need === 'unclear' ? [] : [{ name, services: need.services ?? [] }],
   );
   const detections = hosts.length === 0 ? [] : await detectRoles(ctx, scope, hosts);
-  const detectionFailure = whyRolesAreUnknown(ctx, detections, options);
+  const detectionFailure = whyRolesAreUnknown(ctx, detections);
   const assess = async (name: string, need: RebootNeed): Promise<RebootNeed> => {
     if (need.need === 'unclear') return need;
     const roles = listRoles(ctx, name, detections).filter(
@@ -52,7 +51,7 @@ export async function assessRoles(
     if (need.need === 'no') return detected;
     if (detectionFailure !== undefined) return { ...detected, blockedByRole: detectionFailure };
     if (roles.length === 0) return need;
-    return { ...need, ...(await askEachRole(ctx, scope, { name, roles }, options)) };
+    return { ...need, ...(await askEachRole(ctx, scope, { name, roles })) };
   };
   const assessed = await mapWithLimit(
     Object.entries(needs),
@@ -83,18 +82,17 @@ export async function whySetCannotBeSpared(
   ctx: Clients,
   scope: CheckScope,
   { hosts, alsoDown }: { readonly hosts: readonly HostOfSet[]; readonly alsoDown: readonly string[] },
-  commands: SiteCommands,
 ): Promise<string[]> {
   const detections = await detectRoles(ctx, scope, hosts);
   const unknown = hosts.find(({ whyUnknown }) => whyUnknown !== undefined)?.whyUnknown;
-  const refusals = [unknown, whyRolesAreUnknown(ctx, detections, commands)];
+  const refusals = [unknown, whyRolesAreUnknown(ctx, detections)];
   for (const { role, labels = new Map<string, string>() } of detections) {
     // Masakari does not need its hosts. It only has to be told in time.
     if (role === 'masakari' || isHandledBySite(ctx, role)) continue;
     const down = [...new Set([...labels.keys(), ...alsoDown])];
     for (const name of labels.keys()) {
       const refusal = await askRoleInOutage(ctx, scope, { name, role }, down);
-      if (refusal === undefined || (refusal.isUnconfigured && hasSiteCommandFor(role, commands))) continue;
+      if (refusal === undefined) continue;
       const way = `Choose fewer hypervisors, or look after that yourself and add ${role} to hostRoles.handledBySite until the outage is over`;
       refusals.push(joinClauses(`${name} cannot be spared`, refusal.why, refusal.isUnconfigured ? '' : way));
       break;
@@ -162,13 +160,8 @@ function listRoles(ctx: Clients, host: string, detections: readonly Detection[])
   });
 }
 
-function whyRolesAreUnknown(
-  ctx: Clients,
-  detections: readonly Detection[],
-  commands: SiteCommands,
-): string | undefined {
-  const isLeftToSite = (role: RoleName) => isHandledBySite(ctx, role) || hasSiteCommandFor(role, commands);
-  return detections.find(({ role, fault }) => fault !== undefined && !isLeftToSite(role))?.fault;
+function whyRolesAreUnknown(ctx: Clients, detections: readonly Detection[]): string | undefined {
+  return detections.find(({ role, fault }) => fault !== undefined && !isHandledBySite(ctx, role))?.fault;
 }
 
 function isHandledBySite({ hostRoles }: Clients, role: RoleName): boolean {
@@ -179,21 +172,12 @@ function isHandledBySite({ hostRoles }: Clients, role: RoleName): boolean {
 async function askEachRole(
   ctx: Clients,
   scope: CheckScope,
-  { name, roles: detected }: { name: string; roles: readonly DetectedRole[] },
-  commands: SiteCommands,
+  { name, roles }: { name: string; roles: readonly DetectedRole[] },
 ): Promise<RoleAssessment> {
-  const roles: DetectedRole[] = [];
   const reasons: string[] = [];
-  for (const role of detected) {
+  for (const role of roles) {
     const refusal = role.leftToSite ? undefined : await askRole(ctx, scope, { name, role: role.name });
-    const blocksDrain = refusal !== undefined && !refusal.isOtherRebooting;
-    const reliesOnSite = blocksDrain && refusal.isUnconfigured && hasSiteCommandFor(role.name, commands);
-    roles.push(reliesOnSite ? { ...role, leftToSite: 'assumed' } : role);
-    if (reliesOnSite)
-      scope.log.warn(
-        `Nightshift cannot check the role ${role.name} of ${name}, and relies on your holdOff or gate command for it. To confirm that, add ${role.name} to hostRoles.handledBySite.`,
-      );
-    else if (blocksDrain) reasons.push(refusal.why);
+    if (refusal !== undefined && !refusal.isOtherRebooting) reasons.push(refusal.why);
   }
   return { roles, blockedByRole: reasons.length > 0 ? joinClauses(...reasons) : undefined };
 }

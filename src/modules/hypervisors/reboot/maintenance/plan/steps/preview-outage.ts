@@ -41,7 +41,7 @@ export async function previewOutage(
   const alsoDown = others
     .filter(({ from, until }) => (from ?? 0) < request.until && request.from < (until ?? Infinity))
     .flatMap((other) => other.hosts);
-  const whys = await whySetCannotBeSpared(ctx, scope, { hosts, alsoDown }, ctx.options);
+  const whys = await whySetCannotBeSpared(ctx, scope, { hosts, alsoDown });
   const refusals = [
     ...forServers.refusals,
     ...whys.map((why) => ({ code: 'cannot-be-spared', why }) as const),

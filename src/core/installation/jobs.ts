@@ -15,6 +15,7 @@ import type { YamlJob } from '../yaml-jobs/yaml-job.ts';
 import { type BrokenJob, standInsFor } from './broken-jobs.ts';
 import { declaredJobs } from './declared-jobs.ts';
 import { adviseOnForeignFile } from './foreign-job-files.ts';
+import { withSiteJobGuards } from './site-job-guards.ts';
 
 export interface JobFolder {
   /** Includes a stand-in for each broken job. */
@@ -66,7 +67,8 @@ async function loadFolder(folder: string, others: Registry<Clients>): Promise<Jo
       ...[...scripts.reasons].map(([name, message]) => ({ name, faults: [{ path: ['jobsDir'], message }] })),
       ...read.flatMap((one) => ('faults' in one ? [one] : [])),
     ];
-    const jobs = [...standInsFor(unreadable), ...scripts.jobs.values(), ...loaded.map(({ job }) => job)];
+    const guarded = scripts.jobs.values().map(withSiteJobGuards);
+    const jobs = [...standInsFor(unreadable), ...guarded, ...loaded.map(({ job }) => job)];
     const callable = new Map([...others, ...toRegistry(jobs)]);
     const badCallers = loaded
       .map(({ job, checkCalls }) => ({ name: job.name, faults: checkCalls(callable) }))

@@ -1,7 +1,18 @@
 /** Bugs in the guards that decide who may start what, and whether a run may change anything. */
 import { mutantsOf } from '../mutant.ts';
 
+const SITE_JOBS = ['test/modules/hypervisors/clients/site-job-guards.test.ts'];
+
 export const PERMISSIONS = [
+  ...mutantsOf('src/core/installation/jobs.ts', SITE_JOBS, [
+    ["a site's job has no guards", '.map(withSiteJobGuards)', ''],
+  ]),
+  ...mutantsOf('src/modules/hypervisors/clients/site-job-guards.ts', SITE_JOBS, [
+    ["a site's job ignores the policy never", 'if (veto !== undefined)', 'if (false)'],
+    ["a site's job ignores a never that names a project", 'cloudForRules(ctx.cloud, rules)', 'ctx.cloud'],
+    ["a site's job ignores a claim", 'if (why !== undefined)', 'if (false)'],
+    ["a site's job moves a server to a claimed host", 'if (target !== undefined)', 'if (false)'],
+  ]),
   ...mutantsOf(
     'src/core/console/parts/scripts.ts',
     ['test/core/console/own-jobs.system.test.ts'],

@@ -182,6 +182,14 @@ export function whyStoppedStays(server: PolicySubject, policy: DrainPolicy): str
     : undefined;
 }
 
+/** Why no job may move or stop the server, whatever its state; undefined unless its drain policy says so. */
+export function whyUntouchable(server: PolicySubject, rules: DrainRules): string | undefined {
+  const stated = preferenceOf(server, { ...LIVE_ONLY, ...rules });
+  return stated && hasVeto(stated)
+    ? describeServerCause(causeOfVeto(server, stated.says)).problem
+    : undefined;
+}
+
 function causeOfVeto({ metadata = {}, tags = [] }: PolicySubject, says: string): ServerCause {
   return { code: 'policy-never', says, isSiteRule: ownPreferenceOf({ metadata, tags }) === undefined };
 }

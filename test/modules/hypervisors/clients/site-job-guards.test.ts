@@ -1,0 +1,116 @@
+/** A site's TypeScript job gets the policy `never` and claims for its calls of `ctx.cloud`. hv2 is claimed during the run. */
+import '../../../../src/use-modules.ts';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import type { Json } from '../../../../src/core/engine/job.ts';
+import { siteJobs } from '../../../../src/core/installation/jobs.ts';
+import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import { fleetFile } from '../../../support/fleet-file.ts';
+import { openRehearsal } from '../../../support/rehearsal.ts';
+
+const JOB = `
+import { defineJob, z } from 'nightshift';
+
+export default defineJob({
+  summary: 'Make calls, and return what became of each',
+  options: z.object({ calls: z.array(z.array(z.any())), isOutsideStep: z.boolean().default(false) }),
+  async run(ctx) {
+    await ctx.sleep('wait', 3_600_000);
+    const outcomes = [];
+    for (const [index, [method, ...args]] of ctx.options.calls.entries()) {
+      const call = () => ctx.cloud[method](...args).then(() => 'done', ({ code, message }) => code + ': ' + message);
+      outcomes.push(await (ctx.options.isOutsideStep ? call() : ctx.step('call ' + index, { effect: 'idempotent' }, call)));
+    }
+    return outcomes;
+  },
+});
+`;
+
+const RULES = { projects: { genomics: 'never' }, classes: [{ class: 'batch', name: '*', drain: 'stop' }] };
+
+async function play(calls: Json[][], options: Record<string, Json> = {}) {
+  const folder = mkdtempDisposableSync(join(tmpdir(), 'site-jobs-'));
+  onTestFinished(() => folder.remove());
+  writeFileSync(join(folder.path, 'own.ts'), JOB);
+  const { job } = (await siteJobs(folder.path)).get('own')!;
+  const fleet = fleetFile({
+    hypervisors: { hv1: {}, hv2: {}, hv3: {} },
+    servers: {
+      web: { hypervisor: 'hv1' },
+      render: { hypervisor: 'hv1', project: 'genomics' },
+      vetoed: { hypervisor: 'hv1' },
+      db: { hypervisor: 'hv2' },
+    },
+  });
+  const site = await openRehearsal({ own: job }, { fleet }, { optionsOf: () => RULES });
+  onTestFinished(() => site.close());
+  const { world } = site.simulator;
+  world.server('vetoed')!.metadata['nightshift:drain'] = 'never';
+  const id = 'own~1';
+  const trigger = { kind: 'cli', by: 'kim' } as const;
+  await site.engine.create({ id, job: 'own', options: { calls, ...options }, trigger, acting: true });
+  await site.pass(MINUTE_MS);
+  const value = { by: 'kim', reason: 'bad memory', since: world.now, until: world.now + DAY_MS };
+  await site.control.setRow({ table: CLAIMS, key: 'hv2', value }, { by: 'kim', why: 'repair' });
+  const { result } = await site.goOn(id);
+  await site.pass(10 * MINUTE_MS);
+  return { outcomes: result as string[], world };
+}
+
+const DISTURBING = ['liveMigrate', 'coldMigrate', 'stop', 'pause', 'unrescue', 'deleteServer'];
+const UNTOUCHED = { vmState: 'active' };
+
+it('disturbs no server with the policy never, whether its project or its owner has set that', async () => {
+  const calls = DISTURBING.flatMap((method) => [
+    [method, 'render'],
+    [method, 'vetoed'],
+  ]);
+
+  const { outcomes, world } = await play(calls);
+
+  expect(outcomes).toEqual(calls.map(() => expect.stringMatching(/^policy-never: /)));
+  expect(outcomes[0]).toBe(
+    'policy-never: cannot migrate render, because it must not be touched under a rule of this site (project genomics: never)',
+  );
+  expect([world.server('render'), world.server('vetoed')]).toMatchObject([UNTOUCHED, UNTOUCHED]);
+});
+
+it('leaves a claimed hypervisor and its servers alone, and sends no server there', async () => {
+  const calls = [
+    ...[...DISTURBING, 'start', 'unpause'].map((method) => [method, 'db']),
+    ['cordon', 'hv2', 'mine'],
+    ['uncordon', 'hv2'],
+    ['liveMigrate', 'web', 'hv2'],
+    ['coldMigrate', 'web', 'hv2'],
+    ['createServer', { hypervisor: 'hv2' }],
+  ];
+
+  const { outcomes, world } = await play(calls);
+
+  expect(outcomes).toEqual(calls.map(() => expect.stringMatching(/^host-held: .*Claimed by kim/)));
+  expect(world.server('db')).toMatchObject(UNTOUCHED);
+});
+
+it('makes every other call, and starts a server with the policy never', async () => {
+  const calls = [
+    ['stop', 'web'],
+    ['start', 'render'],
+    ['cordon', 'hv3', 'mine'],
+    ['uncordon', 'hv3'],
+    ['serversOn', 'hv2'],
+  ];
+
+  const { outcomes, world } = await play(calls);
+
+  expect(outcomes).toEqual(calls.map(() => 'done'));
+  expect(world.server('web')).toMatchObject({ vmState: 'stopped' });
+});
+
+it('refuses a change outside a step, where no claim can be read', async () => {
+  const { outcomes } = await play([['stop', 'db']], { isOutsideStep: true });
+
+  expect(outcomes).toEqual([expect.stringContaining('cannot stop db outside a step')]);
+});

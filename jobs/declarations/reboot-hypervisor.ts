@@ -12,7 +12,7 @@ const Options = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'If the hypervisor has servers that cannot be migrated, disable it until they are deleted or stopped. The daemon then reboots it in the first maintenance window. Otherwise, such a hypervisor is not rebooted',
+      'If the hypervisor has servers that cannot be migrated, disable it until they are deleted or stopped. The daemon then reboots it in the first maintenance window, or at the next scheduled time of the campaign if this job has no window. Otherwise, such a hypervisor is not rebooted',
     ),
   gated: z
     .boolean()

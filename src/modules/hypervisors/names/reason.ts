@@ -135,6 +135,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'new-reply': { readonly servers: readonly { readonly name: string }[] };
   /** It was waiting for its servers. None of them blocks it any more, and its run is about to drain it. */
   readonly 'awaiting-turn': Record<string, never>;
+  /** It would have to wait for the answers of owners, but no question can reach them. */
+  readonly 'no-relay': Record<string, never>;
   /** It would have to wait for its servers, but as many hypervisors as the option `maxWaiting` allows are doing so. */
   readonly 'too-many-waits': { readonly waiting: number; readonly maxWaiting: number };
 }

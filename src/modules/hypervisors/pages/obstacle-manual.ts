@@ -36,6 +36,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/guides/health-checks.md#an-update-takes-a-cpu-feature-away': ['cpu-feature-lost'],
   'docs/guides/gpu-nodes.md#ask-the-owners': [
     'policy-ask',
+    'no-relay',
     'too-many-waits',
     'enabled-during-wait',
     'awaiting-turn',

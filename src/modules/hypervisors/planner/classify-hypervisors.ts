@@ -11,7 +11,7 @@ import { whyServersBlock } from './blocking-servers.ts';
 import { estimateReboot } from './estimate-reboot.ts';
 import type { DrainCheckInput, LeftOutHypervisor, PlannedReboot, PlannedWait } from './reboot-plan.ts';
 import { withServersToNotify } from './reboot-plan.ts';
-import { findWait, planWaitForServers, whyNoSecondWait } from './waits/wait-for-servers.ts';
+import { findWait, planWaitForServers, whyNobodyIsAsked, whyNoSecondWait } from './waits/wait-for-servers.ts';
 import { whyLeftOut, whyNoticeIsPending, whyOwnersRefused } from './why-left-out.ts';
 
 /**
@@ -67,7 +67,8 @@ function findLeftOut(
     whyLeftOut(input, hypervisor, servers) ??
     whyNoSecondWait(input, hypervisor) ??
     notice?.reason ??
-    whyOwnersRefused(input, servers);
+    whyOwnersRefused(input, servers) ??
+    (whyBlocked && whyNobodyIsAsked(input, servers));
   if (reason === undefined) return undefined;
 
   // Servers take longest to clear, so people should not learn of them only when the first reason is gone.

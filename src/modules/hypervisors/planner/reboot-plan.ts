@@ -303,6 +303,8 @@ export interface DrainCheckInput {
   readonly policy: DrainPolicy;
   /** Notice period for stops and cold migrations, and the notices given. Absent if owners are not notified. */
   readonly notice?: KnownNotices | undefined;
+  /** No mail leaves, because the site has neither a relay nor a folder for it. */
+  readonly lacksMail?: boolean | undefined;
   /** Device inventory from Placement, for cold migrations of servers with devices. Without it, Nova alone decides. */
   readonly devices?: readonly DeviceStock[] | undefined;
 }

@@ -1,6 +1,6 @@
 /**
  * Follows the hypervisors that wait for their servers. It starts `check-waits` when a wait has news, a mail is due or the
- * wait is over, and a reboot in the first window once no server blocks a hypervisor any more.
+ * wait is over, and a reboot in the first window or at the next scheduled time once no server blocks a hypervisor any more.
  */
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
@@ -13,6 +13,7 @@ import type { BackgroundContext } from '../../../core/installation/background-wo
 import { CAMPAIGN_JOB, REBOOT_JOB, WAITS_JOB } from '../names/jobs.ts';
 import { longestBootTimeout } from '../options/boot-timeout.ts';
 import { inspectWait } from '../reboot/waits/steps/inspect-wait.ts';
+import { isLeftToSchedule } from '../reboot/waits/turn-without-window.ts';
 import { toWait, type Wait, type WaitScope } from '../reboot/waits/wait-terms.ts';
 import { WAITING_HYPERVISORS } from '../tables/waiting-hypervisors.ts';
 import { findRunInFirstWindow, type ReadyMachines } from './first-window.ts';
@@ -49,7 +50,7 @@ export function waitWatch(installation: Pick<BackgroundContext, 'clientsOf' | 'e
         options: { hypervisors: news.map(({ wait }) => wait.name) },
         trigger: { kind: 'run', by: news[0].wait.row.run },
       };
-    for (const machines of listReady(waits)) {
+    for (const machines of listReady(waits, now)) {
       const run = await findRunInFirstWindow(installation, machines, now);
       if (run !== undefined) yield run;
     }
@@ -75,8 +76,10 @@ export function waitWatch(installation: Pick<BackgroundContext, 'clientsOf' | 'e
   return { what: 'check the hypervisors that wait for their servers', everyMs: MINUTE_MS, findDue };
 }
 
-function listReady(waits: readonly Wait[]): ReadyMachines[] {
-  const ready = waits.filter(({ row }) => row.readySince !== undefined);
+function listReady(waits: readonly Wait[], now: EpochMs): ReadyMachines[] {
+  const ready = waits.filter(
+    ({ site, row }) => row.readySince !== undefined && !isLeftToSchedule(site, row, now),
+  );
   const toRun = (job: string, group: readonly Wait[], only: ReadyMachines['only']): ReadyMachines => ({
     job,
     only,

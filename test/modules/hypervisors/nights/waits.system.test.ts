@@ -48,6 +48,62 @@ it('takes a consent by day, and reboots only that hypervisor in the first window
   ]);
 });
 
+const WEEKLY = '30 22 * * tue';
+const WAITING_STEP = {
+  name: 'reboot',
+  reboot: { wait: true, owners: OWNERS, waitDays: 2, waitPollSeconds: 1800 },
+};
+const WEEKLY_OPTIONS = { owners: OWNERS, rings: [], waitDays: 2, waitPollSeconds: 1800 };
+
+it.each<[string, Record<string, Json>, string?]>([
+  [
+    'a campaign',
+    {
+      'reboot-hypervisors': { armed: true, schedule: WEEKLY, options: { ...WEEKLY_OPTIONS, hosts: ['hv1'] } },
+    },
+  ],
+  [
+    'an operator',
+    {
+      'reboot-hypervisors': { armed: true, schedule: WEEKLY, options: { ...WEEKLY_OPTIONS, hosts: ['hv2'] } },
+      'reboot-hypervisor': { armed: true },
+    },
+    'reboot-hypervisor',
+  ],
+  ['a YAML job', { patch: { armed: true, schedule: WEEKLY } }],
+])(
+  'without a window, a wait that %s has begun ends at the next scheduled time, even after `waitDays`',
+  async (_, jobs, byHand) => {
+    const patch = {
+      summary: 'Patch',
+      targets: { from: 'hypervisors', where: { name: ['hv1'] } },
+      steps: [WAITING_STEP],
+    };
+    const site = await openWithLockedServer({ hosts: 3, jobs, ownJobs: { patch } });
+    await site.pass(HOUR_MS);
+    if (byHand)
+      await site.engine.create({
+        id: `${byHand}~1`,
+        job: byHand,
+        options: { hypervisor: 'hv1', wait: true, owners: OWNERS },
+        trigger: { kind: 'cli', by: 'kim' },
+        acting: true,
+      });
+    await site.pass(HOUR_MS);
+    await site.skip(10 * HOUR_MS);
+
+    const id = (await findAskingRun(site.engine, SERVER))!;
+    await APPROVE_RUN.run({ id, key: SERVER, answer: 'yes', why: 'by phone' }, site.asOperator());
+    await site.pass(2 * HOUR_MS);
+    await site.skip(6 * DAY_MS + 10 * HOUR_MS);
+    expect([site.events('guest stopped'), site.disabled()]).toEqual([[], ['hv1']]);
+    await site.pass(2 * HOUR_MS);
+
+    expect([site.events('guest stopped').length, site.disabled()]).toEqual([1, []]);
+    expect(site.patched()).toContain('hv1');
+  },
+);
+
 it('stops no server in an unscheduled night for a kernel that an emptied hypervisor could boot first', async () => {
   const options = { owners: OWNERS, rings: [], waitPollSeconds: 1800 };
   const campaign = { armed: true, window: 'nightly', schedule: '30 22 * * tue', options };
@@ -249,7 +305,7 @@ it('lets a YAML job wait for the next window if another run has kept its hypervi
   expect([await states(), site.disabled(), site.patched()]).toEqual([['succeeded'], [], ['hv1']]);
 });
 
-it('forecasts no restart that needs a notice, if the site has no mail relay', async () => {
+it('disables no hypervisor for a question, and forecasts no restart that needs a notice, if the site has no mail relay', async () => {
   const campaign = {
     armed: true,
     window: 'nightly',
@@ -264,6 +320,10 @@ it('forecasts no restart that needs a notice, if the site has no mail relay', as
 
   await site.skip(HOUR_MS);
 
+  expect(site.disabled()).toEqual([]);
+  expect((await site.status()).needs).toMatchObject([
+    { headline: 'hv1 is blocked', lines: expect.arrayContaining([expect.stringContaining('Set mail.smtp')]) },
+  ]);
   expect(await site.engine.control.row(FORECASTS, 'reboot-hypervisors')).toMatchObject({
     blocked: 1,
     finishAt: null,

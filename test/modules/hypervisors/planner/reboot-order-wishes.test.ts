@@ -147,6 +147,37 @@ describe('an owner who refuses to have a server stopped', () => {
   });
 });
 
+describe('a hypervisor with a GPU server at a site without a mail relay', () => {
+  const planWith = (owners: object, state: object = {}) =>
+    plan([server('a', 'hv1', { pinned: 'PCI device of class gpu', ...state })], {
+      lacksMail: true,
+      policy: {
+        projects: {},
+        classes: [],
+        allow: { cold: false, stop: false },
+        owners: { ask: true, ...owners },
+      },
+    });
+
+  it.each([
+    ['a question', {}, {}],
+    ['a question without a notice period', { noticeHours: 0 }, {}],
+    ['the notice to an owner who has agreed in advance', { noticeHours: 48 }, wish('stop')],
+  ])('is not disabled for %s', (_, owners, state) => {
+    expect(planWith(owners, state)).toMatchObject({
+      waits: [],
+      held: [{ name: 'hv1', reasons: [{ code: 'no-relay' }, { code: 'servers-block' }] }],
+    });
+  });
+
+  it.each([
+    ['the site waits for such servers to end', { otherwise: 'wait' }, {}],
+    ['its owner has agreed in advance, and needs no notice', { noticeHours: 0 }, wish('stop')],
+  ])('waits if %s', (_, owners, state) => {
+    expect(planWith(owners, state).waits).toMatchObject([{ name: 'hv1' }]);
+  });
+});
+
 it('estimates the drain time of a hypervisor from the migration speed that was measured on it', () => {
   const guests = [server('a', 'hv1', { size: { ramMb: 10_000, diskGb: 0, vcpus: 1 } })];
   const drainSeconds = (measured: RebootPlanInput['measured']) =>

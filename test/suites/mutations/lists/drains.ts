@@ -99,6 +99,14 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/planner/waits/wait-for-servers.ts',
+    ['test/modules/hypervisors/planner/reboot-order-wishes.test.ts'],
+    [
+      ['a hypervisor is disabled for a question that cannot be sent', '!lacksMail ||', 'true ||'],
+      ['a hypervisor is disabled for a notice that cannot be sent', 'owners.noticeHours !== 0 || ', ''],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/obstacles/servers/server-status.ts',
     ['test/modules/hypervisors/obstacles/servers/drain-policy.test.ts'],
     [['a server in ERROR that may run is overlooked', ' && poweredOff === true', '']],

@@ -62,6 +62,19 @@ export const WINDOWS = [
     [['a hypervisor is disabled after the window', 'return tooLate ??', 'return']],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/reboot/waits/turn-without-window.ts',
+    ['test/modules/hypervisors/reboot/waits/turn-without-window.test.ts'],
+    [
+      [
+        'a campaign without a window ends a wait by day',
+        'nextScheduledTurn(site, wait, now) !== undefined',
+        'false',
+      ],
+      ['another job without a window ends a wait by day', '?? now) > now', '?? now) < 0'],
+      ["an operator's wait ignores the times of the campaigns", 'job === REBOOT_JOB &&', 'false &&'],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/watch/first-window.ts',
     ['test/modules/hypervisors/watch/first-window.test.ts'],
     [

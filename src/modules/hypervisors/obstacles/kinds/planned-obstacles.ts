@@ -102,7 +102,18 @@ export const PLANNED_OBSTACLES = {
   'awaiting-turn': {
     label: 'blocked',
     describe: () => 'no server blocks it any more, and it is waiting for its turn',
-    advise: () => byItself('It will be drained in the next maintenance window.'),
+    advise: () =>
+      byItself(
+        'It will be drained in the next maintenance window, or at the next scheduled time if there is no window.',
+      ),
+  },
+  'no-relay': {
+    label: 'blocked',
+    describe: () => 'the owners of its servers could not be asked, because no mail relay was configured',
+    advise: () =>
+      byOperator(
+        'Set mail.smtp, or set mail.folder if you pass the mails on yourself. The next campaign then asks them.',
+      ),
   },
   'too-many-waits': {
     label: 'blocked',

@@ -5,7 +5,8 @@ import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { expectedEndOf, idleDays } from '../../../openstack/fleet/server-lifetimes.ts';
 import type { Reason } from '../../names/reason.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
-import { isAwaited } from '../../obstacles/servers/drain-policy.ts';
+import { hasAgreedInAdvance, isAwaited } from '../../obstacles/servers/drain-policy.ts';
+import { ownerRulesOf } from '../../options/owner-options.ts';
 import { isSameReason, rebootReason } from '../../tables/disable-reason.ts';
 import { failedDrainSinceBoot } from '../../tables/reboots.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
@@ -27,6 +28,22 @@ export function findWait(
 export function whyNoSecondWait(input: DrainCheckInput, hypervisor: Hypervisor): Reason | undefined {
   const known = findWait(input, hypervisor) === undefined ? input.waiting[hypervisor.name] : undefined;
   return known && { code: 'enabled-during-wait', facts: { run: known.run } };
+}
+
+/**
+ * No hypervisor is disabled for a question that cannot be sent. With `otherwise: wait`, it waits for its servers to end
+ * anyway, and an owner who has agreed in advance needs no mail if there is no notice period.
+ */
+export function whyNobodyIsAsked(
+  { lacksMail, policy }: DrainCheckInput,
+  servers: readonly Server[],
+): Reason | undefined {
+  const owners = ownerRulesOf(policy);
+  if (!lacksMail || !owners?.ask || owners.otherwise === 'wait') return undefined;
+  const needsMail = (server: Server) => owners.noticeHours !== 0 || !hasAgreedInAdvance(server, policy);
+  return servers.some((server) => isAwaited(server, policy) && needsMail(server))
+    ? { code: 'no-relay', facts: {} }
+    : undefined;
 }
 
 /**

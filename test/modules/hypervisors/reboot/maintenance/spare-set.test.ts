@@ -24,12 +24,10 @@ async function ask(
   const site = new ConvergedSite();
   arrange(site);
   const { ctx, scope, settings } = callOn(site, [], memoryScope('2027-01-11T12:00:00Z', []).scope);
-  return whySetCannotBeSpared(
-    { ...ctx, hostRoles: { ...settings, handledBySite } },
-    scope,
-    { hosts: await Promise.all(hosts.map((name) => askHostOfSet(ctx, scope, name))), alsoDown },
-    {},
-  );
+  return whySetCannotBeSpared({ ...ctx, hostRoles: { ...settings, handledBySite } }, scope, {
+    hosts: await Promise.all(hosts.map((name) => askHostOfSet(ctx, scope, name))),
+    alsoDown,
+  });
 }
 
 it.each([

@@ -105,6 +105,7 @@ export async function readPlannerInput(
     },
     lost: [...(await table(LOST_SERVERS).all()).keys()],
     notice: await readNoticesSoFar(site.options, scope),
+    lacksMail: ctx.lacksMail,
     devices: await readDevicesIfNeeded(ctx.cloud, fleet.servers, policy),
   };
 }

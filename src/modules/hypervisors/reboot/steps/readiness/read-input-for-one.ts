@@ -61,6 +61,7 @@ export async function readInputForOne(
     policy,
     undrainable: await findAboveCapacity(ctx, scope, { fleet, policy, isWanted: (host) => host === name }),
     notice: await readNoticesSoFar(ctx.options, scope),
+    lacksMail: ctx.lacksMail,
     devices: await readDevicesIfNeeded(ctx.cloud, servers, policy),
   };
 }

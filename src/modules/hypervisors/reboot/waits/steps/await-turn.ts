@@ -8,9 +8,12 @@ import { checkHypervisor } from '../../steps/readiness/check-hypervisor.ts';
 import type { HypervisorCheck, ReadyToDrain } from '../../steps/readiness/check-result.ts';
 import type { RebootWork } from '../../steps/reboot-work.ts';
 import { takeOutOfService } from '../../steps/take-out-of-service.ts';
+import { isBetweenTurns, TURN_MS } from '../turn-without-window.ts';
 import { waitTermsOf } from '../wait-terms.ts';
 
 const TRY_EVERY_MS = 30 * MINUTE_MS;
+/** The longest time between two scheduled runs. The daemon ends a wait that is in vain long before. */
+const SCHEDULE_DAYS = 366;
 
 /** Returns undefined outside the maintenance window. `suffix` sets the steps of a further try apart. */
 export async function checkAfterWait(work: RebootWork, suffix = ''): Promise<HypervisorCheck | undefined> {
@@ -49,18 +52,19 @@ export function isReadyAfterOwnWait(
   return check.kind === 'ready' && check.waitingRun === ctx.runId;
 }
 
-/** Returns false if the wait has been given up instead. */
+/** Without a window, it also waits for the job's next scheduled time. Returns false if the wait has been given up instead. */
 async function waitUntilReady({ ctx, name }: RebootWork, suffix: string): Promise<boolean> {
   const wait = {
     label: `Wait for the servers that cannot leave ${name}`,
     why: `the servers that block ${name} to be deleted or shut down, or for their owners to agree to a restart`,
-    withinMs: (waitTermsOf(ctx.options).days + 1) * DAY_MS,
-    everyMs: ctx.options.waitPollSeconds * 1000,
+    withinMs: (waitTermsOf(ctx.options).days + SCHEDULE_DAYS) * DAY_MS,
+    everyMs: Math.min(ctx.options.waitPollSeconds * 1000, TURN_MS / 2),
   };
-  const end = await ctx.waitUntil(`end of the wait of ${name}${suffix}`, wait, async ({ table }) => {
+  const end = await ctx.waitUntil(`end of the wait of ${name}${suffix}`, wait, async ({ table, now }) => {
     const row = await table(WAITING_HYPERVISORS).get(name);
     if (row?.run !== ctx.runId) return 'over';
-    return row.readySince === undefined ? undefined : 'ready';
+    if (row.readySince === undefined) return undefined;
+    return !ctx.options.outsideWindow && isBetweenTurns(ctx, row, now().getTime()) ? undefined : 'ready';
   });
   return end === 'ready';
 }

@@ -20,6 +20,7 @@ import { rebootReason } from '../../../tables/disable-reason.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
+import { nextScheduledTurn } from '../turn-without-window.ts';
 import type { Wait, WaitScope } from '../wait-terms.ts';
 import { type AwaitedServer, isSomebodyToBeAsked, readConsentStatuses } from './read-consent-statuses.ts';
 import { readUnmovableServers } from './unmovable-servers.ts';
@@ -105,7 +106,7 @@ async function isTimeUp(until: EpochMs, { table, now }: WaitScope): Promise<bool
   return now().getTime() >= Math.max(until, ...ends.filter((end) => end < until + HOUR_MS));
 }
 
-/** Rings, a stop or another obstacle may hold a ready hypervisor back for `waitDays` after its first window, but no claim. */
+/** Rings, a stop or another obstacle may hold a ready hypervisor back for `waitDays` after its first turn, but no claim. */
 async function whyNoTurn(
   { site, name, row }: Wait,
   scope: WaitScope,
@@ -115,8 +116,10 @@ async function whyNoTurn(
   if (claim !== undefined) return asReason('unexplained', `${claim.by} has claimed it`);
   const { waitDays = DEFAULT_WAIT_DAYS } = site.options;
   const [window, readySince] = [site.scheduleOf?.(CAMPAIGN_JOB).window, new Date(row.readySince ?? now)];
-  const from = (window && firstStart(window, readySince, 0)) ?? readySince;
-  if (now < from.getTime() + waitDays * DAY_MS) return undefined;
+  const from =
+    nextScheduledTurn(site, row, readySince.getTime()) ??
+    ((window && firstStart(window, readySince, 0)) ?? readySince).getTime();
+  if (now < from + waitDays * DAY_MS) return undefined;
   const why = `no server was blocking it any more, but no run has rebooted it within ${formatCount(waitDays, 'day')}`;
   return asReason('unexplained', why);
 }

@@ -492,7 +492,9 @@ function listSuites() {
       name: `platforms ${name}`,
       needs: programs,
       ownFiles: new RegExp(
-        readFileSync(path, 'utf8').includes('docs/') ? `${path}|^docs/` : `${path}|${SUDO_RULES}`,
+        /docs\/|CHANGELOG/.test(readFileSync(path, 'utf8'))
+          ? `${path}|^docs/|^CHANGELOG`
+          : `${path}|${SUDO_RULES}`,
       ),
       run: () => platforms([path]),
     })),

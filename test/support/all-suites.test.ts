@@ -88,6 +88,7 @@ it.each([
   ['test/imports.test.ts', false],
   ['test/suites/mutations/lists/roles.ts', false],
   ['docs/concepts.md', false],
+  ['CHANGELOG.md', false],
   ['src/modules/README.md', false],
 ])('knows whether a change to %s concerns the lab', (path, expected) => {
   expect(isDependency(path, /\/lab\/.*\.lab\.ts$/)).toBe(expected);

@@ -7,7 +7,7 @@ export const ROOT = join(import.meta.dirname, '..', '..');
 
 /** Files of tests, lists of mutants and pages. All other files count as shared, because suites import each other's helpers. */
 const UNSHARED =
-  /\.(test|lab|platform|containers)\.ts$|^test\/suites\/mutations\/lists\/|^docs\/|(^|\/)README\.md$/;
+  /\.(test|lab|platform|containers)\.ts$|^test\/suites\/mutations\/lists\/|^docs\/|(^|\/)(README|CHANGELOG)\.md$/;
 
 /**
  * @param {string} path from the root of the project

@@ -4,7 +4,7 @@ import { isMapping } from '../../common/is-mapping.ts';
 import { parseYamlDocuments, parseYamlValue } from '../../common/yaml-documents.ts';
 import { type CommandConversion, environmentOf } from './convert-commands.ts';
 import type { Fields } from './fields.ts';
-import { NotConvertible } from './notes.ts';
+import { NO_PROJECT, NotConvertible } from './notes.ts';
 import { environmentName } from './shell-text.ts';
 import { splitShellWords } from './split-arguments.ts';
 import { IN_COMMAND } from './variables.ts';
@@ -67,6 +67,7 @@ export function convertPlaybook(step: Fields, conversion: CommandConversion): ob
       }),
     ),
   };
+  if (!inventory && conversion.project === undefined) notes.missing.add(NO_PROJECT);
   return {
     ansible: {
       ...(playbook === undefined

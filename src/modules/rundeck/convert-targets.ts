@@ -1,6 +1,6 @@
 /** Conversion of a node filter to `targets`. A filter that cannot be expressed is refused, never approximated. */
 import type { Fields } from './fields.ts';
-import { type ImportNotes, NotConvertible } from './notes.ts';
+import { type ImportNotes, NO_PROJECT, NotConvertible } from './notes.ts';
 import { splitShellWords } from './split-arguments.ts';
 import { IN_COMMAND, type Variables } from './variables.ts';
 
@@ -83,11 +83,11 @@ export function convertTargets(job: Fields, { variables, notes, project }: Targe
     notes.decisions.add('a dot in an exclusion now matches only a literal dot, not any character');
   noteOptions([...terms, ...excluded], variables, notes);
   notes.converted.add('node filter');
-  notes.decisions.add(
-    project === undefined
-      ? "the export does not name the job's project, so the job selects hosts from all inventories; to limit it to the nodes of its project, import it again with --project"
-      : `job exports do not contain nodes; add the project's node file to \`inventories\` under the name ${project}`,
-  );
+  if (project === undefined) notes.missing.add(NO_PROJECT);
+  else
+    notes.decisions.add(
+      `job exports do not contain nodes; add the project's node file to \`inventories\` under the name ${project}`,
+    );
   return {
     from: 'hosts',
     where: { ...(project !== undefined && { inventory: project }), ...where },

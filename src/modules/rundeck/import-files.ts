@@ -40,11 +40,6 @@ export function formatImport(jobs: readonly ImportedJob[], skipped: readonly Ski
     ...jobs.flatMap((job) => [`${toSingleLine(job.original)} → ${fileOf(job)}`, ...formatNotes(job), '']),
     `${formatCount(jobs.length, 'job')}: ${jobs.length - drafts} converted, ${formatCount(drafts, 'draft')}.`,
     ...skipped.map(({ file, why }) => toSingleLine(`${file} was skipped: ${why}`)),
-    ...(jobs.some((job) => job.project === undefined && hasTargets(job))
-      ? [
-          'The project is unknown, so these jobs can run on the hosts of every inventory. If you have several projects, import them again with --project NAME.',
-        ]
-      : []),
   ];
 }
 

@@ -5,6 +5,9 @@ export class NotConvertible extends Error {
   override readonly name = 'NotConvertible';
 }
 
+export const NO_PROJECT =
+  'project: the export does not name it, so the job would select hosts from all inventories; import it again with --project NAME';
+
 export class ImportNotes {
   readonly converted = new Set<string>();
   /** The job runs, but the user should review these notes. */

@@ -10,7 +10,7 @@ const recognizeExport: RecognizeJobFile = ({ file, text }) => {
     ? /<joblist[\s>]/.test(text)
     : text.includes('sequence') && [parseYaml(text).data].flat().some(isRundeckJob);
   if (!isExport) return undefined;
-  return `this is a Rundeck export; convert it with \`nightshift import rundeck ${shellQuote(file)}\`, then move it out of this folder`;
+  return `this is a Rundeck export; convert it with \`nightshift import rundeck ${shellQuote(file)} --project NAME\`, then move it out of this folder`;
 };
 export default recognizeExport;
 

@@ -9,7 +9,7 @@ import { readExport } from '../../../src/modules/rundeck/read-export.ts';
 
 const sample = (format: string) =>
   readFileSync(new URL(`../../samples/rundeck/export.${format}`, import.meta.url), 'utf8');
-const filesOf = (text: string) => importFiles(convertJobs(readExport('export', text), []));
+const filesOf = (text: string) => importFiles(convertJobs(readExport('export', text), [], 'site'));
 const steps = (...commands: object[]) => ({ sequence: { commands } });
 const playbook = (configuration: object) =>
   steps({
@@ -20,6 +20,7 @@ const playbook = (configuration: object) =>
 function convert(...jobs: object[]) {
   const usual = {
     name: 'a',
+    project: 'site',
     options: [{ name: 'x', required: true }, { name: 'flag' }],
     ...steps({ exec: 'true' }),
   };
@@ -27,6 +28,16 @@ function convert(...jobs: object[]) {
     'audit-cloud',
   ]);
 }
+
+it.each([
+  ['a node filter', { nodefilters: { filter: 'tags: db' } }],
+  ['a playbook without an inventory', playbook({})],
+])('writes a job with %s as a draft unless its project is known', (_, job) => {
+  const missing = (project?: string) => [...convert({ ...job, project })[0]!.notes.missing];
+
+  expect(missing()).toEqual([expect.stringContaining('--project')]);
+  expect(missing('site')).toEqual([]);
+});
 
 it('imports YAML, XML and JSON exports to the same files, without copying passwords or tokens', () => {
   const files = filesOf(sample('yaml'));
@@ -64,6 +75,7 @@ it.each([
     from: 'hosts',
     shared: true,
     ...targets,
+    where: { inventory: 'site', ...targets.where },
   });
 });
 
@@ -113,7 +125,7 @@ it.each([
   [steps({ exec: 'echo @option.x@' }), 'only in scripts'],
   [steps({ exec: 'echo {1..${option.x}}' }), 'RD_OPTION_X'],
   [steps({ script: '#!/bin/zsh\nls @option.x@' }), 'RD_OPTION_X'],
-  [steps({ exec: 'echo ${job.project}' }), 'run the import again with --project'],
+  [{ project: undefined, ...steps({ exec: 'echo ${job.project}' }) }, 'run the import again with --project'],
   [{ nodefilters: 'web1' }, 'node filter'],
   [
     { nodefilters: { filter: '.* !name: ${option.x}' }, options: [{ name: 'x', value: 'db.*' }] },

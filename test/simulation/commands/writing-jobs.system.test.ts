@@ -38,7 +38,7 @@ export default {
 });
 
 it('importing Rundeck jobs produces valid settings and jobs whose tests can be run, and overwrites no existing file', async () => {
-  const importing = ['import', 'rundeck', join(SAMPLES, 'export.xml'), '--out', 'new'];
+  const importing = ['import', 'rundeck', join(SAMPLES, 'export.xml'), '--project', 'site', '--out', 'new'];
   expect(await nightshift(...importing)).toMatchObject({ exit: 0 });
   expect(await nightshift(...importing)).toMatchObject({ exit: 2, err: expect.stringContaining('--force') });
   write('secrets/token', 'a-long-token');

@@ -41,7 +41,7 @@ export function defineImport(command: Command): void {
     .option('--out <folder>', 'folder to write the jobs to', 'imported-jobs')
     .option(
       '--project <name>',
-      'the name of the project in Rundeck; its jobs select hosts only from the inventory of that name',
+      'the name of the project in Rundeck; its jobs select hosts only from the inventory of that name. Without it, jobs that select hosts are written as drafts',
     )
     .option('--force', 'replace existing files')
     .action(async (files: string[], _: unknown, self: Command) => {

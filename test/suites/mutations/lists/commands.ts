@@ -5,6 +5,28 @@ const ONE_LOGIN = ['test/core/hosts/one-login.system.test.ts'];
 
 export const COMMANDS = [
   ...mutantsOf(
+    'src/modules/rundeck/convert-targets.ts',
+    ['test/modules/rundeck/convert.test.ts'],
+    [
+      [
+        'an imported job selects hosts from all inventories',
+        'notes.missing.add(NO_PROJECT)',
+        'notes.decisions.add(NO_PROJECT)',
+      ],
+    ],
+  ),
+  ...mutantsOf(
+    'src/modules/rundeck/convert-playbook.ts',
+    ['test/modules/rundeck/convert.test.ts'],
+    [
+      [
+        'an imported playbook runs on all inventories',
+        'notes.missing.add(NO_PROJECT)',
+        'notes.decisions.add(NO_PROJECT)',
+      ],
+    ],
+  ),
+  ...mutantsOf(
     'src/core/hosts/ssh/ssh.ts',
     ['test/core/hosts/ssh/ssh.test.ts'],
     [['a command without an answer counts as refused', 'if (hasOpenSession(connection))', 'if (true)']],

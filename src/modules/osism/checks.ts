@@ -29,6 +29,9 @@ type PlayCheck = {
   readonly unchecked?: string;
 };
 
+/** The actions after which a service runs with its new configuration. */
+const DEPLOYING = ['upgrade', 'deploy', 'reconfigure'];
+
 const NO_ROLES = '`osism apply` lists no roles (is OSISM locked?)';
 const NO_REPOSITORY = `${REPOSITORY} cannot be read`;
 const NO_QUEUE_RESULT = '`osism migrate rabbitmq3to4 check` gave no result';
@@ -69,6 +72,17 @@ export function compareWithSurvey(commands: readonly OsismCommand[], survey: Sur
 
 export function dependsOnQueues({ name, when }: OsismCommand): boolean {
   return name === 'upgrade rabbitmq' || when === 'rabbitmq-migration';
+}
+
+/** A service uses its old queues until its play has succeeded. `earlier` are the commands of the run that have. */
+export function whyQueuesStay({ argv }: OsismCommand, earlier: readonly OsismCommand[]): string | undefined {
+  const [, services] = /\bmigrate rabbitmq3to4 delete(?: |$)(.*)/.exec(argv.join(' ')) ?? [];
+  if (services === undefined) return undefined;
+  const plays = services
+    .split(' ')
+    .flatMap((role) => [role, ...DEPLOYING.map((action) => `${action} ${role}`)]);
+  if (earlier.some(({ name, role }) => role !== undefined && plays.includes(name))) return undefined;
+  return 'this run does not upgrade the service first, so its old queues may still be in use';
 }
 
 /** These commands run outside OSISM's workers, so they cannot use the password that the workers hold. */

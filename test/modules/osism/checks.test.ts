@@ -1,6 +1,6 @@
 /** Checks before an OSISM upgrade: commands against the manager, and advisories against image tags. */
 import { expect, it } from 'vitest';
-import { compareWithSurvey, prepare } from '../../../src/modules/osism/checks.ts';
+import { compareWithSurvey, prepare, whyQueuesStay } from '../../../src/modules/osism/checks.ts';
 import { formatTags, parseFixedTags, whyNotFixed } from '../../../src/modules/osism/fix.ts';
 import { buildCommand } from '../../../src/modules/osism/osism.ts';
 import {
@@ -189,4 +189,20 @@ it.each<[string, string, string, string, readonly string[]]>([
   const reasons = parseFixedTags(advisory).map((tag) => whyNotFixed(tag, survey) ?? '');
 
   expect(reasons.join().match(/(?<=`)\w+: [^`]+/g) ?? []).toEqual(lines);
+});
+
+it.each<[string, Parameters<typeof buildCommand>[0][], boolean]>([
+  ['delete nova', [{ apply: 'nova', action: 'upgrade' }], true],
+  ['delete nova', [{ apply: 'nova', action: 'reconfigure' }], true],
+  ['delete nova', [{ apply: 'neutron', action: 'upgrade' }], false],
+  ['delete nova', [{ apply: 'nova', action: 'config' }], false],
+  ['delete', [{ apply: 'nova', action: 'upgrade' }], false],
+  ['prepare', [], true],
+])('decides whether the RabbitMQ command `%s` may run after %j', (words, earlier, mayRun) => {
+  const command = buildCommand({
+    name: 'queues',
+    run: ['osism', 'migrate', 'rabbitmq3to4', ...words.split(' ')],
+  });
+
+  expect(whyQueuesStay(command, earlier.map(buildCommand)) === undefined).toBe(mayRun);
 });

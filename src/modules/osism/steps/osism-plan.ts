@@ -8,7 +8,7 @@ import { formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
 import { withFailureHeadline } from '../../../core/steps/failure-headline.ts';
-import { type Comparison, compareWithSurvey, prepare } from '../checks.ts';
+import { type Comparison, compareWithSurvey, prepare, whyQueuesStay } from '../checks.ts';
 import type { OsismCommand, OsismPlan } from '../osism.ts';
 import type { OsismSettings } from '../osism-options.ts';
 import type { Survey } from '../survey.ts';
@@ -29,6 +29,10 @@ export function checkOsismPlan({ manager, commands, notes }: OsismPlan, survey: 
     const names = formatList(group.map(({ name }) => name));
     return why ? joinClauses(`${names} will be skipped unless the configuration changes`, why) : [];
   });
+  const keptQueues = commands.flatMap((command, index) => {
+    const why = skipReasons[index] ? undefined : whyQueuesStay(command, commands.slice(0, index));
+    return why === undefined ? [] : joinClauses(`${command.name} will be skipped`, why);
+  });
   return {
     manager,
     commands: prepare(commands, survey),
@@ -37,6 +41,7 @@ export function checkOsismPlan({ manager, commands, notes }: OsismPlan, survey: 
       ...warnings.map((why) => joinClauses(WARNING, why)),
       ...unchecked.map((what) => `Could not check ${what}`),
       ...skipNotes,
+      ...keptQueues,
       ...notes,
     ],
   };
@@ -77,7 +82,8 @@ export async function runPlan(
         remainingCommands.map((remaining, position) => [remaining, reasons[position]]),
       );
     }
-    const why = skipReasonByCommand.get(command);
+    const why =
+      skipReasonByCommand.get(command) ?? (ctx.hasBegun(key) ? undefined : whyQueuesStay(command, done));
     if (why) {
       ctx.note({ subject: `command ${command.name}`, verdict: 'skipped', why });
     } else {

@@ -1,10 +1,13 @@
 /** An OSISM upgrade on a fake manager starts only when it may, stops at a failure, and resumes there. */
 // @module-tag slow
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import type { Host } from '../../../../src/core/hosts/host.ts';
+import { OsismSequenceSchema } from '../../../../src/modules/osism/osism.ts';
 import { hypervisor, server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
 import { FakeCloud } from '../../../support/fake-cloud.ts';
@@ -178,4 +181,26 @@ it('an OSISM upgrade that leaves a server in ERROR fails, and succeeds when it i
   Object.assign(cloud.servers.get('a')!, { status: 'ACTIVE' });
   await engine.engine.control.resume(id, KIM);
   expect(await workUntil(engine, id, hasEnded)).toMatchObject({ state: 'succeeded' });
+});
+
+it('keeps the old queues of a service whose play the option `from` has left out', {
+  tags: 'quick',
+}, async () => {
+  const services = ['keystone', 'nova'];
+  const commands = [
+    ...services.map((apply) => ({ apply, action: 'upgrade' })),
+    ...services.map((name) => ({
+      name: `${name}-queues`,
+      run: ['osism', 'migrate', 'rabbitmq3to4', 'delete', name],
+    })),
+  ];
+  const osism = { manager: 'manager1', sequence: async () => OsismSequenceSchema.parse({ commands }) };
+  writeFileSync(join(manager.sshd.dir, 'state/queues'), 'required');
+
+  const { report } = await play({ from: 'nova' }, { osism, acting: false });
+  expect(sectionItems(report, 'notes')).toContainEqual(
+    expect.stringMatching(/^keystone-queues will be skipped/),
+  );
+  expect(await play({ from: 'nova' }, { osism })).toMatchObject({ state: 'succeeded' });
+  expect(manager.told).toEqual(['apply -a upgrade nova', 'migrate rabbitmq3to4 delete nova']);
 });

@@ -6,7 +6,7 @@ import { UpdateOptions } from '../../src/modules/ai-factory/update/update-option
 export default declareJob({
   title: 'Update AI Factory',
   summary: 'Update AI Factory to a new release, one component at a time',
-  version: 4,
+  version: 5,
   options: UpdateOptions,
   layout: {
     common: ['backup', 'provision'],

@@ -73,6 +73,7 @@ const KEPT_LINES = 20;
 /** Lines kept for `classify` to search. */
 const MAX_LINES = 100_000;
 const QUOTED_LINES = 3;
+const POSTPONED = 'postponed';
 
 /** The functions of a step that runs a command and verifies its outcome. */
 interface RemoteStep {
@@ -92,11 +93,21 @@ export async function runRemotely(
   key: string,
   command: RemoteCommand,
 ): Promise<readonly string[]> {
+  return (await runRemotelyUnless(ctx, key, command, async () => false)) ?? [];
+}
+
+/** Like `runRemotely`, but the step ends with null instead of starting the command if `isPostponed` says so. */
+export async function runRemotelyUnless(
+  ctx: Context<unknown>,
+  key: string,
+  command: RemoteCommand,
+  isPostponed: (scope: StepScope) => Promise<boolean>,
+): Promise<readonly string[] | null> {
   const { host, argv, called, label, phase, disruptive = true } = command;
   const { act, ...recoveryOptions } = remoteStep(ctx, command);
   const timeoutMs = timeFor(command);
   // A person who decides that it took effect provides no value, hence the undefined.
-  const lines = await ctx.step<readonly string[] | undefined>(
+  const lines = await ctx.step<readonly string[] | typeof POSTPONED | undefined>(
     key,
     {
       label,
@@ -112,9 +123,9 @@ export async function runRemotely(
       retry: { tries: 1 },
       ...recoveryOptions,
     },
-    act,
+    async (scope) => ((await isPostponed(scope)) ? POSTPONED : act(scope)),
   );
-  return lines ?? [];
+  return lines === POSTPONED ? null : (lines ?? []);
 }
 
 /** Returns the time limit of a step that runs the command, in ms. */

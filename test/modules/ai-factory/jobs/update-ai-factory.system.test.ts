@@ -440,16 +440,33 @@ describe('when no daemon is running until after the maintenance window', () => {
     ['make ready for openstack', '--bootstrap --tags docker-registry', 0],
     ['openstack 1: platform-setup.sh --bootstrap --tags docker-registry', '--upgrade', 1],
   ])(
-    'if the maintenance window closes during the step "%s", starts no further command until an operator resumes the run',
+    'if the maintenance window closes during the step "%s", starts no further command until the run is resumed and the window opens',
     async (step, next, done) => {
       const { site, run } = await deadAfter(step);
 
       expect(run.error).toContain(`${next}\` on bastion was not started. Outside the window nightly`);
       expect(site.machine.commands()).toEqual(UPGRADE.slice(0, done));
-      expect((await site.resume(run.id)).state).toBe('succeeded');
+      const engine = await site.engine();
+      await engine.control.resume(run.id, { by: 'kim', why: 'go on' });
+      expect(await engine.work(run.id)).toBe('waiting');
+      expect(site.machine.commands()).toEqual(UPGRADE.slice(0, done));
+      site.now = new Date('2026-11-25T22:00:00Z');
+      expect((await site.finish(run.id)).state).toBe('succeeded');
       expect(site.machine.commands().slice(0, 3)).toEqual([...UPGRADE, '3.0.0 --check']);
     },
   );
+
+  it('a resumed run goes on outside the maintenance window if the component fails its checks', async () => {
+    const { site, run } = await deadAfter(
+      'openstack 1: platform-setup.sh --bootstrap --tags docker-registry',
+    );
+    const { now } = site;
+    site.machine.write('bin/openstack', '#!/bin/sh\nexit 1\n', 0o755);
+
+    await site.resume(run.id);
+
+    expect([site.machine.commands().slice(0, 2), site.now]).toEqual([UPGRADE, now]);
+  });
 
   it('checks an updated component even if the maintenance window has closed', async () => {
     const { site, run } = await deadAfter('openstack 2: platform-setup.sh --upgrade');

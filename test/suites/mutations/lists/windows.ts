@@ -6,6 +6,22 @@ const CAMPAIGN_LOOKS = 'test/modules/hypervisors/jobs/campaign-second-looks.test
 
 export const WINDOWS = [
   ...mutantsOf(
+    'src/modules/ai-factory/steps/update-part.ts',
+    ['test/modules/ai-factory/jobs/update-ai-factory.system.test.ts'],
+    [
+      [
+        'a resumed run updates a healthy component outside the window',
+        'scope.resumed && whyLate(scope) !== undefined',
+        'false',
+      ],
+      [
+        'a component that is down waits for the window',
+        'signal: scope.signal })) === undefined',
+        'signal: scope.signal })) !== null',
+      ],
+    ],
+  ),
+  ...mutantsOf(
     'src/common/time/window.ts',
     ['test/common/time/window.test.ts'],
     [

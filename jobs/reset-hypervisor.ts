@@ -89,7 +89,7 @@ async function preview(ctx: Ctx, name: string, run: string): Promise<Pick<Report
       if (checked.kind === 'refused')
         return { headline: `${name} would not be reset. ${asSentence(checked.why)}`, code: REFUSED };
       return {
-        headline: `${name} would be reset: it is empty, it is not responding, and its power is ${checked.power}.`,
+        headline: `${name} would be reset: it has no running servers, it is not responding, and its power is ${checked.power}.`,
       };
     },
   );

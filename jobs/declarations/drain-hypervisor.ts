@@ -6,13 +6,13 @@ import { MaintenanceOptions } from '../../src/modules/hypervisors/options/mainte
 
 export default declareJob({
   summary: 'Drain hypervisors for maintenance, and enable them again afterwards',
-  version: 7,
+  version: 8,
   selectsArmedTargets: true,
   options: MaintenanceOptions,
   layout: {
     common: ['from', 'until', 'stopServers', 'moveStopped'],
     subjects: {
-      'During the maintenance': ['commands', 'remindMinutes'],
+      'During the maintenance': ['commands', 'erases', 'remindMinutes'],
       Overrides: ['takeOver', 'ignoreLimits', 'outsideWindow'],
       'Set by the daemon': ['maintenance'],
     },

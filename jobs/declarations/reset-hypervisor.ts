@@ -13,7 +13,7 @@ const Options = z.strictObject({
 
 export default declareJob({
   summary: 'Use the BMC to reset a hypervisor that did not come back from a reboot',
-  version: 7,
+  version: 8,
   selectsArmedTargets: true,
   options: Options,
 });

@@ -1,7 +1,7 @@
 /** Dry run of a YAML job: lists its targets, which steps each needs, and every command. Changes nothing. */
 
-import { formatCount } from '../../common/format.ts';
-import { joinClauses } from '../../common/text/sentence.ts';
+import { formatCount, formatList } from '../../common/format.ts';
+import { asSentence, joinClauses } from '../../common/text/sentence.ts';
 import type { Context } from '../context.ts';
 import type { ReportSection, StructuredReport } from '../reports/report.ts';
 import { createSheet } from '../reports/sheet.ts';
@@ -12,6 +12,8 @@ import { formatCondition, whyUnmet } from './expectation.ts';
 import { earlyCleanupWarnings, onlyMailsOwners, phasesOf, stepsBeforeCleanup } from './phases.ts';
 import { type StepEnvironment, whyNotNeeded } from './run-step.ts';
 import { stepKey } from './step-key.ts';
+import { placeOf } from './steps/step-place.ts';
+import { isFailure, type StepPreview } from './steps/step-type.ts';
 import { chosenHosts } from './targets/select-targets.ts';
 import { skippedSection } from './targets/target-report.ts';
 import {
@@ -30,6 +32,8 @@ interface TargetPlan {
   readonly needed: readonly string[];
   /** Steps that would not run, and why. */
   readonly skipped: readonly string[];
+  /** What the needed steps say that they would do, by label. */
+  readonly previews: ReadonlyMap<string, StepPreview>;
 }
 
 interface Preview {
@@ -80,6 +84,7 @@ export async function dryRun(
   const sections = [
     { key: 'remarks', items: warnings.map((text) => ({ text })) },
     skippedSection(chosen.held),
+    ...previewSections(definition.steps, planned),
     ...Object.entries(stepsInOrder(definition, chosen)).flatMap(([title, steps]) =>
       stepSections(title, steps, values),
     ),
@@ -88,6 +93,7 @@ export async function dryRun(
   const isLimited = (chosenHosts(definition.options, ctx.options) ?? []).length > 0;
   const headline = [
     writeHeadline(definition, { planned, chosen, values, isLimited }),
+    ...describeRefusals(definition.steps, planned),
     ...mails.map((mail) => mail.headline),
   ].join(' ');
   const sheet = createSheet(
@@ -129,13 +135,19 @@ async function planTarget(
   const values = withTargetValues(environment.values, target);
   const needed: string[] = [];
   const skipped: string[] = [];
+  const previews = new Map<string, StepPreview>();
+  const need = async (step: YamlStep, remark = ''): Promise<void> => {
+    needed.push(step.label + remark);
+    const preview = await previewStep(step, { ...environment, values, target });
+    if (preview !== undefined) previews.set(step.label, preview);
+  };
   for (const step of steps.filter(({ each }) => each)) {
     const { when, on, action } = step;
     const unknownName = namesInTemplates([when, action.unless && [action.unless, on]]).find(
       (name) => !values.has(name),
     );
     if (unknownName !== undefined) {
-      needed.push(`${step.label} (depends on ${unknownName})`);
+      await need(step, ` (depends on ${unknownName})`);
       continue;
     }
     const check = await tryStep(() => whyNotNeeded(step, { ...environment, values, target }));
@@ -143,10 +155,42 @@ async function planTarget(
       skipped.push(
         joinClauses(`${step.label}: could not check whether the step is needed`, check.error.message),
       );
-    else if (check.value === undefined) needed.push(step.label);
+    else if (check.value === undefined) await need(step);
     else skipped.push(`${step.label}: ${check.value}`);
   }
-  return { name: target.name, needed, skipped };
+  return { name: target.name, needed, skipped, previews };
+}
+
+async function previewStep(step: YamlStep, environment: StepEnvironment): Promise<StepPreview | undefined> {
+  const { label, action } = step;
+  if (action.preview === undefined) return undefined;
+  const key = stepKey(label, environment.target?.name);
+  try {
+    return await action.preview({ ...environment, ...placeOf(step, environment), key, wanted: [] });
+  } catch (error) {
+    if (!isFailure(error)) throw error;
+    return {
+      text: asSentence(joinClauses('the step could not be previewed', error.message)),
+      isRefused: false,
+    };
+  }
+}
+
+function previewSections(steps: readonly YamlStep[], planned: readonly TargetPlan[]): ReportSection[] {
+  return steps.flatMap(({ label }) => {
+    const items = planned.flatMap(({ name, previews }) => {
+      const preview = previews.get(label);
+      return preview === undefined ? [] : { subject: name, text: preview.text };
+    });
+    return items.length === 0 ? [] : { key: `preview-${label}`, title: `What ${label} would do`, items };
+  });
+}
+
+function describeRefusals(steps: readonly YamlStep[], planned: readonly TargetPlan[]): string[] {
+  return steps.flatMap(({ label }) => {
+    const names = planned.filter(({ previews }) => previews.get(label)?.isRefused).map(({ name }) => name);
+    return names.length === 0 ? [] : `The step ${label} would be refused on ${formatList(names, 3)}.`;
+  });
 }
 
 function writeHeadline(definition: Definition, { planned, chosen, values, isLimited }: Preview): string {

@@ -28,6 +28,7 @@ import { COMMANDS } from './lists/commands.ts';
 import { CPU_GUARDS } from './lists/cpus.ts';
 import { DATES } from './lists/dates.ts';
 import { DRAINS } from './lists/drains.ts';
+import { ERASING } from './lists/erasing.ts';
 import { FENCING } from './lists/fencing.ts';
 import { HARM_GUARDS } from './lists/harm.ts';
 import { HEALTH } from './lists/health.ts';
@@ -66,6 +67,7 @@ const LISTS = {
   notices: NOTICES,
   owners: OWNERS,
   fencing: FENCING,
+  erasing: ERASING,
 };
 const NOT_COPIED = new Set(['.git', 'node_modules', 'var']);
 

@@ -27,7 +27,7 @@ export async function provisionNode(
   { bundle, reason }: { readonly bundle: DeliveredBundle; readonly reason: string },
 ): Promise<void> {
   const { provision, envFile, outsideWindow } = ctx.options;
-  const { run, verify, withinMinutes } = provision!;
+  const { run, verify, keeps, withinMinutes } = provision!;
   const {
     id,
     state,
@@ -35,8 +35,8 @@ export async function provisionNode(
   } = await ctx.call(node, DRAIN_JOB, {
     hypervisor: node,
     reason,
-    // Provisioning erases the disks of the node.
     moveStopped: true,
+    erases: { keeps },
     outsideWindow,
     commands: [
       { run: inRelease({ bundle, envFile }, forNode(run, node)), on: bundle.host, withinMinutes },

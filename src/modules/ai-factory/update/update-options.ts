@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import type { RecordOf } from '../../../common/record-type.ts';
+import { KeptServices } from '../../hypervisors/options/maintenance-options.ts';
 
 const Command = z.array(z.string().min(1)).min(1);
 
@@ -29,6 +30,7 @@ export const UpdateOptions = z.strictObject({
       verify: Command.describe(
         'A command that exits with 0 if the node is running the new operating system. It runs on the node',
       ),
+      keeps: KeptServices,
       withinMinutes: z
         .number()
         .positive()

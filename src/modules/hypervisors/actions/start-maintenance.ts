@@ -38,7 +38,7 @@ const DrainBody = z.strictObject({
     .array(z.string().min(1))
     .optional()
     .describe(
-      'Shell commands to run on the hypervisor once it is empty. If no end time is set, the hypervisor is enabled after the last command',
+      'Shell commands to run on the hypervisor after the drain. If no end time is set, the hypervisor is enabled after the last command',
     ),
   stopServers: switchFor('stopServers'),
   moveStopped: switchFor('moveStopped'),

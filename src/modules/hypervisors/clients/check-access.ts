@@ -1,15 +1,18 @@
 /** For `check-config --connect`: where a hypervisor keeps libvirt, its next kernel, and which sudo rules its SSH user lacks. Only reads. */
 
 import { formatCount } from '../../../common/format.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { type Connection, runCheck, skipped } from '../../../core/connections/check.ts';
 import type { Host } from '../../../core/hosts/host.ts';
 import { parseNextKernel, sudoCommandOf } from '../machine/next-boot/next-kernel.ts';
 import { followGrubbyCommand, GRUBBY_IS_IGNORED } from '../machine/next-boot/pin-commands.ts';
+import { askDefinedDomains, type DefinedDomains } from '../machine/probes/defined-domains.ts';
 import { findMissingRule, guestEndProbe } from '../machine/probes/guest-end.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../machine/probes/host-guests.ts';
 import { LIBVIRT_PLACES } from '../machine/probes/libvirt-places.ts';
 import { needProbe } from '../machine/probes/reboot-need.ts';
 import type { SudoAnswer } from '../machine/probes/sudo-rules.ts';
+import { describeNoAccess } from '../names/data-finding.ts';
 import { ASK_BOOT_LOADER } from '../options/need-options.ts';
 import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../options/reboot-options.ts';
 import type { SiteRules } from '../options/site-rules.ts';
@@ -21,6 +24,12 @@ export interface HypervisorLogin {
   readonly user: string;
   readonly host: Host;
   readonly options: SiteRules;
+}
+
+/** What Nightshift can do without. */
+interface LibvirtGaps {
+  readonly lacksLogs: boolean;
+  readonly all: DefinedDomains;
 }
 
 const COMMAND_MS = 30_000;
@@ -45,13 +54,17 @@ async function checkGuests(login: HypervisorLogin): Promise<Connection[]> {
   const fix = 'Check that libvirt is running, and that the SSH user can see all processes in /proc.';
   const whenSlow = `libvirt is probably hanging. Check whether it answers \`virsh list\` on ${name}.`;
   // `runCheck` keeps only a sentence or an error, so the check passes its other results out through this object.
-  const captured: { guests?: HostGuests; sudoAdvice?: string } = {};
+  const captured: { guests?: HostGuests; sudoAdvice?: string } & Partial<LibvirtGaps> = {};
   const checked = await runCheck({ name: 'guests', ...LOGGED_IN_TARGET, fix, whenSlow }, async (signal) => {
     const guests = parseHostGuests(await host.run(probe, { signal, timeoutMs: COMMAND_MS }));
     captured.guests = guests;
     const logRule = findMissingRule(await host.run(guestEndProbe('none'), { signal, timeoutMs: COMMAND_MS }));
     const listRules = guests.needsSudoRule && guests.place ? LIBVIRT_PLACES[guests.place].sudo : [];
-    const commands = logRule === undefined ? listRules : [...listRules, logRule];
+    const all = await askDefinedDomains((argv) => host.run(argv, { signal, timeoutMs: COMMAND_MS }), options);
+    Object.assign(captured, { lacksLogs: logRule !== undefined, all });
+    const lacksAllRule = all.kind === 'no-access' && all.lacks === 'sudo-rule';
+    const allRules = lacksAllRule && guests.place ? LIBVIRT_PLACES[guests.place].all.sudo : [];
+    const commands = [...listRules, ...allRules, ...(logRule === undefined ? [] : [logRule])];
     if (commands.length > 0)
       captured.sudoAdvice = howToAllow(
         login,
@@ -62,20 +75,31 @@ async function checkGuests(login: HypervisorLogin): Promise<Connection[]> {
   });
   const { guests, sudoAdvice } = captured;
   if (!guests?.known) return [{ ...checked, fix: sudoAdvice ?? checked.fix }];
-  return [checked, describeLibvirt(guests, sudoAdvice)];
+  return [checked, describeLibvirt(guests, sudoAdvice, captured)];
 }
 
 /** It is no failure if libvirt cannot be asked, because reboots work without it. */
 function describeLibvirt(
   { place, notAsked: whyNotAsked }: Extract<HostGuests, { known: true }>,
   sudoAdvice: string | undefined,
+  { lacksLogs, all }: Partial<LibvirtGaps>,
 ): Connection {
   if (whyNotAsked === undefined) {
     const where =
       place === undefined ? 'through the command in the option listDomains' : LIBVIRT_PLACES[place].where;
-    if (sudoAdvice === undefined) return { name: 'libvirt', result: 'ok', detail: `responds ${where}` };
-    const detail = `responds ${where}, but its logs cannot be read, so a guest that shuts itself down may count as lost`;
-    return { name: 'libvirt', result: 'ok', detail, fix: sudoAdvice };
+    const gaps = [
+      lacksLogs && 'its logs cannot be read, so a guest that shuts itself down may count as lost',
+      all?.kind !== 'listed' &&
+        'its stopped domains cannot be listed, so the host cannot be shown to hold no data',
+    ].filter((gap) => gap !== false && gap !== undefined);
+    if (gaps.length === 0) return { name: 'libvirt', result: 'ok', detail: `responds ${where}` };
+    const fixes = [
+      all?.kind === 'no-answer' && asSentence(all.why),
+      all?.kind === 'no-access' && all.lacks === 'command' && asSentence(describeNoAccess(all)),
+      sudoAdvice,
+    ];
+    const detail = `responds ${where}, but ${gaps.join(', and ')}`;
+    return { name: 'libvirt', result: 'ok', detail, fix: fixes.filter(Boolean).join(' ') };
   }
   return {
     ...skipped('libvirt', `${whyNotAsked}, so guests are counted by their QEMU processes only`),
@@ -163,6 +187,6 @@ async function checkWithAdvice(
 }
 
 export function howToAllow({ user }: HypervisorLogin, answers: readonly SudoAnswer[]): string {
-  const rules = answers.map(({ rule }) => rule).join(', ');
+  const rules = [...new Set(answers.map(({ rule }) => rule))].join(', ');
   return `Add this line to /etc/sudoers.d/nightshift on each hypervisor: ${user} ALL=(root) NOPASSWD: ${rules}`;
 }

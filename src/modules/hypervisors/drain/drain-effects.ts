@@ -13,7 +13,7 @@ export type DrainEffect = {
   readonly effect: string;
 };
 
-const EFFECTS = {
+export const EFFECTS = {
   live: 'is live-migrated',
   cold: 'is shut down, migrated and started',
   stop: 'is stopped until the hypervisor is back in service',

@@ -43,6 +43,7 @@ const OPTION_KINDS = {
   bootFiles: 'rule',
   bootFreeMb: 'rule',
   listDomains: 'rule',
+  listAllDomains: 'rule',
   reboot: 'rule',
   stopWithinSeconds: 'rule',
   backWithinMinutes: 'rule',

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { DEADLINE_FORMATS, FROM_FORMATS } from '../../../common/time/parse-deadline.ts';
 import type { Context } from '../../../core/context.ts';
+import { SERVICE_PROCESSES } from '../names/service-processes.ts';
 import { Template } from './option-schemas.ts';
 import { rebootSettings } from './reboot-options.ts';
 import { longSiteCommand } from './site-command.ts';
@@ -12,6 +13,13 @@ import type { HypervisorRules } from './site-rules.ts';
 const Command = longSiteCommand(z.string()).extend({
   on: Template.default('{{ hypervisor }}').describe('The host on which the command runs'),
 });
+
+export const KeptServices = z
+  .array(z.enum(SERVICE_PROCESSES))
+  .default([])
+  .describe(
+    'Services whose data the command leaves intact, such as [ceph-osd]. A host that runs any other of these services is not erased',
+  );
 
 export const MaintenanceOptions = z.strictObject({
   hypervisor: z
@@ -46,7 +54,7 @@ export const MaintenanceOptions = z.strictObject({
     .array(Command)
     .default([])
     .describe(
-      'Commands to run once the hypervisor is empty, such as [{ run: [fwupdmgr, update], withinMinutes: 30 }]. You can use the placeholders {{ hypervisor }} and {{ shortname }}',
+      'Commands to run after the drain, such as [{ run: [fwupdmgr, update], withinMinutes: 30 }]. You can use the placeholders {{ hypervisor }} and {{ shortname }}',
     ),
   remindMinutes: z
     .number()
@@ -63,9 +71,15 @@ export const MaintenanceOptions = z.strictObject({
     ),
   moveStopped: z
     .boolean()
-    .default(false)
+    .optional()
     .describe(
-      'Also move stopped servers off the hypervisor, by cold migration. The drain is refused if any server would remain on the hypervisor',
+      'Also move stopped servers off the hypervisor, by cold migration. The drain is refused if any server would remain on the hypervisor. By default, they stay. A job or a schedule with `commands` must then say `false`, or its drain is refused',
+    ),
+  erases: z
+    .strictObject({ keeps: KeptServices })
+    .optional()
+    .describe(
+      'Says that the first command erases the disks. The drain is then refused unless the hypervisor is shown to hold no data. It needs `moveStopped`',
     ),
   takeOver: z
     .boolean()

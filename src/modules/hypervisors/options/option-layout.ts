@@ -40,6 +40,7 @@ export const SHARED_LAYOUT = {
       'monitor',
       'watchSeconds',
       'listDomains',
+      'listAllDomains',
     ],
     'Where servers go': [
       'avoid',
@@ -90,6 +91,7 @@ export const SHARED_LAYOUT = {
     migrateAtMostSeconds: 'Longest migration timeout (seconds)',
     mostRewrites: 'Maximum number of memory copies',
     listDomains: 'Command that lists guests',
+    listAllDomains: 'Command that also lists stopped guests',
     avoid: 'Targets to avoid',
     makeRoom: 'Other servers that may move to make room',
     cpuDirection: 'Check CPU features of targets',

@@ -27,6 +27,13 @@ export const rebootSettings = {
     .describe(
       'Shell command that runs on the host and prints the active libvirt domains. By default, Nightshift looks for libvirt on the host, in containers, in a snap and in a Kubernetes pod',
     ),
+  listAllDomains: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(
+      'Shell command that runs on the host and prints all libvirt domains, including stopped ones. Set it if you have set listDomains',
+    ),
   reboot: z.string().default(REBOOT_COMMAND).describe('Shell command that runs on the host and reboots it'),
   gate: healthCheckSettings,
   ...drainSettings,

@@ -26,7 +26,7 @@ export interface Fingerprints {
 type Conclusion = 'need' | 'plan' | 'forecast';
 
 /** These options change none of the conclusions. */
-const WITHOUT_EFFECT = new Set(['by', 'keepDays', 'pollMs', 'waitPollSeconds']);
+const WITHOUT_EFFECT = new Set(['by', 'keepDays', 'listAllDomains', 'pollMs', 'waitPollSeconds']);
 const FORECAST_OPTIONS = Object.keys(campaignSettings).filter((name) => !WITHOUT_EFFECT.has(name));
 
 /** The options of the campaign on which each conclusion depends. */

@@ -8,6 +8,7 @@ import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { type EpochMs, formatInstants } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
+import { type DataFinding, describeData } from '../names/data-finding.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { OutageTimes, PlannedServer } from '../names/outage-plan.ts';
 import type { RoleName } from '../names/roles.ts';
@@ -64,6 +65,8 @@ export type Outage = OutageTimes & {
     readonly run: readonly string[];
     readonly withinMinutes: number;
   }[];
+  /** Why the roles of its hosts could not spare them, when they were last asked before the date. */
+  readonly roles?: { readonly askedAt: EpochMs; readonly refusals: readonly string[] } | undefined;
   /** The earliest boot of a host since its servers went off. */
   readonly firstBootAt?: EpochMs | undefined;
 };
@@ -106,6 +109,8 @@ export type MaintainedHost = {
   readonly precautions?: Precautions | undefined;
   /** The names of the stopped servers that a drain without a date has left on it. */
   readonly staying?: readonly string[] | undefined;
+  /** What a drain that has moved the stopped servers could not rule out. */
+  readonly dataLeft?: readonly DataFinding[] | undefined;
   /** Set once the maintenance commands have been started on it. */
   readonly commandsAt?: EpochMs | undefined;
   readonly commandFailure?: string | undefined;
@@ -299,6 +304,10 @@ export const MaintenanceSchema = z.object({
     'When the maintenance of the hypervisor ends. Null if it lasts until its commands finish or an operator ends it',
   ),
   problem: z.string().nullable().describe('Why the maintenance needs attention from an operator'),
+  dataLeft: z
+    .array(z.string())
+    .optional()
+    .describe('Why the hypervisor may still hold data, although its stopped servers have been moved'),
   staying: z
     .array(z.string())
     .optional()
@@ -314,7 +323,7 @@ export type HostMaintenance = Omit<MaintenanceRecord, 'from' | 'until'> & {
 
 /** A host that is still within its time to return has no problem yet. */
 export function toHostMaintenance(row: Maintenance, hypervisor: string): HostMaintenance {
-  const { stage, problem = null, waitsForOperator, askedBack, staying } = row.hosts[hypervisor]!;
+  const { stage, problem = null, waitsForOperator, askedBack, staying, dataLeft } = row.hosts[hypervisor]!;
   const { name, run, by, reason } = row;
   return {
     hypervisor,
@@ -328,6 +337,7 @@ export function toHostMaintenance(row: Maintenance, hypervisor: string): HostMai
     until: waitsForOperator || askedBack ? null : row.until,
     problem: stage === 'returning' ? null : problem,
     staying,
+    dataLeft: dataLeft?.map(describeData),
   };
 }
 

@@ -1,6 +1,7 @@
 /** Whether a hypervisor needs a reboot, as journals and tables store the answer. */
 
 import type { RoleAssessment } from '../names/roles.ts';
+import type { ServiceProcess } from '../names/service-processes.ts';
 import { type BootChange, type Image, type Update, withImage } from '../names/update.ts';
 import type { UpdateStatus } from './updates.ts';
 
@@ -117,17 +118,3 @@ export function listHostsLackingFixes(needs: Readonly<Record<string, RebootNeed>
     need.need !== 'unclear' && need.updates?.kind === 'pending' && need.updates.fixes ? [name] : [],
   );
 }
-
-/** The processes of services on which other hosts may depend. */
-export const SERVICE_PROCESSES = [
-  'ceph-osd',
-  'ceph-mon',
-  'mariadbd',
-  'mysqld',
-  'beam.smp',
-  'etcd',
-  'kube-apiserver',
-  'cinder-volume',
-] as const;
-
-export type ServiceProcess = (typeof SERVICE_PROCESSES)[number];

@@ -11,7 +11,7 @@ import {
   stepType,
   YamlStepFailure,
 } from '../../../core/yaml-jobs/steps/step-type.ts';
-import { fillString } from '../../../core/yaml-jobs/template.ts';
+import { fillKnown, fillString } from '../../../core/yaml-jobs/template.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { MaintenanceOptions } from '../options/maintenance-options.ts';
 
@@ -26,19 +26,33 @@ const WhileEmpty = z.strictObject({
 });
 
 const Step = z.strictObject({
-  drain: MaintenanceOptions.omit({ hypervisor: true, commands: true, from: true, maintenance: true })
+  drain: MaintenanceOptions.omit({
+    hypervisor: true,
+    commands: true,
+    erases: true,
+    from: true,
+    maintenance: true,
+  })
     .extend({
       until: Until.optional().describe(
         "When to enable the hypervisor again, as a time or a duration. By default, it is enabled when the step's commands have finished",
       ),
-      whileEmpty: z.array(WhileEmpty).default([]).describe('Commands to run while the hypervisor is empty'),
+      whileEmpty: z
+        .array(WhileEmpty)
+        .default([])
+        .describe(
+          'Commands to run after the drain. Stopped servers refuse them, unless you set `moveStopped` to true or false',
+        ),
     })
     .refine(({ until, whileEmpty }) => until !== undefined || whileEmpty.length > 0, {
       error: 'needs `until`, `whileEmpty` or both',
     })
-    .describe('Drains the hypervisor, runs commands while it is empty, and enables it again'),
+    .describe('Drains the hypervisor, runs commands, and enables it again'),
   ...FallibleStepKeys,
 });
+
+/** The result of a dry run of the job that drains. */
+const DrainPreview = z.object({ possible: z.boolean(), preview: z.string() });
 
 export const drainStep = stepType({
   schema: Step,
@@ -53,6 +67,27 @@ export const drainStep = stepType({
     effect: 'once',
     needsHost: true,
     usesChildRun: true,
+    async preview({ ctx, key, values, host = '' }) {
+      const fill = (template: string): string => fillKnown(template, values);
+      const until = options.until && fill(options.until);
+      const {
+        result,
+        state,
+        error = state,
+      } = await ctx.call(key, DRAIN_JOB, {
+        ...options,
+        hypervisor: host,
+        reason: fill(options.reason),
+        // An end that depends on an earlier step is taken to leave enough time.
+        until: until?.includes('{{') ? '1w' : until,
+        commands: whileEmpty.map(({ ssh }) => ({ run: ssh.map(fill) })),
+        // The real run keeps to the window, whenever the dry run is made.
+        outsideWindow: true,
+      });
+      const found = DrainPreview.safeParse(result).data;
+      if (found === undefined) throw new YamlStepFailure(error);
+      return { text: found.preview, isRefused: !found.possible };
+    },
     async work({ ctx, key, values, host = '' }) {
       const fill = (template: string): string => fillString(template, values);
       const jobOptions = {

@@ -76,13 +76,24 @@ it('the connection check requires a sudo rule for virsh on the host, but not for
 });
 
 it("the connection check names the sudo rule for libvirt's logs, but does not require it", async () => {
-  const checks = await check({ sudoRules: [REBOOT, '/usr/bin/virsh list --name'] });
+  const checks = await check({ sudoRules: [REBOOT, '/usr/bin/virsh list *'] });
 
   expect(checks[1]).toMatchObject({
     name: 'libvirt',
     result: 'ok',
     fix: expect.stringMatching(/NOPASSWD: \S+grep -r .*qemu$/),
   });
+});
+
+it('the connection check names the sudo rule or the option with which stopped domains are listed', async () => {
+  const [, withOldRules] = await check({ sudoRules: [REBOOT, '/usr/bin/virsh list --name'] });
+  const [, withOwnCommand] = await check({}, { listDomains: 'sudo virsh list --name' });
+
+  expect(withOldRules).toMatchObject({
+    result: 'ok',
+    fix: expect.stringContaining('NOPASSWD: /usr/bin/virsh list --all --name, '),
+  });
+  expect(withOwnCommand).toMatchObject({ result: 'ok', fix: expect.stringContaining('listAllDomains') });
 });
 
 it('the connection check skips a custom reboot command', async () => {

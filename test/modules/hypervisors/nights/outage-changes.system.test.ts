@@ -145,6 +145,19 @@ it('sets noout and silences the alerts just before the outage, keeps both for a 
   expect([hv3.noout, alertmanager.silences[0]?.ended, site.disabled()]).toEqual([false, true, []]);
 });
 
+it('tells operators within a day, and again on the last day, if a role can no longer spare a host', async () => {
+  const site = await openRackSite();
+  const warnings = () => site.subjects().filter((subject) => subject.includes('can no longer be spared'));
+  await site.drain();
+  site.world.named('hv3').setup = { services: ['cinder-volume'] };
+
+  await site.pass(25 * 60 * MINUTE_MS);
+  expect(warnings()).toHaveLength(1);
+  expect(site.mailsToOperators().at(-1)?.text).toContain('Cinder');
+  await site.passUntil(on(16, '04:00'));
+  expect(warnings()).toHaveLength(2);
+});
+
 it('tells owners the reason and the dates even if their servers are stopped at once', async () => {
   const site = await openRackSite({ rules: { owners: {} } });
   const dates = { from: '2027-01-12T22:25', until: '2027-01-13T06:00' };

@@ -9,6 +9,17 @@ const FIRST_MEMBER = 'test/modules/rolling-updates/first-member.test.ts';
 
 export const ROLES = [
   ...mutantsOf(
+    'src/modules/hypervisors/reboot/maintenance/steps/move-servers.ts',
+    ['test/modules/hypervisors/nights/outage-changes.system.test.ts'],
+    [
+      [
+        'the roles are not asked between the plan of an outage and its date',
+        'askRolesAgain(ctx, scope, planned, { request, others })',
+        'planned',
+      ],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/rolling-updates/steps/roll-services.ts',
     [CONTROLLERS],
     [

@@ -207,8 +207,8 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
 function describePlace({ record, repair }: HostFailure, host: 'It' | 'The host'): string {
   if (repair?.isEnabled)
     return `Somebody has enabled ${host.toLowerCase()}, so Nova may place new servers on it.`;
-  const isEmpty = record.requestedAt !== undefined && !record.hasStoppedServers;
-  return `${host} is ${isEmpty ? 'empty and' : 'still'} disabled.`;
+  const wasDrained = record.requestedAt !== undefined && !record.hasStoppedServers;
+  return wasDrained ? `${host} is disabled and has no running servers.` : `${host} is still disabled.`;
 }
 
 function adviseOnFailure(failure: HostFailure): string {
@@ -297,7 +297,7 @@ function describeOwnEnd(stop: NamedStop, { hasTroubles }: { readonly hasTroubles
 }
 
 function describeReach(stop: NamedStop, kindLabels: NonNullable<Incident['kindLabels']>): string {
-  if (stop.name === LIVE_MIGRATION) return ', but empty hosts are still patched';
+  if (stop.name === LIVE_MIGRATION) return ', but hosts without running servers are still patched';
   if (stop.name === ALL_REBOOTS) return '';
   if (imageOfBreaker(stop.name)) return ', so no server is migrated to a host with that image';
   const kind = onlyPartOf(stop);

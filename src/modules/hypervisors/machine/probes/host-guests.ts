@@ -3,7 +3,7 @@ import type { CommandResult } from '../../../../core/hosts/host.ts';
 import { LIST_DOMAINS } from '../../options/reboot-options.ts';
 import { parseLines } from './host-boot.ts';
 import {
-  FIND_AND_LIST,
+  findAndList,
   isLibvirtPlace,
   LIBVIRT_PLACES,
   type LibvirtPlaceName,
@@ -48,9 +48,10 @@ export const COUNT_GUESTS = `${QEMU_PIDS} | grep -c .`;
  * Shell script that lists the guests. Its first argument is the site's command for listing domains, or empty. Changes
  * nothing. It checks for process 1 because with `hidepid` users see only their own processes.
  */
-export const GUESTS_PROBE = `
+export function listGuestsBy(search: string): string {
+  return `
 if [ -n "$1" ]; then names=$(sh -c "$1"); else
-${FIND_AND_LIST}
+${search}
 fi
 echo "domains_exit=$?"
 printf '%s\\n' "$names" | sed -n 's/^\\(.*[^ ].*\\)$/domain:\\1/p'
@@ -61,6 +62,9 @@ if [ -r /proc/1/comm ]; then
     echo "process:$pid $(grep -sHaz -m1 '^guest=' /proc/$pid/cmdline | tr -d '\\0')"
   done
 fi`;
+}
+
+export const GUESTS_PROBE = listGuestsBy(findAndList(({ list }) => list));
 
 /** What sudo says when a rule exists but lacks NOPASSWD, or when there is none. The second text is that of sudo-rs. */
 const SUDO_WANTS_PASSWORD = /^sudo.*: (a password|interactive authentication) is required/m;

@@ -14,6 +14,8 @@ interface LibvirtPlace {
   readonly enter?: string;
   /** The programs that `list` runs as root, each with its arguments as sudoers expects them. */
   readonly sudo: readonly SudoCommand[];
+  /** The same for all domains, including stopped ones. */
+  readonly all: Listing;
 }
 
 /** Exit code of a listing that did not find libvirt. */
@@ -27,8 +29,33 @@ export const AS_ROOT = `sh -c '[ "$(id -u)" = 0 ] && exec "$@"; sudo -n -l "$@" 
 const KOLLA_UNIT = '/etc/systemd/system/kolla-nova_libvirt-container.service';
 const SNAP_VIRSH = '/snap/bin/openstack-hypervisor.virsh';
 
-function listedBy(program: string, args: string): Pick<LibvirtPlace, 'list' | 'sudo'> {
+type Listing = Pick<LibvirtPlace, 'list' | 'sudo'>;
+
+/** The arguments of virsh. */
+const ACTIVE = 'list --name';
+const ALL = 'list --all --name';
+
+function listedBy(program: string, args: string): Listing {
   return { list: `${AS_ROOT} ${program} ${args}`, sudo: [[program, args]] };
+}
+
+function listedInPod(args: string): Listing {
+  return {
+    list: `(
+    container=$(${AS_ROOT} crictl ps -q --name '^libvirt$')
+    [ $? = ${NO_SUDO_RULE} ] && exit ${NO_SUDO_RULE}
+    [ -n "$container" ] || exit ${NO_LIBVIRT}
+    ${AS_ROOT} crictl exec "$container" virsh ${args})`,
+    // A wildcard in place of the regular expression would match blanks, and so allow any command.
+    sudo: [
+      ['crictl', 'ps -q --name ^libvirt$'],
+      ['crictl', `^exec [0-9a-f]+ virsh ${args}$`],
+    ],
+  };
+}
+
+function listings(listing: (args: string) => Listing): Listing & Pick<LibvirtPlace, 'all'> {
+  return { ...listing(ACTIVE), all: listing(ALL) };
 }
 
 /** The places are tried in this order. */
@@ -37,40 +64,32 @@ export const LIBVIRT_PLACES = {
     where: 'on the host',
     isThere: 'command -v virsh >/dev/null 2>&1',
     list: `(${LIST_DOMAINS})`,
-    sudo: [['virsh', 'list --name']],
+    sudo: [['virsh', ACTIVE]],
+    all: listedBy('virsh', ALL),
   },
   podman: {
     where: 'in the Podman container nova_libvirt',
     isThere: `cat ${KOLLA_UNIT} 2>/dev/null | grep -q '^ExecStart=.*podman'`,
     enter: `${AS_ROOT} podman exec nova_libvirt`,
-    ...listedBy('podman', 'exec nova_libvirt virsh list --name'),
+    ...listings((args) => listedBy('podman', `exec nova_libvirt virsh ${args}`)),
   },
   docker: {
     where: 'in the Docker container nova_libvirt',
     // Older releases of Kolla-Ansible have no units.
     isThere: `[ -e ${KOLLA_UNIT} ] || [ -e /etc/kolla/nova-libvirt ]`,
     enter: `${AS_ROOT} docker exec nova_libvirt`,
-    ...listedBy('docker', 'exec nova_libvirt virsh list --name'),
+    ...listings((args) => listedBy('docker', `exec nova_libvirt virsh ${args}`)),
   },
   snap: {
     where: 'in the snap openstack-hypervisor',
     isThere: `[ -e ${SNAP_VIRSH} ]`,
-    ...listedBy(SNAP_VIRSH, 'list --name'),
+    ...listings((args) => listedBy(SNAP_VIRSH, args)),
   },
   pod: {
     where: 'in a Kubernetes pod',
     isThere: `command -v crictl >/dev/null 2>&1 && cat /proc/[0-9]*/comm 2>/dev/null | grep -qE '^(libvirtd|virtqemud)$'`,
-    list: `(
-    container=$(${AS_ROOT} crictl ps -q --name '^libvirt$')
-    [ $? = ${NO_SUDO_RULE} ] && exit ${NO_SUDO_RULE}
-    [ -n "$container" ] || exit ${NO_LIBVIRT}
-    ${AS_ROOT} crictl exec "$container" virsh list --name)`,
     enter: `${AS_ROOT} crictl exec "$(${AS_ROOT} crictl ps -q --name '^libvirt$')"`,
-    // A wildcard in place of the regular expression would match blanks, and so allow any command.
-    sudo: [
-      ['crictl', 'ps -q --name ^libvirt$'],
-      ['crictl', '^exec [0-9a-f]+ virsh list --name$'],
-    ],
+    ...listings(listedInPod),
   },
 } as const satisfies Readonly<Record<string, LibvirtPlace>>;
 
@@ -80,12 +99,15 @@ export function isLibvirtPlace(name: string): name is LibvirtPlaceName {
   return Object.hasOwn(LIBVIRT_PLACES, name);
 }
 
-/** One branch of a shell `if` for each place, without the leading `if` or `elif`. */
-const BRANCHES = Object.entries(LIBVIRT_PLACES).map(
-  ([name, { isThere, list }]) => `${isThere}; then\n  echo libvirt=${name}; names=$( ${list} )\n`,
-);
-
-/** Shell script that prints `libvirt=PLACE` and sets `names` to the domains. Its exit code is that of the listing. */
-export const FIND_AND_LIST = `if ${BRANCHES.join('elif ')}else
+/**
+ * Shell script that prints `libvirt=PLACE` and sets `names` to the domains that the command of that place lists. Its exit
+ * code is that of the listing.
+ */
+export function findAndList(commandOf: (place: LibvirtPlace) => string): string {
+  const branches = Object.entries(LIBVIRT_PLACES).map(
+    ([name, place]) => `${place.isThere}; then\n  echo libvirt=${name}; names=$( ${commandOf(place)} )\n`,
+  );
+  return `if ${branches.join('elif ')}else
   echo libvirt=none; (exit ${NO_LIBVIRT})
 fi`;
+}

@@ -1,5 +1,5 @@
 /** The services on a host that other hosts depend on. Their processes are visible even if they run in containers. */
-import { SERVICE_PROCESSES, type ServiceProcess } from '../../tables/reboot-need.ts';
+import { SERVICE_PROCESSES, type ServiceProcess } from '../../names/service-processes.ts';
 
 /** A Ceph daemon that is down has no process, but packages, cephadm and ceph-ansible leave its unit enabled. */
 const UNITS: readonly (readonly [unit: RegExp, process: ServiceProcess])[] = [

@@ -54,6 +54,7 @@ export function listNews(row: Maintenance, reader: Reader): News[] {
   if (outage === undefined) return listNewsOfDrain(row, reader);
   return [
     describeRefusals(row, outage, reader),
+    describeRoleRefusals(row, outage, reader),
     describeFurtherStops(row, outage, reader),
     describeLastDay(row, outage, reader),
     describeBootWarnings(row, outage, reader),
@@ -66,7 +67,10 @@ export function listNews(row: Maintenance, reader: Reader): News[] {
 export function describeProgress(row: Maintenance, reader: Reader): StructuredReport {
   const { outage, name, until } = row;
   if (outage === undefined) return describeDrain(row, reader.zone).report;
-  const latest = describeReturn(row) ?? describeReadiness(row, outage, reader);
+  const latest =
+    describeReturn(row) ??
+    describeReadiness(row, outage, reader) ??
+    describeRoleRefusals(row, outage, reader);
   const period = [outage.from, until!].map((at) => formatInstant(at, reader.zone, reader.now));
   const headline = `${formatSetIs(name)} out from ${period[0]} until ${period[1]}.`;
   return (
@@ -119,6 +123,25 @@ function describeRefusals(row: Maintenance, { from }: Outage, { now, zone }: Rea
     report: {
       headline: `${hosts} cannot be prepared for the outage on ${formatInstant(from, zone, now)}. Nightshift keeps trying.`,
       sections: [listProblems(row, refused)],
+    },
+  };
+}
+
+/** It is news once more on the last day. */
+function describeRoleRefusals(
+  row: Maintenance,
+  { from, stopAt, roles }: Outage,
+  { now, zone }: Reader,
+): News | undefined {
+  if (!roles?.refusals.length || now >= stopAt || listOutgoing(row, now).length === 0) return undefined;
+  const subject = `${formatSet(row.name)} can no longer be spared for the outage on ${formatInstant(from, zone, now)}`;
+  const items = roles.refusals.map((why) => ({ text: asSentence(why) }));
+  return {
+    keys: [`roles ${roles.askedAt >= from - DAY_MS ? 'on the last day before' : 'before'} ${from}`],
+    subject,
+    report: {
+      headline: `${subject}. The outage is still planned.`,
+      sections: [{ key: 'roles', state: NEEDS_ATTENTION, items }],
     },
   };
 }

@@ -7,8 +7,9 @@ import { withQuery } from '../../../../core/console/parts/links.ts';
 import type { ReportAction, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
 import { createSheet } from '../../../../core/reports/sheet.ts';
 import { formatText, type ReportText, reportText, toSentences } from '../../../../core/reports/text.ts';
-import type { DrainEffect } from '../../drain/drain-effects.ts';
+import { type DrainEffect, EFFECTS } from '../../drain/drain-effects.ts';
 import { type ImageRisk } from '../../harm/trial/image-trial.ts';
+import { type DataFinding, describeData } from '../../names/data-finding.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { type DetectedRole, formatRoles } from '../../names/roles.ts';
@@ -20,6 +21,7 @@ interface Preview {
   readonly commands: readonly string[];
   readonly roles?: readonly DetectedRole[] | undefined;
   readonly imageRisk?: ImageRisk | undefined;
+  readonly dataLeft?: readonly DataFinding[] | undefined;
 }
 
 /** The table of a report; none for an empty hypervisor. */
@@ -31,18 +33,18 @@ function tabulateEffects(effects: readonly DrainEffect[]) {
 
 export function describePreview(
   { hypervisor, until }: HostMaintenance,
-  { effects, drainSeconds, commands, roles = [], imageRisk }: Preview,
+  { effects, drainSeconds, commands, roles = [], imageRisk, dataLeft }: Preview,
 ): StructuredReport {
-  const time = drainSeconds === 0 ? '' : ` Draining it will take ${formatEstimate(drainSeconds * 1000)}.`;
   return {
-    headline: `${hypervisor} has ${formatCount(effects.length, 'server')}.${time}`,
+    headline: describeSize(hypervisor, { effects, drainSeconds }),
     sheet: tabulateEffects(effects),
     sections: [
       ...(imageRisk ? [{ key: 'image', text: warnOfImage(imageRisk) }] : []),
+      ...warnOfData(dataLeft?.map(describeData)),
       { key: 'roles', text: roles.length === 0 ? '' : `Host roles: ${formatRoles(roles)}.` },
       {
         key: 'commands',
-        title: 'Commands to run once the hypervisor is empty',
+        title: 'Commands to run after the drain',
         items: commands.map((text) => ({ text })),
       },
       {
@@ -51,6 +53,33 @@ export function describePreview(
       },
     ],
   };
+}
+
+function describeSize(
+  name: string,
+  { effects, drainSeconds }: Pick<Preview, 'effects' | 'drainSeconds'>,
+): string {
+  const time = drainSeconds === 0 ? '' : ` Draining it will take ${formatEstimate(drainSeconds * 1000)}.`;
+  return `${name} has ${formatCount(effects.length, 'server')}.${time}`;
+}
+
+/** The preview as one paragraph, for a job that drains many hypervisors. It names the servers that do not move live. */
+export function summarizePreview(name: string, preview: Omit<Preview, 'commands'>): string {
+  const { effects, imageRisk, dataLeft = [] } = preview;
+  return [
+    describeSize(name, preview),
+    ...effects
+      .filter(({ effect }) => effect !== EFFECTS.live)
+      .map(({ server, effect }) => `${server} ${effect}.`),
+    ...(imageRisk ? [warnOfImage(imageRisk)] : []),
+    ...dataLeft.map((finding) => asSentence(describeData(finding))),
+  ].join(' ');
+}
+
+function warnOfData(dataLeft: readonly string[] = []): ReportSection[] {
+  if (dataLeft.length === 0) return [];
+  const items = dataLeft.map((text) => ({ text: asSentence(text) }));
+  return [{ key: 'data', title: 'Before you erase its disks', items }];
 }
 
 function warnOfImage({ kind, version }: ImageRisk): string {
@@ -85,7 +114,7 @@ export function describeMaintenance(maintenance: HostMaintenance, zone: string):
   const origin = toSentences(...facts.filter((fact) => fact !== undefined));
   return {
     headline: formatText(describeState(maintenance), zone),
-    sections: [{ key: 'summary', text: origin }, nextSteps(maintenance)],
+    sections: [{ key: 'summary', text: origin }, ...warnOfData(maintenance.dataLeft), nextSteps(maintenance)],
   };
 }
 

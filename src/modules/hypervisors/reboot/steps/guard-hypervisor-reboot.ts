@@ -102,7 +102,7 @@ async function didReboot(
     ? 'will continue with other hypervisors unless you stop it'
     : 'will not start another hypervisor until you decide';
   // This sentence holds whether or not the host has rebooted.
-  const situation = `the hypervisor is empty and disabled (by nightshift), and the campaign ${campaignOutlook}`;
+  const situation = `the hypervisor has no running servers and is disabled (by nightshift), and the campaign ${campaignOutlook}`;
   const why = joinClauses('it is unknown whether the host has rebooted', lastObservation);
   ctx.note({ subject: `hypervisor ${name}`, verdict: NEEDS_ATTENTION, code: 'failed', why });
   return { happened: 'unclear', evidence: joinClauses(lastObservation, situation) };

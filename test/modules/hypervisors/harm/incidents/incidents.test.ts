@@ -140,7 +140,7 @@ function print(facts: Partial<IncidentFacts>): string[] {
 
 it('tells what has failed, offers the repair first, and leaves rare remedies to `why`', () => {
   expect(print({ failures: [failedChecks('hv1')] })).toEqual([
-    'hv1  The unit ovs.service has failed. The host was rebooted into kernel 6.1.0-51 on Tue 12 Jan 2027. It is empty and disabled.',
+    'hv1  The unit ovs.service has failed. The host was rebooted into kernel 6.1.0-51 on Tue 12 Jan 2027. It is disabled and has no running servers.',
     '     After repairing it:  nightshift resume hv1',
     '     Other choices:       nightshift why hv1',
   ]);
@@ -149,7 +149,7 @@ it('tells what has failed, offers the repair first, and leaves rare remedies to 
 it('gives each host of an item a line', () => {
   expect(print({ failures: ['hv1', 'hv2'].map(failedChecks) }).slice(0, 2)).toEqual([
     expect.stringMatching(
-      /^hv1 and hv2 {2}hv1 was rebooted .* has failed\. The host is empty and disabled\.$/,
+      /^hv1 and hv2 {2}hv1 was rebooted .* has failed\. The host is disabled and has no running servers\.$/,
     ),
     expect.stringMatching(/^ {13}hv2 was rebooted /),
   ]);

@@ -110,7 +110,7 @@ describe('a reboot request with an unknown outcome', () => {
       ]);
       expect(verdict).toEqual({
         happened: 'unclear',
-        evidence: `hv1 is not responding: connection refused. The hypervisor is empty and disabled (by nightshift), and the campaign ${others}`,
+        evidence: `hv1 is not responding: connection refused. The hypervisor has no running servers and is disabled (by nightshift), and the campaign ${others}`,
       });
     },
   );

@@ -2,7 +2,7 @@
 import type { Clients } from '../../../../../core/context.ts';
 import type { Json } from '../../../../../core/engine/job.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
-import type { ServiceProcess } from '../../../tables/reboot-need.ts';
+import type { ServiceProcess } from '../../../names/service-processes.ts';
 import type { ClusteredService } from '../clusters/cluster-schema.ts';
 import type { RoleSettings } from '../host-roles.ts';
 

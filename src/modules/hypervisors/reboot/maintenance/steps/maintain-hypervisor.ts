@@ -208,10 +208,10 @@ async function drainAndMaintain(
   }
   // From here on its reason in Nova keeps other runs away. They would wait for the lease instead of skipping it.
   await ctx.release(`hypervisor ${name}`);
-  const { staying, ...state } = expected;
+  const { staying, dataLeft, ...state } = expected;
   if (ctx.options.commands.length > 0)
     await changeRow(ctx, 'begin the commands', (row) =>
-      withHostUpdates(row, [[name, { stage: 'running-commands', staying }]]),
+      withHostUpdates(row, [[name, { stage: 'running-commands', staying, dataLeft }]]),
     );
   const commandFailure = (await runCommands(ctx, name))?.message;
   const host: MaintainedHost = {
@@ -219,6 +219,7 @@ async function drainAndMaintain(
       ? { stage: 'ready' }
       : { stage: 'not-ready', problem: commandFailure, waitsForOperator: true }),
     staying,
+    dataLeft,
     expected: state,
     precautions: toPrecautions(paused),
   };

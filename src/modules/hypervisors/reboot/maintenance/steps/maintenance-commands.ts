@@ -12,12 +12,18 @@ import { fillCommand, type LongSiteCommand } from '../../../options/site-command
 import { type HostUpdate, type Maintenance, withHostUpdates } from '../../../tables/maintenances.ts';
 import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
 import { listOutgoing } from '../due.ts';
+import { checkData } from './check-data.ts';
 import { whyUnarmed } from './close-hosts.ts';
 import { changeRow } from './stored-row.ts';
 
+/** Why the command with this index must not start. */
+type WhyNot = (scope: StepScope, index: number) => Promise<string | undefined>;
+
 /** For a drain without a date. Stops at the first command that fails or is cancelled, and returns its error. */
 export function runCommands(ctx: Ctx, name: string): Promise<Error | undefined> {
-  const whyNot = async (scope: StepScope) => (await whyNotEmpty(ctx, name, scope))?.facts.finding;
+  const whyNot: WhyNot = async (scope, index) =>
+    (await whyNotEmpty(ctx, name, scope))?.facts.finding ??
+    (await checkData(ctx, scope, name, { isErased: index > 0 })).refusal;
   return runEach(ctx, commandsFor(ctx.options.commands, name), { keySuffix: '', whyNot });
 }
 
@@ -70,12 +76,16 @@ async function runOnReadyHost(
 async function runEach(
   ctx: Ctx,
   commands: readonly LongSiteCommand[],
-  { keySuffix, whyNot }: { keySuffix: string; whyNot: (scope: StepScope) => Promise<string | undefined> },
+  { keySuffix, whyNot }: { keySuffix: string; whyNot: WhyNot },
 ): Promise<Error | undefined> {
   try {
     for (const [i, command] of commands.entries()) {
       const ran = await tryStep(() =>
-        runLongSiteCommand(ctx, `command ${i + 1}${keySuffix}`, { ...command, whyNot, orPlainly: true }),
+        runLongSiteCommand(ctx, `command ${i + 1}${keySuffix}`, {
+          ...command,
+          whyNot: (scope) => whyNot(scope, i),
+          orPlainly: true,
+        }),
       );
       if (!ran.ok) return ran.error;
     }

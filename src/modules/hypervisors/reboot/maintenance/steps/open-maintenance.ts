@@ -102,6 +102,8 @@ async function readRequest(ctx: JobContext, now: Date): Promise<StoredRequest | 
   const { from, until = null } = times;
   if (from !== undefined && until! <= from) return { fault: 'until: must be later than `from`' };
   if (from !== undefined && options.moveStopped) return { fault: 'moveStopped: works only without `from`' };
+  if (options.erases !== undefined && !options.moveStopped)
+    return { fault: 'erases: works only together with `moveStopped`' };
   if (from !== undefined && options.takeOver)
     return {
       fault:

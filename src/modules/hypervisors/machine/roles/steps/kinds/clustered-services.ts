@@ -6,7 +6,7 @@ import { reasonsByName } from '../../../../../../common/text/reasons-by-name.ts'
 import type { Clients } from '../../../../../../core/context.ts';
 import { ROLL_SERVICES_JOB } from '../../../../names/jobs.ts';
 import type { RoleName } from '../../../../names/roles.ts';
-import type { ServiceProcess } from '../../../../tables/reboot-need.ts';
+import type { ServiceProcess } from '../../../../names/service-processes.ts';
 import type { KindName } from '../../clusters/cluster-kinds.ts';
 import { type ClusteredService, ClusterSchema } from '../../clusters/cluster-schema.ts';
 import { type Cluster, whyClustersNeed } from '../../clusters/quorum.ts';

@@ -12,7 +12,7 @@ import { openNextBoots } from '../../updates/steps/read-next-boots.ts';
 import { describeOutagePlan, describeOutageRefusal } from '../describe-plan.ts';
 import { readOutagePlan } from './read-outage-plan.ts';
 
-const HOSTS_AT_ONCE = 16;
+export const HOSTS_AT_ONCE = 16;
 
 interface OutagePreview {
   readonly plan: OutagePlan;
@@ -28,8 +28,7 @@ export async function previewOutage(
   others: readonly OtherOutage[],
 ): Promise<OutagePreview> {
   const forServers = await readOutagePlan(ctx, scope, request, others);
-  const up = new Set((await ctx.cloud.hypervisors()).flatMap(({ name, up }) => (up ? name : [])));
-  const asked = request.hosts.filter((name) => up.has(name));
+  const asked = await listHostsUp(ctx, request);
   const readNextBoot = await openNextBoots(ctx, scope);
   const answers = await mapWithLimit(asked, HOSTS_AT_ONCE, (name) =>
     withOneLogin(async () => ({
@@ -38,9 +37,7 @@ export async function previewOutage(
     })),
   );
   const hosts = answers.map(({ host }) => host);
-  const alsoDown = others
-    .filter(({ from, until }) => (from ?? 0) < request.until && request.from < (until ?? Infinity))
-    .flatMap((other) => other.hosts);
+  const alsoDown = listAlsoDown(request, others);
   const whys = await whySetCannotBeSpared(ctx, scope, { hosts, alsoDown });
   const refusals = [
     ...forServers.refusals,
@@ -57,4 +54,19 @@ export async function previewOutage(
     ),
     refusal: refusals.length === 0 ? undefined : joinClauses(...refusals.map(describeOutageRefusal)),
   };
+}
+
+export async function listHostsUp(
+  { cloud }: MaintenanceContext,
+  { hosts }: OutageRequest,
+): Promise<string[]> {
+  const up = new Set((await cloud.hypervisors()).flatMap(({ name, up }) => (up ? name : [])));
+  return hosts.filter((name) => up.has(name));
+}
+
+/** The hosts of the other maintenances that overlap this outage. */
+export function listAlsoDown(request: OutageRequest, others: readonly OtherOutage[]): string[] {
+  return others
+    .filter(({ from, until }) => (from ?? 0) < request.until && request.from < (until ?? Infinity))
+    .flatMap((other) => other.hosts);
 }

@@ -1,0 +1,30 @@
+/** Asks Nova, Placement and the host itself which data a hypervisor holds. For use inside a step. */
+
+import type { Context, StepScope } from '../../../../core/context.ts';
+import { type DataQuestion, findData } from '../../machine/holds-data.ts';
+import { askDefinedDomains, type DomainCommands } from '../../machine/probes/defined-domains.ts';
+import { parseServices } from '../../machine/probes/service-probe.ts';
+import { PROBE_MS, whyOf } from '../../machine/probes/steps/ask-host.ts';
+import { askServices } from '../../machine/roles/steps/ask-services.ts';
+import type { DataFinding } from '../../names/data-finding.ts';
+import { STALE_RECORDS } from '../../tables/stale-records.ts';
+
+/** Ask right before the disks are erased: an earlier answer proves nothing. */
+export async function readData(
+  ctx: Context<DomainCommands>,
+  { signal, table }: Pick<StepScope, 'signal' | 'table'>,
+  name: string,
+  question: DataQuestion,
+): Promise<DataFinding[]> {
+  const run = (argv: readonly string[]) => ctx.host(name).run(argv, { timeoutMs: PROBE_MS, signal });
+  try {
+    const domains = await askDefinedDomains(run, ctx.options);
+    const services = parseServices(await askServices(ctx, name, signal));
+    const occupancy = await ctx.cloud.occupancy(name);
+    const staleRecords = (await table(STALE_RECORDS).get(name)) ?? [];
+    return findData({ occupancy, staleRecords, domains, services }, question);
+  } catch (error) {
+    signal.throwIfAborted();
+    return [{ kind: 'no-answer', why: whyOf(error) }];
+  }
+}

@@ -191,7 +191,7 @@ function outageNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
   return [
     {
       tone: 'needs',
-      headline: `${title} is interrupted by an outage`,
+      headline: `${title} is interrupted by a fault`,
       lines,
       item: { subject: shortRunName(id), text: [...lines, otherwise].join(' ') },
       otherwise,

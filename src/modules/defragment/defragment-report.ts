@@ -196,7 +196,7 @@ function describeKnownCause({ servers, needAttention, red, cancelled }: EmptiedN
   if (lost.length > 0)
     return `Defragmentation has ended after ${countLosses(lost)}, which has its own alarm.`;
   return red && silences.length > 0
-    ? 'Defragmentation stopped early during an outage, which has its own alarm.'
+    ? 'Defragmentation stopped early because of a fault, which has its own alarm.'
     : undefined;
 }
 

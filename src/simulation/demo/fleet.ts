@@ -17,7 +17,7 @@ export interface FleetOptions {
   readonly at: EpochMs;
 }
 
-/** The demo leaves this hypervisor for its visitor to patch. As in the tutorial, it is in the aggregate `canary`. */
+/** The demo leaves this hypervisor for its visitor to patch. */
 export const PRACTICE_HOST = 'hv01';
 
 /** Physical machines on a busy network. The APIs answer at once, so that the daemon's own checks need no time. */

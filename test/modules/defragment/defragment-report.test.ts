@@ -225,7 +225,7 @@ describe('the report of a defragmentation run', () => {
     const night = emptied({ red: true, servers, back: [{ name: 'hv3', why: 'it still has 1 server' }] });
 
     expect(emptiedMail(SITE, night)?.text).toBe(
-      'Defragmentation stopped early during an outage, which has its own alarm. 2 hypervisors were emptied, and 6 servers with 48 GiB of memory were live-migrated.\n',
+      'Defragmentation stopped early because of a fault, which has its own alarm. 2 hypervisors were emptied, and 6 servers with 48 GiB of memory were live-migrated.\n',
     );
     expect(linesOf(describeEmptied(night)).join()).toMatch(/hv7.*hv3/);
   });

@@ -1,4 +1,4 @@
-/** The README's examples, as they are printed, against the demo. The tests follow one visitor through several starts. */
+/** The examples of the README and its guides, as printed, against the demo. The tests follow one visitor through several starts. */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -12,7 +12,10 @@ import { listenLocally } from '../../../src/simulation/demo/ports.ts';
 import { runCommand } from '../../support/command-hosts.ts';
 import { type Demo, demos, ROOT } from './demos.ts';
 
-const README = readFileSync(join(ROOT, 'README.md'), 'utf8');
+const read = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
+const README = read('README.md');
+const ANNOUNCEMENTS = read('docs/jobs/watch-announcements.md');
+const FLEET_FILES = read('docs/reference/steps.md').split('## Fleet files')[1]!;
 const ownJob = (url: string): string => `summary: Back up the databases
 targets: { from: hosts, where: { group: db, tag: prod }, batch: 4 }
 steps:
@@ -44,11 +47,11 @@ function save(file: string, text: string): void {
   writeFileSync(join(home, file), text);
 }
 
-/** The arguments of the README's command that has this word, with its files in the folder of the test. */
-function printed(word: string): string[] {
-  const commands = README.match(/(?<=npm run demo -- |npx nightshift )[^`\n]+/g)!.map((line) =>
-    line.split(' '),
-  );
+/** The arguments of the page's command that has this word, with its files in the folder of the test. */
+function printed(word: string, page = README): string[] {
+  const commands = page
+    .match(/(?<=npm run demo -- |npx nightshift )[^`\n]+/g)!
+    .map((line) => line.split(' '));
   return commands
     .find((args) => args.includes(word))!
     .map((arg) => {
@@ -67,13 +70,15 @@ function editAndReload(path: readonly string[], value: unknown) {
 beforeAll(() => {
   for (const block of [/^cat > (\S+) <<END\n(.*?)^END$/gms, /^```yaml\n# (\S+)\n(.*?)^```/gms])
     for (const [, file, text] of README.matchAll(block)) save(file!, text!);
+  save('channel.yaml', /```yaml\n(# channel\.yaml.*?)```/s.exec(ANNOUNCEMENTS)![1]!);
+  save('fleet.json', /```json\n(.*?)```/s.exec(FLEET_FILES)![1]!);
 });
 
-it('the announcement is understood with the channel file of the README', async () => {
+it('the announcement is understood with the channel file of its guide', async () => {
   const shipped = 'config/ai-factory/release.eml';
   save(shipped, readFileSync(new URL(`../../../${shipped}`, import.meta.url), 'utf8'));
 
-  const { out } = await nightshift(...printed('announcement'));
+  const { out } = await nightshift(...printed('announcement', ANNOUNCEMENTS));
 
   expect(out).toMatch(/download +https:\/\/files\.vendor\.example\/ai-factory-3\.1\.0\.tar\.gz/);
 });
@@ -106,7 +111,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('a visitor with the files of the
   });
 
   it('runs the job from the command line and over HTTP', async () => {
-    const curl = /^curl .*\n.*/m.exec(README)![0].replace('http://127.0.0.1:7460', url);
+    const curl = /curl .*\n.*/.exec(running.screen().join('\n'))![0];
 
     const { exit, out } = await nightshift(...printed('restart-nginx'));
     await promisify(execFile)('sh', ['-c', curl], { env: { PATH: process.env.PATH } });
@@ -179,13 +184,13 @@ describe.skipIf(!existsSync('/usr/bin/script'))('a visitor with the files of the
     const job = readFileSync(join(home, 'my-jobs/restart-nginx.yaml'), 'utf8');
     save('demo/jobs/check-services.yaml', job);
 
-    const { exit, out, err } = await demo(...printed('--fleet')).ended;
+    const { exit, out, err } = await demo(...printed('--fleet', FLEET_FILES)).ended;
 
     expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
-    expect(out).toMatch(/node1 is back in service.*All 2 hypervisors are patched/s);
+    expect(out).toMatch(/hv01 is back in service.*All 2 hypervisors are patched/s);
     expect(loadState(join(home, 'demo/cloud.json'))!.state.hypervisors).toMatchObject({
-      node1: { boots: 1 },
-      node2: { boots: 1 },
+      hv01: { boots: 1 },
+      hv02: { boots: 1 },
     });
     expect(readFileSync(join(home, 'demo/practice.yaml'), 'utf8')).toContain('night@lab.example');
     expect(readFileSync(join(home, 'demo/jobs/check-services.yaml'), 'utf8')).toBe(job);

@@ -20,7 +20,7 @@ const packages = mkdtempSync(join(tmpdir(), 'ns-package-'));
 afterAll(() => rmSync(packages, { recursive: true }));
 const buildPackage = once(() => outputOf(join(CHECKOUT, 'config/deploy/build-deb'), packages));
 
-/** The commands and settings between two headings of a page, without those for Rocky. */
+/** The commands and settings between two headings of a page. */
 function blocksOf(page: string, from: string, to: string) {
   const text = readFileSync(join(CHECKOUT, page), 'utf8');
   const part = text.slice(text.indexOf(from), text.indexOf(to));
@@ -29,7 +29,7 @@ function blocksOf(page: string, from: string, to: string) {
     body,
   }));
   expect(blocks).not.toEqual([]);
-  return blocks.filter(({ body }) => !body.includes('build-rpm'));
+  return blocks;
 }
 
 function merge(settings: unknown, changes: unknown): unknown {
@@ -87,7 +87,7 @@ async function openMachine() {
 }
 
 describe.skipIf(engine.missing)('on a Debian machine with systemd', { timeout: 1_800_000 }, () => {
-  it('the tutorial patches a canary, and ends with a service that is running again after a reboot', async () => {
+  it('the tutorial patches one hypervisor, and ends with a service that is running again after a reboot', async () => {
     const { sh, type, edit, follow, reboot, ssh } = await openMachine();
 
     await follow(TUTORIAL, '## 1.', '## 3.');

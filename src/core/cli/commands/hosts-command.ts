@@ -49,7 +49,7 @@ export function defineHosts(command: Command): void {
     )
     .option(
       '--where <key=value>',
-      "a filter, such as group=web, 'tag=!canary' or metadata.role=db; repeatable",
+      "a filter, such as group=web, 'tag=!pilot' or metadata.role=db; repeatable",
       parseOptionFlag,
     )
     .option('--job <job>', 'list the targets of this YAML job')

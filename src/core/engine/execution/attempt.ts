@@ -198,7 +198,7 @@ export class Attempts {
     if (this.#handingOver.signal.aborted) throw new Blocked(HANDED_OVER);
     if (this.#cancelled !== undefined && isRefusedAfterCancel(options)) throw this.cancellation();
     if (options.disruptive && this.#deps.isRetry)
-      return this.#refuse(attempt, { why: 'an outage has interrupted the work', code: NOT_IN_RETRY });
+      return this.#refuse(attempt, { why: 'a fault has interrupted the work', code: NOT_IN_RETRY });
     const record = this.#begunRecord(attempt);
     const reply = await this.#deps.call('begin-step', {
       key,

@@ -8,7 +8,7 @@ import type { InitOptions } from '../setup/init.ts';
 const NEXT_STEPS = [
   'Confirm the SSH host keys:     nightshift hosts --trust',
   'Test the connections:          nightshift check-config --connect',
-  'Preview a reboot campaign:     nightshift run reboot-hypervisors',
+  'Preview the reboots:           nightshift run reboot-hypervisors',
 ];
 
 export function defineInit(command: Command): void {

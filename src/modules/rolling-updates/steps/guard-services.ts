@@ -118,7 +118,7 @@ export async function guardLateMachine(
   scope: StepScope,
 ): Promise<string | undefined> {
   await ctx.handback.write(lateHandback(name), [
-    `# ${name} has not installed its new packages yet. To keep them from causing an outage later, its clustered`,
+    `# ${name} has not installed its new packages yet. To keep them from causing downtime later, its clustered`,
     `# services cannot be stopped or restarted for ${LATE_GUARD_DAYS} days. To allow restarts again, run:`,
     `ssh ${name} ${END_GUARD_COMMAND}`,
   ]);

@@ -243,9 +243,10 @@ it('an old failure is mailed once a week, and not at all for the three weeks of 
 });
 
 /** The block of output on a page of the manual must be a part of what the product prints, however it is wrapped. */
-function expectSample(page: string, printed: string): void {
+/** Compares the first sample of output below a heading. */
+function expectSample(page: string, heading: string, printed: string): void {
   const text = readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), 'utf8');
-  const [, sample = 'no sample'] = /```text\n(.+?)\n```/s.exec(text) ?? [];
+  const [, sample = 'no sample'] = /```text\n(.+?)\n```/s.exec(text.split(heading)[1] ?? '') ?? [];
   expect.soft(printed.replaceAll(/\s+/g, ' ')).toContain(sample.replaceAll(/\s+/g, ' '));
 }
 
@@ -255,7 +256,7 @@ it('the manual shows a real alarm', async () => {
   await site.skip(2 * HOUR_MS);
 
   const [alarm] = site.mailsToOperators();
-  expectSample('guides/troubleshoot.md', alarm!.text);
+  expectSample('guides/troubleshoot.md', '## Read an alarm', alarm!.text);
 });
 
 it('the manual shows a real dry run, and a real status', async () => {
@@ -269,8 +270,8 @@ it('the manual shows a real dry run, and a real status', async () => {
     acting: false,
   });
   await site.skip(10 * MINUTE_MS);
-  expectSample('getting-started.md', site.print((await engine.runs.get(id))!.report!));
+  expectSample('getting-started.md', '## 4.', site.print((await engine.runs.get(id))!.report!));
 
   await site.skip(10 * HOUR_MS);
-  expectSample('normal-week.md', await site.printStatus());
+  expectSample('normal-week.md', '## What happened', await site.printStatus());
 });

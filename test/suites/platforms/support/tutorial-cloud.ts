@@ -15,6 +15,7 @@ const simulator = await openSimulator({
   seed: 8,
   hypervisors: 8,
   servers: 16,
+  aggregates: { pilot: ['hv01'] },
   clock: Date,
   pace: fasterMachines(60),
 });

@@ -79,7 +79,7 @@ export function silenceMail(
       silences.map(({ name }) => name),
       MAX_LISTED,
     );
-    const headline = `The outage that Nightshift has reported also affects ${names}.`;
+    const headline = `The fault that Nightshift has reported also affects ${names}.`;
     return operatorMail(site, subject, { headline, sections: [] });
   }
   const remarks = joinSentences([

@@ -26,5 +26,5 @@ it('a host that joins a reported outage gets one sentence', () => {
     known: [first!],
   });
 
-  expect(text).toBe('The outage that Nightshift has reported also affects hv2.\n');
+  expect(text).toBe('The fault that Nightshift has reported also affects hv2.\n');
 });

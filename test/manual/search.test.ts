@@ -20,3 +20,28 @@ it.each([
 ])('the first hit for "%s" is the section that answers it', (text, title) => {
   expect(search(text, 1).hits[0]?.section.title).toEqual(title);
 });
+
+it.each([
+  ['how do I stop everything right now', 'Stop or pause work'],
+  ['hypervisor did not come back after reboot', 'A hypervisor does not come back after its reboot'],
+  ['exclude a host from patching', 'How do I exclude one hypervisor from patching?'],
+  ['change the maintenance window', 'Windows and schedules'],
+  ['why is my hypervisor blocked', 'Servers that block a hypervisor'],
+  ['live migration keeps failing', 'Live migrations that fail'],
+  ['how do I undo a kernel update', 'Roll back a bad kernel'],
+  ['patch a critical CVE tonight', 'Patch a critical CVE urgently'],
+  ['patch more hosts in parallel', 'Patch several hypervisors in parallel'],
+  ['send alerts to Slack', 'Chat and other notifications'],
+  ['emails are not arriving', 'No morning mail has arrived'],
+  ['take a host out of service to replace a disk', 'Drain one hypervisor now'],
+  ['what happens to GPU instances', 'Servers that cannot or must not move'],
+  ['backup and restore', 'Restore'],
+  ['upgrade Nightshift to a new version', 'Upgrade Nightshift'],
+  ['add a user to the console', 'How do I give a colleague access?'],
+  ['no reboots over Christmas', 'How do I skip a week of reboots, as over Christmas?'],
+  ['compliance report for the auditor', 'The auditor wants last quarter. What do I send?'],
+  ['where are the logs', 'Find a run and its log'],
+  ['who rebooted this VM', 'Was my server (VM) moved or rebooted, or will it be?'],
+])('the first three hits for "%s" include "%s"', (question, title) => {
+  expect(search(question, 3).hits.map(({ section }) => section.title)).toContain(title);
+});

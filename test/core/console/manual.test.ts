@@ -130,6 +130,17 @@ describe('the search in the manual', async () => {
     expect(search(text, 5)).toMatchObject({ isExact: false, hits: [{ section: { title: 'Devices' } }] });
   });
 
+  it('finds a word by its synonym, and marks that', () => {
+    expect(search('VMs', 5).hits.map(({ excerpt }) => excerpt[1])).toEqual(['servers']);
+  });
+
+  it('puts a heading with most of the words before a text that has them all by chance', async () => {
+    const page = `# A\n## News\nReplace ${filler} a broken ${filler} disk.\n## Replace a disk\nDrain it.`;
+    const { hits } = (await indexManual([parsePage('docs/a.md', page)]))('replace a broken disk', 5);
+
+    expect(hits.map(({ section }) => section.title)).toEqual(['Replace a disk', 'News']);
+  });
+
   it('quotes the passage that has the words, and marks them in the form that they have there', () => {
     expect(search('restoring', 1)).toMatchObject({ total: 2, hits: [{ excerpt: ['', 'Restore', ' it.'] }] });
     expect(search('gpu', 1).hits[0]?.excerpt).toEqual(['', 'GPUs', ' · stay']);

@@ -3,6 +3,7 @@ import MiniSearch, { type SearchOptions } from 'minisearch';
 import { stemmer } from 'stemmer';
 import { type ManualPage, type ManualSection, passagesOf } from './parse-page.ts';
 import { INDEX_FILE } from './places.ts';
+import { rankSections, type WordMatch } from './rank-sections.ts';
 
 export interface ManualHit {
   readonly page: ManualPage;
@@ -23,15 +24,27 @@ export type SearchManual = (text: string, limit: number) => ManualHits;
 /** Captures, so that `split` keeps the words. */
 const WORD = /([\p{L}\p{N}]+)/u;
 const STOP_WORDS = new Set(
-  'a an and are be by can do does for how i if in is it my of on or the to what when why with'.split(' '),
+  `a an and are be by can did do does for from happens how i if in is it my of on or our the this to was we what when where
+  who why with`.split(/\s+/),
 );
+/** Operators use these words for each other, and the manual mostly uses only one of each row. */
+const SYNONYMS = [
+  'hypervisor host node',
+  'server vm instance',
+  'mail email',
+  'rollback undo revert',
+  'user colleague',
+  'daemon service',
+].map((row) => row.split(' ').map(stemmer));
+/** The word that was typed counts for more than its synonyms. */
+const SYNONYM_WEIGHT = 0.7;
 const MAX_WORDS = 10;
 const EXCERPT_LENGTH = 220;
 /** How much of a long passage is shown before its first match. */
 const LEAD_LENGTH = 70;
 
-const EXACT: SearchOptions = { combineWith: 'AND', prefix: (term) => term.length > 3 };
-const SIMILAR: SearchOptions = { combineWith: 'OR', fuzzy: (term) => term.length > 4 && 0.2 };
+const AS_TYPED: SearchOptions = { prefix: (term) => term.length > 3 };
+const MISSPELT: SearchOptions = { fuzzy: (term) => term.length > 4 && 0.2 };
 
 export async function indexManual(pages: readonly ManualPage[]): Promise<SearchManual> {
   const entries = pages.flatMap((page) =>
@@ -47,8 +60,8 @@ export async function indexManual(pages: readonly ManualPage[]): Promise<SearchM
     tokenize: wordsOf,
     processTerm: termsOf,
     searchOptions: {
-      tokenize: (text) => wordsOf(text).slice(0, MAX_WORDS),
-      processTerm: (word) => termsOf(word)[0],
+      // `find` passes one term at a time, which is already a stem.
+      processTerm: (term) => term,
       boost: { heading: 3, examples: 0.3 },
       boostDocument: (id: number) => weightOf(entries[id]!.page),
     },
@@ -63,14 +76,22 @@ export async function indexManual(pages: readonly ManualPage[]): Promise<SearchM
       examples: examples.join('\n'),
     })),
   );
+  const find = (term: string): WordMatch[] => [
+    ...index.search(term, AS_TYPED),
+    ...synonymsOf(term).flatMap((other) => index.search(other, { boostTerm: () => SYNONYM_WEIGHT })),
+  ];
   return (text, limit) => {
-    const exact = index.search(text, EXACT);
-    const results = exact.length > 0 ? exact : index.search(text, SIMILAR);
+    const asked = [...new Set(wordsOf(text).flatMap((word) => termsOf(word)[0] ?? []))].slice(0, MAX_WORDS);
+    const found = asked.map(find);
+    const results = rankSections(
+      found.map((matches, i) => (matches.length > 0 ? matches : index.search(asked[i]!, MISSPELT))),
+    );
+    const isExact = found.every(({ length }) => length > 0) && results.some((one) => one.hasAllWords);
     const hits = results.slice(0, limit).map(({ id, terms }) => {
-      const { page, section, prose, examples } = entries[id as number]!;
+      const { page, section, prose, examples } = entries[id]!;
       return { page, section, excerpt: excerptOf([...prose, ...examples], new Set(terms)) };
     });
-    return { hits, total: results.length, isExact: exact.length > 0 };
+    return { hits, total: results.length, isExact };
   };
 }
 
@@ -78,6 +99,10 @@ export async function indexManual(pages: readonly ManualPage[]): Promise<SearchM
 function weightOf({ file }: ManualPage): number {
   if (file === INDEX_FILE || file.startsWith('docs/development/')) return 0.4;
   return file.startsWith('docs/reference/') ? 0.7 : 1;
+}
+
+function synonymsOf(term: string): string[] {
+  return SYNONYMS.find((row) => row.includes(term))?.filter((other) => other !== term) ?? [];
 }
 
 function wordsOf(text: string): string[] {

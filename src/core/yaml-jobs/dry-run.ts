@@ -170,7 +170,7 @@ async function previewStep(step: YamlStep, environment: StepEnvironment): Promis
   } catch (error) {
     if (!isFailure(error)) throw error;
     return {
-      text: asSentence(joinClauses('the step could not be previewed', error.message)),
+      text: asSentence(joinClauses(`there is no preview for ${environment.target?.name}`, error.message)),
       isRefused: false,
     };
   }
@@ -178,9 +178,9 @@ async function previewStep(step: YamlStep, environment: StepEnvironment): Promis
 
 function previewSections(steps: readonly YamlStep[], planned: readonly TargetPlan[]): ReportSection[] {
   return steps.flatMap(({ label }) => {
-    const items = planned.flatMap(({ name, previews }) => {
+    const items = planned.flatMap(({ previews }) => {
       const preview = previews.get(label);
-      return preview === undefined ? [] : { subject: name, text: preview.text };
+      return preview === undefined ? [] : { text: preview.text };
     });
     return items.length === 0 ? [] : { key: `preview-${label}`, title: `What ${label} would do`, items };
   });

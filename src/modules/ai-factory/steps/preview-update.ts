@@ -13,6 +13,8 @@ import { findRelease } from '../releases/release-report.ts';
 import type { UpdatePlan } from '../update/plan-format.ts';
 import type { UpdateSettings } from '../update/update-options.ts';
 import {
+  isDone,
+  nodeItem,
   RELEASE_UPDATES,
   reusableProgress,
   type SentNotice,
@@ -28,6 +30,7 @@ import {
   firstFailedCheck,
 } from './on-bastion.ts';
 import { planOf } from './plan-release.ts';
+import { listUnerasable } from './provision-node.ts';
 import { siteOf, siteViewOf } from './site-view.ts';
 
 export type Update = {
@@ -132,7 +135,16 @@ export async function previewUpdate(ctx: Ctx, update: Update): Promise<void> {
       : await ctx.step('look at the bastion', { effect: 'read', label }, ({ signal }) =>
           inspectBastion(ctx, steps, { bundle, envFile: ctx.options.envFile, signal }),
         );
-  reportPreview(ctx, update, bastionState);
+  const nodes = steps.parts.flatMap((part) =>
+    (part.nodes?.names ?? []).filter((node) => !isDone(update.before, nodeItem(part, node))),
+  );
+  const nodeCheck = { effect: 'read', label: 'Check that the nodes may be erased' } as const;
+  const unerasable =
+    nodes.length === 0
+      ? []
+      : await ctx.step('look at the nodes', nodeCheck, (scope) => listUnerasable(ctx, scope, nodes));
+  const { missing = [], unwell = [] } = bastionState ?? {};
+  reportPreview(ctx, update, { missing: [...missing, ...unerasable], unwell });
   if (refusal !== undefined) throw new PermanentError(refusal);
 }
 

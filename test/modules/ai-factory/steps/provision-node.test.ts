@@ -1,12 +1,14 @@
-/** What provisioning asks of the job that drains a node. */
+/** What provisioning asks of the job that drains a node, and what its preview says about the nodes. */
 import { expect, it } from 'vitest';
+import { defineJob } from '../../../../src/context.ts';
 import type { Context } from '../../../../src/core/context.ts';
-import { provisionNode } from '../../../../src/modules/ai-factory/steps/provision-node.ts';
+import { listUnerasable, provisionNode } from '../../../../src/modules/ai-factory/steps/provision-node.ts';
 import {
   UpdateOptions,
   type UpdateSettings,
 } from '../../../../src/modules/ai-factory/update/update-options.ts';
 import { MaintenanceOptions } from '../../../../src/modules/hypervisors/options/maintenance-options.ts';
+import { openScene } from '../../../support/on-demand.ts';
 
 it.each([
   [undefined, []],
@@ -32,5 +34,26 @@ it.each([
       erases: { keeps },
       commands: [{ run: expect.arrayContaining(['reprovision', 'hv01']) }, { run: ['check-os'] }],
     },
+  ]);
+});
+
+it('names in advance the nodes that would not be erased', async () => {
+  const preview = defineJob({
+    summary: 'Look at the nodes',
+    options: UpdateOptions,
+    run: (ctx) =>
+      ctx.step('look', { effect: 'read' }, (scope) => listUnerasable(ctx, scope, ['hv01', 'hv02', 'hv03'])),
+  });
+  const { world, start, show } = await openScene({ jobs: { preview } });
+  world.named('hv01').setup = { services: ['ceph-osd'] };
+  world.named('hv02').setup = { services: ['mariadbd'] };
+  world.named('hv03').setup = { sudoRules: [] };
+  const provision = { run: ['reprovision'], verify: ['check-os'], keeps: ['ceph-osd'] };
+
+  const { result } = await show(await start('preview', { release: '2.4.0', provision }, false));
+
+  expect(result).toEqual([
+    expect.stringMatching(/^hv02.*mariadbd/),
+    expect.stringMatching(/^hv03.*sudo rule/),
   ]);
 });

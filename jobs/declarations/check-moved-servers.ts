@@ -1,12 +1,14 @@
 /** The description and the options of the job check-moved-servers. */
 import { z } from 'zod';
 import { declareJob } from '../../src/core/installation/declare-job.ts';
+import { DRAINING_JOBS } from '../../src/modules/openstack/fleet/may-drain.ts';
 
 export default declareJob({
   title: 'Check the moved servers',
   summary:
     'Report servers that went down after a migration and machines that crashed after a reboot, and stop the rollout',
   version: 6,
+  followsUp: DRAINING_JOBS,
   options: z.strictObject({
     testServers: z
       .array(z.string().min(1))

@@ -7,6 +7,7 @@ import { MaintenanceOptions } from '../../src/modules/hypervisors/options/mainte
 export default declareJob({
   summary: 'Drain hypervisors for maintenance, and enable them again afterwards',
   version: 8,
+  followsUp: [],
   selectsArmedTargets: true,
   options: MaintenanceOptions,
   layout: {

@@ -1,11 +1,13 @@
 /** The description and the options of the job return-orphan. */
 import { z } from 'zod';
 import { declareJob } from '../../src/core/installation/declare-job.ts';
+import { DRAINING_JOBS } from '../../src/modules/openstack/fleet/may-drain.ts';
 
 export default declareJob({
   title: 'Return an orphaned hypervisor',
   summary: 'Check a hypervisor that a lost or killed run left disabled, and return it to service',
   version: 6,
+  followsUp: DRAINING_JOBS,
   options: z.strictObject({
     hypervisor: z
       .string()

@@ -1,6 +1,7 @@
 /** The description and the options of the job return-reserved. */
 import { z } from 'zod';
 import { declareJob } from '../../src/core/installation/declare-job.ts';
+import { DRAINING_JOBS } from '../../src/modules/openstack/fleet/may-drain.ts';
 
 const Options = z.strictObject({
   run: z.string().min(1).describe('The ID of the run that reserved the hypervisors'),
@@ -22,6 +23,7 @@ export default declareJob({
   title: 'Return reserved hypervisors',
   summary: 'Enable hypervisors that were kept empty for a reboot campaign but were not rebooted',
   version: 5,
+  followsUp: DRAINING_JOBS,
   selectsArmedTargets: true,
   options: Options,
 });

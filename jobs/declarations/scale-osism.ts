@@ -29,6 +29,7 @@ export default declareJob({
   title: 'Scale OSISM',
   summary: 'Add a compute node to a cloud that OSISM manages, or drain and remove one',
   version: 5,
+  holdsIfDisarmed: true,
   options: Options,
   layout: {
     common: ['add', 'remove'],

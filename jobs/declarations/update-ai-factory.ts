@@ -7,6 +7,7 @@ export default declareJob({
   title: 'Update AI Factory',
   summary: 'Update AI Factory to a new release, one component at a time',
   version: 5,
+  holdsIfDisarmed: true,
   options: UpdateOptions,
   layout: {
     common: ['backup', 'provision'],

@@ -7,6 +7,7 @@ export default declareJob({
   title: 'Update EDPM',
   summary: 'Update OpenStack and its data plane (EDPM) nodes, one phase at a time',
   version: 7,
+  holdsIfDisarmed: true,
   options: EdpmOptions,
   layout: {
     common: ['phase', 'version', 'nodeSets', 'thenReboot', 'thenRollServices'],

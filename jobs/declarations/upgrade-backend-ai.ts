@@ -7,6 +7,7 @@ export default declareJob({
   title: 'Upgrade Backend.AI',
   summary: 'Upgrade a Backend.AI cluster, one release at a time',
   version: 5,
+  holdsIfDisarmed: true,
   options: BackendAiOptions,
   layout: {
     common: ['release', 'shortest', 'notify', 'noticeHours'],

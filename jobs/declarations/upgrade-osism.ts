@@ -52,6 +52,7 @@ export default declareJob({
   title: 'Upgrade OSISM',
   summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
   version: 9,
+  holdsIfDisarmed: true,
   options: Options,
   layout: {
     common: ['services', 'advisory', 'limit', 'thenReboot', 'thenRollServices'],

@@ -3,10 +3,12 @@ import { z } from 'zod';
 import { declareJob } from '../../src/core/installation/declare-job.ts';
 import { campaignSettings } from '../../src/modules/hypervisors/options/campaign-options.ts';
 import { DeadlineOption } from '../../src/modules/hypervisors/options/deadline-option.ts';
+import { DRAINING_JOBS } from '../../src/modules/openstack/fleet/may-drain.ts';
 
 export default declareJob({
   summary: 'Report whether all hypervisors will be rebooted by their deadlines',
   version: 6,
+  followsUp: DRAINING_JOBS,
   selectsArmedTargets: true,
   options: z
     .strictObject({

@@ -23,6 +23,13 @@ const LONG_WEEKEND_MS = 4 * DAY_MS;
 
 type Facts = Omit<Status, 'sections' | 'facts'>;
 
+/** An unfinished run that may no longer make changes. One that `isHeld` waits until it may, and the others end. */
+export interface DisarmedRun {
+  readonly job: string;
+  readonly why: string;
+  readonly isHeld: boolean;
+}
+
 export function statusSections(
   status: Facts,
   {
@@ -31,21 +38,26 @@ export function statusSections(
     faults,
     now,
     isWaitingForPeople,
+    disarmed = [],
   }: {
     needs: ReportItem[];
     faults: readonly Fault[];
     ofModules: readonly ReportSection[];
     now: Date;
     isWaitingForPeople?: boolean;
+    disarmed?: readonly DisarmedRun[];
   },
 ): ReportSection[] {
   const { dryRun, window, queued, waiting } = status;
   const running = status.running.filter(({ run }) => !queued.some((other) => other.run === run));
   const daemons = { subject: 'Daemons', text: describeDaemons(status, faults) };
   const lacksDaemon = status.daemons === 0 && faults.length === 0 && !mustAcceptRedis(status);
-  const changes = dryRun
-    ? [{ subject: 'Changes', text: 'Disabled, because the configuration says dryRun: true.' }]
-    : [];
+  const changes = [
+    ...(dryRun
+      ? [{ subject: 'Changes', text: 'Disabled, because the configuration says dryRun: true.' }]
+      : []),
+    ...disarmed.map(describeDisarmed),
+  ];
   const opening = window ? [{ subject: 'Window', text: describeWindow(window, now) }] : [];
   const overview = {
     key: OVERVIEW,
@@ -80,6 +92,15 @@ export function statusSections(
       waiting.filter(({ run, job }) => !hasOwnItem(shortRunName(run), job)),
     ),
   ];
+}
+
+function describeDisarmed({ job, why, isHeld }: DisarmedRun): ReportItem {
+  return isHeld
+    ? {
+        subject: 'Held',
+        text: `${job} is held, because ${why}. It continues once it may make changes again.`,
+      }
+    : { subject: 'Stopping', text: `${job} will clean up and end before its next change, because ${why}.` };
 }
 
 /** Whether the status says that nothing needs attention. */

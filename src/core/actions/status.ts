@@ -3,6 +3,7 @@
 import { formatCount } from '../../common/format.ts';
 import { type WindowState, windowAt } from '../../common/time/window.ts';
 import { formatPath } from '../../common/validation-messages.ts';
+import { whyDisarmed } from '../arming/disarming.ts';
 import type { Config } from '../config/read-config.ts';
 import { eachNeed, type OperatorNeed } from '../console/needs.ts';
 import { overviewReader } from '../console/overview.ts';
@@ -15,7 +16,14 @@ import { defineAction } from './action.ts';
 import { formatMode, runStateName } from './describe-runs.ts';
 import { shortenStatus } from './shorten-status.ts';
 import { type Status, StatusSchema } from './status-schema.ts';
-import { needItem, OVERVIEW, overviewItems, statusSections, withoutRepetitions } from './status-sections.ts';
+import {
+  type DisarmedRun,
+  needItem,
+  OVERVIEW,
+  overviewItems,
+  statusSections,
+  withoutRepetitions,
+} from './status-sections.ts';
 
 type Need = Pick<
   OperatorNeed,
@@ -85,6 +93,7 @@ export const SHOW_STATUS = defineAction({
       needs: items,
       ofModules,
       faults: health.faults,
+      disarmed: listDisarmed({ config, jobs: engine.jobs }, [...open.values()]),
       now,
       isWaitingForPeople: modules.some((module) => module.isWaitingForPeople?.(overview)),
     });
@@ -98,6 +107,18 @@ export const SHOW_STATUS = defineAction({
     { headline: mode.mode === '' ? '' : formatMode(mode, zone, now), sections },
   ],
 });
+
+/** Runs that only follow up on earlier work are left out, because they go on whatever the arming is. */
+function listDisarmed(site: Parameters<typeof whyDisarmed>[0], open: readonly RunBrief[]): DisarmedRun[] {
+  return open.flatMap((run) => {
+    const why = run.acting ? whyDisarmed(site, run) : undefined;
+    if (why === undefined) return [];
+    const { holdsIfDisarmed, followsUp } = site.jobs.get(run.job)?.job ?? {};
+    if (holdsIfDisarmed) return { job: run.job, why, isHeld: true };
+    const hasOpenParent = open.some(({ id }) => id === run.parent);
+    return hasOpenParent || followsUp ? [] : { job: run.job, why, isHeld: false };
+  });
+}
 
 /** The window of the main job, or else the first one. */
 export function mainWindow({ windows, jobs, timezone }: Config, now: Date): WindowState | undefined {

@@ -12,6 +12,7 @@ import { CLIENT_RULES, ENGINE_RULES, type StepMember } from './core-rules.ts';
 import { type Guard, HARMLESS, type Locator, type PartialArming, type Placement } from './rules.ts';
 
 type Ctx = Context<unknown>;
+type JobArming = Pick<Job, 'selectsArmedTargets' | 'readsAnyHost'>;
 type Rule = typeof HARMLESS | ((member: unknown, guard: Guard) => unknown);
 
 const currentStep = new AsyncLocalStorage<{
@@ -23,12 +24,12 @@ const currentStep = new AsyncLocalStorage<{
 const UNPLACED: Placement = { kind: 'unknown', why: 'Nightshift cannot tell what that would affect' };
 
 /** A job that is armed everywhere or nowhere gets its `ctx` as it is. */
-export async function bindToArming(ctx: Ctx, job: Pick<Job, 'selectsArmedTargets'>): Promise<Ctx> {
+export async function bindToArming(ctx: Ctx, job: JobArming): Promise<Ctx> {
   const { armed } = ctx;
   if (typeof armed === 'boolean') return ctx;
   const modules = (await contributions('arming')).map(({ open }) => open(ctx, armed));
   const locator = modules.find((module) => module.locator)?.locator;
-  const guard = new RunGuard(armed, locator, job.selectsArmedTargets === true);
+  const guard = new RunGuard(armed, locator, job);
   const rules = new Map(
     [ENGINE_RULES, CLIENT_RULES, ...modules.map((module) => module.rules)].flatMap((table) =>
       Object.entries(table as Record<string, Rule>),
@@ -59,13 +60,15 @@ export async function assertMayActUnplaced(act: string): Promise<void> {
 class RunGuard implements Guard {
   readonly #armed: PartialArming;
   readonly #locator: Locator | undefined;
+  readonly #readsAnyHost: boolean;
   /** See `Job.selectsArmedTargets`. */
   readonly servesArmedTargets: boolean;
 
-  constructor(armed: PartialArming, locator: Locator | undefined, servesArmedTargets: boolean) {
+  constructor(armed: PartialArming, locator: Locator | undefined, job: JobArming) {
     this.#armed = armed;
     this.#locator = locator;
-    this.servesArmedTargets = servesArmedTargets;
+    this.#readsAnyHost = job.readsAnyHost === true;
+    this.servesArmedTargets = job.selectsArmedTargets === true;
   }
 
   async check(act: string, place: (scope: StepScope | undefined) => Promise<Placement>): Promise<void> {
@@ -87,7 +90,9 @@ class RunGuard implements Guard {
   }
 
   async checkCommand(act: string, host?: Parameters<Guard['checkCommand']>[1]): Promise<void> {
-    if (this.servesArmedTargets || currentStep.getStore()?.onlyReads) return;
+    if (this.servesArmedTargets) return;
+    // A step may call itself `read` by mistake, so its hosts are checked too.
+    if (currentStep.getStore()?.onlyReads && (host === undefined || this.#readsAnyHost)) return;
     await (host === undefined ? this.checkUnplaced(act) : this.checkHost(act, host.name, host.access));
   }
 

@@ -125,7 +125,7 @@ export interface Block {
   /** Completes the sentence "waits for …". */
   readonly why: string;
   /** For waits that are shown differently from others. */
-  readonly code?: 'child' | 'outage';
+  readonly code?: 'child' | 'outage' | 'disarmed';
   /** The lease it queues for. */
   readonly lease?: string;
   /** The slot it queues for. */
@@ -155,7 +155,7 @@ export class Blocked extends Error {
   }
 }
 
-/** The code of a step that has failed because of its option `failsIfFrozen`. */
+/** The code of a step that has failed without beginning, because of its option `failsIfFrozen` or `ifDisarmed`. */
 export const FROZEN = 'frozen';
 
 /** The code of a disruptive step that has not begun, because the daemon has resumed its run without a person. */

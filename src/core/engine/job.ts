@@ -107,15 +107,20 @@ export interface StepOptions<T> extends StepDisplay {
   readonly retry?: Partial<Retry>;
   /**
    * The step starts a disruption that users could notice. A freeze holds it back before it begins, a
-   * cancelled run refuses it, and both cancel and halt revoke it while it is running (unless it is `once`).
+   * cancelled or disarmed run refuses it, and both cancel and halt revoke it while it is running (unless it is `once`).
    * Cleanup steps are not disruptive.
    */
   readonly disruptive?: boolean;
   /**
-   * For a disruptive step that must not be held back, because users are already affected. During a freeze it fails
-   * with the code `frozen` and without beginning, so that the job can clean up.
+   * For a disruptive step that must not be held back, because users are already affected. During a freeze, or in a
+   * disarmed run, it fails with the code `frozen` and without beginning, so that the job can clean up.
    */
   readonly failsIfFrozen?: boolean;
+  /**
+   * What the step does in a disarmed run. With `stop`, it stops the run like a disruptive step, although a freeze lets it
+   * pass. With `fail`, it fails with the code `frozen`, and the run goes on. See also `Job.holdsIfDisarmed`.
+   */
+  readonly ifDisarmed?: 'stop' | 'fail';
   /**
    * For a disruptive step that begins with checks: it calls `pointOfNoReturn`, and does nothing before that which could
    * not be repeated. If it is interrupted earlier, it runs again without a question, whatever its effect.
@@ -292,6 +297,8 @@ export interface StepScope {
    * in steps, for the same reason.
    */
   readonly cancelled: string | undefined;
+  /** Why the configuration no longer lets this run make changes. For a step that then leaves out part of its work. */
+  readonly whyDisarmed?: string | undefined;
   /** The current time. Anything derived from it must be part of what the step returns. */
   readonly now: () => Date;
   readonly log: Log;
@@ -469,7 +476,7 @@ export interface EngineContext<Options> {
   approval(key: string, question: Question): Promise<Answered>;
   /**
    * Starts another run, exactly once; its id is derived from the id of this run and the key. It outlives this
-   * run. A frozen or cancelled run starts none.
+   * run. A frozen, disarmed or cancelled run starts none.
    */
   start(key: string, job: string, options: Json, label?: string): Promise<string>;
   /** Like `start`, but parks until that run has ended, in any state. Cancelling this run cancels it. */
@@ -518,6 +525,18 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
    * changes to servers and hypervisors through `ctx.cloud` and `ctx.bmc` are checked like those of any job.
    */
   readonly selectsArmedTargets?: boolean;
+  /** Its `read` steps and waits change nothing, so under partial arming they may run commands on any host. */
+  readonly readsAnyHost?: boolean;
+  /**
+   * A run is disarmed once the configuration no longer lets its job make changes, and is then cancelled at its next
+   * disruptive step. With this, it waits there until the job is armed again, and so do the runs that it calls.
+   */
+  readonly holdsIfDisarmed?: boolean;
+  /**
+   * The daemon starts this job to follow up on, or to undo, the work of the run in its trigger. It begins without any
+   * arming, and counts as armed while that run's job or one of these is.
+   */
+  readonly followsUp?: readonly string[];
   /** With false, the ends of its runs raise no alert and need no attention. A run that waits for a decision still does. */
   readonly alerts?: boolean;
   /** The job changes only Nightshift's own records, and does so whether or not the run may act. */

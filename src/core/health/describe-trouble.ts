@@ -12,7 +12,6 @@ const RESTART = 'Look for the cause in its log, and restart it.';
 const KEEP_LESS = 'To store less, lower the settings under `keep`.';
 
 export interface TroubleText {
-  /** Has no details that somebody without a token should not see. */
   readonly headline: string;
   readonly lines: readonly ReportText[];
   /** What happens if nobody acts. */

@@ -1,5 +1,7 @@
 /** Routes for the installation: liveness, readiness, and explanations of a subject's state. */
 
+import { hash } from 'node:crypto';
+import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { answerWhy } from '../actions/queries.ts';
@@ -11,7 +13,9 @@ import type { SubjectNote } from '../engine/runs/runs.ts';
 import { summarizeTrouble } from '../health/describe-trouble.ts';
 import { stopsRuns } from '../health/judge-health.ts';
 import { readHealth } from '../health/read-health.ts';
+import { HEALTH_KEY, HEALTH_KEY_HEADER } from '../installation/daemon-status.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
+import { readsEverything } from './permissions.ts';
 import { Problem } from './problem.ts';
 import { RedisTimeout } from './redis-timeout.ts';
 
@@ -31,6 +35,8 @@ const ReadinessQuery = z.object({
     .describe('Whether to fail for every fault of the daemon, including a mail relay that accepts nothing'),
 });
 
+const NOT_READY = 'For the reason, send a token, or run `nightshift health` as the user of the daemon';
+
 /** The operations that work before and during a migration. */
 const FOR_ANY_FORMAT: ReadonlySet<string | undefined> = new Set([
   'health',
@@ -48,6 +54,13 @@ export function refuseUnmigratedData(app: App, { engine }: ServerContext): void 
     if (engine.isUnmigrated && !FOR_ANY_FORMAT.has(routeOptions.schema?.operationId))
       throw new Problem('unavailable', `${UNMIGRATED}. To see the progress, run: nightshift health`);
   });
+}
+
+/** The reasons name runs, hosts and paths. Digests are compared, so that the time taken says nothing about the key. */
+function maySeeReasons({ token, headers }: FastifyRequest): boolean {
+  if (token !== undefined) return readsEverything(token.may);
+  const keys = String(headers[HEALTH_KEY_HEADER]).split(',');
+  return keys.map((key) => hash('sha256', key)).includes(hash('sha256', HEALTH_KEY));
 }
 
 export function addServiceRoutes(app: App, { engine, config, ask }: ServerContext): void {
@@ -70,15 +83,20 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
     config: { open: true },
     schema: {
       operationId: 'readiness',
-      summary: 'Readiness check: reports whether runs can be started, and if not, why',
+      summary:
+        'Readiness check: reports whether runs can be started. The reasons need a token that may read everything',
       security: [],
       querystring: ReadinessQuery,
       response: { 200: READY, ...ERROR_RESPONSES },
     },
-    handler: async ({ query }) => {
+    handler: async (request) => {
       const { faults } = await readHealth({ engine, config, ask });
-      const counted = query.all === 'true' ? faults : faults.filter(stopsRuns);
+      const counted = request.query.all === 'true' ? faults : faults.filter(stopsRuns);
       if (counted.length === 1 && counted[0]?.kind === 'redis-away') throw new RedisTimeout(false);
+      if (!maySeeReasons(request)) {
+        if (counted.length > 0) throw new Problem('unavailable', NOT_READY);
+        return { status: 'ready' as const };
+      }
       if (counted.length > 0) throw new Problem('unavailable', joinClauses(...counted.map(summarizeTrouble)));
       const { schedulesHeld } = engine;
       const held = schedulesHeld === undefined ? {} : { schedulesHeld };

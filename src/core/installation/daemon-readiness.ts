@@ -5,18 +5,30 @@ import https from 'node:https';
 import { json } from 'node:stream/consumers';
 import { z } from 'zod';
 import { messageOf } from '../../common/errors.ts';
+import { HEALTH_KEY_HEADER } from './daemon-status.ts';
 
 const TIMEOUT_MS = 10_000;
 const Answer = z.union([z.object({ status: z.literal('ready') }), z.object({ detail: z.string() })]);
 
-/** Why the daemon cannot do all of its work; undefined if it can. `certificate`: the one that it must present, as PEM. */
-export async function whyDaemonIsNotReady(url: string, certificate?: string): Promise<string | undefined> {
+interface Credentials {
+  /** The one that the daemon must present, as PEM. */
+  readonly certificate?: string | undefined;
+  /** Those of the daemons on this machine. Without its own, a daemon gives no reason. */
+  readonly healthKeys: readonly string[];
+}
+
+/** Why the daemon cannot do all of its work; undefined if it can. */
+export async function whyDaemonIsNotReady(
+  url: string,
+  { certificate, healthKeys }: Credentials,
+): Promise<string | undefined> {
+  const headers = { [HEALTH_KEY_HEADER]: healthKeys.join() };
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   try {
     const request =
       certificate === undefined
-        ? http.get(`${url}/readyz?all=true`, { signal, agent: new http.Agent() })
-        : https.get(`${url}/readyz?all=true`, { signal, agent: agentTrusting(certificate) });
+        ? http.get(`${url}/readyz?all=true`, { signal, headers, agent: new http.Agent() })
+        : https.get(`${url}/readyz?all=true`, { signal, headers, agent: agentTrusting(certificate) });
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     const { data } = Answer.safeParse(await json(response).catch(() => undefined));
     if (data === undefined) return `the response (HTTP ${response.statusCode}) is not from Nightshift`;

@@ -3,6 +3,7 @@
  * what keeps it from working.
  * A file is valid only while the process that wrote it is alive, so a reused process id never receives a signal.
  */
+import { randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -21,9 +22,15 @@ export interface DaemonStatus {
   readonly reload?: { readonly beganAt: number; readonly error?: string };
   /** Its name in Redis. */
   readonly node?: string;
+  /** See `HEALTH_KEY`. */
+  readonly healthKey?: string;
   /** Commands cannot learn these from Redis if the daemon cannot reach it, or reaches another server. */
   readonly faults?: readonly Fault[];
 }
+
+/** `/readyz` gives its reasons to whoever sends this, because only those who may read the state directory know it. */
+export const HEALTH_KEY: string = randomUUID();
+export const HEALTH_KEY_HEADER = 'nightshift-health-key';
 
 export interface OutdatedDaemon {
   readonly pid: number;
@@ -40,7 +47,13 @@ export function writeStatus(
   mkdirSync(folderOf(stateDir), { recursive: true, mode: 0o700 });
   writeFileSync(
     `${file}.new`,
-    JSON.stringify({ pid, started: startOf(pid) ?? '', runtime: OWN_RUNTIME, ...status }),
+    JSON.stringify({
+      pid,
+      started: startOf(pid) ?? '',
+      runtime: OWN_RUNTIME,
+      healthKey: HEALTH_KEY,
+      ...status,
+    }),
     {
       mode: 0o600,
     },

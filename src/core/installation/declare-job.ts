@@ -8,5 +8,5 @@ import type { Job } from '../engine/job.ts';
 export type JobDeclaration<Schema extends z.ZodType = z.ZodType> = Omit<Job<Schema>, 'run'>;
 
 export function declareJob<Schema extends z.ZodType>(job: JobDeclaration<Schema>): JobDeclaration<Schema> {
-  return job;
+  return { readsAnyHost: true, ...job };
 }

@@ -2,12 +2,13 @@
 
 import { mkdirSync } from 'node:fs';
 import { mayAct } from '../../common/dry-run.ts';
-import { messageOf, PermanentError } from '../../common/errors.ts';
+import { messageOf } from '../../common/errors.ts';
 import { withProgram } from '../../common/suggested-commands.ts';
 import { escapeHtml } from '../../common/text/escape-html.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
 import { listAskingRuns, listSubjectOptions } from '../actions/run-names.ts';
 import { bindToArming } from '../arming/bind-to-arming.ts';
+import { assertMayBegin, whyDisarmed } from '../arming/disarming.ts';
 import { engineMessages } from '../channels/notification-routing.ts';
 import { listSchedules } from '../config/job-schedules.ts';
 import type { StandIn } from '../config/last-configuration.ts';
@@ -165,11 +166,12 @@ export async function openInstallation({
     anyFormat,
     isCommand,
     clientsFor: async (run) => {
-      if (run.acting && run.isDeferredStart) assertStillArmed(config, run.job);
+      if (run.acting && run.start !== undefined) await assertMayBegin({ config, jobs }, run.start);
       await clients.jobSecrets.preload(run.job);
       return clients.forRun(run);
     },
     bindContext: bindToArming,
+    whyDisarmed: (run) => whyDisarmed({ config, jobs }, run),
     deliver,
     mailPace: mailPaceOf(config),
     refusals: REFUSALS,
@@ -232,15 +234,6 @@ function schedulesOf(config: Config, registry: Registry<Clients>): CronJob[] {
     const schedules = listSchedules(settings, registry.get(job)?.job.options);
     return schedules.map((schedule) => ({ ...schedule, ...shared }));
   });
-}
-
-/** The site may have withdrawn its permission while the run was waiting for its start time. */
-function assertStillArmed({ dryRun, jobs }: Config, job: string): void {
-  const allowed = mayAct({ job, dryRun, armed: jobs[job]?.armed ?? false, go: true });
-  if (!allowed.acting)
-    throw new PermanentError(`nothing was done when the start time came, because ${allowed.why}`, {
-      code: 'not-armed',
-    });
 }
 
 function longWaitsOf({ jobs }: Config): Record<string, number> {

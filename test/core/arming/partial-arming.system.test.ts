@@ -149,11 +149,6 @@ it.for([PROJECT, AGGREGATE])(
     const outcomes: string[] = [];
     const { site, play } = await openSite(armed, async (ctx) => {
       const effect = ctx.acting ? 'idempotent' : 'read';
-      await ctx.step(
-        'look',
-        { effect: 'read' },
-        async () => (await ctx.host('hv2').run(['true'], LIMITS)).exit,
-      );
       outcomes.push(
         await outcomeOf(ctx.step('other', { effect }, () => ctx.cloud.stop(OTHER))),
         await outcomeOf(ctx.mail('other', mailTo(OTHER_OWNER))),
@@ -170,6 +165,35 @@ it.for([PROJECT, AGGREGATE])(
     expect(site.mailsToOwners().map(({ to }) => to)).toEqual([[OWN_OWNER]]);
   },
 );
+
+it.for([
+  ['are refused', false, ['done', 'not-armed', 'not-armed']],
+  ['are allowed if the job declares that it reads any host', true, ['done', 'done', 'done']],
+] as const)('commands of read steps and waits on other hosts %s', async ([, readsAnyHost, expected]) => {
+  const outcomes: string[] = [];
+  const own = defineJob({
+    summary: 'Look around',
+    readsAnyHost,
+    async run(ctx) {
+      const look = async (host: string) => (await ctx.host(host).run(['true'], LIMITS)).exit;
+      outcomes.push(
+        await outcomeOf(ctx.step('inside', { effect: 'read' }, () => look('hv1'))),
+        await outcomeOf(ctx.step('outside', { effect: 'read' }, () => look('hv2'))),
+        await outcomeOf(ctx.waitUntil('wait', { why: 'hv2', withinMs: MINUTE_MS }, () => look('hv2'))),
+      );
+    },
+  });
+  const site = await openDaemonSite({
+    canaries: ['hv1'],
+    codedJobs: { own },
+    jobs: { own: { armed: AGGREGATE } },
+  });
+  await site.engine.create({ job: 'own', options: {}, trigger: { kind: 'cli', by: 'kim' }, acting: true });
+
+  await site.skip(MINUTE_MS);
+
+  expect(outcomes).toEqual(expected);
+});
 
 it('a name that two projects share arms neither of them', async () => {
   const { site, play } = await openSite(PROJECT, (ctx) =>

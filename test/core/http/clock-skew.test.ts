@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => testServer.close());
 
 it('a daemon with a wrong clock executes requested runs and says why its schedules are paused', async () => {
-  const ready = await testServer.ask('/readyz', { token: null });
+  const ready = await testServer.ask('/readyz');
   const schedule = await testServer.ask('/api/v1/schedule');
   const started = await testServer.post('/api/v1/jobs/often/runs', {});
 

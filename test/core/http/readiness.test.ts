@@ -1,14 +1,16 @@
 /** A daemon that cannot do its work stops, and says so in `/readyz` and `status`. */
 // @module-tag slow
 
+import { hash } from 'node:crypto';
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { CronJob } from '../../../src/core/engine/cron.ts';
 import { LIMITS } from '../../../src/core/http/limits.ts';
+import { HEALTH_KEY, HEALTH_KEY_HEADER } from '../../../src/core/installation/daemon-status.ts';
 import { eventually } from '../../support/engine.ts';
 import { CLI, gate, jobOf } from '../engine/support/jobs.ts';
-import { openTestServer, type TestServerOptions } from './support/server.ts';
+import { openTestServer, READ, type TestServerOptions, TOKENS } from './support/server.ts';
 
 const MINUTE_MS = 60_000;
 const MINUTELY: CronJob = {
@@ -142,3 +144,29 @@ it.each([10, 120, 24 * 60])(
     expect(await untilRunAt(start + MINUTE_MS, 'try~20310601T120100Z')).toBeDefined();
   },
 );
+
+it('gives its reasons only to a token that reads everything, and to the local command', async () => {
+  const narrow = `{ name: team, may: { operate: [try] }, sha256: ${hash('sha256', 'narrow')} }`;
+  const server = await open({ jobs: idle, durable: true, http: TOKENS.replace('[', `[${narrow}, `) });
+  LOSSES['its socket']!(join(server.testBed.stateDir, 'redis'));
+  await expect(server.engine.create({ job: 'try', ...CLI })).rejects.toThrow();
+  const withKey = (key: string) => ({ token: null, headers: { [HEALTH_KEY_HEADER]: `other,${key}` } });
+
+  const requests = [
+    { token: null },
+    { token: 'narrow' },
+    withKey('wrong'),
+    { token: READ },
+    withKey(HEALTH_KEY),
+  ];
+  const answers = await Promise.all(requests.map((request) => server.ask('/readyz', request)));
+
+  expect(answers.map(({ status }) => status)).toEqual([503, 503, 503, 503, 503]);
+  expect(answers.map(({ text }) => text.includes('must be restarted'))).toEqual([
+    false,
+    false,
+    false,
+    true,
+    true,
+  ]);
+});

@@ -40,7 +40,8 @@ it('an invalid schedule is reported everywhere, and does not delay other jobs', 
   expect(
     testServer.testBed.logged.filter((line) => line.includes('invalid schedule: the job is not started')),
   ).toHaveLength(1);
-  expect(await testServer.ask('/readyz', { token: null })).toMatchObject({
+  expect((await testServer.ask('/readyz', { token: null })).json).toEqual({ status: 'ready' });
+  expect(await testServer.ask('/readyz')).toMatchObject({
     status: 200,
     json: { status: 'ready', scheduleFaults: [FAULT] },
   });

@@ -24,6 +24,7 @@ import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../../src/common/errors.ts';
 import { ONLY_QUICK } from '../../support/quick-tests.js';
+import { ARMING } from './lists/arming.ts';
 import { COMMANDS } from './lists/commands.ts';
 import { CPU_GUARDS } from './lists/cpus.ts';
 import { DATES } from './lists/dates.ts';
@@ -64,6 +65,7 @@ const LISTS = {
   windows: WINDOWS,
   health: HEALTH,
   permissions: PERMISSIONS,
+  arming: ARMING,
   notices: NOTICES,
   owners: OWNERS,
   fencing: FENCING,

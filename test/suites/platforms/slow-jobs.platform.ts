@@ -72,7 +72,7 @@ it('answers /readyz and keeps the lease of a third run', async () => {
   void starting.then((ids) => (runs = ids));
   await eventually('both jobs', async () => {
     const askedAt = performance.now();
-    expect(await whyDaemonIsNotReady(url)).toBeUndefined();
+    expect(await whyDaemonIsNotReady(url, { healthKeys: [] })).toBeUndefined();
     answersMs.push(performance.now() - askedAt);
     return runs !== undefined && (await Promise.all(runs.map(hasEnded))).every(Boolean);
   });

@@ -40,6 +40,8 @@ export interface AcquiredRun {
   readonly endedAs: string | undefined;
   /** Only one run of the job is active at a time; the others wait for their turn. */
   readonly alone: boolean;
+  /** The run that has called this one, and is waiting for its end. */
+  readonly caller: string | undefined;
   /** It was created for a later time. */
   readonly wasDeferred: boolean;
   /** The run whose work this run or its parent repeats, because it is outdated. */
@@ -82,6 +84,7 @@ export function parseAcquired(id: string, answer: ScriptResult): AcquiredRun {
     interrupt: fields.get('interrupt'),
     endedAs: fields.get('endedAs'),
     alone: fields.has('alone'),
+    caller: fields.has('attached') ? fields.get('parent') : undefined,
     wasDeferred: fields.has('startsAt'),
     repeats: fields.get('repeats'),
     journal: parseJournal(journal),

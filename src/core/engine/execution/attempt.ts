@@ -34,6 +34,8 @@ import { type AttemptScope, type StepDependencies, scopeOf } from './step-scope.
 
 export const RETRY: Retry = { tries: 5, firstMs: 1000, maxMs: 60_000 };
 export const STEP_TIMEOUT_MS = 600_000;
+/** Redis does not know the configuration, so a held run looks this often whether it is armed again. */
+const ARMED_AGAIN_MS = 60_000;
 
 /** A step and its tries so far. */
 export interface Attempt<T> {
@@ -200,15 +202,17 @@ export class Attempts {
     if (options.disruptive && this.#deps.isRetry)
       return this.#refuse(attempt, { why: 'a fault has interrupted the work', code: NOT_IN_RETRY });
     const record = this.#begunRecord(attempt);
-    const reply = await this.#deps.call('begin-step', {
-      key,
-      record: JSON.stringify(record),
-      timeoutMs: overdueAfterMs(options),
-      changedTo: this.#deps.changedTo,
-      ...(options.disruptive ? { disruptive: true } : {}),
-      ...(options.cleanup && { extendsGrace: true }),
-    });
-    const refusal = toRefusal(reply, options.failsIfFrozen);
+    const refusal = await this.#askToBegin({ ...options, needsArming: needsArming(attempt) }, (disarmed) =>
+      this.#deps.call('begin-step', {
+        key,
+        record: JSON.stringify(record),
+        timeoutMs: overdueAfterMs(options),
+        changedTo: this.#deps.changedTo,
+        ...(options.disruptive ? { disruptive: true } : {}),
+        ...(options.cleanup && { extendsGrace: true }),
+        disarmed,
+      }),
+    );
     if (refusal instanceof FailedByFreeze)
       return this.#refuse(attempt, { why: refusal.message, code: FROZEN });
     if (refusal !== undefined) throw refusal;
@@ -227,9 +231,12 @@ export class Attempts {
     // Already now, so that no handover abandons a step whose intent Redis is writing.
     attempt.isBeforePoint = false;
     const record = this.#begunRecord(attempt);
-    const reply = await this.#deps.call('pass-point', { key, record: JSON.stringify(record), recordBefore });
+    const refusal = await this.#askToBegin(
+      { ...options, failsIfFrozen: failsIfFrozen || options.failsIfFrozen, needsArming: true },
+      (disarmed) =>
+        this.#deps.call('pass-point', { key, record: JSON.stringify(record), recordBefore, disarmed }),
+    );
     stop.signal.throwIfAborted();
-    const refusal = toRefusal(reply, failsIfFrozen || options.failsIfFrozen);
     if (refusal !== undefined) {
       attempt.isBeforePoint = isBeforePoint;
       // This ends the try even if the step catches the error.
@@ -237,6 +244,32 @@ export class Attempts {
       throw refusal;
     }
     this.#deps.journal.set(key, record);
+  }
+
+  /**
+   * Returns what keeps a try from acting: the arming, a cancellation or a freeze. `journal` writes its intent, or cancels
+   * the run if it is told why that is `disarmed`.
+   */
+  async #askToBegin(
+    step: Pick<StepOptions<never>, 'failsIfFrozen' | 'ifDisarmed'> & { readonly needsArming: boolean },
+    journal: (disarmed: string | undefined) => Promise<ScriptResult>,
+  ): Promise<Error | undefined> {
+    const { disarming, clock } = this.#deps;
+    if (disarming === undefined || !step.needsArming)
+      return toRefusal(await journal(undefined), step.failsIfFrozen);
+    const { why, holds } = disarming;
+    if (step.failsIfFrozen || (step.ifDisarmed === 'fail' && !holds)) return new FailedByFreeze(why);
+    if (holds && this.#cancelled === undefined)
+      return new Blocked({
+        state: 'waiting',
+        code: 'disarmed',
+        why: `permission to make changes, because ${why}`,
+        sinceMs: this.#now.getTime(),
+        wakeInMs: Math.ceil(clock.realMs(ARMED_AGAIN_MS)),
+      });
+    const reply = await journal(why);
+    this.cancel(String(reply.rest[0]));
+    return toRefusal(reply);
   }
 
   #begunRecord<T>(attempt: Attempt<T>): StepRecord {
@@ -429,8 +462,14 @@ function mayBeAbandoned<T>({ options, isBeforePoint }: Attempt<T>): boolean {
   return options.effect !== 'once' || isBeforePoint;
 }
 
-function isRefusedAfterCancel<T>({ disruptive = false, command }: StepOptions<T>): boolean {
-  return disruptive || (command !== undefined && !command.protected);
+/** A step that is past its point of no return may see to the end what it has started, and asks again before any new request. */
+function needsArming<T>({ options, isBeforePoint }: Attempt<T>): boolean {
+  if (options.hasPointOfNoReturn && !isBeforePoint) return false;
+  return options.disruptive === true || options.ifDisarmed !== undefined;
+}
+
+function isRefusedAfterCancel<T>({ disruptive = false, ifDisarmed, command }: StepOptions<T>): boolean {
+  return disruptive || ifDisarmed === 'stop' || (command !== undefined && !command.protected);
 }
 
 function whyOf({ why }: AttemptEnd): { why?: string } {

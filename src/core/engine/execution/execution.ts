@@ -58,7 +58,7 @@ export type ExecutionDependencies = Omit<
 export type BindContext<Clients> = {
   bind(
     ctx: EngineContext<unknown> & Clients,
-    job: Pick<Job, 'selectsArmedTargets'>,
+    job: Pick<Job, 'selectsArmedTargets' | 'readsAnyHost'>,
   ): Promise<EngineContext<unknown> & Clients>;
 }['bind'];
 

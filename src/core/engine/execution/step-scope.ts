@@ -10,6 +10,13 @@ import { entriesOf, type StepRecord } from './journal.ts';
 import type { Lease } from './lease.ts';
 import { openComputeThread } from './worker-thread.ts';
 
+/** The configuration no longer lets a run make changes. It cannot change under an owner, because a reload hands runs over. */
+export interface Disarming {
+  readonly why: string;
+  /** See `Job.holdsIfDisarmed`. */
+  readonly holds: boolean;
+}
+
 /** What steps need from their run. */
 export interface StepDependencies {
   readonly runId: string;
@@ -18,6 +25,7 @@ export interface StepDependencies {
   readonly isRetry: boolean;
   /** False in a dry run. */
   readonly acting: boolean;
+  readonly disarming?: Disarming | undefined;
   /** See `AcquiredRun.endedAs`. */
   readonly hasEnded: boolean;
   /** See `AcquiredRun.repeats`. */
@@ -98,6 +106,7 @@ export function scopeOf(
     since: new Date(startedAt),
     resumed: resumes > retries.length,
     retriedFor: deps.isRetry ? retries.at(-1) : undefined,
+    whyDisarmed: deps.disarming?.why,
     now: () => clock.now(),
     log: runLog.forStep(key, tries, attempt.options),
     compute: openComputeThread(given.signal, clock),

@@ -34,9 +34,14 @@ export interface ClientRequest {
   readonly job: string;
   readonly acting: boolean;
   readonly log: Log;
-  /** The run was created for a later time, and is about to take its first step. */
-  readonly isDeferredStart: boolean;
+  /** Set if the run is about to take its first step. */
+  readonly start?: RunStart | undefined;
 }
+
+export type RunStart = Pick<AcquiredRun, 'id' | 'job' | 'trigger' | 'options' | 'wasDeferred'>;
+
+/** Why the configuration no longer lets this run make changes, if so. */
+export type WhyDisarmed = (run: Pick<AcquiredRun, 'id' | 'trigger'>) => string | undefined;
 
 export interface WorkerOptions<Clients extends object> {
   /** Unique id of this process. */
@@ -55,6 +60,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly revive: Revive<Clients> | undefined;
   readonly clientsFor: (run: ClientRequest) => Promise<Clients>;
   readonly bindContext?: BindContext<Clients> | undefined;
+  readonly whyDisarmed?: WhyDisarmed | undefined;
   readonly mailHost: string;
   readonly askOperators: (run: string, step: string, evidence: string) => Mail | undefined;
   readonly askApproval: (run: string, key: string, question: Question) => Mail | undefined;
@@ -257,17 +263,22 @@ export class Worker<Clients extends object> {
   }
 
   /** Starts or replays a run. */
-  #execute(
+  async #execute(
     run: AcquiredRun,
     continuation: Continuation<Clients>,
     acquiredAt: ClockReading,
   ): Promise<Outcome> {
-    const { logs, log, clientsFor, bindContext } = this.#options;
+    const { logs, log, clientsFor, bindContext, whyDisarmed } = this.#options;
+    const why = run.acting ? whyDisarmed?.(run) : undefined;
+    const disarming = why === undefined ? undefined : { why, holds: await this.#holdsIfDisarmed(run) };
     const runLog = logs.open(run.job, run.id);
     if (runLog.lost !== undefined)
       log.error('the log of a run cannot be written', { run: run.id, why: runLog.lost });
     const tenure: Tenure = { fence: run.fence, lease: undefined };
-    const execution = new Execution(run, continuation, this.#dependenciesOf(run, { tenure, runLog }));
+    const execution = new Execution(run, continuation, {
+      ...this.#dependenciesOf(run, { tenure, runLog }),
+      disarming,
+    });
     const loaded: LoadedRun<Clients> = {
       run,
       execution,
@@ -290,11 +301,18 @@ export class Worker<Clients extends object> {
             job: rootJobOf(run.id),
             acting: run.acting,
             log: runLog.log,
-            isDeferredStart: run.wasDeferred && run.journal.size === 0,
+            start: run.journal.size === 0 ? run : undefined,
           }),
         bindContext,
       ),
     );
+  }
+
+  /** The cancellation of a called run would fail its caller. */
+  async #holdsIfDisarmed({ job, caller }: AcquiredRun): Promise<boolean> {
+    const { jobs, requestOf } = this.#options;
+    const callersJob = caller === undefined ? undefined : (await requestOf(caller))?.job;
+    return [job, callersJob].some((name) => name !== undefined && jobs.get(name)?.job.holdsIfDisarmed);
   }
 
   /** Holds the lease of the run during `work`. */

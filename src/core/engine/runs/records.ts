@@ -87,7 +87,7 @@ const summary = {
         .string()
         .optional()
         .describe(
-          '`child` if the run is waiting for a child run, `worker` if it is queued behind other runs, `outage` if a service does not answer, and `data-loss` if Redis has lost data',
+          '`child` if the run is waiting for a child run, `worker` if it is queued behind other runs, `outage` if a service does not answer, `disarmed` if its job is no longer armed, and `data-loss` if Redis has lost data',
         ),
       since: Timestamp,
       until: Timestamp.optional(),

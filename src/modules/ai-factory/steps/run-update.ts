@@ -123,7 +123,8 @@ async function conclude(ctx: Ctx, update: Update): Promise<void> {
 /** Sends the notices, and records in the same step that the update has begun. */
 async function beginUpdate(ctx: Ctx, update: Update): Promise<readonly SentNotice[]> {
   const { key, plan, course: steps, before } = update;
-  return ctx.step('tell', { effect: 'idempotent', label: 'Announce the update' }, async (scope) => {
+  const options = { effect: 'idempotent', ifDisarmed: 'stop', label: 'Announce the update' } as const;
+  return ctx.step('tell', options, async (scope) => {
     const told = await sendNotices(ctx, scope, update);
     const { product, version } = plan;
     const stored = await scope.table(RELEASE_UPDATES).get(key);

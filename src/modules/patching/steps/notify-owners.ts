@@ -98,7 +98,7 @@ export async function notifyOwners(ctx: Ctx, polls: PollCache, pollSummary: Poll
   for (let n = 1; left > 0; n += 1) {
     const posted: PostResult = await ctx.step(
       `tell ${n}`,
-      { effect: 'idempotent', label: 'Queue the notices' },
+      { effect: 'idempotent', ifDisarmed: 'stop', label: 'Queue the notices' },
       async (scope) => queueBatch(ctx, scope, await decisions.decide(scope), pollSummary),
     );
     removeDone(decisions.decided, posted);

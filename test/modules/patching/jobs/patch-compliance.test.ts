@@ -39,6 +39,18 @@ beforeEach(async () => {
 const owners = () => saidTo(mailsAt(testBed, site.place).owners);
 const reports = () => saidTo(mailsAt(testBed, site.place).reports);
 
+it('a run that is disarmed on its way mails no owner, and the next armed run does', {
+  tags: 'quick',
+}, async () => {
+  site.feed = [host('web', ['CVE-1'])];
+
+  const run = await look(await site.process(testBed, { whyDisarmed: () => 'it is not armed' }));
+  expect([run.state, owners()]).toEqual(['cancelled', []]);
+
+  await look(process);
+  expect(owners()).toHaveLength(1);
+});
+
 describe('the report to operators', () => {
   const KIM = { by: 'kim', why: 'a test' };
   const latestReport = () => mailsAt(testBed, site.place).reports.at(-1)!.text.replaceAll(/\s+/g, ' ');

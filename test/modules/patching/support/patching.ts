@@ -52,7 +52,16 @@ export class PatchedSite {
 
   process(
     testBed: TestBed,
-    { deathAt, leaseMs, takeoverMs = leaseMs ?? 6000, deliver, around, speed = 1, jobs }: Living = {},
+    {
+      deathAt,
+      leaseMs,
+      takeoverMs = leaseMs ?? 6000,
+      deliver,
+      around,
+      speed = 1,
+      jobs,
+      whyDisarmed,
+    }: Living = {},
   ): Promise<TestEngine<Clients>> {
     const clients = clientsOver({
       cloud: this.cloud,
@@ -73,6 +82,7 @@ export class PatchedSite {
     return testBed.engine<Clients>(
       { ...JOBS, ...jobs },
       {
+        whyDisarmed,
         clientsFor: () =>
           Promise.resolve({
             ...clients,
@@ -98,6 +108,7 @@ export class PatchedSite {
 }
 
 interface Living {
+  readonly whyDisarmed?: () => string;
   /** Besides `patch-compliance`. */
   readonly jobs?: typeof JOBS;
   readonly deathAt?: (point: DeathPoint) => boolean;

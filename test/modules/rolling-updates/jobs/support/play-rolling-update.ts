@@ -26,6 +26,8 @@ interface PlayOptions {
   readonly acting?: boolean;
   readonly window?: SiteWindow;
   readonly deathAt?: (point: DeathPoint) => boolean;
+  /** For the daemon that takes over. */
+  readonly whyDisarmed?: () => string;
   /** Runs with the same place share their tables. */
   readonly place?: string;
   readonly claimed?: string;
@@ -46,6 +48,7 @@ export async function play(
     place = `p${places++}`,
     claimed,
     earlier,
+    whyDisarmed,
   }: PlayOptions = {},
 ): Promise<RunRecord> {
   const clients = clientsOver({
@@ -66,7 +69,7 @@ export async function play(
   let { engine } = first;
   const takeOver = async (): Promise<void> => {
     await first.died;
-    engine = (await testBed.engine<Clients>(JOBS, own)).engine;
+    engine = (await testBed.engine<Clients>(JOBS, { ...own, whyDisarmed })).engine;
   };
   const takenOver = takeOver();
   if (claimed !== undefined) {

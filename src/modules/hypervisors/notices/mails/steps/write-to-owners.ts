@@ -48,6 +48,7 @@ export async function writeToOwners(
   news: readonly EntryToMail[],
   rounds: readonly RoundNews[] = [],
 ): Promise<WrittenEntry[]> {
+  if (scope.whyDisarmed !== undefined) return [];
   const completed = withRevisedDates(
     ctx,
     await withProjects(ctx, withoutReplacedWithdrawals(news)),

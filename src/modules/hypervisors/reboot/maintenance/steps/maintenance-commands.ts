@@ -13,7 +13,6 @@ import { type HostUpdate, type Maintenance, withHostUpdates } from '../../../tab
 import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
 import { listOutgoing } from '../due.ts';
 import { checkData } from './check-data.ts';
-import { whyUnarmed } from './close-hosts.ts';
 import { changeRow } from './stored-row.ts';
 
 /** Why the command with this index must not start. */
@@ -24,7 +23,9 @@ export function runCommands(ctx: Ctx, name: string): Promise<Error | undefined> 
   const whyNot: WhyNot = async (scope, index) =>
     (await whyNotEmpty(ctx, name, scope))?.facts.finding ??
     (await checkData(ctx, scope, name, { isErased: index > 0 })).refusal;
-  return runEach(ctx, commandsFor(ctx.options.commands, name), { keySuffix: '', whyNot });
+  // Disarming would otherwise cancel the run, and that ends a maintenance before its time.
+  const step: Ctx['step'] = (key, options, act) => ctx.step(key, { ...options, ifDisarmed: 'fail' }, act);
+  return runEach({ ...ctx, step }, commandsFor(ctx.options.commands, name), { keySuffix: '', whyNot });
 }
 
 /** Runs the commands of an outage on each host that has become ready. Returns whether there were any. */
@@ -60,7 +61,7 @@ async function runOnReadyHost(
   const whyNot = async ({ signal }: StepScope) => {
     const guests = await askGuests(ctx, name, ctx.options.listDomains, signal);
     if (!guests.known) return guests.why;
-    return guests.domains.length + guests.processes > 0 ? `${name} is no longer empty` : whyUnarmed(ctx);
+    return guests.domains.length + guests.processes > 0 ? `${name} is no longer empty` : undefined;
   };
   const error = await runEach(ctx, commands, { keySuffix: ` for ${name}`, whyNot });
   if (error === undefined) return undefined;

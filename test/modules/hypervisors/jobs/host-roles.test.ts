@@ -311,6 +311,7 @@ describe('hypervisors with Ceph OSDs', () => {
         ];
 
         expect(said(await campaign({ holdOff, hosts: ['hv1'] }))).toMatch(outcome);
+        expect(site.cloud.calls.some((call) => call.startsWith('cordon'))).toBe(handledBySite.length > 0);
       },
     );
   });

@@ -246,11 +246,7 @@ export const ROLES = [
         'if (detectionFailure !== undefined)',
         'if (false)',
       ],
-      [
-        'a role that is not set up is left to the site',
-        ' && !refusal.isOtherRebooting',
-        ' && !refusal.isOtherRebooting && !refusal.isUnconfigured',
-      ],
+      ['a role is left to the site although it is not listed', '[isHandledBySite(ctx, name) ?', '[true ?'],
     ],
   ),
   ...mutantsOf(

@@ -40,6 +40,7 @@ import { PERMISSIONS } from './lists/permissions.ts';
 import { PINS } from './lists/pins.ts';
 import { REBOOTS } from './lists/reboots.ts';
 import { REPAIR_GUARDS } from './lists/repairs.ts';
+import { RETURN_GUARDS } from './lists/returns.ts';
 import { ROLES } from './lists/roles.ts';
 import { SIGN_GUARDS } from './lists/signs.ts';
 import { STOPS } from './lists/stops.ts';
@@ -57,6 +58,7 @@ const LISTS = {
   cpus: CPU_GUARDS,
   stops: STOPS,
   repairs: REPAIR_GUARDS,
+  returns: RETURN_GUARDS,
   packages: PACKAGES,
   reboots: REBOOTS,
   pins: PINS,

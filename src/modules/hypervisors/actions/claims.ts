@@ -4,9 +4,8 @@ import { z } from 'zod';
 import { formatInstant } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
-import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
-import { type EpochMs, formatInstants, parseInstants } from '../../../common/time/instant.ts';
+import { type EpochMs, formatInstants } from '../../../common/time/instant.ts';
 import {
   type ActionContext,
   defineAction,
@@ -18,15 +17,8 @@ import {
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
-import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
-import {
-  CLAIM_INSTANTS,
-  CLAIMS,
-  type Claim,
-  ClaimSchema,
-  hasClaimEnded,
-  listClaimsOnUnknownHosts,
-} from '../tables/claims.ts';
+import { CLAIM_INSTANTS, CLAIMS, type Claim, ClaimSchema, hasClaimEnded } from '../tables/claims.ts';
+import { checkMachineNames } from './check-names.ts';
 import nameEndangeredDeadline from './endangered.ts';
 import { readHypervisorNames } from './subjects.ts';
 
@@ -45,6 +37,7 @@ const NamedClaim = z
       .string()
       .optional()
       .describe('Only for a new claim: the run that has already begun to work on the hypervisor'),
+    warning: z.string().optional().describe('Only for a new claim: why its name could not be checked'),
   })
   .meta({ id: 'Claim', description: 'A reservation that makes jobs skip a hypervisor until a given time' });
 export type ShownClaim = RecordOf<typeof NamedClaim>;
@@ -64,9 +57,10 @@ export const CLAIM_HYPERVISOR = defineAction({
   result: NamedClaim,
   async run({ until, ...input }, context) {
     const request = { ...input, by: context.by, until: parseUntil(until, context) };
+    const warning = await checkMachineNames([input.hypervisor], context);
     const newClaim = await claim(context.control, request, context.now);
     // In this order, a run either sees the claim or is named.
-    return { ...newClaim, runUnderWay: await findRunUnderWay(input.hypervisor, context) };
+    return { ...newClaim, warning, runUnderWay: await findRunUnderWay(input.hypervisor, context) };
   },
   description:
     'Reserves a hypervisor so that jobs skip it until the given time. Work that has already started on the hypervisor continues. You can give its full or short hostname.',
@@ -75,8 +69,7 @@ export const CLAIM_HYPERVISOR = defineAction({
     ...(runUnderWay === undefined ? [] : [describeRunUnderWay(runUnderWay)]),
   ],
   warn: async (newClaim, context) =>
-    (await warnOfUnknownHypervisor(newClaim, context)) ??
-    nameEndangeredDeadline({ kind: 'claim', key: newClaim.hypervisor }, context),
+    newClaim.warning ?? nameEndangeredDeadline({ kind: 'claim', key: newClaim.hypervisor }, context),
 });
 
 export const UNCLAIM_HYPERVISOR = defineAction({
@@ -145,26 +138,6 @@ export async function claim(
     { by, why: reason, until: until.toISOString() },
   );
   return { hypervisor, ...formatInstants(value, CLAIM_INSTANTS) };
-}
-
-/**
- * A mistyped name would otherwise go unnoticed until the reboot. There is no warning if the cloud cannot be reached, so
- * that claiming never fails because of this check.
- */
-async function warnOfUnknownHypervisor(
-  { hypervisor, ...shown }: ShownClaim,
-  { config }: ActionContext,
-): Promise<string | undefined> {
-  const claim = parseInstants(shown, CLAIM_INSTANTS);
-  try {
-    const hypervisors = await (await openReadOnlyCloud(config, undefined)).hypervisors();
-    const names = hypervisors.map(({ name }) => name);
-    if (listClaimsOnUnknownHosts({ [hypervisor]: claim }, names, claim.since).length === 0) return undefined;
-    const suggestion = didYouMean(hypervisor, [...names, ...names.map(shortName)]);
-    return `This claim has no effect, because there is no hypervisor named ${hypervisor}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`;
-  } catch {
-    return undefined;
-  }
 }
 
 /** Ends a claim made by anybody, and returns it. Throws `RefusedError` if the hypervisor is not claimed. */

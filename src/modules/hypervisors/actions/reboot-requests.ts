@@ -19,7 +19,6 @@ import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
 import { isAccepted, LOST_CPU_FEATURE } from '../machine/probes/differences.ts';
 import { listAcceptanceKeys, needKind } from '../machine/probes/steps/accepted-differences.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
-import { ROLL_SERVICES_JOB } from '../names/jobs.ts';
 import { COST_OF_LOST_FEATURE } from '../reboot/boot-checks/cpu-check.ts';
 import { rebootStory } from '../reboot/reboot-story.ts';
 import {
@@ -28,8 +27,8 @@ import {
   AcceptanceSchema,
   keyOfKind,
 } from '../tables/accepted-differences.ts';
-import { controllersOf } from '../tables/controllers.ts';
 import { REBOOT_REQUESTS, type RebootRequest, RebootRequestSchema } from '../tables/reboot-requests.ts';
+import { checkMachineNames } from './check-names.ts';
 import { readView } from './read-view.ts';
 
 const params = z.object({ hypervisor: z.string().min(1) });
@@ -41,6 +40,7 @@ const NamedRequest = z
       .array(z.string())
       .optional()
       .describe('All hypervisors that the request has named. Only returned when the request is made'),
+    warning: z.string().optional().describe('Only for a new request: why a name could not be checked'),
   })
   .meta({ id: 'RebootRequest', description: 'A reboot that an operator has requested' });
 
@@ -76,6 +76,7 @@ export const REQUEST_REBOOT = defineAction({
     const { control, by, now } = context;
     const names = [...new Set([hypervisor, ...others])];
     if (names.includes('')) throw new RefusedError('a name must not be empty');
+    const warning = aggregate ? undefined : await checkMachineNames(names, context);
     const hypervisors = aggregate ? await listMembers(names, context) : names;
     const value: RebootRequest = { by, reason, firmware, since: now.getTime() };
     const earlier = await control.rows(REBOOT_REQUESTS);
@@ -85,7 +86,7 @@ export const REQUEST_REBOOT = defineAction({
       const row = { ...value, firmware: firmware || keepsFirmware };
       await control.setRow({ table: REBOOT_REQUESTS, key, value: row }, { by, why: reason });
     }
-    return { ...showRequest(hypervisors[0]!, value), hypervisors };
+    return { ...showRequest(hypervisors[0]!, value), hypervisors, warning };
   },
   description:
     'Marks hypervisors as needing a reboot. You can give their full or short hostnames, or the names of aggregates with --aggregate.',
@@ -94,7 +95,7 @@ export const REQUEST_REBOOT = defineAction({
   print: (request) => [
     `${describeNewRequest(request)} To see the plan of the next campaign: nightshift run reboot-hypervisors`,
   ],
-  warn: warnOfUnknownMachine,
+  warn: async ({ warning }) => warning,
 });
 
 interface NamedMachines {
@@ -231,7 +232,8 @@ export const ACCEPT_DIFFERENCES = defineAction({
     `If the run that rebooted the hypervisor has already failed, resume it. To find the run: nightshift why ${hypervisor}`,
   ],
   warn: async (acceptance, context) =>
-    (await warnOfUnknownMachine(acceptance, context)) ?? warnOfOtherDifferences(acceptance, context),
+    (await warnOfUnknownMachine(acceptance.hypervisor, context)) ??
+    warnOfOtherDifferences(acceptance, context),
 });
 
 /** What is accepted for a kind stays, so a wildcard would also hide the losses of all later updates. */
@@ -240,6 +242,13 @@ function needLostFeatures(differences: readonly string[]): string[] {
   if (features.length > 0 && !features.some((id) => /[*?]/.test(id))) return features;
   throw new RefusedError(
     'only a lost CPU feature can be accepted for a whole kind, by its full name, such as cpu:rdseed. For other differences, set the job option acceptDifferences',
+  );
+}
+
+function warnOfUnknownMachine(name: string, context: ActionContext): Promise<string | undefined> {
+  return checkMachineNames([name], context).then(
+    () => undefined,
+    (error: unknown) => joinClauses('This request may have no effect', messageOf(error)),
   );
 }
 
@@ -259,27 +268,4 @@ async function warnOfOtherDifferences(
   return others.length === 0
     ? undefined
     : `This does not accept ${formatList(others, 10)}, which the failed checks have named.`;
-}
-
-/** There is no warning if the cloud cannot be reached. */
-async function warnOfUnknownMachine(
-  { hypervisor, hypervisors: typed = [hypervisor] }: NamedMachines,
-  { config }: ActionContext,
-): Promise<string | undefined> {
-  const controllers = controllersOf(config.jobs[ROLL_SERVICES_JOB]?.options, []);
-  const names = typed.filter((name) => !controllers.includes(name));
-  if (names.length === 0) return undefined;
-  const hypervisors = await openReadOnlyCloud(config, undefined)
-    .then((cloud) => cloud.hypervisors())
-    .catch(() => undefined);
-  if (hypervisors === undefined) return undefined;
-  const known = hypervisors.map(({ name }) => name);
-  const faults = names.flatMap((name) => {
-    const found = findHypervisor(name, known);
-    return typeof found === 'string' ? [] : [found.fault];
-  });
-  if (faults.length === 0) return undefined;
-  const part = faults.length < typed.length ? 'A part of this request' : 'This request';
-  const more = faults.length > 3 ? `There are ${faults.length} such names` : undefined;
-  return joinClauses(`${part} may have no effect`, ...faults.slice(0, 3), more);
 }

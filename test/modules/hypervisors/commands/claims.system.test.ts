@@ -19,6 +19,7 @@ it('nightshift claim reserves a hypervisor, claims lists the reservation, and un
   expect(made.out).toBe(
     'hv11 is claimed by kim until Fri 27 Nov 2099 17:00 UTC: "disk swap". Jobs will skip it until then.\n',
   );
+  expect(made.err).toContain('The name hv11 could not be checked');
   expect(made.exit).toBe(0);
   expect(listed.out).toMatch(/hv11\s+kim\s+Fri 27 Nov 2099 17:00 UTC\s+disk swap/);
   expect(json).toMatchObject([

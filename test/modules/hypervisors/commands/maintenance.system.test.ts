@@ -96,15 +96,16 @@ it('shows a requested reboot in the plan, until it is withdrawn', async () => {
   expect(await site.json('reboot', 'list')).toEqual([]);
 });
 
-it('requests the reboots of several hypervisors, warns of a typo, and keeps the mark of staged firmware', async () => {
+it('requests the reboots of several hypervisors, refuses a typo, and keeps the mark of staged firmware', async () => {
   await site.nightshift('reboot', 'request', 'hv01', '--reason', 'BIOS', '--firmware');
 
-  const { out, err } = await site.nightshift('reboot', 'request', 'hv01', 'hv02', 'hv002', '--reason', 'BMC');
+  const refused = await site.nightshift('reboot', 'request', 'hv03', 'hv002', '--reason', 'BMC');
+  const { out } = await site.nightshift('reboot', 'request', 'hv01', 'hv02', '--reason', 'BMC');
 
-  expect(out).toContain('hv01, hv02 and hv002');
-  expect(out + err).toMatch(/no\s+hypervisor\s+named\s+hv002/);
+  expect(refused.err).toMatch(/no\s+hypervisor\s+named\s+hv002/);
+  expect(out).toContain('hv01 and hv02');
   const requests = await withdrawAll();
-  expect(requests).toHaveLength(3);
+  expect(requests).toHaveLength(2);
   expect(requests.filter(({ firmware }) => firmware)).toMatchObject([{ hypervisor: 'hv01', reason: 'BMC' }]);
 });
 

@@ -26,15 +26,21 @@ function environment(): Record<string, string> {
   };
 }
 
-it.each([
-  ['hv01.lab.example', ''],
-  ['hv01', ''],
-  ['hv001', 'This claim has no effect, because there is no hypervisor named hv001; did you mean hv01?\n'],
-])('looks up the hypervisor %s in the cloud when an operator claims it', async (hypervisor, warning) => {
-  const { exit, out, err } = await site.nightshift('claim', hypervisor, '--until', '1h', '--reason', 'x');
+it.each(['hv01.lab.example', 'hv01'])(
+  'finds the hypervisor %s in the cloud when an operator claims it',
+  async (hypervisor) => {
+    const { exit, out, err } = await site.nightshift('claim', hypervisor, '--until', '1h', '--reason', 'x');
 
-  expect(out).toContain(`${hypervisor} is claimed by kim`);
-  expect({ exit, err }).toEqual({ exit: 0, err: warning });
+    expect(out).toContain(`${hypervisor} is claimed by kim`);
+    expect({ exit, err }).toEqual({ exit: 0, err: '' });
+  },
+);
+
+it('refuses to claim a hypervisor that the cloud does not have', async () => {
+  const { exit, err } = await site.nightshift('claim', 'hv001', '--until', '1h', '--reason', 'x');
+
+  expect(err).toContain('no hypervisor named hv001; did you mean hv01?');
+  expect([exit, await site.json('claims')]).toEqual([2, []]);
 });
 
 const AWAY: Reply = { status: 503, headers: { 'retry-after': '600' }, body: 'maintenance' };

@@ -57,6 +57,8 @@ export const NO_UPDATES = 'manager=apt\nlists:0\nnow=0\ninstalled_exit=0\npendin
 /** The commands that it knows as the site's update, and as the probe of it. */
 export const UPDATE = 'update-host';
 export const UPDATE_PROBE = 'is-updated';
+/** Long before any story begins. */
+const FIRST_BOOT_SECONDS = Date.UTC(2020, 0, 1) / 1000;
 const AWAY_SECONDS = 12;
 /** Nova calls a service up for so long after its last heartbeat. */
 const UP_SECONDS = 15;
@@ -174,7 +176,7 @@ export class FakeHost implements Host {
     const boot = `running=${this.kernel}\nboot=${this.#bootId}\n`;
     switch (argv[2] ?? '') {
       case BOOT_PROBE:
-        return said(boot);
+        return said(this.reboots === 0 ? `${boot}booted=${FIRST_BOOT_SECONDS}\n` : boot);
       case NEED_PROBE:
         return said(
           `${boot}names=${this.name}\nnext=${this.next}\n${this.#services()}${this.#needsUpdate(argv[5])}`,

@@ -1,7 +1,7 @@
 /** Operator actions on claims of hypervisors, shared by the command line and the API. */
 
 import { z } from 'zod';
-import { formatInstant } from '../../../common/format.ts';
+import { formatInstant, formatList } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
@@ -17,7 +17,10 @@ import {
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
+import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { CLAIM_INSTANTS, CLAIMS, type Claim, ClaimSchema, hasClaimEnded } from '../tables/claims.ts';
+import { listOpenHosts, listServersKeptOff } from '../tables/maintenances.ts';
+import { readMaintenances } from '../tables/read-holds.ts';
 import { checkMachineNames } from './check-names.ts';
 import nameEndangeredDeadline from './endangered.ts';
 import { readHypervisorNames } from './subjects.ts';
@@ -37,6 +40,12 @@ const NamedClaim = z
       .string()
       .optional()
       .describe('Only for a new claim: the run that has already begun to work on the hypervisor'),
+    holdsReturn: z
+      .object({ maintenance: z.string(), servers: z.array(z.string()) })
+      .optional()
+      .describe(
+        'Only for a new claim: the maintenance whose end it puts off for this hypervisor, and the servers that stay off',
+      ),
     warning: z.string().optional().describe('Only for a new claim: why its name could not be checked'),
   })
   .meta({ id: 'Claim', description: 'A reservation that makes jobs skip a hypervisor until a given time' });
@@ -60,13 +69,15 @@ export const CLAIM_HYPERVISOR = defineAction({
     const warning = await checkMachineNames([input.hypervisor], context);
     const newClaim = await claim(context.control, request, context.now);
     // In this order, a run either sees the claim or is named.
-    return { ...newClaim, warning, runUnderWay: await findRunUnderWay(input.hypervisor, context) };
+    const runUnderWay = await findRunUnderWay(input.hypervisor, context);
+    return { ...newClaim, warning, runUnderWay, holdsReturn: await findHeldReturn(request, context) };
   },
   description:
     'Reserves a hypervisor so that jobs skip it until the given time. Work that has already started on the hypervisor continues. You can give its full or short hostname.',
-  print: ({ hypervisor, by, until, reason, runUnderWay }, { zone }) => [
+  print: ({ hypervisor, by, until, reason, runUnderWay, holdsReturn }, { zone }) => [
     `${quoteReason(`${hypervisor} is claimed by ${by} until ${formatInstant(new Date(until), zone)}`, reason)}. Jobs will skip it until then.`,
     ...(runUnderWay === undefined ? [] : [describeRunUnderWay(runUnderWay)]),
+    ...(holdsReturn === undefined ? [] : [describeHeldReturn(holdsReturn)]),
   ],
   warn: async (newClaim, context) =>
     newClaim.warning ?? nameEndangeredDeadline({ kind: 'claim', key: newClaim.hypervisor }, context),
@@ -100,6 +111,26 @@ export const LIST_CLAIMS = defineAction({
 
 export function describeRunUnderWay(run: string): string {
   return `However, a run has already begun to work on it, and may still drain or reboot it. Once its reboot has begun, it is also checked and enabled. To stop the run before that: nightshift cancel ${run}`;
+}
+
+export function describeHeldReturn({ servers }: NonNullable<ShownClaim['holdsReturn']>): string {
+  const held = 'It is in maintenance, and will not be checked and enabled before the claim ends.';
+  if (servers.length === 0) return held;
+  return `${held} ${formatList(servers, 10)} will stay off until then.`;
+}
+
+/** Undefined unless a maintenance has closed the hypervisor, and would return it before the claim ends. */
+async function findHeldReturn(
+  { hypervisor, until }: ClaimRequest,
+  { engine, now }: ActionContext,
+): Promise<ShownClaim['holdsReturn']> {
+  for (const row of await readMaintenances(engineSource(engine, now))) {
+    const name = listOpenHosts(row).find((host) => [host, shortName(host)].includes(hypervisor));
+    if (name === undefined || row.hosts[name]!.stage === 'planned') continue;
+    if ((row.hosts[name]!.askedBack?.at ?? row.until ?? 0) < until.getTime())
+      return { maintenance: row.name, servers: listServersKeptOff(row, name) };
+  }
+  return undefined;
 }
 
 async function findRunUnderWay(

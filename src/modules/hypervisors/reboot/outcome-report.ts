@@ -19,6 +19,10 @@ const ENDS = {
 export function describeOutcome(outcome: RebootOutcome): StructuredReport {
   const { name, verdict, reason, cancelled, failedAgainAfter } = outcome;
   const why = asSentence(explainOutcome(outcome));
+  if (verdict !== Verdict.failed && outcome.isHandedOver) {
+    const end = verdict === Verdict.rebooted ? 'was rebooted' : 'was not rebooted';
+    return { headline: `${name} ${end}, and stays disabled. ${why}`, code: verdict, sections: [] };
+  }
   if (verdict !== Verdict.failed)
     return { headline: `${name} ${ENDS[verdict]}. ${why}`, code: verdict, sections: [] };
   // Somebody may have enabled the hypervisor before resuming its run.

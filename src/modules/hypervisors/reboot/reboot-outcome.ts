@@ -18,6 +18,8 @@ interface JobResult {
   readonly awaitsSecondLook?: true | undefined;
   /** It has failed again, after a person had resumed its run or enabled it. */
   readonly failedAgainAfter?: 'resume' | 'enabling' | undefined;
+  /** Nothing is wrong with it, but it stays disabled for an outage, a claim or its checks. */
+  readonly isHandedOver?: true | undefined;
   /** The kind of obstacle that ended the work on it. */
   readonly code?: ObstacleCode;
   /** Duration of its drain, if there was one. */

@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { plainName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { type EpochMs, formatInstants } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
@@ -12,6 +13,7 @@ import { type DataFinding, describeData } from '../names/data-finding.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { OutageTimes, PlannedServer } from '../names/outage-plan.ts';
 import type { RoleName } from '../names/roles.ts';
+import type { Claim } from './claims.ts';
 import type { FilledHoldOffCommand } from './hold-off-command.ts';
 
 /** By `run`. Only runs write it, one at a time. Read it with `readMaintenances`. */
@@ -99,6 +101,12 @@ export type MaintainedHost = {
   readonly hasFailedUndo?: true | undefined;
   /** Somebody has asked for its return, whatever the dates say. */
   readonly askedBack?: ReturnRequest | undefined;
+  /** When an outage closed it to new servers. */
+  readonly closedAt?: EpochMs | undefined;
+  /** The end of the claim that holds its return. */
+  readonly claimedUntil?: EpochMs | undefined;
+  /** When such a claim was found to have ended. The time for its return counts from then. */
+  readonly claimEndedAt?: EpochMs | undefined;
   /** The reason under which somebody else keeps it disabled. Nightshift leaves that as it is. */
   readonly disabledByOthers?: string | undefined;
   /** The `ExpectedHost` that it must be again at the end. */
@@ -126,6 +134,8 @@ type ReturnRequest = {
   readonly at: EpochMs;
   /** Devices, units and clock may differ from before the maintenance. */
   readonly acceptChanges: boolean;
+  /** The request was about a whole set or a run, and not about this host. */
+  readonly isIndirect?: true | undefined;
 };
 
 /** What has been paused for a host, and must be undone at the end. */
@@ -188,7 +198,7 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
   if (change.kind === 'cancel')
     return withChange(
       { ...before, isAwaited: undefined },
-      { ...change, kind: 'return', hosts: listCancelledHosts(before) },
+      { ...change, kind: 'return', isIndirect: true, hosts: listCancelledHosts(before) },
     );
   const { at } = change;
   const row = { ...before, changedAt: at, advancedAt: undefined };
@@ -196,10 +206,11 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
   const afresh = { waitsForOperator: undefined, checks: undefined, failedStartAt: undefined };
   if (change.kind === 'return') {
     const { by, acceptChanges, hosts } = change;
+    const isIndirect = change.isIndirect ?? (hosts.length > 1 || undefined);
     const asked = (name: string): HostUpdate => {
       const { stage, waitsForOperator } = row.hosts[name]!;
       const next = waitsForOperator || stage === 'late' ? 'returning' : stage;
-      return [name, { ...afresh, stage: next, askedBack: { by, at, acceptChanges } }];
+      return [name, { ...afresh, stage: next, askedBack: { by, at, acceptChanges, isIndirect } }];
     };
     return withHostUpdates(row, open.filter((name) => hosts.includes(name)).map(asked));
   }
@@ -215,6 +226,25 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
     remindAt: findReminderTime(until, at, row.remindMinutes),
   };
   return change.kind === 'new-end' ? moved : { ...moved, outage: change.outage };
+}
+
+/** A claim holds the return of a host if it was made after the host was closed, unless somebody has since asked for this host. */
+export function findHoldingClaim(
+  row: Maintenance,
+  name: string,
+  claim: Claim | undefined,
+): Claim | undefined {
+  const { stage, askedBack, closedAt = row.outage?.closeAt ?? row.since } = row.hosts[name]!;
+  if (claim === undefined || stage === 'planned' || claim.since <= closedAt) return undefined;
+  return askedBack && !askedBack.isIndirect && claim.since <= askedBack.at ? undefined : claim;
+}
+
+/** The names of the servers that are off, or will be, until the host returns. */
+export function listServersKeptOff(row: Maintenance, name: string): string[] {
+  return Object.values(row.servers)
+    .filter(({ host, end }) => host === name && (end === undefined || end.kind === 'failed'))
+    .filter(({ off, fate }) => off !== undefined || fate.kind === 'goes-off' || fate.kind === 'left-to-you')
+    .map((server) => plainName(server.name));
 }
 
 /** The reminder of a short maintenance comes half-way. */
@@ -323,7 +353,16 @@ export type HostMaintenance = Omit<MaintenanceRecord, 'from' | 'until'> & {
 
 /** A host that is still within its time to return has no problem yet. */
 export function toHostMaintenance(row: Maintenance, hypervisor: string): HostMaintenance {
-  const { stage, problem = null, waitsForOperator, askedBack, staying, dataLeft } = row.hosts[hypervisor]!;
+  const {
+    stage,
+    problem = null,
+    waitsForOperator,
+    askedBack,
+    staying,
+    dataLeft,
+    claimedUntil = 0,
+  } = row.hosts[hypervisor]!;
+  const end = stage === 'late' || row.until === null ? row.until : Math.max(row.until, claimedUntil);
   const { name, run, by, reason } = row;
   return {
     hypervisor,
@@ -334,7 +373,7 @@ export function toHostMaintenance(row: Maintenance, hypervisor: string): HostMai
     state: problem !== null && stage !== 'returning' ? NEEDS_ATTENTION : STATES[stage],
     stage,
     from: row.outage?.from ?? null,
-    until: waitsForOperator || askedBack ? null : row.until,
+    until: waitsForOperator || askedBack ? null : end,
     problem: stage === 'returning' ? null : problem,
     staying,
     dataLeft: dataLeft?.map(describeData),

@@ -6,6 +6,7 @@ import { harmWatch } from './watch-between-runs.ts';
 import { closureWatch } from './watch-closures.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
 import { failedRebootWatch } from './watch-failed-reboots.ts';
+import { handOverWatch } from './watch-hand-overs.ts';
 import { leftoverWatch } from './watch-leftovers.ts';
 import { keepWatch } from './watch-loop.ts';
 import { maintenanceWatch } from './watch-maintenances.ts';
@@ -22,6 +23,7 @@ const WATCHES = [
   harmWatch,
   retiredRunWatch,
   reservationWatch,
+  handOverWatch,
   closureWatch,
   failedRebootWatch,
   unknownMoveWatch,

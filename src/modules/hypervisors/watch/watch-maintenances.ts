@@ -63,7 +63,11 @@ export function maintenanceWatch({
     const clients = { ...site, options: readSiteRules(site) };
     const findings = await inspectHosts({ clients, scope: readOnlyScope(engine(), log), row, now });
     return Object.entries(findings)
-      .flatMap(([name, finding]) => (judgeHost(row, name, finding, now) ? `${name} ${finding.kind}` : []))
+      .flatMap(([name, finding]) =>
+        judgeHost(row, name, finding, now)
+          ? [name, finding.kind, finding.claim?.until, row.hosts[name]!.claimedUntil].join(' ')
+          : [],
+      )
       .join();
   }
 

@@ -4,7 +4,9 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import returnReserved from '../../../../jobs/return-reserved.ts';
 import { type Context, defineJob } from '../../../../src/context.ts';
+import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
 import { reserve } from '../../../../src/modules/hypervisors/machine/compute-service/steps/reserve.ts';
+import { HAND_OVER_REASONS } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { presentLoad } from '../../../../src/modules/hypervisors/tables/present-load.ts';
 import { HYPERVISOR_LOADS } from '../../../../src/modules/hypervisors/tables/servers.ts';
@@ -135,6 +137,23 @@ describe('a hypervisor reserved for a campaign', () => {
       },
       { subject: 'hypervisor hv2', verdict: 'left', why: 'disabled by somebody else: "disk swap, ask Kim"' },
     ]);
+  });
+
+  it('does not enable a hypervisor that is claimed, or has been rebooted, when its reservation ends', async () => {
+    const process = await open();
+    await kept(process, ['hv1', 'hv2'], PAST);
+    const { control } = process.engine;
+    await claim(
+      control,
+      { hypervisor: 'hv1', by: 'kim', reason: 'Bad memory', until: new Date(LATER) },
+      new Date(),
+    );
+    cloud.hosts.get('hv2')!.reboots = 1;
+
+    await work(process, (await watch(process))[0]!.id);
+
+    const reasons = ['hv1', 'hv2'].map((name) => cloud.hosts.get(name)?.disabled);
+    expect(reasons).toEqual([HAND_OVER_REASONS.claim, HAND_OVER_REASONS.checks]);
   });
 
   it('shows a hypervisor as disabled as soon as it is reserved', async () => {

@@ -23,7 +23,7 @@ beforeAll(async () => {
     jobs: { 'roll-services': rollServices },
     settings: [
       `inventories: { site: { file: ${INVENTORY} } }`,
-      'jobs: { roll-services: { options: { clusters: { db: { members: [ctl1, ctl2] } } } } }',
+      'jobs: { roll-services: { options: { clusters: { db: { kind: galera, units: [mariadb], members: [ctl1, ctl2] } } } } }',
     ].join('\n'),
   });
   const value = { at: 0, up: true, aggregates: [], servers: 0 };

@@ -4,10 +4,70 @@ import { mutantsOf } from '../mutant.ts';
 const SOURCE = 'src/modules/hypervisors';
 const TESTS = 'test/modules/hypervisors';
 const NAMES = [`${TESTS}/actions/check-names.test.ts`];
+const ACTS = [`${TESTS}/machine/release-host.test.ts`];
+const JUDGED = [`${TESTS}/reboot/maintenance/due-and-judged.test.ts`];
+const STORIES = [`${TESTS}/nights/last-holder.system.test.ts`];
 
 export const RETURN_GUARDS = [
   ...mutantsOf(`${SOURCE}/actions/check-names.ts`, NAMES, [
     ['an unknown name is accepted', 'throw new RefusedError(joinClauses(...faults, more));', 'return more;'],
     ['a name that cannot be checked is refused', 'if (whyUnread !== undefined) {', 'if (false) {'],
+  ]),
+  ...mutantsOf(`${SOURCE}/machine/compute-service/steps/release-host.ts`, ACTS, [
+    ['a host that is closed for an outage is enabled', 'own ? undefined : maintenance,', 'undefined,'],
+    ['a claimed host is enabled', 'findHoldingClaim(own, name, claim) : claim', 'undefined : undefined'],
+    ['a new boot is enabled unchecked', '(parseBootTime(boot) ?? Infinity) > sound.soundAt', 'false'],
+    ['a silent host is enabled', '!service.up || sound.kernel !== undefined', '!service.up'],
+    ['a dead host without SSH is enabled', '!service.up || sound.kernel', 'sound.kernel'],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/stop-and-start/steps/start-attempt.ts`, ACTS, [
+    ['a start asks no guard', 'await this.#assertPermitted();', ''],
+    ['a server starts into a power cut', 'isShutDown ? maintenance : undefined', 'undefined'],
+  ]),
+  ...mutantsOf(`${SOURCE}/names/hypervisor-work.ts`, ACTS, [
+    ['a second look ignores a claim', "retriedFor === undefined ? who : 'unattended'", 'who'],
+  ]),
+  ...mutantsOf(`${SOURCE}/tables/maintenances.ts`, ACTS, [
+    ['an earlier claim keeps servers off', ' || claim.since <= closedAt', ''],
+    ['the end of a whole outage overrides a claim', ' && !askedBack.isIndirect', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/maintenance/judge-host.ts`, JUDGED, [
+    [
+      'a claimed host is checked and returned',
+      'if (claim !== undefined) return holdForClaim(row, name, claim);',
+      '',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/maintenance/steps/start-servers.ts`, STORIES, [
+    [
+      'a claim during the checks counts as a failed start',
+      'claim !== undefined && servers.some',
+      'false && servers.some',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/waits/steps/begin-and-end.ts`, STORIES, [
+    ['the end of a wait trusts any boot', 'isBootKnown: false', 'isBootKnown: true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/maintenance/steps/close-hosts.ts`, STORIES, [
+    ['a host that is claimed and disabled misses its outage', " || holder === 'claim'", ''],
+    ['an outage that is put off enables a dead host', 'isBootKnown: false', 'isBootKnown: true'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/machine/compute-service/steps/reserve.ts`,
+    ['test/modules/defragment/jobs/reserved.test.ts'],
+    [
+      ['the end of a reservation trusts any boot', 'isBootKnown: false', 'isBootKnown: true'],
+      ['the end of a reservation ignores a claim', "who: 'unattended'", "who: 'cleanup'"],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/watch/watch-hand-overs.ts`, STORIES, [
+    ['a host is checked while it is still claimed', 'claim !== undefined || ', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/orphans/steps/return-handed-over.ts`, STORIES, [
+    [
+      'a host that somebody has taken over is still ours',
+      'service?.disabled !== reason',
+      'service === undefined',
+    ],
   ]),
 ];

@@ -69,7 +69,8 @@ function describeReboots(night: CampaignResult, facts: MorningFacts): string {
   const isKnown = updates.length <= UPDATES_SHOWN && updates.every((update) => update !== undefined);
   const verb = gains.every((gain) => gain?.isReturn) ? 'went back to' : 'got';
   const work = isKnown ? `${verb} ${updates.join(' or ')}` : `${was} rebooted`;
-  return `${nameOrCount(rebooted)} ${work} and ${is} back in service.`;
+  const isAnyDisabled = tallyNight(night).rebooted.some(({ isHandedOver }) => isHandedOver);
+  return `${nameOrCount(rebooted)} ${work}${isAnyDisabled ? '' : ` and ${is} back in service`}.`;
 }
 
 /** Counts all `moves` of the night, as its page does. `otherMoves` is the share of other runs. Empty if no server was touched. */

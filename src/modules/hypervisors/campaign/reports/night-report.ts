@@ -131,10 +131,15 @@ function rebootedItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
   const drainRemark = duration === undefined ? '' : sentence;
   const are = rebooted.length === 1 ? 'is' : 'are';
   const hypervisors = listNames(rebooted);
+  const disabled = listNames(rebooted.filter(({ isHandedOver }) => isHandedOver));
+  const state =
+    disabled.length === 0
+      ? 'back in service'
+      : `done. An outage or a claim keeps ${formatList(disabled, SHOWN)} disabled`;
   return [
     {
       facts: { hypervisors },
-      text: `${formatList(hypervisors, SHOWN)} ${are} back in service.${drainRemark}`,
+      text: `${formatList(hypervisors, SHOWN)} ${are} ${state}.${drainRemark}`,
     },
     ...updateItems(rebooted),
   ];

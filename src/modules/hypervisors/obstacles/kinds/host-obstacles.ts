@@ -13,6 +13,7 @@ import { type Claim, describeClaim } from '../../tables/claims.ts';
 import {
   describeDisabled,
   enableCommand,
+  HAND_OVER_REASONS,
   isLossReason,
   purposeOf,
   showRunCommand,
@@ -135,6 +136,10 @@ export function findHostReasons(host: ObservedHost): Reason[] {
 
 /** The command that enables a host is offered only if Nightshift has disabled it. Others may have their reasons. */
 function adviseOnDisabledHost(name: string, reason: string): Advice {
+  if (reason === HAND_OVER_REASONS.claim)
+    return byItself('Nightshift checks and enables it when the claim ends.');
+  if (reason === HAND_OVER_REASONS.checks)
+    return byOperator('Nightshift checks it after each boot. To skip the checks, enable it in Nova.');
   const command = showRunCommand(reason);
   if (command === undefined) return byOperator('Enable it in Nova when it is ready for service.');
   const show = { label: 'See the run', command };

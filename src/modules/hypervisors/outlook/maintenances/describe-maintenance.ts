@@ -42,18 +42,24 @@ export function describeMaintenanceState(row: Maintenance, now: EpochMs): Report
   const isPlanned =
     stages.has('planned') && [...stages.keys()].every((one) => one === 'planned' || one === 'back');
   return joinSentences([
-    isPlanned ? '' : describeStages(row, stages),
+    isPlanned ? '' : describeStages(row, now),
     describeDates(row, now),
     describeServers(listServerStates(row)),
   ]);
 }
 
-function describeStages({ name }: Maintenance, stages: ReadonlyMap<HostStage, readonly string[]>): string {
+function describeStages(row: Maintenance, now: EpochMs): string {
+  const { name } = row;
+  const stages = Map.groupBy(Object.keys(row.hosts), (host) => {
+    const stage = stageAt(row, host, now);
+    const isStillDisabled = stage === 'back' && row.hosts[host]!.disabledByOthers !== undefined;
+    return isStillDisabled ? 'still disabled' : STAGE_NAMES[stage];
+  });
   const [first] = stages.keys();
-  if (stages.size === 1) return `${formatSetIs(name)} ${STAGE_NAMES[first!]}.`;
+  if (stages.size === 1) return `${formatSetIs(name)} ${first}.`;
   const parts = Array.from(stages, ([stage, hosts]) => {
     const subject = hosts.length > NAMED ? `${hosts.length} hypervisors` : formatList(hosts);
-    return `${subject} ${hosts.length === 1 ? 'is' : 'are'} ${STAGE_NAMES[stage]}`;
+    return `${subject} ${hosts.length === 1 ? 'is' : 'are'} ${stage}`;
   });
   const set = listWords(name).length === 1 ? name : `the outage of ${formatSet(name)}`;
   return `In ${set}, ${formatList(parts)}.`;

@@ -14,6 +14,7 @@ import { describeOrphanedChange } from '../../../../core/orphans/describe-orphan
 import { recordedOrphans } from '../../../../core/orphans/find-orphans.ts';
 import {
   CLAIM_HYPERVISOR,
+  describeHeldReturn,
   describeRunUnderWay,
   listClaims,
   UNCLAIM_HYPERVISOR,
@@ -53,7 +54,8 @@ const forms: ConsoleForms = {
           });
           const underWay =
             claim.runUnderWay === undefined ? '' : ` ${describeRunUnderWay(claim.runUnderWay)}`;
-          const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.${underWay}`;
+          const held = claim.holdsReturn === undefined ? '' : ` ${describeHeldReturn(claim.holdsReturn)}`;
+          const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.${underWay}${held}`;
           const undo = existingClaim ? undefined : { form: 'unclaim', subject: { hypervisor } };
           return { text, undo };
         },

@@ -3,6 +3,7 @@
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findNextStartTry } from '../../drain/stop-and-start/start-tries.ts';
+import type { Who } from '../../names/hypervisor-work.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import {
   listMaintainedServers,
@@ -27,10 +28,22 @@ export function isUntouched({ stage }: MaintainedHost): boolean {
 /** Since when the host should be returning. Undefined unless that is due. */
 export function findReturnTime(row: Maintenance, name: string, now: EpochMs): EpochMs | undefined {
   const host = row.hosts[name]!;
+  const dueAt = findDueTime(row, host, now);
+  return dueAt === undefined ? undefined : Math.max(dueAt, host.claimEndedAt ?? dueAt);
+}
+
+function findDueTime(row: Maintenance, host: MaintainedHost, now: EpochMs): EpochMs | undefined {
   if (host.askedBack !== undefined) return host.askedBack.at;
   if (isOutagePutOff(row, now) && !isUntouched(host)) return row.changedAt;
   const end = row.until ?? row.changedAt;
   return end <= now ? end : undefined;
+}
+
+/** On whose word the servers of a host are started, and the host is enabled. */
+export function whoReturns({ hosts, outage }: Maintenance, name: string): Who {
+  const { askedBack } = hosts[name]!;
+  if (askedBack !== undefined && !askedBack.isIndirect) return 'person';
+  return outage === undefined ? 'unattended' : 'outage';
 }
 
 export function isOutagePutOff({ outage }: Maintenance, now: EpochMs): boolean {

@@ -1,12 +1,19 @@
 /** Decides what follows from the present state of a host in maintenance. Runs and the daemon's watch share it. */
 
 import { formatCount, formatList } from '../../../../common/format.ts';
+import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findNextStartTry } from '../../drain/stop-and-start/start-tries.ts';
+import type { Claim } from '../../tables/claims.ts';
 import { describeDisabled, isDisabledBy } from '../../tables/disable-reason.ts';
-import { listMaintainedServers, type MaintainedHost, type Maintenance } from '../../tables/maintenances.ts';
+import {
+  listMaintainedServers,
+  listServersKeptOff,
+  type MaintainedHost,
+  type Maintenance,
+} from '../../tables/maintenances.ts';
 import { findReturnTime, isUntouched, LATE_AFTER_MS } from './due.ts';
 import { describeRecovery } from './maintenance-report.ts';
 
@@ -16,6 +23,8 @@ const RETURNS_BY_ITSELF_MS = 2 * HOUR_MS;
 export type HostFinding = {
   /** Its reason in Nova, or null if it is enabled or removed. Absent if Nova does not answer. */
   readonly disabled?: string | null | undefined;
+  /** The claim that holds its return. */
+  readonly claim?: Claim | undefined;
 } & (
   | { readonly kind: 'unknown' | 'empty' | 'removed' }
   | { readonly kind: 'occupied' | 'away'; readonly why: string }
@@ -43,7 +52,7 @@ export function judgeHost(
   finding: HostFinding,
   now: EpochMs,
 ): HostVerdict | undefined {
-  const verdict = decide(row, name, finding, now);
+  const verdict = withClaim(row, name, finding, now);
   if (verdict?.kind !== 'update') return verdict;
   const before: Readonly<Record<string, unknown>> = row.hosts[name]!;
   return Object.entries(verdict.update).some(([field, value]) => before[field] !== value)
@@ -51,11 +60,43 @@ export function judgeHost(
     : undefined;
 }
 
+/** The row follows the claim even before the end, so that every view and reminder has the true date. */
+function withClaim(
+  row: Maintenance,
+  name: string,
+  finding: HostFinding,
+  now: EpochMs,
+): HostVerdict | undefined {
+  const { claimedUntil, waitsForOperator } = row.hosts[name]!;
+  const { claim } = finding;
+  const isDue = findReturnTime(row, name, now) !== undefined && !waitsForOperator;
+  if (claim === undefined && claimedUntil !== undefined) {
+    const afresh = { stage: 'returning', problem: undefined, failedStartAt: undefined } as const;
+    const isReturning = isDue && !isUntouched(row.hosts[name]!);
+    return update({ claimedUntil: undefined, claimEndedAt: now, ...(isReturning && afresh) });
+  }
+  const verdict = decide(row, name, finding, now);
+  if (claim === undefined || (verdict !== undefined && verdict.kind !== 'update')) return verdict;
+  return update({ ...verdict?.update, claimedUntil: claim.until });
+}
+
+/** A claimed host needs attention only if it keeps servers off. */
+function holdForClaim(row: Maintenance, name: string, { by, reason }: Claim): HostVerdict {
+  const off = listServersKeptOff(row, name);
+  const isOverdue = ['returning', 'late'].includes(row.hosts[name]!.stage);
+  if (off.length === 0) return update(isOverdue ? { stage: 'ready', problem: undefined } : {});
+  const stay = `${formatList(off, 3)} ${off.length === 1 ? 'stays' : 'stay'} off until the claim ends`;
+  return update({ stage: 'late', problem: joinClauses(quoteReason(`it is claimed by ${by}`, reason), stay) });
+}
+
 function decide(row: Maintenance, name: string, finding: HostFinding, now: EpochMs): HostVerdict | undefined {
   const host = row.hosts[name]!;
   const { outage } = row;
   if (finding.kind === 'removed') return { kind: 'release', why: 'it has been removed from Nova' };
-  const { disabled } = finding;
+  const { disabled, claim } = finding;
+  const isEnabledEarly =
+    outage === undefined && disabled === null && listServersKeptOff(row, name).length > 0;
+  if (claim !== undefined && isEnabledEarly) return holdForClaim(row, name, claim);
   if (outage === undefined && disabled !== undefined && !isDisabledBy(row.run, disabled ?? undefined))
     return judgeTakenOver(row, name, disabled, now);
   const since = findReturnTime(row, name, now);
@@ -63,6 +104,7 @@ function decide(row: Maintenance, name: string, finding: HostFinding, now: Epoch
   if (outage !== undefined && isUntouched(host) && now < outage.stopAt && disabled !== undefined)
     return { kind: 'release', why: 'the maintenance was called off' };
   if (host.waitsForOperator) return judgeWaitingHost(name, host, finding);
+  if (claim !== undefined) return holdForClaim(row, name, claim);
   if (!mayTryStarts(row, host, now)) return undefined;
   // Without a date, the checks themselves wait for the host, and their failure is left to a person.
   if (outage === undefined && disabled !== undefined) return { kind: 'check' };

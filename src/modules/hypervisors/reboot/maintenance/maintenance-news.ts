@@ -15,6 +15,7 @@ import {
 import { toSentences } from '../../../../core/reports/text.ts';
 import { formatSet, formatSetIs, listWords } from '../../names/maintenance-name.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { describeDisabled, isHandOverReason } from '../../tables/disable-reason.ts';
 import {
   listHostsIn,
   listMaintainedServers,
@@ -24,7 +25,7 @@ import {
   type Outage,
   toHostMaintenance,
 } from '../../tables/maintenances.ts';
-import { listOutgoing } from './due.ts';
+import { findReturnTime, listOutgoing } from './due.ts';
 import {
   describeMaintenance,
   describeReminder,
@@ -59,7 +60,7 @@ export function listNews(row: Maintenance, reader: Reader): News[] {
     describeLastDay(row, outage, reader),
     describeBootWarnings(row, outage, reader),
     describeReadiness(row, outage, reader),
-    describeReturn(row),
+    describeReturn(row, reader),
   ].filter((news) => news !== undefined);
 }
 
@@ -68,7 +69,7 @@ export function describeProgress(row: Maintenance, reader: Reader): StructuredRe
   const { outage, name, until } = row;
   if (outage === undefined) return describeDrain(row, reader.zone).report;
   const latest =
-    describeReturn(row) ??
+    describeReturn(row, reader) ??
     describeReadiness(row, outage, reader) ??
     describeRoleRefusals(row, outage, reader);
   const period = [outage.from, until!].map((at) => formatInstant(at, reader.zone, reader.now));
@@ -253,8 +254,15 @@ function describeReadiness(row: Maintenance, { from }: Outage, { now, zone }: Re
 }
 
 /** Undefined while hosts are coming back in time, so that one mail is enough. */
-function describeReturn(row: Maintenance): News | undefined {
-  const late = listHostsIn(row, 'late');
+function describeReturn(row: Maintenance, { now }: Reader): News | undefined {
+  const claimed = listHostsIn(row, 'ready').filter(
+    (name) => row.hosts[name]!.claimedUntil !== undefined && findReturnTime(row, name, now) !== undefined,
+  );
+  const late = [...listHostsIn(row, 'late'), ...claimed];
+  const handedOver = listHostsIn(row, 'back').filter((name) =>
+    isHandOverReason(row.hosts[name]!.disabledByOthers),
+  );
+  const missing = [...late, ...handedOver];
   const isOver = listOpenHosts(row).length === 0;
   if (!isOver && (late.length === 0 || listHostsIn(row, 'returning').length > 0)) return undefined;
   const servers = listMaintainedServers(row).filter(
@@ -262,13 +270,14 @@ function describeReturn(row: Maintenance): News | undefined {
   );
   const down = servers.filter(({ host, end }) => late.includes(host) && (!end || end.kind === 'failed'));
   const exceptions = [
-    ...(late.length > 2 ? [formatCount(late.length, 'hypervisor')] : late.map(shortName)),
+    ...(missing.length > 2 ? [formatCount(missing.length, 'hypervisor')] : missing.map(shortName)),
     ...(down.length === 0 ? [] : [formatCount(down.length, 'server')]),
   ];
   const wasCalledOff = isOver && Object.values(row.hosts).every(({ wasChecked }) => !wasChecked);
-  let subject = `${formatSetIs(row.name)} back${isOver ? '' : `, except ${formatList(exceptions)}`}`;
+  let subject = `${formatSetIs(row.name)} back${missing.length === 0 ? '' : `, except ${formatList(exceptions)}`}`;
   if (wasCalledOff) subject = `The outage of ${formatSet(row.name)} is called off`;
-  else if (listHostsIn(row, 'back').length === 0) subject = `${formatSetIs(row.name)} not back yet`;
+  else if (listHostsIn(row, 'back').length === handedOver.length)
+    subject = `${formatSetIs(row.name)} not back yet`;
   const stillOff =
     down.length === 0 ? '' : `${listNames(down)} ${down.length === 1 ? 'is' : 'are'} still off.`;
   return {
@@ -279,6 +288,7 @@ function describeReturn(row: Maintenance): News | undefined {
       sections: withoutEmptySections([
         { key: 'down', text: stillOff },
         listProblems(row, late),
+        { key: 'claimed', items: textItems(claimed.map((name) => `${name} returns when its claim ends.`)) },
         { key: 'servers', items: textItems([...describeServers(servers), ...describeLeftDisabled(row)]) },
       ]),
     },
@@ -306,7 +316,7 @@ export function describeKeptDisabled(
   hosts: readonly (readonly [string, string | undefined])[],
 ): ReportSection {
   const sentences = hosts.flatMap(([name, reason]) =>
-    reason === undefined
+    reason === undefined || isHandOverReason(reason)
       ? []
       : `${quoteReason(`Somebody else has disabled ${name}`, reason)}. It will stay disabled after the outage.`,
   );
@@ -317,6 +327,7 @@ function describeLeftDisabled(row: Maintenance): string[] {
   return listHostsIn(row, 'back').flatMap((name) => {
     const { disabledByOthers: reason } = row.hosts[name]!;
     if (reason === undefined) return [];
+    if (isHandOverReason(reason)) return `${name} stays ${describeDisabled(reason)}.`;
     return `${name} stays disabled, because Nova has the reason "${reason}", which is not that of this maintenance. Enable it yourself once it may take servers.`;
   });
 }
@@ -327,12 +338,14 @@ function listProblems(row: Maintenance, hosts: readonly string[]): ReportSection
   const items = Array.from(
     Map.groupBy(troubled, (name) => row.hosts[name]!.problem!),
     ([problem, alike]) => {
-      const { stage } = row.hosts[alike[0]!]!;
+      const { stage, claimedUntil, waitsForOperator } = row.hosts[alike[0]!]!;
+      const label =
+        claimedUntil && !waitsForOperator ? 'To return it despite the claim' : 'Once it is repaired';
       const command = `nightshift undrain ${alike.length === 1 ? alike[0] : row.name}`;
       return {
         subject: formatList(alike, NAMED),
         text: asSentence(problem),
-        actions: stage === 'late' ? [{ label: 'Once it is repaired', command }] : [],
+        actions: stage === 'late' ? [{ label, command }] : [],
       };
     },
   );

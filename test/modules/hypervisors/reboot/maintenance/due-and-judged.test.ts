@@ -201,3 +201,27 @@ describe('the judgement of a host', () => {
     expect({ verdict }).toMatchObject({ verdict: expected });
   });
 });
+
+describe('a claim that holds the return of a host', () => {
+  const claim = { by: 'kim', reason: 'Bad memory', since: FROM, until: UNTIL + 7 * DAY_MS };
+  const claimed: HostFinding = { kind: 'unknown', disabled: OURS, claim };
+  const withServer = { servers: { a: STOPPED } };
+
+  it('leaves an empty host as it is, and one with servers off late', () => {
+    const claimedUntil = claim.until;
+
+    expect(judgeHost(drain(), 'hv1', claimed, UNTIL)).toEqual({ kind: 'update', update: { claimedUntil } });
+    expect(judgeHost(outage({}, withServer), 'hv1', claimed, UNTIL)).toMatchObject({
+      update: { stage: 'late', claimedUntil, problem: expect.stringContaining('db-1 stays off') },
+    });
+  });
+
+  it('lets a host that has booted days after its outage return by itself when the claim ends', () => {
+    const sound: HostFinding = { kind: 'sound', disabled: OURS, bootedAt: UNTIL + 3 * DAY_MS };
+    const held = outage({ stage: 'late', claimedUntil: claim.until }, withServer);
+    const freed = { stage: 'returning', claimEndedAt: claim.until } as const;
+
+    expect(judgeHost(held, 'hv1', sound, claim.until)).toMatchObject({ update: freed });
+    expect(judgeHost(outage(freed, withServer), 'hv1', sound, claim.until)).toEqual({ kind: 'check' });
+  });
+});

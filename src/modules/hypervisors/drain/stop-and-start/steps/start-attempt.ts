@@ -7,8 +7,12 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
+import { type Who, whoEndsWork } from '../../../names/hypervisor-work.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
+import { whyRefused } from '../../../obstacles/may-do.ts';
 import { describeDisabled, isOfAnotherRun, ownReason } from '../../../tables/disable-reason.ts';
+import { findHoldingClaim } from '../../../tables/maintenances.ts';
+import { readHost } from '../../../tables/read-host.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { isStorageOutage } from '../start-tries.ts';
@@ -17,6 +21,8 @@ import { isStorageOutage } from '../start-tries.ts';
 export interface ToStart extends MovedServer {
   readonly hypervisor: string;
   readonly stoppedBy: string;
+  /** On whose word it is started. */
+  readonly who: Who;
   /** It has lost power instead, and `action` is the stop that Nova has recorded for that. */
   readonly hasCrashed?: boolean;
   /** An earlier run has failed to start it. */
@@ -72,6 +78,7 @@ export class StartAttempt {
     }
 
     await this.#assertNotHeldByAnotherRun();
+    await this.#assertPermitted();
     await cloud.start(id);
     this.#mayRepeat = false;
     this.#scope.log.info(`Starting ${name} again.`, { server: name });
@@ -95,6 +102,22 @@ export class StartAttempt {
     if (status !== 'SHUTOFF') return joinClauses(`the server ${name} is in ${status}`, novaSays);
     if (novaSays) return joinClauses(`the server ${name} could not be started`, novaSays);
     return `the server ${name} is off although it was started, and Nova gives no reason`;
+  }
+
+  async #assertPermitted(): Promise<void> {
+    const { name, hypervisor, stoppedBy, who } = this.#guest;
+    const { claim, maintenance, ...stored } = await readHost(this.#scope, hypervisor);
+    const own = maintenance?.run === stoppedBy ? maintenance : undefined;
+    // Until its shutdown begins, an outage moves or stops whatever runs on the host.
+    const isShutDown = !own && maintenance?.hosts[hypervisor]?.stage !== 'draining';
+    const facts = {
+      ...stored,
+      maintenance: isShutDown ? maintenance : undefined,
+      claim: own ? findHoldingClaim(own, hypervisor, claim) : claim,
+    };
+    const why = whyRefused('start', facts, whoEndsWork(this.#scope, who), this.#ctx);
+    if (why !== undefined)
+      throw new PermanentError(joinClauses(`the server ${name} was not started on ${hypervisor}`, why));
   }
 
   /** Another run that has the hypervisor may have stopped the server again, and somebody may be repairing the host. */

@@ -1,6 +1,8 @@
 /** The only way to disable or enable a compute service. It stores the new state, so that every view shows it at once. */
 
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import { OUT_OF_SERVICE } from '../../../tables/out-of-service.ts';
+import { readHost } from '../../../tables/read-host.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 
 /** The reason for which a hypervisor is disabled. Undefined stands for enabled. */
@@ -14,8 +16,24 @@ export async function switchService(
   { cloud }: Pick<Context<unknown>, 'cloud'>,
   scope: Pick<StepScope, 'table' | 'now'>,
   name: string,
-  { from, to }: { readonly from: DisableReason; readonly to: DisableReason },
+  { from, to }: { readonly from: DisableReason; readonly to: string },
 ): Promise<void> {
-  if (from !== to) await (to === undefined ? cloud.uncordon(name) : cloud.cordon(name, to));
+  if (from === undefined) {
+    const { now, runningKernel } = await readHost(scope, name);
+    scope.table(OUT_OF_SERVICE).set(name, { soundAt: now, kernel: runningKernel });
+  }
+  if (from !== to) await cloud.cordon(name, to);
   await recordHypervisorChange(scope, name, { disabled: to, switchedAt: scope.now().getTime() });
+}
+
+/** Like `switchService`. Only `releaseHost` calls it, which first asks whether the hypervisor may be enabled. */
+export async function enableService(
+  { cloud }: Pick<Context<unknown>, 'cloud'>,
+  scope: Pick<StepScope, 'table' | 'now'>,
+  name: string,
+  { from }: { readonly from: DisableReason },
+): Promise<void> {
+  if (from !== undefined) await cloud.uncordon(name);
+  scope.table(OUT_OF_SERVICE).delete(name);
+  await recordHypervisorChange(scope, name, { disabled: undefined, switchedAt: scope.now().getTime() });
 }

@@ -15,6 +15,8 @@ import { describeUpdate, describeVersion, type Update } from '../../../names/upd
 import { Verdict } from '../../../names/verdict.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
+import { MAINTENANCES } from '../../../tables/maintenances.ts';
+import { OUT_OF_SERVICE } from '../../../tables/out-of-service.ts';
 import { nextRebootRecord, REBOOTS } from '../../../tables/reboots.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
 import { findBootVersions } from '../../../updates/patched/boot-versions.ts';
@@ -56,7 +58,7 @@ export async function checkNewBoot(
   );
   if (stopped.length === 0) return [];
   const saw = `the host has booted ${formatList(stopped.map(describeVersion))}, which is stopped`;
-  const isMaintenance = expected.bootId === undefined;
+  const isMaintenance = expected.bootId === undefined && (await isInMaintenance(scope, name));
   const way = isMaintenance
     ? `To start its servers on that version anyway, run: nightshift undrain ${name} --accept-changes`
     : '';
@@ -73,10 +75,11 @@ export async function recordNewBoot(
   const update = await readBootedUpdate(ctx, scope, host);
   if (update === undefined) return false;
   await beginWatchingForCrashes(ctx, scope, { name, expected: { ...expected, brings: update.brings }, boot });
+  const occasion = (await isInMaintenance(scope, name)) ? 'during a maintenance' : 'while it was disabled';
   const reboot = {
     ...update,
     verdict: Verdict.rebooted,
-    why: `it has booted ${describeUpdate(update)} during a maintenance, and passed its checks`,
+    why: `it has booted ${describeUpdate(update)} ${occasion}, and passed its checks`,
     at: scope.now().getTime(),
     run: ctx.runId,
   } as const;
@@ -122,7 +125,15 @@ async function readBootedUpdate(
 
 /** For a host that went down before anything was recorded. */
 async function readLastSeenBoot({ table }: CheckingScope, name: string): Promise<LastBoot | undefined> {
+  // A fleet check may have seen the new boot already.
+  const { kernel } = (await table(OUT_OF_SERVICE).get(name)) ?? {};
+  if (kernel !== undefined) return { bootId: '', kernel };
   const { answer } = (await table(LAST_SEEN).get(name)) ?? {};
   if (answer?.running === undefined) return undefined;
   return { bootId: answer.need === 'unclear' ? '' : answer.bootId, kernel: answer.running };
+}
+
+async function isInMaintenance({ table }: CheckingScope, name: string): Promise<boolean> {
+  const rows = (await table(MAINTENANCES).all()).values();
+  return rows.some(({ hosts }) => !['planned', 'back'].includes(hosts[name]?.stage ?? 'back'));
 }

@@ -7,7 +7,13 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
 import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { probeMachines, unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
-import { listMaintainedServers, listOpenHosts, type Maintenance } from '../../../tables/maintenances.ts';
+import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
+import {
+  findHoldingClaim,
+  listMaintainedServers,
+  listOpenHosts,
+  type Maintenance,
+} from '../../../tables/maintenances.ts';
 import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
 import type { CheckingClients, CheckingScope } from '../../boot-checks/steps/verify-host.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
@@ -26,19 +32,25 @@ interface Look {
 
 /** Hosts from which nothing is expected yet are left out, and cost no request. */
 export async function inspectHosts(look: Look): Promise<Record<string, HostFinding>> {
-  const { clients, row, now } = look;
+  const { clients, scope, row, now } = look;
   const isOut = now >= (row.outage?.from ?? now);
   const names = listOpenHosts(row).filter(
     (name) => findReturnTime(row, name, now) !== undefined || (isOut && !isUntouched(row.hosts[name]!)),
   );
   if (names.length === 0) return {};
   const services = await unlessCloudIsAway(() => clients.cloud.serviceStates(names));
+  const claims = Object.fromEntries(await scope.table(CLAIMS).all());
   const findings = await mapWithLimit(names, HOSTS_AT_ONCE, async (name): Promise<[string, HostFinding]> => {
     const service = services?.get(name);
     if (services !== undefined && service === undefined) return [name, { kind: 'removed' }];
     const isReturning = findReturnTime(row, name, now) !== undefined;
-    const found = await (isReturning ? inspectReturn : inspectGuests)(look, name, service);
-    return [name, { ...found, disabled: service && (service.disabled ?? null) }];
+    const claim = findHoldingClaim(row, name, currentClaim(claims, name, now));
+    // Whatever the person who has claimed the host does to it says nothing about its kernel.
+    const found: HostFinding =
+      isReturning && claim !== undefined && !row.hosts[name]!.waitsForOperator
+        ? { kind: 'unknown' }
+        : await (isReturning ? inspectReturn : inspectGuests)(look, name, service);
+    return [name, { ...found, claim, disabled: service && (service.disabled ?? null) }];
   });
   return Object.fromEntries(findings);
 }

@@ -11,13 +11,16 @@ import { parseBootTime } from '../../../machine/probes/host-boot.ts';
 import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
+  findHoldingClaim,
   listMaintainedServers,
   type MaintainedServer,
   type Maintenance,
   type ServerEnd,
   type ServerUpdate,
 } from '../../../tables/maintenances.ts';
+import { readHost } from '../../../tables/read-host.ts';
 import type { LastBoot } from '../../boot-checks/new-boot.ts';
+import { whoReturns } from '../due.ts';
 
 /** The clocks of the host and of Nova may differ by this much. */
 const CLOCK_MARGIN_MS = MINUTE_MS;
@@ -52,7 +55,14 @@ export async function startServers(
       hasFailedBefore: row.servers[id]?.end?.kind === 'failed',
     };
     const { action, wasInError } = off;
-    const stop = { by: 'stop', action, wasInError, hypervisor: name, stoppedBy: row.run } as const;
+    const stop = {
+      by: 'stop',
+      action,
+      wasInError,
+      hypervisor: name,
+      stoppedBy: row.run,
+      who: whoReturns(row, name),
+    } as const;
     return { id, name: serverName, ...stop, ...history };
   });
   if (toStart.length === 0) return { servers, whyPending };
@@ -103,6 +113,11 @@ async function findServers(ctx: Ctx, scope: StepScope, row: Maintenance, name: s
     const judged = await judgeServer(ctx, { name, bootedAt, now }, await ctx.cloud.server(id), known);
     if (judged !== undefined) servers.push([id, { ...row.servers[id], ...judged }]);
   }
+
+  // A claim may have come during the checks. The start would refuse too, but that would count as a failure.
+  const claim = findHoldingClaim(row, name, (await readHost(scope, name)).claim);
+  if (claim !== undefined && servers.some(([, { off, end }]) => off && !end))
+    return { servers: [], whyPending: `it is claimed by ${claim.by}` };
 
   // Until Nova notices that a guest has lost power, it calls the server ACTIVE.
   const active = present.filter(({ status }) => status === 'ACTIVE');

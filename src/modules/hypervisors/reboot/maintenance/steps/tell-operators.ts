@@ -22,7 +22,10 @@ export function tellOperators(ctx: Ctx, run: string, key: string): Promise<Maint
     const boots = isLastDayDue(row, now) ? await describeRiskyBoots(ctx, scope, row) : null;
     const reader = { now, zone: ctx.zone, boots };
     const isOver = row.outage === undefined && listOpenHosts(row).length === 0;
-    const warnings = isOver ? await warnOfOpenFixes(ctx, scope, row.name) : [];
+    const warnings =
+      isOver && row.hosts[row.name]?.disabledByOthers === undefined
+        ? await warnOfOpenFixes(ctx, scope, row.name)
+        : [];
     const reported = new Set(row.reported);
     for (const [i, { keys, subject, report }] of listNews(row, reader).entries()) {
       if (keys.every((one) => reported.has(one))) continue;

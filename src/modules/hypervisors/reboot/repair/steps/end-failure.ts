@@ -17,6 +17,7 @@ import { ALL_REBOOTS, describeStop } from '../../../names/breakers.ts';
 import { type Update } from '../../../names/update.ts';
 import { nameInOwnStop, updateBreaker } from '../../../tables/reboot-breakers.ts';
 import type { RebootRecord } from '../../../tables/reboots.ts';
+import type { HypervisorResult } from '../../reboot-outcome.ts';
 import { WAYS_BACK, type WayBack } from '../ways-back.ts';
 
 /** `update` is the one that the failed run was to bring. Returns the breakers that this has closed. */
@@ -60,15 +61,23 @@ export async function isStoppedOnlyBy(
 /** Whoever was told of the failure is told of its end. */
 export function backInServiceMail(
   site: MailSite,
-  { name, why, way }: { readonly name: string; readonly why: string; readonly way: WayBack | undefined },
+  {
+    name,
+    why,
+    way,
+    isHandedOver,
+  }: Pick<HypervisorResult, 'name' | 'why' | 'isHandedOver'> & { readonly way: WayBack | undefined },
   closed: readonly string[],
 ): Mail {
+  const subject = `${name} ${isHandedOver ? 'has recovered, and stays disabled' : 'is back in service'}`;
   const sentences = [
-    `${name} is back in service${way === 'fell-back' ? '' : ', so there is nothing to do'}.`,
-    way === 'updated' || way === 'fell-back' ? asSentence(why) : 'A later campaign will reboot it.',
+    `${subject}${way === 'fell-back' ? '' : ', so there is nothing to do'}.`,
+    way === 'updated' || way === 'fell-back' || isHandedOver
+      ? asSentence(why)
+      : 'A later campaign will reboot it.',
     ...closed.map((breaker) => asSentence(describeStop(breaker, 'no longer stopped'))),
   ];
   const actions = [{ label: 'To see what keeps it from its update, run', command: `nightshift why ${name}` }];
   const sections = way === 'fell-back' ? [{ key: 'next', items: [{ text: '', actions }] }] : [];
-  return operatorMail(site, `${name} is back in service`, { headline: sentences.join(' '), sections });
+  return operatorMail(site, subject, { headline: sentences.join(' '), sections });
 }

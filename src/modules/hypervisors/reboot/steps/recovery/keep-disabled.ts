@@ -40,7 +40,7 @@ async function startServersAndFail(
   unpauseError: Error | undefined,
 ): Promise<HypervisorResult> {
   const { ctx, name, touched } = downtime;
-  const startError = await startAllAgain(ctx, name, [...touched.values()]);
+  const startError = await startAllAgain(ctx, name, [...touched.values()], { who: 'cleanup' });
   const startRemark =
     startError?.message ?? 'the servers that were shut down for the reboot were started again';
   const failed = withRemarks(failedResult(name, error), startRemark, unpauseError?.message);

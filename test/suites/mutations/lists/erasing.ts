@@ -4,7 +4,7 @@ import { mutantsOf } from '../mutant.ts';
 const HYPERVISORS = 'src/modules/hypervisors';
 const STEPS = `${HYPERVISORS}/reboot/maintenance/steps`;
 const HOLDS_DATA = 'test/modules/hypervisors/machine/holds-data.test.ts';
-const DRAINS = 'test/modules/hypervisors/nights/erasing.test.ts';
+const DRAINS = 'test/modules/hypervisors/nights/erasing.system.test.ts';
 
 export const ERASING = [
   ...mutantsOf(

@@ -1,5 +1,4 @@
 /** Drains after which disks may be erased: what refuses them, and what they say that they could not check. */
-// @module-tag slow
 
 import { describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
@@ -11,7 +10,6 @@ import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, setRunning } from '../../../support/play-night.ts';
 import { sectionItems } from '../../../support/report-sections.ts';
 
-const QUICK = { tags: 'quick' } as const;
 const ERASE = ['sudo', 'systemctl', 'restart', 'nova-compute'];
 const OLD_RULES = ['/usr/bin/virsh list --name', '/usr/bin/systemctl'];
 const CHECKS = ['plan', 'disabling', 'drain', 'first command'] as const;
@@ -77,7 +75,7 @@ async function open(stepOptions: Record<string, Json> = {}) {
 }
 
 describe('a stopped domain that Nova lists on another host', () => {
-  it('refuses a drain that moves stopped servers, before anything is changed', QUICK, async () => {
+  it('refuses a drain that moves stopped servers, before anything is changed', async () => {
     const { drain, misplace, all } = await open();
     misplace();
 
@@ -103,7 +101,7 @@ describe('a drain whose command erases the disks', () => {
     expect([server.domain?.host === hv01.host, hv01.disabled]).toEqual([false, false]);
   });
 
-  it('is refused before the drain if the sudo rule is missing', QUICK, async () => {
+  it('is refused before the drain if the sudo rule is missing', async () => {
     const { drain, hv01, all } = await open();
     hv01.setup = { sudoRules: OLD_RULES };
 
@@ -157,7 +155,7 @@ it('a drain that only moves stopped servers says what it could not check, and wh
 });
 
 describe('the step drain with whileEmpty', () => {
-  it('is refused above a stopped server, and its dry run says so', QUICK, async () => {
+  it('is refused above a stopped server, and its dry run says so', async () => {
     const { run, server, all } = await open();
     setRunning(server, false);
 

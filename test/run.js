@@ -7,7 +7,7 @@
  *                          | platforms [vitest's arguments] | containers [vitest's arguments]
  *                          | lab[s] [vitest's arguments] | hypervisors [vitest's arguments]
  *                          | promises [its arguments] | mutations [its arguments] | bench NAME [its arguments]
- *                          | harms [its arguments] | ci [PART...] | all [WORD...]
+ *                          | harms [its arguments] | meetings [its arguments] | ci [PART...] | all [WORD...]
  *
  * It uses no packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing requirement,
  * 130 and 143 interrupted.
@@ -27,7 +27,7 @@ import {
 } from '../src/setup/install-prerequisites.js';
 import { describeResults, runRemaining } from './support/all-suites.js';
 import { COMPILE_CACHE_FOLDER } from './support/compile-cache-folder.js';
-import { CI_PARTS, IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
+import { CI_PARTS, IN_CI, MEETINGS_IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
 import {
   BENCH_PROGRAMS,
   CHROMIUM,
@@ -56,6 +56,7 @@ const CINDER_OVN = 'cinder-ovn';
 const LAB_RELEASES = ['zed', '2025.1', '2026.1'];
 const WHOLE_FILES = ['--project=nightshift', '--project=alone', '--project=system', '--project=crash'];
 const HARMS = 'harms/run.ts';
+const MEETINGS = 'meetings/run.ts';
 const PROMISES = 'promises/run.ts';
 /** The pages from which the tests with real hosts take their sudo rules. */
 const SUDO_RULES =
@@ -447,6 +448,7 @@ async function ci(names) {
       const halves = ['1', '2'].map((half) => suite(HARMS, ['--choice', '--half', half]));
       return addUp([seeds, ...(await Promise.all(halves))]);
     },
+    meetings: () => suite(MEETINGS, MEETINGS_IN_CI),
     crash: () => crash(IN_CI.crash),
     containers: () => containers(IN_CI.containers),
     lab: () => lab(IN_CI.lab, { isPatient: true }),
@@ -481,6 +483,7 @@ function listSuites() {
     { name: 'search', ownFiles: new RegExp(propertyTests().join('|')), run: () => search([]) },
     { name: 'promises --mutants', run: () => suite(PROMISES, ['--mutants']) },
     { name: 'harms', run: () => suite(HARMS, []) },
+    { name: 'meetings', run: () => suite(MEETINGS, []) },
     { name: 'fuzz', run: () => suite('fuzz/fuzz.ts', []) },
     {
       name: 'containers',
@@ -586,6 +589,7 @@ async function main() {
     fuzz: () => suite('fuzz/fuzz.ts', args),
     promises: () => suite(PROMISES, args),
     harms: () => suite(HARMS, args),
+    meetings: () => suite(MEETINGS, args),
     mutations: () => suite('mutations/run.ts', args),
     platforms: () => platforms(args),
     containers: () => containers(args),

@@ -8,6 +8,7 @@ export const CI_PARTS = /** @type {const} */ ([
   'compatibility',
   'system',
   'promises',
+  'meetings',
   'crash',
   'containers',
   'lab',
@@ -85,6 +86,9 @@ export const IN_CI = {
     'test/suites/lab/round.lab.ts',
   ],
 };
+
+/** The pairs of the table of meetings, which its `pairs.ts` lists. */
+export const MEETINGS_IN_CI = ['--choice'];
 
 /** The seeds of the test of the promises. */
 export const PROMISES_IN_CI = ['--seed', '1', '--count', '2', '--quick'];

@@ -10,6 +10,8 @@ interface Step {
   readonly at: number;
   /** The step is taken before its time, within minutes after this has begun to hold. */
   isDue?(): boolean;
+  /** Not even minutes may pass once it is due. */
+  readonly isUrgent?: true;
   take(): unknown;
 }
 
@@ -92,7 +94,11 @@ export class Agenda {
     for (;;) {
       const next = findNext();
       // What happens in the cloud may add an earlier step.
-      await this.#site.passUntil(next?.at ?? end, () => findDue() !== undefined || findNext() !== next);
+      await this.#site.passUntil(
+        next?.at ?? end,
+        () => findDue() !== undefined || findNext() !== next,
+        () => steps.some((step) => step.isUrgent && step.isDue?.()),
+      );
       if (findNext() !== next) continue;
       const step = findDue() ?? next;
       if (step === undefined) return;

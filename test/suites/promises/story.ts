@@ -3,7 +3,7 @@ import { draw, type RandomState } from '../../../src/common/random.ts';
 import { drawInt, pick } from '../../../src/simulation/cloud/random.ts';
 import { AFTERMATH, type AftermathEvent } from './events/aftermath.ts';
 import { chooseFrom } from './events/event-kind.ts';
-import { EVENT_NAMES, EVENTS, type EventName } from './events/index.ts';
+import { EVENTS, type EventName, UNAIMED_EVENT_NAMES } from './events/index.ts';
 import { drawLayout, type Layout } from './site/layout.ts';
 
 export interface Story {
@@ -36,7 +36,10 @@ const CAMPAIGN_STARTS_AFTER_NOON_HOURS = 10.5;
 export function drawStory(seed: number): Story {
   const dice = { chance: seed };
   const layout = drawLayout(dice, seed);
-  const kinds = Array.from({ length: drawInt(dice, MOST_KINDS + 1) }, () => chooseFrom(dice, EVENT_NAMES)!);
+  const kinds = Array.from(
+    { length: drawInt(dice, MOST_KINDS + 1) },
+    () => chooseFrom(dice, UNAIMED_EVENT_NAMES)!,
+  );
   const drawnRounds = kinds.filter((what) => EVENTS[what].beginsRound);
   const roundKinds: EventName[] = drawnRounds.length > 0 ? ['kernel', ...drawnRounds] : ['kernel', 'kernel'];
   const roundDays = roundKinds.map(() => drawInt(dice, LAST_ROUND_DAY + 1));

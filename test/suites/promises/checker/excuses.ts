@@ -3,6 +3,7 @@ import type { EventName } from '../events/index.ts';
 
 export const DAEMON_OFF: readonly EventName[] = ['daemon off', 'daemon off during the work'];
 export const FROZEN: readonly EventName[] = ['freeze', 'freeze during the work'];
+export const DISARMED: readonly EventName[] = ['disarm', 'all jobs disarmed', 'dry runs only'];
 export const CANNOT_SEE: readonly EventName[] = [
   ...DAEMON_OFF,
   'credential expires',
@@ -19,5 +20,5 @@ export const CANNOT_MAIL: readonly EventName[] = [
 ];
 export const CANNOT_REPORT: readonly EventName[] = [...CANNOT_SEE, ...CANNOT_MAIL];
 /** Operators hear of harm at any site, but of deadlines only while the campaign is armed. So do owners of anything. */
-export const CANNOT_WARN: readonly EventName[] = [...CANNOT_MAIL, 'disarm'];
-export const CANNOT_TELL_OWNERS: readonly EventName[] = [...CANNOT_REPORT, 'disarm'];
+export const CANNOT_WARN: readonly EventName[] = [...CANNOT_MAIL, ...DISARMED];
+export const CANNOT_TELL_OWNERS: readonly EventName[] = [...CANNOT_REPORT, ...DISARMED];

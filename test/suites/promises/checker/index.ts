@@ -5,6 +5,7 @@ import { flatText, matchingPatterns, readNews } from '../wording.ts';
 import { A_BAD_UPDATE_STOPS } from './a-bad-update-stops.ts';
 import { type Checks, operatorMails, type PastStatus } from './check.ts';
 import { DATES_ARE_TRUE } from './dates-are-true.ts';
+import { HELD_HOSTS_STAY_SAFE } from './held-hosts-stay-safe.ts';
 import { IT_FINISHES } from './it-finishes.ts';
 import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
 import { NO_OWNER_IS_SURPRISED } from './no-owner-is-surprised.ts';
@@ -21,7 +22,7 @@ export const PROMISES: readonly { readonly title: string; readonly checks: Check
   { title: 'No deadline passes unannounced', checks: NO_DEADLINE_PASSES_UNANNOUNCED },
   { title: 'No owner is surprised', checks: { ...NO_OWNER_IS_SURPRISED, ...OUTAGES_SURPRISE_NOBODY } },
   { title: 'A bad update stops at the first harm', checks: A_BAD_UPDATE_STOPS },
-  { title: 'Your rules hold', checks: YOUR_RULES_HOLD },
+  { title: 'Your rules hold', checks: { ...YOUR_RULES_HOLD, ...HELD_HOSTS_STAY_SAFE } },
   { title: 'It finishes', checks: IT_FINISHES },
 ];
 

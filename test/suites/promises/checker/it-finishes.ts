@@ -24,6 +24,8 @@ const FAILURES: readonly EventName[] = [
   'migrations of a server fail',
   'host reinstalled',
   'credential expires',
+  'everything stopped',
+  'kernel stopped',
 ];
 /** What can interrupt a run in a way that only a person can judge, or is a person's own doing. */
 const INTERRUPTIONS: readonly EventName[] = [
@@ -33,6 +35,9 @@ const INTERRUPTIONS: readonly EventName[] = [
   'drain',
   'planned outage',
   'host retired',
+  'host enabled',
+  'host rebooted',
+  'host dies',
 ];
 /** What operators type or click to get work going again. */
 export const RESCUES = [
@@ -98,6 +103,7 @@ export const IT_FINISHES: Checks = {
       if (
         isNew(look, at) &&
         !outageInProgress(look.site, hypervisor, at) &&
+        !look.site.history.during(['host rebooted'], at).some(({ subject }) => subject === hypervisor) &&
         !crashes.some((crash) => crash.at === at && crash.hypervisor === hypervisor)
       )
         yield { isKept: guests.length === 0, fault: `${hypervisor} was rebooted with ${guests.join(', ')}` };

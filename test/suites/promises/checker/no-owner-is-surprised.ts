@@ -3,7 +3,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration
 import type { Site } from '../site/site.ts';
 
 import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
-import { CANNOT_REPORT, CANNOT_SEE, CANNOT_TELL_OWNERS } from './excuses.ts';
+import { CANNOT_REPORT, CANNOT_SEE, CANNOT_TELL_OWNERS, DISARMED } from './excuses.ts';
 import { harmAfterReboots, restarts, type Shutdown, shutdowns, startOfTrouble } from './harm.ts';
 
 export const NOTICE_MS = 48 * HOUR_MS;
@@ -82,7 +82,7 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
       ] as const) {
         const toldBy = site.history.afterQuiet(CANNOT_REPORT, from, DAY_MS);
         // A disarmed site tells only its operators.
-        if (!isNew(look, toldBy) || site.history.during(['disarm'], at, toldBy).length > 0) continue;
+        if (!isNew(look, toldBy) || site.history.during(DISARMED, at, toldBy).length > 0) continue;
         for (const server of servers.filter((id) => canBeTold(site, id, at))) {
           const news = newsOf(site, server, startOfTrouble(site, harms, server), toldBy);
           yield {

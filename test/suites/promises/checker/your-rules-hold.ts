@@ -2,25 +2,19 @@
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { typedDay, typedTime } from '../events/event-kind.ts';
 import { MISSPELT_PROJECT } from '../events/operators.ts';
-import type { NovaAction } from '../site/nova.ts';
 import type { Site } from '../site/site.ts';
-import { mentions } from '../wording.ts';
-import { type Case, type Checks, isNew, type Look, logged, stamp } from './check.ts';
+import { type Checks, isNew, logged, stamp } from './check.ts';
+import { describe, disruptions, isDrained, judge, wasJustResumed } from './disruptions.ts';
 import { CANNOT_SEE, FROZEN } from './excuses.ts';
 import { outageInProgress } from './harm.ts';
 import { NIGHT_MS, pastNights } from './patching.ts';
 
-/** Something that a rule can forbid. */
-interface Disruption extends Partial<NovaAction> {
-  readonly at: number;
-  readonly action: string;
-  readonly hypervisor: string;
-}
-
 export const YOUR_RULES_HOLD: Checks = {
   'work stays within the maintenance window': (look) =>
     judge(look, 'outside the window', ({ at, action, hypervisor }) => {
-      if (action === 'reboot' && wasJustResumed(look.site, hypervisor, at)) return undefined;
+      if (action === 'install' && look.site.history.outageOf(hypervisor, at)) return undefined;
+      if (['install', 'reboot'].includes(action) && wasJustResumed(look.site, hypervisor, at))
+        return undefined;
       if (action === 'os-stop' && outageInProgress(look.site, hypervisor, at)) return undefined;
       const isOperators = look.site.history
         .during(['drain', 'campaign by day'], at)
@@ -133,44 +127,6 @@ export const YOUR_RULES_HOLD: Checks = {
     }
   },
 };
-
-function disruptions(look: Look): Disruption[] {
-  const { site } = look;
-  return [
-    ...site.nova.actions.filter(({ action }) => ['os-stop', 'os-migrateLive', 'migrate'].includes(action)),
-    ...logged(site, 'reboot asked').map(({ at, hypervisor }) => ({ at, hypervisor, action: 'reboot' })),
-  ].filter(({ at }) => isNew(look, at));
-}
-
-/** `isAllowed` returns undefined for a disruption that the rule is not about. */
-function judge(look: Look, fault: string, isAllowed: (act: Disruption) => boolean | undefined): Case[] {
-  return disruptions(look).flatMap((act) => {
-    const isKept = isAllowed(act);
-    return isKept === undefined ? [] : [{ isKept, fault: `${describe(act)} ${fault}` }];
-  });
-}
-
-function describe(act: Disruption | undefined): string {
-  return act
-    ? `Nightshift asked for "${act.action}" of ${act.server ?? act.hypervisor} on ${stamp(act.at)}`
-    : '';
-}
-
-function isDrained({ history }: Site, hypervisor: string, at: number): boolean {
-  if (history.outageOf(hypervisor, at) !== undefined) return true;
-  return history.during(['drain'], at).some(({ subject }) => subject === hypervisor);
-}
-
-/** At a person's word, an empty hypervisor whose update had failed is updated and rebooted at once. */
-function wasJustResumed({ history }: Site, hypervisor: string, at: number): boolean {
-  return history.cures.some(
-    (cure) =>
-      cure.at <= at &&
-      at < cure.at + HOUR_MS &&
-      mentions(cure.command, 'resume') &&
-      mentions(cure.command, hypervisor),
-  );
-}
 
 function hasOwnReboot({ history }: Site, hypervisor: string, at: number): boolean {
   const kinds = ["reboot by the site's own job", 'scheduled reboot of one host'];

@@ -1,6 +1,7 @@
 /** What every entry in the list of events has. */
 import type { RandomState } from '../../../../src/common/random.ts';
 import { drawInt } from '../../../../src/simulation/cloud/random.ts';
+import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import type { Site } from '../site/site.ts';
 
 export interface EventKind {
@@ -23,6 +24,8 @@ export interface Turn {
   readonly dice: RandomState;
   /** When it will end. */
   readonly until: number;
+  /** The hypervisors that it is aimed at. Otherwise the dice choose. */
+  readonly hosts?: readonly SimulatedHypervisor[];
 }
 
 export interface Begun {
@@ -34,6 +37,10 @@ export interface Begun {
 
 export function chooseFrom<T>(dice: RandomState, list: readonly T[]): T | undefined {
   return list[drawInt(dice, list.length)];
+}
+
+export function chooseHost({ dice, hosts }: Turn, list: readonly SimulatedHypervisor[]): SimulatedHypervisor {
+  return hosts?.[0] ?? chooseFrom(dice, list)!;
 }
 
 /** As operators type it. */

@@ -1,6 +1,7 @@
 /** The list of all events. A new fault is one more entry in one of its parts. */
 import type { EventKind } from './event-kind.ts';
 import { MACHINE_EVENTS } from './machines.ts';
+import { MEETING_EVENTS } from './meetings.ts';
 import { OPERATOR_EVENTS } from './operators.ts';
 import { OUTAGE_EVENTS } from './outages.ts';
 import { OWNER_EVENTS } from './owners.ts';
@@ -8,7 +9,7 @@ import { PACKAGE_EVENTS } from './packages.ts';
 import { PASSING_EVENTS } from './passing.ts';
 import { SERVICE_EVENTS } from './services.ts';
 
-const ALL = {
+const UNAIMED = {
   ...PACKAGE_EVENTS,
   ...MACHINE_EVENTS,
   ...OPERATOR_EVENTS,
@@ -18,7 +19,11 @@ const ALL = {
   ...PASSING_EVENTS,
 };
 
+const ALL = { ...UNAIMED, ...MEETING_EVENTS };
+
 export type EventName = keyof typeof ALL;
 
 export const EVENTS: Readonly<Record<EventName, EventKind>> = ALL;
 export const EVENT_NAMES = Object.keys(ALL) as EventName[];
+/** The events that can come at any time. The others wait until Nightshift holds a hypervisor. */
+export const UNAIMED_EVENT_NAMES = Object.keys(UNAIMED) as EventName[];

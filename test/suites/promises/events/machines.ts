@@ -12,7 +12,7 @@ import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
 import { addHypervisor } from '../site/new-machines.ts';
 import type { Site } from '../site/site.ts';
-import { chooseFrom, type EventKind, typedTime } from './event-kind.ts';
+import { chooseFrom, chooseHost, type EventKind, typedTime } from './event-kind.ts';
 
 export const MACHINE_EVENTS = {
   'host freezes': {
@@ -34,10 +34,12 @@ export const MACHINE_EVENTS = {
   },
   'reboot fails': {
     hours: [48, 150],
-    begin({ world, machines }, { dice }) {
-      const host = chooseFrom(dice, machines())!;
+    begin({ world, machines }, turn) {
+      const host = chooseHost(turn, machines());
       const { reboots } = world.state.faults;
-      reboots[host.name] = pick(dice, ['never back', 'failed unit', 'no devices'] as const);
+      reboots[host.name] = turn.hosts
+        ? 'failed unit'
+        : pick(turn.dice, ['never back', 'failed unit', 'no devices'] as const);
       return {
         subject: host.name,
         end() {

@@ -11,7 +11,15 @@ import { isRequested, rebootsIntoBadFirmware } from '../checker/updates.ts';
 import { PROJECTS, RINGS } from '../site/layout.ts';
 import { CAMPAIGN, type JobSettings } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
-import { type Begun, chooseFrom, type EventKind, type Turn, typedDay, typedTime } from './event-kind.ts';
+import {
+  type Begun,
+  chooseFrom,
+  chooseHost,
+  type EventKind,
+  type Turn,
+  typedDay,
+  typedTime,
+} from './event-kind.ts';
 
 export const MISSPELT_PROJECT = 'genomcis';
 
@@ -31,15 +39,11 @@ export const OPERATOR_EVENTS = {
   },
   disarm: {
     hours: [24, 300],
-    async begin({ settings, reload }) {
-      const armed = Object.values(settings.jobs).filter((job) => job.armed && job.schedule !== undefined);
-      const arm = (isArmed: boolean): Promise<void> => {
-        for (const job of armed) job.armed = isArmed;
-        return reload();
-      };
-      await arm(false);
-      return { end: () => arm(true) };
-    },
+    begin: (site) =>
+      disarm(
+        site,
+        Object.values(site.settings.jobs).filter((job) => job.armed && job.schedule !== undefined),
+      ),
   },
   "reboot by the site's own job": rebootTonight(({ folder, settings, options }, hypervisor) => {
     const targets = { from: 'hypervisors', where: { name: [hypervisor] } };
@@ -92,20 +96,23 @@ export const OPERATOR_EVENTS = {
   claim: {
     hours: [24, 450],
     needsDaemon: true,
-    async begin(site, { dice, until }) {
-      const { name } = chooseFrom(dice, site.machines())!;
-      const isClaimed = await site.ask('PUT', `/claims/${name}`, { until: typedTime(until), reason: why });
+    async begin(site, turn) {
+      const { name } = chooseHost(turn, site.machines());
+      const isClaimed = await site.ask('PUT', `/claims/${name}`, {
+        until: typedTime(turn.until),
+        reason: why,
+      });
       return isClaimed ? { subject: name } : undefined;
     },
   },
   drain: {
     hours: [4, 72],
     needsDaemon: true,
-    async begin(site, { dice, until }) {
-      const { name } = chooseFrom(dice, site.hosts())!;
+    async begin(site, turn) {
+      const { name } = chooseHost(turn, site.hosts());
       site.settings.jobs['drain-hypervisor'] = { armed: true };
       await site.reload();
-      const request = { until: typedTime(until), reason: why, outsideWindow: true, go: true };
+      const request = { until: typedTime(turn.until), reason: why, outsideWindow: true, go: true };
       return (await site.ask('POST', `/drains/${name}`, request)) ? { subject: name } : undefined;
     },
   },
@@ -158,7 +165,12 @@ export const OPERATOR_EVENTS = {
   },
   'project protected': {
     hours: [100, 500],
-    begin: (site, { dice }) => protect(site, pick(dice, PROJECTS)),
+    begin(site, { dice, hosts }) {
+      const { world } = site;
+      const [server] = hosts ? world.listedOn(hosts[0]!.host) : [];
+      const project = world.state.projects.find(({ id }) => id === server?.projectId);
+      return protect(site, project?.name ?? pick(dice, PROJECTS));
+    },
   },
   'project misspelt': {
     hours: [200, 400],
@@ -214,6 +226,15 @@ function rebootByHand({ world, hosts, options }: Site, { dice }: Turn): Begun | 
       });
     },
   };
+}
+
+export async function disarm({ reload }: Site, jobs: readonly Partial<JobSettings>[]): Promise<Begun> {
+  const arm = (isArmed: boolean): Promise<void> => {
+    for (const job of jobs) job.armed = isArmed;
+    return reload();
+  };
+  await arm(false);
+  return { end: () => arm(true) };
 }
 
 async function freeze(site: Site): Promise<Begun | undefined> {

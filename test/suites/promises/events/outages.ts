@@ -2,6 +2,7 @@
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
+import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import type { Site } from '../site/site.ts';
 import { type Begun, type EventKind, type Turn, typedTime } from './event-kind.ts';
 
@@ -14,17 +15,19 @@ export const OUTAGE_EVENTS = {
   'planned outage': { hours: [100, 200], needsDaemon: true, begin: planOutage },
 } satisfies Record<string, EventKind>;
 
-async function planOutage(site: Site, { dice, until: eventEnd }: Turn): Promise<Begun | undefined> {
+async function planOutage(site: Site, turn: Turn): Promise<Begun | undefined> {
+  const { dice, until: eventEnd } = turn;
   const { world, history, options } = site;
-  const course = pick(dice, ['as planned', 'as planned', 'late', 'called off'] as const);
+  const course = turn.hosts
+    ? 'as planned'
+    : pick(dice, ['as planned', 'as planned', 'late', 'called off'] as const);
   const until = Math.floor(eventEnd / CALM_TURN_MS) * CALM_TURN_MS - 6 * HOUR_MS;
   const from = until - 12 * HOUR_MS + STOP_LEAD_MS;
   // The last hosts have the GPUs, whose servers cannot move.
   const first = drawInt(dice, 2) === 0 ? site.hosts().length - 2 : drawInt(dice, site.hosts().length);
-  const hosts = site
-    .hosts()
-    .slice(first, first + 2)
-    .filter(({ host }) => world.aboard(host).every(({ id }) => id !== options.self));
+  const hosts = (turn.hosts ?? site.hosts().slice(first, first + 2)).filter(({ host }) =>
+    world.aboard(host).every(({ id }) => id !== options.self),
+  );
   const names = hosts.map(({ name }) => name);
   const plannedAt = world.now;
   if (names.length === 0 || from < plannedAt + 60 * HOUR_MS) return undefined;
@@ -41,7 +44,9 @@ async function planOutage(site: Site, { dice, until: eventEnd }: Turn): Promise<
     return { subject: course, steps: [{ at: endsAt, take: callOff }] };
   }
   const switchPower = (act: typeof powerOn) => (): void => {
-    for (const host of hosts.filter((one) => site.hosts().includes(one))) act(world, host);
+    const dead = history.during(['host dies'], world.now).map(({ subject }) => subject);
+    const isThere = (one: SimulatedHypervisor) => site.hosts().includes(one) && !dead.includes(one.name);
+    for (const host of hosts.filter(isThere)) act(world, host);
   };
   return {
     subject: course,

@@ -74,15 +74,15 @@ export async function startDaemon(
     keepHouse,
     forgetTables: cache.forget,
     /** Call it after anything has changed: the daemon is watchful for a while. */
-    async workUntil(end: number, isOver: () => boolean): Promise<void> {
+    async workUntil(end: number, isOver: () => boolean, isOverAtOnce: () => boolean): Promise<void> {
       let watchfulUntil = world.now + WATCHFUL_FOR_MS;
-      while (world.now < end && !isOver()) {
+      while (world.now < end && !isOver() && !isOverAtOnce()) {
         const seen = world.log.length;
         const isWatchful = world.now < watchfulUntil;
         const pause = isWatchful ? WATCHFUL_PAUSE_MS : CALM_PAUSE_MS;
         const nextEvent = isWatchful ? Infinity : (world.state.events[0]?.at ?? Infinity);
         const upTo = Math.min(end, nextEvent, (Math.floor(world.now / pause) + 1) * pause);
-        await play(upTo, () => !isWatchful && world.log.length > seen);
+        await play(upTo, () => isOverAtOnce() || (!isWatchful && world.log.length > seen));
         await keepHouse();
         if (world.log.length > seen || upTo === nextEvent) watchfulUntil = world.now + WATCHFUL_FOR_MS;
       }

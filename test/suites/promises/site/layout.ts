@@ -74,7 +74,7 @@ export const RINGS: readonly [Rings, ...Rings[]] = [
 const PROVING_HOSTS = 22;
 const HOST_GIB = 256;
 const SERVER_GIB = [16, 32, 32, 64, 64] as const;
-const GPU_SERVER = { movable: false, pinned: 'PCI device of class gpu', aggregate: 'gpu' };
+export const GPU_SERVER = { movable: false, pinned: 'PCI device of class gpu', aggregate: 'gpu' };
 
 export function drawLayout(dice: RandomState, seed: number): Layout {
   const chance = (probability: number): boolean => draw(dice) < probability;

@@ -19,6 +19,14 @@ export interface NovaAction {
   readonly policy: string | undefined;
 }
 
+/** Nightshift has enabled a hypervisor. */
+interface Enabling {
+  readonly at: number;
+  readonly hypervisor: string;
+  /** Why it was disabled. */
+  readonly reason: string;
+}
+
 type Request = Parameters<InProcessSimulator['inProcess']['exchange']>[0];
 
 const REFUSAL = {
@@ -27,12 +35,15 @@ const REFUSAL = {
 
 export function openNova({ world, inProcess, env }: InProcessSimulator, home: string) {
   const actions: NovaAction[] = [];
+  const enablings: Enabling[] = [];
   const faults = new Set<'credential expired'>();
 
   async function exchange(request: Request) {
     if (faults.size > 0) return { status: 401, headers: {}, body: REFUSAL, text: JSON.stringify(REFUSAL) };
     const action = describeAction(request);
+    const enabling = describeEnabling(request);
     const answer = await inProcess.exchange(request);
+    if (enabling !== undefined && answer.status < 300) enablings.push(enabling);
     if (action !== undefined && answer.status < 300) actions.push(action);
     return answer;
   }
@@ -53,6 +64,15 @@ export function openNova({ world, inProcess, env }: InProcessSimulator, home: st
     );
   }
 
+  function describeEnabling({ url, body = '{}' }: Request): Enabling | undefined {
+    const id = /\/os-services\/([^/]+)$/.exec(url.pathname)?.[1];
+    if (id === undefined || JSON.parse(body).status !== 'enabled') return undefined;
+    const host = Object.values(world.state.hypervisors).find(({ serviceId }) => serviceId === id);
+    return host?.disabled
+      ? { at: world.now, hypervisor: host.name, reason: host.disabledReason ?? '' }
+      : undefined;
+  }
+
   function post(path: string, body: object, headers: Request['headers'] = {}) {
     const url = new URL(path, inProcess.authUrl);
     return inProcess.exchange({ method: 'POST', url, headers, body: JSON.stringify(body), answerMs: 1000 });
@@ -60,6 +80,7 @@ export function openNova({ world, inProcess, env }: InProcessSimulator, home: st
 
   return {
     actions,
+    enablings,
     faults,
     /** The client does not retry, because it would wait in real time. Steps retry in simulated time. */
     connect(): Clients['cloud'] {

@@ -25,6 +25,8 @@ import { START } from './start.ts';
 
 export type Site = Awaited<ReturnType<typeof openSite>>;
 
+const never = (): boolean => false;
+
 /** Takes over the clock of this process, so a process can have only one site open at a time. */
 export async function openSite(
   layout: Layout,
@@ -85,10 +87,10 @@ export async function openSite(
     await daemon.keepHouse();
   }
 
-  /** Stops early, within minutes after `isOver` has begun to hold. */
-  async function passUntil(end: number, isOver = (): boolean => false): Promise<void> {
-    await daemon?.workUntil(end, isOver);
-    if (!isOver()) world.advance(end);
+  /** Stops early, within minutes after `isOver` has begun to hold, or as soon as `isOverAtOnce` does. */
+  async function passUntil(end: number, isOver = never, isOverAtOnce = never): Promise<void> {
+    await daemon?.workUntil(end, isOver, isOverAtOnce);
+    if (!isOver() && !isOverAtOnce()) world.advance(end);
     setVirtualTime(world.now);
   }
 

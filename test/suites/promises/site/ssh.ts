@@ -6,11 +6,20 @@ import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state
 import { asMember } from '../../../support/cluster-members.ts';
 import { playOwnCommand } from './own-command.ts';
 
+/** A command of Nightshift has installed a kernel on a hypervisor. */
+interface Installation {
+  readonly at: number;
+  readonly hypervisor: string;
+  readonly wasInService: boolean;
+}
+
 export function openSsh({ inProcess, world }: InProcessSimulator, installationMs = 0) {
   const cuts = new Set<readonly SimulatedHypervisor[]>();
   const isCut = (name: string): boolean => cuts.values().some((cut) => cut.some((one) => one.name === name));
+  const installations: Installation[] = [];
 
   return {
+    installations,
     /** A command that has begun before the cut runs to its end, but its result is lost. */
     connect: (name: string): Host =>
       asMember(
@@ -18,11 +27,14 @@ export function openSsh({ inProcess, world }: InProcessSimulator, installationMs
         {
           async run(argv, options) {
             if (isCut(name)) throw sshError(`${name} cannot be reached`, false, 'connect ETIMEDOUT');
+            const host = Object.values(world.state.hypervisors).find((one) => one.name === name);
             const newestKernel = () => installationMs > 0 && world.named(name).kernels.at(-1);
-            const before = newestKernel();
+            const [at, before, kernels] = [world.now, newestKernel(), host?.kernels];
             const result = await inProcess
               .host(name)
               .run(playOwnCommand(world, name, argv, options), options);
+            if (host?.kernels.some((kernel) => !kernels?.includes(kernel)))
+              installations.push({ at, hypervisor: name, wasInService: !host.disabled });
             if (newestKernel() !== before) await world.sleep(installationMs);
             if (!isCut(name)) return result;
             const what = `\`${argv[0]}\` was sent to ${name}, but its outcome is unknown`;

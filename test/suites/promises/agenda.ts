@@ -2,7 +2,7 @@
 import { MINUTE_MS } from '../../../src/common/time/duration.ts';
 import { drawInt } from '../../../src/simulation/cloud/random.ts';
 import { logged } from './checker/check.ts';
-import type { Turn } from './events/event-kind.ts';
+import { chooseFrom, type Turn } from './events/event-kind.ts';
 import { EVENTS, type EventName } from './events/index.ts';
 import type { Site } from './site/site.ts';
 
@@ -53,6 +53,24 @@ export class Agenda {
       at,
       isDue: () => countWork() - before >= afterDrains,
       take: () => this.add({ at: site.world.now + delayMs, take: begin }),
+    });
+  }
+
+  /** Lets an event wait until Nightshift has disabled a hypervisor, and meet that one within the minutes of a drain. */
+  aimAtHeldHost({ what, ms, at, seed }: Omit<PassingFault, 'afterDrains'>): void {
+    const { world, hosts } = this.#site;
+    const dice = { chance: seed };
+    const listHeld = () => hosts().filter(({ disabledReason }) => disabledReason?.startsWith('nightshift'));
+    const meet = async (): Promise<void> => {
+      const host = chooseFrom(dice, listHeld());
+      if (host !== undefined)
+        await this.beginUnlessLasting(what, { dice, until: world.now + ms, hosts: [host] });
+    };
+    this.add({
+      at,
+      isUrgent: true,
+      isDue: () => listHeld().length > 0,
+      take: () => this.add({ at: world.now + drawInt(dice, WORK_MS / 2), take: meet }),
     });
   }
 

@@ -81,19 +81,14 @@ export async function play(
   return { breaches, cases, occurrences, matched: [...matched], days: (site.world.now - START) / DAY_MS };
 }
 
-function latestEnd({ at, hours, afterDrains }: StoryEvent): number {
-  return at + hours + (afterDrains === undefined ? 0 : LONGEST_WAIT_HOURS + 1);
+function latestEnd({ at, hours, afterDrains, isMeeting }: StoryEvent): number {
+  return at + hours + (afterDrains !== undefined || isMeeting ? LONGEST_WAIT_HOURS + 1 : 0);
 }
 
-async function begin(agenda: Agenda, { what, at, hours, afterDrains, seed }: StoryEvent): Promise<void> {
-  if (afterDrains === undefined)
-    await agenda.beginUnlessLasting(what, { dice: { chance: seed }, until: timeAt(at + hours) });
-  else
-    agenda.aimAtWork({
-      what,
-      ms: Math.round(hours * HOUR_MS),
-      at: timeAt(at + LONGEST_WAIT_HOURS),
-      afterDrains,
-      seed,
-    });
+async function begin(agenda: Agenda, event: StoryEvent): Promise<void> {
+  const { what, at, hours, afterDrains, isMeeting, seed } = event;
+  const waiting = { what, ms: Math.round(hours * HOUR_MS), at: timeAt(at + LONGEST_WAIT_HOURS), seed };
+  if (isMeeting) agenda.aimAtHeldHost(waiting);
+  else if (afterDrains !== undefined) agenda.aimAtWork({ ...waiting, afterDrains });
+  else await agenda.beginUnlessLasting(what, { dice: { chance: seed }, until: timeAt(at + hours) });
 }

@@ -62,9 +62,9 @@ async function main(): Promise<boolean> {
 async function playOne(story: Story): Promise<boolean> {
   const traceTo = traceFile('replay');
   console.log(`${traceTo} will have every event, mail and command.\n${JSON.stringify(story.layout)}`);
-  for (const { what, at, hours, afterDrains } of story.events)
+  for (const { what, at, hours, afterDrains, isMeeting } of story.events)
     console.log(
-      `  day ${(at / 24).toFixed(1)}: ${what}${afterDrains ? ` at drain ${afterDrains}` : ''}${hours > 0 ? `, for ${hours.toFixed(1)} h` : ''}`,
+      `  day ${(at / 24).toFixed(1)}: ${what}${isMeeting ? ' on a held host' : ''}${afterDrains ? ` at drain ${afterDrains}` : ''}${hours > 0 ? `, for ${hours.toFixed(1)} h` : ''}`,
     );
   const { breaches } = await playApart({ story, traceTo });
   console.log(breaches.length === 0 ? 'Every promise was kept.' : breaches.map(describe).join('\n'));

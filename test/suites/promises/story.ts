@@ -3,12 +3,12 @@ import { draw, type RandomState } from '../../../src/common/random.ts';
 import { drawInt, pick } from '../../../src/simulation/cloud/random.ts';
 import { AFTERMATH, type AftermathEvent } from './events/aftermath.ts';
 import { chooseFrom } from './events/event-kind.ts';
-import { EVENTS, type EventName, UNAIMED_EVENT_NAMES } from './events/index.ts';
+import { EVENT_NAMES, EVENTS, type EventName } from './events/index.ts';
 import { drawLayout, type Layout } from './site/layout.ts';
 
 export interface Story {
   readonly layout: Layout;
-  /** In the order of their times. */
+  /** In the order of their times, and then the meetings. */
   readonly events: readonly StoryEvent[];
   /** In their order. Only some stories have them, because they take four more days. */
   readonly aftermath?: readonly AftermathEvent[];
@@ -22,6 +22,8 @@ export interface StoryEvent {
   readonly hours: number;
   /** It waits until Nightshift has disabled this many more hypervisors. */
   readonly afterDrains?: number;
+  /** It waits until Nightshift holds a hypervisor, and is aimed at that one. */
+  readonly isMeeting?: true;
   readonly seed: number;
 }
 
@@ -30,16 +32,22 @@ const STORY_HOURS = 35 * 24;
 
 /** A few kinds of events in each story find more than all kinds in every story, where the first fault hides the rest. */
 const MOST_KINDS = 10;
+/** What the table of meetings plays on small sites, and the other events would hardly ever bring to a host in hand. */
+export const MEETINGS: readonly [EventName, ...EventName[]] = [
+  'claim',
+  'freeze during the work',
+  'dry runs only',
+  'everything stopped',
+  'project protected',
+];
+const LONGEST_MEETING_HOURS = 100;
 const LAST_ROUND_DAY = 24;
 const CAMPAIGN_STARTS_AFTER_NOON_HOURS = 10.5;
 
 export function drawStory(seed: number): Story {
   const dice = { chance: seed };
   const layout = drawLayout(dice, seed);
-  const kinds = Array.from(
-    { length: drawInt(dice, MOST_KINDS + 1) },
-    () => chooseFrom(dice, UNAIMED_EVENT_NAMES)!,
-  );
+  const kinds = Array.from({ length: drawInt(dice, MOST_KINDS + 1) }, () => chooseFrom(dice, EVENT_NAMES)!);
   const drawnRounds = kinds.filter((what) => EVENTS[what].beginsRound);
   const roundKinds: EventName[] = drawnRounds.length > 0 ? ['kernel', ...drawnRounds] : ['kernel', 'kernel'];
   const roundDays = roundKinds.map(() => drawInt(dice, LAST_ROUND_DAY + 1));
@@ -49,7 +57,18 @@ export function drawStory(seed: number): Story {
     .flatMap((what) => (draw(dice) < 0.4 ? [what, what] : [what]))
     .map((what) => eventAt(dice, what, drawTime(dice, what, chooseFrom(dice, roundDays)!)));
   const events = [...rounds, ...others].toSorted((a, b) => a.at - b.at);
-  return drawInt(dice, 3) === 0 ? { layout, events, aftermath: drawAftermath(dice) } : { layout, events };
+  const aftermath = drawInt(dice, 3) === 0 ? { aftermath: drawAftermath(dice) } : {};
+  return { layout, events: [...events, ...drawMeetings(dice, events)], ...aftermath };
+}
+
+/** Half of the stories have one, which follows the beginning of a round, a drain or an outage. */
+function drawMeetings(dice: RandomState, events: readonly StoryEvent[]): StoryEvent[] {
+  if (draw(dice) < 0.5) return [];
+  const work = events.filter(
+    ({ what }) => EVENTS[what].beginsRound || ['drain', 'planned outage'].includes(what),
+  );
+  const meeting = eventAt(dice, pick(dice, MEETINGS), chooseFrom(dice, work)!.at);
+  return [{ ...meeting, hours: Math.min(meeting.hours, LONGEST_MEETING_HOURS), isMeeting: true }];
 }
 
 function drawAftermath(dice: RandomState): AftermathEvent[] {

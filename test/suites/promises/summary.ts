@@ -4,10 +4,11 @@ import { PROMISES } from './checker/index.ts';
 import { RESCUES } from './checker/it-finishes.ts';
 import { EVENT_NAMES } from './events/index.ts';
 import type { Outcome } from './play.ts';
+import { MEETINGS } from './story.ts';
 
 export function summarize(outcomes: readonly Outcome[]): string[] {
   const occurrences = outcomes.flatMap((outcome) => outcome.occurrences);
-  const names = new Set([...EVENT_NAMES, ...occurrences.toSorted()]);
+  const names = new Set([...EVENT_NAMES, ...MEETINGS, ...occurrences.toSorted()]);
   const lines = ['How often each event has occurred:'];
   for (const name of names) lines.push(row(occurrences.filter((what) => what === name).length, name));
 

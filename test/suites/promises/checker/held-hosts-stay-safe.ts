@@ -105,9 +105,7 @@ export const HELD_HOSTS_STAY_SAFE: Checks = {
         .map((one) => one.hypervisor);
       const act = disruptions(look).find(
         ({ at, hypervisor }) =>
-          from < at &&
-          at < until &&
-          !(inHand.includes(hypervisor) && at < from + HOUR_MS),
+          from < at && at < until && !(inHand.includes(hypervisor) && at < from + HOUR_MS),
       );
       yield { isKept: act === undefined, fault: `${describe(act)}, after "${what}"` };
     }

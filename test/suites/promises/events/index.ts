@@ -24,6 +24,5 @@ const ALL = { ...UNAIMED, ...MEETING_EVENTS };
 export type EventName = keyof typeof ALL;
 
 export const EVENTS: Readonly<Record<EventName, EventKind>> = ALL;
-export const EVENT_NAMES = Object.keys(ALL) as EventName[];
-/** The events that can come at any time. The others wait until Nightshift holds a hypervisor. */
-export const UNAIMED_EVENT_NAMES = Object.keys(UNAIMED) as EventName[];
+/** The events that a seed can draw at any time. The others need a hypervisor that Nightshift holds. */
+export const EVENT_NAMES = Object.keys(UNAIMED) as EventName[];

@@ -73,7 +73,7 @@ export const CLAIM_HYPERVISOR = defineAction({
     return { ...newClaim, warning, runUnderWay, holdsReturn: await findHeldReturn(request, context) };
   },
   description:
-    'Reserves a hypervisor so that jobs skip it until the given time. Work that has already started on the hypervisor continues. You can give its full or short hostname.',
+    'Reserves a hypervisor so that jobs skip it until the given time. A run that has not rebooted it yet stops, and gives it back as it was. You can give its full or short hostname.',
   print: ({ hypervisor, by, until, reason, runUnderWay, holdsReturn }, { zone }) => [
     `${quoteReason(`${hypervisor} is claimed by ${by} until ${formatInstant(new Date(until), zone)}`, reason)}. Jobs will skip it until then.`,
     ...(runUnderWay === undefined ? [] : [describeRunUnderWay(runUnderWay)]),
@@ -110,7 +110,7 @@ export const LIST_CLAIMS = defineAction({
 });
 
 export function describeRunUnderWay(run: string): string {
-  return `However, a run has already begun to work on it, and may still drain or reboot it. Once its reboot has begun, it is also checked and enabled. To stop the run before that: nightshift cancel ${run}`;
+  return `A run is working on it. Unless the reboot has begun, that run will stop, start the servers that it has shut down, and give the hypervisor back as it was. An outage, a resumed run and your own drain continue. To stop those: nightshift cancel ${run}`;
 }
 
 export function describeHeldReturn({ servers }: NonNullable<ShownClaim['holdsReturn']>): string {

@@ -9,8 +9,8 @@ import type { drainSettings } from '../options/drain-options.ts';
 export interface TargetSettings extends DrainPolicy, MigrationRules {
   /** Hypervisors that are still to be drained themselves. Guests sent there would move twice. */
   readonly avoid: readonly string[];
-  /** A person has asked for this drain, so a stopped image bars no target. */
-  readonly isPersonsDrain?: boolean | undefined;
+  /** The drain has `ignoreLimits`, so a stopped image bars no target. */
+  readonly mayUseStoppedImage?: boolean | undefined;
 }
 
 export type MigrateSettings = Settings<typeof drainSettings> & TargetSettings & WatchSettings;

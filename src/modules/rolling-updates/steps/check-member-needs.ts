@@ -3,7 +3,10 @@
 import { formatCount } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../core/context.ts';
-import { whyInstallIsStopped } from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
+import {
+  updateOfController,
+  whyUpdateIsStopped,
+} from '../../hypervisors/harm/breakers/steps/stopped-kernels.ts';
 import { isStandIn } from '../../hypervisors/names/stand-ins.ts';
 import { asKernelVersion } from '../../hypervisors/names/update.ts';
 import { UNKNOWN_CHANGE } from '../../hypervisors/planner/cluster-trial.ts';
@@ -107,7 +110,7 @@ async function findUpdate(
       kernel,
       versions,
       brings: listInstalledVersions(pending, isKernelRebuilt ? undefined : kernel),
-      obstacle: await whyInstallIsStopped(ctx, scope, { kernel, versions }),
+      obstacle: await whyUpdateIsStopped(ctx, scope, updateOfController({ kernel, versions })),
     };
   }
   if (update !== undefined && !(await isUpdated(ctx, name, signal)))

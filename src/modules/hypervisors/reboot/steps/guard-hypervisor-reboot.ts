@@ -20,7 +20,7 @@ import type { RebootGuard, RebootRequestResult } from './reboot.ts';
 
 type Ctx = Context<RebootSettings & AssignedSettings>;
 
-interface HypervisorReboot extends Pick<RebootGuard, 'whyStopped'> {
+interface HypervisorReboot {
   readonly name: string;
   readonly expected: ExpectedHost & { readonly bootId: string };
   readonly backWithinMinutes: number;
@@ -31,7 +31,7 @@ interface HypervisorReboot extends Pick<RebootGuard, 'whyStopped'> {
 }
 
 export function guardHypervisorReboot(ctx: Ctx, reboot: HypervisorReboot): RebootGuard {
-  const { name, expected, backWithinMinutes, hasStoppedServers, whyNotNow, whyStopped } = reboot;
+  const { name, expected, backWithinMinutes, hasStoppedServers, whyNotNow } = reboot;
   return {
     stepOptions: {
       effect: 'once',
@@ -50,8 +50,6 @@ export function guardHypervisorReboot(ctx: Ctx, reboot: HypervisorReboot): Reboo
 
     // If this run is lost during the reboot, `nightshift orphan return` reads from a file what it has to verify.
     beforeRequest: () => writeExpectedState(ctx, name, expected),
-
-    whyStopped,
 
     async onRefusal({ why, code }, scope) {
       // A resumed run repeats a failed step, but not a skipped one.

@@ -4,7 +4,7 @@ import { unpauseBriefly } from '../../drain/stop-and-start/steps/unpause-briefly
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { pauseOtherSystems } from '../hold-off/steps/pause-other-systems.ts';
-import { type Downtime, whyBreakerForbids, whyTooLateToReboot } from './downtime.ts';
+import { type Downtime, whyRebootIsRefused, whyTooLateToReboot } from './downtime.ts';
 import { makeRoomForDrain } from './make-room.ts';
 import { confirmRebootIsPossible } from './readiness/confirm-reboot.ts';
 
@@ -34,7 +34,7 @@ async function unpauseForgottenServers(downtime: Downtime): Promise<Reason<Obsta
     const why = await unpauseBriefly(
       ctx,
       { ...server, hypervisor },
-      async (scope) => whyTooLateToReboot(downtime, scope.now()) ?? whyBreakerForbids(downtime, scope),
+      async (scope) => whyTooLateToReboot(downtime, scope.now()) ?? whyRebootIsRefused(downtime, scope),
     );
     if (why !== undefined) return asReason('drain-stopped', why);
   }

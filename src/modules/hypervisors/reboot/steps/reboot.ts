@@ -10,6 +10,7 @@ import { COUNT_GUESTS } from '../../machine/probes/host-guests.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason, type StoredReason, storeReason } from '../../names/reason.ts';
 import { rebootKey } from '../../names/step-keys.ts';
+import { type Mandate, whyGuardsRefuse } from '../../obstacles/steps/ask-guards.ts';
 
 type Ctx = Context<{ readonly reboot: string }>;
 
@@ -17,6 +18,12 @@ type Ctx = Context<{ readonly reboot: string }>;
 export interface RunningBoot {
   readonly name: string;
   readonly bootId: string;
+}
+
+/** `kernel` is the one that it will boot. */
+interface PlannedReboot extends RunningBoot {
+  readonly mandate: Mandate;
+  readonly kernel: string;
 }
 
 /** `asked` says whether the machine has received the request to reboot. */
@@ -29,8 +36,6 @@ export interface RebootGuard {
   /** The last checks before the request. */
   readonly findObstacle: (scope: StepScope) => Promise<Reason<ObstacleCode> | undefined>;
   readonly beforeRequest?: () => Promise<void>;
-  /** The very last check, for the breakers that another run may have opened during the others. */
-  readonly whyStopped: (scope: StepScope) => Promise<string | undefined>;
   /** A check or the machine has refused. Returns the result of the step, or throws to fail it. */
   readonly onRefusal: (refusal: StoredReason, scope: StepScope) => Promise<RebootRequestResult>;
 }
@@ -59,10 +64,10 @@ export function rebootRequest(bootId: string, reboot: string): readonly string[]
 /** Resolves once the request has arrived or was refused, not when the machine is back. */
 export async function rebootMachine(
   ctx: Ctx,
-  boot: RunningBoot,
+  boot: PlannedReboot,
   guard: RebootGuard,
 ): Promise<RebootRequestResult> {
-  const { name } = boot;
+  const { name, mandate, kernel } = boot;
   const options = {
     label: `Reboot ${name}`,
     phase: 'reboot',
@@ -76,7 +81,11 @@ export async function rebootMachine(
     if (obstacle !== undefined) return guard.onRefusal(storeReason(obstacle), scope);
 
     await guard.beforeRequest?.();
-    const stop = asReason('not-ready', await guard.whyStopped(scope));
+    // Last of all, because a claim or a stop may have come during the other checks.
+    const stop = asReason(
+      'not-ready',
+      await whyGuardsRefuse(ctx, scope, { act: 'reboot', name, mandate, kernel }),
+    );
     if (stop !== undefined) return guard.onRefusal(storeReason(stop), scope);
 
     await scope.pointOfNoReturn();

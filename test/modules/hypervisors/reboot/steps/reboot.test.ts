@@ -1,4 +1,5 @@
 /** The reboot request, in a real shell, never reboots a host twice or while a guest is running. */
+
 import { execFile } from 'node:child_process';
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Context, StepScope } from '../../../../../src/context.ts';
 import { REAL_TIMERS } from '../../../../../src/core/engine/clock.ts';
 import type { Host } from '../../../../../src/core/hosts/host.ts';
+import { withoutUpdate } from '../../../../../src/modules/hypervisors/obstacles/steps/ask-guards.ts';
 import type { RebootSettings } from '../../../../../src/modules/hypervisors/options/reboot-options.ts';
 import { guardHypervisorReboot } from '../../../../../src/modules/hypervisors/reboot/steps/guard-hypervisor-reboot.ts';
 import { whyNotEmpty } from '../../../../../src/modules/hypervisors/reboot/steps/readiness/confirm-empty.ts';
@@ -95,10 +97,13 @@ describe('a reboot request with an unknown outcome', () => {
         backWithinMinutes: 0.001,
         hasStoppedServers: false,
         whyNotNow: async () => undefined,
-        whyStopped: async () => undefined,
       });
 
-      await rebootMachine(runCtx, { name: 'hv1', bootId: 'boot-1' }, guard);
+      await rebootMachine(
+        runCtx,
+        { name: 'hv1', bootId: 'boot-1', kernel: '6.1.0-28', mandate: withoutUpdate('unattended') },
+        guard,
+      );
 
       expect(notes).toEqual([
         {

@@ -8,7 +8,13 @@ import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { decideDrain } from '../../../obstacles/servers/drain-policy.ts';
 import { undoInstructionsFor } from '../../../tables/hand-back.ts';
 import { shutdownKey } from '../../../tables/journaled-moves.ts';
-import { type GuestMove, refuseIfTooLate, type TooLate, timeLimitMs } from '../../steps/guest.ts';
+import {
+  type GuestMove,
+  refuseIfTooLate,
+  type TooLate,
+  timeLimitMs,
+  whyMustStay,
+} from '../../steps/guest.ts';
 import { moveStep } from '../../steps/record-move.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { createInterruptionGuard, type InterruptionGuard } from './interruption-guards.ts';
@@ -115,8 +121,8 @@ class StopRequest {
     const late = refuseIfTooLate(this.#move, this.#scope);
     if (late !== undefined) return late;
     if (this.#whyPending !== undefined) return undefined;
-    const futility = await this.#move.whyFutile?.(this.#scope, this.#move.guest);
-    if (futility !== undefined) return { how: 'late', why: futility };
+    const refusal = await whyMustStay(this.#ctx, this.#scope, this.#move, 'stop');
+    if (refusal !== undefined) return { how: 'late', why: refusal };
     await this.#passPoint();
     if (!needsPreparation) return this.#stop();
     await this.#prepare(server.status);

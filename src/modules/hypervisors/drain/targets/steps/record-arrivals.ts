@@ -55,7 +55,7 @@ export async function readFailingTargets({
 export async function readAvoidedTargets(
   scope: Pick<StepScope, 'table' | 'now'>,
   pending: readonly string[],
-  drain: Pick<TargetSettings, 'isPersonsDrain'> = {},
+  drain: Pick<TargetSettings, 'mayUseStoppedImage'> = {},
 ): Promise<AvoidedTargets> {
   const failedSources = Object.values(await readFailedDepartures(scope)).map(({ from }) => from);
   const lost = [...(await scope.table(LOST_SERVERS).all()).values()];

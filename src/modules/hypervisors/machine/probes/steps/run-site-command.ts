@@ -17,7 +17,12 @@ export function runSiteCommand(
 export async function runLongSiteCommand(
   ctx: Context<{ readonly pollMs: number }>,
   key: string,
-  { on, run, withinMinutes, ...more }: LongSiteCommand & Pick<RemoteCommand, 'whyNot' | 'orPlainly'>,
+  {
+    on,
+    run,
+    withinMinutes,
+    ...more
+  }: LongSiteCommand & Pick<RemoteCommand, 'whyNot' | 'hasPointOfNoReturn' | 'orPlainly'>,
 ): Promise<void> {
   await runRemotely(ctx, key, { host: on, argv: run, withinMinutes, pollMs: ctx.options.pollMs, ...more });
 }

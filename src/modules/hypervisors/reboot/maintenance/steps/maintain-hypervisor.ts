@@ -44,6 +44,7 @@ import {
 import { commandsFor, runCommands } from './maintenance-commands.ts';
 import { whyBusy } from './maintenance-refusals.ts';
 import {
+  drainMandate,
   isRefused,
   type MaintenancePlan,
   type PossibleMaintenance,
@@ -146,9 +147,12 @@ async function disableForMaintenance(
   const unhealthy = isDrained ? undefined : await queueForDrain({ ctx: { ...ctx, options }, name });
   if (unhealthy !== undefined) return skipHypervisor({ ctx, name }, unhealthy);
   const disabled = await tryStep(() =>
-    disableInNova(ctx, name, async (scope) => {
-      const plan = await planMaintenance(ctx, maintenance, scope);
-      return isRefused(plan) ? plan.held : undefined;
+    disableInNova(ctx, name, {
+      mandate: drainMandate(ctx),
+      async whyNot(scope) {
+        const plan = await planMaintenance(ctx, maintenance, scope);
+        return isRefused(plan) ? plan.held : undefined;
+      },
     }),
   );
   if (!disabled.ok) {

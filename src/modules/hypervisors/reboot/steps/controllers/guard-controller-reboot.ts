@@ -23,11 +23,7 @@ export interface ControllerReboot extends RunningBoot {
  * An interrupted step is repeated, which is safe because the machine accepts the request only in the boot that is to
  * end. A refusal fails the step, so that a resumed run tries again.
  */
-export function guardControllerReboot(
-  ctx: Context<unknown>,
-  reboot: ControllerReboot,
-  whyStopped: RebootGuard['whyStopped'],
-): RebootGuard {
+export function guardControllerReboot(ctx: Context<unknown>, reboot: ControllerReboot): RebootGuard {
   const { name } = reboot;
   return {
     stepOptions: { effect: 'idempotent' },
@@ -36,8 +32,6 @@ export function guardControllerReboot(
       const why = (await whyInNova(ctx, name)) ?? (await reboot.whyNot(scope));
       return asReason('not-ready', why);
     },
-
-    whyStopped,
 
     async onRefusal({ why }, scope) {
       const wasInterrupted = scope.attempt > 1 && !scope.resumed;

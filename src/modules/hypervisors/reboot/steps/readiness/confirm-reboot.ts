@@ -8,7 +8,7 @@ import { asReason, loadReason, type Reason, storeReason } from '../../../names/r
 import { whyRestartIsNotAllowed } from '../../../notices/restart-dates/steps/read-restarts.ts';
 import { whyNoticeForbids } from '../../../notices/steps/notice-guard.ts';
 import type { ReadyToBoot } from '../../../updates/install/steps/update-host.ts';
-import { type Downtime, whyBreakerForbids, whyTooLateToReboot } from '../downtime.ts';
+import { type Downtime, whyRebootIsRefused, whyTooLateToReboot } from '../downtime.ts';
 import { whyNotEmpty } from './confirm-empty.ts';
 import { whyNotReadyNow } from './readiness.ts';
 
@@ -55,7 +55,7 @@ async function findObstacle(
   const boot = { ...before, ...updated, name, roles: paused.roles };
   const why =
     (await whyNotReadyNow({ ...ctx, options }, scope, boot)) ??
-    (await whyBreakerForbids(downtime, scope, updated?.next)) ??
+    (await whyRebootIsRefused(downtime, scope, updated?.next)) ??
     (await whyAnyNoticeForbids(downtime, scope)) ??
     whyTooLateToReboot(downtime, scope.now(), drain.toStop.length * SHUTDOWN_MS);
   return asReason('not-ready', why);

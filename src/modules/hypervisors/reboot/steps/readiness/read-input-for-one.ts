@@ -28,12 +28,12 @@ interface SingleReboot
   readonly exclusions: Exclusions;
   readonly armed: Clients['armed'];
   readonly agreed?: Agreements;
-  readonly isPersonsDrain?: boolean;
+  readonly mayUseStoppedImage?: boolean;
 }
 
 export async function readInputForOne(
   ctx: Context<RebootSettings>,
-  { name, need, fleet, exclusions, armed, agreed, isPersonsDrain, makeRoom = 0, ...rest }: SingleReboot,
+  { name, need, fleet, exclusions, armed, agreed, mayUseStoppedImage, makeRoom = 0, ...rest }: SingleReboot,
   scope: StepScope,
 ): Promise<DrainCheckInput> {
   const policy = { ...ctx.options, agreed };
@@ -51,7 +51,7 @@ export async function readInputForOne(
     lifetimes: {},
     fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
     needs: { [name]: need },
-    avoided: await readAvoidedTargets(scope, rest.avoid ?? [], { isPersonsDrain }),
+    avoided: await readAvoidedTargets(scope, rest.avoid ?? [], { mayUseStoppedImage }),
     armed,
     measured,
     ownDisableReason: rebootReason(ctx.runId),

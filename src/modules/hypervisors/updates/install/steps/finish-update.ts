@@ -8,6 +8,7 @@ import { askNextKernel, whyKernelMustNotBoot } from '../../../machine/next-boot/
 import type { PackageChange } from '../../../names/package-changes.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import { describeNextBootProblem, findNextBootProblem } from '../../reboot-need/next-boot.ts';
+import { guardUpdate } from './guard-update.ts';
 import { assertInstalled, POLL_MS } from './install-updates.ts';
 import {
   type HostToUpdate,
@@ -21,9 +22,10 @@ import type { UpdateGoal } from './update-goal.ts';
 /** Compares the versions, and applies the mitigations of the fixes that the update has not brought. */
 export async function finishUpdate(
   ctx: UpdateContext,
-  { name, next }: HostToUpdate,
+  machine: HostToUpdate,
   goal: UpdateGoal,
 ): Promise<readonly PackageChange[]> {
+  const { name, next } = machine;
   const options = {
     ...LIST_PACKAGES,
     label: `Compare the package versions of ${name}`,
@@ -57,6 +59,7 @@ export async function finishUpdate(
       withinMinutes,
       pollMs: POLL_MS,
       orPlainly: true,
+      ...guardUpdate(ctx, machine, goal.kernel),
     });
   return changes;
 }

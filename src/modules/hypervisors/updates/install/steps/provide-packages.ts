@@ -11,6 +11,8 @@ import { runLongSiteCommand } from '../../../machine/probes/steps/run-site-comma
 import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
 import { offersFor } from '../../snapshots/package-snapshot.ts';
 import { askSnapshot } from '../../snapshots/steps/ask-snapshot.ts';
+import { guardUpdate } from './guard-update.ts';
+import type { HostToUpdate } from './list-packages.ts';
 
 type Ctx = Context<
   NeedSettings & PackageSettings & { readonly updateWithinMinutes?: number; readonly pollMs: number }
@@ -19,7 +21,8 @@ type Ctx = Context<
 const PROBE_MS = 120_000;
 
 /** Returns whether the commands were run. With the option `update` or `install`, the packages are installed afterwards. */
-export async function providePackages(ctx: Ctx, name: string): Promise<boolean> {
+export async function providePackages(ctx: Ctx, host: HostToUpdate): Promise<boolean> {
+  const { name } = host;
   const { before = [], snapshot, install, update, updateWithinMinutes = 60, pollMs } = ctx.options;
   const commands = offersFor({ before, snapshot }, name);
   if (commands.length === 0) return false;
@@ -29,7 +32,10 @@ export async function providePackages(ctx: Ctx, name: string): Promise<boolean> 
   );
   if (whyOutdated === null) return false;
   for (const [n, command] of commands.entries())
-    await runLongSiteCommand(ctx, `offer packages to ${name}, command ${n + 1}`, command);
+    await runLongSiteCommand(ctx, `offer packages to ${name}, command ${n + 1}`, {
+      ...command,
+      ...guardUpdate(ctx, host),
+    });
 
   // Without these options, the site's commands must also make the host install the packages.
   const mustBeInstalled = update === undefined && install === undefined;

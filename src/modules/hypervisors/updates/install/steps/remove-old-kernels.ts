@@ -14,6 +14,7 @@ import { PACKAGE_MANAGERS, packageCommandAsRoot } from '../../package-managers/p
 import { askPackages, PACKAGE_PROBE_MS } from '../../package-managers/steps/ask-packages.ts';
 import { simulateTransaction } from '../../package-managers/steps/simulate-transaction.ts';
 import { listOldKernels, listPackagesOfKernel } from '../old-kernels.ts';
+import { whyBootFilesMustStay } from './guard-update.ts';
 
 const POLL_MS = 5000;
 
@@ -73,6 +74,7 @@ export async function removeOldKernels(
     called: manager.program,
     withinMinutes: ctx.options.updateWithinMinutes ?? 60,
     pollMs: POLL_MS,
+    whyNot: (scope) => whyBootFilesMustStay(ctx, scope, name),
   });
 }
 

@@ -48,7 +48,7 @@ async function readInput(
       failures,
       serversThatKeepFailing: listServersThatKeepFailing(fleet.servers, failures),
     },
-    preferences: await readPreferences(scope, { settings: { ...options, avoid: [], isPersonsDrain: true } }),
+    preferences: await readPreferences(scope, { settings: { ...options, avoid: [] } }),
     headroom: { ...roomRules(options).headroom, hypervisors: options.headroom.hypervisors },
     speeds: { rules: options, measured: Object.fromEntries(await scope.table(BANDWIDTH).all()) },
     now: scope.now().getTime(),

@@ -2,6 +2,7 @@
  * The reference pages match the schemas. Each page is written by hand, apart from the parts between two markers, which
  * `npm run docs` generates by updating the snapshots of this test.
  */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -9,6 +10,7 @@ import { configLayout } from '../../src/core/config/schema.ts';
 import { openTestServer, type TestServer } from '../core/http/support/server.ts';
 import { commandsReference } from './reference/commands.ts';
 import { EXPLAINED_IN_GUIDES } from './reference/explained-in-guides.ts';
+import { guardsReference } from './reference/guards.ts';
 import { allRoutes, metricsReference, routesReference } from './reference/http.ts';
 import { descriptionOf, type Key } from './reference/schema-keys.ts';
 import {
@@ -32,6 +34,7 @@ describe('the reference', () => {
   test.each([
     ['configuration.md', [configurationReference]],
     ['job-options.md', [jobOptionsReference]],
+    ['stops.md', [guardsReference]],
     ['commands.md', [commandsReference, withServer(routesReference), withServer(metricsReference)]],
   ])('keeps the generated page %s up to date', async (name, generators) => {
     const page = join(import.meta.dirname, '../../docs/reference', name);

@@ -134,7 +134,7 @@ it('lets defragmentation empty only the hosts of the first ring, and counts them
   expect(site.guestsOn(CORRECTED)).toHaveLength(12);
 });
 
-it("warns a person's drain of a stopped image, and goes on", async () => {
+it("refuses a person's drain onto a stopped image, unless it ignores the limits", async () => {
   await using site = await openSite();
   await site.passNights(1);
   deployImage(site, BAD);
@@ -145,11 +145,18 @@ it("warns a person's drain of a stopped image, and goes on", async () => {
     .find(({ host }) => site.world.aboard(host).length > 0 && !exposed.has(host))!;
   const drain = { until: '3h', reason: 'a disk is failing', outsideWindow: true, go: true };
 
-  await site.ask('POST', `/drains/${name}`, { ...drain, go: false });
+  const aboard = site.world.aboard(host).length;
+  await site.ask('POST', `/drains/${name}`, drain);
   await site.agenda.passUntil(site.world.now + HOUR_MS);
   const { runs } = await site.readJson<{ runs: { id: string }[] }>('/runs?job=drain-hypervisor');
-  const preview = await site.read(`/api/v1/runs/${runs[0]!.id}`);
-  await site.ask('POST', `/drains/${name}`, drain);
+  expect(await site.read(`/api/v1/runs/${runs[0]!.id}`)).toContain('add --ignore-limits');
+  expect(site.world.aboard(host)).toHaveLength(aboard);
+
+  await site.ask('POST', `/drains/${name}`, { ...drain, ignoreLimits: true, go: false });
+  await site.agenda.passUntil(site.world.now + HOUR_MS);
+  const later = await site.readJson<{ runs: { id: string }[] }>('/runs?job=drain-hypervisor');
+  const preview = await site.read(`/api/v1/runs/${later.runs.find(({ id }) => id !== runs[0]!.id)!.id}`);
+  await site.ask('POST', `/drains/${name}`, { ...drain, ignoreLimits: true });
   await site.agenda.passUntil(site.world.now + HOUR_MS);
 
   expect([await site.stops(), site.world.aboard(host)]).toEqual([[STOP], []]);

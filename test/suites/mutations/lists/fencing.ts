@@ -79,11 +79,15 @@ export const FENCING = [
   ...(
     [
       ['reboot/steps/reboot.ts', 'a reboot ignores a late freeze', 'await scope.pointOfNoReturn()'],
-      ['reboot/steps/reboot.ts', 'a reboot ignores a late breaker', 'await guard.whyStopped(scope)'],
+      [
+        'reboot/steps/reboot.ts',
+        'a reboot ignores a late breaker',
+        "await whyGuardsRefuse(ctx, scope, { act: 'reboot', name, mandate, kernel })",
+      ],
       [
         'updates/install/steps/guard-update.ts',
         'an update ignores a late breaker',
-        'await whyStopped?.(scope, kernel)',
+        'throw new PermanentError(refusal, { code: UPDATE_STOPPED })',
       ],
       [
         'drain/migration/steps/follow-live-migration.ts',
@@ -98,7 +102,7 @@ export const FENCING = [
       [
         'drain/stop-and-start/steps/stop-guest.ts',
         'a shutdown ignores a late breaker',
-        'await this.#move.whyFutile?.(this.#scope, this.#move.guest)',
+        "await whyMustStay(this.#ctx, this.#scope, this.#move, 'stop')",
       ],
       [
         'drain/stop-and-start/steps/stop-guest.ts',

@@ -295,7 +295,13 @@ export const HARM_GUARDS = [
   ...mutantsOf(
     'src/modules/hypervisors/drain/steps/guest.ts',
     ['test/modules/hypervisors/nights/harm.test.ts'],
-    [['a drain goes on for a kernel that has been stopped', 'await whyFutile?.(scope, guest)', 'undefined']],
+    [
+      [
+        'a drain goes on for a kernel that has been stopped',
+        "await whyMustStay(ctx, scope, move, 'move')",
+        'undefined',
+      ],
+    ],
   ),
   ...mutantsOf(
     'src/core/engine/lua/finish-step.lua',

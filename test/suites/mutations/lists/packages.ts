@@ -20,8 +20,8 @@ export const PACKAGES = [
     [
       [
         'a resumed run installs without the precautions',
-        'whyNotInstall: async (scope) =>\n      scope.resumed',
-        'whyNotInstall: async (scope) => false',
+        'whyNotPrepared(downtime, scope)',
+        'Promise.resolve(undefined)',
       ],
     ],
   ),

@@ -45,12 +45,23 @@ export const ROLES = [
   ...mutantsOf(
     'src/modules/rolling-updates/steps/roll-services.ts',
     ['test/modules/rolling-updates/jobs/controller-fixes.test.ts'],
-    [['a controller installs a kernel whose breaker has just opened', '?? whyStopped ??', '??']],
+    [
+      [
+        'a controller installs a kernel whose breaker has just opened',
+        'readUpdate: async () => update',
+        'readUpdate: async () => undefined',
+      ],
+    ],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/controllers/reboot-controller.ts',
     [CONTROLLERS],
     [
+      [
+        'a controller boots a kernel that has just crashed another',
+        '({ kernel, brings: before.brings })',
+        'undefined',
+      ],
       ['the roles of a controller are not prepared', 'await roles.prepare()', 'undefined'],
       ['the next controller does not wait for the roles', 'roles.awaitRecovery()', 'undefined'],
       ['a controller is not verified', 'verifyController(ctx, controller, { ...before, next })', '[]'],
@@ -61,11 +72,6 @@ export const ROLES = [
     'src/modules/hypervisors/reboot/steps/controllers/guard-controller-reboot.ts',
     [CONTROLLERS],
     [
-      [
-        'a controller boots a kernel that has just crashed another',
-        'whyStopped,',
-        'whyStopped: async () => undefined,',
-      ],
       ['the quorum is not checked again before the reboot', ' ?? (await reboot.whyNot(scope))', ''],
       [
         'an enabled hypervisor is rebooted without a drain',

@@ -199,11 +199,11 @@ export const STOPS: readonly Mutant[] = [
   ...mutantsOf(`${SOURCE}/planner/why-left-out.ts`, BROKEN_MIGRATION, [
     ['drains are planned while migration is broken', 'whyMigrationIsBroken(input, servers) ??', ''],
   ]),
-  ...mutantsOf(`${SOURCE}/reboot/steps/downtime.ts`, BROKEN_MIGRATION, [
+  ...mutantsOf(`${SOURCE}/drain/steps/guest.ts`, BROKEN_MIGRATION, [
     [
       'a drain goes on while migration is broken',
-      'whyMigrationsAreStopped(downtime.ctx, scope)',
-      'undefined',
+      "(guest.by !== 'live' || guest.isLastTry === true)",
+      'true',
     ],
   ]),
   ...mutantsOf(`${SOURCE}/campaign/steps/choose-test-migration.ts`, BROKEN_MIGRATION, [
@@ -213,4 +213,44 @@ export const STOPS: readonly Mutant[] = [
     ['a guest may also be running on its target', '(await hasDomain(target)) !== false', 'false'],
     ['a hung guest in ERROR is called running', 'settings.monitor !== false', 'false'],
   ]),
+  ...(
+    [
+      ['obstacles/guards.ts', 'an act ignores a claim', "claim && { guard: 'claim', claim }", 'undefined'],
+      [
+        'obstacles/guards.ts',
+        'an act ignores the stop of everything',
+        "findStop('stop', facts, ALL_REBOOTS)",
+        'undefined',
+      ],
+      [
+        'obstacles/steps/ask-guards.ts',
+        "a drain ignores everybody's claims",
+        ' && facts.claim?.by === trigger.by',
+        '',
+      ],
+      [
+        'machine/compute-service/steps/disable-and-enable.ts',
+        'a host that has just been claimed is disabled',
+        "await whyGuardsRefuse(ctx, scope, { act: 'disable', name, mandate })",
+        'undefined',
+      ],
+    ] as const
+  ).flatMap(([file, ...mutant]) =>
+    mutantsOf(`${SOURCE}/${file}`, ['test/modules/hypervisors/jobs/guarded-acts.test.ts'], [mutant]),
+  ),
+  ...mutantsOf(
+    `${SOURCE}/obstacles/guards.ts`,
+    ['test/modules/hypervisors/obstacles/guards.test.ts'],
+    [
+      ['an act ignores an outage', 'maintenance?.outage && {', 'undefined && {'],
+      ['an act ignores a stopped update', 'update && findUpdateStop(', 'undefined && findUpdateStop('],
+      [
+        'a move ignores broken live migration',
+        "findStop('brokenMigration', facts, LIVE_MIGRATION)",
+        'undefined',
+      ],
+      ['an update ignores the window', 'window && whyNotBack(window, now, 0)', 'false'],
+      ['an update is installed on a host in service', '(isInService ? {', '(false ? {'],
+    ],
+  ),
 ];

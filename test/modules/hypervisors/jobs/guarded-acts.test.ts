@@ -1,0 +1,61 @@
+/** Each act asks the guards itself: the tests claim the hypervisor, or stop everything, just before one of them. */
+import { expect, it } from 'vitest';
+import { server } from '../../../support/builders.ts';
+import { StagedRun } from '../support/staged-run.ts';
+import { claim, GIVEN_BACK, openBreaker } from '../support/world-changes.ts';
+
+const REBOOT = { hypervisor: 'hv1', allow: { stop: true }, owners: false, pollMs: 10_000 };
+const DRAIN = { hypervisor: 'hv1', until: '2h', reason: 'a disk is failing' };
+
+function withServer(policy: string): StagedRun {
+  const run = new StagedRun();
+  run.cloud.add(server('a', 'hv1', { metadata: { 'nightshift:drain': policy } }));
+  return run;
+}
+
+it.each([
+  ['cordon hv1', 'live', []],
+  ['migrate a off hv1', 'live', GIVEN_BACK],
+  ['stop a off hv1, look 2', 'stop', GIVEN_BACK],
+  ['reboot hv1', 'stop', ['cordon hv1', 'stop a', 'start a', 'uncordon hv1']],
+])(
+  'a claim just before "%s" ends the reboot, and the hypervisor is given back as it was',
+  async (step, policy, calls) => {
+    const run = withServer(policy);
+    run.before(step, claim);
+
+    await run.start('reboot-hypervisor', REBOOT);
+
+    expect(run.cloud.calls).toEqual(calls);
+  },
+);
+
+it.each([
+  { ignoreLimits: false, isMoved: false },
+  { ignoreLimits: true, isMoved: true },
+])(
+  "a stop during a person's drain holds it unless it ignores the limits (%j)",
+  async ({ ignoreLimits, isMoved }) => {
+    const run = withServer('live');
+    run.before('migrate a off hv1', openBreaker);
+
+    await run.start('drain-hypervisor', { ...DRAIN, ignoreLimits });
+
+    expect(run.cloud.servers.get('a')!.hypervisor !== 'hv1').toBe(isMoved);
+  },
+);
+
+it.each([
+  { by: 'kim', isMoved: true },
+  { by: 'ali', isMoved: false },
+])("only somebody else's claim ends kim's drain (%j)", async ({ by, isMoved }) => {
+  const run = withServer('live');
+  const value = { by, reason: 'disks', since: run.now.toISOString(), until: '2026-11-26T00:00:00.000Z' };
+  run.before('migrate a off hv1', () =>
+    run.control.setRow({ table: 'claims', key: 'hv1', value }, { by, why: 'disks' }),
+  );
+
+  await run.start('drain-hypervisor', DRAIN);
+
+  expect(run.cloud.servers.get('a')!.hypervisor !== 'hv1').toBe(isMoved);
+});

@@ -1,0 +1,49 @@
+/** Each guard refuses with its own code, and only the callers that the table names get past it. */
+import { expect, it } from 'vitest';
+import { WEEKDAYS } from '../../../../src/common/time/window.ts';
+import { ALL_REBOOTS, LIVE_MIGRATION } from '../../../../src/modules/hypervisors/names/breakers.ts';
+import type { Who } from '../../../../src/modules/hypervisors/names/hypervisor-work.ts';
+import type { Guard, PresentFacts } from '../../../../src/modules/hypervisors/obstacles/guards.ts';
+import { type Act, findRefusal } from '../../../../src/modules/hypervisors/obstacles/may-do.ts';
+import type { Maintenance } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
+import type { HostFacts } from '../../../../src/modules/hypervisors/tables/read-host.ts';
+
+const NOON = Date.UTC(2026, 10, 24, 12);
+const OPEN = { state: 'open', since: NOON, why: 'a server was lost' } as const;
+const CALM = { now: NOON, breakers: {}, update: { kernel: '6.1.0-51' }, isInService: false } as HostFacts &
+  PresentFacts;
+
+const TROUBLE = {
+  outage: { maintenance: { name: 'rack-a', outage: {} } as Maintenance },
+  claim: { claim: { by: 'ali', reason: 'disks', since: NOON, until: NOON + 1 } },
+  stoppedUpdate: { breakers: { 'kernel 6.1.0-51': OPEN } },
+  stop: { breakers: { [ALL_REBOOTS]: OPEN } },
+  brokenMigration: { breakers: { [LIVE_MIGRATION]: OPEN } },
+  window: {
+    window: {
+      name: 'nightly',
+      times: { open: '22:00', startBy: '04:00', backBy: '05:00', days: WEEKDAYS, except: [] },
+      zone: 'UTC',
+    },
+  },
+  inService: { isInService: true },
+} satisfies Partial<Record<Guard, Partial<HostFacts & PresentFacts>>>;
+
+it.each<[keyof typeof TROUBLE, Act, Who, Who]>([
+  ['outage', 'install', 'unattended', 'outage'],
+  ['claim', 'stop', 'person', 'outage'],
+  ['claim', 'install', 'bootFiles', 'resume'],
+  ['stoppedUpdate', 'reboot', 'resume', 'person'],
+  ['stop', 'move', 'outage', 'forcedDrain'],
+  ['stop', 'stop', 'drain', 'outage'],
+  ['brokenMigration', 'move', 'outage', 'test'],
+  ['window', 'install', 'unattended', 'resume'],
+  ['inService', 'install', 'person', 'bootFiles'],
+])('the guard %s holds the act %s for the caller %s, but not for %s', (guard, act, held, exempt) => {
+  const facts = { ...CALM, ...TROUBLE[guard] };
+
+  expect(findRefusal(act, CALM, held)).toBeUndefined();
+  expect(findRefusal(act, facts, held)).toMatchObject({ guard });
+  expect(findRefusal(act, facts, exempt)).toBeUndefined();
+  expect(findRefusal(act, facts, [held, exempt])).toBeUndefined();
+});

@@ -1,4 +1,4 @@
-/** A site's TypeScript job gets the policy `never` and claims for its calls of `ctx.cloud`. hv2 is claimed during the run. */
+/** A site's TypeScript job gets the policy `never`, claims and outages for its calls of `ctx.cloud`. hv2 is claimed during the run. */
 import '../../../../src/use-modules.ts';
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,13 @@ import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { siteJobs } from '../../../../src/core/installation/jobs.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
+import {
+  type HostStage,
+  MAINTENANCES,
+  type Maintenance,
+} from '../../../../src/modules/hypervisors/tables/maintenances.ts';
 import { fleetFile } from '../../../support/fleet-file.ts';
+import { maintenanceRow } from '../../../support/maintenance-row.ts';
 import { openRehearsal } from '../../../support/rehearsal.ts';
 
 const JOB = `
@@ -31,7 +37,7 @@ export default defineJob({
 
 const RULES = { projects: { genomics: 'never' }, classes: [{ class: 'batch', name: '*', drain: 'stop' }] };
 
-async function play(calls: Json[][], options: Record<string, Json> = {}) {
+async function play(calls: Json[][], options: Record<string, Json> = {}, maintenance?: Maintenance) {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'site-jobs-'));
   onTestFinished(() => folder.remove());
   writeFileSync(join(folder.path, 'own.ts'), JOB);
@@ -55,6 +61,11 @@ async function play(calls: Json[][], options: Record<string, Json> = {}) {
   await site.pass(MINUTE_MS);
   const value = { by: 'kim', reason: 'bad memory', since: world.now, until: world.now + DAY_MS };
   await site.control.setRow({ table: CLAIMS, key: 'hv2', value }, { by: 'kim', why: 'repair' });
+  if (maintenance !== undefined)
+    await site.control.setRow(
+      { table: MAINTENANCES, key: maintenance.run, value: maintenance },
+      { by: 'kim', why: 'power cut' },
+    );
   const { result } = await site.goOn(id);
   await site.pass(10 * MINUTE_MS);
   return { outcomes: result as string[], world };
@@ -92,6 +103,36 @@ it('leaves a claimed hypervisor and its servers alone, and sends no server there
 
   expect(outcomes).toEqual(calls.map(() => expect.stringMatching(/^host-held: .*Claimed by kim/)));
   expect(world.server('db')).toMatchObject(UNTOUCHED);
+});
+
+function outageOfHv1(stage: HostStage): Maintenance {
+  const from = Date.parse('2027-01-16T05:00Z');
+  const times = { from, closeAt: from, lastCallAt: from, noticeBy: from, stopAt: from };
+  const outage = { ...times, stopServers: true, ignoreLimits: false, outsideWindow: false, commands: [] };
+  return { ...maintenanceRow('hv1'), name: 'rack-a', hosts: { hv1: { stage } }, outage };
+}
+
+it('neither enables nor disables a hypervisor that is closed for an outage, but may stop its servers', async () => {
+  const calls = [
+    ['uncordon', 'hv1'],
+    ['cordon', 'hv1', 'mine'],
+    ['stop', 'web'],
+    ['cordon', 'hv3', 'mine'],
+  ];
+
+  const { outcomes, world } = await play(calls, {}, outageOfHv1('draining'));
+
+  const refused = expect.stringMatching(/^host-held: .*closed for the outage of rack-a/);
+  expect(outcomes).toEqual([refused, refused, 'done', 'done']);
+  expect(Object.values(world.state.hypervisors).filter(({ disabled }) => disabled)).toMatchObject([
+    { name: 'hv3' },
+  ]);
+});
+
+it('disables a hypervisor whose outage is only planned', async () => {
+  const { outcomes } = await play([['cordon', 'hv1', 'mine']], {}, outageOfHv1('planned'));
+
+  expect(outcomes).toEqual(['done']);
 });
 
 it('makes every other call, and starts a server with the policy never', async () => {

@@ -11,6 +11,7 @@ export const PERMISSIONS = [
     ["a site's job ignores the policy never", 'if (veto !== undefined)', 'if (false)'],
     ["a site's job ignores a never that names a project", 'cloudForRules(ctx.cloud, rules)', 'ctx.cloud'],
     ["a site's job ignores a claim", 'if (why !== undefined)', 'if (false)'],
+    ["a site's job ignores an outage", 'update: undefined,', 'update: undefined, maintenance: undefined,'],
     ["a site's job moves a server to a claimed host", 'if (target !== undefined)', 'if (false)'],
   ]),
   ...mutantsOf(

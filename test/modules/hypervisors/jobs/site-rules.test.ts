@@ -194,7 +194,8 @@ describe.each(WITH_OWN_OPTIONS)('$title', (entry) => {
     [ALL_LIVE, NEVER, false],
     [NEVER, ALL_LIVE, false],
     [{ gate: { apiSeconds: 30 } }, GATE, false],
-    [{ projects: { lab: 'never' } }, { ...NEVER, ...ALL_LIVE }, true],
+    [{ projects: { lab: 'never' } }, { ...NEVER, ...ALL_LIVE }, false],
+    [{ projects: { lab: 'never' } }, { ...ASK, ...ALL_LIVE }, true],
   ])("adds its own %j to the site's %j", { tags: 'quick' }, async (own, site, moves) => {
     expect((await play({ ...entry, options: { ...entry.options, ...own } }, site)).moves).toBe(moves);
   });

@@ -21,6 +21,7 @@ it.each<[string, RulesWithCloudNames, Record<string, string>]>([
   ['a shared name protects all', { projects: { web: 'never' } }, { p2: 'never', p3: 'never' }],
   ['a shared name permits nothing', { projects: { web: 'stop' } }, {}],
   ['an id comes before a name', { projects: { web: 'ask', p3: 'cold' } }, { p2: 'ask', p3: 'cold' }],
+  ['no id lifts a never', { projects: { web: 'never', p3: 'cold' } }, { p2: 'never', p3: 'never' }],
   ['a project gains no permission by its name', { projects: { p1: 'stop' } }, { p1: 'stop' }],
   [
     'a class protects all',

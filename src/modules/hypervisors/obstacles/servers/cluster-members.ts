@@ -14,8 +14,8 @@ import { ruleEffectOf } from '../../options/rule-references.ts';
 
 type ClusterServer = Pick<Server, 'name' | 'metadata' | 'tags' | 'flavor'> & InProject;
 
-export function classOf(server: ClusterServer, classes: readonly ClusterRule[]): ClusterRule | undefined {
-  return classes.find((rule) => matchesRule(server, rule));
+export function matchingClasses(server: ClusterServer, classes: readonly ClusterRule[]): ClusterRule[] {
+  return classes.filter((rule) => matchesRule(server, rule));
 }
 
 function matchesRule(server: ClusterServer, rule: ClusterRule): boolean {
@@ -42,8 +42,8 @@ function listMemberships(
   classes: readonly ClusterRule[],
   project = server.projectId,
 ): Membership[] {
-  const own = classes.filter((rule) => matchesRule(server, rule));
-  return [...own, classOf(server, DEFAULT_CLASSES)].flatMap((rule): Membership[] => {
+  const builtIn = DEFAULT_CLASSES.find((rule) => matchesRule(server, rule));
+  return [...matchingClasses(server, classes), builtIn].flatMap((rule): Membership[] => {
     if (rule?.oneAtATime === undefined) return [];
     const { oneAtATime } = rule;
     if (oneAtATime === true)

@@ -21,7 +21,7 @@ import { listOwnServers, type OwnServers } from '../../options/own-servers.ts';
 import { type OwnerRules, ownerRulesOf } from '../../options/owner-options.ts';
 import { ruleEffectOf } from '../../options/rule-references.ts';
 import type { FailedDepartures } from '../../tables/failed-departures.ts';
-import { classOf } from './cluster-members.ts';
+import { matchingClasses } from './cluster-members.ts';
 import { describeServerCause } from './describe-server-cause.ts';
 import { hasVeto, ownPreferenceOf, type StatedPreference, validValuesFor } from './drain-preference.ts';
 import { interpretStatus } from './server-status.ts';
@@ -433,7 +433,10 @@ export function preferenceOf(server: PolicySubject, policy: DrainPolicy): Stated
   );
 }
 
-/** A server's class comes before its project, unless the project has the policy `never`. */
+/**
+ * A server's classes come before its project, unless the project has the policy `never`. Any of them can protect the
+ * server, but only the first can permit something.
+ */
 function findRuleFor(
   {
     name = '',
@@ -450,10 +453,15 @@ function findRuleFor(
   const matching = Object.entries(projects).filter(([key, value]) =>
     isInProject(project, key, ruleEffectOf(value)),
   );
+  const veto = matching.find(([, value]) => value === 'never');
   // An id is more exact than a name, which several projects may share.
-  const [, preference] = matching.find(([key]) => key === projectId) ?? matching[0] ?? [];
-  const serverClass = classOf({ ...project, name, metadata, tags, flavor }, classes);
-  if (serverClass?.drain !== undefined && preference !== 'never')
-    return { preference: serverClass.drain, says: `class ${serverClass.class}: ${serverClass.drain}` };
+  const [, preference] = veto ?? matching.find(([key]) => key === projectId) ?? matching[0] ?? [];
+  const ofClass = strictestOf(
+    matchingClasses({ ...project, name, metadata, tags, flavor }, classes).map((rule) => ({
+      preference: rule.drain,
+      says: `class ${rule.class}: ${rule.drain}`,
+    })),
+  );
+  if (ofClass?.preference !== undefined && preference !== 'never') return ofClass;
   return preference && { preference, says: `project ${plainName(projectName ?? projectId)}: ${preference}` };
 }

@@ -7,6 +7,7 @@ import {
   type DrainPolicy,
   decideDrain,
 } from '../../../../../src/modules/hypervisors/obstacles/servers/drain-policy.ts';
+import type { DrainPreference } from '../../../../../src/modules/hypervisors/options/drain-options.ts';
 import { DRAIN_PREFERENCES } from '../../../../../src/modules/hypervisors/options/drain-options.ts';
 import type { Server } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 import { server } from '../../../../support/builders.ts';
@@ -535,4 +536,37 @@ describe('a project with the policy never', () => {
 
     expect(decideDrain(render, { ...withClass('stop'), projects })).toEqual({ does: 'stop' });
   });
+});
+
+describe('a server that matches two classes', () => {
+  const decide = (first: DrainPreference | undefined, second: DrainPreference) =>
+    decideDrain(server('render-1', 'hv1'), {
+      ...EVERYTHING,
+      classes: [
+        { class: 'farm', name: 'render*', oneAtATime: true, drain: first },
+        { class: 'all', name: '*', drain: second },
+        { class: 'other', name: 'db*', drain: 'never' },
+      ],
+    });
+
+  it.each([
+    [undefined, 'never'],
+    ['live', 'never'],
+    ['stop', 'never'],
+    ['ask', 'never'],
+    [undefined, 'ask'],
+    ['stop', 'ask'],
+  ] as const)('is protected if the first has the policy %s, and the second %s', (first, second) => {
+    expect(decide(first, second)).toMatchObject({
+      does: 'blocks',
+      cause: { code: `policy-${second}`, says: `class all: ${second}` },
+    });
+  });
+
+  it.each([undefined, 'live'] as const)(
+    'is not stopped for the second if the first has the policy %s',
+    (first) => {
+      expect(decide(first, 'stop')).toEqual({ does: 'live' });
+    },
+  );
 });

@@ -59,6 +59,8 @@ interface Layout {
   readonly gpuNodes?: readonly string[];
   /** Webhooks and chats get real requests. */
   readonly callsChannels?: boolean;
+  /** Sees each mail first, and throws if the relay does not accept it. */
+  readonly relay?: (mail: OutgoingMail) => void;
 }
 
 /** The write to the journal at which a process dies. */
@@ -129,6 +131,7 @@ export async function openDaemonSite(layout: Layout) {
   }
 
   async function deliver(mail: OutgoingMail): Promise<void> {
+    layout.relay?.(mail);
     mails.push({ ...mail, at: world.now });
   }
 

@@ -45,6 +45,8 @@ export type ObstacleCode =
   | 'restart-due'
   /** Somebody else has rebooted the hypervisor, or has removed it from Nova. */
   | 'no-reboot-needed'
+  /** The mail relay has accepted no question to the owners of its servers. */
+  | 'question-not-sent'
   /** Its servers have not ended in time, and their owners have not agreed to a stop. */
   | 'waited-in-vain';
 

@@ -137,6 +137,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'awaiting-turn': Record<string, never>;
   /** It would have to wait for the answers of owners, but no question can reach them. */
   readonly 'no-relay': Record<string, never>;
+  /** Its last wait was given up, and the mail relay has still not accepted the question of that wait. */
+  readonly 'relay-fails': { readonly reply?: string | undefined };
   /** It would have to wait for its servers, but as many hypervisors as the option `maxWaiting` allows are doing so. */
   readonly 'too-many-waits': { readonly waiting: number; readonly maxWaiting: number };
 }

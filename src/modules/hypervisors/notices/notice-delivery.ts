@@ -13,6 +13,9 @@ export type Delivery =
 
 export type TrackedNotice = ServerNotice & { readonly delivery: Delivery };
 
+/** By server id. `reply` says why the latest try has failed. A mail behind others in the outbox has had no try. */
+export type UnsentQuestions = Readonly<Record<string, { readonly reply?: string | undefined }>>;
+
 export interface DeliveryFacts {
   readonly receipt?: NoticeReceipt;
   readonly deliveryProblem?: AddressStatus;

@@ -37,6 +37,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/guides/gpu-nodes.md#ask-the-owners': [
     'policy-ask',
     'no-relay',
+    'relay-fails',
     'too-many-waits',
     'enabled-during-wait',
     'awaiting-turn',

@@ -10,6 +10,7 @@ import type { Lives } from '../../openstack/fleet/server-lifetimes.ts';
 import type { AvoidedTargets } from '../drain/targets/avoided-targets.ts';
 import type { Reason } from '../names/reason.ts';
 import type { ServerCause } from '../names/server-cause.ts';
+import type { UnsentQuestions } from '../notices/notice-delivery.ts';
 import type { NoticesByServer, Refusals } from '../notices/owner-notices.ts';
 import type { RestartNight } from '../notices/restart-dates/restart-nights.ts';
 import type { RestartStatus } from '../notices/restart-dates/restart-notices.ts';
@@ -305,6 +306,7 @@ export interface DrainCheckInput {
   readonly notice?: KnownNotices | undefined;
   /** No mail leaves, because the site has neither a relay nor a folder for it. */
   readonly lacksMail?: boolean | undefined;
+  readonly unsentQuestions?: UnsentQuestions | undefined;
   /** Device inventory from Placement, for cold migrations of servers with devices. Without it, Nova alone decides. */
   readonly devices?: readonly DeviceStock[] | undefined;
 }

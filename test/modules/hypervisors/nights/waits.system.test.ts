@@ -1,8 +1,9 @@
 /** A hypervisor that waits for an owner is a row. The real daemon follows it, and no run stays open for it. */
 
 import { expect, it, onTestFinished } from 'vitest';
+import { PermanentError } from '../../../../src/common/errors.ts';
 import { topRunOf } from '../../../../src/common/run-names.ts';
-import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { APPROVE_RUN } from '../../../../src/core/actions/approve.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { findAskingRun, findRun } from '../../../../src/core/actions/run-names.ts';
@@ -328,4 +329,69 @@ it('disables no hypervisor for a question, and forecasts no restart that needs a
     blocked: 1,
     finishAt: null,
   });
+});
+
+it.each([
+  ['is down', Object.assign(new Error('connect ECONNREFUSED'), { forAll: true })],
+  ['refuses every mail', new PermanentError('554 5.7.1 Message rejected')],
+])('returns a hypervisor to service while the relay %s, and asks again later', async (_, error) => {
+  let isFailing = true;
+  const options = { hosts: ['hv1'], owners: OWNERS, rings: [], waitPollSeconds: 1800 };
+  const site = await openWithLockedServer({
+    jobs: { 'reboot-hypervisors': { armed: true, window: 'nightly', schedule: '30 22 * * *', options } },
+    relay() {
+      if (isFailing) throw error;
+    },
+  });
+  await site.skip(3 * HOUR_MS);
+  await site.pass(10 * MINUTE_MS);
+  expect(site.disabled()).toEqual(['hv1']);
+  await site.pass(HOUR_MS);
+  expect(site.disabled()).toEqual([]);
+
+  await site.skip(21 * HOUR_MS);
+  expect(site.disabled()).toEqual([]);
+  expect((await site.status()).needs).toContainEqual(
+    expect.objectContaining({
+      headline: 'hv1 is blocked',
+      lines: expect.arrayContaining([
+        `The mail relay has not accepted the question to the owners of its servers (${error.message}).`,
+      ]),
+    }),
+  );
+
+  isFailing = false;
+  // The outbox pauses in real time.
+  await site.engine.vitals.relayAccepted();
+  await site.engine.sendMails();
+  await site.skip(DAY_MS + 3 * HOUR_MS);
+  await site.pass(30 * MINUTE_MS);
+  expect(site.disabled()).toEqual(['hv1']);
+  expect(site.mailsToOwners().at(-1)?.subject).toMatch(/^May we restart .* 28 Jan/);
+});
+
+it.each([
+  ['asks the owner with', { owners: { ask: true } }, [expect.stringContaining('May we restart')]],
+  ['asks nobody without', {}, []],
+])('a wait that an operator begins %s its own `owners.ask`', async (_, own, subjects) => {
+  const site = await openDaemonSite({
+    hosts: 2,
+    gpuNodes: ['hv1'],
+    jobs: {
+      'reboot-hypervisors': { armed: true, options: { owners: { ask: true, otherwise: 'restart' } } },
+      'reboot-hypervisor': { armed: true },
+    },
+  });
+  site.world.server(SERVER)!.metadata['nightshift:owner'] = 'ann@alpha.example';
+
+  await site.engine.create({
+    id: 'reboot-hypervisor~1',
+    job: 'reboot-hypervisor',
+    options: { hypervisor: 'hv1', wait: true, ...own },
+    trigger: { kind: 'cli', by: 'kim' },
+    acting: true,
+  });
+  await site.pass(HOUR_MS);
+
+  expect([site.disabled(), site.mailsToOwners().map(({ subject }) => subject)]).toEqual([['hv1'], subjects]);
 });

@@ -188,3 +188,18 @@ it('estimates the drain time of a hypervisor from the migration speed that was m
   expect(drainSeconds({ hv1: [50] })).toBe(105);
   expect(drainSeconds({ other: [50, 50, 50, 50, 50] })).toBe(105);
 });
+
+it.each([
+  [
+    'a',
+    { waits: [], held: [{ name: 'hv1', reasons: [{ code: 'relay-fails' }, { code: 'servers-block' }] }] },
+  ],
+  ['elsewhere', { waits: [{ name: 'hv1' }] }],
+])('begins a wait only if no question about its servers is unsent (server %s)', (id, expected) => {
+  const planned = plan([server('a', 'hv1', { pinned: 'PCI device of class gpu' })], {
+    unsentQuestions: { [id]: {} },
+    policy: { projects: {}, classes: [], allow: { cold: false, stop: false }, owners: { ask: true } },
+  });
+
+  expect(planned).toMatchObject(expected);
+});

@@ -99,10 +99,24 @@ export const DRAINS = [
     ],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/obstacles/servers/drain-policy.ts',
+    ['test/modules/hypervisors/options/rule-references.test.ts'],
+    [["a project's id lifts the never of its name", '= veto ?? ', '= ']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/waits/steps/why-nobody-was-asked.ts',
+    ['test/modules/hypervisors/reboot/waits/why-nobody-was-asked.test.ts'],
+    [
+      ['a wait goes on although nobody has got its question', 'return unsent &&', 'return undefined &&'],
+      ['a failing relay voids a question that has arrived', "=== 'delivered'", '=== null'],
+    ],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/planner/waits/wait-for-servers.ts',
     ['test/modules/hypervisors/planner/reboot-order-wishes.test.ts'],
     [
-      ['a hypervisor is disabled for a question that cannot be sent', '!lacksMail ||', 'true ||'],
+      ['a hypervisor is disabled for a question that cannot be sent', 'if (lacksMail &&', 'if (false &&'],
+      ['a hypervisor is disabled again while the relay fails', 'return unsent &&', 'return undefined &&'],
       ['a hypervisor is disabled for a notice that cannot be sent', 'owners.noticeHours !== 0 || ', ''],
     ],
   ),
@@ -130,6 +144,11 @@ export const DRAINS = [
         'an agreement outlasts a new policy never',
         'if (hasVeto(preferenceOf(server, policy))) return false;',
         '',
+      ],
+      [
+        "a class hides a later class's never",
+        'flavor }, classes).map(',
+        'flavor }, classes).slice(0, 1).map(',
       ],
       ["a class beats a project's never", " && preference !== 'never'", ''],
       [

@@ -115,6 +115,14 @@ export const PLANNED_OBSTACLES = {
         'Set mail.smtp, or set mail.folder if you pass the mails on yourself. The next campaign then asks them.',
       ),
   },
+  'relay-fails': {
+    label: 'blocked',
+    describe: ({ reply }) => describeUnsentQuestion(reply),
+    advise: () =>
+      byOperator(
+        'Repair the mail relay, or correct the address if it refuses only that. A later campaign then asks the owners again.',
+      ),
+  },
   'too-many-waits': {
     label: 'blocked',
     describe({ waiting, maxWaiting }) {
@@ -182,4 +190,9 @@ function adviseOnStoppedTargets(breakers: readonly string[]) {
       ? `Find and repair the cause on ${formatList(suspected, 3)}.`
       : 'Shut down the servers of one of these hypervisors, so that it can be rebooted into another kernel and take the servers of the next.';
   return byOperator(text, ...resets);
+}
+
+export function describeUnsentQuestion(reply: string | undefined): string {
+  const problem = 'the mail relay has not accepted the question to the owners of its servers';
+  return reply === undefined ? problem : `${problem} (${reply})`;
 }

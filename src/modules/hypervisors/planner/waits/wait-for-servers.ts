@@ -35,15 +35,16 @@ export function whyNoSecondWait(input: DrainCheckInput, hypervisor: Hypervisor):
  * anyway, and an owner who has agreed in advance needs no mail if there is no notice period.
  */
 export function whyNobodyIsAsked(
-  { lacksMail, policy }: DrainCheckInput,
+  { lacksMail, unsentQuestions = {}, policy }: DrainCheckInput,
   servers: readonly Server[],
 ): Reason | undefined {
   const owners = ownerRulesOf(policy);
-  if (!lacksMail || !owners?.ask || owners.otherwise === 'wait') return undefined;
+  if (!owners?.ask || owners.otherwise === 'wait') return undefined;
   const needsMail = (server: Server) => owners.noticeHours !== 0 || !hasAgreedInAdvance(server, policy);
-  return servers.some((server) => isAwaited(server, policy) && needsMail(server))
-    ? { code: 'no-relay', facts: {} }
-    : undefined;
+  const toAsk = servers.filter((server) => isAwaited(server, policy) && needsMail(server));
+  if (lacksMail && toAsk.length > 0) return { code: 'no-relay', facts: {} };
+  const unsent = toAsk.map(({ id }) => unsentQuestions[id]).find(Boolean);
+  return unsent && { code: 'relay-fails', facts: unsent };
 }
 
 /**

@@ -11,6 +11,7 @@ import { findAboveCapacity, findResizedAway } from '../../../drain/steps/find-un
 import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
 import { readAvoidedTargets } from '../../../drain/targets/steps/record-arrivals.ts';
 import { readConsentsInForce } from '../../../notices/consent/steps/read-consent.ts';
+import { readUnsentQuestions } from '../../../notices/consent/steps/read-unsent-questions.ts';
 import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
 import type { CampaignSite } from '../../../options/campaign-options.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
@@ -106,6 +107,7 @@ export async function readPlannerInput(
     lost: [...(await table(LOST_SERVERS).all()).keys()],
     notice: await readNoticesSoFar(site.options, scope),
     lacksMail: ctx.lacksMail,
+    unsentQuestions: await readUnsentQuestions(scope),
     devices: await readDevicesIfNeeded(ctx.cloud, fleet.servers, policy),
   };
 }

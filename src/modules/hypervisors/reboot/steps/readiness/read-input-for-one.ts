@@ -7,6 +7,7 @@ import { findAboveCapacity } from '../../../drain/steps/find-undrainable.ts';
 import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
 import { readAvoidedTargets } from '../../../drain/targets/steps/record-arrivals.ts';
 import { readReservations } from '../../../machine/compute-service/steps/reserve.ts';
+import { readUnsentQuestions } from '../../../notices/consent/steps/read-unsent-questions.ts';
 import { readNoticesSoFar } from '../../../notices/steps/read-notices.ts';
 import type { Agreements } from '../../../obstacles/servers/drain-policy.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
@@ -62,6 +63,7 @@ export async function readInputForOne(
     undrainable: await findAboveCapacity(ctx, scope, { fleet, policy, isWanted: (host) => host === name }),
     notice: await readNoticesSoFar(ctx.options, scope),
     lacksMail: ctx.lacksMail,
+    unsentQuestions: await readUnsentQuestions(scope),
     devices: await readDevicesIfNeeded(ctx.cloud, servers, policy),
   };
 }

@@ -24,6 +24,7 @@ import { nextScheduledTurn } from '../turn-without-window.ts';
 import type { Wait, WaitScope } from '../wait-terms.ts';
 import { type AwaitedServer, isSomebodyToBeAsked, readConsentStatuses } from './read-consent-statuses.ts';
 import { readUnmovableServers } from './unmovable-servers.ts';
+import { whyNobodyWasAsked } from './why-nobody-was-asked.ts';
 
 export interface WaitState {
   /** Why the wait has to be given up. */
@@ -60,6 +61,7 @@ export async function inspectWait(
   const end = isReady
     ? await whyNoTurn(wait, scope)
     : ((await whyHopeless(wait, scope, servers)) ??
+      (await whyNobodyWasAsked(wait, scope, servers)) ??
       (asksHost ? await whyRestartIsDue(wait, scope) : undefined));
   const seen = servers.map(({ server, consent, answer, notice }) => [server.id, consent, answer, notice]);
   const isMailDue =

@@ -290,6 +290,8 @@ export interface StepScope {
   readonly since: Date;
   /** Whether a person resumed the run. Available only in steps, so that a replay takes the same path. */
   readonly resumed: boolean;
+  /** When the run was last resumed after it had ended. */
+  readonly resumedAt?: Date | undefined;
   /** The key with which the daemon has resumed the run by itself, unless a person has resumed it since. */
   readonly retriedFor: string | undefined;
   /**
@@ -420,7 +422,8 @@ export interface EngineContext<Options> {
   /** The options as the request and the configuration have set them, without defaults. */
   readonly writtenOptions?: Readonly<Record<string, unknown>>;
   readonly runId: string;
-  readonly trigger: Trigger;
+  /** `isDeferred`: it was started for a later time, so whoever started it may not be watching. */
+  readonly trigger: Trigger & { readonly isDeferred?: true };
   /** False: a dry run. The engine itself refuses steps with any effect other than `read`. */
   readonly acting: boolean;
   /** Aborts when the run is cancelled or killed, or has another owner. */

@@ -144,7 +144,33 @@ describe.for(WAYS)('after a reload with %s', ([, withdraw]) => {
 
     await site.pass(HOUR_MS);
     expect([site.disabled(), serversOff(site), await site.engine.runs.open()]).toEqual([[], [], []]);
-    expect(site.mailsToOwners()).toHaveLength(mailsBefore);
+    expect(site.mailsToOwners().slice(mailsBefore)).toMatchObject([
+      { text: expect.stringMatching(/Running again/) },
+    ]);
+  });
+
+  it('an outage that was planned earlier announces no shutdown to the owner of a new server', async () => {
+    const jobs = { 'drain-hypervisor': { armed: true } };
+    const site = await openDaemonSite({ jobs });
+    const dates = { from: '2027-01-18T12:00', until: '2027-01-18T13:00' };
+    await start(site, 'drain-hypervisor', {
+      hypervisor: 'hv1',
+      reason: 'Power',
+      stopServers: true,
+      ...dates,
+    });
+    await site.skip(1000);
+    site.world.server('web-hv1-0')!.metadata['nightshift:drain'] = 'never';
+
+    await site.reload(withdraw(jobs));
+    await site.skip(25 * HOUR_MS);
+    await site.pass(10 * MINUTE_MS);
+    expect(site.mailsToOwners()).toEqual([]);
+
+    await site.reload({ jobs, dryRun: false });
+    await site.skip(25 * HOUR_MS);
+    await site.pass(10 * MINUTE_MS);
+    expect(site.mailsToOwners()).toHaveLength(1);
   });
 
   it('an outage that was planned earlier closes no host, and moves or stops no server', async () => {

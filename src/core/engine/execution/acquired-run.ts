@@ -29,8 +29,8 @@ export interface AcquiredRun {
   readonly retries: readonly string[];
   /** The last of these was a retry. */
   readonly isRetry: boolean;
-  /** When a person last resumed it after it had ended, by the clock of the jobs. The year 1970 means never. */
-  readonly reopenedAt: Date;
+  /** When a person last resumed it after it had ended, by the clock of the jobs. */
+  readonly reopenedAt: Date | undefined;
   /** It exceeded its time limit: it cleans up and ends. */
   readonly expired: boolean;
   readonly cancel: string | undefined;
@@ -78,7 +78,7 @@ export function parseAcquired(id: string, answer: ScriptResult): AcquiredRun {
     resumes: Number(fields.get('resumes') ?? 0),
     retries: JSON.parse(fields.get('retriedFor') ?? '[]') as string[],
     isRetry: fields.has('isRetry'),
-    reopenedAt: new Date(fields.get('reopenedAt') ?? 0),
+    reopenedAt: fields.has('reopenedAt') ? new Date(fields.get('reopenedAt')!) : undefined,
     expired: fields.has('expiredAt'),
     cancel: fields.get('cancel'),
     interrupt: fields.get('interrupt'),

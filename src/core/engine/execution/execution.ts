@@ -44,7 +44,16 @@ export type Outcome = 'succeeded' | 'failed' | 'cancelled' | 'waiting' | 'needs-
 
 export type ExecutionDependencies = Omit<
   StepDependencies,
-  'runId' | 'resumes' | 'retries' | 'isRetry' | 'acting' | 'hasEnded' | 'repeats' | 'journal' | 'changedTo'
+  | 'runId'
+  | 'resumes'
+  | 'reopenedAt'
+  | 'retries'
+  | 'isRetry'
+  | 'acting'
+  | 'hasEnded'
+  | 'repeats'
+  | 'journal'
+  | 'changedTo'
 > &
   Pick<WaitDependencies, 'answerTo' | 'askApproval'> & {
     readonly alertOnSuccess: boolean;
@@ -133,7 +142,7 @@ export class Execution<Clients extends object> {
     this.#run = run;
     this.#fence = run.fence;
     this.#deps = deps;
-    const { id, resumes, retries, isRetry, acting, repeats, journal } = run;
+    const { id, resumes, reopenedAt, retries, isRetry, acting, repeats, journal } = run;
     const { job, changed } = continuation;
     const changedTo = changed ? (job.version ?? 1) : undefined;
     this.#continuation = continuation;
@@ -145,6 +154,7 @@ export class Execution<Clients extends object> {
         ...deps,
         runId: id,
         resumes,
+        reopenedAt,
         retries,
         isRetry,
         acting,
@@ -291,13 +301,13 @@ export class Execution<Clients extends object> {
 
   #context(options: unknown): EngineContext<unknown> {
     const steps = this.#steps;
-    const { id, trigger, acting, journal } = this.#run;
+    const { id, trigger, wasDeferred, acting, journal } = this.#run;
     return {
       options,
       isOptionSet: (name) => isMapping(this.#run.options) && name in this.#run.options,
       writtenOptions: isMapping(this.#run.options) ? this.#run.options : {},
       runId: id,
-      trigger,
+      trigger: wasDeferred ? { ...trigger, isDeferred: true } : trigger,
       acting,
       signal: steps.gone,
       log: this.#deps.runLog.log,

@@ -21,7 +21,7 @@ export class ScheduledMails {
 
   schedule(key: string, mail: ScheduledMail): void {
     // The end of a run has withdrawn its mails, and resuming it does not bring back those whose time has passed.
-    if (mail.at > this.#run.reopenedAt) this.#pending.set(key, mail);
+    if (mail.at > (this.#run.reopenedAt ?? new Date(0))) this.#pending.set(key, mail);
   }
 
   withdraw(key: string): void {

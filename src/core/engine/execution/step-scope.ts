@@ -21,6 +21,7 @@ export interface Disarming {
 export interface StepDependencies {
   readonly runId: string;
   readonly resumes: number;
+  readonly reopenedAt: Date | undefined;
   readonly retries: readonly string[];
   readonly isRetry: boolean;
   /** False in a dry run. */
@@ -105,6 +106,7 @@ export function scopeOf(
     attempt: tries,
     since: new Date(startedAt),
     resumed: resumes > retries.length,
+    resumedAt: deps.reopenedAt,
     retriedFor: deps.isRetry ? retries.at(-1) : undefined,
     whyDisarmed: deps.disarming?.why,
     now: () => clock.now(),

@@ -193,6 +193,11 @@ export function isPlannedEntry(entry: ListEntry): entry is EntryOf<PlannedEntry[
   return ['restart', 'stop', 'cold-move', 'unpause', 'network-gap', 'question'].includes(entry.kind);
 }
 
+/** The entry asks for something, or announces work. Any other tells what has become of earlier work. */
+export function isAboutFuture(entry: ListEntry): boolean {
+  return isPlannedEntry(entry) || ['request', 'live-move', 'outage'].includes(entry.kind);
+}
+
 /** The server stays off until a maintenance ends, so this is more than a restart. */
 export function isLongStop(entry: ListEntry): boolean {
   return entry.kind === 'stop' && (entry.until ?? entry.offForMs) !== undefined;

@@ -1,7 +1,8 @@
 /** Each act asks the guards itself: the tests claim the hypervisor, or stop everything, just before one of them. */
 import { expect, it } from 'vitest';
+import { LIVE_MIGRATION } from '../../../../src/modules/hypervisors/names/breakers.ts';
 import { server } from '../../../support/builders.ts';
-import { StagedRun } from '../support/staged-run.ts';
+import { KIM, StagedRun } from '../support/staged-run.ts';
 import { claim, GIVEN_BACK, openBreaker } from '../support/world-changes.ts';
 
 const REBOOT = { hypervisor: 'hv1', allow: { stop: true }, owners: false, pollMs: 10_000 };
@@ -59,3 +60,44 @@ it.each([
 
   expect(run.cloud.servers.get('a')!.hypervisor !== 'hv1').toBe(isMoved);
 });
+
+it.each([
+  { job: 'reboot-hypervisor', options: REBOOT, isDeferred: false },
+  { job: 'reboot-hypervisor', options: REBOOT, isDeferred: true },
+  { job: 'drain-hypervisor', options: DRAIN, isDeferred: false },
+  { job: 'drain-hypervisor', options: DRAIN, isDeferred: true },
+] as const)(
+  "a stop of live migration holds a person's $job only if she has started it for later ($isDeferred)",
+  async ({ job, options, isDeferred }) => {
+    const run = withServer('live');
+    run.isDeferred = isDeferred;
+    run.before('migrate a off hv1', () => {
+      const value = { state: 'open', since: run.now.toISOString(), why: 'four migrations have failed' };
+      return run.control.setRow({ table: 'breakers', key: LIVE_MIGRATION, value }, KIM);
+    });
+
+    await run.start(job, options);
+
+    expect(run.cloud.servers.get('a')!.hypervisor === 'hv1').toBe(isDeferred);
+  },
+);
+
+it.each([
+  { when: 'before', isRebooted: true },
+  { when: 'after', isRebooted: false },
+])(
+  'a resumed reboot goes on under a claim from $when the resume: $isRebooted',
+  async ({ when, isRebooted }) => {
+    const run = withServer('live');
+    run.before('reboot hv1', () => run.control.kill(run.id, KIM));
+    await run.start('reboot-hypervisor', REBOOT);
+
+    if (when === 'before') await claim(run);
+    await run.control.resume(run.id, KIM);
+    run.pass(1000);
+    if (when === 'after') await claim(run);
+    await run.work();
+
+    expect(run.cloud.calls.includes('reboot hv1')).toBe(isRebooted);
+  },
+);

@@ -39,6 +39,8 @@ export class StagedRun extends ConvergedSite {
   beforeRequest?: (...args: unknown[]) => Promise<unknown>;
   /** Nobody has asked for the run. */
   isScheduled = false;
+  /** The run was started for a later time, which has now come. */
+  isDeferred = false;
   /** Ends the daemon that `deathAt` has started. */
   kill = (): void => {};
   readonly #changes = new Map<string, () => unknown>();
@@ -84,7 +86,8 @@ export class StagedRun extends ConvergedSite {
   async start(job: keyof typeof JOBS, options: Record<string, Json>): Promise<RunRecord> {
     this.#engine ??= (await this.#openEngine()).engine;
     const trigger = { kind: this.isScheduled ? 'cron' : 'cli', by: 'kim' } as const;
-    this.#id = await this.#engine.create({ job, options, trigger, acting: true });
+    const startsAt = this.isDeferred ? this.now : undefined;
+    this.#id = await this.#engine.create({ job, options, trigger, acting: true, startsAt });
     if (this.deathAt !== undefined) {
       const { engine, died, die } = await this.#openEngine(this.deathAt);
       this.kill = die;

@@ -35,7 +35,8 @@ export const ARMING = [
     ['disarming ends a maintenance early', ", ifDisarmed: 'fail'", ''],
   ]),
   ...mutantsOf('src/modules/hypervisors/notices/mails/steps/write-to-owners.ts', SITE, [
-    ['a disarmed run mails owners', 'scope.whyDisarmed !== undefined', 'false'],
+    ['a disarmed run announces work to owners', 'scope.whyDisarmed === undefined', 'true'],
+    ['a disarmed run tells owners no outcome', '!isAboutFuture(entry)', 'false'],
   ]),
   ...mutantsOf(
     'src/modules/patching/steps/notify-owners.ts',

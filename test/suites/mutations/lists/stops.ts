@@ -225,7 +225,20 @@ export const STOPS: readonly Mutant[] = [
       [
         'obstacles/steps/ask-guards.ts',
         "a drain ignores everybody's claims",
-        ' && facts.claim?.by === trigger.by',
+        ' && facts.claim?.by === drainedBy',
+        '',
+      ],
+      [
+        'obstacles/steps/ask-guards.ts',
+        'a resumed reboot ignores a later claim',
+        'resumedAt?.getTime() ?? Infinity',
+        'Infinity',
+      ],
+      ['names/hypervisor-work.ts', "a reboot for a later time counts as a person's", ' && !isDeferred', ''],
+      [
+        'reboot/maintenance/steps/plan-maintenance.ts',
+        "a drain for a later time counts as a person's",
+        ' && !isDeferred',
         '',
       ],
       [

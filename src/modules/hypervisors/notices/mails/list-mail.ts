@@ -5,7 +5,7 @@ import {
   type ServiceNoticeData,
   toParagraphs,
 } from '../../../openstack/owners/service-notice.ts';
-import { isPlannedEntry, type ListEntry } from '../../names/list-entry.ts';
+import { isAboutFuture, type ListEntry } from '../../names/list-entry.ts';
 import { describeList, describeRestartEffects } from './describe-list.ts';
 import { describeSubject } from './describe-subject.ts';
 
@@ -34,12 +34,9 @@ function introduce(entries: readonly ListEntry[]): string {
     return `We had to restart ${servers} for maintenance.`;
   if (entries.every((entry) => entry.kind === 'delayed' || (entry.kind === 'postponed' && !entry.missedDate)))
     return `We will not restart ${servers} on the announced date.`;
-  const isAboutFuture = entries.some(
-    (entry) => isPlannedEntry(entry) || ['request', 'live-move', 'outage'].includes(entry.kind),
-  );
   const yours =
     entries.length === 1 ? 'the machine that runs your server' : 'the machines that run your servers';
-  return isAboutFuture
+  return entries.some(isAboutFuture)
     ? `We have to do maintenance on ${yours}.`
     : `We have news about our maintenance of ${yours}.`;
 }

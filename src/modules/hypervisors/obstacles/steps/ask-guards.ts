@@ -7,7 +7,7 @@ import { type HostFacts, readHost } from '../../tables/read-host.ts';
 import type { PresentFacts } from '../guards.ts';
 import { whyRefused } from '../may-do.ts';
 
-type Scope = Pick<StepScope, 'table' | 'now' | 'resumed'>;
+type Scope = Pick<StepScope, 'table' | 'now' | 'resumed' | 'resumedAt'>;
 
 /** On whose word, and for what, a machine is worked on. */
 export interface Mandate {
@@ -16,6 +16,8 @@ export interface Mandate {
   readonly readUpdate: (scope: Scope, kernel?: string) => Promise<Update | undefined>;
   /** The run is about this one host, so a person who resumes the run vouches for the host. */
   readonly isAboutOneHost?: true | undefined;
+  /** The person who has asked for a drain. Her own claim does not hold it. */
+  readonly drainedBy?: string | undefined;
 }
 
 /** For work that boots nothing. */
@@ -30,15 +32,15 @@ type Request = { readonly name: string; readonly mandate: Mandate; readonly kern
 
 /** Undefined if the act may happen now. */
 export async function whyGuardsRefuse(
-  ctx: Pick<Context<unknown>, 'zone' | 'trigger'>,
+  ctx: Pick<Context<unknown>, 'zone'>,
   scope: Scope,
   request: Request,
 ): Promise<string | undefined> {
   const { name, mandate, kernel } = request;
   const { who, isAboutOneHost } = mandate;
   const update = await mandate.readUpdate(scope, kernel);
-  const facts = { ...asSeenBy(who, ctx, await readHost(scope, name)), update };
-  const callers: Who[] = scope.resumed && isAboutOneHost ? [who, 'resume'] : [who];
+  const facts = { ...asSeenBy(mandate, await readHost(scope, name)), update };
+  const callers: Who[] = isAboutOneHost && isVouchedFor(scope, facts) ? [who, 'resume'] : [who];
   return request.act === 'install'
     ? whyRefused(
         'install',
@@ -49,9 +51,14 @@ export async function whyGuardsRefuse(
     : whyRefused(request.act, facts, callers, ctx);
 }
 
-function asSeenBy(who: Who, { trigger }: Pick<Context<unknown>, 'trigger'>, facts: HostFacts): HostFacts {
+/** Whoever resumes a run knows of the claims until then, but not of a later one. */
+function isVouchedFor({ resumed, resumedAt }: Scope, { claim }: HostFacts): boolean {
+  return resumed && (claim?.since ?? 0) <= (resumedAt?.getTime() ?? Infinity);
+}
+
+function asSeenBy({ who, drainedBy }: Mandate, facts: HostFacts): HostFacts {
   // The stop of any kind of hypervisor holds a controller, and no image concerns it.
   if (who === 'controller') return { ...facts, kind: undefined, image: undefined };
-  const isOwnClaim = (who === 'drain' || who === 'forcedDrain') && facts.claim?.by === trigger.by;
+  const isOwnClaim = drainedBy !== undefined && facts.claim?.by === drainedBy;
   return isOwnClaim ? { ...facts, claim: undefined } : facts;
 }

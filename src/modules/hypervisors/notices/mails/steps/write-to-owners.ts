@@ -6,7 +6,7 @@ import type { Context, StepScope } from '../../../../../core/context.ts';
 import { type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
 import type { Owner } from '../../../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../../../openstack/fleet/owners.ts';
-import { isPlannedEntry, type ListEntry } from '../../../names/list-entry.ts';
+import { isAboutFuture, isPlannedEntry, type ListEntry } from '../../../names/list-entry.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
 import { OWNER_MAILS, type RevisedDate } from '../../../tables/owner-notices.ts';
 import { nextMailAt } from '../../owner-notices.ts';
@@ -48,10 +48,11 @@ export async function writeToOwners(
   news: readonly EntryToMail[],
   rounds: readonly RoundNews[] = [],
 ): Promise<WrittenEntry[]> {
-  if (scope.whyDisarmed !== undefined) return [];
+  // A disarmed run announces nothing, but owners still hear what has become of their servers.
+  const allowed = scope.whyDisarmed === undefined ? news : news.filter(({ entry }) => !isAboutFuture(entry));
   const completed = withRevisedDates(
     ctx,
-    await withProjects(ctx, withoutReplacedWithdrawals(news)),
+    await withProjects(ctx, withoutReplacedWithdrawals(allowed)),
     scope.now().getTime(),
   );
   const onlyRecorded = completed.filter((one) => !isMailed(one));

@@ -9,6 +9,7 @@ import { parseDocument } from 'yaml';
 import { zoneName } from '../../../src/common/format.ts';
 import { loadState } from '../../../src/simulation/cloud/persistence.ts';
 import { NEW_KERNEL, OLD_KERNEL } from '../../../src/simulation/cloud/seed.ts';
+import { readMails } from '../../../src/simulation/demo/mails.ts';
 import { runCommand } from '../../support/command-hosts.ts';
 import { COMPILE_CACHE } from '../../support/compile-cache.ts';
 import { eventually } from '../../support/engine.ts';
@@ -18,7 +19,8 @@ import { failServiceCheck } from './failed-check.ts';
 const { home, demoOnTerminal } = demos();
 const env = { PATH: process.env.PATH, HOME: home, ...COMPILE_CACHE };
 const GPU_NODE = 'hv13';
-const QUICKLY_BY_DAY = ['outsideWindow=true', 'pollMs=20', 'watchSeconds=1'].flatMap((one) => ['-o', one]);
+const QUICKLY = ['-o', 'pollMs=20', '-o', 'watchSeconds=1'];
+const QUICKLY_BY_DAY = ['-o', 'outsideWindow=true', ...QUICKLY];
 const REQUIRED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   'drain-hypervisor': ['-o', 'hypervisor=hv02', '-o', 'reason=repair', '-o', 'until=1h'],
 };
@@ -46,6 +48,11 @@ function findBrokenWords(text: string, other: string): string[] {
     .filter(([, end = '', start = '']) => whole.has(end + start) && !(whole.has(end) && whole.has(start)))
     .map(([, end, start]) => `${end}|${start}`);
   return [...split, ...(text.match(/\S+…/g) ?? []).filter((word) => !whole.has(word))];
+}
+
+/** Without what depends on the day, the size of the cloud and the width of the terminal. */
+function wordingOf(text: string): string {
+  return text.replaceAll(/\w+day|\S*\d\S*( m?s\b)?/g, '…').replaceAll(/\s+/g, ' ');
 }
 
 describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => {
@@ -80,6 +87,18 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
   });
 
   it('a visitor can patch hv01 as the tutorial says', async () => {
+    const tutorial = readFileSync(join(ROOT, 'docs/getting-started.md'), 'utf8');
+    const steps = [...tutorial.matchAll(/^npx nightshift -c \S+ (.+)\n```\n\n```text\n([^`]+)/gm)];
+    async function follow(step: number, ...more: readonly string[]): Promise<void> {
+      const [, command = '', sample = ''] = steps[step]!;
+      const { exit, out, err } = await nightshift(...command.split(' '), ...more);
+      expect(exit, out + err).toBe(0);
+      for (const line of sample.trim().split('\n'))
+        expect.soft(wordingOf(out + err)).toContain(wordingOf(line));
+    }
+    await follow(0);
+    await follow(1);
+    // On a real cloud, the tutorial arms the job for one aggregate.
     const file = join(home, 'demo/nightshift.yaml');
     const original = readFileSync(file, 'utf8');
     const settings = parseDocument(original);
@@ -90,10 +109,11 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     const kernel = () => loadState(join(home, 'demo/cloud.json'))!.state.hypervisors['hv01']!.boot.kernel;
     expect(kernel()).toBe(OLD_KERNEL);
 
-    const args = ['-c', file, 'run', 'reboot-hypervisors', ...QUICKLY_BY_DAY, '--go', '--follow'];
-    const { exit, out } = await runCommand({ args, cwd: ROOT, env });
+    await follow(2, ...QUICKLY);
 
-    expect([exit, kernel()], out).toEqual([0, NEW_KERNEL]);
+    expect(kernel()).toBe(NEW_KERNEL);
+    const mails = await readMails(join(home, 'demo/mail'));
+    expect(mails.map(({ subject }) => subject).join()).toContain('1 hypervisor patched');
     expect((await nightshift('why', 'hv01')).out).toContain('hv01 is patched');
     writeFileSync(file, original);
     await nightshift('reload');

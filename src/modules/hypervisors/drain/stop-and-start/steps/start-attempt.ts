@@ -42,6 +42,8 @@ export class StartAttempt {
   readonly #guest: ToStart;
   /** A start that has failed is requested once more each time that the run is resumed. */
   #mayRepeat: boolean;
+  /** Whether this try has requested the start. Otherwise it only waits for an earlier request. */
+  hasRequested = false;
 
   constructor(ctx: Context<unknown>, scope: StepScope, guest: ToStart) {
     this.#ctx = ctx;
@@ -81,6 +83,7 @@ export class StartAttempt {
     await this.#assertPermitted();
     await cloud.start(id);
     this.#mayRepeat = false;
+    this.hasRequested = true;
     this.#scope.log.info(`Starting ${name} again.`, { server: name });
     return undefined;
   }

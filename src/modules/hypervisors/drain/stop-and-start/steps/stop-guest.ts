@@ -2,6 +2,7 @@
 
 import { PermanentError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
@@ -65,16 +66,24 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
   );
 }
 
-/** Permanent error when the guest keeps running. */
-export function awaitShutdown(ctx: Context<unknown>, { guest, key, settings }: GuestMove): Promise<Down> {
+/** Permanent error when the guest keeps running. Its time limit counts from `since`, or else from the start of the wait. */
+export function awaitShutdown(ctx: Context<unknown>, move: GuestMove, since?: EpochMs): Promise<Down> {
+  const { guest, from, key, settings, mandate } = move;
   const withinMs = timeLimitMs(guest, settings);
   const label = `Wait until ${guest.name} has shut down`;
   const options = { effect: 'read', timeoutMs: withinMs + SLOW_ANSWERS_MS, label, phase: 'drain' } as const;
-  return ctx.step<Down>(shutdownKey(key), options, async ({ signal, timers }) => {
-    const polling = { everyMs: settings.pollMs, withinMs, signal, timers };
-    const down = await poll(async () => asDown(await ctx.cloud.server(guest.id)), polling);
-    if (down === undefined)
-      throw new PermanentError(joinClauses(`${guest.name} was not stopped`, 'it did not shut down'));
+  return ctx.step<Down>(shutdownKey(key), options, async ({ signal, timers, now }) => {
+    const fail = (why: string) => new PermanentError(joinClauses(`${guest.name} was not stopped`, why));
+    const look = async () => {
+      const found = asDown(await ctx.cloud.server(guest.id));
+      // Other work can wait for the service to return, but an outage has a date.
+      if (found === undefined && mandate.who === 'outage' && !(await ctx.cloud.service(from)).up)
+        throw fail('its compute service is down');
+      return found;
+    };
+    const leftMs = since === undefined ? withinMs : Math.max(0, since + withinMs - now().getTime());
+    const down = await poll(look, { everyMs: settings.pollMs, withinMs: leftMs, signal, timers });
+    if (down === undefined) throw fail('it did not shut down');
     return down;
   });
 }

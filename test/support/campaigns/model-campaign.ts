@@ -129,8 +129,14 @@ export class ModelCampaign {
         cluster,
         groups: group ? [group] : [],
       }));
-    for (const queue of migrationQueues(guests, drain?.atOnce ?? migrationsOfSoleDrain(this.#rules.limits)))
-      this.#resume(this.#migrateAll(queue, run));
+    const queues = migrationQueues(guests).values();
+    for (let slots = drain?.atOnce ?? migrationsOfSoleDrain(this.#rules.limits); slots > 0; slots -= 1)
+      this.#resume(
+        this.#migrateAll(
+          queues.flatMap((queue) => queue),
+          run,
+        ),
+      );
     while (run.queuesLeft > 0) yield 10;
 
     const isEmpty = running().length === 0;
@@ -150,7 +156,7 @@ export class ModelCampaign {
     this.#startDrains();
   }
 
-  *#migrateAll(queue: readonly { readonly id: string }[], run: ModelRun): Process {
+  *#migrateAll(queue: Iterable<{ readonly id: string }>, run: ModelRun): Process {
     run.queuesLeft += 1;
     for (const { id } of queue) {
       const server = this.#cloud.servers.get(id);

@@ -10,19 +10,14 @@ interface LeavingGuest {
 }
 
 /**
- * At most `count` queues with about the same amount to copy. Members of groups and clusters come first in each,
- * because other drains may be waiting for them.
+ * The queues in the order in which free slots take them. Groups and clusters come first, because other drains may be
+ * waiting for them. The largest queues come next, so that no slot is left with a long copy at the end.
  */
-export function migrationQueues<T extends LeavingGuest>(guests: readonly T[], count: number): T[][] {
-  const queues: T[][] = [];
-  for (const related of relatedSets(guests).toSorted((a, b) => megabytes(b) - megabytes(a))) {
-    if (queues.length < count) queues.push(related);
-    else {
-      const shortest = queues.reduce((a, b) => (megabytes(b) < megabytes(a) ? b : a));
-      shortest.push(...related);
-    }
-  }
-  return queues.map((queue) => queue.toSorted((a, b) => memberships(b).length - memberships(a).length));
+export function migrationQueues<T extends LeavingGuest>(guests: readonly T[]): T[][] {
+  const isRelated = (queue: readonly T[]): number => Math.sign(memberships(queue[0]!).length);
+  return relatedSets(guests)
+    .map((queue) => queue.toSorted((a, b) => memberships(b).length - memberships(a).length))
+    .toSorted((a, b) => isRelated(b) - isRelated(a) || megabytes(b) - megabytes(a));
 }
 
 /** Ids of the server groups of each server that has any. */

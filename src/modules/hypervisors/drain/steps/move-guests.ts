@@ -42,14 +42,20 @@ export async function moveGuests(
 
   // Nova may start the migrations one after another, so each may have to wait for all others.
   const queuedMs = (atOnce - 1) * Math.max(0, ...guests.map((guest) => timeLimitMs(guest, settings)));
-  const queues = migrationQueues(
-    others.map((guest) => ({ ...guest, queuedMs })),
-    atOnce,
-  );
-  const runningQueues = queues.map(moveInOrder);
-  // Every queue must end before the error of one is thrown.
-  await Promise.allSettled(runningQueues);
-  return mergeObstacles((await Promise.all(runningQueues)).filter((obstacle) => obstacle !== undefined));
+  const queues = migrationQueues(others.map((guest) => ({ ...guest, queuedMs }))).values();
+  const obstacles: Reason<ObstacleCode>[] = [];
+  // Each slot takes the next queue when it is free. Every queue is asked, even after a failure, so that a replay reaches
+  // the same steps whichever slot gets it.
+  const slots = Array.from({ length: atOnce }, async () => {
+    for (const queue of queues) {
+      const obstacle = await moveInOrder(queue);
+      if (obstacle !== undefined) obstacles.push(obstacle);
+    }
+  });
+  // Every slot must end before the error of one is thrown.
+  await Promise.allSettled(slots);
+  await Promise.all(slots);
+  return mergeObstacles(obstacles);
 }
 
 /** Returns a function that moves the guests of one queue in order. After a failure in any queue, all of them stop. */

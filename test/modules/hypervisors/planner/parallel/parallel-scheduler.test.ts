@@ -227,7 +227,7 @@ it('the validator of parallel drains imports only types from the scheduler, so t
   expect(source).not.toMatch(/^import (?!type )/m);
 });
 
-it('puts indirectly related servers into the same migration queue, and balances the other servers across queues', () => {
+it('puts indirectly related servers into the same migration queue, and begins with that queue and then the largest', () => {
   const guests = [
     { ramMb: 1, groups: ['db'] },
     { ramMb: 2, cluster: 'k8s' },
@@ -236,9 +236,10 @@ it('puts indirectly related servers into the same migration queue, and balances 
     { ramMb: 9 },
   ].map((guest) => ({ diskGb: 0, cluster: null, ...guest }));
 
-  expect(migrationQueues(guests, 2).map((queue) => queue.map(({ ramMb }) => ramMb))).toEqual([
+  expect(migrationQueues(guests).map((queue) => queue.map(({ ramMb }) => ramMb))).toEqual([
+    [3, 1, 2],
     [9],
-    [3, 1, 2, 4],
+    [4],
   ]);
 });
 

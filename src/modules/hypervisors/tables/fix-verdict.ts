@@ -37,6 +37,7 @@ const STATE_OF_FINDING = {
   'older-series': 'unknown',
   'foreign-kernel': 'unknown',
   'unknown-package': 'unknown',
+  'other-source': 'unknown',
   'incomplete-version': 'unknown',
   'in-container': 'unknown',
   unfinished: 'unknown',

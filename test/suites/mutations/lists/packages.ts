@@ -146,6 +146,11 @@ export const PACKAGES = [
     [['missing microcode counts as protection', 'if (lacksMicrocode(name, host))', 'if (false)']],
   ),
   ...mutantsOf(
+    'src/modules/hypervisors/updates/required-fixes/advisory-packages.ts',
+    ['test/modules/hypervisors/updates/required-fixes/judge-fix.test.ts'],
+    [['a QEMU from another source counts as protected', 'isVirtualisationProgram(name) &&', 'false &&']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/updates/required-fixes/judge-fix.ts',
     [SITE_PACKAGES],
     [['a check vouches for the guests of an earlier container', ' || overlooksGuests(fix, host)', '']],

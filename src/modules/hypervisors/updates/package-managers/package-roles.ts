@@ -16,7 +16,18 @@ export function isDriver(name: string): boolean {
 }
 
 /** The packages with the program that runs a guest. */
-export const EMULATORS = ['qemu-system-x86', 'qemu-system-arm', 'qemu-kvm-core'];
+export const EMULATORS = [
+  'qemu-system-x86',
+  'qemu-system-x86-hwe',
+  'qemu-system-arm',
+  'qemu-system-arm-hwe',
+  'qemu-kvm-core',
+];
+
+/** Whether the package has QEMU or libvirt itself, and not only a tool or a binding. */
+export function isVirtualisationProgram(name: string): boolean {
+  return EMULATORS.includes(name) || /^libvirt(?:0|-libs|-daemon)(?:-hwe)?$/.test(name);
+}
 
 /** `qemu` or `libvirt`, for the packages that deployment tools keep in a container. */
 export function virtualisationRole(name: string): 'qemu' | 'libvirt' | undefined {

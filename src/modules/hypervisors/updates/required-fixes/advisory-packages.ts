@@ -3,7 +3,11 @@
 import type { HostPackages, InstalledPackage } from '../package-managers/host-packages.ts';
 import { nameInContainer } from '../package-managers/libvirt-container.ts';
 import { PACKAGE_MANAGERS } from '../package-managers/package-managers.ts';
-import { packageRole, virtualisationRole } from '../package-managers/package-roles.ts';
+import {
+  isVirtualisationProgram,
+  packageRole,
+  virtualisationRole,
+} from '../package-managers/package-roles.ts';
 import { type PackageVersions, readPackageVersions } from '../patched/package-versions.ts';
 import { type FixedVersions, judgeVersion, nameSeries } from './fixed-versions.ts';
 
@@ -14,6 +18,23 @@ export function packagesNamed(name: string, host: HostPackages): InstalledPackag
   if (role !== undefined && containers === 'libvirt')
     return installed.filter((pkg) => pkg.name === nameInContainer(role));
   return installed.filter((pkg) => pkg.name === name || pkg.source === name || isSibling(pkg, name, host));
+}
+
+/** Projects of their own, whose names only sound like libvirt. */
+const BINDINGS = /^libvirt-(?:python|glib|gconfig|gobject|dbus)/;
+
+/**
+ * The sources of the host's QEMU or libvirt, if an advisory is about that program but none of its `names` covers them.
+ * Ubuntu, for example, builds a second QEMU from the source `qemu-hwe`.
+ */
+export function listUncoveredSources(names: readonly string[], host: HostPackages): string[] {
+  if (host.containers === 'libvirt') return [];
+  const roles = new Set(names.filter((name) => !BINDINGS.test(name)).map(virtualisationRole));
+  const sourcesOf = (packages: readonly InstalledPackage[]) => new Set(packages.map(({ source }) => source));
+  const programs = host.installed.filter(
+    ({ name }) => isVirtualisationProgram(name) && roles.has(virtualisationRole(name)),
+  );
+  return [...sourcesOf(programs).difference(sourcesOf(names.flatMap((name) => packagesNamed(name, host))))];
 }
 
 /** Whether `pkg` was built from the same source as the binary package `name`, which need not be installed. */

@@ -109,6 +109,11 @@ const WORDINGS: Readonly<Record<FindingKind, Wording>> = {
     evidence: ({ name }) => `The package manager knows no package called ${name}.`,
     next: 'Correct the name in fixedIn.',
   },
+  'other-source': {
+    evidence: ({ name }) =>
+      `The host has the same program from the source ${name}, which the fix does not list.`,
+    next: 'Add that name to fixedIn, with its fixed version.',
+  },
   'incomplete-version': {
     evidence: ({ name, other, required }) =>
       `The installed ${name} is ${other}, and the configured version ${required} has another epoch or lacks the release.`,

@@ -11,6 +11,7 @@ import {
 } from '../../tables/fix-verdict.ts';
 import type { JudgedHost } from '../package-managers/host-packages.ts';
 import { virtualisationRole } from '../package-managers/package-roles.ts';
+import { listUncoveredSources } from './advisory-packages.ts';
 import { judgeKernel, judgePackage } from './judge-package.ts';
 
 export function judgeFix(fix: RequiredFix, host: JudgedHost): FixVerdict {
@@ -68,10 +69,18 @@ function judgePackages(fix: RequiredFix, host: JudgedHost): FixFinding[] {
     const required = listedForSystem.filter(([name]) => systemOf(name) === hostOrImage);
     const isImageUnlisted = system !== host.system && required.length === 0;
     if (listedForSystem.length === 0 || isImageUnlisted) return unlistedSystemFinding(system);
-    return required.map(([name, listed]) =>
+    const findings = required.map(([name, listed]) =>
       name === KERNEL
         ? judgeKernel({ manager, listed }, host)
         : judgePackage(name, { manager, listed }, host),
     );
+    const uncovered = listUncoveredSources(
+      required.map(([name]) => name),
+      host,
+    );
+    return [
+      ...findings,
+      ...uncovered.map((source): FixFinding => ({ kind: 'other-source', package: source })),
+    ];
   });
 }

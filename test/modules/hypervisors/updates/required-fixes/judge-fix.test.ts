@@ -342,3 +342,26 @@ it.each([
 
   expect(error?.issues.map((issue) => issue.path)).toEqual([['CVE-1', ...path]]);
 });
+
+describe('a host whose QEMU was built from a second source', () => {
+  const HWE = { ...qemu(QEMU), name: 'qemu-system-x86-hwe', source: 'qemu-hwe' };
+  const TOOLS = { ...qemu(QEMU), name: 'qemu-utils' };
+  const LIBVIRT = { ...qemu(QEMU), name: 'libvirt0', source: 'libvirt' };
+
+  it.each([
+    { names: ['qemu-system-x86'], installed: [HWE], state: 'unknown' },
+    { names: ['qemu'], installed: [HWE, TOOLS], state: 'unknown' },
+    { names: ['qemu-hwe'], installed: [qemu(QEMU)], state: 'unknown' },
+    { names: ['qemu-system-x86', 'qemu-hwe'], installed: [HWE], state: 'fixed' },
+    { names: ['libvirt-python'], installed: [HWE, LIBVIRT], state: 'not-affected' },
+  ])('is $state under a fix for $names', ({ names, installed, state }) => {
+    const offered = Object.fromEntries(names.map((name) => [name, [QEMU]]));
+    const host = { ...HOST, asked: names, installed, repositories: { ...FRESH, offered } };
+
+    const verdict = judgeFix(requiring(Object.fromEntries(names.map((name) => [name, QEMU]))), host);
+
+    expect(verdict.state).toBe(state);
+    if (state === 'unknown')
+      expect(verdict.findings[0]).toEqual({ kind: 'other-source', package: installed[0]!.source });
+  });
+});

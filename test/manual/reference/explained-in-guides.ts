@@ -44,7 +44,10 @@ export const EXPLAINED_IN_GUIDES: readonly (readonly [start: string, guide: stri
   ['Treat the findings as urgent', 'jobs/patch-compliance.md#when-owners-get-mail'],
   ['Limits for detecting a faulty patch feed', 'guides/patch-feeds.md#lists-that-are-not-trusted'],
   ['Path of the channel file', 'jobs/watch-announcements.md#follow-the-list'],
-  ['How many servers are migrated off one', 'guides/control-reboots.md#patch-several-hypervisors-in-parallel'],
+  [
+    'How many servers are migrated off one',
+    'guides/control-reboots.md#patch-several-hypervisors-in-parallel',
+  ],
   ['The OSISM manager host', 'guides/credentials.md#ssh-to-other-machines'],
   ['Set to false to match findings for which', 'guides/patch-feeds.md#scanner-exports'],
 ];

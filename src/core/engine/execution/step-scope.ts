@@ -11,7 +11,7 @@ import type { Lease } from './lease.ts';
 import { openComputeThread } from './worker-thread.ts';
 
 /** The configuration no longer lets a run make changes. It cannot change under an owner, because a reload hands runs over. */
-export interface Disarming {
+interface Disarming {
   readonly why: string;
   /** See `Job.holdsIfDisarmed`. */
   readonly holds: boolean;

@@ -65,12 +65,12 @@ it.each<[string, Partial<DataReadings>, Partial<DataQuestion>, string[]]>([
   expect(found.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-it('finds no data exactly if there is no server, no domain, and no service that is not kept', () => {
+it('finds no data exactly if there is no server, no domain, and no service that is not kept', async () => {
   const statuses = fc.array(fc.constantFrom('ACTIVE', 'SHUTOFF', 'SHELVED', 'ERROR', 'UNKNOWN'), {
     maxLength: 2,
   });
   const some = fc.subarray([...SERVICE_PROCESSES]);
-  fc.assert(
+  await fc.assert(
     fc.property(statuses, fc.subarray(['d', 'e']), some, some, (states, names, services, keeps) => {
       const servers = states.map((status, i) => server(`s${i}`, status));
       const found = findData({ ...NOTHING, ...nova({ servers }), ...domains(...names), services }, { keeps });

@@ -57,7 +57,7 @@ async function open(stepOptions: Record<string, Json> = {}) {
   return {
     ...scene,
     hv01,
-    server: server!,
+    server,
     run,
     drain: (options: Record<string, Json>, acting = true) =>
       run('drain-hypervisor', { hypervisor: 'hv01', reason: 'disk swap', ...options }, acting),
@@ -67,7 +67,7 @@ async function open(stepOptions: Record<string, Json> = {}) {
     },
     /** Nova lists the server on hv02, and its stopped domain is on hv01. */
     misplace(this: void): void {
-      const elsewhere = guestsOn(world, 'hv02')[0]!;
+      const elsewhere = guestsOn(world, 'hv02')[0];
       setRunning(elsewhere, false);
       world.run(elsewhere, { host: hv01.host, running: false });
     },

@@ -23,7 +23,8 @@ const OLD_KERNEL = '6.1.0-18-amd64';
 /** Returns what the command prints. */
 async function claim(site: Site, hypervisor: string, until = '7d'): Promise<string> {
   const [input, context] = [{ hypervisor, until, reason: 'Bad memory' }, site.asOperator()];
-  return CLAIM_HYPERVISOR.print(await CLAIM_HYPERVISOR.run(input, context), context, input).join(' ');
+  const printed = CLAIM_HYPERVISOR.print(await CLAIM_HYPERVISOR.run(input, context), context, input);
+  return printed.filter((part) => typeof part === 'string').join(' ');
 }
 
 async function unclaim(site: Site, hypervisor: string): Promise<void> {

@@ -5,7 +5,8 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { type ListRequest, type OwnerList, serversBehindLink } from '../../openstack/owners/owner-list.ts';
 import { readLists } from '../notices/clients/read-lists.ts';
-import { describeList } from '../notices/mails/describe-list.ts';
+import { describeList, describeRestartEffects } from '../notices/mails/describe-list.ts';
+import { mentionOtherWork, summarizeList } from '../notices/mails/summarize-list.ts';
 import { parseSite } from '../options/site.ts';
 
 export default async function readOwnerList(
@@ -14,17 +15,23 @@ export default async function readOwnerList(
   { now, zone, config, mail }: Present & Partial<ListRequest>,
 ): Promise<OwnerList> {
   const mayShow = mail ? serversBehindLink(mail.question) : () => true;
-  const isForThisOwner = (email: string, id: string): boolean =>
-    mailKey(email) === mailKey(address) && mayShow(id);
-  const list = await readLists(engine, isForThisOwner, now, parseSite(config, zone));
-  const openRestarts = list.flatMap(({ entry, openRestart }) =>
-    openRestart ? [[entry.server.id, openRestart] as const] : [],
+  const isHers = (email: string): boolean => mailKey(email) === mailKey(address);
+  const list = await readLists(engine, isHers, now, parseSite(config, zone));
+  const { shown = [], hidden = [] } = Object.groupBy(list, ({ entry }) =>
+    mayShow(entry.server.id) ? 'shown' : 'hidden',
   );
+  const [entries, others] = [shown.map(({ entry }) => entry), hidden.map(({ entry }) => entry)];
+  const openRestarts = shown.flatMap(({ entry, findChoice }) => {
+    const choice = findChoice?.();
+    return choice ? [[entry.server.id, choice] as const] : [];
+  });
   return {
-    sections: describeList(
-      list.map(({ entry }) => entry),
-      zone,
-    ),
+    summary: [...summarizeList(entries, zone), ...mentionOtherWork(others, zone)],
+    sections: describeList(entries, zone),
+    effects: describeRestartEffects(entries),
     openRestarts: new Map(openRestarts),
+    outages: new Map(
+      entries.flatMap((entry) => (entry.kind === 'outage' ? [[entry.server.id, entry.from]] : [])),
+    ),
   };
 }

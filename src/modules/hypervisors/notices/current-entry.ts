@@ -1,7 +1,7 @@
 /** Works out what an owner's page says about a server now, from the notice that she got and what has happened since. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { RepliesOf } from '../../openstack/owners/replies.ts';
+import type { OwnerReply, RepliesOf } from '../../openstack/owners/replies.ts';
 import type { ListEntry, OutcomeEntry } from '../names/list-entry.ts';
 import type { OwnerNews, ServerNotice } from '../tables/owner-notices.ts';
 import type { ServerMove } from '../tables/servers.ts';
@@ -60,13 +60,21 @@ function describeInterruption(move: ServerMove): OutcomeEntry {
     : { kind: 'running-again', downFrom, downUntil, isUnconfirmed: move.hasBooted ? undefined : true };
 }
 
-export function findChosenTime(
+export function findChosenReply(
   { server }: ListEntry,
   email: string | null,
   repliesOf: RepliesOf,
-): EpochMs | undefined {
+): OwnerReply | undefined {
   if (email === null) return undefined;
-  return repliesOf(server.id, { email }).find(({ topic, time }) => topic === 'reboot' && time)?.time;
+  return repliesOf(server.id, { email }).find(({ topic, time }) => topic === 'reboot' && time);
+}
+
+export function findChosenTime(
+  entry: ListEntry,
+  email: string | null,
+  repliesOf: RepliesOf,
+): EpochMs | undefined {
+  return findChosenReply(entry, email, repliesOf)?.time;
 }
 
 /** Moves an announced restart to the time that its owner has chosen. A time after the announced nights needs a new notice. */

@@ -27,7 +27,7 @@ export function closureWatch({ config, clientsOf, engine }: BackgroundContext): 
     const view = await readFleetView(engineSource(engine(), new Date(now)), site, now);
     const entries = await readLists(engine(), () => true, now, site);
     const announced = new Set(
-      entries.flatMap(({ entry, openRestart }) => (openRestart ? entry.server.id : [])),
+      entries.flatMap(({ entry, isOpenRestart }) => (isOpenRestart ? entry.server.id : [])),
     );
 
     async function isCalledOff(name: string): Promise<boolean> {

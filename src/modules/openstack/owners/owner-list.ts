@@ -4,7 +4,7 @@ import type { RecordOf } from '../../../common/record-type.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
-import type { LinkedMail, MailQuestion } from './linked-mail.ts';
+import type { AskedServer, LinkedMail, MailQuestion } from './linked-mail.ts';
 
 const ListSectionSchema = z.strictObject({
   /** Such as `restart`, `request` or `running-again`. */
@@ -48,11 +48,12 @@ export type ListMailData = RecordOf<typeof ListMailSchema>;
 /** Servers that are in the same state, and have the same things to do. */
 export interface FindingSection extends ListSection {
   readonly problems: readonly string[];
+  /** What she has to do. `words` has no final punctuation, and `command` may be empty. */
+  readonly steps: readonly { readonly words: string; readonly command: string }[];
 }
 
 /** The present state of an owner's findings. */
 export interface FindingList {
-  readonly summary: string;
   readonly sections: readonly FindingSection[];
   /** The ids of the mail's servers that are still hers, and still have a finding that it was about. */
   readonly stillAsked: ReadonlySet<string>;
@@ -60,12 +61,26 @@ export interface FindingList {
   readonly exemptUntil: ReadonlyMap<string, EpochMs>;
 }
 
+/** A restart that its owner can still reply to. */
+export interface OpenRestart {
+  /** The starts of the nights that she can choose. The first is the earliest possible time, and may have passed. */
+  readonly nights: readonly EpochMs[];
+  /** The terms of the latest notice. Absent if the restart needs her consent. */
+  readonly announced?: Required<Pick<AskedServer, 'restartAt' | 'deadline'>> | undefined;
+}
+
 export interface OwnerList {
+  /** Sentences for the first line of her page. They also mention what the link may not show. */
+  readonly summary: readonly string[];
   /** Only behind the link of a patch notice. */
   readonly findings?: FindingList | undefined;
   readonly sections: readonly ListSection[];
-  /** By server id: the announced time of each restart that its owner can still reply to. */
-  readonly openRestarts: ReadonlyMap<string, string>;
+  /** What a restart or a shutdown means, if one is announced. */
+  readonly effects?: string | undefined;
+  /** By server id. */
+  readonly openRestarts: ReadonlyMap<string, OpenRestart>;
+  /** By server id: when an outage begins, which no answer can put off. */
+  readonly outages: ReadonlyMap<string, EpochMs>;
 }
 
 export interface ListRequest {

@@ -96,6 +96,11 @@ export function newestFirst(a: OwnerReply, b: OwnerReply): number {
   return b.at - a.at;
 }
 
+/** When the reply was given or decided on. */
+export function changedAt({ at, decision }: OwnerReply): EpochMs {
+  return decision?.at ?? at;
+}
+
 /** One of the replies says "not my server". */
 export function isDisowned(replies: readonly OwnerReply[]): boolean {
   return replies.some(({ answer }) => answer === 'not-mine');

@@ -4,11 +4,12 @@ import { formatDay, formatInstant } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
+import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { type LocalNow, parseDeadline } from '../../../common/time/parse-deadline.ts';
 import type { AskedServer, LinkedMail, MailQuestion } from './linked-mail.ts';
 import { ANSWERS, isFrom, newestFirst, type OwnerAnswer, type OwnerReply, replyId } from './replies.ts';
 
-const MAX_DAYS_AHEAD = 90;
+export const MAX_DAYS_AHEAD = 90;
 /** A browser offers the current minute, and filling in the rest of the form takes a while. */
 const JUST_NOW_MS = 15 * 60_000;
 export const MAX_COMMENT_LENGTH = 500;
@@ -19,8 +20,10 @@ export type QuestionMail = LinkedMail & { readonly id: string; readonly question
 export interface ReplySlot {
   readonly id: string;
   readonly server: AskedServer;
-  /** Given by the link of this mail or of a later one. */
+  /** Given by the link of this mail or of a later one, unless it still decides the date of an announced restart. */
   readonly reply: OwnerReply | undefined;
+  /** For a restart: see `OpenRestart`. */
+  readonly nights?: readonly EpochMs[] | undefined;
 }
 
 /** The fields as a browser sends them. */
@@ -36,16 +39,35 @@ export interface ReplyForm {
 type FormFault = { readonly fault: string };
 
 export function slotsOf({ id, to, at, question }: QuestionMail, replies: Iterable<OwnerReply>): ReplySlot[] {
-  const later = [...replies].filter(
-    (reply) => isFrom(reply, to) && reply.topic === question.topic && reply.askedAt >= Date.parse(at),
-  );
-  const sorted = later.toSorted((a, b) => newestFirst(a, b) || compareText(b.id, a.id));
+  const writtenAt = Date.parse(at);
+  const hers = [...replies].filter((reply) => isFrom(reply, to) && reply.topic === question.topic);
+  const sorted = hers.toSorted((a, b) => newestFirst(a, b) || compareText(b.id, a.id));
+  const belongsToMail = (reply: OwnerReply, { restartAt }: AskedServer): boolean =>
+    reply.askedAt >= writtenAt ||
+    (restartAt !== undefined && reply.decision?.verdict !== 'declined' && (reply.time ?? 0) >= writtenAt);
   const byServer = Map.groupBy(sorted, ({ server }) => server.id);
   return question.servers.map((server, i) => ({
     id: replyId(id, i),
     server,
-    reply: byServer.get(server.id)?.[0],
+    reply: byServer.get(server.id)?.find((reply) => belongsToMail(reply, server)),
   }));
+}
+
+/** The value of a night in the form. */
+export function nightValue(at: EpochMs): string {
+  return `${toIso(at).slice(0, 'yyyy-mm-ddThh:mm'.length)}Z`;
+}
+
+/** The time from which she has allowed a stop, if that is still to come. */
+export function savedStart({ reply }: ReplySlot, now: EpochMs): EpochMs | undefined {
+  const isChosen = reply?.answer === 'may-stop' && reply.decision?.verdict !== 'declined';
+  return isChosen && reply.time !== undefined && reply.time > now ? reply.time : undefined;
+}
+
+/** The night that the form shows as chosen. */
+export function presentNight(slot: ReplySlot, now: EpochMs): EpochMs | undefined {
+  const earliest = slot.nights?.[0];
+  return earliest === undefined ? undefined : Math.max(earliest, savedStart(slot, now) ?? earliest);
 }
 
 /** A reply for each chosen slot, or what the owner has to correct. `open`: the slots that can be answered. */
@@ -66,22 +88,33 @@ export function readReplyForm(
   const comment = plainName(form.comment, MAX_COMMENT_LENGTH);
   if (comment.length > MAX_COMMENT_LENGTH)
     return { fault: `Shorten your comment to ${MAX_COMMENT_LENGTH} characters.` };
-  const time = timeOf(answer, form, local);
-  if (time !== undefined && 'fault' in time) return time;
-  const replies = chosen.map(
-    ({ id, server }): OwnerReply => ({
-      id,
-      at: local.now.getTime(),
+  const now = local.now.getTime();
+  const replies: OwnerReply[] = [];
+  for (const slot of chosen) {
+    const time =
+      answer === 'may-stop' && keepsNight(form, slot, now)
+        ? new Date(savedStart(slot, now) ?? now)
+        : timeOf(answer, form, local);
+    if (time !== undefined && 'fault' in time) return time;
+    replies.push({
+      id: slot.id,
+      at: now,
       from: mail.to,
       askedAt: Date.parse(mail.at),
       topic,
-      server,
+      server: slot.server,
       answer,
       ...(time && { time: time.getTime() }),
       comment,
-    }),
-  );
+    });
+  }
   return replies.map((reply) => deadlineFault(reply, local.zone)).find(Boolean) ?? replies;
+}
+
+/** An answer that names no other night, such as one that only adds a comment, leaves the date as it is. */
+function keepsNight({ from }: ReplyForm, slot: ReplySlot, now: EpochMs): boolean {
+  const night = presentNight(slot, now);
+  return night !== undefined && (from.trim() === '' || from === nightValue(night));
 }
 
 /** Consent without a time, or with one that has only just passed, applies from now. */

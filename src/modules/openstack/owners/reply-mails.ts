@@ -113,7 +113,7 @@ export function formatDecision(
   if (answer === 'fixed')
     return `We agree that our check is wrong, and will not ask you about this for now.${note}`;
   const when = formatInstant(time, zone);
-  if (topic === 'reboot') return `We agree, and will not restart it before ${when}.${note}`;
+  if (topic === 'reboot') return `We agree, and will not restart it for updates before ${when}.${note}`;
   if (answer !== 'more-time') return `We agree, and may stop it from ${when}. Please save your work.${note}`;
   return `We agree. You have until ${when} to fix the problems in our notice of ${formatDay(askedAt, zone)}.${note}`;
 }

@@ -1,4 +1,4 @@
-/** Reads the present findings of one owner, for the page behind the link of a patch notice. */
+/** Reads the present findings of one owner, for her page. Only the link of a patch notice shows them. */
 import type { Engine } from '../../../core/engine/engine.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
@@ -12,9 +12,10 @@ import { noticeClock } from '../notices/notice-clock.ts';
 import { afterDelivery } from '../notices/notice-delivery.ts';
 import { noticeFindingFor } from '../notices/notice-draft.ts';
 import { findNoticeTimes, NO_ROW, type NoticeRow } from '../notices/notice-log.ts';
+import { describeMeasures } from '../notices/patch-notice-view.ts';
 import { exemptionOf } from '../policy/exempting.ts';
-import { PolicySchema } from '../policy/policy.ts';
-import { describeFindingList, type ServerOnPage } from '../reports/finding-list.ts';
+import { type Policy, PolicySchema } from '../policy/policy.ts';
+import { describeFindingList, mentionRequests, type ServerOnPage } from '../reports/finding-list.ts';
 import type { OwnedServer } from '../reports/owner-status.ts';
 import { rowEvaluator } from '../reports/server-status.ts';
 import {
@@ -26,7 +27,7 @@ import {
   PATCH_SERVERS,
 } from '../tables.ts';
 
-const NO_MAINTENANCE: OwnerList = { sections: [], openRestarts: new Map() };
+const NO_MAINTENANCE = { sections: [], openRestarts: new Map(), outages: new Map() };
 
 export default async function readOwnerList(
   { control }: Engine,
@@ -34,24 +35,26 @@ export default async function readOwnerList(
   request: ListRequest,
 ): Promise<OwnerList> {
   const { question } = request.mail;
-  if (question.topic !== 'patch') return NO_MAINTENANCE;
   const status = await control.row(PATCH_OWNERS, mailKey(address));
   const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
+  const owned = (status?.servers ?? []).filter(({ id }) => !isDisowned(repliesOf(id, status)));
+  const config = request.config as PolicySettings | undefined;
+  const policy = PolicySchema.parse(config?.jobs['patch-compliance']?.options.policy ?? {});
+  const servers = await readFindings(control, address, owned, { ...request, policy });
+  if (question.topic !== 'patch') return { ...NO_MAINTENANCE, summary: mentionRequests(servers, request) };
   const mayShow = serversBehindLink(question);
-  const owned = (status?.servers ?? []).filter(({ id }) => mayShow(id) && !isDisowned(repliesOf(id, status)));
-  const servers = await readFindings(control, address, owned, request);
-  return { ...NO_MAINTENANCE, findings: describeFindingList(servers, request) };
+  const { shown = [], hidden = [] } = Object.groupBy(servers, ({ id }) => (mayShow(id) ? 'shown' : 'hidden'));
+  const { summary, ...findings } = describeFindingList(shown, request, describeMeasures(policy.escalation));
+  return { ...NO_MAINTENANCE, findings, summary: [...summary, ...mentionRequests(hidden, request)] };
 }
 
 async function readFindings(
   control: RunControl,
   address: string,
   owned: readonly OwnedServer[],
-  request: ListRequest,
+  request: ListRequest & { readonly policy: Policy },
 ): Promise<ServerOnPage[]> {
-  const [now, { zone }] = [new Date(request.now), request];
-  const config = request.config as PolicySettings | undefined;
-  const policy = PolicySchema.parse(config?.jobs['patch-compliance']?.options.policy ?? {});
+  const [now, { zone, policy }] = [new Date(request.now), request];
   const exemptions = [...(await control.rows(EXEMPTIONS)).values()].map(exemptionOf);
   const evaluate = rowEvaluator({ policy, exemptions, zone, now });
   const clock = noticeClock(policy, zone, now);
@@ -61,8 +64,9 @@ async function readFindings(
       const history = (await control.row(PATCH_CASES, server.id)) ?? { cases: [] };
       const findings = evaluate(history, server).map((finding, index) => {
         const extended = withTimeToAct(finding, { row, server: server.id }, clock);
-        const { askedBy } = noticeFindingFor(extended, findNoticeTimes(row, server.id, finding), clock);
-        return { ...finding, askedBy, isGone: isGone(history.cases[index]!) };
+        const told = findNoticeTimes(row, server.id, finding);
+        const { askedBy } = noticeFindingFor(extended, told, clock);
+        return { ...finding, askedBy, isNotified: told !== undefined, isGone: isGone(history.cases[index]!) };
       });
       return { ...(await control.row(PATCH_SERVERS, server.id)), ...server, findings };
     }),

@@ -1,16 +1,16 @@
 /** What the owner of a server has to do about a finding, with commands for its operating system. */
 
 import { type FindingKind, UNSUPPORTED_OS } from '../policy/policy.ts';
-import type { Finding } from '../polls/patch-feed.ts';
+import type { Finding, ReportedHost } from '../polls/patch-feed.ts';
 import { packageToUpdate } from './kernel-packages.ts';
 
-export interface Remedy {
+export type Remedy = {
   readonly kind: 'update' | 'reboot' | 'report';
   /** An instruction without its final punctuation. */
   readonly words: string;
   /** Command to run on the server; empty if there is no general one. */
   readonly command: string;
-}
+};
 
 type Problem = Partial<Finding> & { readonly kind: FindingKind };
 
@@ -46,6 +46,20 @@ const OLD_KERNELS =
   'After the reboot, remove the old kernels, because our check may report them although they are not running. Keep the one that "uname -r" shows';
 const SCANNER_LOGIN =
   'Our scanner could not log in to the server. Check that the scanner account still exists and can log in';
+
+/** For the findings of one server, as a poll has shown them. */
+export function remediesForShown(
+  findings: readonly { readonly kind: FindingKind; readonly shown?: Finding }[],
+  report: Pick<ReportedHost, 'os' | 'kernel' | 'scanFailed'> | undefined,
+  reporter?: string,
+): Remedy[] {
+  return remediesFor(
+    findings.flatMap(({ kind, shown }) =>
+      [shown, ...(shown?.elsewhere ?? [])].map((one) => ({ ...one, kind })),
+    ),
+    { os: report?.os, kernel: report?.kernel, reporter, scanFailed: report?.scanFailed },
+  );
+}
 
 /** `os`: as the machine reports it, such as `Rocky Linux 9.3`. `reporter`: the program that sends its reports. */
 export function remediesFor(

@@ -12,7 +12,7 @@ import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import type { MailQuestion, ProblemList } from '../../openstack/owners/linked-mail.ts';
 import { type EvaluatedFinding, isUrgent } from '../findings/finding-history.ts';
-import { remediesFor } from '../findings/remedy.ts';
+import { remediesForShown } from '../findings/remedy.ts';
 import {
   byNewestUrgent,
   describeTask,
@@ -62,6 +62,14 @@ export interface NoticeContext {
   readonly projects?: Readonly<Record<string, string>>;
 }
 
+/** What the site may do to a server that is not fixed in time. */
+export function describeMeasures(escalation: readonly EscalationStep[]): string[] {
+  return Array.from(
+    new Set(escalation.flatMap(({ propose = [] }) => propose)),
+    (measure) => MEASURES[measure],
+  );
+}
+
 /** Returns a function that converts notices decided from `round`. */
 export function noticeData(
   round: NoticeRound,
@@ -69,8 +77,7 @@ export function noticeData(
 ): (notice: PatchNotice) => PatchNoticeData {
   const clock = noticeClock(round.policy, round.zone, round.now);
   const projectOf = (id: string) => plainName((Object.hasOwn(projects, id) ? projects[id] : undefined) ?? '');
-  const proposed = new Set(round.policy.escalation.flatMap(({ propose = [] }) => propose));
-  const measures = [...proposed].map((measure) => MEASURES[measure]);
+  const measures = describeMeasures(round.policy.escalation);
   const polledAt = instantOrEmpty(askedAt) || clock.at;
   // Equal findings of many servers share one object, and so do their facts.
   const factsOf = memoize(findingFacts);
@@ -148,12 +155,7 @@ export function noticeData(
     const furtherTasks = tasks.slice(MAX_FULL_TASKS);
     const sooner = new Set(open.filter(hasEarlierDeadline).map(({ finding }) => finding));
     const replies = ofOther ? [] : findings.map((finding) => replyTo(finding, listed));
-    const remedies = remediesFor(
-      findings.flatMap(({ kind, shown }) =>
-        [shown, ...(shown?.elsewhere ?? [])].map((one) => ({ ...one, kind })),
-      ),
-      { os: report?.os, kernel: report?.kernel, reporter, scanFailed: report?.scanFailed },
-    );
+    const remedies = remediesForShown(findings, report, reporter);
     return {
       id: plainName(server.id),
       name: plainName(server.name),
@@ -226,8 +228,10 @@ function listProblems(servers: readonly NoticeServer[]): ProblemList {
   const tasksOf = cachedTasks();
   const entries = new Map<string, { index: number; text: string; ids: string[] }>();
   const indexOf = memoize((task: Task) => {
-    const { text, solution } = taskFacts(task);
-    const whole = solution === '' ? text : `${text} The scanner advises: ${solution}`;
+    const { text, solution, url } = taskFacts(task);
+    const whole = [text, solution && `The scanner advises: ${solution}`, url && `Details: ${url}`]
+      .filter(Boolean)
+      .join(' ');
     const ids = task.findings.map(({ id }) => id);
     const key = `${ids.join()} ${whole}`;
     if (!entries.has(key)) entries.set(key, { index: entries.size, text: whole, ids });

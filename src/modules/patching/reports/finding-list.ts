@@ -1,9 +1,14 @@
 /** Words the findings on an owner's page: what is open on each of her servers, and what is done. */
-import { formatCount, formatInstant, formatList } from '../../../common/format.ts';
+import { formatCount, formatDay, formatInstant, formatList } from '../../../common/format.ts';
 import { byName, plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { MailQuestion } from '../../openstack/owners/linked-mail.ts';
-import type { FindingList, FindingSection, ListRequest } from '../../openstack/owners/owner-list.ts';
+import type {
+  FindingList,
+  FindingSection,
+  ListRequest,
+  OwnerList,
+} from '../../openstack/owners/owner-list.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import type { RecordedServer } from '../findings/finding-records.ts';
 import { describeTask, groupIntoTasks, nameOrQuote } from '../findings/tasks.ts';
@@ -14,11 +19,14 @@ import { latestTime } from './report-times.ts';
 interface FindingOnPage extends EvaluatedFinding {
   /** The owner's deadline. */
   readonly askedBy: string;
+  readonly isNotified: boolean;
   /** No feed shows it any more, whether or not it has been closed yet. */
   readonly isGone: boolean;
 }
 
-export interface ServerOnPage extends OwnedServer, Pick<RecordedServer, 'addresses' | 'projectName'> {
+export interface ServerOnPage
+  extends OwnedServer,
+    Pick<RecordedServer, 'addresses' | 'projectName' | 'exposure' | 'exposureDetail'> {
   readonly findings: readonly FindingOnPage[];
 }
 
@@ -30,8 +38,16 @@ const ENDINGS = {
   unconfirmed: 'Not found by our latest check',
 };
 
-export function describeFindingList(servers: readonly ServerOnPage[], request: ListRequest): FindingList {
-  const { mail, zone } = request;
+const TRIAGE =
+  'Please also look for signs of a break-in: logins that you do not recognize (on Linux, run "last"), unknown programs ("ps aux"), and unknown keys in ~/.ssh/authorized_keys. If you find any, change nothing and tell us at once';
+
+/** `measures`: what the site may do to a server that is not fixed in time. */
+export function describeFindingList(
+  servers: readonly ServerOnPage[],
+  request: ListRequest,
+  measures: readonly string[],
+): FindingList & Pick<OwnerList, 'summary'> {
+  const { mail } = request;
   const sorted = servers.toSorted((a, b) => byName(a.name, b.name));
   const { open = [], done = [] } = Object.groupBy(sorted, (server) =>
     openOn(server).length > 0 ? 'open' : 'done',
@@ -46,37 +62,60 @@ export function describeFindingList(servers: readonly ServerOnPage[], request: L
   });
   const former = mail.question.servers.filter(({ id }) => !byId.has(id));
   const sections = [
-    ...openSections(open, request),
+    ...openSections(open, request, measures),
     {
       kind: 'done',
       heading: `Nothing is left to do on ${formatCount(done.length, 'server')}`,
       problems: [],
-      servers: done.map((server) => describeServer(server, zone)),
+      steps: [],
+      servers: done.map((server) => describeServer(server, request)),
       text: '',
     },
     {
       kind: 'former',
       heading: `We are no longer asking you about ${formatCount(former.length, 'server')} of that mail`,
       problems: [],
+      steps: [],
       servers: former.map(({ id, name }) => ({ id, name, details: '', text: '', commands: [] })),
       text: '',
     },
   ].filter((section) => section.servers.length > 0);
   return {
-    summary: sections.length === 0 ? '' : summarize(open.length, stillAsked.length),
+    summary: summarize(open, stillAsked.length, request),
     sections,
     stillAsked: new Set(stillAsked.map(({ id }) => id)),
     exemptUntil: new Map(stillAsked.map(({ id, exemptUntil }) => [id, exemptUntil])),
   };
 }
 
-function summarize(open: number, answerable: number): string {
-  if (open === 0) return 'None of these servers needs your attention.';
+function summarize(open: readonly ServerOnPage[], answerable: number, request: ListRequest): string[] {
+  if (open.length === 0) return [];
+  const needs = `${formatCount(open.length, 'server needs', 'servers need')} your attention.`;
   const newer =
-    open > answerable
-      ? ' To answer about a problem that is newer than this mail, use the link in our next or latest notice.'
-      : '';
-  return `${formatCount(open, 'server needs', 'servers need')} your attention.${newer}`;
+    'To answer about a problem that is newer than this mail, use the link in our next or latest notice.';
+  return [
+    needs,
+    describeDeadline(open.flatMap(openOn), request),
+    ...(open.length > answerable ? [newer] : []),
+  ];
+}
+
+/** For the servers whose findings a link may not show. It names neither, and repeats only what her notices have asked. */
+export function mentionRequests(hidden: readonly ServerOnPage[], request: ListRequest): string[] {
+  const asked = hidden.flatMap(openOn).filter(({ isNotified }) => isNotified);
+  if (asked.length === 0) return [];
+  const servers = request.mail.question.topic === 'patch' ? 'other servers' : 'your servers';
+  return [
+    `We have also asked you to fix security problems on ${servers}.`,
+    describeDeadline(asked, request),
+    'Our mail about them has the details.',
+  ];
+}
+
+function describeDeadline(findings: readonly FindingOnPage[], { now, zone }: ListRequest): string {
+  const deadlines = new Set(findings.map(({ askedBy }) => askedBy));
+  const first = Date.parse([...deadlines].toSorted()[0]!);
+  return `The ${deadlines.size > 1 ? 'first ' : ''}deadline ${first > now ? 'is' : 'was'} ${formatInstant(first, zone)}.`;
 }
 
 function openOn(server: ServerOnPage | undefined): FindingOnPage[] {
@@ -84,19 +123,27 @@ function openOn(server: ServerOnPage | undefined): FindingOnPage[] {
 }
 
 /** Servers with the same problems and deadline share a section. The earliest deadline comes first. */
-function openSections(servers: readonly ServerOnPage[], { mail, now, zone }: ListRequest): FindingSection[] {
+function openSections(
+  servers: readonly ServerOnPage[],
+  request: ListRequest,
+  measures: readonly string[],
+): FindingSection[] {
+  const { mail, now, zone } = request;
   const entries = servers
     .map((server) => ({
       server,
       problems: describeProblems(server, mail.question),
+      steps: listSteps(server),
       deadline: openOn(server)
         .map(({ askedBy }) => askedBy)
         .toSorted()[0]!,
     }))
     .toSorted((a, b) => compareText(a.deadline, b.deadline));
-  const groups = Map.groupBy(entries, ({ deadline, problems }) => JSON.stringify([deadline, problems]));
+  const groups = Map.groupBy(entries, ({ deadline, problems, steps }) =>
+    JSON.stringify([deadline, problems, steps]),
+  );
   return Array.from(groups.values(), (alike) => {
-    const { deadline, problems } = alike[0]!;
+    const { deadline, problems, steps } = alike[0]!;
     const [count, time] = [formatCount(alike.length, 'server'), formatInstant(new Date(deadline), zone)];
     return {
       kind: 'open',
@@ -105,10 +152,16 @@ function openSections(servers: readonly ServerOnPage[], { mail, now, zone }: Lis
           ? `Please fix ${count} by ${time}`
           : `The deadline for ${count} was ${time}`,
       problems,
-      servers: alike.map(({ server }) => describeServer(server, zone)),
-      text: '',
+      steps,
+      servers: alike.map(({ server }) => describeServer(server, request)),
+      text: measures.length === 0 ? '' : `If a server is not fixed in time, we may ${measures.join(' or ')}.`,
     };
   });
+}
+
+function listSteps(server: ServerOnPage): FindingSection['steps'] {
+  const needsTriage = openOn(server).some(({ rule }) => rule?.triage === true);
+  return [...(server.remedies ?? []), ...(needsTriage ? [{ words: TRIAGE, command: '' }] : [])];
 }
 
 /** Only the mail knows packages and versions, so its words are used while all of their findings are open. */
@@ -127,9 +180,10 @@ function describeProblems(server: ServerOnPage, { problems }: MailQuestion): str
   return [...new Set([...stillTrue.map(({ text }) => text), ...others])];
 }
 
-function describeServer(server: ServerOnPage, zone: string): FindingSection['servers'][number] {
-  const { id, name, addresses, projectName, findings } = server;
-  const report = describeLastReport(server, zone);
+function describeServer(server: ServerOnPage, request: ListRequest): FindingSection['servers'][number] {
+  const { id, name, addresses, projectName, findings, exposure, exposureDetail } = server;
+  const report = describeLastReport(server, request);
+  const reach = exposure === 'exposed' && openOn(server).length > 0 ? [`It is ${exposureDetail}.`] : [];
   const byEnding = Map.groupBy(
     findings.filter(({ isGone }) => isGone),
     ({ outcome }) => ENDINGS[outcome ?? 'unconfirmed'],
@@ -138,10 +192,14 @@ function describeServer(server: ServerOnPage, zone: string): FindingSection['ser
   return {
     id,
     name: plainName(name),
-    details: [addresses?.[0], projectName && `project ${plainName(projectName)}`, report]
+    details: [
+      addresses?.[0] ?? `ID ${plainName(id)}`,
+      projectName && `project ${plainName(projectName)}`,
+      report,
+    ]
       .filter(Boolean)
       .join(', '),
-    text: [...describeExemptions(server, zone), ...ended].join(' '),
+    text: [...reach, ...describeExemptions(server, request.zone), ...ended].join(' '),
     commands: [],
   };
 }
@@ -161,12 +219,13 @@ function nameFindings(findings: readonly FindingOnPage[]): string {
   );
 }
 
-/** A feed such as Pakiti says nothing more about a server once it is patched. */
-function describeLastReport({ reportedAt = '', findings }: ServerOnPage, zone: string): string {
+/** Some feeds give no time of a report, and one such as Pakiti says nothing more about a server once it is patched. */
+function describeLastReport(server: ServerOnPage, { mail, zone }: ListRequest): string | undefined {
+  const { reportedAt = '', findings } = server;
   if (!Number.isNaN(Date.parse(reportedAt)))
     return `last report ${formatInstant(new Date(reportedAt), zone)}`;
   const closedAt = latestTime(findings.map(({ resolvedAt }) => resolvedAt));
-  return closedAt === undefined
-    ? 'time of the last report unknown'
-    : `checked ${formatInstant(new Date(closedAt), zone)}`;
+  if (closedAt !== undefined) return `checked ${formatInstant(new Date(closedAt), zone)}`;
+  const wasFound = openOn(server).some(({ kind, since }) => kind !== 'silence' && since <= mail.at);
+  return wasFound ? `found by our check of ${formatDay(new Date(mail.at), zone)}` : undefined;
 }

@@ -3,6 +3,7 @@
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
+import { type Remedy, remediesForShown } from '../findings/remedy.ts';
 import type { Hold, NoticeDecision, ServerWithOwner } from '../notices/notice-types.ts';
 
 /** What is stored about a server. */
@@ -13,6 +14,8 @@ export type OwnedServer = {
   readonly image?: string;
   /** The time of its last report, if the latest poll has one. */
   readonly reportedAt?: string;
+  /** What its owner has to do about the findings of the latest poll, which only a poll can tell. */
+  readonly remedies?: readonly Remedy[];
 };
 
 export type OwnerStatus = {
@@ -78,9 +81,14 @@ function heldBy(decision: NoticeDecision, acting: boolean): OwnerStatus['held'] 
 
 function storedServer({
   server: { id, name, projectId, image },
-  evaluated: { report },
+  evaluated: { report, findings },
 }: ServerWithOwner): OwnedServer {
-  return { id, name, projectId, image, reportedAt: report?.scanFailed ? undefined : report?.lastReport };
+  const reportedAt = report?.scanFailed ? undefined : report?.lastReport;
+  const remedies = remediesForShown(
+    findings.filter(({ shown }) => shown !== undefined),
+    report,
+  );
+  return { id, name, projectId, image, reportedAt, remedies: remedies.length > 0 ? remedies : undefined };
 }
 
 /** Rows that differ from the stored ones; null: to be deleted. Without a new status, only an owner's servers change. */
@@ -92,12 +100,19 @@ export function changedOwnerStatuses(
   const rows = new Map<string, OwnerStatus | null>(statuses.map((status) => [mailKey(status.email), status]));
   for (const [key, before] of known) {
     const status = rows.get(key);
-    if (status && !isSameStatus(before, status)) continue;
-    const servers = status?.servers ?? ownedBy.get(key)?.map(storedServer);
-    if (JSON.stringify(servers) === JSON.stringify(before.servers)) rows.delete(key);
+    const polled = status?.servers ?? ownedBy.get(key)?.map(storedServer);
+    const servers = polled && withEarlierRemedies(polled, before);
+    if (status && !isSameStatus(before, status)) rows.set(key, { ...status, servers: servers! });
+    else if (JSON.stringify(servers) === JSON.stringify(before.servers)) rows.delete(key);
     else rows.set(key, servers ? { ...before, servers } : null);
   }
   return rows;
+}
+
+/** A poll that shows no finding of a server, such as that of another feed, says nothing about what is left to do. */
+function withEarlierRemedies(servers: readonly OwnedServer[], before: OwnerStatus): OwnedServer[] {
+  const earlier = new Map(before.servers.map(({ id, remedies }) => [id, remedies]));
+  return servers.map((server) => ({ ...server, remedies: server.remedies ?? earlier.get(server.id) }));
 }
 
 /** A new report of a server does not change the status. */

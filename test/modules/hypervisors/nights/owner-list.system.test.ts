@@ -104,8 +104,8 @@ it('shows the plan and then its outcome, to the owner alone', async () => {
 });
 
 it.each([
-  ['2027-01-14T22:00:00.000Z', /^Restart after Thu 14 Jan 2027 22:00/],
-  ['2027-01-20T22:00:00.000Z', /^Restart postponed$/],
+  ['2027-01-14T22:00:00.000Z', /^Restart after Thu 14 Jan 2027 22:30/],
+  ['2027-01-20T22:00:00.000Z', /^Restart after Wed 20 Jan 2027 22:30/],
 ])('shows the time %s that the owner has chosen, and lets her change it', async (time, heading) => {
   const site = await openSite(GPU_NODE, LAST_RESORT);
   await site.passDays(1);
@@ -125,7 +125,11 @@ it.each([
   } as const;
   await site.engine.control.setRow({ table: OWNER_REPLIES, key: 'r', value }, KIM);
 
-  const list = await readOwnerList(site.engine, from, { now: site.world.now, zone: 'UTC' });
+  const list = await readOwnerList(site.engine, from, {
+    now: site.world.now,
+    zone: 'UTC',
+    config: site.settings,
+  });
 
   expect(list.sections).toMatchObject([{ heading: expect.stringMatching(heading) }]);
   expect([...list.openRestarts.keys()]).toEqual(['gpu1-s1']);

@@ -33,3 +33,10 @@ it('deletes the status of an owner who has no findings left, but not of one whom
   expect(changedOwnerStatuses(known, [], new Map())).toEqual(new Map([['alice@alpha.example', null]]));
   expect(changedOwnerStatuses(known, [], new Map([['alice@alpha.example', [WEB]]])).size).toBe(0);
 });
+
+it('keeps what an owner has to do when a poll shows none of the findings of her server', () => {
+  const remedies = [{ kind: 'reboot', words: 'Reboot the server', command: 'sudo reboot' }] as const;
+  const before = new Map([['alice@alpha.example', { ...ALICE, servers: [{ ...WEB.server, remedies }] }]]);
+
+  expect(changedOwnerStatuses(before, [], new Map([['alice@alpha.example', [WEB]]])).size).toBe(0);
+});

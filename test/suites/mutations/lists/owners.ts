@@ -34,11 +34,25 @@ export const OWNERS = [
     ['an owner is blamed for the daily limit', '{ ...row, heldAt: clock.at }', 'row'],
   ]),
   ...mutantsOf(`${SOURCE}/clients/owner-list.ts`, PAGES, [
-    ['a link shows findings beyond its mail', 'mayShow(id) && ', ''],
-    ['a restart notice shows findings', "if (question.topic !== 'patch') return NO_MAINTENANCE;", ''],
-    ['a disowned server is shown', ' && !isDisowned(repliesOf(id, status))', ''],
+    ['a link shows findings beyond its mail', "mayShow(id) ? 'shown' : 'hidden'", "'shown' as string"],
+    ['a restart notice shows findings', "question.topic !== 'patch'", 'false'],
+    ['a disowned server is shown', '!isDisowned(repliesOf(id, status))', 'true'],
   ]),
+  ...mutantsOf(`${SOURCE}/reports/finding-list.ts`, PAGES, [
+    ['a link mentions a request that was never sent', '.filter(({ isNotified }) => isNotified)', ''],
+  ]),
+  ...mutantsOf(
+    'src/modules/openstack/owners/reply-form.ts',
+    ['test/modules/openstack/owners/reply-form.test.ts'],
+    [
+      [
+        'a comment moves a restart back to tonight',
+        'new Date(savedStart(slot, now) ?? now)',
+        'new Date(now)',
+      ],
+    ],
+  ),
   ...mutantsOf('src/modules/hypervisors/clients/owner-list.ts', PAGES, [
-    ['a link shows restarts beyond its mail', ' && mayShow(id)', ''],
+    ['a link shows restarts beyond its mail', 'mayShow(entry.server.id)', 'true'],
   ]),
 ];

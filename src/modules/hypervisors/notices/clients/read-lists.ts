@@ -3,11 +3,14 @@
  * Redis.
  */
 
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
 import { isOver } from '../../../../core/engine/runs/runs.ts';
+import { PAUSED_SCHEDULES } from '../../../../core/engine/schedule-pauses.ts';
+import type { OpenRestart } from '../../../openstack/owners/owner-list.ts';
 import { indexReplies } from '../../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
+import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { ListEntry } from '../../names/list-entry.ts';
 import type { SiteSettings } from '../../options/site.ts';
 import { CLAIMS, currentClaim } from '../../tables/claims.ts';
@@ -28,6 +31,7 @@ import { readNoticeRecords } from '../notice-records.ts';
 import { findOutageEntry, isLastEntry } from '../outages/outage-entry.ts';
 import type { AnnouncedWork } from '../outcomes/judge-outcome.ts';
 import { findCorrection } from '../restart-dates/late-notices.ts';
+import { findOpenRestart, findRenewedRestart } from '../restart-dates/possible-nights.ts';
 import { restartTermsOf } from '../restart-dates/restart-time.ts';
 
 type Store = Pick<Engine, 'control'> & { readonly runs: Pick<Engine['runs'], 'state'> };
@@ -38,8 +42,10 @@ export interface CurrentEntry {
   readonly isUnmailed: boolean;
   /** The notice that it has come from, if any. */
   readonly notice?: ServerNotice;
-  /** The announced time of a restart that its owner can still reply to. */
-  readonly openRestart?: string;
+  /** It is an announced restart that its owner can still reply to. */
+  readonly isOpenRestart?: boolean;
+  /** Returns what its owner can still choose for a restart. Only her page needs this. */
+  readonly findChoice?: () => OpenRestart | undefined;
   /** The runs of a maintenance mail its changes. */
   readonly isOfMaintenance?: boolean;
 }
@@ -59,6 +65,15 @@ export async function readLists(
   const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
   const { notices: tracked, restartNotices } = await readNoticeRecords((table) => control.rows(table));
   const terms = restartTermsOf(site, now);
+  const pause = await control.row(PAUSED_SCHEDULES, CAMPAIGN_JOB);
+  const pausedUntil = pause?.until === undefined ? now : Date.parse(pause.until);
+  const ofMaintenances = await readMaintenanceEntries(
+    store,
+    [...news.values()].filter(
+      (row) => row.maintenance !== undefined && isRowWanted(row, row.entry.server.id),
+    ),
+    now,
+  );
   const entries: CurrentEntry[] = [];
   const shown = new Set<string>();
   for (const [id, notice] of await control.rows(OWNER_NOTICES)) {
@@ -76,27 +91,29 @@ export async function readLists(
       correction: withDelivery && findCorrection(withDelivery, { terms, repliesOf, notices }),
       ...(await readWorkFacts(store, { id, notice, work })),
     };
-    const present = findCurrentEntry({ ...facts, claim: currentClaim(claims, work.hypervisor, now) }, now);
+    const claim = currentClaim(claims, work.hypervisor, now);
+    const present = findCurrentEntry({ ...facts, claim }, now);
     const isHarmedSince =
       'downFrom' in present.entry && (news.get(newsKey('harm', id))?.at ?? 0) >= present.entry.downFrom;
     if (isHarmedSince) continue;
     const { entry, isUnmailed } = present;
-    const openRestart =
-      entry.kind === 'restart' || entry.kind === 'delayed' ? toIso(notice.restart?.from) : undefined;
-    const answered = withTimeChosenByOwner(entry, notice.email, repliesOf);
-    const dated =
-      withDelivery === undefined ? answered : withFirstPossibleDate(answered, withDelivery, terms);
-    entries.push({ entry: dated, isUnmailed, notice, openRestart });
+    const outages = ofMaintenances.flatMap(({ entry: other }) =>
+      other.kind === 'outage' && other.server.id === id ? other : [],
+    );
+    const closed = [{ from: now, until: Math.max(claim?.until ?? now, pausedUntil) }, ...outages];
+    const nightFacts = terms && { terms, repliesOf, notices, closed };
+    const renewed = withDelivery && nightFacts && findRenewedRestart(entry, withDelivery, nightFacts);
+    const answered = renewed ?? withTimeChosenByOwner(entry, notice.email, repliesOf);
+    entries.push({
+      entry: withDelivery === undefined ? answered : withFirstPossibleDate(answered, withDelivery, terms),
+      isUnmailed,
+      notice,
+      isOpenRestart: entry.kind === 'restart' || entry.kind === 'delayed',
+      findChoice: () => withDelivery && findOpenRestart(entry, withDelivery, nightFacts),
+    });
   }
   const otherNews = [...news].filter(
     ([key, row]) => !shown.has(key) && isRowWanted(row, row.entry.server.id) && standsAlone(row),
-  );
-  const ofMaintenances = await readMaintenanceEntries(
-    store,
-    [...news.values()].filter(
-      (row) => row.maintenance !== undefined && isRowWanted(row, row.entry.server.id),
-    ),
-    now,
   );
   return [...entries, ...otherNews.map(([, { entry }]) => ({ entry, isUnmailed: false })), ...ofMaintenances];
 }

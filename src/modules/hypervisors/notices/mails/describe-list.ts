@@ -45,6 +45,14 @@ const ORDER: readonly ListEntry['kind'][] = [
   'live-move',
 ];
 
+/** Their words say that a server keeps running until some date, which does not bind an outage. */
+const PROMISES_TO_WAIT: ReadonlySet<ListEntry['kind']> = new Set([
+  'question',
+  'restart',
+  'delayed',
+  'postponed',
+]);
+
 interface EntryInWords {
   readonly heading: string;
   /** Servers share a section if they have the same heading and this text. */
@@ -65,13 +73,23 @@ export function sortList(entries: readonly ListEntry[]): ListEntry[] {
 }
 
 export function describeList(entries: readonly ListEntry[], zone: string): ListSection[] {
-  const worded = sortList(entries).map((entry) => ({ entry, ...describeEntry(entry, zone) }));
+  const outages = new Map(
+    entries.flatMap((entry) => (entry.kind === 'outage' ? [[entry.server.id, entry.from]] : [])),
+  );
+  const worded = sortList(entries).map((entry) => {
+    const words = describeEntry(entry, zone);
+    const outage = PROMISES_TO_WAIT.has(entry.kind) ? outages.get(entry.server.id) : undefined;
+    const caveat =
+      outage !== undefined &&
+      `Whatever you answer, the outage from ${formatInstant(outage, zone)} affects it too.`;
+    return { entry, ...words, sentences: [...(words.sentences ?? []), caveat] };
+  });
   return Array.from(
     Map.groupBy(worded, ({ heading, textForAll }) => `${heading} ${textForAll}`).values(),
     (alike) => ({
       kind: alike[0]!.entry.kind,
       heading: alike[0]!.heading,
-      servers: alike.map(({ entry: { server }, sentences = [], commands = [] }) => ({
+      servers: alike.map(({ entry: { server }, sentences, commands = [] }) => ({
         id: server.id,
         name: server.name,
         details: describeServer(server),
@@ -168,7 +186,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
           entry.instead && `You can also solve this yourself. ${entry.instead.text}`,
         ],
         commands: entry.instead && [entry.instead.command],
-        textForAll: `We will not stop any of these servers before ${at(entry.from)}. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
+        textForAll: `We will not stop any of these servers before ${at(entry.from)} for this restart. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
       };
     case 'request': {
       const { action, text, commands } = describeRequest(entry.cause, entry.server.id)!;

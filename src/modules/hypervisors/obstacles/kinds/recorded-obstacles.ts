@@ -74,7 +74,7 @@ export const RECORDED_OBSTACLES = {
     },
   },
   'new-reply': {
-    label: 'blocked',
+    label: 'skipped',
     describe: ({ servers }) =>
       `there is a new reply or decision about the restart of ${listServers(servers)}, so its date is open again`,
     advise: () =>

@@ -3,9 +3,8 @@
  * own state, and planned reasons were stored by the latest plan of a campaign.
  */
 
-import { type EpochMs, formatInstants, toIso } from '../../../../common/time/instant.ts';
-import type { BlockingServer, Reason } from '../../names/reason.ts';
-import { startOfRestarts } from '../../names/reason-times.ts';
+import { formatInstants, toIso } from '../../../../common/time/instant.ts';
+import type { Reason } from '../../names/reason.ts';
 import { whenNotified } from '../../notices/notice-records.ts';
 import { findCommonRestartTime } from '../../notices/restart-dates/restart-time.ts';
 import { endsByItself, isLaterTurn } from '../../obstacles/ends-by-itself.ts';
@@ -14,6 +13,7 @@ import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.
 import { whyStopped } from '../../planner/exclusions.ts';
 import { updateOf } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
+import { applyNewReplies, findIntendedStart } from './new-replies.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
 export function listReasons(facts: StoredFacts): Reason[] {
@@ -132,11 +132,9 @@ function withPresentRestarts(reason: Reason, facts: StoredFacts): Reason {
 }
 
 /** A plan is stored before its notices are sent, so only their receipts show who has been notified, and for which night. */
-export function withDeliveredNotices(
-  planned: PlannedRestarts,
-  { notices, restartTerms, isCampaignDelayed }: StoredFacts,
-): PlannedRestarts {
-  const intended = startOfRestarts(planned);
+export function withDeliveredNotices(planned: PlannedRestarts, facts: StoredFacts): PlannedRestarts {
+  const { notices, restartTerms, isCampaignDelayed } = facts;
+  const intended = findIntendedStart(planned, facts);
   const sent = planned.servers.flatMap(({ id }) => notices?.get(id) ?? []);
   const from = restartTerms === undefined ? intended : findCommonRestartTime(intended, sent, restartTerms);
   const servers = planned.servers.map(({ id, name }) => ({
@@ -145,34 +143,6 @@ export function withDeliveredNotices(
     notifiedAt: whenNotified(notices?.get(id), from),
   }));
   return { ...planned, from: toIso(from), servers, isPostponed: isCampaignDelayed || undefined };
-}
-
-/** Whether an owner has replied about a restart or an exception in the hypervisor's plan after this time. */
-export function hasReplyAfter(facts: StoredFacts | undefined, at: EpochMs): boolean {
-  const reasons = facts?.plan?.reasons.flatMap((reason) => applyNewReplies(reason, facts, at)) ?? [];
-  return reasons.some(({ code }) => code === 'new-reply');
-}
-
-/** A reply that is newer than `knownUntil` takes the place of what the plan says about a restart or an exception. */
-function applyNewReplies(reason: Reason, { repliedAt }: StoredFacts, knownUntil: EpochMs = 0): Reason[] {
-  const hasNewReply = (server: { readonly id: string }): boolean =>
-    (repliedAt?.get(server.id) ?? 0) > knownUntil;
-  if (reason.code === 'restart-planned') {
-    const servers = reason.facts.servers.filter(hasNewReply);
-    return servers.length === 0 ? [reason] : [{ code: 'new-reply', facts: { servers } }];
-  }
-  if (reason.code !== 'servers-block') return [reason];
-  const { answered, others } = Object.groupBy(reason.facts.servers, (server) =>
-    isExempt(server) && hasNewReply(server) ? 'answered' : 'others',
-  );
-  const reasons: Reason[] = [];
-  if (others !== undefined) reasons.push({ code: 'servers-block', facts: { servers: others } });
-  if (answered !== undefined) reasons.push({ code: 'new-reply', facts: { servers: answered } });
-  return reasons;
-}
-
-function isExempt({ bar: prohibition }: BlockingServer): boolean {
-  return prohibition?.code === 'exception';
 }
 
 export function findOpenBreaker({ seen: { answer, kind }, breakers = {} }: StoredFacts): Reason | undefined {

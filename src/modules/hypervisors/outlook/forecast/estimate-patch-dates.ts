@@ -1,10 +1,12 @@
 /** Gives each hypervisor its date from the stored forecast, as far as that still holds. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import { startOfRestarts } from '../../names/reason-times.ts';
 import { claimedUntil, LONG_AGO, type Timetable } from '../../options/timetable.ts';
-import { hasReplyAfter } from '../fleet/current-reasons.ts';
+import { findComingRestarts } from '../fleet/coming-restarts.ts';
 import { isPending } from '../fleet/fleet-outlook.ts';
 import type { HypervisorStatus } from '../fleet/hypervisor-status.ts';
+import { hasChoiceAfter, hasLostDateAfter } from '../fleet/new-replies.ts';
 import { needsSomebody } from '../fleet/obstacles.ts';
 import type { StoredFacts } from '../fleet/stored-facts.ts';
 import { checkValidity } from '../fleet/validity.ts';
@@ -59,9 +61,13 @@ function estimatePatchDate(
   const { name, unpatchedSince, obstacles } = status;
   if (forecast === undefined || obstacles.some(({ code }) => code === 'new-reply')) return NO_FORECAST;
   // A dry run with other options renews the plan, but not the forecast.
-  if (hasReplyAfter(facts.observed.get(name), forecast.at)) return NO_FORECAST;
+  const observed = facts.observed.get(name);
+  if (hasLostDateAfter(observed, forecast.at)) return NO_FORECAST;
   if (checkValidity(forecast, { unpatchedSince }) === 'predates-need') return NO_FORECAST;
   if (hasNewClaim(status, forecast, facts)) return NO_FORECAST;
+  const coming = observed && findComingRestarts(name, observed, facts.now);
+  if (coming && hasChoiceAfter(coming, observed, forecast.at) && startOfRestarts(coming) > facts.now)
+    return patchedBy(startOfRestarts(coming));
   const estimate = findDate(forecast, name, facts.now);
   const restartsFrom = obstacles.find(({ restarts }) => restarts !== undefined)?.restarts?.from;
   return forecast.restarts?.[name]?.length ? notBeforeRestarts(estimate, restartsFrom) : estimate;

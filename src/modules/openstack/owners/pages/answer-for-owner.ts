@@ -31,7 +31,7 @@ const TOPICS: Readonly<Record<MailQuestion['topic'], { about: string; answers: F
   reboot: {
     about: 'the restart',
     answers: [
-      ['may-stop', 'It may be restarted', 'As planned, or not before the time below.'],
+      ['may-stop', 'It may be restarted', 'At its present date, or not before the time below.'],
       ['more-time', 'It must keep running', 'Until the end of the day below.'],
       NOT_MINE,
     ],

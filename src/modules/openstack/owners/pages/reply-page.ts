@@ -6,16 +6,7 @@ import type { IdentifiedMail, RunControl } from '../../../../core/engine/runs/ru
 import { contributions } from '../../../../core/module-api/contributions.ts';
 import type { AskedServer } from '../linked-mail.ts';
 import type { OwnerList } from '../owner-list.ts';
-import {
-  asksForException,
-  byServerName,
-  formatReply,
-  formatServers,
-  groupReplies,
-  nextReplyId,
-  type OwnerReply,
-  repeatsFixed,
-} from '../replies.ts';
+import { asksForException, byServerName, nextReplyId, type OwnerReply, repeatsFixed } from '../replies.ts';
 import {
   MAX_COMMENT_LENGTH,
   type QuestionMail,
@@ -24,8 +15,10 @@ import {
   readReplyForm,
   slotsOf,
 } from '../reply-form.ts';
-import { formatDecision, newRepliesMail } from '../reply-mails.ts';
+import { newRepliesMail } from '../reply-mails.ts';
 import { OWNER_QUESTIONS, OWNER_REPLIES } from '../tables.ts';
+import { listAnswerForms } from './answer-forms.ts';
+import { describeAnswers } from './describe-answers.ts';
 
 export interface OwnerPage {
   readonly status: number;
@@ -50,11 +43,6 @@ interface ReplySite extends LocalNow {
   readonly operator?: { readonly by: string; readonly control: RunControl };
 }
 
-const MAX_NAMED = 20;
-const LAPSED = 'We had agreed to this, but that no longer holds. The deadline below applies now.';
-/** The end of an exemption is cut to the minute. */
-const ROUNDING_MS = 60_000;
-
 /** Stores the submitted answer first, if there is one. */
 export async function replyPage(
   engine: Engine,
@@ -62,36 +50,24 @@ export async function replyPage(
   submitted: URLSearchParams | undefined,
   site: ReplySite,
 ): Promise<OwnerPage> {
-  const { status, ...result }: Submission =
+  const { status, form, ...result }: Submission =
     submitted === undefined ? { status: 200 } : await submitReply(engine, mail, formOf(submitted), site);
   // The list is read after the answer has been stored, because the answer changes it.
   const list = await readList(engine, mail, site);
   const { replies, open, closed } = await readSlots(engine, mail, list);
-  const isCurrent = ({ server, answer }: OwnerReply): boolean =>
-    answer === 'not-mine' || (list.findings?.stillAsked.has(server.id) ?? true);
-  const { held = [], lapsed = [] } = Object.groupBy(replies.filter(isCurrent), (reply) =>
-    hasLapsed(reply, list) ? 'lapsed' : 'held',
-  );
-  const answered = [...groupReplies(held), ...groupReplies(lapsed)].map((group) => ({
-    ...group.first,
-    servers: formatServers(group, MAX_NAMED),
-    summary: formatReply(group.first, site.zone),
-    decided: lapsed.includes(group.first) ? LAPSED : formatDecision(group.first, site.zone),
-  }));
-  const emptyForm = formOf(new URLSearchParams());
   const data = {
     mail,
+    summary: list.summary.join(' '),
     sections: list.sections,
-    announced: open.every(({ server }) => isAnnounced(server)),
+    effects: list.effects,
     isChangeable: open.some(({ reply }) => reply !== undefined && !isDeclined(reply)),
     isDeclined: open.some(({ reply }) => reply !== undefined && isDeclined(reply)),
     findings: list.findings,
-    answered,
-    open,
+    answered: describeAnswers(replies, list, site.zone),
+    forms: listAnswerForms(open, { now: site.now.getTime(), zone: site.zone }, form),
     // The list says what has become of a finding or an announced restart.
     closed: list.findings ? [] : closed.filter(({ server }) => !isAnnounced(server)),
     maxComment: MAX_COMMENT_LENGTH,
-    form: emptyForm,
     ...result,
   };
   return { status, template: 'reply', data };
@@ -104,13 +80,6 @@ export async function readOpenSlots(
   site: ReplySite,
 ): Promise<ReplySlot[]> {
   return (await readSlots(engine, mail, await readList(engine, mail, site))).open;
-}
-
-/** Whether the exemption that an accepted answer has led to has ended, or no longer covers the findings. */
-function hasLapsed({ answer, decision, time, server }: OwnerReply, { findings }: OwnerList): boolean {
-  const exemptUntil = findings?.exemptUntil.get(server.id);
-  if (exemptUntil === undefined || decision?.verdict !== 'accepted' || answer === 'may-stop') return false;
-  return exemptUntil + ROUNDING_MS <= (time ?? decision.at);
 }
 
 function isDeclined({ decision }: OwnerReply): boolean {
@@ -132,6 +101,9 @@ async function readList(
     readers.map((read) => read(engine, mail.to, { now: now.getTime(), zone, config, mail })),
   );
   return {
+    summary: lists.flatMap(({ summary }) => summary),
+    effects: lists.find(({ effects }) => effects)?.effects,
+    outages: new Map(lists.flatMap(({ outages }) => [...outages])),
     findings: lists.find(({ findings }) => findings)?.findings,
     sections: lists.flatMap(({ sections }) => sections),
     openRestarts: new Map(lists.flatMap(({ openRestarts }) => [...openRestarts])),
@@ -156,7 +128,12 @@ export async function submitReply(
     const replaced = open.find(({ id }) => id === reply.id)?.reply;
     // The replaced answer may belong to a later mail than this link.
     const next = replaced
-      ? { ...reply, id: nextReplyId(replaced.id), askedAt: replaced.askedAt, server: replaced.server }
+      ? {
+          ...reply,
+          id: nextReplyId(replaced.id),
+          askedAt: Math.max(reply.askedAt, replaced.askedAt),
+          server: isAnnounced(reply.server) ? reply.server : replaced.server,
+        }
       : reply;
     const others = earlier.filter(({ id }) => id !== replaced?.id);
     return repeatsFixed(next, others) ? { ...next, isDispute: true } : next;
@@ -234,7 +211,9 @@ async function storeReply(
  * An empty one is closed afterwards.
  */
 async function readSlots(engine: Engine, mail: QuestionMail, list: OwnerList) {
-  const slots = slotsOf(mail, (await engine.control.rows(OWNER_REPLIES)).values());
+  const slots = slotsOf(mail, (await engine.control.rows(OWNER_REPLIES)).values()).map((slot) =>
+    mail.question.topic === 'reboot' ? withPresentTerms(slot, list) : slot,
+  );
   slots.sort((a, b) => byServerName(a.server, b.server));
   const open: ReplySlot[] = [];
   const closed: ReplySlot[] = [];
@@ -243,6 +222,13 @@ async function readSlots(engine: Engine, mail: QuestionMail, list: OwnerList) {
     else if (slot.reply === undefined) closed.push(slot);
   }
   return { replies: slots.flatMap(({ reply }) => reply ?? []), open, closed, slots };
+}
+
+/** An announced restart may have got a new notice since this mail, for example for the night that she has chosen. */
+function withPresentTerms(slot: ReplySlot, { openRestarts }: OwnerList): ReplySlot {
+  const { nights, announced } = openRestarts.get(slot.server.id) ?? {};
+  const isSameKind = isAnnounced(slot.server) === (announced !== undefined);
+  return isSameKind ? { ...slot, server: { ...slot.server, ...announced }, nights } : slot;
 }
 
 /**
@@ -262,7 +248,7 @@ async function isStillAsked(
   { id, run, restartAt }: AskedServer,
   { openRestarts, findings }: OwnerList,
 ): Promise<boolean> {
-  if (restartAt !== undefined) return openRestarts.get(id) === restartAt;
+  if (restartAt !== undefined) return openRestarts.get(id)?.announced !== undefined;
   if (run === undefined) return findings?.stillAsked.has(id) ?? true;
   const [question, operatorAnswer] = await Promise.all([
     control.row(OWNER_QUESTIONS, id),
@@ -274,7 +260,7 @@ async function isStillAsked(
 function formOf(fields: URLSearchParams): ReplyForm {
   const field = (name: string) => fields.get(name) ?? '';
   return {
-    servers: fields.getAll('server'),
+    servers: fields.getAll('server').flatMap((ids) => ids.split(' ')),
     answer: field('answer'),
     until: field('until'),
     from: field('from'),

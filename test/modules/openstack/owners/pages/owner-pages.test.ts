@@ -720,6 +720,44 @@ describe('the page behind a patch notice', () => {
     expect(await wordsOn(linkTo(ALICE, await announceRestartOf('web')))).toMatch(/^(?!.*CVE-1).* web /);
   });
 
+  it('is mentioned with its deadline behind another link, once its owner has had the notice', {
+    tags: 'quick',
+  }, async () => {
+    const link = linkTo(ALICE, await announceRestartOf('web'));
+    await patchRunOn(0, { to: OPS, only: ALICE });
+    await patchRunOn(0.05, { only: BOB });
+    expect(await wordsOn(link)).not.toContain('security');
+
+    await patchRunOn(0.1);
+
+    expect(await wordsOn(link)).toMatch(
+      /asked you to fix security problems on your servers\. The deadline is/,
+    );
+  });
+
+  it("tells a project's contact that there is more than the link may show", async () => {
+    const link = await linkOfContact();
+    change('db', { userId: 'alice', projectId: 'alpha' });
+    await patchRunOn(1);
+    await announceRestartOf('db');
+
+    expect(await wordsOn(link)).toMatch(/maintenance also affects other servers of yours on/);
+    expect(await wordsOn(link)).toMatch(/security problems on other servers\. The deadline is/);
+  });
+
+  it('has the commands and the day of the check that the mail has, and shows the saved answer in its form', async () => {
+    feed[0] = host('web', ['CVE-1'], { os: 'Debian 12' });
+    const link = linkTo(ALICE, await patchRunOn(0));
+    await submit(link, { answer: 'more-time', until: dateOn(20), comment: 'after the release' });
+
+    const { text } = await open(link);
+
+    expect(text).toMatch(/<pre>sudo apt update &amp;&amp; sudo apt upgrade<\/pre>.*found by our check of/s);
+    expect(text).toMatch(
+      new RegExp(`"more-time" required checked.*value="${dateOn(20)}".*>after the release<`, 's'),
+    );
+  });
+
   it('describes a problem of 300 servers once, and folds their list', async () => {
     const names = Array.from({ length: 300 }, (_, n) => `node-${n}`);
     for (const server of servers(...names)) cloud.servers.set(server.id, server);

@@ -90,11 +90,12 @@ function everywhere(pattern: RegExp): [RegExp, RegExp, RegExp] {
   return [pattern, pattern, pattern];
 }
 
-it("renews the plan after an owner's reply, without waiting for the next campaign", async () => {
+it("shows an owner's night at once, and renews the plan without waiting for the next campaign", async () => {
   const [before, atOnce, later] = (await play('an owner replies')).views;
 
   expect(before?.facts).toContain('2 servers will be restarted, starting on Wed 13 Jan');
-  expect(atOnce?.status).toContain('There is no date yet for hv05');
+  expect(atOnce?.facts).toContain('2 servers will be restarted, starting on Mon 18 Jan');
+  expect(atOnce?.status).not.toContain('no date');
   expect(later?.status).toContain('should be done by Mon 18 Jan');
   expect(later?.facts).toContain('2 servers will be restarted, starting on Mon 18 Jan');
 });

@@ -97,7 +97,7 @@ export function newestFirst(a: OwnerReply, b: OwnerReply): number {
 }
 
 /** When the reply was given or decided on. */
-export function changedAt({ at, decision }: OwnerReply): EpochMs {
+export function lastChangeOfReply({ at, decision }: OwnerReply): EpochMs {
   return decision?.at ?? at;
 }
 

@@ -226,6 +226,8 @@ function describeLastReport(server: ServerOnPage, { mail, zone }: ListRequest): 
     return `last report ${formatInstant(new Date(reportedAt), zone)}`;
   const closedAt = latestTime(findings.map(({ resolvedAt }) => resolvedAt));
   if (closedAt !== undefined) return `checked ${formatInstant(new Date(closedAt), zone)}`;
-  const wasFound = openOn(server).some(({ kind, since }) => kind !== 'silence' && since <= mail.at);
+  const wasFound = openOn(server).some(
+    ({ kind, since }) => kind !== 'silence' && Date.parse(since) <= Date.parse(mail.at),
+  );
   return wasFound ? `found by our check of ${formatDay(new Date(mail.at), zone)}` : undefined;
 }

@@ -148,7 +148,8 @@ it('confirms each answer with the plan that follows from it', async () => {
 
   expect(withdrawn).not.toContain(promise);
   expect(withdrawn).toContain('Restart after Thu 14 Jan');
-  expect(withdrawn).not.toContain('Wed 13 Jan 2027 22:30');
+  // Only the form still offers the announced night.
+  expect(withdrawn.split('<form')[0]).not.toContain('Wed 13 Jan 2027 22:30');
 });
 
 it('puts an exception to the operators, and gives a new notice after they have declined it', async () => {

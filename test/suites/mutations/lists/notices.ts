@@ -58,7 +58,7 @@ export const NOTICES = [
   ...mutantsOf(
     'src/modules/openstack/owners/pages/reply-page.ts',
     ['test/modules/openstack/owners/pages/owner-pages.test.ts'],
-    [['an owner undoes the decision of an operator', "topic === 'reboot'", 'true']],
+    [['an owner undoes the decision of an operator', "|| topic === 'reboot'", '|| true']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/tables/announced-rounds.ts',

@@ -14,7 +14,7 @@ import { comingNights, periodFrom, type RestartNight } from './restart-nights.ts
 import { findCommonRestartTime, type RestartTerms } from './restart-time.ts';
 import { SAME_NIGHT_MS } from './revised-dates.ts';
 
-export interface NightFacts {
+interface NightFacts {
   readonly terms: RestartTerms;
   readonly repliesOf: RepliesOf;
   /** The notices of restarts on the same hypervisor. */

@@ -1,7 +1,7 @@
 /** What the replies of owners mean for a plan or a forecast that was made before them. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { asksForException, changedAt, type OwnerReply } from '../../../openstack/owners/replies.ts';
+import { asksForException, lastChangeOfReply, type OwnerReply } from '../../../openstack/owners/replies.ts';
 import type { BlockingServer, Reason } from '../../names/reason.ts';
 import { startOfRestarts } from '../../names/reason-times.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
@@ -44,7 +44,7 @@ export function hasReplyAfter(facts: StoredFacts | undefined, at: EpochMs): bool
 export function applyNewReplies(reason: Reason, { replies }: StoredFacts, knownUntil: EpochMs = 0): Reason[] {
   const findNewReply = ({ id }: { readonly id: string }): OwnerReply | undefined => {
     const reply = replies?.get(id);
-    return reply !== undefined && changedAt(reply) > knownUntil ? reply : undefined;
+    return reply !== undefined && lastChangeOfReply(reply) > knownUntil ? reply : undefined;
   };
   if (reason.code === 'restart-planned') {
     const servers = reason.facts.servers.filter((server) => {

@@ -2,7 +2,7 @@
 
 import { formatClock, formatInstant } from '../../../../common/format.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
-import type { EpochMs, Present } from '../../../../common/time/instant.ts';
+import type { Present } from '../../../../common/time/instant.ts';
 import { localDay } from '../../../../common/time/local-time.ts';
 import {
   MAX_DAYS_AHEAD,

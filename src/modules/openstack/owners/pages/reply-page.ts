@@ -54,12 +54,15 @@ export async function replyPage(
     submitted === undefined ? { status: 200 } : await submitReply(engine, mail, formOf(submitted), site);
   // The list is read after the answer has been stored, because the answer changes it.
   const list = await readList(engine, mail, site);
-  const { replies, open, closed } = await readSlots(engine, mail, list);
+  const { replies, open, closed, slots } = await readSlots(engine, mail, list);
   const data = {
     mail,
     summary: list.summary.join(' '),
     sections: list.sections,
     effects: list.effects,
+    hasOtherRestarts: list.openRestarts
+      .keys()
+      .some((id) => !slots.some(({ server, nights }) => server.id === id && nights)),
     isChangeable: open.some(({ reply }) => reply !== undefined && !isDeclined(reply)),
     isDeclined: open.some(({ reply }) => reply !== undefined && isDeclined(reply)),
     findings: list.findings,
@@ -101,7 +104,10 @@ async function readList(
     readers.map((read) => read(engine, mail.to, { now: now.getTime(), zone, config, mail })),
   );
   return {
-    summary: lists.flatMap(({ summary }) => summary),
+    // Behind a patch notice, its findings come first.
+    summary: lists
+      .toSorted((a, b) => Number(!a.findings) - Number(!b.findings))
+      .flatMap(({ summary }) => summary),
     effects: lists.find(({ effects }) => effects)?.effects,
     outages: new Map(lists.flatMap(({ outages }) => [...outages])),
     findings: lists.find(({ findings }) => findings)?.findings,

@@ -17,6 +17,11 @@ import { finding, host, poll } from '../../../patching/support/polls.ts';
 const SERVER = 'web-hv1-0';
 const RESTARTS = { by: '2027-01-25', owners: { ask: true, otherwise: 'restart' } };
 
+const PATCHES = {
+  feed: 'pakiti',
+  policy: { preset: 'none', rules: [{ match: {}, grace: '7d' }], digest: { days: ['wed'] } },
+};
+
 let browser: Browser;
 beforeAll(async () => void (browser = await launchChromium()));
 afterAll(() => browser.close());
@@ -35,11 +40,15 @@ async function openSite(options: Record<string, Json>) {
         options: { pollMs: 60_000, ...options },
       },
       'drain-hypervisor': { armed: true },
+      'patch-compliance': { armed: true },
     },
     more: { http: { listen: '127.0.0.1:0', publicUrl: 'https://nightshift.example.org' } },
     clients: { feed: (name) => ({ name, poll: async () => poll(new Date(site.world.now), [reported]) }) },
   });
-  await site.skip(14 * HOUR_MS);
+  // GPU servers would end by themselves.
+  site.world.state.events.length = 0;
+  await site.pass(2 * HOUR_MS);
+  await site.skip(12 * HOUR_MS);
   const { config } = site.asOperator();
   const log = { info() {}, warn() {}, error: console.error };
   const limits = { silenceMs: 60_000, answerMs: 60_000 };
@@ -60,6 +69,7 @@ async function openSite(options: Record<string, Json>) {
     read,
     /** Opens the link of her latest mail with such a subject. */
     async follow(subject: RegExp): Promise<void> {
+      expect(site.mailsToOwners().map((one) => one.subject)).toContainEqual(expect.stringMatching(subject));
       const mail = site.mailsToOwners().findLast((one) => subject.test(one.subject));
       await page.goto(/\/mail\/reply\/\S+/.exec(mail!.text)![0]);
     },
@@ -124,9 +134,12 @@ it('restarts a server in the last night that its owner has chosen, and shows eac
 
 it('tells an owner of her patch request, her restart and an outage, whichever of their mails she opens', async () => {
   const site = await openSite(RESTARTS);
-  const policy = { preset: 'none', rules: [{ match: {}, grace: '7d' }] };
-  const options = { feed: 'pakiti', policy };
-  await site.engine.create({ job: 'patch-compliance', options, trigger: { kind: 'cron' }, acting: true });
+  await site.engine.create({
+    job: 'patch-compliance',
+    options: PATCHES,
+    trigger: { kind: 'cron' },
+    acting: true,
+  });
   const dates = { from: '2027-01-16T05:00', until: '2027-01-16T18:00' };
   await startDrain(
     'hv1',
@@ -148,6 +161,7 @@ it('tells an owner of her patch request, her restart and an outage, whichever of
     for (const words of [
       'An outage will affect 1 server on Sat 16',
       'A restart is planned',
+      'use the link in our mail about that restart',
       'deadline is Wed 20',
     ])
       expect(text).toContain(words);

@@ -724,8 +724,8 @@ describe('the page behind a patch notice', () => {
     tags: 'quick',
   }, async () => {
     const link = linkTo(ALICE, await announceRestartOf('web'));
-    await patchRunOn(0, { to: OPS, only: ALICE });
-    await patchRunOn(0.05, { only: BOB });
+    const dryRun = { job: 'patch-compliance', options: { feed: 'pakiti', policy: POLICY }, acting: false };
+    await work(await api.engine.create({ ...dryRun, trigger: { kind: 'cron' } }));
     expect(await wordsOn(link)).not.toContain('security');
 
     await patchRunOn(0.1);

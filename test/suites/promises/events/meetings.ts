@@ -98,10 +98,10 @@ export const MEETING_EVENTS = {
   },
 } satisfies Record<string, EventKind>;
 
-/** Stores the stop as harm on another host would, so that it comes at a chosen moment. Operators lift it at its end. */
+/** Stores the stop as failures of other hosts would, so that it comes at a chosen moment. Operators lift it at its end. */
 async function stop(site: Site, name: string): Promise<Begun> {
-  const why = 'a server was lost on another hypervisor';
+  const why = 'other hypervisors have failed their checks';
   const value = { state: 'open', since: site.world.now, why } as const;
   await site.daemon!.engine.control.setRow({ table: BREAKERS, key: name, value }, { by: 'nightshift', why });
-  return { end: () => site.type(['reset-breaker', name, '--reason', 'its owner had stopped it']) };
+  return { end: () => site.type(['reset-breaker', name, '--reason', 'they are repaired']) };
 }

@@ -21,6 +21,7 @@ export function nameOf({ row, column }: Pair): string {
 export const CHOICE: readonly Pair[] = [
   { row: 'a drain', column: 'a claim' },
   { row: 'a drain', column: 'dryRun: true' },
+  { row: 'a drain', column: 'armed: false' },
   { row: 'the last move of a drain', column: 'a freeze' },
   { row: 'the outage of a failed host', column: 'a resume' },
   { row: 'a maintenance', column: 'a claim' },

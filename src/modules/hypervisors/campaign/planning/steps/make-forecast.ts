@@ -3,7 +3,7 @@
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
-import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
+import { armedAsInDryRun, overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
 import { claimedUntil, isSet, pausedUntil } from '../../../options/timetable.ts';
 import type { AdviceFacts } from '../../../outlook/advice/describe-advice.ts';
@@ -36,9 +36,11 @@ interface ForecastSubject extends PlannerInputSubject {
 export async function makeForecast(
   ctx: Context<unknown>,
   scope: StepScope,
-  subject: ForecastSubject,
+  asked: ForecastSubject,
 ): Promise<StoredForecast> {
-  const { site } = subject;
+  // Arming outdates no forecast, so a run that has just been disarmed must store the same one as a dry run.
+  const site = { ...asked.site, armed: armedAsInDryRun(asked.site.armed) };
+  const subject = { ...asked, site };
   const obstructed = subject.obstructed ?? (await reviewHypervisors(ctx, scope, subject));
   const view = await readViewInStep(ctx, scope);
   const { dueDates, machinesNeedingMoreThanReboot } = findDueDates(ctx, view, subject);

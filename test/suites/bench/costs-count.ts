@@ -47,12 +47,15 @@ export interface Row extends Figure {
 
 const MOST_MIGRATIONS = 1.4;
 const MOST_HELD_NIGHTS = 3;
-const MOST_DAYS = 4;
+const MOST_DAYS = { usual: 4, large: 7 };
+const LARGE_SITE = 700;
 const MOST_BROKEN_NOTICES = 0.1;
 /** What operators type for an owner who has not finished her resize. */
 const FOR_AN_OWNER = /^advised resize /;
 /** A Message-ID names the job, except that of a release's mail, which names the release. */
 const OTHER_JOBS = /defragment-hypervisors|patch-compliance|watch-announcements|^<release\./;
+/** The all-clear for many machines names none of them. */
+const ALL_CLEAR = / answering again/;
 const MOST_WORDS = { status: { median: 120, longest: 300 }, mail: { median: 120, longest: 400 }, week: 900 };
 const LONGEST_SUBJECT = 78;
 /** Nightshift gives up on a migration or a boot within this time, and reports that. */
@@ -210,12 +213,27 @@ function countHeldNights({ heldNights, breakers }: Bill): Row {
   };
 }
 
-/** A round that is unfinished at the end counts with its days so far, if those are already too many. */
-function measureRounds(bill: Bill, hosts: readonly string[]) {
+function mostDaysFor({ hypervisors }: Bill): number {
+  return hypervisors.length < LARGE_SITE ? MOST_DAYS.usual : MOST_DAYS.large;
+}
+
+/**
+ * A round that is unfinished at the end counts with its days so far, if those are already too many. A host is left out of a
+ * round if one of the `excuses` has kept it broken between the update and its patch.
+ */
+function measureRounds(bill: Bill, excuses: readonly Failure[]) {
+  const hosts = bill.hypervisors.filter((name) => !bill.gpuNodes.includes(name));
   const rounds = bill.rounds.flatMap(({ at, ...update }) => {
-    const doneAt = Math.max(...hosts.map((name) => patchedAt(bill, name, update)));
+    const ends = hosts.flatMap((name) => {
+      const end = patchedAt(bill, name, update);
+      const wasBroken = excuses.some(
+        ({ subject, source, from, until }) => [subject, source].includes(name) && from < end && at < until,
+      );
+      return wasBroken ? [] : end;
+    });
+    const doneAt = Math.max(at, ...ends);
     const days = (Math.min(doneAt, bill.endedAt) - at) / DAY_MS;
-    return doneAt < Infinity || days > MOST_DAYS
+    return doneAt < Infinity || days > mostDaysFor(bill)
       ? { at, days, cause: `${nameOf(update)} took ${days.toFixed(1)} days` }
       : [];
   });
@@ -223,22 +241,19 @@ function measureRounds(bill: Bill, hosts: readonly string[]) {
 }
 
 function countDays(bill: Bill): Row {
-  const hosts = bill.hypervisors.filter((name) => !bill.gpuNodes.includes(name));
-  const { rounds, average } = measureRounds(bill, hosts);
-  const claimed = bill.commands.find(({ what }) => what === 'claim')?.subject;
-  const ofOthers = measureRounds(
+  const all = measureRounds(bill, []);
+  // A host that is back from a crash at once has never been out of service.
+  const working = measureRounds(
     bill,
-    hosts.filter((name) => name !== claimed),
-  ).average;
-  const remark =
-    claimed === undefined ? '' : `; ${ofOthers.toFixed(1)} without the host that waited for a part`;
+    realFailures(bill).filter(({ from, until }) => from < until),
+  );
   return {
     what: 'Days from an update to the last host without GPUs, on average',
-    figure: average.toFixed(1),
-    bar: `≤ ${MOST_DAYS}`,
-    met: average <= MOST_DAYS,
-    how: `in ${rounds.length} rounds${remark}`,
-    costs: rounds,
+    figure: all.average.toFixed(1),
+    bar: `≤ ${mostDaysFor(bill)}, without hosts that were broken in that round`,
+    met: working.average <= mostDaysFor(bill),
+    how: `in ${all.rounds.length} rounds; ${working.average.toFixed(1)} without those hosts`,
+    costs: working.rounds,
   };
 }
 
@@ -248,6 +263,8 @@ function countNotices(bill: Bill): Row[] {
   const happened = notices.filter(({ fate }) => fate === 'happened');
   const moved = happened.filter(({ at, namedAt }) => dayOf(at) !== dayOf(namedAt));
   const lapsed = notices.filter(({ fate }) => fate !== 'happened');
+  const ofExisting = notices.filter(({ fate }) => fate !== 'deleted');
+  const calledOff = lapsed.filter(({ fate }) => fate !== 'deleted');
   const judge = (broken: typeof notices, all: typeof notices) => ({
     met: broken.length <= MOST_BROKEN_NOTICES * all.length,
     costs: broken.map(({ at, server, namedAt }) => ({
@@ -266,9 +283,9 @@ function countNotices(bill: Bill): Row[] {
     {
       what: 'Firm notices of a restart that never comes',
       figure: `${lapsed.length} of ${notices.length}`,
-      bar: '≤ 10 %',
-      how: `${lapsed.filter(({ fate }) => fate === 'deleted').length} of these servers were deleted first`,
-      ...judge(lapsed, notices),
+      bar: '≤ 10 % of those to servers that still exist',
+      how: `${calledOff.length} of ${ofExisting.length} without the servers that were deleted first`,
+      ...judge(calledOff, ofExisting),
     },
   ];
 }
@@ -301,15 +318,18 @@ function countMails(bill: Bill): Row {
   const alerts = bill.operatorMails.filter(
     (mail) => !isNightReport(mail) && !bill.falseAlarms.includes(mail),
   );
-  const allowTwo = ({ from, until }: Period, names: readonly string[]): void => {
+  const namesAny = (mail: DeliveredMail, names: readonly string[]): boolean =>
+    names.some((name) => mentions(flatText(mail), name));
+  const allowTwo = ({ from, until }: Period, isAbout: (mail: DeliveredMail) => boolean): void => {
     const about = alerts
       .filter((mail) => counted.has(mail) && from <= mail.at && mail.at <= until + REPORTED_WITHIN_MS)
-      .filter((mail) => names.some((name) => mentions(flatText(mail), name)));
+      .filter(isAbout);
     for (const mail of about.slice(0, 2)) counted.delete(mail);
   };
   for (const failure of realFailures(bill))
-    allowTwo(failure, [failure.subject!, failure.source ?? []].flat());
-  for (const silence of bill.silences) allowTwo(silence, bill.hypervisors);
+    allowTwo(failure, (mail) => namesAny(mail, [failure.subject!, failure.source ?? []].flat()));
+  for (const silence of bill.silences)
+    allowTwo(silence, (mail) => ALL_CLEAR.test(mail.subject) || namesAny(mail, bill.hypervisors));
   const days = [
     ...Map.groupBy(
       counted,

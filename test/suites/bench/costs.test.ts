@@ -141,6 +141,12 @@ describe('the table of costs', () => {
   const notice = (day: number) => ({ at: START, server: 'a', kind: 'restart', times: [night(day)] }) as const;
   const GPU_RESTART = { restarts: [{ ...RESTART, hasGpu: true }] };
   const QEMU_ROUND = { rounds: [{ ...FREE.rounds[0]!, qemu: 19 }] };
+  const SLOW = { events: [MOVE, REBOOT, { ...BOOT, at: night(5) }] };
+  const DELETED = {
+    news: [notice(3)],
+    events: [...FREE.events, { what: 'server went', at: night(2), server: 'a', hypervisor: 'hv1' } as const],
+  };
+  const ALL_BACK = mail(night(1, 25), '40 machines are answering again');
   const missed = (change: Partial<Bill>) =>
     countCosts({ ...FREE, ...change }).filter(({ met }) => met === false);
 
@@ -165,6 +171,9 @@ describe('the table of costs', () => {
     ['a round that is not yet due', { events: [], endedAt: night(3) }],
     ['the restart of a GPU server', { restarts: [{ ...RESTART, hasGpu: true }] }],
     ['a silence and its all-clear', { operatorMails: [SILENT, BACK, REPORT], silences: [SILENCE] }],
+    ['an all-clear that names no host', { operatorMails: [SILENT, ALL_BACK, REPORT], silences: [SILENCE] }],
+    ['a round that has waited for a broken host', { ...SLOW, repairs: [{ ...REPAIR, subject: 'hv1' }] }],
+    ['a notice to a server that was deleted', DELETED],
     [
       'the mail of a failure',
       { operatorMails: [mail(night(1, 30), 'hv2 failed'), REPORT], repairs: [REPAIR] },
@@ -191,7 +200,14 @@ describe('the table of costs', () => {
       { ...LATE, repairs: [REPAIR], breakers: [BREAKER] },
       'Late',
     ],
-    ['a slow round', { events: [MOVE, REBOOT, { ...BOOT, at: night(5) }] }, 'Days'],
+    ['a slow round', SLOW, 'Days'],
+    ['a slow round while another host is broken', { ...SLOW, repairs: [REPAIR] }, 'Days'],
+    [
+      'a slow host that breaks later',
+      { ...SLOW, repairs: [{ subject: 'hv1', from: night(6), until: night(9) }] },
+      'Days',
+    ],
+    ['an all-clear without a silence', { operatorMails: [ALL_BACK, REPORT] }, 'Mails'],
     ['an overloaded host', { overloads: [{ at: night(1), hypervisor: 'hv2', cause: '' }] }, 'Hosts'],
     ['a needless pair', { needlessPairs: [{ at: night(1), cause: '' }] }, 'Members'],
     ['the restart of an ordinary server', { restarts: [RESTART] }, 'Restarts'],
@@ -237,6 +253,13 @@ describe('the table of costs', () => {
       { figure: '1', met: true },
       { figure: '4', met: false },
     ]);
+  });
+
+  it.each<[string, Partial<Bill>, string]>([
+    ['Days', { ...SLOW, repairs: [{ ...REPAIR, subject: 'hv1' }] }, '5.5'],
+    ['Firm notices', DELETED, '1 of 1'],
+  ])('gives the total of "%s" before it subtracts anything', (row, change, figure) => {
+    expect(countCosts({ ...FREE, ...change }).find(({ what }) => what.startsWith(row))?.figure).toBe(figure);
   });
 
   it('misses the goal for morning mails if it recognises none', () => {

@@ -6,6 +6,7 @@ import type { Clients } from '../../../../src/context.ts';
 import { followedByDate } from '../../../../src/core/engine/virtual-time.ts';
 import { openServer } from '../../../../src/core/http/server.ts';
 import { openInstallation } from '../../../../src/core/installation/installation.ts';
+import { CHECK_JOB } from '../../../../src/modules/hypervisors/names/jobs.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
 import { openSimulatedDaemon } from '../../../../src/simulation/demo/simulated-daemon.ts';
 import { cacheTables } from './table-cache.ts';
@@ -16,6 +17,9 @@ export type Daemon = Awaited<ReturnType<typeof startDaemon>>;
 const CALM_PAUSE_MS = 2 * HOUR_MS;
 const WATCHFUL_PAUSE_MS = 2.5 * MINUTE_MS;
 const WATCHFUL_FOR_MS = 20 * MINUTE_MS;
+/** What a check of harm finds has timers, such as the half hour after which owners hear of it. The cloud logs none of them. */
+const AFTER_CHECK_PAUSE_MS = 10 * MINUTE_MS;
+const AFTER_CHECK_FOR_MS = HOUR_MS;
 const ALIVE_EVERY_MS = 50;
 const DAEMONS = '{nightshift}:nodes';
 /** The checker asks more often than a person would, and a busy machine is no fault of the daemon. */
@@ -54,9 +58,13 @@ export async function startDaemon(
   const { engine } = installation;
   const server = await openServer({ ...installation, limits: HTTP_LIMITS });
 
+  let lastCheck: { readonly id?: string | undefined; readonly at: number } = { at: -Infinity };
+
   async function keepHouse(): Promise<void> {
     await engine.reconcile();
     await virtual.keepHouse();
+    const [check] = await engine.runs.list({ job: CHECK_JOB, limit: 1 });
+    if (check?.id !== lastCheck.id) lastCheck = { id: check?.id, at: world.now };
   }
 
   /** The daemon's own checks cannot wait for simulated time, so all slow requests are answered before this returns. */
@@ -79,7 +87,9 @@ export async function startDaemon(
       while (world.now < end && !isOver() && !isOverAtOnce()) {
         const seen = world.log.length;
         const isWatchful = world.now < watchfulUntil;
-        const pause = isWatchful ? WATCHFUL_PAUSE_MS : CALM_PAUSE_MS;
+        const calmPause =
+          world.now < lastCheck.at + AFTER_CHECK_FOR_MS ? AFTER_CHECK_PAUSE_MS : CALM_PAUSE_MS;
+        const pause = isWatchful ? WATCHFUL_PAUSE_MS : calmPause;
         const nextEvent = isWatchful ? Infinity : (world.state.events[0]?.at ?? Infinity);
         const upTo = Math.min(end, nextEvent, (Math.floor(world.now / pause) + 1) * pause);
         await play(upTo, () => isOverAtOnce() || (!isWatchful && world.log.length > seen));

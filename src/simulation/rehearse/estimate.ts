@@ -173,7 +173,7 @@ async function projectCampaign(
   const dueNames = input.wantsAdvice ? Object.keys(needs) : [];
   const dueDates = Object.fromEntries(dueNames.map((name) => [name, deadline ?? beforeFirstNight]));
   const { customers, noticeHours } = options;
-  const { maxFailed } = parseStopRules(configuredRules(ctx), planInput.fleet.hypervisors.length);
+  const { maxFailed, chance } = parseStopRules(configuredRules(ctx), planInput.fleet.hypervisors.length);
   const notBefore = customers && findRoundStart(undefined, starts[0] ?? from, noticeHours);
   const forecast = await computeForecast(scope, options, {
     plannerInput: planInput,
@@ -193,7 +193,11 @@ async function projectCampaign(
   );
   const estimate = {
     nights: rebootsPerNight.length,
-    nightsWithFailures: nightsWithFailures(rebootsPerNight, { maxFailed, failureRate: USUAL_FAILED_REBOOTS }),
+    nightsWithFailures: nightsWithFailures(rebootsPerNight, {
+      maxFailed,
+      outweighingPasses: chance.outweighingPasses,
+      failureRate: USUAL_FAILED_REBOOTS,
+    }),
     finished: lastEnd === undefined ? null : new Date(lastEnd).toISOString(),
     left: blocked,
   };

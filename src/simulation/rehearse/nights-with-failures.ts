@@ -4,13 +4,20 @@ import { spreadOf } from './forecast.ts';
 
 const SAMPLES = 200;
 
+interface Failures {
+  readonly maxFailed: number;
+  /** A failure stops counting once so many later reboots have passed. Default: never. */
+  readonly outweighingPasses?: number;
+  readonly failureRate: number;
+}
+
 /**
  * The number of nights that nine campaigns in ten do not exceed. `perNight`: the reboots of each night if none fails.
  * The last night is only partly used, so it and any further nights can do as much as the busiest one.
  */
 export function nightsWithFailures(
   perNight: readonly number[],
-  { maxFailed, failureRate }: { readonly maxFailed: number; readonly failureRate: number },
+  { maxFailed, outweighingPasses = Infinity, failureRate }: Failures,
 ): number {
   const random = randomFrom(1);
   const total = perNight.reduce((sum, count) => sum + count, 0);
@@ -19,8 +26,13 @@ export function nightsWithFailures(
     let nights = 0;
     for (let left = total; left > 0; nights += 1) {
       let room = nights < perNight.length - 1 ? perNight[nights]! : busiest;
-      for (let failed = 0; room > 0 && left > 0 && failed <= maxFailed; room -= 1, left -= 1)
-        if (random() < failureRate) failed += 1;
+      // For each failure that counts, the passes since.
+      let counted: number[] = [];
+      for (; room > 0 && left > 0 && counted.length <= maxFailed; room -= 1, left -= 1)
+        counted =
+          random() < failureRate
+            ? [...counted, 0]
+            : counted.map((passes) => passes + 1).filter((passes) => passes < outweighingPasses);
     }
     return nights;
   };

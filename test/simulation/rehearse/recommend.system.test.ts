@@ -30,6 +30,13 @@ it.each([
   expect(nightsWithFailures(perNight, { maxFailed, failureRate })).toBe(expected);
 });
 
+it('expects no further night for failures that later reboots outweigh', () => {
+  const failures = { maxFailed: 2, failureRate: 0.006 };
+
+  expect(nightsWithFailures([500], failures)).toBeGreaterThan(1);
+  expect(nightsWithFailures([500], { ...failures, outweighingPasses: 20 })).toBe(1);
+});
+
 describe('a recommendation', () => {
   async function recommendFor(fleet: FleetFile, own: Options, base: RehearsedSite = usual) {
     const site = withCampaignOptions(base, { pollMs: 20_000, maxWaiting: 0, ...own });

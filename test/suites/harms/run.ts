@@ -12,6 +12,7 @@ import '../../../src/use-modules.ts';
 import { parseArgs } from 'node:util';
 import { openLog } from '../bench/life-log.ts';
 import { BAD_LUCK_CELLS, type BadLuckCell, HARM_CELLS, type HarmCell, isChosen, nameOf } from './cells.ts';
+import { FAILURE_CELLS, playFailureStory } from './failure-stories.ts';
 import { playManyKinds } from './many-kinds.ts';
 import { coverPairs } from './pairs.ts';
 import { playHarm } from './play.ts';
@@ -44,7 +45,7 @@ if (values['many-kinds']) {
 const cells = [
   ...select(HARM_CELLS),
   ...select(BAD_LUCK_CELLS),
-  ...(values.choice ? [] : [...UNLIKE_HOSTS_CELLS, ...TRIAL_CELLS, ...STAND_IN_CELLS]),
+  ...(values.choice ? [] : [...UNLIKE_HOSTS_CELLS, ...TRIAL_CELLS, ...STAND_IN_CELLS, ...FAILURE_CELLS]),
   ...(values.choice ? WAY_BACK_CELLS.filter(({ harm }) => harm === 'guests die') : WAY_BACK_CELLS),
 ]
   .filter((cell) => positionals.every((pattern) => new RegExp(pattern).test(nameOf(cell))))
@@ -59,6 +60,7 @@ function play(
 ): ReturnType<typeof playHarm> {
   if ('trial' in cell) return playTrialStory(cell, trace);
   if ('change' in cell) return playStandInStory(cell, trace);
+  if ('failure' in cell) return playFailureStory(cell, trace);
   if ('story' in cell) return playUnlikeHosts(cell, trace);
   if ('sequel' in cell) return playWayBack(cell, trace);
   return 'harm' in cell ? playHarm(cell, trace) : playBadLuck(cell, trace);

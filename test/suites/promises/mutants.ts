@@ -160,7 +160,7 @@ export const MUTANTS: readonly PromiseMutant[] = [
     promise: 4,
     allows: 'a kernel that crashes its hosts is rolled out further',
     file: `${HYPERVISORS}/harm/crashed-machines/crashes.ts`,
-    from: 'if (!isProven) return true;',
+    from: 'if (!isProven && byChance === 0) return true;',
     to: 'return false;',
     story: 'crashing-kernel',
   },

@@ -23,7 +23,7 @@ export const campaignSettings = {
     .nonnegative()
     .optional()
     .describe(
-      'How many hypervisors may fail and stay disabled in one night before all unattended reboots stop. The default is 1 % of the fleet, and at least 2',
+      'How many hypervisors may fail and stay disabled in one night before all unattended reboots stop. The default is 1 % of the fleet and at least 2, and does not count a failure once 20 later reboots have passed',
     ),
   maxGivenBack: z
     .int()
@@ -61,9 +61,9 @@ export const campaignSettings = {
         .number()
         .positive()
         .max(100)
-        .default(5)
+        .optional()
         .describe(
-          'The share of failed reboots on one kind of hardware that counts as bad luck, and stops only those hosts',
+          'The share of failed reboots on one kind of hardware that counts as bad luck, and stops only those hosts. The default is 5 %, and at least 2 hosts',
         ),
     })
     .register(LAYERS, HOLDS)

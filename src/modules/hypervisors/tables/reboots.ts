@@ -32,9 +32,11 @@ export type RebootRecord = {
   /** The kernel that was expected to boot. */
   readonly kernel: string;
   readonly brings?: Update['brings'];
-  /** The run has failed before it installed or booted `kernel`, which is therefore not to blame. */
+  /** For a failure. Read it with `whatHostDid`. */
+  readonly hostDid?: HostDid | undefined;
+  /** The run has failed before it installed a kernel or requested the reboot. */
   readonly hasFailedBeforeUpdate?: true;
-  /** Its boot loader has started another kernel than `kernel`, which is therefore not to blame. */
+  /** Stands for `booted-other-kernel` in a record without `hostDid`. */
   readonly hasBootedOtherKernel?: true | undefined;
   /** Servers were shut down for the reboot that has failed. */
   readonly hasStoppedServers?: true | undefined;
@@ -58,6 +60,30 @@ export type RebootRecord = {
   /** Its latest failed drain since its last successful reboot. Cancelled runs do not count. */
   readonly failedDrain?: FailedDrain;
 };
+
+/** What a failed host did. These values are stored, so never change them. */
+export type HostDid =
+  /** Its packages, a mitigation or a command of the site could not be installed, so it was never told to reboot. */
+  | 'failed-installation'
+  /** It has refused or ignored the request to reboot. */
+  | 'stayed-up'
+  | 'booted-other-kernel'
+  | 'booted-update'
+  /** It has stopped answering, during its installation or after the request to reboot. */
+  | 'vanished';
+
+type Conduct = Pick<RebootRecord, 'hostDid' | 'hasBootedOtherKernel'>;
+
+/** Undefined if it has failed at something else, such as its drain, or if that is unknown. */
+export function whatHostDid({ hostDid, hasBootedOtherKernel }: Conduct): HostDid | undefined {
+  return hasBootedOtherKernel ? 'booted-other-kernel' : hostDid;
+}
+
+/** Whether the failed host is known not to have booted its update when told to, which is therefore not to blame. */
+export function hasMissedUpdate(failure: Conduct): boolean {
+  const did = whatHostDid(failure);
+  return did === 'stayed-up' || did === 'booted-other-kernel';
+}
 
 /** One failure of a step for lack of an answer. */
 export type Unanswered = {

@@ -63,8 +63,10 @@ async function findState(
   const hadFailedThem =
     record.reason?.code === CHECKS_FAILED || (earlier !== undefined && earlier.kind !== 'answers');
   const isHealed = areChecksKnown && hadFailedThem && !work.hasPassedChecks;
-  if (chooseWayBack(work, state.boot) === 'fell-back')
-    return { kind: 'fell-back', kernel: state.boot.running };
+  const way = chooseWayBack(work, state.boot);
+  if (way === 'fell-back') return { kind: 'fell-back', kernel: state.boot.running };
+  // Nothing shows that a host which has stayed up would reboot now.
+  if (way === 'not-rebooted' && work.stage === 'reboot') return { kind: 'answers' };
   // Whoever has removed the update decides when the host returns.
   const hasItsUpdate =
     isHealed && (await askRemovedVersions(clients, { ...work, name }, scope.signal))?.length === 0;

@@ -235,7 +235,7 @@ export class HostPackageState {
     return true;
   }
 
-  /** Returns false if the installation has failed halfway, which leaves a kernel without a usable initramfs. */
+  /** Returns false if the installation has failed halfway. That leaves a package unfinished, and a kernel without a usable initramfs. */
   install(updates: readonly SimulatedUpdate[]): boolean {
     const kernel = updates.some(({ name }) => name === this.#kernelPackage) ? this.#listed.kernel : undefined;
     const others = updates.filter(({ name }) => name in SOURCES);
@@ -248,11 +248,12 @@ export class HostPackageState {
     }
     this.#change({ updated: { ...this.state.updated, ...Object.fromEntries(updated) } });
     const { fault } = this.state;
-    if (kernel === undefined || (fault !== 'installation fails' && fault !== 'initramfs cut off'))
-      return true;
-    this.#hypervisor.truncatedInitramfs = kernel;
-    if (fault === 'installation fails') this.#change({ unfinished: this.#kernel(kernel).name });
-    return fault !== 'installation fails';
+    if (kernel !== undefined && (fault === 'installation fails' || fault === 'initramfs cut off'))
+      this.#hypervisor.truncatedInitramfs = kernel;
+    const last = kernel === undefined ? others.at(-1) : this.#kernel(kernel);
+    if (fault !== 'installation fails' || last === undefined) return true;
+    this.#change({ unfinished: last.name });
+    return false;
   }
 
   /** Returns false if there is no such snapshot. */

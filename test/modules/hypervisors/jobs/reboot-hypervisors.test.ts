@@ -442,11 +442,12 @@ describe('reboot-hypervisors', () => {
       {
         fault: 'answers and never reboots',
         why: /^needs you: hv\S+ failed its checks\. The host is responding but has not rebooted; a program such as molly-guard may have blocked the request, or the host needs longer than stopWithinSeconds/,
-        settings: { stopWithinSeconds: 0.5 },
+        settings: { stopWithinSeconds: 0.5, maxFailed: 0 },
       },
       {
         fault: 'refuses to reboot',
         why: /^needs you: the reboot command failed on hv2 \(exit 1\): Access denied$/,
+        settings: { maxFailed: 0 },
       },
     ])(
       'keeps the hypervisor disabled and stops the campaign if a reboot fails (injected fault: $fault)',

@@ -5,6 +5,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { listHypervisors } from '../../../../src/modules/hypervisors/actions/hypervisors.ts';
 import { ACCEPT_DIFFERENCES } from '../../../../src/modules/hypervisors/actions/reboot-requests.ts';
+import { causedBy, kernelFailureCause } from '../../../../src/modules/hypervisors/harm/breakers/causes.ts';
 import { purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { explain } from '../support/explain.ts';
@@ -30,20 +31,25 @@ it.for<Story>([
   ['keeps its default kernel', 'is not repaired', 'enable'],
 ])(STORY_TITLE, (story) => playRepair(story));
 
-function stopKernel({ engine, world }: Awaited<ReturnType<typeof openRepairSite>>, kernel: string) {
-  const value = { state: 'open', since: world.now, why: 'hv9 has crashed' } as const;
+function stopKernel(
+  { engine, world }: Awaited<ReturnType<typeof openRepairSite>>,
+  kernel: string,
+  causes?: ReturnType<typeof causedBy>,
+) {
+  const value = { state: 'open', since: world.now, why: 'hv9 has crashed', causes } as const;
   return engine.control.setRow({ table: BREAKERS, key: `kernel ${kernel}`, value }, KIM);
 }
 
 it.for([
-  ['only its own failure', false, 1],
+  ['its own failure and that of one other host', false, 1],
   ['a crash', true, 0],
 ] as const)(
   'decides whether a resume finishes an update whose kernel %s has stopped',
   async ([, hasCrashed, reboots]) => {
     const site = await openFailedSite('fails in dpkg');
     REPAIRS['is mended'](site);
-    if (hasCrashed) await stopKernel(site, KERNEL);
+    const faults = ['hv1', 'hv9'].map((name) => kernelFailureCause(name, KERNEL));
+    await stopKernel(site, KERNEL, hasCrashed ? undefined : causedBy(faults, 1));
 
     await site.resume();
     await site.skip(HOUR_MS);

@@ -174,7 +174,11 @@ export async function playRepair(
   const site = await openFailedSite(failure, {}, earlierRelease);
   const { hv1, hv2, world } = site;
   // Releases up to 0.9.0 accused a kernel that had not run, and their stop stays.
-  const isKernelAccused = failure !== 'boots its old kernel' || accusesUnbootedKernel;
+  // Those up to 0.11.0 also stopped it after a single failed installation.
+  const hasFailedToBoot = BOOT_FAILURES.some((one) => one === failure);
+  const isKernelAccused = hasFailedToBoot
+    ? failure !== 'boots its old kernel' || accusesUnbootedKernel
+    : earlierRelease !== undefined;
   const stops = [...(isKernelAccused ? [`kernel ${KERNEL}`] : []), 'reboot-hypervisors'];
   const [oldKernel, runningBefore] = [hv2.boot.kernel, site.countRunning()];
   await REPAIRS[repair](site);

@@ -193,9 +193,12 @@ export const HARM_GUARDS = [
   ...mutantsOf('src/modules/hypervisors/harm/crashed-machines/crashes.ts', CRASH_RULES, [
     [
       'two crashes do not stop a proven kernel',
-      'crashesWithinADay.length >= 2',
-      'crashesWithinADay.length > 2',
+      'crashesWithinADay.length >= ',
+      'crashesWithinADay.length > ',
     ],
+    ['many hosts end a trial', 'isOnTrial(stage) ? 0 : ', ''],
+    ['host-days end a trial', "stage === 'tried' && ", ''],
+    ['hosts without an update excuse its crashes', ' && runsAccused(pass, updateBreaker(crash))', ''],
     ['owners never hear of a long outage', 'LONG_NETWORK_OUTAGE_MS :', 'Infinity :'],
     ['a host that keeps crashing stays away, and nobody hears of it', ' && now - at < LONG_SILENCE_MS', ''],
   ]),

@@ -40,7 +40,7 @@ export const PINS = [
   ...mutantsOf(
     `${SOURCE}/harm/breakers/decide-stops.ts`,
     ['test/modules/hypervisors/harm/breakers/decide-stops.test.ts'],
-    [['a kernel that did not run is stopped', ' || reboot.hasBootedOtherKernel', '']],
+    [['a kernel that did not run is stopped', ' || hasMissedUpdate(reboot)', '']],
   ),
   ...mutantsOf(`${SOURCE}/updates/patched/checked-kernels.ts`, RULES, [
     ['a failed refresh counts as a withdrawal', ' || repositories.refreshFailure !== undefined', ''],

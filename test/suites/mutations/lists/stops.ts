@@ -139,8 +139,24 @@ export const STOPS: readonly Mutant[] = [
     [`${TESTS}/harm/crashed-machines`],
     [['nineteen machines prove a kernel', '>= PROVEN_BY', '>= PROVEN_BY - 1']],
   ),
+  ...mutantsOf(`${SOURCE}/options/stop-rules.ts`, DECISIONS, [
+    ['passes outweigh a written maxFailed', '20 : Infinity', '20 : 20'],
+    ['a written percentage tolerates two failures', '? 2 : 0', '? 2 : 2'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/reboot/host-did.ts`,
+    [`${TESTS}/reboot/host-did.test.ts`],
+    [
+      ['a host that vanishes has only stayed up', "failed.includes('answers')", 'false'],
+      ["a person's older kernel acquits the update", ' && hadFailedWithUpdate', ' && false'],
+    ],
+  ),
   ...mutantsOf(`${SOURCE}/harm/breakers/decide-stops.ts`, DECISIONS, [
-    ['a failure in the first ring is bad luck', ".stage !== 'first ring'", '.stage'],
+    ['a failure in the first ring is bad luck', 'if (!isInFirstRing) return', 'if (true) return'],
+    ['a broken package reaches every host', 'stopInstallations(failure, facts) ?? ', ''],
+    ['an installation is tried again while servers are down', ' && !hasStoppedServers', ''],
+    ['only the installation of a kernel counts', 'hostDid !== undefined || ', ''],
+    ['earlier reboots outweigh a failure', ' && requestedAt > at', ''],
     ['another host is tried while servers are down', 'hasStoppedServers ? [failure] : []', '[]'],
     ['two failures in a row stop nothing', 'areInARow(failure, other, passes)', 'false'],
     ['a slow failure is taken for a later one', 'requestedAt ?? at', 'at'],

@@ -16,9 +16,9 @@ import type { StopRules } from '../../options/stop-rules.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import { nightOf } from '../../tables/nights.ts';
 import { nameInOwnStop, runsAccused, updateBreaker } from '../../tables/reboot-breakers.ts';
-import type { RebootRecord } from '../../tables/reboots.ts';
+import { hasMissedUpdate, type RebootRecord } from '../../tables/reboots.ts';
 import { findTrial, type KnownHosts } from '../trial/find-trial.ts';
-import { judgeTrial, type Pass } from '../trial/stage.ts';
+import { judgeTrial, type Pass, type Stage } from '../trial/stage.ts';
 import { causedBy, failureCause, isSinceLastReset, type Opening, updateFailureCause } from './causes.ts';
 
 export interface StopFacts {
@@ -81,7 +81,7 @@ function stopAfterBadNight(failure: Reboot, facts: StopFacts): Stop | undefined 
     nightOf(at, zone) === nightOf(failure.at, zone) ||
     (topRunOf(run) === topRunOf(failure.run) && failure.at - at < DAY_MS / 2);
   const tonight = listFailures(ALL_REBOOTS, facts).filter(
-    (other) => other.isUnattended && isSameNight(other),
+    (other) => other.isUnattended && isSameNight(other) && !isOutweighed(other, facts),
   );
   if (!tonight.includes(failure) || tonight.length <= rules.maxFailed) return undefined;
   const names = namesOf(tonight);
@@ -91,6 +91,14 @@ function stopAfterBadNight(failure: Reboot, facts: StopFacts): Stop | undefined 
     why: describeTooMany(names, rules.maxFailed),
     causes: causedBy(names.map(failureCause), rules.maxFailed),
   };
+}
+
+/** Among hundreds of reboots, some fail by chance. A pass counts only if its reboot began after the failure had shown. */
+function isOutweighed({ at }: Reboot, { reboots, rules }: StopFacts): boolean {
+  const later = reboots.filter(
+    ({ verdict, requestedAt = 0 }) => verdict === Verdict.rebooted && requestedAt > at,
+  );
+  return later.length >= rules.chance.outweighingPasses;
 }
 
 function describeTooMany(failed: readonly string[], maxFailed: number): string {
@@ -105,15 +113,38 @@ function describeTooMany(failed: readonly string[], maxFailed: number): string {
 }
 
 function stopUpdate(failure: Reboot, facts: StopFacts): Stop | undefined {
-  const { name, at } = failure;
+  const { name, at, hostDid, hasStoppedServers } = failure;
   const breaker = updateBreaker(failure);
   if (!listFailures(breaker, facts).includes(failure) || !accusesUpdate(failure)) return undefined;
-  const update = { ...failure, trial: findTrial(name, facts.rules, facts.hosts) };
-  if (judgeTrial(update, listPassedReboots(facts), at).stage !== 'first ring')
-    return stopKind(failure, facts);
+  const isInFirstRing = findStage(failure, facts) === 'first ring';
+  // Such a host has run nothing new, and has cost no server.
+  if (hostDid === 'failed-installation' && !hasStoppedServers)
+    return stopInstallations(failure, facts) ?? (isInFirstRing ? undefined : stopKind(failure, facts));
+  if (!isInFirstRing) return stopKind(failure, facts);
   // How the hypervisor has failed is told once, in its own item.
   const why = `${name} failed during its update to ${nameInOwnStop(failure)}`;
   return { breaker, since: at, why, causes: causedBy([updateFailureCause(name, failure)]) };
+}
+
+function findStage(failure: Reboot, facts: StopFacts): Stage {
+  const trial = findTrial(failure.name, facts.rules, facts.hosts);
+  return judgeTrial({ ...failure, trial }, listPassedReboots(facts), failure.at).stage;
+}
+
+/** Two hosts of its rings, of any kinds, that cannot install an update stop it. */
+function stopInstallations(failure: Reboot, facts: StopFacts): Stop | undefined {
+  const breaker = updateBreaker(failure);
+  const failures = listFailures(breaker, facts).filter(
+    (other) =>
+      other.hostDid === 'failed-installation' &&
+      accusesUpdate(other) &&
+      isSameUpdate(other, failure) &&
+      ['first ring', 'later ring'].includes(findStage(other, facts)),
+  );
+  const causes = causedBy(failures.map((one) => updateFailureCause(one.name, one)).toSorted(byName), 1);
+  if (causes.length === 0 || !failures.includes(failure)) return undefined;
+  const why = `${formatList(namesOf(failures), NAMES_SHOWN)} failed to install ${nameInOwnStop(failure)}`;
+  return { breaker, since: failure.at, why, causes };
 }
 
 function listPassedReboots({ reboots, hosts }: StopFacts): (Reboot & Pass)[] {
@@ -150,13 +181,15 @@ function compareWithKind(reboot: Update & Pick<Reboot, 'name'>, facts: StopFacts
 function stopKind(failure: Reboot, facts: StopFacts): Stop | undefined {
   const { at, hasStoppedServers } = failure;
   const { kind, passes, failures, isInRing } = compareWithKind(failure, facts);
+  const { breaker, chance } = facts.rules;
+  const share = Math.ceil((passes.length * breaker.percent) / 100);
   const limits: [counted: Reboot[], tolerated: number][] = isInRing
     ? [
         [failures, 1],
         [hasStoppedServers ? [failure] : [], 0],
       ]
     : [
-        [failures, Math.ceil((passes.length * facts.rules.breaker.percent) / 100)],
+        [failures, Math.max(chance.failuresOfKind, share)],
         [failures.filter((other) => areInARow(failure, other, passes)), 1],
       ];
   const causes = limits.flatMap(([counted, tolerated]) =>
@@ -188,7 +221,8 @@ export function findDoubtedKind(
 }
 
 function accusesUpdate(reboot: Reboot): boolean {
-  if (bringsNothing(reboot) || reboot.hasBootedOtherKernel) return false;
-  const { hasFailedBeforeUpdate, reason } = reboot;
-  return !(hasFailedBeforeUpdate || reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS);
+  if (bringsNothing(reboot) || hasMissedUpdate(reboot)) return false;
+  const { hostDid, hasFailedBeforeUpdate, reason } = reboot;
+  if (reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS) return false;
+  return hostDid !== undefined || !hasFailedBeforeUpdate;
 }

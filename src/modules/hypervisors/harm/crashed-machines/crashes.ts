@@ -4,12 +4,16 @@
  */
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import { sum } from '../../../../common/totals.ts';
 import type { Breaker } from '../../../../core/breakers/breakers.ts';
 import { bringsNothing, hasUpdate, isSameUpdate, type Update } from '../../names/update.ts';
+import { runsAccused, updateBreaker } from '../../tables/reboot-breakers.ts';
 import type { Crash, Silence, WatchedMachine, WatchedMachines } from '../../tables/watched-machines.ts';
 import { isWatched } from '../../tables/watched-machines.ts';
 import { isSinceLastReset } from '../breakers/causes.ts';
-import { judgeBoot } from '../trial/watched-boots.ts';
+import { listGuestPeriods } from '../trial/guest-time.ts';
+import { isOnTrial, type Pass } from '../trial/stage.ts';
+import { judgeBoot, listPasses } from '../trial/watched-boots.ts';
 
 /** The owners of its servers hear of a silent hypervisor after this time. */
 const LONG_SILENCE_MS = 30 * MINUTE_MS;
@@ -17,6 +21,10 @@ const LONG_SILENCE_MS = 30 * MINUTE_MS;
 const LONG_NETWORK_OUTAGE_MS = 3 * HOUR_MS;
 /** A machine that has been silent for this long has been retired, and is no longer asked. */
 const LONGEST_SILENCE_MS = 30 * DAY_MS;
+/** Hundreds of hosts may run a tried update before 20 have had it for a whole day. For crashes, this time proves it too. */
+const PROVING_HOST_DAYS = 100;
+/** For so many hosts that run a tried update, one more crash in a day is put down to hardware. */
+const HOSTS_FOR_A_FURTHER_CRASH = 250;
 
 /** A crash together with its machine. */
 export type MachineCrash = Crash &
@@ -144,9 +152,9 @@ export function listOpenCrashes(
 }
 
 /**
- * One crash stops an update until that is proven. After that it takes two within a day, because hardware fails every week
- * in a large cloud. `machines` already have this crash, and `breaker` is that of the update. To decide whether a rollout
- * is held back for now, pass the `silences` too. An uncertain crash is a doubt: it takes a second machine, and says
+ * One crash stops an update until that is proven. After that it takes two within a day, and more in a large cloud, where
+ * hardware fails every week. `machines` already have this crash, and `breaker` is that of the update. To decide whether a
+ * rollout is held back for now, pass the `silences` too. An uncertain crash is a doubt: it takes a second machine, and says
  * nothing about a proven update.
  */
 export function stopsRollout(
@@ -160,17 +168,29 @@ export function stopsRollout(
   const isSinceReset = ({ at }: Pick<Crash, 'at'>) => isSinceLastReset(breaker, at);
   if (!isSinceReset(crash)) return false;
   const trial = machines[crash.name ?? '']?.boot?.trial;
-  const isProven = judgeBoot({ ...crash, trial }, machines, crash.at).stage === 'proven';
+  const { stage } = judgeBoot({ ...crash, trial }, machines, crash.at);
+  const hosts = listPasses(machines).filter(
+    (pass) => pass.at <= crash.at && runsAccused(pass, updateBreaker(crash)),
+  );
+  const isProven =
+    stage === 'proven' || (stage === 'tried' && countHostDays(hosts, crash.at) >= PROVING_HOST_DAYS);
   const accusesUpdate = (other: MachineCrash | MachineSilence): boolean =>
     hasUpdate(other) && isSameUpdate(other, crash) && !other.isShared && isSinceReset(other);
   if (crash.isUncertain)
     return (
       !isProven && listCrashes(machines).some((other) => other.name !== crash.name && accusesUpdate(other))
     );
-  if (!isProven) return true;
+  const byChance = isOnTrial(stage) ? 0 : Math.floor(hosts.length / HOSTS_FOR_A_FURTHER_CRASH);
+  if (!isProven && byChance === 0) return true;
   const certain = listCrashes(machines).filter(({ isUncertain }) => !isUncertain);
   const crashesWithinADay = [...certain, ...silences].filter(
     (other) => accusesUpdate(other) && Math.abs(other.at - crash.at) < DAY_MS,
   );
-  return crashesWithinADay.length >= 2;
+  return crashesWithinADay.length >= (isProven ? 2 : 1) + byChance;
+}
+
+/** Adds up the days for which each of these hosts has had guests by the time `at`. */
+function countHostDays(hosts: readonly Pass[], at: EpochMs): number {
+  const periods = hosts.flatMap((host) => listGuestPeriods(host, Math.min(host.until ?? at, at)));
+  return sum(periods.map(({ from, until }) => until - from)) / DAY_MS;
 }

@@ -21,6 +21,7 @@ import { isBatch } from '../../names/stand-ins.ts';
 import { describeUpdate, suspectsKernel } from '../../names/update.ts';
 import { explainPresentFaults } from '../../obstacles/describe-outcome.ts';
 import { listAccused } from '../../tables/reboot-breakers.ts';
+import { type HostDid, hasMissedUpdate, whatHostDid } from '../../tables/reboots.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { crashItem, describeCrash, nameOutcome } from '../crashed-machines/describe-crashes.ts';
 import { describeSilence, describeSilences, silenceItem } from '../crashed-machines/describe-silences.ts';
@@ -52,6 +53,15 @@ const ENDS_OF_STOPS: Readonly<Record<HostTrouble['kind'], string>> = {
   silent: 'If the host has not crashed, the stop ends by itself.',
   suspect: 'If the signs of life return without a restart, the work goes on by itself.',
   crashed: '',
+};
+
+/** For a host that answers. The findings of an installation or a new boot have their own advice. */
+const ADVICE: Readonly<Record<HostDid, string>> = {
+  'failed-installation': '',
+  'stayed-up': 'It has not booted the update, so look for the cause on this host.',
+  'booted-other-kernel': 'Its boot loader has started the wrong kernel, so check which menu it reads.',
+  'booted-update': '',
+  vanished: '',
 };
 
 export function incidentItem(incident: Incident): ReportItem {
@@ -187,9 +197,14 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
   const state = describePlace(failure, 'It');
   // After a finding, "it" would be the unit or the device.
   const findingAndState = `${finding} ${describePlace(failure, 'The host')}`;
+  const did = whatHostDid(record);
+  if (did === 'failed-installation')
+    return `${subject} has failed to install ${describeUpdate(record)}. ${findingAndState}`;
   // Without this time, it is not known whether there was a reboot.
   if (record.requestedAt === undefined) return `${subject} has failed. ${findingAndState}`;
-  const update = `${suspectsKernel(record) && !record.hasBootedOtherKernel ? 'into' : 'for'} ${describeUpdate(record)}`;
+  const update = `${suspectsKernel(record) && !hasMissedUpdate(record) ? 'into' : 'for'} ${describeUpdate(record)}`;
+  if (did === 'stayed-up' && !isAway(failure))
+    return reportText`${subject} stayed up when it was to reboot ${update} on ${{ day: record.requestedAt }}. ${findingAndState}`;
   const reboot = reportText`was rebooted ${update} on ${{ day: record.requestedAt }}`;
   if (!isAway(failure))
     return subject === name
@@ -221,9 +236,9 @@ function adviseOnFailure(failure: HostFailure): string {
   if (lacksOnlyServices(failure))
     return 'The host answers over SSH, so read the log of that service, and check the message bus.';
   if (failure.isLeftToDaemon) return 'Nightshift checks it again by itself once everything answers.';
-  if (failure.record.hasBootedOtherKernel && failure.repair?.kind !== 'healed' && !isAway(failure))
-    return 'Its boot loader has started the wrong kernel, so check which menu it reads.';
-  return isAway(failure) ? 'Look at its console.' : '';
+  if (isAway(failure)) return 'Look at its console.';
+  const did = whatHostDid(failure.record);
+  return did === undefined || failure.repair?.kind === 'healed' ? '' : ADVICE[did];
 }
 
 function describeLost(servers: readonly LostServer[]): string {

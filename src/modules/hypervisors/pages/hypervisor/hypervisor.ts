@@ -40,6 +40,7 @@ import {
 } from '../../outlook/maintenances/maintenance-state.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { presentLoad } from '../../tables/present-load.ts';
+import { hasMissedUpdate } from '../../tables/reboots.ts';
 import { HYPERVISOR_LOADS } from '../../tables/servers.ts';
 import { type FleetTile, fleetTiles } from '../fleet-tiles.ts';
 import { maintenanceButtons, maintenancesCard, planOutageButton } from '../maintenances/maintenance-cards.ts';
@@ -167,7 +168,7 @@ function aboutCard(visit: Visit, tile: FleetTile, claim: ShownClaim | undefined)
     Zone: tile.zone,
     Aggregates: tile.aggregates.join(', '),
     'Running kernel': tile.kernel ?? 'Unknown',
-    'Rebooted into': failure?.requestedAt !== undefined && !failure.hasBootedOtherKernel && failure.kernel,
+    'Rebooted into': failure?.requestedAt !== undefined && !hasMissedUpdate(failure) && failure.kernel,
     'Next kernel': answer?.need === 'yes' && answer.next !== tile.kernel && answer.next,
     'In Nova': seen?.disabled === undefined ? 'Enabled' : 'Disabled',
     'Last boot': tile.bootedAt && when(tile.bootedAt, visit),

@@ -14,7 +14,7 @@ import type { FailedWork } from './failed-work.ts';
 export const WAYS_BACK = {
   /** It has booted the intended update, or a newer one. */
   updated: { needsPerson: false, clearsKernel: true },
-  /** Its reboot was never requested, so it has shown nothing against the kernel. A later campaign updates it. */
+  /** It has not gone down for its reboot, so it has shown nothing against the kernel. A later campaign updates it. */
   'not-rebooted': { needsPerson: true, clearsKernel: true },
   /** It fell back to its old kernel, or had the update removed. Its servers start even without a person. */
   'fell-back': { needsPerson: true, clearsKernel: false },
@@ -28,8 +28,8 @@ export function chooseWayBack(
   isUpdateRemoved = false,
 ): WayBack {
   if (isUpdateRemoved) return 'fell-back';
-  if (bootId !== expected.bootId && expected.next !== undefined && isSameOrNewer(running, expected.next))
-    return 'updated';
+  if (bootId === expected.bootId) return 'not-rebooted';
+  if (expected.next !== undefined && isSameOrNewer(running, expected.next)) return 'updated';
   return stage === 'reboot' ? 'fell-back' : 'not-rebooted';
 }
 

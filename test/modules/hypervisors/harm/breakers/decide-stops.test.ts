@@ -19,7 +19,19 @@ import { parseStopRules } from '../../../../../src/modules/hypervisors/options/s
 
 const NOW = Date.parse('2027-01-12T23:00Z');
 
-/** Each word is the reboot of one more host: its kind, and `+` if it passed, `-` if it failed, or `!` if servers are down too. */
+const FAILURES: Readonly<Record<string, Partial<Reboot>>> = {
+  '-': {},
+  '!': { hasStoppedServers: true },
+  i: { hostDid: 'failed-installation', hasFailedBeforeUpdate: true },
+  I: { hostDid: 'failed-installation', hasStoppedServers: true },
+  u: { hostDid: 'stayed-up' },
+  d: { hasFailedBeforeUpdate: true },
+};
+
+/**
+ * Each word is the reboot of one more host: its kind, and `+` if it passed, `-` if it failed, or `!` if servers are down too.
+ * `i` and `I` are the same for an installation. With `u` the host has stayed up, and with `d` its drain has failed.
+ */
 function play(story: string, options: object = { maxFailed: 99 }) {
   const words = story.split(' ');
   const host = (kind: string) => ({ kind, up: true, aggregates: [] });
@@ -41,11 +53,12 @@ function play(story: string, options: object = { maxFailed: 99 }) {
     reboots.push({
       name,
       at: NOW + i,
+      requestedAt: NOW + i,
       kernel: 'k',
       run: name,
       isUnattended: true,
       verdict: end === '+' ? 'done' : 'failed',
-      hasStoppedServers: end === '!' || undefined,
+      ...FAILURES[end!],
     });
     for (const { breaker, ...opening } of decideStops(name, facts))
       breakers[breaker] = open(breakers[breaker], opening);
@@ -65,12 +78,36 @@ it.each([
   ['two kinds', 'a+ a+ b! c!', 'abc'],
   ['one host after two like ones have passed', 'a+ a+ a!', ''],
   ['one host each of two kinds', 'a+ a+ b+ b+ a- b-', ''],
-  ['two hosts among 20 passes', `${'a+ '.repeat(19)}a- a+ a-`, 'a'],
-  ['two hosts among 21 passes', `${'a+ '.repeat(20)}a- a+ a-`, ''],
+  ['two hosts among three passes', 'a+ a+ a- a+ a-', ''],
+  ['three hosts among 40 passes', `${'a+ '.repeat(38)}a- a+ a- a+ a-`, 'a'],
+  ['three hosts among 41 passes', `${'a+ '.repeat(39)}a- a+ a- a+ a-`, ''],
+  ['one installation in the first ring', 'ai', ''],
+  ['two installations in the first ring', 'ai a+ ai', 'abc'],
+  ['one installation in the first ring, with servers down', 'aI', 'abc'],
+  ['an installation and then a boot in the first ring', 'ai a-', 'abc'],
+  ['two installations in the rings of two kinds', 'a+ a+ bi ci', 'abc'],
+  ['a boot and then an installation in the ring of a kind', 'a+ a+ b- bi', 'b'],
+  ['one installation after its ring, and one within', 'a+ a+ ai bi', ''],
+  ['one installation each of two kinds after their rings', 'a+ a+ b+ b+ ai bi', ''],
+  ['two installations in a row after their ring', 'a+ a+ ai ai', 'a'],
+  ['two hosts of the first ring that stay up', 'au au', ''],
+  ['two drains in the first ring', 'ad ad', ''],
   ['two hosts in a row', `${'a+ '.repeat(99)}a- b+ a-`, 'a'],
 ])('the failure of %s', (_, story, kinds) => {
   expect(stoppedKinds(play(story).breakers['kernel k'])).toBe(kinds);
 });
+
+it.each([
+  [19, 'a'],
+  [20, ''],
+])(
+  'keeps a written percentage firm, for two failures after %i passes and one between them',
+  (passes, kinds) => {
+    const { breakers } = play(`${'a+ '.repeat(passes)}a- a+ a-`, { maxFailed: 99, breaker: { percent: 5 } });
+
+    expect(stoppedKinds(breakers['kernel k'])).toBe(kinds);
+  },
+);
 
 it.each([
   ['a- a+ a-', 0],
@@ -116,6 +153,30 @@ it('stops all reboots at the third failure of a night, whichever runs have faile
   expect(Object.keys(play('a+ a+ a- b- c-', {}).breakers)).toEqual(['reboot-hypervisors']);
 });
 
+it('stops all reboots when every host stays up', () => {
+  expect(Object.keys(play('au au au', {}).breakers)).toEqual(['reboot-hypervisors']);
+});
+
+it.each([
+  [{}, 19, true],
+  [{}, 20, false],
+  [{ maxFailed: 2 }, 20, true],
+])(
+  'with %j, a failure that %i passes have followed still counts for the night: %s',
+  (options, passes, counts) => {
+    const { breakers } = play(`a+ a+ a- ${'a+ '.repeat(passes)}b- c-`, options);
+
+    expect('reboot-hypervisors' in breakers).toBe(counts);
+  },
+);
+
+it('lets no reboot outweigh a failure that had begun before the failure showed', () => {
+  const facts = play(`a+ a+ a- ${'a+ '.repeat(20)}b- c-`, {});
+  const reboots = facts.reboots.map((reboot) => ({ ...reboot, requestedAt: NOW }));
+
+  expect(decideStops('hv24', { ...facts, reboots })).toMatchObject([{ breaker: 'reboot-hypervisors' }]);
+});
+
 it.each([
   [{}, 12, [2, 8]],
   [{}, 700, [7, 28]],
@@ -133,7 +194,7 @@ it.each([
 });
 
 it('stops any kind that fails twice in a row, and ends every stop with the repairs', async () => {
-  const word = fc.constantFrom('a+', 'a+', 'b+', 'b+', 'c+', 'a-', 'b-', 'c!');
+  const word = fc.constantFrom('a+', 'a+', 'b+', 'b+', 'c+', 'a-', 'b-', 'c!', 'ai', 'cu');
   await fc.assert(
     fc.property(fc.array(word, { maxLength: 60, size: 'max' }), (words) => {
       const { breakers, reboots } = play([...words, 'b-', 'b-'].join(' '), {});

@@ -116,6 +116,48 @@ it.for<[string, { proven?: false; other?: Partial<WatchedBoot>; breaker?: Breake
   expect(stopsRollout({ ...crash, kernel: KERNEL }, machines, breaker)).toBe(expected);
 });
 
+it.for<[string, hosts: number, hours: number, guestsMs: number, boolean]>([
+  ['tried, and has run for 99.5 host-days', 199, 12, 0, true],
+  ['tried, and has run for 100 host-days', 200, 12, 0, false],
+  ['on trial, and has run for 100 host-days', 200, 12, Infinity, true],
+  ['tried, and has run on 249 hosts for an hour', 249, 1, 0, true],
+  ['tried, and has run on 250 hosts for an hour', 250, 1, 0, false],
+  ['on trial, and has run on 250 hosts for an hour', 250, 1, Infinity, true],
+])('decides whether one crash stops an update that is %s', ([, hosts, hours, guestsMs, expected]) => {
+  const crash = crashAt(0);
+  const boot = { trial: { kind: 'a', hosts: 2, guestsMs }, guestsSince: hoursAgo(hours) };
+  const machines = Object.fromEntries(
+    Array.from({ length: hosts }, (_, i) => [
+      `hv${i}`,
+      watched({ ...boot, crashes: i === 0 ? [crash] : [] }),
+    ]),
+  );
+
+  expect(stopsRollout({ ...crash, name: 'hv0', kernel: KERNEL }, machines, undefined)).toBe(expected);
+});
+
+it.for<[crashes: number, hosts: number, others: number, boolean]>([
+  [2, 249, 300, true],
+  [2, 250, 0, false],
+  [3, 250, 0, true],
+  [3, 700, 0, false],
+  [4, 700, 0, true],
+])(
+  'decides whether %i crashes in a day stop an update on %i hosts, beside %i without it',
+  ([crashes, hosts, others, expected]) => {
+    const crash = crashAt(2);
+    const named = (prefix: string, length: number, boot: Partial<WatchedBoot>) =>
+      Object.fromEntries(Array.from({ length }, (_, i) => [prefix + i, watched(boot)]));
+    const machines = {
+      ...witnesses(hosts - crashes),
+      ...named('crashed', crashes, { crashes: [crash] }),
+      ...named('other', others, { kernel: 'other' }),
+    };
+
+    expect(stopsRollout({ ...crash, kernel: KERNEL }, machines, undefined)).toBe(expected);
+  },
+);
+
 it.for<[string, number, boolean, boolean]>([
   ['stops no update alone', 0, false, false],
   ['stops an unproven update if a second machine has gone down too', 0, true, true],

@@ -20,6 +20,7 @@ import { listWaysOn } from '../../../../../src/modules/hypervisors/harm/incident
 import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
 import { CHECKS_FAILED } from '../../../../../src/modules/hypervisors/names/reason.ts';
 import { Verdict } from '../../../../../src/modules/hypervisors/names/verdict.ts';
+import type { HostDid } from '../../../../../src/modules/hypervisors/tables/reboots.ts';
 import type { LostServer } from '../../../../../src/modules/hypervisors/tables/watched-servers.ts';
 
 const KERNEL = '6.1.0-51-amd64';
@@ -222,4 +223,19 @@ it.for<[string, boolean, Partial<IncidentFacts>, string[]?]>([
   expect(
     derive({ ...facts, claimOf: () => CLAIM }).map((incident) => isInHand({ ...incident, waiting })),
   ).toEqual([expected]);
+});
+
+it.for<[HostDid, sentence: string, advice: string]>([
+  ['failed-installation', 'It has failed to install kernel 6.1.0-51.', 'The host is disabled'],
+  ['stayed-up', 'It stayed up when it was to reboot for kernel 6.1.0-51 on', 'It has not booted the update'],
+  ['booted-other-kernel', 'The host was rebooted for kernel 6.1.0-51 on', 'Its boot loader'],
+  ['booted-update', 'The host was rebooted into kernel 6.1.0-51 on', 'has no running servers.'],
+])('tells what a host did after "%s", and advises on that', ([hostDid, sentence, advice]) => {
+  const { record } = failure('hv1');
+  const [incident] = derive({ failures: [failure('hv1', { record: { ...record, hostDid } })] });
+
+  const text = formatText(incidentItem(incident!).text, 'UTC');
+
+  expect(text).toContain(sentence);
+  expect(text).toContain(advice);
 });

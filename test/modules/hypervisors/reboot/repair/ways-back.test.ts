@@ -18,7 +18,7 @@ it.for([
   ['was updated and rebooted by hand', 'update', INTENDED, 'updated'],
   ['has booted another flavour', 'reboot', { ...OLD, running: '6.1.0-31-rt-amd64' }, 'fell-back'],
   ['has booted its old kernel', 'reboot', OLD, 'fell-back'],
-  ['has ignored a reboot for its microcode', 'reboot', { ...INTENDED, bootId: 'first' }, 'fell-back'],
+  ['has ignored a reboot for its microcode', 'reboot', { ...INTENDED, bootId: 'first' }, 'not-rebooted'],
   ['was never asked to reboot', 'update', SAME, 'not-rebooted'],
   ['was rebooted by hand without the update', 'update', OLD, 'not-rebooted'],
 ] as const)('chooses the way of a host that %s', ([, stage, boot, way]) => {

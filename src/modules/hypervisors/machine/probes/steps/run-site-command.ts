@@ -22,7 +22,7 @@ export async function runLongSiteCommand(
     run,
     withinMinutes,
     ...more
-  }: LongSiteCommand & Pick<RemoteCommand, 'whyNot' | 'hasPointOfNoReturn' | 'orPlainly'>,
+  }: LongSiteCommand & Pick<RemoteCommand, 'whyNot' | 'hasPointOfNoReturn' | 'orPlainly' | 'phase'>,
 ): Promise<void> {
   await runRemotely(ctx, key, { host: on, argv: run, withinMinutes, pollMs: ctx.options.pollMs, ...more });
 }

@@ -75,7 +75,10 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
     const progress = await followBoot(ctx, verification, scope, failing);
     await failing.end(progress.passedIn !== undefined);
     const { last, answeredAt, whyHopeless, passedIn } = progress;
-    const checks = last?.checks ?? [];
+    const hasStayedUp = whyHopeless === NEVER_WENT_DOWN;
+    const checks: readonly HostCheck[] = hasStayedUp
+      ? [{ name: 'new boot', ok: false, saw: whyHopeless }]
+      : (last?.checks ?? []);
     // After an early end, the other checks have not failed: they had no time to pass.
     const conclusiveChecks =
       whyHopeless === undefined ? checks : checks.filter(({ ok, saw }) => ok || saw === whyHopeless);

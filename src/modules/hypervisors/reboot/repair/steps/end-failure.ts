@@ -16,7 +16,7 @@ import { endCause, openBreaker } from '../../../harm/breakers/steps/change-break
 import { ALL_REBOOTS, describeStop } from '../../../names/breakers.ts';
 import { type Update } from '../../../names/update.ts';
 import { nameInOwnStop, updateBreaker } from '../../../tables/reboot-breakers.ts';
-import type { RebootRecord } from '../../../tables/reboots.ts';
+import { hasMissedUpdate, type RebootRecord } from '../../../tables/reboots.ts';
 import type { HypervisorResult } from '../../reboot-outcome.ts';
 import { WAYS_BACK, type WayBack } from '../ways-back.ts';
 
@@ -24,14 +24,14 @@ import { WAYS_BACK, type WayBack } from '../ways-back.ts';
 export async function endFailure(
   scope: StepScope,
   name: string,
-  { at, hasBootedOtherKernel, ...update }: Pick<RebootRecord, keyof Update | 'at' | 'hasBootedOtherKernel'>,
+  { at, ...update }: Pick<RebootRecord, keyof Update | 'at' | 'hostDid' | 'hasBootedOtherKernel'>,
   way: WayBack | undefined,
 ): Promise<string[]> {
   const cause = updateFailureCause(name, update);
   const closed = await endCause(scope, failureCause(name));
   if (way === undefined) return closed;
   if (WAYS_BACK[way].clearsKernel) return [...closed, ...(await endCause(scope, cause))];
-  if (hasBootedOtherKernel) return closed;
+  if (hasMissedUpdate(update)) return closed;
 
   // At a site without rings, only the breaker for all reboots has kept other hosts from this update.
   const breakers = await scope.table(BREAKERS).all();

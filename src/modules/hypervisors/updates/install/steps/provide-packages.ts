@@ -31,10 +31,13 @@ export async function providePackages(ctx: Ctx, host: HostToUpdate): Promise<boo
     whyMissing(ctx, name, scope, { mustBeInstalled: true }),
   );
   if (whyOutdated === null) return false;
+  // From here on, a failure is one of the installation.
+  const phase = 'reboot';
   for (const [n, command] of commands.entries())
     await runLongSiteCommand(ctx, `offer packages to ${name}, command ${n + 1}`, {
       ...command,
       ...guardUpdate(ctx, host),
+      phase,
     });
 
   // Without these options, the site's commands must also make the host install the packages.
@@ -42,7 +45,7 @@ export async function providePackages(ctx: Ctx, host: HostToUpdate): Promise<boo
   const withinMs = updateWithinMinutes * MINUTE_MS;
   await ctx.step(
     `wait for the packages of ${name}`,
-    { effect: 'read', timeoutMs: withinMs + 3 * PROBE_MS, label: `Wait for the packages of ${name}` },
+    { effect: 'read', timeoutMs: withinMs + 3 * PROBE_MS, label: `Wait for the packages of ${name}`, phase },
     async (scope) => {
       let why: string | null = null;
       const hasPackages = async () => {

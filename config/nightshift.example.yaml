@@ -455,7 +455,7 @@ jobs:
 #        workday: { from: "09:00", to: "17:00" }
 #        workingDays: [mon, tue, wed, thu, fri]
 #        holidays: [2026-12-24..2027-01-02]
-#        clockStart: firstSeen
+#        #clockStart: firstSeen
 #        #preset: recommended
 #        #rules:
 #        #  - { match: { kev: true, exposed: true }, grace: 2d, remind: daily, critical: true }

@@ -6,7 +6,7 @@ import { PatchOptions } from '../../src/modules/patching/steps/patch-options.ts'
 export default declareJob({
   title: 'Remind owners',
   summary: 'Tell the owners of unpatched servers what to fix and by when',
-  version: 6,
+  version: 7,
   selectsArmedTargets: true,
   options: PatchOptions,
   dryRunNote: 'It stores the findings, so their deadlines start to count, but it sends no mail.',

@@ -53,11 +53,20 @@ export async function readJobSummaries(source: SummarySource): Promise<JobSummar
     source.rows(DISMISSED_NEEDS),
   ]);
   const summaries = await Promise.all(summarizers.map((summarize) => summarize(source)));
-  const isOpen = ({ dismissal }: OperatorNeed): boolean =>
-    dismissal === undefined || !new Set(dismissal.cases).isSubsetOf(new Set(dismissed.get(dismissal.key)));
   return summaries
     .filter((summary) => summary !== undefined)
-    .map((summary) => ({ ...summary, needs: summary.needs?.filter(isOpen) }));
+    .map((summary) => ({ ...summary, needs: summary.needs && withoutDismissed(summary.needs, dismissed) }));
+}
+
+/** `dismissed` has the rows of `DISMISSED_NEEDS`. */
+export function withoutDismissed(
+  needs: readonly OperatorNeed[],
+  dismissed: ReadonlyMap<string, readonly string[]>,
+): OperatorNeed[] {
+  return needs.filter(
+    ({ dismissal }) =>
+      dismissal === undefined || !new Set(dismissal.cases).isSubsetOf(new Set(dismissed.get(dismissal.key))),
+  );
 }
 
 /** The line of each job, followed by the headlines of its needs. */

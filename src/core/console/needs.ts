@@ -5,6 +5,7 @@ import { byName } from '../../common/names.ts';
 import { isInTree, shortRunName } from '../../common/run-names.ts';
 import { compareText } from '../../common/text/compare-text.ts';
 import { asSentence } from '../../common/text/sentence.ts';
+import { shortHash } from '../../common/text/short-hash.ts';
 import { toIso } from '../../common/time/instant.ts';
 import { needsAttention } from '../actions/describe-runs.ts';
 import { answerActions, retryAction, whyNoRealRetry } from '../actions/pending-actions.ts';
@@ -23,6 +24,7 @@ import type { ReportAction, ReportItem } from '../reports/report.ts';
 import { showAction } from '../reports/run-actions.ts';
 import { type ReportText, toSentences } from '../reports/text.ts';
 import { formatHostsToRetry, targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
+import { DISMISSED_NEEDS, dismissible, withoutDismissed } from './job-summaries.ts';
 import type { ManualPlace } from './manual/places.ts';
 import type { FormLink } from './parts/form-values.ts';
 import { pathTo } from './parts/links.ts';
@@ -95,7 +97,10 @@ export async function readNeeds(
     ...faults.map((fault) => troubleNeed(fault, 'failed')),
     ...openRuns.flatMap((run) => runNeeds(engine, run, openRuns)).toSorted(byExpiry),
     ...openRuns.flatMap((run) => outageNeeds(engine, run)),
-    ...warnings.map((warning) => troubleNeed(warning, 'needs')),
+    ...withoutDismissed(
+      warnings.map((warning) => troubleNeed(warning, 'needs')),
+      await engine.control.rows(DISMISSED_NEEDS),
+    ),
     ...moduleNeeds.filter(({ isInHand }) => !isInHand),
     ...(await orphanNeeds(engine)),
     ...(await breakerNeeds(engine, moduleNeeds)),
@@ -122,6 +127,10 @@ function byExpiry({ until: a = 'never' }: OperatorNeed, { until: b = 'never' }: 
 
 function troubleNeed(trouble: Trouble, tone: OperatorNeed['tone']): OperatorNeed {
   const text = describeTrouble(trouble);
+  if (trouble.kind === 'mails-dropped') {
+    const cases = trouble.mails.map(({ at, subject }) => shortHash(`${at} ${subject}`));
+    return dismissible({ ...text, tone }, 'dropped messages', cases);
+  }
   const forms = text.command === ACCEPT_REDIS ? [{ form: 'accept-redis', label: 'Accept this Redis' }] : [];
   return { ...text, tone, forms, ...('since' in trouble && { since: toIso(trouble.since) }) };
 }

@@ -220,6 +220,13 @@ export interface Mail {
   readonly atEnd?: boolean;
   /** For a mail that a delay would make untrue. The outbox sends the last revision whose time has come, if any. */
   readonly revisions?: readonly MailRevision[];
+  /**
+   * From this time on, no wording of the mail is true, so the outbox does not send it. Its receipt tells the job to write
+   * a new one. ISO 8601 in UTC.
+   */
+  readonly outdatedAt?: string;
+  /** Its job follows up on a failed delivery, so `status` does not list it among the dropped mails. */
+  readonly isForOwner?: boolean;
   /** For templates of notifications. Default: a report of the run's job. */
   readonly cause?: MailCause;
   /**
@@ -236,6 +243,8 @@ export interface Mail {
 /** Replaces the wording of a mail that is still in the outbox at the time `ifSentFrom`, which is ISO 8601 in UTC. */
 interface MailRevision extends Pick<Mail, 'subject' | 'text' | 'wrappedText' | 'html'> {
   readonly ifSentFrom: string;
+  /** It leaves out what the receipt stands for, so the receipt says that the mail is outdated. */
+  readonly isRemainder?: boolean;
 }
 
 /** What has become of a mail. Times are ISO 8601 in UTC. */
@@ -249,6 +258,10 @@ export type MailReceipt = {
   readonly why?: string;
   /** It was given up because the site had no relay, which says nothing about its address. */
   readonly lacksRelay?: true;
+  /** It was given up because it had waited until its dates were no longer true. That says nothing about its address either. */
+  readonly isOutdated?: true;
+  /** See `Mail`. */
+  readonly outdatedAt?: string;
 };
 
 export interface ScheduledMail {

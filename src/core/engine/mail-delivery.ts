@@ -3,7 +3,7 @@ import type { Redis } from 'ioredis';
 
 export interface MailDelivery {
   /**
-   * `folder`: it was only written to a file. `expired`: it has waited in vain for a relay to be configured. `unknown`:
+   * `folder`: it was only written to a file. `expired`: it has waited in vain for a relay, or is outdated. `unknown`:
    * the relay did not answer after it had received the mail.
    */
   readonly state: 'waiting' | 'sent' | 'folder' | 'refused' | 'expired' | 'unknown';

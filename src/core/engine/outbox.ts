@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { isRetryable, messageOf } from '../../common/errors.ts';
 import { backoffMs } from '../../common/time/backoff.ts';
 import { DAY_MS, HOUR_MS } from '../../common/time/duration.ts';
+import type { EpochMs } from '../../common/time/instant.ts';
 import { momentNow, passedMs } from './execution/elapsed.ts';
 import type { Log, Mail, MailReceipt } from './job.ts';
 import type { CallScript } from './redis/scripts.ts';
@@ -76,6 +77,14 @@ interface RelayRefusal {
   readonly mail: string;
 }
 
+/** A mail to operators that the outbox has given up on. */
+export interface DroppedMail {
+  readonly at: EpochMs;
+  readonly subject: string;
+  /** It names the recipients. */
+  readonly why: string;
+}
+
 /** Mails that a sender takes at a time. */
 const BATCH = 10;
 const FIRST_PAUSE_MS = 30_000;
@@ -91,6 +100,9 @@ export const OUTAGE_PAUSES = { firstMs: 15_000, maxMs: 15 * 60_000 };
 /** A notice that has waited this long for a relay to be configured is out of date. Its job writes a new one. */
 const LONGEST_HOLD_MS = 7 * DAY_MS;
 export const NO_RELAY = 'no mail relay is configured';
+const OUTDATED = 'it had waited until its dates were no longer true';
+/** How long `status` shows a mail to operators that was dropped. */
+export const DROPPED_SHOWN_MS = 7 * DAY_MS;
 
 /** A header line may have 998 characters, but folded lines are easier to read. */
 const LONGEST_SLUG = 120;
@@ -352,25 +364,53 @@ async function take(
 /** Sends a mail and returns what happens to it next. */
 async function send({ deliver, refusals, now }: Outbox, mail: TakenMail): Promise<Settlement> {
   const { id, body, done, place } = mail;
-  const { receipt, ...outgoing } = JSON.parse(body) as OutgoingMail;
-  const settlement = await deliver(asOf(outgoing, now()), done).then(
-    (destination): Settlement =>
-      destination === 'no-relay' && receipt !== undefined
-        ? holdForRelay(mail, now().getTime() - Date.parse(receipt.postedAt))
-        : {
-            state: destination === 'folder' || destination === 'no-relay' ? 'folder' : 'sent',
-            isAccepted: true,
-          },
-    (error: unknown): Settlement => ({
-      ...afterFailure(error, mail),
-      ...recipientResults(error, { id, done, refusals, now }),
-      ...((error as DeliveryFailure).isUnseen && { place }),
-    }),
-  );
-  if (receipt === undefined) return settlement;
+  const { receipt, isForOwner, ...stored } = JSON.parse(body) as OutgoingMail;
+  const { outgoing, isOutdated } = asOf(stored, now());
+  const waitedMs = receipt && now().getTime() - Date.parse(receipt.postedAt);
+  const settlement =
+    outgoing === undefined
+      ? withdraw(waitedMs)
+      : await deliver(outgoing, done).then(
+          (destination): Settlement =>
+            destination === 'no-relay' && waitedMs !== undefined
+              ? holdForRelay(mail, waitedMs)
+              : {
+                  state: destination === 'folder' || destination === 'no-relay' ? 'folder' : 'sent',
+                  isAccepted: true,
+                },
+          (error: unknown): Settlement => ({
+            ...afterFailure(error, mail),
+            ...recipientResults(error, { id, done, refusals, now }),
+            ...((error as DeliveryFailure).isUnseen && { place }),
+          }),
+        );
+  if (receipt === undefined)
+    return isForOwner ? settlement : { ...settlement, ...noteIfDropped(stored, settlement, now()) };
   const { table, key, postedAt } = receipt;
-  const row: MailReceipt = { postedAt, at: now().toISOString(), ...outcomeOf(settlement) };
+  const outcome = isOutdated
+    ? ({ state: 'refused', why: OUTDATED, isOutdated } as const)
+    : outcomeOf(settlement);
+  const row: MailReceipt = { postedAt, at: now().toISOString(), outdatedAt: stored.outdatedAt, ...outcome };
   return { ...settlement, receipt: { table, key, value: JSON.stringify(row) } };
+}
+
+function withdraw(waitedMs = Infinity): Settlement {
+  return {
+    state: `expired: ${OUTDATED}`,
+    withdrawn: waitedMs < LONGEST_HOLD_MS ? { lingerMs: HOUR_MS } : {},
+  };
+}
+
+/** A mail also counts as dropped if only some of its recipients were refused for good. */
+function noteIfDropped(
+  { subject }: OutgoingMail,
+  settlement: Settlement,
+  now: Date,
+): Pick<Settlement, 'dropped'> {
+  const { state, why = '' } = outcomeOf(settlement);
+  if (state !== 'refused' && !settlement.hasRefusals) return {};
+  const mail: DroppedMail = { at: now.getTime(), subject, why };
+  return { dropped: { row: JSON.stringify(mail), keptMs: DROPPED_SHOWN_MS } };
 }
 
 /** Something depends on the delivery of a mail with a receipt, so a copy in the default folder does not count. */
@@ -384,12 +424,19 @@ function isSent(state: string): boolean {
   return state === 'sent' || state === 'folder';
 }
 
-/** Returns the mail in the wording that is true at this time. */
-function asOf({ revisions, ...mail }: OutgoingMail, now: Date): OutgoingMail {
+/** Returns the mail in the wording that is true at this time, if it has one. */
+function asOf(
+  { revisions, outdatedAt, ...mail }: OutgoingMail,
+  now: Date,
+): { readonly outgoing?: OutgoingMail; readonly isOutdated?: boolean | undefined } {
+  if (outdatedAt !== undefined && Date.parse(outdatedAt) <= now.getTime()) return { isOutdated: true };
   const revision = revisions?.findLast(({ ifSentFrom }) => ifSentFrom <= now.toISOString());
-  if (revision === undefined) return mail;
-  const { subject, text, wrappedText, html } = revision;
-  return { ...mail, subject: onOneLine(subject), text, wrappedText, html };
+  if (revision === undefined) return { outgoing: mail };
+  const { subject, text, wrappedText, html, isRemainder } = revision;
+  return {
+    outgoing: { ...mail, subject: onOneLine(subject), text, wrappedText, html },
+    isOutdated: isRemainder,
+  };
 }
 
 /** The stored state of a mail is a code and its reason, as in `refused: …`. */
@@ -408,7 +455,7 @@ async function settle(
   await call('settle-mail', { id, at: now().toISOString(), ...queue, ...settlement });
   const { state, retryMs, closedMs, blocked } = settlement;
   const isHeld = blocked !== undefined && blocked.to === undefined;
-  if (isSent(state) || isHeld) return;
+  if (isSent(state) || isHeld || settlement.withdrawn !== undefined) return;
   if (closedMs !== undefined)
     log.error('mail delivery is paused, because the server is not accepting any mail', {
       messageId: id,
@@ -449,7 +496,16 @@ interface Settlement {
   /** JSON of a `RelayRefusal` by address, and the table that they are written to. */
   readonly refused?: Readonly<Record<string, string>>;
   readonly refusals?: string;
+  /** The server has refused some recipient permanently. */
+  readonly hasRefusals?: boolean;
   readonly receipt?: TableWrite;
+  /**
+   * The mail is outdated, and was not tried. With `lingerMs`, it stays in the queue until a new one replaces it or the
+   * relay works, so that the trouble which has held it stays visible.
+   */
+  readonly withdrawn?: { readonly lingerMs?: number };
+  /** JSON of a `DroppedMail`. */
+  readonly dropped?: { readonly row: string; readonly keptMs: number };
 }
 
 /**
@@ -487,11 +543,11 @@ function recipientResults(
     refusals,
     now,
   }: { readonly id: string; readonly done: readonly string[] } & Pick<Outbox, 'refusals' | 'now'>,
-): Pick<Settlement, 'done' | 'isAccepted' | 'refused' | 'refusals'> {
+): Pick<Settlement, 'done' | 'isAccepted' | 'hasRefusals' | 'refused' | 'refusals'> {
   const { taken = [], refused = [] } = error as DeliveryFailure;
   if (taken.length + refused.length === 0) return {};
   const finished = JSON.stringify([...done, ...taken, ...refused.map(({ address }) => address)]);
-  const results = { done: finished, isAccepted: taken.length > 0 };
+  const results = { done: finished, isAccepted: taken.length > 0, hasRefusals: refused.length > 0 };
   if (refused.length === 0 || refusals === undefined) return results;
   const at = now().toISOString();
   const rows = refused.map((refusal): RelayRefusal => ({ ...refusal, at, mail: id }));

@@ -30,6 +30,7 @@ const NOT_REPORTED: ReadonlySet<Trouble['kind']> = new Set([
   'relay',
   'no-relay',
   'mails-delayed',
+  'mails-dropped',
 ]);
 
 /** The part of a daemon's health that others have to be told. */

@@ -2,7 +2,7 @@
 import { formatBytes, formatCount, formatDuration } from '../../common/format.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { type EpochMs, toIso } from '../../common/time/instant.ts';
-import { formatText, type ReportText, reportText } from '../reports/text.ts';
+import { formatText, joinSentences, type ReportText, reportText } from '../reports/text.ts';
 import type { Trouble } from './trouble.ts';
 
 export const ACCEPT_REDIS = 'nightshift accept-redis';
@@ -23,7 +23,7 @@ export interface TroubleText {
 export function summarizeTrouble(trouble: Trouble): string {
   if (trouble.kind === 'redis-unreliable' || trouble.kind === 'redis-away') return trouble.why;
   const { headline, lines } = describeTrouble(trouble);
-  const hasReply = trouble.kind === 'relay' || trouble.kind === 'mails-delayed';
+  const hasReply = ['relay', 'mails-delayed', 'mails-dropped'].includes(trouble.kind);
   return hasReply ? headline : joinClauses(headline, ...lines.map((line) => formatText(line, 'UTC')));
 }
 
@@ -129,6 +129,17 @@ export function describeTrouble(trouble: Trouble): TroubleText {
         headline: `${formatCount(trouble.count, 'notice')} to owners cannot be sent, because no mail relay is configured`,
         lines: ['Set mail.smtp and mail.from in the configuration, and reload it.'],
         otherwise: 'These owners do not count as notified, so servers that need a notice keep running.',
+      };
+    case 'mails-dropped':
+      return {
+        headline: `${formatCount(trouble.mails.length, 'message to operators was', 'messages to operators were')} not delivered`,
+        lines: [
+          joinSentences(
+            trouble.mails.map(({ at, subject }) => reportText`"${subject}" was dropped on ${instant(at)}.`),
+          ),
+          trouble.mails.at(-1)!.why,
+        ],
+        otherwise: 'Nightshift will not try again, and shows each of them here for a week.',
       };
     case 'mails-delayed': {
       const { count, since, subject, why } = trouble;

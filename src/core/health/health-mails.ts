@@ -68,13 +68,13 @@ export function allClearMail(
   return { ...mail, thread: [alarmId(since)] };
 }
 
-/** The id changes when a reminder is due. Undefined for delayed mails, which one more mail would only join. */
+/** The id changes when a reminder is due. Undefined for delayed and dropped mails, which one more mail would only join. */
 export function warningMail(
   config: MailSettings,
   warning: Warning,
   now: EpochMs,
 ): IdentifiedMail | undefined {
-  if (warning.kind === 'mails-delayed') return undefined;
+  if (warning.kind === 'mails-delayed' || warning.kind === 'mails-dropped') return undefined;
   const { headline, otherwise } = describeTrouble(warning);
   return write(
     config,

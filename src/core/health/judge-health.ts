@@ -1,9 +1,11 @@
 /** The one judgement of why a daemon cannot do its work. Every view, the heartbeat and the alarm show its answer. */
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../common/time/duration.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
+import { DROPPED_SHOWN_MS } from '../engine/outbox.ts';
 import type { DeliveryDelays, RelayFailure } from '../engine/upkeep/delivery-delays.ts';
 import type { DaemonState } from '../engine/upkeep/liveness.ts';
 import type { RedisVitals } from '../engine/upkeep/vitals.ts';
+import { blamesSender } from '../mail/smtp-status.ts';
 import type { Expiry, Fault, Health, Warning } from './trouble.ts';
 
 export interface HealthFacts {
@@ -68,6 +70,7 @@ export function judgeHealth(facts: HealthFacts): Health {
             ...memoryWarnings(redis),
             ...heldWarnings(redis.deliveries, facts),
             ...delayWarnings(redis.deliveries, now, ofRelay),
+            ...dropWarnings(redis.deliveries, now),
           ]),
       ...expiries
         .filter(({ at }) => at - now <= EXPIRY_NOTICE_MS)
@@ -122,7 +125,7 @@ function relayFaults({ relayFailures, waiting }: DeliveryDelays, { now, operator
 
 /** One refused recipient is no outage. But a site with a single operator may have written to nobody else. */
 function concernEverybody(failures: readonly RelayFailure[], operators: readonly string[]): boolean {
-  if (failures.some(({ to }) => to === undefined)) return true;
+  if (failures.some(({ to, why }) => to === undefined || blamesSender(why))) return true;
   const refused = new Set(failures.flatMap(({ to = [] }) => to.map(bareAddress)));
   return (
     refused.size > 1 || (operators.length > 0 && operators.every((one) => refused.has(bareAddress(one))))
@@ -141,6 +144,11 @@ function memoryWarnings({ usedBytes, limitBytes, problem }: RedisVitals): Warnin
 /** Once mail is configured, the held notices leave with their next try. */
 function heldWarnings({ held = 0 }: DeliveryDelays, { hasMail }: HealthFacts): Warning[] {
   return held === 0 || hasMail ? [] : [{ kind: 'no-relay', count: held }];
+}
+
+function dropWarnings({ dropped = [] }: DeliveryDelays, now: EpochMs): Warning[] {
+  const mails = dropped.filter(({ at }) => now - at < DROPPED_SHOWN_MS);
+  return mails.length === 0 ? [] : [{ kind: 'mails-dropped', mails }];
 }
 
 /** A fault of the relay already stands for the mails that wait for it. */

@@ -1,5 +1,6 @@
 /** The ways in which a daemon can be unable to work, and the warnings that come before them. */
 import type { EpochMs } from '../../common/time/instant.ts';
+import type { DroppedMail } from '../engine/outbox.ts';
 
 /** Something that keeps a daemon from doing its work. */
 export type Fault =
@@ -37,6 +38,7 @@ export type Warning =
   | { readonly kind: 'redis-filling'; readonly usedBytes: number; readonly limitBytes: number }
   | ({ readonly kind: 'credential-expiring'; readonly hasExpired: boolean } & Expiry)
   | { readonly kind: 'no-relay'; readonly count: number }
+  | { readonly kind: 'mails-dropped'; readonly mails: readonly DroppedMail[] }
   | {
       readonly kind: 'mails-delayed';
       readonly count: number;

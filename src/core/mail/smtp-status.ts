@@ -15,8 +15,11 @@ const NO_RECIPIENT_CODE = /^5\.1\.(?:[1236]|10)$/;
 /** For servers that give no specific code. */
 const NO_RECIPIENT_WORDS =
   /\b(?:no such|unknown) (?:user|mailbox|recipient)|\b(?:user|mailbox|recipient) (?:unknown|not found|does not exist)/i;
-/** Postfix and Exim report a fault of the sender in their reply about each recipient. */
-const ABOUT_SENDER = /\bsender (?:address|verify)/i;
+/** Postfix and Exim report a fault of the sender in their reply about each recipient, and Exchange after the text. */
+const ABOUT_SENDER = /\bsender (?:address|verify)|SendAsDenied|\bSTOREDRV\.Submission\b.*QuotaExceeded/i;
+/** The size or the format of the mail (RFC 3463). */
+const MAIL_CODE = /^5\.(?:2\.3|3\.4|6\.\d+)$/;
+const TOO_LARGE_WORDS = /\btoo (?:large|big)\b|\bmessage size\b/i;
 /** The address, its mailbox or its route, or the size or the format of the mail (RFC 3463). 5.1.7 and 5.1.8 mean the sender. */
 const ADDRESS_OR_MAIL_CODE = /^5\.(?:1\.(?:[0-6]|10)|[26]\.\d+|3\.4|4\.4)$/;
 /** For servers that give no specific code: the replies of RFC 5321 about an address or a size, or their words. */
@@ -43,6 +46,23 @@ export function isSenderLimit(reply: string): boolean {
 /** Whether a reply shows a fault of the relay, whatever its code. Greylisting never does. */
 export function showsMisconfiguredRelay(reply: string): boolean {
   return MISCONFIGURED.test(reply);
+}
+
+/** Such a refusal concerns every mail, whoever its recipient is. */
+export function blamesSender(reply: string): boolean {
+  return ABOUT_SENDER.test(reply);
+}
+
+/**
+ * As `blamesAddressOrMail`, for the reply to the text of a mail. The relay has accepted the recipients by then, so a
+ * full or disabled mailbox is likely to be the sender's.
+ */
+export function blamesTransmittedMail(reply: string): boolean {
+  if (blamesSender(reply)) return false;
+  if (TOO_LARGE_WORDS.test(reply) || NO_RECIPIENT_WORDS.test(reply)) return true;
+  const code = enhancedStatus(reply);
+  const isSpecific = code !== undefined && !code.endsWith('.0.0');
+  return isSpecific ? MAIL_CODE.test(code) || NO_RECIPIENT_CODE.test(code) : /^\s*552\b/.test(reply);
 }
 
 /**

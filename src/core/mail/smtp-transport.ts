@@ -24,7 +24,13 @@ import {
   type PooledConnection,
   type Relay,
 } from './smtp-connections.ts';
-import { blamesAddressOrMail, isSenderLimit, quoteReply, showsMisconfiguredRelay } from './smtp-status.ts';
+import {
+  blamesAddressOrMail,
+  blamesTransmittedMail,
+  isSenderLimit,
+  quoteReply,
+  showsMisconfiguredRelay,
+} from './smtp-status.ts';
 import { bounceAddress } from './verp.ts';
 
 export { mailFolder } from './mail-folder.ts';
@@ -303,7 +309,9 @@ function isTemporary(error: SmtpError): boolean {
 /** A refusal that blames neither the address nor the mail. The relay may be giving it to everybody. */
 function isUnexplained(error: SmtpError): boolean {
   if (error.responseCode === undefined) return false;
-  return isTemporary(error) ? showsMisconfiguredRelay(replyOf(error)) : !blamesAddressOrMail(replyOf(error));
+  const reply = replyOf(error);
+  if (isTemporary(error)) return showsMisconfiguredRelay(reply);
+  return !(error.command === 'DATA' ? blamesTransmittedMail(reply) : blamesAddressOrMail(reply));
 }
 
 function isFinal(error: SmtpError): boolean {

@@ -3,7 +3,7 @@ import type { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
 import type { Engine } from '../../../src/core/engine/engine.ts';
-import { type MailReceipt } from '../../../src/core/engine/job.ts';
+import type { Mail, MailReceipt } from '../../../src/core/engine/job.ts';
 import type { Deliver, OutgoingMail } from '../../../src/core/engine/outbox.ts';
 import type { CallScript } from '../../../src/core/engine/redis/scripts.ts';
 import { defineTable } from '../../../src/core/engine/table-name.ts';
@@ -59,6 +59,83 @@ describe('a mail in the outbox', () => {
   async function becomesDue(id: string): Promise<void> {
     await redis.zadd('{nightshift}:outbox:due', 'XX', 0, id);
   }
+
+  describe('that has waited past its date', () => {
+    const RECEIPTS = defineTable<MailReceipt>('receipts');
+    const [POSTED, LATER] = ['2027-01-11T09:00:00.000Z', '2027-01-12T00:00:00.000Z'];
+
+    /** The relay is down at the first try, and the next try is after that date. */
+    async function delay(dated: Pick<Mail, 'outdatedAt' | 'revisions'>) {
+      const site = { now: new Date(POSTED), isDown: true, subjects: [] as string[] };
+      const notifying = jobOf((ctx) =>
+        ctx.step('notify', { effect: 'idempotent' }, async (scope) => {
+          scope.table(RECEIPTS).set('alice', { state: 'waiting', postedAt: POSTED, at: POSTED });
+          const receipt = { table: RECEIPTS, key: 'alice', postedAt: POSTED };
+          scope.mail('notice', { to: ['alice@example.org'], subject: 'Notice', text: '', receipt, ...dated });
+        }),
+      );
+      const deliver: Deliver = async ({ subject }) => {
+        if (site.isDown) throw new MailError('down', { retryable: true, forAll: true });
+        site.subjects.push(subject);
+      };
+      const clock = { now: () => site.now, realMs: (ms: number) => ms };
+      const { engine } = await testBed.engine({ notifying }, { deliver, clock });
+      await engine.work(await engine.create({ job: 'notifying', ...CLI }));
+      await engine.sendMails();
+      const [id] = await redis.zrange('{nightshift}:outbox:due', '0', '-1');
+      Object.assign(site, { now: new Date(LATER), isDown: false });
+      await redis.hset('{nightshift}:outbox:closed', 'until', 1);
+      await engine.sendMails();
+      return { engine, site, id: id!, receipt: await engine.control.row(RECEIPTS, 'alice') };
+    }
+
+    it('is not sent, and keeps the outage visible until the relay has accepted a mail', async () => {
+      const { engine, site, id, receipt } = await delay({ outdatedAt: LATER });
+
+      expect(receipt).toMatchObject({ state: 'refused', isOutdated: true });
+      expect((await engine.vitals.deliveries()).relayFailures).toHaveLength(1);
+
+      await engine.vitals.relayAccepted();
+      await becomesDue(id);
+      await engine.sendMails();
+
+      expect(site.subjects).toEqual([]);
+      expect(await engine.vitals.deliveries()).toMatchObject({ waiting: 0, dropped: [] });
+    });
+
+    it('does not count as a notice if only its remainder is sent', async () => {
+      const revisions = [{ ifSentFrom: LATER, subject: 'Outcome', text: '', isRemainder: true }];
+      const { site, receipt } = await delay({ revisions });
+
+      expect(site.subjects).toEqual(['Outcome']);
+      expect(receipt).toMatchObject({ state: 'refused', isOutdated: true });
+    });
+  });
+
+  it.each([
+    ['is refused', { retryable: false }, 1],
+    [
+      'is refused for one of its readers',
+      { retryable: true, refused: [{ address: 'a@example.org', reply: '550' }] },
+      1,
+    ],
+    ['is deferred', { retryable: true }, 0],
+  ])('records a mail to operators as dropped only if it cannot arrive: it %s', async (_, failure, count) => {
+    const engine = await sender(() => Promise.reject(new MailError('no', failure)));
+    await post(engine);
+    await engine.vitals.post({
+      id: 'o',
+      to: ['b@example.org'],
+      subject: 'Owner',
+      text: '',
+      isForOwner: true,
+    });
+    await engine.sendMails();
+
+    expect((await engine.vitals.deliveries()).dropped).toMatchObject(
+      Array.from({ length: count }, () => ({ subject: 'No. 0', why: 'no' })),
+    );
+  });
 
   describe('at a site that has not configured mail', () => {
     const RECEIPTS = defineTable<MailReceipt>('receipts');

@@ -48,6 +48,22 @@ function judge(facts: Partial<HealthFacts>) {
 }
 
 describe('the health of a daemon', () => {
+  it('raises the alarm for a single mail if the relay blames the sender', () => {
+    const to = ['alice@example.org'];
+    const why = '554 5.2.0 STOREDRV.Submission.Exception:SendAsDeniedException';
+
+    expect(judge(relay(failure({ to, why }))).faults).toMatchObject([{ kind: 'relay' }]);
+    expect(judge(relay(failure({ to }))).faults).toEqual([]);
+  });
+
+  it('shows each dropped mail to operators for a week', () => {
+    const dropped = [7, 6, 0].map((days) => ({ at: NOW - days * DAY_MS, subject: `${days}`, why: '550' }));
+
+    expect(judge(redis({}, { dropped })).warnings).toEqual([
+      { kind: 'mails-dropped', mails: dropped.slice(1) },
+    ]);
+  });
+
   it.each<[string, Partial<HealthFacts>, string[], boolean]>([
     ['the disk is full', disk(4096), ['disk-full'], true],
     ['the disk has no inodes left', disk(GIB, 2 * GIB, { free: 0, total: 100 }), ['disk-full'], true],

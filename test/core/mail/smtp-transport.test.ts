@@ -273,6 +273,18 @@ describe('a relay', () => {
     ['the recipients', { onRcptTo: everybody(reply(554, '5.7.1 Access denied')) }],
     ['the recipients, for now', { onRcptTo: everybody(reply(454, '4.7.1 Relay access denied')) }],
     ['the mail', { onData: afterData(reply(554, '5.7.1 Access denied')) }],
+    [
+      "the mail, because the sender's mailbox is full",
+      {
+        onData: afterData(
+          reply(554, '5.2.2 mailbox full; STOREDRV.Submission.Exception:QuotaExceededException'),
+        ),
+      },
+    ],
+    [
+      'the mail, with an unknown fault of a mailbox',
+      { onData: afterData(reply(554, '5.2.1 mailbox disabled')) },
+    ],
   ])('retries, and blames no address, if the relay denies access after %s', async (_, options) => {
     const { sink } = await relay({ options });
 

@@ -5,6 +5,7 @@ import { type Breach, Checker } from './checker/index.ts';
 import { listUnfinished } from './checker/it-finishes.ts';
 import { savedReportsOf } from './checker/the-past-stays.ts';
 import { makeOverdue, playAftermathEvent } from './events/aftermath.ts';
+import { playFirstNotices } from './events/first-notices.ts';
 import { followStatus } from './people/operators.ts';
 import { followOwnersMails } from './people/owners.ts';
 import { openSite } from './site/site.ts';
@@ -40,7 +41,7 @@ const QUIET_DAYS = 2;
 const LONGEST_WAIT_HOURS = 5 * 24;
 
 export async function play(
-  { layout, events, aftermath = [] }: Story,
+  { layout, events, aftermath = [], firstNotices }: Story,
   { trace, untilBroken, untilTime = Infinity, signal }: PlayOptions,
 ): Promise<Outcome> {
   await using site = await openSite(layout, trace);
@@ -75,6 +76,10 @@ export async function play(
       await playAftermathEvent(site, what);
       await checker.lookBack();
     }
+  }
+  if (!isCutShort() && site.daemon && firstNotices) {
+    await playFirstNotices(site, firstNotices, () => checker.lookAtPeriods());
+    await checker.lookBack();
   }
   const { breaches, cases, matched } = checker;
   const occurrences = site.history.all.map(({ what }) => what);

@@ -3,6 +3,7 @@ import { draw, type RandomState } from '../../../src/common/random.ts';
 import { drawInt, pick } from '../../../src/simulation/cloud/random.ts';
 import { AFTERMATH, type AftermathEvent } from './events/aftermath.ts';
 import { chooseFrom } from './events/event-kind.ts';
+import { drawFirstNotices, type FirstNotices } from './events/first-notices.ts';
 import { EVENT_NAMES, EVENTS, type EventName } from './events/index.ts';
 import { drawLayout, type Layout } from './site/layout.ts';
 
@@ -12,6 +13,8 @@ export interface Story {
   readonly events: readonly StoryEvent[];
   /** In their order. Only some stories have them, because they take four more days. */
   readonly aftermath?: readonly AftermathEvent[];
+  /** Only in some of the stories without an aftermath. */
+  readonly firstNotices?: FirstNotices;
 }
 
 export interface StoryEvent {
@@ -58,7 +61,9 @@ export function drawStory(seed: number): Story {
     .map((what) => eventAt(dice, what, drawTime(dice, what, chooseFrom(dice, roundDays)!)));
   const events = [...rounds, ...others].toSorted((a, b) => a.at - b.at);
   const aftermath = drawInt(dice, 3) === 0 ? { aftermath: drawAftermath(dice) } : {};
-  return { layout, events: [...events, ...drawMeetings(dice, events)], ...aftermath };
+  const story = { layout, events: [...events, ...drawMeetings(dice, events)], ...aftermath };
+  const hasFirstNotices = story.aftermath === undefined && drawInt(dice, 3) === 0;
+  return hasFirstNotices ? { ...story, firstNotices: drawFirstNotices(dice) } : story;
 }
 
 /** Half of the stories have one, which follows the beginning of a round, a drain or an outage. */

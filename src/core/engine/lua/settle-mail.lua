@@ -8,6 +8,9 @@ local due, closed = key('outbox', 'due', args.way), key('outbox', 'closed', args
 if args.closedMs then
   local failures = redis.call('HINCRBY', closed, 'failures', 1)
   redis.call('HSET', closed, 'until', now_ms + math.min(args.closedMs * 2 ^ math.min(failures - 1, 20), args.mostClosedMs))
+elseif args.withdrawn then
+  -- The server was not asked, so the next mail takes over the test of a paused queue.
+  if redis.call('EXISTS', closed) == 1 then redis.call('HSET', closed, 'until', now_ms) end
 else
   redis.call('DEL', closed)
 end
@@ -29,13 +32,21 @@ for address, refusal in pairs(args.refused or {}) do
   write_row(args.refusals, address, refusal)
 end
 -- A receipt that was deleted, or that is now about a later mail, stays as it is.
+local has_receipt = false
 if args.receipt then
   local known = redis.call('HGET', key('table', args.receipt.table), args.receipt.key)
   if known and cjson.decode(known).postedAt == cjson.decode(args.receipt.value).postedAt then
+    has_receipt = true
     write_row(args.receipt.table, args.receipt.key, args.receipt.value)
   end
 end
 if args.done then redis.call('HSET', key('outbox', 'done'), args.id, args.done) end
+if args.dropped then
+  local dropped = key('outbox', 'dropped')
+  redis.call('ZREMRANGEBYSCORE', dropped, '-inf', now_ms - args.dropped.keptMs)
+  redis.call('ZADD', dropped, now_ms, args.dropped.row)
+  redis.call('PEXPIRE', dropped, args.dropped.keptMs)
+end
 
 -- `delayed` has the first failure of each waiting mail. `trouble` has the failures since the server last accepted a
 -- mail that may affect every mail: one entry for the server itself, and one for each mail that it has blocked.
@@ -47,6 +58,11 @@ local function note_trouble(field, to)
   redis.call('HSET', trouble, field, cjson.encode({ since = since, at = args.at, state = args.state, to = to }))
 end
 local delay = cjson.decode(redis.call('HGET', delayed, args.id) or '{}')
+if args.withdrawn and args.withdrawn.lingerMs and has_receipt and (delay.isHeld or redis.call('EXISTS', trouble) == 1) then
+  redis.call('HINCRBY', key('outbox', 'tries'), args.id, -1)
+  redis.call('ZADD', due, now_ms + args.withdrawn.lingerMs, args.id)
+  return { 'OK', next_seq() }
+end
 -- A mail that is held until the site configures a relay waits like a blocked one, but no server is in trouble.
 local is_held = args.blocked and not args.blocked.to
 if delay.isHeld and not is_held then delay = {} end
@@ -66,7 +82,7 @@ elseif args.isAccepted then
 elseif not args.closedMs then
   redis.call('HDEL', trouble, args.id)
 end
-if args.closedMs then note_trouble('server') else redis.call('HDEL', trouble, 'server') end
+if args.closedMs then note_trouble('server') elseif not args.withdrawn then redis.call('HDEL', trouble, 'server') end
 if args.blocked and not is_held then delay.blockedMs = delay.blockedMs or now_ms end
 if args.closedMs or args.retryMs then
   redis.call('HSET', delayed, args.id, cjson.encode(delay))

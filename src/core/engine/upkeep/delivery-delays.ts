@@ -1,7 +1,7 @@
-/** Reads what `settle-mail` has recorded about mails that could not be delivered yet. */
+/** Reads what `settle-mail` has recorded about mails that could not be delivered. */
 import type { Redis } from 'ioredis';
 import { type EpochMs, parseInstants } from '../../../common/time/instant.ts';
-import type { OutgoingMail } from '../outbox.ts';
+import type { DroppedMail, OutgoingMail } from '../outbox.ts';
 
 /** A failure since the relay last accepted a mail. */
 export interface RelayFailure {
@@ -31,18 +31,22 @@ export interface DeliveryDelays {
   readonly oldest: readonly DelayedMail[];
   /** The first failed try of every mail that is still waiting. */
   readonly delays: readonly Pick<DelayedMail, 'since' | 'isForChannel'>[];
+  /** The oldest first. */
+  readonly dropped?: readonly DroppedMail[];
 }
 
 export async function readDeliveryDelays(redis: Redis, prefix: string): Promise<DeliveryDelays> {
   const outbox = `${prefix}:outbox`;
-  const [waiting, failures, delayed] = await Promise.all([
+  const [waiting, failures, delayed, droppedRows] = await Promise.all([
     redis.zcard(`${outbox}:due`),
     redis.hvals(`${outbox}:trouble`),
     redis.hgetall(`${outbox}:delayed`),
+    redis.zrange(`${outbox}:dropped`, '0', '-1'),
   ]);
+  const dropped = droppedRows.map((row) => JSON.parse(row) as DroppedMail);
   const ids = Object.keys(delayed).filter((id) => !isHeld(delayed[id]!));
   const held = Object.keys(delayed).length - ids.length;
-  if (ids.length === 0) return { waiting, held, relayFailures: [], oldest: [], delays: [] };
+  if (ids.length === 0) return { waiting, held, dropped, relayFailures: [], oldest: [], delays: [] };
 
   // These records can outlast their mails, so only the queues say what is waiting.
   const queues = await Promise.all(
@@ -64,6 +68,7 @@ export async function readDeliveryDelays(redis: Redis, prefix: string): Promise<
   return {
     waiting,
     held,
+    dropped,
     relayFailures: queues[0]?.length === 0 ? [] : failures.map(parseFailure),
     oldest: await Promise.all(oldest),
     delays: queues.flat(),

@@ -7,8 +7,8 @@ export type Delivery =
   | { readonly kind: 'no-owner' }
   /** The mail is in the outbox. */
   | { readonly kind: 'sending' }
-  /** The relay has refused the mail, or it has come back. `lacksRelay`: there was no relay to send it to. */
-  | { readonly kind: 'undelivered'; readonly lacksRelay?: true }
+  /** The relay has refused the mail, or it has come back. `lacksRelay` and `isOutdated` are those of its receipt. */
+  | { readonly kind: 'undelivered'; readonly lacksRelay?: true; readonly isOutdated?: true }
   | { readonly kind: 'delivered'; readonly at: EpochMs };
 
 export type TrackedNotice = ServerNotice & { readonly delivery: Delivery };
@@ -27,11 +27,17 @@ export function judgeDelivery(
 ): Delivery {
   if (email === null) return { kind: 'no-owner' };
   if (relayAnswer?.lacksRelay) return { kind: 'undelivered', lacksRelay: true };
+  if (relayAnswer?.isOutdated) return { kind: 'undelivered', isOutdated: true };
   if (relayAnswer?.state === 'refused' || mayHaveBounced(sentAt, deliveryProblem))
     return { kind: 'undelivered' };
   const isTracked = receiptId !== undefined;
   if (!isTracked) return { kind: 'delivered', at: sentAt };
   return relayAnswer?.state === 'accepted' ? { kind: 'delivered', at: relayAnswer.at } : { kind: 'sending' };
+}
+
+/** The outbox has given the mail up for a reason that has nothing to do with its address. */
+export function isToBeWrittenAgain(receipt: NoticeReceipt | undefined): boolean {
+  return receipt?.lacksRelay === true || receipt?.isOutdated === true;
 }
 
 /** The owner may also have missed the mail if mail to her has come back, or her address had to be cleared, since it was sent. */
@@ -69,6 +75,8 @@ export function describeDelivery({ email, delivery }: Pick<TrackedNotice, 'email
     case 'sending':
       return `the mail relay has not accepted the notice to ${email} yet`;
     case 'undelivered':
+      if (delivery.isOutdated)
+        return `the notice to ${email} was not sent, because it was delayed past its date`;
       return delivery.lacksRelay
         ? `the notice to ${email} was not sent, because no mail relay was configured`
         : `the notice to ${email} was refused or has bounced`;

@@ -23,7 +23,7 @@ export const NOTICE_RECEIPTS = defineConvertedTable<NoticeReceipt>('restart-rece
   instants: { postedAt: true, at: true },
 });
 
-export type NoticeReceipt = Pick<MailReceipt, 'state' | 'why' | 'lacksRelay'> & {
+export type NoticeReceipt = Pick<MailReceipt, 'state' | 'why' | 'lacksRelay' | 'isOutdated'> & {
   readonly postedAt: EpochMs;
   /** The time of the latest try. */
   readonly at: EpochMs;

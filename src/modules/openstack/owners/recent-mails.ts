@@ -66,7 +66,8 @@ type Delivery = Omit<MailDelivery, 'state'> & { readonly state: RecentMail['deli
 /** The outbox forgets a mail with its run. A receipt does not tell a relay from the site's mail folder. */
 function fromReceipt(receipt: MailReceipt | undefined): Delivery | undefined {
   if (receipt === undefined || receipt.state === 'waiting') return undefined;
-  return { state: receipt.lacksRelay ? 'expired' : receipt.state, why: receipt.why, settledAt: receipt.at };
+  const isGivenUp = receipt.lacksRelay ?? receipt.isOutdated;
+  return { state: isGivenUp ? 'expired' : receipt.state, why: receipt.why, settledAt: receipt.at };
 }
 
 /** A mail that was delayed may have gone out in another wording. */

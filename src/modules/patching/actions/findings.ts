@@ -26,6 +26,7 @@ import {
   type FindingCount,
   type FindingTotals,
   findingStateAt,
+  nameOfState,
 } from '../reports/finding-counts.ts';
 import { KEV_ROW, PATCH_KEV, PATCH_TOTALS, TOTALS_ROW } from '../tables.ts';
 import {
@@ -49,6 +50,12 @@ const FindingSchema = z
     state: z.enum(FINDING_STATES),
     since: Timestamp,
     due: Timestamp,
+    notNotified: z
+      .literal(true)
+      .optional()
+      .describe(
+        'Set until the period of its owner begins. `due` is then the date that a notice would give now',
+      ),
     exemptUntil: Timestamp.optional(),
     rule: z.string().describe('The rule of the patch policy that set the due date of the finding'),
     exploited: z.boolean().describe('Whether the vulnerability is known to be exploited'),
@@ -85,8 +92,8 @@ export const LIST_FINDINGS = defineAction({
   print({ total, findings }, _, query) {
     if (total === 0) return ['No findings to list.'];
     const rows = findings.map((one) => [
-      one.state,
-      { at: one.due },
+      nameOfState(one.state, one),
+      one.notNotified ? null : { at: one.due },
       one.id,
       one.server.name,
       one.project.name,
@@ -177,7 +184,7 @@ function listed(
   finding: EvaluatedFinding,
   notices: NoticeLog,
 ): Omit<ListedFinding, 'state' | 'exploited'> {
-  const { id, kind, since, due, exemptUntil, rule } = finding;
+  const { id, kind, since, due, notNotified, exemptUntil, rule } = finding;
   const { owner, exposure = 'unknown', exposureDetail } = server;
   const log = owner && notices.get(ownerRow(owner));
   const notified = log && findNoticeTimes(log, server.id, finding);
@@ -186,6 +193,7 @@ function listed(
     kind,
     since,
     due,
+    ...(notNotified && { notNotified: true }),
     ...(exemptUntil !== undefined && { exemptUntil }),
     rule: ruleName(rule),
     exposure,

@@ -8,13 +8,14 @@ import type { PatchStatistics } from '../reports/patch-statistics.ts';
 import { latestTime } from '../reports/report-times.ts';
 import type { PatchReport } from './read-patch-report.ts';
 
-export const REPORT_TABLES = ['projects', 'overdue', 'late', 'exemptions'] as const;
+export const REPORT_TABLES = ['projects', 'overdue', 'late', 'notNotified', 'exemptions'] as const;
 export type ReportTable = (typeof REPORT_TABLES)[number];
 
 export const REPORT_TITLES: Readonly<Record<ReportTable, string>> = {
   projects: 'Time to patch, by project',
   overdue: 'Overdue at the end of the period',
   late: 'Late at any time in the period',
+  notNotified: 'Owner not notified at the end of the period',
   exemptions: 'Exemptions',
 };
 
@@ -59,6 +60,15 @@ const COLUMNS: { readonly [Table in ReportTable]: readonly Column<RowOf[Table]>[
     ['days late', (row) => row.daysLate],
     ['closed', (row) => (row.closedAt === undefined ? null : { at: row.closedAt })],
   ],
+  notNotified: [
+    ['server', (row) => row.server.name],
+    ['server id', (row) => row.server.id, 'csv only'],
+    ['project', (row) => row.project.name],
+    ['project id', (row) => row.project.id, 'csv only'],
+    ['findings', (row) => row.findings.length],
+    ['first found', (row) => ({ at: row.since })],
+    ['days exposed', (row) => row.daysExposed],
+  ],
   exemptions: [
     ['exempt', (row) => row.subject],
     ['project', (row) => row.project?.name ?? null],
@@ -71,7 +81,7 @@ const COLUMNS: { readonly [Table in ReportTable]: readonly Column<RowOf[Table]>[
 
 /** The period, the totals, and a warning if the records do not cover the period. */
 export function summarizeReport(
-  { from, to, recordedSince, reconstructedUntil, total, servers, late, overdue }: PatchReport,
+  { from, to, recordedSince, reconstructedUntil, total, servers, late, overdue, notNotified }: PatchReport,
   zone: string,
 ): string[] {
   const day = (instant: string) => formatDay(new Date(instant), zone);
@@ -89,6 +99,11 @@ export function summarizeReport(
     describeReconstruction({ until: Date.parse(reconstructedUntil) }, Date.parse(from), zone);
   return [
     `${period}: ${formatCount(servers, 'server')} had findings. ${lateness}`,
+    ...(notNotified.length === 0
+      ? []
+      : [
+          `${formatCount(notNotified.length, 'server')} had findings without a due date, because no owner had been notified of them.`,
+        ]),
     ...formatTimes(total),
     ...(new Date(recordedSince) > new Date(from) ? [gap] : []),
     ...(reconstruction ? [reconstruction] : []),

@@ -2,19 +2,36 @@
 
 import { memoizeLatest, memoizeWeakly } from '../../../common/memoize.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
+import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { type ActionContext, InvalidField } from '../../../core/actions/action.ts';
 import { Filter, flatMapInBatches } from '../../../core/actions/listing.ts';
 import type { JobConfig } from '../../../core/config/schemas/jobs.ts';
+import type { MailReceipt } from '../../../core/engine/job.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
-import type { EvaluatedFinding, ServerHistory } from '../findings/finding-history.ts';
+import {
+  awaitsNotice,
+  type EvaluatedFinding,
+  type Histories,
+  type ServerHistory,
+} from '../findings/finding-history.ts';
 import type { RecordedServer } from '../findings/finding-records.ts';
+import { withPeriods } from '../findings/owner-periods.ts';
+import { afterDelivery } from '../notices/notice-delivery.ts';
+import type { NoticeLog } from '../notices/notice-log.ts';
 import { type ExemptionRow, exemptionOf } from '../policy/exempting.ts';
 import { endingsOf } from '../policy/exemptions.ts';
 import { type Policy, PolicySchema } from '../policy/policy.ts';
 import type { OwnerStatus } from '../reports/owner-status.ts';
 import { rowEvaluator } from '../reports/server-status.ts';
-import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS, PATCH_SERVERS } from '../tables.ts';
+import {
+  EXEMPTIONS,
+  PATCH_CASES,
+  PATCH_NOTICES,
+  PATCH_OWNERS,
+  PATCH_RECEIPTS,
+  PATCH_SERVERS,
+} from '../tables.ts';
 
 /** The part of the configuration with the patch policy. */
 export interface PolicySettings {
@@ -44,21 +61,25 @@ const NO_POLICY = {};
 
 export const ProjectFilter = Filter.describe('Show only the project with this name or ID');
 
-/** The result is the same object until a table, the policy or the set of ended exemptions changes. */
+/** The result is the same object until a table, the policy, the set of ended exemptions or the hour changes. */
 export async function readOpenFindings({
   control,
   config,
   now,
 }: Omit<FindingsContext, 'control'> & { readonly control: Pick<RunControl, 'rows'> }): Promise<OpenFindings> {
-  const [cases, recorded, owners, exemptionRows] = await Promise.all([
+  const [stored, notices, receipts, recorded, owners, exemptionRows] = await Promise.all([
     control.rows(PATCH_CASES),
+    control.rows(PATCH_NOTICES),
+    control.rows(PATCH_RECEIPTS),
     control.rows(PATCH_SERVERS),
     control.rows(PATCH_OWNERS),
     control.rows(EXEMPTIONS),
   ]);
   const [policy, zone] = [readPolicy(config), config.timezone];
-  // Time matters only when an exemption ends, so the findings are evaluated as of the latest end.
-  const asOf = listExemptionEnds(exemptionRows, policy, zone).findLast((end) => end <= now.getTime()) ?? 0;
+  const { cases, hasUnnotified } = applyNotices(stored, notices, receipts);
+  // Time matters only when an exemption ends, and for the due date that a first notice would give.
+  const lastEnd = listExemptionEnds(exemptionRows, policy, zone).findLast((end) => end <= now.getTime()) ?? 0;
+  const asOf = Math.max(lastEnd, hasUnnotified ? now.getTime() - (now.getTime() % HOUR_MS) : 0);
   return evaluateServers(cases, recorded, owners, exemptionRows, policy, zone, asOf);
 }
 
@@ -66,6 +87,12 @@ export async function readOpenFindings({
 export function readPolicy({ jobs }: PolicySettings): Policy {
   return parsePolicy((jobs['patch-compliance']?.options.policy as object | undefined) ?? NO_POLICY);
 }
+
+const applyNotices = memoizeLatest((stored: Histories, notices: NoticeLog, receipts: Rows<MailReceipt>) => {
+  // Which notices were accepted does not depend on the time.
+  const cases = withPeriods(stored, afterDelivery(notices, receipts, new Date(0)).log);
+  return { cases, hasUnnotified: cases.values().some((row) => row.cases.some(awaitsNotice)) };
+});
 
 const parsePolicy = memoizeWeakly((written: object) => PolicySchema.parse(written));
 

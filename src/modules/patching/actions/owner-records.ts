@@ -12,6 +12,7 @@ import {
   unreachableAddresses,
 } from '../../openstack/owners/undeliverable-addresses.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
+import { withPeriods } from '../findings/owner-periods.ts';
 import { PATCH_NOTICES_BREAKER } from '../notices/mail-breaker.ts';
 import { type NextNotice, nextNotice } from '../notices/next-notice.ts';
 import { exemptionOf } from '../policy/exempting.ts';
@@ -39,7 +40,7 @@ export async function readOwnerRecords(
   { control, runs }: Pick<Engine, 'control' | 'runs'>,
   { config, now }: { readonly config: PolicySettings; readonly now: Date },
 ): Promise<OwnerRecords> {
-  const [cases, granted, { log: notices, undelivered }, deliveries, breakers, [last]] = await Promise.all([
+  const [stored, granted, { log: notices, undelivered }, deliveries, breakers, [last]] = await Promise.all([
     control.rows(PATCH_CASES),
     control.rows(EXEMPTIONS),
     readNoticeLog(control, now),
@@ -47,6 +48,7 @@ export async function readOwnerRecords(
     control.rows(BREAKERS),
     runs.list({ job: 'patch-compliance', limit: 1 }),
   ]);
+  const cases = withPeriods(stored, notices);
   const repliesOf = indexReplies((await control.rows(OWNER_REPLIES)).values());
   const policy = readPolicy(config);
   const about = { policy, zone: config.timezone, now };

@@ -21,6 +21,7 @@ import {
   tallySpans,
   timeOverdue,
   wasOpenWithin,
+  wasUnnotifiedAt,
 } from '../reports/patch-statistics.ts';
 import { PERIOD_FORMATS, parsePeriod, type ReportPeriod } from '../reports/report-period.ts';
 import { latestTime, parseFindingTime } from '../reports/report-times.ts';
@@ -92,6 +93,21 @@ export const PatchReportSchema = z
       .describe(
         'Servers that were overdue at any time during the reporting period, even if they have been patched or deleted since. Those that were late for longest come first',
       ),
+    notNotified: z
+      .array(
+        z.object({
+          server: Named,
+          project: Named,
+          findings: z
+            .array(z.string())
+            .describe('The IDs of the findings that its owner had not been told of'),
+          since: Timestamp.describe('When the first of them was found'),
+          daysExposed: z.number().describe('The days from then until the end of the reporting period'),
+        }),
+      )
+      .describe(
+        'Servers with findings that had no due date at the end of the reporting period, because their owners had not been notified. The oldest come first',
+      ),
     exemptions: z
       .array(
         z.object({
@@ -151,6 +167,7 @@ export async function readPatchReport(
     projects: listProjects(projects),
     overdue: await overdueAt(withFindings, period.to),
     late: await lateWithin(withFindings, period),
+    notNotified: await unnotifiedAt(withFindings, period.to),
     exemptions: endingsOf(exemptions, zone)
       .filter(({ endsAt }) => endsAt >= period.from)
       .filter(
@@ -277,6 +294,24 @@ async function lateWithin(
     ];
   });
   return rows.toSorted((a, b) => b.daysLate - a.daysLate);
+}
+
+async function unnotifiedAt(servers: readonly ServerSpans[], end: Date): Promise<PatchReport['notNotified']> {
+  const rows = await flatMapInBatches(servers, (server) => {
+    const spans = server.findings.filter((span) => wasUnnotifiedAt(span, end));
+    const [since] = spans.map((span) => span.since).toSorted();
+    if (since === undefined) return [];
+    return [
+      {
+        server: { id: server.id, name: server.name },
+        project: projectOf(server),
+        findings: spans.map(({ id }) => id),
+        since,
+        daysExposed: inDays(end.getTime() - parseFindingTime(since)),
+      },
+    ];
+  });
+  return sortedByKey(rows, ({ since }) => since);
 }
 
 function isCloudWide({ server, project }: Exemption): boolean {

@@ -7,6 +7,7 @@ import { indexReplies, isDisowned } from '../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import type { PolicySettings } from '../actions/open-findings.ts';
 import { isGone } from '../findings/finding-history.ts';
+import { withPeriodsOf } from '../findings/owner-periods.ts';
 import { withTimeToAct } from '../notices/daily-limit.ts';
 import { noticeClock } from '../notices/notice-clock.ts';
 import { afterDelivery } from '../notices/notice-delivery.ts';
@@ -61,7 +62,10 @@ async function readFindings(
   const row = await readDeliveredNotices(control, mailKey(address), now);
   return Promise.all(
     owned.map(async (server) => {
-      const history = (await control.row(PATCH_CASES, server.id)) ?? { cases: [] };
+      const history = withPeriodsOf(
+        (await control.row(PATCH_CASES, server.id)) ?? { cases: [] },
+        row.told[server.id] ?? {},
+      );
       const findings = evaluate(history, server).map((finding, index) => {
         const extended = withTimeToAct(finding, { row, server: server.id }, clock);
         const told = findNoticeTimes(row, server.id, finding);

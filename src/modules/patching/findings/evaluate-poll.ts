@@ -114,15 +114,16 @@ function* prepareEvaluation(previous: Histories, input: EvaluationInput): Cooper
   const workingTime = workingTimeOf(policy, zone);
   const siteRules = input.siteRules === undefined ? [] : compileRules(input.siteRules, input.risk);
   const compiledRules = [...compileRules(policy, input.risk), ...siteRules];
+  const pollContext = createPollContext(evaluationInput, workingTime, compiledRules);
   return {
     evaluationInput,
     doubted,
     baseline: poll.complete ? baselineOf(poll, matched, renamed) : undefined,
     exemptNames: resolveExemptNames(input),
-    pollContext: createPollContext(evaluationInput, workingTime, compiledRules),
+    pollContext,
     compiledRules,
     siteRules,
-    evaluated: cachedEvaluation(compiledRules),
+    evaluated: cachedEvaluation(compiledRules, { now, dueOf: pollContext.dueOf }),
     traits: feedTraitsOf(poll),
     grantsOf: grantsBy([...policy.exemptions, ...exemptions], { now, zone: workingTime.zone }),
     ...afterOutage,

@@ -31,8 +31,12 @@ export type TrackedFinding = {
   readonly start?: string;
   /** The key of the rule that set `due`. */
   readonly rule: string;
-  /** Changes only when another rule matches, and while the server is stopped. */
+  /** Changes only when its owner's period begins, when another rule matches, and while the server is stopped. */
   readonly due: string;
+  /** The time for which its due date has waited for the first notice. Until that ends, `due` binds nobody. */
+  readonly unnotified?: UnnotifiedTime;
+  /** Set once its owner has had a notice. A rule with `clockStart: firstNotice` counts from here. */
+  readonly periodStart?: string;
   /** Its rule has `critical: true`. Stored, because the policy may lose that rule. */
   readonly hasUrgentRule?: true;
   /** Set once a change would have altered its past: when it was overdue before then. */
@@ -59,6 +63,12 @@ export type TrackedFinding = {
   readonly resolvedAt?: string;
   readonly outcome?: FindingOutcome;
 };
+
+export type UnnotifiedTime = { readonly from: string; readonly until?: string };
+
+export function awaitsNotice({ unnotified }: TrackedFinding): boolean {
+  return unnotified !== undefined && unnotified.until === undefined;
+}
 
 /** A stretch of time for which a finding is overdue, with the due date that is in force during it. */
 export type OverdueTime = { readonly due: string; readonly from: string; readonly until?: string };
@@ -175,6 +185,11 @@ export interface EvaluatedFinding {
   readonly since: string;
   /** The due date, including time that exemptions grant. */
   readonly due: string;
+  /**
+   * Set until its owner's period begins. `due` is then the date that a notice would give her now, and
+   * `dueFromFirstSeen` only says how urgent that notice is.
+   */
+  readonly notNotified?: { readonly dueFromFirstSeen: string };
   /** The later deadline of an owner whom the daily limit has kept waiting. Set only while notices are decided. */
   readonly extendedTo?: string;
   readonly worseAt?: string;
@@ -200,6 +215,11 @@ export interface EvaluatedFinding {
 /** Only an urgent finding interrupts the pace of an owner's notices, or the time that she was granted. */
 export function isUrgent({ rule }: Pick<EvaluatedFinding, 'rule'>): boolean {
   return rule?.critical === true;
+}
+
+/** The due date that orders and times first notices. Unlike `due`, it does not move while a notice is outstanding. */
+export function steadyDue({ due, notNotified }: Pick<EvaluatedFinding, 'due' | 'notNotified'>): string {
+  return notNotified?.dueFromFirstSeen ?? due;
 }
 
 export interface EvaluatedServer {

@@ -2,7 +2,7 @@
 import { durationMs } from '../../../common/time/duration.ts';
 import type { WorkingTime } from '../../../common/time/working-time.ts';
 import { longestSilence } from '../policy/policy.ts';
-import { type CompiledRule, dueDateOf, type RuleSubject } from '../policy/policy-rules.ts';
+import { type CompiledRule, cachedDueDates, type RuleSubject } from '../policy/policy-rules.ts';
 import type { Finding } from '../polls/patch-feed.ts';
 import {
   type EvaluationInput,
@@ -42,6 +42,8 @@ export interface PollContext {
   readonly resolveAfter: number;
   /** The keys of the rules whose findings are not urgent. */
   readonly usualRules: ReadonlySet<string>;
+  /** By the key of a rule: whether its due dates wait for the first notice. A run cannot loosen the site's rule. */
+  readonly waitsForNotice: ReadonlyMap<string, boolean>;
   /** A resolved finding that returns within this time keeps its due date. */
   readonly reopenMs: number;
   /** The due date for a start and a rule; cached. */
@@ -60,7 +62,7 @@ export function createPollContext(
   time: WorkingTime,
   rules: readonly CompiledRule[],
 ): PollContext {
-  const dueDates = new Map<string, string>();
+  const byKey = Map.groupBy(rules, ({ key }) => key);
   return {
     opened: new Map(),
     feed: poll.feed,
@@ -73,12 +75,12 @@ export function createPollContext(
     usualRules: new Set(rules.filter((rule) => !isUrgent(rule)).map(({ key }) => key)),
     resolveAfter: policy.resolve.afterCompletePolls,
     reopenMs: durationMs(policy.reopenKeepsClock),
-    dueOf: (start, compiledRule) => {
-      const key = `${compiledRule.key} ${compiledRule.lastDay} ${start}`;
-      return dueDates.getOrInsertComputed(key, () =>
-        toIsoSeconds(dueDateOf(new Date(start), compiledRule, time)),
-      );
-    },
+    waitsForNotice: new Map(
+      byKey
+        .entries()
+        .map(([key, alike]) => [key, alike.every(({ clockStart }) => clockStart === 'firstNotice')]),
+    ),
+    dueOf: cachedDueDates(time),
   };
 }
 
@@ -200,6 +202,7 @@ function openFinding(
     start: start === since ? undefined : start,
     rule: compiledRule.key,
     due: pollContext.dueOf(start, compiledRule),
+    unnotified: pollContext.waitsForNotice.get(compiledRule.key) ? { from: since } : undefined,
     hasUrgentRule: isUrgent(compiledRule) ? true : undefined,
     seenBy: pollContext.seenBy,
     counted: counted ? true : undefined,
@@ -217,7 +220,8 @@ export function stricterRule(
   { dueOf, takenAt }: PollContext,
 ): CompiledRule {
   const dueUnder = (rule: CompiledRule): string => dueOf(findGraceStart(finding, rule, takenAt, 0), rule);
-  return dueUnder(other) < dueUnder(own) ? other : own;
+  const waitsLess = own.clockStart === 'firstNotice' && other.clockStart !== 'firstNotice';
+  return dueUnder(other) < dueUnder(own) || (waitsLess && dueUnder(other) === dueUnder(own)) ? other : own;
 }
 
 /** An advisory's grace period does not start before the server existed long enough, nor in the future. */
@@ -251,8 +255,8 @@ function withRule(
     rule: compiledRule.key,
     ...(becomesUrgent(before, compiledRule, pollContext) && { urgentAt: now }),
   };
-  const start = compiledRule.clockStart === 'advisory' ? (before.start ?? before.since) : before.since;
-  const dueFromStart = pollContext.dueOf(start, compiledRule);
+  const starts = { advisory: before.start, firstSeen: before.since, firstNotice: before.periodStart };
+  const dueFromStart = pollContext.dueOf(starts[compiledRule.clockStart] ?? before.since, compiledRule);
   if (dueFromStart >= before.due) return { ...ruled, due: dueFromStart };
   const dueFromNow = pollContext.dueOf(now, compiledRule);
   const hasInstalledFix = before.kind !== 'reboot' && compiledRule.rule.match.rebootRequired === true;

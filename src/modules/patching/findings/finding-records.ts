@@ -2,7 +2,13 @@
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { type Exposure, formatExposure } from '../policy/exposure.ts';
 import type { FindingKind } from '../policy/policy.ts';
-import type { FindingOutcome, OverdueTime, ServerHistory, TrackedFinding } from './finding-history.ts';
+import type {
+  FindingOutcome,
+  OverdueTime,
+  ServerHistory,
+  TrackedFinding,
+  UnnotifiedTime,
+} from './finding-history.ts';
 import { overdueBefore, overdueTimesOf, type StoredFindings } from './overdue-times.ts';
 
 export type RecordedServer = {
@@ -26,6 +32,7 @@ export type FindingSpan = {
   readonly due: string;
   /** When it was overdue. Absent if that is simply from `due` on. */
   readonly overdue?: readonly OverdueTime[];
+  readonly unnotified?: UnnotifiedTime;
   readonly closedAt?: string;
   readonly outcome?: FindingOutcome | 'deleted';
   /** It was closed after its last due date, but no scan from after that date had shown it. */
@@ -55,10 +62,10 @@ function isOpen({ resolvedAt }: TrackedFinding): boolean {
 }
 
 function spanOf(known: TrackedFinding, stored: StoredFindings): FindingSpan {
-  const { id, kind, since, reopenedAt } = known;
+  const { id, kind, since, reopenedAt, unnotified } = known;
   const { due, overdue } = overdueTimesOf(known, stored);
   const isSimple = overdue.length === 1 && overdue[0]!.from === due && overdue[0]!.until === undefined;
-  return { id, kind, since: reopenedAt ?? since, due, overdue: isSimple ? undefined : overdue };
+  return { id, kind, since: reopenedAt ?? since, due, overdue: isSimple ? undefined : overdue, unnotified };
 }
 
 /** When the finding was overdue while it was open. The last time has no end if it is still open. */

@@ -5,7 +5,12 @@
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { GrantLookup } from '../policy/exemptions.ts';
 import { latestTime } from '../reports/report-times.ts';
-import type { OverdueTime, ServerHistory, TrackedFinding } from './finding-history.ts';
+import {
+  awaitsNotice,
+  type OverdueTime,
+  type ServerHistory,
+  type TrackedFinding,
+} from './finding-history.ts';
 import { toIsoSeconds } from './finding-lifecycle.ts';
 
 /** The row of a server, and the stored exemptions that apply to it. */
@@ -28,7 +33,8 @@ export function overdueTimesOf(
     }))
     .toSorted((a, b) => compareText(a.start, b.start));
   let { due } = known;
-  let from = latestTime([due, since, known.settled?.at])!;
+  if (awaitsNotice(known)) return { due, overdue };
+  let from = latestTime([due, since, known.settled?.at, known.unnotified?.until])!;
   // The next poll postpones the due date of a stopped server, so it cannot be missed until then.
   if (pausedAt !== undefined && due > pausedAt)
     return { due: latestTime([due, ...exempt.map(({ end }) => end)])!, overdue };

@@ -6,7 +6,13 @@ import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { ExemptNames, GrantLookup } from '../policy/exemptions.ts';
 import type { PatchEvidence } from '../polls/read-poll.ts';
 import { latestTime } from '../reports/report-times.ts';
-import { type FindingOutcome, isUrgent, type ServerHistory, type TrackedFinding } from './finding-history.ts';
+import {
+  awaitsNotice,
+  type FindingOutcome,
+  isUrgent,
+  type ServerHistory,
+  type TrackedFinding,
+} from './finding-history.ts';
 import {
   becomesUrgent,
   type MatchedFinding,
@@ -16,6 +22,7 @@ import {
   type PollContext,
   toIsoSeconds,
 } from './finding-lifecycle.ts';
+import { withWaitForNotice } from './owner-periods.ts';
 import { keepTimeForReboot, pauseDeadlines } from './postponed-deadlines.ts';
 import { renewalFactsOf, standsForNewUpdate } from './renewed-findings.ts';
 
@@ -59,7 +66,9 @@ export function nextHistory(
   );
   const pause = { pausedAt: before?.pausedAt, takenAt, lastReport: evidence.host?.lastReport };
   const postponed = isStopped ? pauseDeadlines(updated, pause) : updated;
-  const cases = postponed.map((finding) => withMissedDue(finding, polled, pollContext));
+  const cases = postponed.map((finding) =>
+    withMissedDue(withWaitForNotice(finding, pollContext), polled, pollContext),
+  );
   const hasOpenFindings = cases.some(({ resolvedAt }) => resolvedAt === undefined);
   const name = evidence.host?.hostname?.toLowerCase() ?? before?.listedAs?.[pollContext.feed];
   const silentSince = updateSilence(before?.silentSince, evidence, pollContext);
@@ -130,7 +139,7 @@ function withMissedDue(
   { evidence: { host }, shown, grantOf }: PolledServer,
   { takenAt }: PollContext,
 ): TrackedFinding {
-  if (known.due > takenAt || !shown.has(known.id) || host?.scanFailed) return known;
+  if (known.due > takenAt || awaitsNotice(known) || !shown.has(known.id) || host?.scanFailed) return known;
   const grant = grantOf(known, { isUrgent: isUrgent(shown.get(known.id)!.compiledRule) });
   const dueMs = Math.max(Date.parse(known.due), grant?.endsAt.getTime() ?? 0);
   const missedDue = toIsoSeconds(new Date(dueMs));

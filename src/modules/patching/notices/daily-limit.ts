@@ -2,7 +2,7 @@
  * What the daily limit costs the owners who have to wait for a warning, which is the first notice of a deadline. They get
  * their time back, and operators learn which limit would do.
  */
-import type { EvaluatedFinding } from '../findings/finding-history.ts';
+import { type EvaluatedFinding, steadyDue } from '../findings/finding-history.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import type { Draft } from './notice-draft.ts';
 import { askedSince, changedAt, findNoticeTimes, type NoticeRow } from './notice-log.ts';
@@ -49,11 +49,12 @@ export function forecastShortfall(
   const waiting = decisions.flatMap((decision) => {
     const finding = warnings.get(decision.key);
     if (finding === undefined || !('hold' in decision)) return [];
-    const halfway = (Date.parse(deadlineSetAt(finding)) + Date.parse(finding.due)) / 2;
+    const due = steadyDue(finding);
+    const halfway = (Date.parse(deadlineSetAt(finding)) + Date.parse(due)) / 2;
     const turns = clock.digestsUntil(halfway);
-    if (decision.hold === 'too many') return [{ due: finding.due, turns }];
+    if (decision.hold === 'too many') return [{ due, turns }];
     // The wait for the next hour at which mail is sent is not the fault of the limit.
-    return decision.until === undefined ? [] : [{ due: finding.due, turns: Math.max(turns, 1) }];
+    return decision.until === undefined ? [] : [{ due, turns: Math.max(turns, 1) }];
   });
   const late = waiting.flatMap(({ due, turns }, ahead) =>
     // Today's owners count, so that the value also holds after a dry run, which has mailed none of them.

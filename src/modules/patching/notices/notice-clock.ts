@@ -28,6 +28,8 @@ export interface NoticeClock {
   /** `20261127`: the current day in the policy's time zone. Nobody gets two notices of one kind in a day. */
   readonly period: string;
   readonly zone: string;
+  /** The next midnight in that zone. */
+  readonly endOfDay: number;
   /**
    * The times to store for a finding that is notified now. `first` is the time of its first notice, and `since` that of
    * the notice that warned of the present deadline. Both default to now.
@@ -47,6 +49,8 @@ export interface NoticeClock {
    * due date, or a positive offset from the owner's deadline (`askedBy`).
    */
   readonly stepAt: (at: string, finding: DueFinding, notifiedAt: string) => number;
+  /** As `stepAt`, for others than the owner. If she was warned too late for the due date, a step before it waits for her deadline. */
+  readonly escalatesAt: NoticeClock['stepAt'];
   /** When the next reminder is due; undefined for never. */
   readonly remindAt: (remind: string, notifiedAt: string) => number | undefined;
   /** Why nothing is sent at this hour, and until when. Undefined if mail may be sent. */
@@ -89,12 +93,20 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
   const momentOf = memoizePairs((offset, from) =>
     offset === 'first' ? Date.parse(from) : offsetFrom(from, offset, time),
   );
+  const stepAt: NoticeClock['stepAt'] = (at, finding, notifiedAt) => {
+    if (at === 'first') return momentOf(at, notifiedAt);
+    return momentOf(
+      at,
+      at.startsWith('-') ? (finding.extendedTo ?? finding.due) : askedBy(finding, notifiedAt),
+    );
+  };
   return {
     now,
     at,
     notifiedNow: (first = at, since = first) => sharedTimes(first, since),
     period: localDay(now.getTime(), zone).replaceAll('-', ''),
     zone,
+    endOfDay: instantOf(midnightBefore(wallClockAt(now.getTime(), zone)) + DAY_MS, zone),
     askedBy,
     extension: ({ due, rule }, notifiedAt) =>
       rule === undefined || leavesHalf(rule.grace, due, notifiedAt)
@@ -108,12 +120,11 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
       }
       return count;
     }),
-    stepAt: (at, finding, notifiedAt) => {
-      if (at === 'first') return momentOf(at, notifiedAt);
-      return momentOf(
-        at,
-        at.startsWith('-') ? (finding.extendedTo ?? finding.due) : askedBy(finding, notifiedAt),
-      );
+    stepAt,
+    escalatesAt: (at, finding, notifiedAt) => {
+      const deadline = askedBy(finding, notifiedAt);
+      const isWarnedLate = deadline > (finding.extendedTo ?? finding.due);
+      return isWarnedLate && at.startsWith('-') ? Date.parse(deadline) : stepAt(at, finding, notifiedAt);
     },
     remindAt: memoizePairs((remind, notifiedAt) => {
       const days = parseRemind(remind);

@@ -7,6 +7,8 @@ import { formatCount } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
+import { steadyDue } from '../findings/finding-history.ts';
+import { graceHours } from '../policy/rule-schema.ts';
 import { withoutHold } from './daily-limit.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import { type Draft, type DraftContext, dueOf, type NoticeReason } from './notice-draft.ts';
@@ -134,6 +136,11 @@ function rowAfterNotice(
     const newTimes = open.map(({ finding, notifiedAt }) => {
       const first = findNoticeTimes(row, server.id, finding)?.first;
       const times = notifiedNow(first, kind === 'contact' ? undefined : notifiedAt);
+      if (finding.notNotified)
+        return [
+          finding.id,
+          { ...times, period: { due: finding.due, hours: graceHours(finding.rule!.grace) } },
+        ];
       return [finding.id, finding.extendedTo === undefined ? times : { ...times, isDelayed: true }];
     });
     told[server.id] = Object.fromEntries([...Object.entries(told[server.id] ?? {}), ...newTimes]);
@@ -177,7 +184,8 @@ function remindedOn(draft: Draft): string {
 }
 
 function firstDue({ servers: [worst], warnsOf }: Draft): string {
-  return warnsOf?.due ?? (worst === undefined ? '9999' : dueOf(worst));
+  if (warnsOf !== undefined) return steadyDue(warnsOf);
+  return worst === undefined ? '9999' : dueOf(worst);
 }
 
 function countFindings({ servers }: Draft): number {

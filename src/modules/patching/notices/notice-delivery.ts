@@ -3,6 +3,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
+import type { NoticeClock } from './notice-clock.ts';
 import {
   contactRow,
   findNoticeTimes,
@@ -11,6 +12,7 @@ import {
   type NoticeRow,
   type NoticeTimes,
 } from './notice-log.ts';
+import type { PatchNotice } from './notice-types.ts';
 
 /** The latest notice to a reader, if it has not reached them. */
 interface UndeliveredNotice {
@@ -32,6 +34,23 @@ const LONGEST_WAIT_MS = 7 * DAY_MS;
 /** A mail that is accepted within this time counts from when it was written, as the dates in it do. */
 const USUAL_DELAY_MS = HOUR_MS;
 
+/**
+ * When a notice that is still in the outbox has to be written again: at the first deadline that it names as still to
+ * come, and on the next day if it sets one, because that counts from the day of the notice.
+ */
+export function noticeOutdatedAt(
+  { servers }: PatchNotice,
+  { at, now, endOfDay }: NoticeClock,
+): string | undefined {
+  const nextDay = toIsoSeconds(new Date(Math.max(endOfDay, now.getTime() + USUAL_DELAY_MS)));
+  let earliest: string | undefined;
+  for (const { askedBy, notifiedAt } of servers.values().flatMap(({ open }) => open)) {
+    const lapse = notifiedAt === at && nextDay < askedBy ? nextDay : askedBy;
+    if (lapse > at && (earliest === undefined || lapse < earliest)) earliest = lapse;
+  }
+  return earliest;
+}
+
 /** Applying it to its own result changes nothing. A notice without a receipt counts as delivered. */
 export function afterDelivery(
   stored: NoticeLog,
@@ -40,7 +59,7 @@ export function afterDelivery(
 ): DeliveredLog {
   const log = new Map(stored);
   const undelivered = new Map<string, UndeliveredNotice>();
-  for (const [key, { state, postedAt, at, why, lacksRelay }] of receipts) {
+  for (const [key, { state, postedAt, at, why, lacksRelay, isOutdated, outdatedAt }] of receipts) {
     const row = stored.get(key);
     if (row === undefined) continue;
     if (state === 'accepted') {
@@ -49,15 +68,19 @@ export function afterDelivery(
       continue;
     }
     const period = Object.values(row.sent).toSorted().at(-1) ?? '';
-    const failure = lacksRelay ? 'was not sent' : 'was rejected';
+    const failure = lacksRelay || isOutdated ? 'was not sent' : 'was rejected';
     const what = state === 'waiting' ? 'is still waiting in the outbox' : failure;
     log.set(key, withoutNotice(row, postedAt));
     // The same mail may have told its reader about the servers of others.
     const contactKey = contactRow({ email: key });
     const asContact = log.get(contactKey);
     if (asContact !== undefined) log.set(contactKey, withoutNotice(asContact, postedAt));
+    const lapsesAt = Math.min(
+      Date.parse(postedAt) + LONGEST_WAIT_MS,
+      outdatedAt ? Date.parse(outdatedAt) : Infinity,
+    );
     undelivered.set(key, {
-      isWaiting: state === 'waiting' && now.getTime() - Date.parse(postedAt) < LONGEST_WAIT_MS,
+      isWaiting: state === 'waiting' && now.getTime() < lapsesAt,
       period,
       why: joinClauses(`the latest notice ${what}`, why),
     });

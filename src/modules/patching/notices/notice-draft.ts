@@ -3,7 +3,12 @@
 import { formatCount } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
-import { type EvaluatedFinding, type EvaluatedServer, isUrgent } from '../findings/finding-history.ts';
+import {
+  type EvaluatedFinding,
+  type EvaluatedServer,
+  isUrgent,
+  steadyDue,
+} from '../findings/finding-history.ts';
 import { comesInTime } from './announced-restart.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import { observedAt } from './notice-evidence.ts';
@@ -149,7 +154,8 @@ function findMostUrgent(findings: readonly EvaluatedFinding[]): EvaluatedFinding
   for (const finding of findings)
     if (
       worst === undefined ||
-      (Number(isUrgent(worst)) - Number(isUrgent(finding)) || compareText(finding.due, worst.due)) < 0
+      (Number(isUrgent(worst)) - Number(isUrgent(finding)) ||
+        compareText(steadyDue(finding), steadyDue(worst))) < 0
     )
       worst = finding;
   return worst;

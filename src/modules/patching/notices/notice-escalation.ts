@@ -155,7 +155,7 @@ function findEscalated(
     const observed = observedAt(finding, evaluated, context.polledAtMs);
     if (deadlineState(finding, notified, { clock, observed }) === 'needs scan') continue;
     const momentOf = ({ at }: EscalationStep) =>
-      clock.stepAt(at, finding, askedSince(notified, finding, clock.at));
+      clock.escalatesAt(at, finding, askedSince(notified, finding, clock.at));
     const reached = steps.filter((step) => momentOf(step) <= clock.now.getTime());
     if (reached.length === 0) continue;
     const moments = reached.map(momentOf);

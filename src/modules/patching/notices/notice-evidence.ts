@@ -1,5 +1,5 @@
 /** What the time of a scan proves: that a finding has outlasted automatic updates, or its deadline. */
-import type { EvaluatedFinding, EvaluatedServer } from '../findings/finding-history.ts';
+import { type EvaluatedFinding, type EvaluatedServer, steadyDue } from '../findings/finding-history.ts';
 import { autoUpdateWaitMs, type Policy } from '../policy/policy.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import { askedSince, type NoticeTimes } from './notice-log.ts';
@@ -41,12 +41,13 @@ export function deadlineState(
  * wait ends with a scan that is late enough and still shows the finding. The owner always keeps half of the time.
  */
 export function waitsUntil(
-  { kind, since, due, exploited, rule }: EvaluatedFinding,
+  finding: EvaluatedFinding,
   observed: number,
   policy: Pick<Policy, 'waitForAutoUpdates' | 'preset'>,
 ): number {
+  const { kind, since, exploited, rule } = finding;
   const waitMs = autoUpdateWaitMs(policy);
   if (waitMs === 0 || exploited || rule?.critical || kind === 'silence') return 0;
   const found = Date.parse(since);
-  return observed >= found + waitMs ? 0 : (found + Date.parse(due)) / 2;
+  return observed >= found + waitMs ? 0 : (found + Date.parse(steadyDue(finding))) / 2;
 }

@@ -17,6 +17,8 @@ export type NoticeTimes = {
   readonly again?: string;
   /** The daily limit has held up the warning of its present deadline for so long that its owner got more time. */
   readonly isDelayed?: true;
+  /** What the notice that begins her period has given her. `hours` is set if the rule counts in hours. */
+  readonly period?: { readonly due: string; readonly hours?: number };
 };
 
 /** By server id and finding id. */
@@ -115,9 +117,16 @@ export function askedSince(notified: NoticeTimes | undefined, finding: Changes, 
 export function findNoticeTimes(
   { told }: NoticeRow,
   server: string,
-  { id, renewedAt = '' }: Pick<EvaluatedFinding, 'id' | 'renewedAt'>,
+  {
+    id,
+    renewedAt = '',
+    since = '',
+    notNotified,
+  }: Pick<EvaluatedFinding, 'id' | 'renewedAt' | 'notNotified'> & { readonly since?: string },
 ): NoticeTimes | undefined {
   const findings = Object.hasOwn(told, server) ? told[server]! : {};
   const times = Object.hasOwn(findings, id) ? findings[id] : undefined;
-  return times !== undefined && times.at >= renewedAt ? times : undefined;
+  // The row may still have an earlier finding with this id.
+  const earliest = notNotified && since > renewedAt ? since : renewedAt;
+  return times !== undefined && times.at >= earliest ? times : undefined;
 }

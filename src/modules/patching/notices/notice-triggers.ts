@@ -1,5 +1,5 @@
 /** Decides whether a finding triggers a notice now and, if not, when it will. */
-import type { EvaluatedFinding } from '../findings/finding-history.ts';
+import { type EvaluatedFinding, steadyDue } from '../findings/finding-history.ts';
 import type { EscalationStep, Policy } from '../policy/policy.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import { deadlineState, waitsUntil } from './notice-evidence.ts';
@@ -56,7 +56,8 @@ export function triggerOf(
   if (notified === undefined) {
     const waitEnd = waitsUntil(finding, observed, policy);
     if (waitEnd > now) return quiet('too new', now, [waitEnd]);
-    const moments = ownerSteps.map(({ at }) => clock.stepAt(at, finding, clock.at));
+    const asFound = { ...finding, due: steadyDue(finding) };
+    const moments = ownerSteps.map(({ at }) => clock.stepAt(at, asFound, clock.at));
     if (moments.some((at) => at <= now)) return { news: 'first', why: 'is new to this recipient' };
     return quiet('grace', now, [Math.min(...moments)]);
   }

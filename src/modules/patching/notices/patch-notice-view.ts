@@ -197,7 +197,7 @@ export function noticeData(
   function escalationTo(reader: EscalationStep['to'][number], affected: readonly NoticeServer[]) {
     const steps = round.policy.escalation.filter(({ to }) => to.includes(reader));
     const moments = distinctFindings(affected).flatMap(({ finding, notifiedAt }) =>
-      steps.map(({ at }) => clock.stepAt(at, finding, notifiedAt)),
+      steps.map(({ at }) => clock.escalatesAt(at, finding, notifiedAt)),
     );
     const first = moments.reduce((least, at) => Math.min(least, at), Number.POSITIVE_INFINITY);
     const know = first <= round.now.getTime();

@@ -10,7 +10,7 @@ import { subjectPath } from '../../../core/console/parts/run-lists.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { type ListedFinding, listFindings } from '../actions/findings.ts';
-import { FINDING_STATES, type FindingState } from '../reports/finding-counts.ts';
+import { FINDING_STATES, type FindingState, nameOfState } from '../reports/finding-counts.ts';
 import { complianceTab, FINDINGS_PATH } from './compliance.ts';
 
 const FINDING_TONES: Readonly<Record<FindingState, Tone>> = {
@@ -58,10 +58,10 @@ function rowOf(visit: Visit, finding: ListedFinding): HtmlContent[] {
       html`project ${link(withQuery(FINDINGS_PATH, { project: project.id }), project.name || project.id)}`,
     ),
     withDetail(
-      badge({ tone: FINDING_TONES[state], word: state }),
+      badge({ tone: FINDING_TONES[state], word: nameOfState(state, finding) }),
       state === 'exempt' && exemptUntil
         ? `until ${when(exemptUntil, visit)}`
-        : `${state === 'overdue' ? 'since' : 'due'} ${when(due, visit)}`,
+        : `${state === 'overdue' ? 'since' : 'due'} ${when(due, visit)}${finding.notNotified ? ' at the earliest' : ''}`,
     ),
     withDetail(id, risks.filter(Boolean).join(', ')),
     owner === undefined

@@ -16,6 +16,7 @@ const EGI_CRITICAL: RuleInput = {
 const REBOOT: RuleInput = { match: { rebootRequired: true }, grace: '5wd', remind: '2wd' };
 const UPDATES: RuleInput = { match: { pendingSecurity: true }, grace: '30d' };
 const SILENCE: RuleInput = { match: { notReportingFor: '7d' }, grace: '7d' };
+const WITHOUT_VULNERABILITY = [REBOOT, UPDATES, SILENCE];
 
 const EXPLOITED: RuleInput = { match: { kev: true }, grace: '14d', ...URGENT };
 const SERIOUS: RuleInput = { match: { severity: ['critical', 'high', 'unknown'] }, grace: '14d' };
@@ -105,6 +106,12 @@ export const PRESETS: Readonly<Record<(typeof PRESET_NAMES)[number], () => Rules
   none: parseOnFirstUse([]),
 };
 
+/** The deadlines of an outside body do not wait for our notices. */
+export function followsOutsideDeadline(rule: Rules[number], name: keyof typeof PRESETS = 'none'): boolean {
+  const ofOutsideBody = name === 'recommended' ? [] : PRESETS[name]().slice(0, -WITHOUT_VULNERABILITY.length);
+  return rule.kevDueDate === true || ofOutsideBody.includes(rule);
+}
+
 /** VDR-TFR-PVR and VDR-TFR-KEV. Exploitation counts as automatable unless it is known not to be (VER-EVA-AIA). */
 function fedramp(timeframes: Readonly<Record<Rating, Timeframes>>): () => Rules {
   return preset(
@@ -129,9 +136,9 @@ function fedramp(timeframes: Readonly<Record<Rating, Timeframes>>): () => Rules 
   );
 }
 
-/** Adds the default rules for findings that name no vulnerability. */
+/** Takes the rules of an outside body, and adds the default rules for findings that name no vulnerability. */
 function preset(rules: readonly RuleInput[]): () => Rules {
-  return parseOnFirstUse([...rules, REBOOT, UPDATES, SILENCE]);
+  return parseOnFirstUse([...rules, ...WITHOUT_VULNERABILITY]);
 }
 
 /** Every command loads this file, and a site uses only one of the lists. */

@@ -8,6 +8,7 @@ import { endOfWork, parseGrace, type WorkingTime } from '../../../common/time/wo
 import type { Finding } from '../polls/patch-feed.ts';
 import type { Exposure } from './exposure.ts';
 import { type FindingKind, type Policy, type Rule, type RuleSet, rulesOf } from './policy.ts';
+import { followsOutsideDeadline } from './policy-presets.ts';
 import { graceHours, type Severity } from './rule-schema.ts';
 import { CVE_ID, exploitedIn, type KevList, type VulnerabilityFacts } from './vulnerabilities.ts';
 
@@ -22,11 +23,11 @@ export interface RuleSubject {
 /** A rule with its defaults filled in, ready to match findings. */
 export interface CompiledRule {
   readonly rule: Rule;
-  /** Readable form: `tags EGI-Critical: 7d from advisory`. */
+  /** Readable form: `tags EGI-Critical: 7d from advisory`. It does not tell `firstNotice` from `firstSeen`. */
   readonly text: string;
   /** Short hash of `text`. */
   readonly key: string;
-  readonly clockStart: Policy['clockStart'];
+  readonly clockStart: NonNullable<Policy['clockStart']>;
   readonly fits: (subject: RuleSubject, exposure?: Exposure) => boolean;
   readonly isExploited: (findingId: string) => boolean;
   /** CISA's due date for the finding that it has matched, if the rule asks for that. */
@@ -47,7 +48,10 @@ export function compileRules(
 ): CompiledRule[] {
   const isExploited = exploitedIn(kev, policy.kev);
   return rulesOf(policy).map((rule): CompiledRule => {
-    const clockStart = rule.clockStart ?? policy.clockStart;
+    const clockStart =
+      rule.clockStart ??
+      policy.clockStart ??
+      (followsOutsideDeadline(rule, policy.preset) ? 'firstSeen' : 'firstNotice');
     const from = clockStart === 'advisory' ? 'from advisory' : 'from first seen';
     const text = `${formatMatch(rule.match)}: ${rule.grace} ${from}${rule.kevDueDate ? ' or by the KEV due date' : ''}`;
     const fitsFinding = matcherFor(rule.match, isExploited);
@@ -84,6 +88,16 @@ export function dueDateOf(start: Date, { rule: { grace }, lastDay }: CompiledRul
   const last = instantOf(Date.parse(`${lastDay}T${time.to}:00Z`), time.zone);
   const nextDay = endOfWork(start, { count: 1, working: false }, time).getTime();
   return new Date(Math.min(due, Math.max(last, nextDay)));
+}
+
+/** Returns `dueDateOf` with a cache, for times as they are stored. */
+export function cachedDueDates(time: WorkingTime): (start: string, compiledRule: CompiledRule) => string {
+  const dueDates = new Map<string, string>();
+  return (start, compiledRule) =>
+    dueDates.getOrInsertComputed(
+      `${compiledRule.key} ${compiledRule.lastDay} ${start}`,
+      () => `${dueDateOf(new Date(start), compiledRule, time).toISOString().slice(0, 19)}Z`,
+    );
 }
 
 /** For lists and metrics. A stored finding has no rule once the policy has lost it. */

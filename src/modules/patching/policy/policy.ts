@@ -82,8 +82,8 @@ export const PolicySchema = z.strictObject({
     .register(LAYERS, ADDS)
     .default([])
     .describe('Dates or date ranges that are not working days, such as 2026-12-25 or 2026-12-24..2027-01-02'),
-  clockStart: ClockStart.default('firstSeen').describe(
-    'When the time allowed for patching starts. With `firstSeen`, it starts when the patch feed first reports the finding. With `advisory`, it starts when the advisory was published or tagged, if the feed has that date, but never before the server was created',
+  clockStart: ClockStart.optional().describe(
+    'When the time allowed for patching starts. The default is `firstNotice`, which is when the relay accepts the first notice of the finding. Rules that follow CISA or FedRAMP default to `firstSeen`, which is when the patch feed first reports the finding. With `advisory`, it starts when the advisory was published or tagged, if the feed has that date, but never before the server was created',
   ),
   preset: z
     .enum(PRESET_NAMES)

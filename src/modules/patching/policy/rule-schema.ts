@@ -69,7 +69,7 @@ const MatchSchema = z.strictObject({
   ),
 });
 
-export const ClockStart = z.enum(['advisory', 'firstSeen']);
+export const ClockStart = z.enum(['advisory', 'firstSeen', 'firstNotice']);
 
 export const RuleSchema = z.strictObject({
   name: z

@@ -13,7 +13,7 @@ import { formatFinding } from '../../openstack/fleet/hypervisor-findings.ts';
 import { mailKey, OWNER_KEY } from '../../openstack/fleet/owners.ts';
 import { formatReply, formatServers, groupReplies, needsDecision } from '../../openstack/owners/replies.ts';
 import { replyActions } from '../../openstack/owners/reply-mails.ts';
-import type { EvaluatedServer } from '../findings/finding-history.ts';
+import { type EvaluatedServer, steadyDue } from '../findings/finding-history.ts';
 import { quote } from '../findings/tasks.ts';
 import { contradictsItself } from '../notices/notice-triggers.ts';
 import { NO_HOSTS, OWNERS_UNREAD } from '../polls/patch-feed.ts';
@@ -73,7 +73,7 @@ export function unprovenItems(day: ComplianceDay): ReportItem[] {
         finding.standing === 'open' &&
         finding.shown &&
         !contradictsItself(finding) &&
-        new Date(finding.due) <= round.now,
+        new Date(steadyDue(finding)) <= round.now,
     );
   const contradicted = [...day.evaluation.servers.values()].flatMap(({ id, findings }) =>
     findings.some(contradictsItself) ? id : [],
@@ -92,7 +92,7 @@ export function unprovenItems(day: ComplianceDay): ReportItem[] {
       unwarned,
       'not-warned',
       day,
-      (names) => `The due date has passed for ${names}, but the owners have not had a fair warning yet.`,
+      (names) => `${names} should have been patched by now, but the owners have not had a fair warning yet.`,
     ),
     ...describeServers(
       contradicted,

@@ -11,6 +11,7 @@ import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.t
 import { formatReply, type OwnerReply } from '../../openstack/owners/replies.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { findNoticeTimes, type NoticeKind, type NoticeRow } from '../notices/notice-log.ts';
+import { nameOfState } from './finding-counts.ts';
 import type { OwnerStatus } from './owner-status.ts';
 
 export interface KnownServer {
@@ -107,7 +108,10 @@ function judgeServer({ findings }: KnownServer, zone: string): Verdict {
 }
 
 function describeOpen(open: readonly EvaluatedFinding[], zone: string): string {
-  const earliestDue = new Date(open.map(({ due }) => due).toSorted()[0]!);
+  const [first] = open.flatMap(({ due, notNotified }) => (notNotified ? [] : due)).toSorted();
+  if (first === undefined)
+    return `${formatCount(open.length, 'open finding')}, with no deadline until the owner is notified`;
+  const earliestDue = new Date(first);
   return `${formatCount(open.length, 'open finding')}, with the earliest deadline on ${formatInstant(earliestDue, zone)}`;
 }
 
@@ -202,9 +206,9 @@ function buildRows({ id, findings }: KnownServer, notices: NoticeRow | undefined
       const notified = notices === undefined ? undefined : findNoticeTimes(notices, id, finding);
       return [
         plainName(finding.id),
-        finding.standing,
+        nameOfState(finding.standing, finding),
         { at: finding.since },
-        finding.standing === 'resolved' ? null : { at: finding.due },
+        finding.standing === 'resolved' || finding.notNotified ? null : { at: finding.due },
         notified === undefined ? null : { at: notified.first },
         notified === undefined ? null : { at: notified.at },
       ];

@@ -20,6 +20,7 @@ type FindingGroup = {
   readonly day: string;
   readonly due: string;
   readonly exemptUntil?: string;
+  readonly notNotified?: true;
   readonly count: number;
 };
 
@@ -47,11 +48,20 @@ const AGES = [
 ] as const;
 
 export function findingStateAt(
-  { due, exemptUntil }: Pick<FindingGroup, 'due' | 'exemptUntil'>,
+  {
+    due,
+    exemptUntil,
+    notNotified,
+  }: Pick<FindingGroup, 'due' | 'exemptUntil'> & { readonly notNotified?: unknown },
   now: Date,
 ): FindingState {
   if (exemptUntil !== undefined && parseFindingTime(exemptUntil) > now.getTime()) return 'exempt';
-  return parseFindingTime(due) <= now.getTime() ? 'overdue' : 'open';
+  return !notNotified && parseFindingTime(due) <= now.getTime() ? 'overdue' : 'open';
+}
+
+/** The word that people read for the state of a finding. */
+export function nameOfState(state: string, { notNotified }: { readonly notNotified?: unknown }): string {
+  return state === 'open' && notNotified ? 'not notified' : state;
 }
 
 export function groupFindings(servers: Iterable<Pick<EvaluatedServer, 'findings'>>): FindingGroup[] {
@@ -60,11 +70,12 @@ export function groupFindings(servers: Iterable<Pick<EvaluatedServer, 'findings'
   for (const { findings } of servers)
     for (const one of findings) if (one.standing !== 'resolved') counts.set(one, (counts.get(one) ?? 0) + 1);
   return addUp(
-    counts.entries().map(([{ rule, since, due, exemptUntil }, count]) => ({
+    counts.entries().map(([{ rule, since, due, exemptUntil, notNotified }, count]) => ({
       rule: ruleName(rule),
       day: since.slice(0, 10),
       due,
       ...(exemptUntil !== undefined && { exemptUntil }),
+      ...(notNotified && { notNotified: true as const }),
       count,
     })),
   );
@@ -112,7 +123,8 @@ export function countServers(
   const counts = { open: 0, overdue: 0 };
   for (const { findings } of servers) {
     if (findings.some(({ standing }) => standing === 'open')) counts.open += 1;
-    if (findings.some(({ standing, due }) => standing === 'open' && due <= at)) counts.overdue += 1;
+    if (findings.some(({ standing, due, notNotified }) => standing === 'open' && due <= at && !notNotified))
+      counts.overdue += 1;
   }
   return counts;
 }

@@ -8,7 +8,7 @@ import { createSheet } from '../../../core/reports/sheet.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import type { KnownServer, PatchExplanation } from './explain-owner.ts';
-import { findingStateAt } from './finding-counts.ts';
+import { findingStateAt, nameOfState } from './finding-counts.ts';
 
 interface LocalNow {
   readonly now: Date;
@@ -60,7 +60,10 @@ export function projectReport(
 }
 
 function describeOpen(open: readonly EvaluatedFinding[], { now, zone }: LocalNow): string {
-  const due = new Date(open.map((one) => one.due).toSorted()[0]!);
+  const [first] = open.flatMap((one) => (one.notNotified ? [] : one.due)).toSorted();
+  if (first === undefined)
+    return `${formatCount(open.length, 'open finding')}. The owner has not been notified yet.`;
+  const due = new Date(first);
   const which = open.length === 1 ? 'which' : 'of which the first';
   return `${formatCount(open.length, 'open finding')}, ${which} ${due < now ? 'was' : 'is'} due on ${formatInstant(due, zone)}.`;
 }
@@ -76,8 +79,8 @@ function detailsOf(servers: readonly KnownServer[], { remarks }: Pick<Noted, 're
     .map(({ name, finding }) => [
       plainName(name),
       plainName(finding.id),
-      finding.standing === 'exempt' ? 'exempt' : findingStateAt(finding, now),
-      { at: finding.due },
+      finding.standing === 'exempt' ? 'exempt' : nameOfState(findingStateAt(finding, now), finding),
+      finding.notNotified ? null : { at: finding.due },
     ]);
   const [hidden, resolved] = [unresolved.length - rows.length, all.length - unresolved.length];
   const omissions = [

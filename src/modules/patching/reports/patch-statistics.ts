@@ -97,7 +97,15 @@ export function firstMissedDue(span: FindingSpan, { from, to }: ReportPeriod): s
   )?.due;
 }
 
-function untilOf({ until }: OverdueTime): number {
+/** Whether the finding was open at this instant, and its owner's period had not begun. */
+export function wasUnnotifiedAt(span: FindingSpan, instant: Date): boolean {
+  const { unnotified } = span;
+  if (unnotified === undefined || Math.min(endOf(span), untilOf(unnotified)) <= instant.getTime())
+    return false;
+  return parseFindingTime(unnotified.from) <= instant.getTime();
+}
+
+function untilOf({ until }: Pick<OverdueTime, 'until'>): number {
   return until === undefined ? Number.POSITIVE_INFINITY : parseFindingTime(until);
 }
 

@@ -1,6 +1,7 @@
 /** Determines the state of a server and the due dates of its findings from stored rows and the current poll. */
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import {
+  awaitsNotice,
   type Counts,
   type EvaluatedFinding,
   type EvaluatedServer,
@@ -8,10 +9,16 @@ import {
   type ServerHistory,
   type TrackedFinding,
 } from '../findings/finding-history.ts';
-import { type MatchedFinding, toIsoSeconds } from '../findings/finding-lifecycle.ts';
+import { type MatchedFinding, type PollContext, toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import { type Exemption, type GrantLookup, grantsBy, withoutExpired } from '../policy/exemptions.ts';
-import { type ComplianceState, type FindingKind, type Policy, STATES } from '../policy/policy.ts';
-import { type CompiledRule, compileRules } from '../policy/policy-rules.ts';
+import {
+  type ComplianceState,
+  type FindingKind,
+  type Policy,
+  STATES,
+  workingTimeOf,
+} from '../policy/policy.ts';
+import { type CompiledRule, cachedDueDates, compileRules } from '../policy/policy-rules.ts';
 
 /** State of a server by the kind of its worst finding, the worst first. */
 const STATE_BY_KIND: readonly (readonly [FindingKind, ComplianceState])[] = [
@@ -28,10 +35,13 @@ export interface FindingContext {
   readonly grantOf: GrantLookup;
 }
 
+type Today = Pick<PollContext, 'now' | 'dueOf'>;
+
 /** The due date is never before the end of an exemption, even after it has ended. */
 function evaluatedFinding(
   known: TrackedFinding,
   { shown, compiledRules, grantOf }: FindingContext,
+  { now, dueOf }: Today,
 ): EvaluatedFinding {
   const {
     id,
@@ -44,19 +54,24 @@ function evaluatedFinding(
     resolvedAt,
     outcome = 'unlisted',
   } = known;
-  const rule = (shown?.compiledRule ?? compiledRules.find(({ key }) => key === known.rule))?.rule;
+  const compiledRule = shown?.compiledRule ?? compiledRules.find(({ key }) => key === known.rule);
+  const rule = compiledRule?.rule;
   const grant = grantOf(known, {
     isUrgent: rule === undefined ? known.hasUrgentRule === true : isUrgent({ rule }),
   });
   const whileUnresolved = grant?.stands ? 'exempt' : 'open';
   const granted = grant === undefined ? '' : toIsoSeconds(grant.endsAt);
+  const due = granted > known.due ? granted : known.due;
+  const isWaiting = awaitsNotice(known) && resolvedAt === undefined;
+  const dueIfNotified = isWaiting && compiledRule ? dueOf(toIsoSeconds(now), compiledRule) : due;
   return {
     id,
     kind,
     package: known.package,
     standing: resolvedAt === undefined ? whileUnresolved : 'resolved',
     since,
-    due: granted > known.due ? granted : known.due,
+    due: dueIfNotified > due ? dueIfNotified : due,
+    ...(isWaiting && { notNotified: { dueFromFirstSeen: due } }),
     ...(worseAt !== undefined && { worseAt }),
     ...(urgentAt !== undefined && { urgentAt }),
     ...(reopenedAt !== undefined && { reopenedAt }),
@@ -73,10 +88,11 @@ function evaluatedFinding(
 /** Returns an evaluation function that shares one object for equal results, as many servers have the same findings. */
 export function cachedEvaluation(
   compiledRules: readonly CompiledRule[],
+  today: Today,
 ): (known: TrackedFinding, seen: Omit<FindingContext, 'compiledRules'>) => EvaluatedFinding {
   const evaluated = new Map<TrackedFinding, EvaluatedFinding[]>();
   return (known, { shown, grantOf }) => {
-    const finding = evaluatedFinding(known, { shown, compiledRules, grantOf });
+    const finding = evaluatedFinding(known, { shown, compiledRules, grantOf }, today);
     const alike = evaluated.get(known) ?? [];
     const same = alike.find((each) => isAlike(each, finding));
     if (same !== undefined) return same;
@@ -111,9 +127,10 @@ export function rowEvaluator(about: {
     zone: policy.timezone ?? about.zone,
   });
   const compiledRules = compileRules(policy);
+  const today = { now, dueOf: cachedDueDates(workingTimeOf(policy, about.zone)) };
   return (row, server) => {
     const grantOf = grantsOf(server, row.exemptAs);
-    return row.cases.map((known) => evaluatedFinding(known, { compiledRules, grantOf }));
+    return row.cases.map((known) => evaluatedFinding(known, { compiledRules, grantOf }, today));
   };
 }
 
@@ -134,9 +151,9 @@ export function tally(servers: Iterable<EvaluatedServer>, now: Date, reportedAt 
     counts.servers += 1;
     states[state] += 1;
     if (leftAlone !== undefined) counts.leftAlone += 1;
-    for (const { standing, due, since, reopenedAt, resolvedAt, outcome } of findings) {
+    for (const { standing, due, notNotified, since, reopenedAt, resolvedAt, outcome } of findings) {
       if (standing === 'open') counts.open += 1;
-      if (standing === 'open' && due <= at) counts.overdue += 1;
+      if (standing === 'open' && due <= at && !notNotified) counts.overdue += 1;
       if (standing === 'exempt') counts.exempt += 1;
       if (standing !== 'resolved' && (reopenedAt ?? since) > reportedAt) counts.opened += 1;
       if (resolvedAt === undefined || resolvedAt <= reportedAt) continue;

@@ -17,6 +17,9 @@ import {
   type PollEvaluation,
   type ServerHistory,
 } from '../findings/finding-history.ts';
+import { beginPeriods } from '../findings/owner-periods.ts';
+import { afterDelivery } from '../notices/notice-delivery.ts';
+import { noticeRowInterner } from '../notices/notice-log.ts';
 import { type Exemption, withoutExpired } from '../policy/exemptions.ts';
 import { workingTimeOf } from '../policy/policy.ts';
 import { referencesOfOptions } from '../policy/policy-references.ts';
@@ -27,7 +30,7 @@ import { adoptFindings } from '../polls/removed-feeds.ts';
 import { breakerFor, feedBreaker, newestReportIn } from '../polls/shrunken-feed.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
 import { latestTime } from '../reports/report-times.ts';
-import { PATCH_CASES, PATCH_FEEDS, PATCH_REPORTS } from '../tables.ts';
+import { PATCH_CASES, PATCH_FEEDS, PATCH_NOTICES, PATCH_RECEIPTS, PATCH_REPORTS } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
 import { readRisk } from './read-risk.ts';
 import { recordExemptions } from './record-exemptions.ts';
@@ -158,7 +161,8 @@ async function pollAndEvaluate(
 ): Promise<PollSnapshot> {
   const { feed, doubtAt } = ctx.options;
   const rows = await scope.table(PATCH_CASES).all(historyInterner());
-  const histories = adoptFindings(feed, rows, (name) => hasFeed(ctx, name));
+  const begun = await readBegunPeriods(scope, rows);
+  const histories = adoptFindings(feed, new Map([...rows, ...begun]), (name) => hasFeed(ctx, name));
   const baseline = await scope.table(PATCH_FEEDS).get(feed);
   const request = {
     open: openAdvisories(histories, feed),
@@ -189,7 +193,8 @@ async function pollAndEvaluate(
     doubt: accepted ? undefined : doubtAt,
     reportedAt: lastReport?.takenAt,
   };
-  const { next, ...evaluation } = await runCooperatively(scope, evaluatePoll(histories, input));
+  const { next: changed, ...evaluation } = await runCooperatively(scope, evaluatePoll(histories, input));
+  const next = new Map([...begun, ...changed]);
   const { doubted } = evaluation;
   // `nobody` names the hosts of the feed that match no server. They may be hypervisors.
   const hypervisors = evaluation.nobody.length === 0 ? [] : await ctx.cloud.hypervisorNames();
@@ -217,6 +222,17 @@ async function pollAndEvaluate(
     zone: workingTimeOf(policy, zone).zone,
     ...(await prepareRecords(ctx, scope, { input, before: histories, evaluation: { ...evaluation, next } })),
   };
+}
+
+async function readBegunPeriods({ table, now }: StepScope, rows: Histories): Promise<Histories> {
+  const stored = await table(PATCH_NOTICES).all(noticeRowInterner());
+  const { log } = afterDelivery(stored, await table(PATCH_RECEIPTS).all(), now());
+  const share = historyInterner();
+  return new Map(
+    beginPeriods(rows, log)
+      .entries()
+      .map(([id, row]) => [id, share(row)]),
+  );
 }
 
 /** Those of the names whose hosts have reported within a day of the latest scan. */

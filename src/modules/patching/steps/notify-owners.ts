@@ -5,6 +5,8 @@ import type { Context, StepScope } from '../../../core/context.ts';
 import { unmailedReplies } from '../../openstack/owners/steps/mail-replies.ts';
 import type { PreparedMail } from '../../openstack/owners/steps/owner-mail.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
+import { type NoticeClock, noticeClock } from '../notices/notice-clock.ts';
+import { noticeOutdatedAt } from '../notices/notice-delivery.ts';
 import { contactRow, isContactRow, type NoticeRow } from '../notices/notice-log.ts';
 import type { Hold, NoticeDecision } from '../notices/notice-types.ts';
 import { findEndedRequests } from '../notices/open-requests.ts';
@@ -199,12 +201,13 @@ async function queueBatch(
     projects: recipients.projects,
     reporter: snapshot.poll.reporter,
   });
+  const clock = noticeClock(round.policy, round.zone, round.now);
   const batch = queue.slice(0, MAILS_AT_ONCE);
   for (const decision of batch) {
     // Long mails are slow to render, and the run's lease has to be renewed meanwhile.
     await scope.timers.pause(0, scope.signal);
     const mail = await renderNotice(ctx, scope, decision.send, factsOf(decision.send));
-    if (testRecipient === undefined) await send(ctx, scope, { decided, decision, mail });
+    if (testRecipient === undefined) await send(ctx, scope, { decided, decision, mail, clock });
     // A test copy lacks the id of the real notice, so that the owner can still get that.
     else mail.send(decision.send.id);
   }
@@ -215,13 +218,19 @@ async function queueBatch(
 async function send(
   ctx: Ctx,
   scope: StepScope,
-  { decided, decision, mail }: { decided: DecidedNotices; decision: NoticeToSend; mail: PreparedMail },
+  {
+    decided,
+    decision,
+    mail,
+    clock,
+  }: { decided: DecidedNotices; decision: NoticeToSend; mail: PreparedMail; clock: NoticeClock },
 ): Promise<void> {
   const { key, send: notice } = decision;
   const { id, thread, period, to } = notice;
   const postedAt = toIsoSeconds(decided.round.now);
-  mail.send(id, { id, thread, receipt: { table: PATCH_RECEIPTS, key, postedAt } });
-  scope.table(PATCH_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
+  const outdatedAt = noticeOutdatedAt(notice, clock);
+  mail.send(id, { id, thread, outdatedAt, receipt: { table: PATCH_RECEIPTS, key, postedAt } });
+  scope.table(PATCH_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt, outdatedAt });
   writeRow(scope, key, decision.row);
   writeRow(scope, contactRow(to), decision.contactRow);
   const mailed = scope.table(PATCH_MAILED);

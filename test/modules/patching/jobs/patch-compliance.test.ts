@@ -228,6 +228,8 @@ describe('a run of patch-compliance', () => {
   it('stores nothing and sends no mail if there are no new findings', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process);
+    // The run after a first notice stores the beginning of the owner's period.
+    await look(process);
     const before = await tables();
     const mails = testBed.sent.length;
 

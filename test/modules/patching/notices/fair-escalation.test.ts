@@ -85,6 +85,18 @@ describe('after the deadline', () => {
 });
 
 describe('a fair warning', () => {
+  it('holds back an early step to the contact until an owner who was told late has had time to act', () => {
+    const escalation = [
+      { at: 'first', to: ['owner'] },
+      { at: '-2d', to: ['projectContacts'] },
+    ];
+    const site = siteOf({ escalation });
+    site.judge(poll(dayAfter(0), [host('web', [CVE])]));
+
+    expect(mailsIn(run(site, 17))).toEqual(['first alice']);
+    expect(mailsIn(run(site, 19))).toContain('contact alpha');
+  });
+
   it('gives somebody who takes a server over on its due date until the next working day', () => {
     const owners = { web: ALICE };
     const site = siteOf({}, owners);

@@ -118,3 +118,15 @@ it.each([
 ] as const)('describes the open ports %j in plain words', (more, text) => {
   expect(formatExposure({ ...EXPOSED, ...more })).toBe(`reachable from ${text}`);
 });
+
+it.each([
+  [{ preset: 'recommended' }, 'firstNotice'],
+  [{ preset: 'cisa-bod-26-04' }, 'firstSeen'],
+  [{ preset: 'fedramp-vdr-c' }, 'firstSeen'],
+  [{ preset: 'fedramp-vdr-c', clockStart: 'advisory' }, 'advisory'],
+  [{ preset: 'none', rules: [{ match: { kev: true }, grace: '14d', kevDueDate: true }] }, 'firstSeen'],
+])('starts the time for an exploited vulnerability under %j at %s', (written, clockStart) => {
+  const exploited = compileRules(PolicySchema.parse(written)).find(({ rule }) => rule.match.kev);
+
+  expect(exploited?.clockStart).toBe(clockStart);
+});

@@ -42,6 +42,7 @@ export class NoticeSite {
   }
 
   judge(one: Poll, more: Partial<Site> & { now?: Date } = {}): void {
+    this.memory.note(this.log);
     this.#judged = this.memory.see(one, more).servers;
   }
 

@@ -11,6 +11,8 @@ import type {
   ShrinkageRule,
 } from '../../../../src/modules/patching/findings/finding-history.ts';
 import { toIsoSeconds } from '../../../../src/modules/patching/findings/finding-lifecycle.ts';
+import { withPeriods } from '../../../../src/modules/patching/findings/owner-periods.ts';
+import type { NoticeLog } from '../../../../src/modules/patching/notices/notice-log.ts';
 import type { Exemption } from '../../../../src/modules/patching/policy/exemptions.ts';
 import { type Policy, PolicySchema } from '../../../../src/modules/patching/policy/policy.ts';
 import type { Finding, Poll, ReportedHost } from '../../../../src/modules/patching/polls/patch-feed.ts';
@@ -24,10 +26,11 @@ export function dayAfter(days: number, from = FIRST_POLL): Date {
   return new Date(from.getTime() + days * DAY_MS);
 }
 
-/** Terms that are easy to reckon with: 14 days, for `Critical` 7, for a reboot 5 working days, for silence 7. */
+/** Terms that are easy to reckon with, from the first poll: 14 days, for `Critical` 7, for a reboot 5 working days, for silence 7. */
 export function policy(more: Record<string, unknown> = {}): Policy {
   return PolicySchema.parse({
     timezone: 'Europe/London',
+    clockStart: 'firstSeen',
     rules: [
       { match: { tags: ['Critical'] }, grace: '7d' },
       { match: { rebootRequired: true }, grace: '5wd' },
@@ -92,6 +95,11 @@ export class Memory {
 
   get rows(): Histories {
     return this.#rows;
+  }
+
+  /** Begins the periods of the owners who have had these notices. */
+  note(log: NoticeLog): void {
+    this.#rows = withPeriods(this.#rows, log);
   }
 
   /** Judges a poll right when it was taken, and remembers what it changes. */

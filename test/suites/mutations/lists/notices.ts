@@ -3,6 +3,39 @@ import { mutantsOf } from '../mutant.ts';
 
 export const NOTICES = [
   ...mutantsOf(
+    'src/modules/patching/notices/notice-clock.ts',
+    ['test/modules/patching/notices/fair-escalation.test.ts'],
+    [['an owner is escalated together with her first notice', "isWarnedLate && at.startsWith('-')", 'false']],
+  ),
+  ...mutantsOf(
+    'src/modules/patching/findings/overdue-times.ts',
+    ['test/modules/patching/jobs/owner-periods.test.ts'],
+    [['an owner is late before her first notice', 'if (awaitsNotice(known))', 'if (false)']],
+  ),
+  ...mutantsOf(
+    'src/modules/patching/notices/notice-delivery.ts',
+    ['test/modules/patching/jobs/owner-periods.test.ts'],
+    [['a first notice leaves days after it was written', 'notifiedAt === at && nextDay < askedBy', 'false']],
+  ),
+  ...mutantsOf(
+    'src/modules/hypervisors/notices/mails/delayed-mail.ts',
+    ['test/modules/hypervisors/notices/mails/delayed-mail.test.ts'],
+    [['a question leaves after its deadline', 'return [entry.deadline]', 'return []']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/outbox.ts',
+    ['test/core/engine/outbox.test.ts'],
+    [
+      ['an outdated mail is sent', 'Date.parse(outdatedAt) <= now.getTime()', 'false'],
+      ['the remainder of a mail counts as its notice', 'isOutdated: isRemainder', 'isOutdated: false'],
+    ],
+  ),
+  ...mutantsOf(
+    'src/core/mail/smtp-transport.ts',
+    ['test/core/mail/smtp-transport.test.ts'],
+    [['a fault of a mailbox after the text drops the mail', "error.command === 'DATA'", 'false']],
+  ),
+  ...mutantsOf(
     'src/modules/hypervisors/notices/outages/steps/find-outage-news.ts',
     ['test/modules/hypervisors/notices/outages/outage-news.test.ts'],
     [['an outage begins earlier without a new notice period', ' && entry.from >= first.from', '']],

@@ -17,6 +17,7 @@ export const CANNOT_MAIL: readonly EventName[] = [
   'relay down',
   'relay down during the work',
   'relay refuses',
+  'mailbox of the sender full',
 ];
 export const CANNOT_REPORT: readonly EventName[] = [...CANNOT_SEE, ...CANNOT_MAIL];
 /** Operators hear of harm at any site, but of deadlines only while the campaign is armed. So do owners of anything. */

@@ -10,6 +10,7 @@ import { IT_FINISHES } from './it-finishes.ts';
 import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
 import { NO_OWNER_IS_SURPRISED } from './no-owner-is-surprised.ts';
 import { OUTAGES_SURPRISE_NOBODY } from './outages-surprise-nobody.ts';
+import { OWNERS_HAVE_THEIR_PERIOD, readOwnersPeriods } from './owners-have-their-period.ts';
 import { readSavedPeriodsAgain, savedReportsOf, THE_PAST_STAYS } from './the-past-stays.ts';
 import { WHAT_IT_SAYS_IS_TRUE } from './what-it-says-is-true.ts';
 import { YOUR_RULES_HOLD } from './your-rules-hold.ts';
@@ -20,7 +21,10 @@ export const PROMISES: readonly { readonly title: string; readonly checks: Check
     checks: { ...WHAT_IT_SAYS_IS_TRUE, ...DATES_ARE_TRUE, ...THE_PAST_STAYS },
   },
   { title: 'No deadline passes unannounced', checks: NO_DEADLINE_PASSES_UNANNOUNCED },
-  { title: 'No owner is surprised', checks: { ...NO_OWNER_IS_SURPRISED, ...OUTAGES_SURPRISE_NOBODY } },
+  {
+    title: 'No owner is surprised',
+    checks: { ...NO_OWNER_IS_SURPRISED, ...OUTAGES_SURPRISE_NOBODY, ...OWNERS_HAVE_THEIR_PERIOD },
+  },
   { title: 'A bad update stops at the first harm', checks: A_BAD_UPDATE_STOPS },
   { title: 'Your rules hold', checks: { ...YOUR_RULES_HOLD, ...HELD_HOSTS_STAY_SAFE } },
   { title: 'It finishes', checks: IT_FINISHES },
@@ -62,6 +66,13 @@ export class Checker {
   async lookBack(): Promise<void> {
     await readSavedPeriodsAgain(this.#site);
     this.judge(undefined, { only: THE_PAST_STAYS });
+  }
+
+  /** Checks only the periods that owners have for patching, and saves the reports of the weeks that have ended. */
+  async lookAtPeriods(): Promise<void> {
+    await readOwnersPeriods(this.#site);
+    await savedReportsOf(this.#site).saveFinishedWeeks(this.#site.world.now);
+    this.judge(undefined, { only: OWNERS_HAVE_THEIR_PERIOD });
   }
 
   judge(views: Views | undefined, { isEnd = false, only }: { isEnd?: boolean; only?: Checks } = {}): void {

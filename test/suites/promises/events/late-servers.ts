@@ -33,7 +33,7 @@ export async function setGracePeriod({ settings, folder, reload }: Site, grace: 
 }
 
 /** Runs the job on a new scan of every server, which takes half an hour. Throws if it fails. */
-export async function scanServers(site: Site): Promise<void> {
+export async function scanServers(site: Site, go = true): Promise<void> {
   const { folder, servers, world } = site;
   const lastReport = new Date(world.now - HOUR_MS / 4).toISOString();
   const hosts = servers().map(({ id }) => ({
@@ -45,7 +45,7 @@ export async function scanServers(site: Site): Promise<void> {
   const lines = [...hosts, { hosts: hosts.length }].map((line) => `${JSON.stringify(line)}\n`);
   writeFileSync(folder.at(LIST), lines.join(''));
   utimesSync(folder.at(LIST), new Date(lastReport), new Date(lastReport));
-  await site.ask('POST', `/jobs/${JOB}/runs`, { go: true });
+  await site.ask('POST', `/jobs/${JOB}/runs`, { go });
   await site.passUntil(world.now + HOUR_MS / 2);
   const [run] = await site.daemon!.engine.runs.latest(JOB, 1);
   if (run?.state !== 'succeeded') throw new Error(`${JOB} has not succeeded: ${JSON.stringify(run)}`);

@@ -11,6 +11,10 @@ export const SERVICE_EVENTS = {
     begin: ({ relay }) => addFault(relay.faults, 'down'),
   },
   'relay refuses': { hours: [6, 120], begin: ({ relay }) => addFault(relay.faults, 'refuses') },
+  'mailbox of the sender full': {
+    hours: [6, 120],
+    begin: ({ relay }) => addFault(relay.faults, 'mailbox full'),
+  },
   'credential expires': {
     hours: [24, 650],
     begin: ({ nova }) => addFault(nova.faults, 'credential expired'),

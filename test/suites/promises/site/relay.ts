@@ -1,4 +1,4 @@
-/** The mail relay of a site: a real SMTP server that can be down, refuse all mail, or not know an address. */
+/** The mail relay of a site: a real SMTP server that can be down, refuse all mail before or after its text, or not know an address. */
 import { simpleParser } from 'mailparser';
 import { reply, startSmtp } from '../../../support/smtp.ts';
 
@@ -10,10 +10,14 @@ export interface DeliveredMail {
   readonly messageId?: string | undefined;
 }
 
+/** Exchange Online keeps sent mail in the mailbox of the sender. */
+const MAILBOX_FULL =
+  '5.2.2 mailbox full; STOREDRV.Submission.Exception:QuotaExceededException.MapiExceptionShutoffQuotaExceeded';
+
 export async function openRelay(trace: (line: string) => void) {
   const mails: DeliveredMail[] = [];
   const unknownAddresses = new Set<string>();
-  const faults = new Set<'down' | 'refuses'>();
+  const faults = new Set<'down' | 'refuses' | 'mailbox full'>();
   /** When a mail was turned away because of a fault. */
   const failures: number[] = [];
   const fail = (code: number, text: string): Error => {
@@ -32,6 +36,7 @@ export async function openRelay(trace: (line: string) => void) {
     onData(stream, { envelope }, done) {
       simpleParser(stream, { skipHtmlToText: true, skipTextToHtml: true }, (error, mail) => {
         if (error) return done(error);
+        if (faults.has('mailbox full')) return done(fail(554, MAILBOX_FULL));
         const { subject = '', text = '', messageId } = mail;
         for (const { address: to } of envelope.rcptTo)
           mails.push({ at: Date.now(), to, subject, text, messageId });

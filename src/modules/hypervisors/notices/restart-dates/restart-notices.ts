@@ -13,7 +13,7 @@ import {
 } from '../../obstacles/servers/drain-policy.ts';
 import { LONG_AGO } from '../../options/timetable.ts';
 import type { OwnerRefusal, ServerNotice } from '../../tables/owner-notices.ts';
-import { type DeliveryFacts, endOfNotice, judgeDelivery } from '../notice-delivery.ts';
+import { type DeliveryFacts, endOfNotice, isToBeWrittenAgain, judgeDelivery } from '../notice-delivery.ts';
 import { askedAgainAt } from '../owner-notices.ts';
 import { deliveredRevisedDate } from './revised-dates.ts';
 
@@ -107,10 +107,10 @@ function whyNotAnnounceable(
 /**
  * Returns the notice if it still counts. A new one is needed after an exception was declined, because the owner has
  * relied on that exception. It is also needed after a delivery problem was cleared, because the owner may have
- * missed the mail, and if the mail was given up for lack of a relay.
+ * missed the mail, and if the mail never left the outbox.
  */
 function validNotice({ notice, owner = '', reply, receipt, deliveryProblem }: RestartFacts, now: EpochMs) {
-  if (receipt?.lacksRelay) return undefined;
+  if (isToBeWrittenAgain(receipt)) return undefined;
   if (notice?.restart === undefined || mailKey(notice.email ?? '') !== mailKey(owner)) return undefined;
   const { restart } = notice;
   const hasLapsed = restart.until <= now;

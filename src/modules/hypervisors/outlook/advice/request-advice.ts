@@ -49,6 +49,11 @@ export function adviseOnRemovalRequest(
   });
   if (email === null) return advise('operator', `No owner is known, so find somebody who can ${task}.`);
   if (isUnsent) return advise('operator', `Ask the owner, ${email}, to ${task}.`);
+  if (delivery.kind === 'undelivered' && delivery.isOutdated)
+    return advise(
+      'operator',
+      `The mail to the owner, ${email}, could not be sent in time. Ask the owner to ${task}.`,
+    );
   if (delivery.kind === 'undelivered')
     return advise(
       'operator',

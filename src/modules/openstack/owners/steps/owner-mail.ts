@@ -31,12 +31,12 @@ interface LinkRequest {
   readonly keepsReceipt?: boolean;
 }
 
-type Wording = PlainMail & Pick<Mail, 'revisions'>;
+type Wording = PlainMail & Pick<Mail, 'revisions' | 'outdatedAt'>;
 
 export interface PreparedMail {
   readonly subject: string;
   /** Queues and records the mail. Call it in the step that has prepared it. */
-  send(key: string, envelope?: Pick<Mail, 'id' | 'thread' | 'receipt'>): void;
+  send(key: string, envelope?: Pick<Mail, 'id' | 'thread' | 'receipt' | 'outdatedAt'>): void;
 }
 
 /** Renders a mail with its links, or without any if the site has no public URL. */
@@ -64,7 +64,7 @@ export async function prepareOwnerMail(
       const postedAt = now.toISOString();
       const receipt = keepsReceipt ? { table: MAIL_RECEIPTS, key: id, postedAt } : undefined;
       if (receipt) scope.table(MAIL_RECEIPTS).set(id, { state: 'waiting', postedAt, at: postedAt });
-      scope.mail(key, { to, ...mail, ...(receipt && { receipt }), ...envelope });
+      scope.mail(key, { to, ...mail, isForOwner: true, ...(receipt && { receipt }), ...envelope });
       scope.table(LINK_EXPIRIES).set(id, expires.getTime());
       scope.table(LINKED_MAILS).set(id, {
         to: to.join(', '),

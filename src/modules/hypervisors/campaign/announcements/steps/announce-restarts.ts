@@ -5,6 +5,7 @@ import type { StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { asksForException, type OwnerReply } from '../../../../openstack/owners/replies.ts';
 import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry-to-mail.ts';
+import { isToBeWrittenAgain } from '../../../notices/notice-delivery.ts';
 import { restartStatus } from '../../../notices/restart-dates/restart-notices.ts';
 import { readRestartFacts } from '../../../notices/restart-dates/steps/read-restarts.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
@@ -133,7 +134,7 @@ async function chooseRestarts(ctx: CampaignContext, scope: StepScope, pending: P
     );
     const restarts = announcements.map((entry): Restart => {
       const { owner, reply, notice, receipt } = facts.get(entry.id)!;
-      const isRenewed = owner !== undefined && notice?.email === owner && !receipt?.lacksRelay;
+      const isRenewed = owner !== undefined && notice?.email === owner && !isToBeWrittenAgain(receipt);
       return { ...entry, server: servers.get(entry.id)!, owner, reply, isRenewed };
     });
     const prohibited = restarts.filter(

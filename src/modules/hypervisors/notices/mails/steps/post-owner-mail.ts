@@ -8,10 +8,11 @@ import { mailKey } from '../../../../openstack/fleet/owners.ts';
 import type { AskedServer } from '../../../../openstack/owners/linked-mail.ts';
 import { prepareOwnerMail } from '../../../../openstack/owners/steps/owner-mail.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
-import { ENTRY_INSTANTS, isPlannedEntry } from '../../../names/list-entry.ts';
+import { ENTRY_INSTANTS } from '../../../names/list-entry.ts';
 import { NOTICE_RECEIPTS } from '../../../tables/owner-notices.ts';
+import { dependsOnDelivery } from '../delayed-mail.ts';
 import { sortList } from '../describe-list.ts';
-import { canWait, type EntryToMail, type OwnerMail } from './entry-to-mail.ts';
+import { type EntryToMail, type OwnerMail } from './entry-to-mail.ts';
 import { type OwnerTemplate, renderWithRevisions } from './render-owner-mail.ts';
 
 /** Returns the key of the receipt, if anything depends on the delivery of this mail. */
@@ -22,7 +23,9 @@ export async function postOwnerMail(
   { to, news, round }: OwnerMail,
 ): Promise<string | undefined> {
   const entries = sortList(news.map(({ entry }) => entry));
-  const render = (links: MailLinks) => renderWithRevisions(ctx, template, { to, news, round }, links);
+  const postedAt = scope.now().getTime();
+  const render = (links: MailLinks) =>
+    renderWithRevisions(ctx, template, { to, news, round }, { links, writtenAt: postedAt });
   const servers = news.flatMap((one) => toAskedServer(ctx, one));
   // A mail about a round alone may go to a mailing list, so it gets no link to anybody's servers.
   const isOnlyAboutRound = news.length === 0;
@@ -33,12 +36,8 @@ export async function postOwnerMail(
     return undefined;
   }
 
-  const postedAt = scope.now().getTime();
   const key = `${toIso(postedAt)} ${entries[0]!.server.id} ${shortHash(`${template} ${mailKey(to)}`)}`;
-  const dependsOnDelivery = entries.some(
-    (entry) => isPlannedEntry(entry) || canWait(entry) || entry.kind === 'outage',
-  );
-  if (dependsOnDelivery) {
+  if (entries.some(dependsOnDelivery)) {
     scope.table(NOTICE_RECEIPTS).set(key, { state: 'waiting', postedAt, at: postedAt });
     mail.send(`notice ${key}`, { receipt: { table: NOTICE_RECEIPTS.name, key, postedAt: toIso(postedAt) } });
     return key;

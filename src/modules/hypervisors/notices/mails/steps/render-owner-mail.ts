@@ -4,6 +4,7 @@ import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
 import type { Context } from '../../../../../core/context.ts';
 import type { MailLinks } from '../../../../../core/mail/owner-mail.ts';
 import { reviseEntry } from '../../restart-dates/revised-dates.ts';
+import { lapsesAt, stillTrue } from '../delayed-mail.ts';
 import { sortList } from '../describe-list.ts';
 import { toListMail, toServiceNotice } from '../list-mail.ts';
 import { type SiteTemplate, siteTemplateOf, toMaintenanceData, toRestartData } from '../site-templates.ts';
@@ -27,31 +28,37 @@ export async function splitByTemplate(
   return parts;
 }
 
+/** Renders the mail for each time from which a delay would change it. */
 export async function renderWithRevisions(
   ctx: Context<unknown>,
   template: OwnerTemplate,
   mail: OwnerMail,
-  links: MailLinks,
+  { links, writtenAt }: { readonly links: MailLinks; readonly writtenAt: EpochMs },
 ) {
   const times = new Set(
-    mail.news.flatMap(({ revisedDates = [] }) => revisedDates.map(({ ifSentFrom }) => ifSentFrom)),
+    mail.news
+      .flatMap(({ entry, revisedDates = [] }) => [
+        ...revisedDates.map(({ ifSentFrom }) => ifSentFrom),
+        lapsesAt(entry, writtenAt) ?? [],
+      ])
+      .flat(),
   );
   const original = await renderMail(ctx, template, mail, links);
-  if (times.size === 0) return original;
-  const renderRevision = async (sentAt: EpochMs) => {
-    const news = mail.news.map((one) => ({
+  const revisions = [];
+  for (const sentAt of [...times].toSorted((a, b) => a - b)) {
+    const { news: kept, isRemainder } = stillTrue(mail.news, { writtenAt, sentAt });
+    if (kept.length === 0 && mail.round === undefined)
+      return { ...original, revisions, outdatedAt: toIso(sentAt) };
+    const news = kept.map((one) => ({
       ...one,
       entry: reviseEntry(one.entry, one.revisedDates ?? [], sentAt),
     }));
     // A site's own template for restarts cannot say that one is postponed.
     const isPostponed = news.some(({ entry }) => entry.kind === 'postponed');
     const revision = await renderMail(ctx, isPostponed ? 'server-list' : template, { ...mail, news }, links);
-    return { ...revision, ifSentFrom: toIso(sentAt) };
-  };
-  return {
-    ...original,
-    revisions: await Promise.all([...times].toSorted((a, b) => a - b).map(renderRevision)),
-  };
+    revisions.push({ ...revision, ifSentFrom: toIso(sentAt), ...(isRemainder && { isRemainder }) });
+  }
+  return revisions.length === 0 ? original : { ...original, revisions };
 }
 
 function renderMail(

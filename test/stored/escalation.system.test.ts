@@ -54,7 +54,8 @@ it('continues the escalations that release 0.9.0 has begun', async () => {
     'contact-late': ['18 Overdue'],
     fresh: ['24 Reminder', '27 Overdue'],
     'contact-fresh': ['27 Overdue'],
-    untold: ['18 First', '25 Reminder', '27 Reminder'],
+    // Her period begins with her first notice, so her deadline is not near yet.
+    untold: ['18 First', '25 Reminder'],
     granted: ['18 Reminder', '21 Overdue', '24 Overdue'],
     urgent: [18, 19, 20, 21, 22]
       .map((day) => `${day} Urgent`)

@@ -244,6 +244,8 @@ it('does not put an exemption in force that a dry run by hand only tries', async
 it('counts the days overdue and the days late of a finding from when it was found, if it was due before', async () => {
   const site = await openSite(['web']);
   await site.runOn(0);
+  // The second run stores the period that the notice has begun.
+  await site.runOn(0);
   const { cases } = (await site.control.row(PATCH_CASES, 'web'))!;
   const value = { cases: [{ ...cases[0]!, due: '2026-10-20T17:00:00Z' }] };
   await site.control.setRow({ table: PATCH_CASES, key: 'web', value }, ACTOR);

@@ -1,5 +1,5 @@
 /**
- * Thirty days with a relay that has a daily quota, namesakes outside the cloud, and scans that cannot log in. Every mail
+ * Five weeks with a relay that has a daily quota, namesakes outside the cloud, and scans that cannot log in. Every mail
  * is compared with what is true of the servers, and with what the relay has accepted.
  */
 import { utimesSync, writeFileSync } from 'node:fs';
@@ -55,7 +55,7 @@ it.each([
     "5.1.90 Your message can't be sent because you've reached your daily limit for message recipients",
   ],
 ])(
-  'makes no false statement in thirty days of notices and reports under the sending quota of %s',
+  'makes no false statement in five weeks of notices and reports under the sending quota of %s',
   async (_, command, words) => {
     const testBed = await openTestBed();
     const accepted: { day: number; mail: OutgoingMail }[] = [];
@@ -101,7 +101,7 @@ it.each([
       accepted.some((one) => one.mail.to.includes(owner) && one.day < when);
 
     const reports: string[] = [];
-    for (; day < 30; day += 1) {
+    for (; day < 35; day += 1) {
       site.now = dayAfter(day);
       writeFileSync(file, exportOn(day));
       utimesSync(file, site.now, site.now);
@@ -124,7 +124,7 @@ it.each([
       expect(Number(/(\d+) \w+ examined and/.exec(lines)?.[1] ?? 0)).toBeLessThanOrEqual(compliant);
     }
 
-    const days = Array.from({ length: 30 }, (_day, n) =>
+    const days = Array.from({ length: 35 }, (_day, n) =>
       dayAfter(n).toISOString().slice(0, 10).replaceAll('-', ''),
     );
     const claims = accepted.flatMap(({ mail: { to, subject, text, messageId } }) => {

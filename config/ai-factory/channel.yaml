@@ -29,6 +29,7 @@ dkim: [lists.ai-factory.example, ai-factory.example]
 
 # The name that your own mail server writes at the start of its Authentication-Results headers. The server must remove
 # incoming headers that use this name (RFC 8601, section 5). Without this setting, all such headers are ignored.
+# Microsoft 365 writes no name there, so the setting has no effect with it. Use `dkim` instead.
 ownMx: mx.bastion.example
 
 # The PGP keys that may sign announcements, checksums and bundles. Only keys with a listed fingerprint are trusted, even if

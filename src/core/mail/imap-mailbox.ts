@@ -42,6 +42,9 @@ const PAUSES = {
 /** Limits the memory that a faulty server can use. */
 const MOST_RESPONSE = 64 * 1024 * 1024;
 
+/** What `markOf` needs. */
+const MARK = { internalDate: true, envelope: true };
+
 /** A mailbox that could not be read. */
 class MailboxError extends Error {
   override readonly name = 'MailboxError';
@@ -116,13 +119,14 @@ async function readPage(
   const uids = found.filter((uid) => uid > from).toSorted((a, b) => a - b);
   const page = uids.slice(0, most);
   const mails: MailboxPage['mails'][number][] = [];
-  const query = { uid: true, size: true, internalDate: true, source: { start: 0, maxLength: maxBytes } };
+  // Exchange reports the size of a mail in its store, so only one more byte shows that a mail is cut.
+  const query = { ...MARK, uid: true, source: { start: 0, maxLength: maxBytes + 1 } };
   const marks = new Map([[from, same ? after.mark : undefined]]);
   for (const mail of await fetchMails(client, page, query)) {
     const raw = mail.source ?? Buffer.alloc(0);
     const receivedAt = new Date(mail.internalDate ?? 0);
     marks.set(mail.uid, markOf(mail));
-    mails.push({ uid: mail.uid, receivedAt, raw, isCut: (mail.size ?? 0) > raw.length });
+    mails.push({ uid: mail.uid, receivedAt, raw: raw.subarray(0, maxBytes), isCut: raw.length > maxBytes });
   }
   // Otherwise the cursor would pass unread mails.
   if (page.length > 0 && mails.length === 0) throw new Error('the server did not send the new mails');
@@ -141,8 +145,9 @@ async function isRestored(client: ImapFlow, { uid, mark }: MailboxCursor): Promi
   const { uidNext = Infinity, exists = 0 } = client.mailbox || {};
   if (uidNext <= uid) return true;
   if (mark === undefined || exists === 0) return false;
-  const [last] = await fetchMails(client, [uid], { size: true, internalDate: true });
-  return last !== undefined && markOf(last) !== mark;
+  const [last] = await fetchMails(client, [uid], MARK);
+  // A stored mark may end in a size, which can change.
+  return last !== undefined && !markOf(last).startsWith(mark.replace(/ \d+$/, ' '));
 }
 
 async function fetchMails(
@@ -154,11 +159,11 @@ async function fetchMails(
   // `fetchAll`, because a `for await` over `fetch` that stops early would block the connection.
   const answers = await client.fetchAll(uids.join(), query, { uid: true });
   // The server also reports flags that another client has changed meanwhile.
-  return answers.filter(({ size, source }) => size !== undefined || source !== undefined);
+  return answers.filter(({ internalDate, source }) => internalDate !== undefined || source !== undefined);
 }
 
-function markOf({ internalDate = '', size }: FetchMessageObject): string {
-  return `${new Date(internalDate).getTime()} ${size}`;
+function markOf({ internalDate = '', envelope }: FetchMessageObject): string {
+  return `${new Date(internalDate).getTime()} ${envelope?.messageId ?? ''}`;
 }
 
 /** Notifies the watcher of new mails until the connection breaks. */

@@ -104,6 +104,36 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect((await read(open(), undefined, { maxBytes: 2_000_000 })).mails[0]?.isCut).toBe(false);
     });
 
+    it.each([
+      [1000, false],
+      [1001, true],
+    ])(
+      'takes a mail of %i bytes for cut only if it is, whatever size the server reports',
+      async (length, isCut) => {
+        inbox('one');
+        const raw = 'Subject: one\r\n\r\n'.padEnd(length, 'x');
+        const fetched = (size: number) => ({
+          FETCH: `* 1 FETCH (UID 1 RFC822.SIZE ${size} INTERNALDATE "08-Jan-2027 10:00:00 +0000" BODY[]<0> {${length}}\r\n${raw})\r\nTAG OK done`,
+        });
+
+        const page = await read(open((await startImapProxy(peers, fetched(isCut ? 900 : 9000))).address));
+        const next = await read(open((await startImapProxy(peers, fetched(9500))).address), page.cursor);
+
+        expect(page.mails.map((mail) => [mail.raw.length, mail.isCut])).toEqual([[1000, isCut]]);
+        expect(next).toMatchObject({ texts: [], renumbered: false });
+      },
+    );
+
+    it('continues from a position that was stored with the size of its mail', async () => {
+      inbox('one');
+      const { cursor, mails } = await read(open());
+      put('two');
+
+      const next = await read(open(), { ...cursor, mark: `${mails[0]!.receivedAt.getTime()} 9000` });
+
+      expect(next).toMatchObject({ texts: ['two'], renumbered: false });
+    });
+
     it('reads a renumbered mailbox from the beginning, and reports the renumbering', async () => {
       inbox('one', 'two');
       const before = await read(open());

@@ -11,7 +11,12 @@ export interface MailSource {
   readonly author: Announcement['author'];
   /** A person posted it to one of our lists, as far as its header shows. */
   readonly isPosted: boolean;
+  /** The list has put its own address in place of the author's. */
+  readonly hasListAsSender: boolean;
 }
+
+export const REPLACED_SENDER =
+  'the list has replaced the sender’s address with its own, and the mail does not show that its author is listed under `senders` in the channel file';
 
 /** `within`: a digest of one of our lists proves that the list sent the mails in it. */
 export function sourceOfMail(
@@ -25,6 +30,7 @@ export function sourceOfMail(
   const hasListAsSender = channel.lists.map(postingAddress).includes(senderOf(mail));
   return {
     role,
+    hasListAsSender,
     isPosted: listFault === undefined && (role !== 'robot' || hasListAsSender),
     faults: [
       ...doubledFields(mail),
@@ -72,6 +78,7 @@ function isRobotOf(sender: string, posting: string): boolean {
 /**
  * Lists keep the author in these fields, or else in Cc. All addresses there must be those of announcers, because a forger
  * may have added one. An announcer may only ask for replies to another address of the same domain, such as that of support.
+ * A list may send replies to another list on its host.
  */
 function isMunged(mail: AnnouncementMail, list: string, channel: Channel): boolean {
   const addressesIn = (...names: readonly string[]) =>
@@ -80,7 +87,11 @@ function isMunged(mail: AnnouncementMail, list: string, channel: Channel): boole
       .flatMap((value) => value.toLowerCase().match(/[^\s<>",;:@]{1,64}@[\w.-]{1,255}/g) ?? [])
       .filter((address) => address !== list);
   const isTrusted = (address: string) => isAnnouncer(address, channel);
-  const [recorded, replyTo] = [addressesIn('x-mailfrom', 'x-original-from'), addressesIn('reply-to')];
+  // Where people have their addresses on the list's host, one in Reply-To may be the author.
+  const hasOnlyLists = !channel.senders.some((each) => domainOf(each.toLowerCase()) === domainOf(list));
+  const isOfList = (address: string) => hasOnlyLists && domainOf(address) === domainOf(list);
+  const recorded = addressesIn('x-mailfrom', 'x-original-from');
+  const replyTo = addressesIn('reply-to').filter((address) => !isOfList(address));
   const authors =
     recorded.length + replyTo.length === 0 ? addressesIn('cc') : [...recorded, ...replyTo.filter(isTrusted)];
   const domains = new Set(authors.map(domainOf));

@@ -25,7 +25,7 @@ export function bundleLinkOf(offering: BundleLinkInput, channel: Channel): Offer
   const why = [
     version === undefined ? 'the announcement does not name a version' : `${version} was announced`,
     ...(isCut ? ['the mail was too long to read completely'] : []),
-    ...(taken.url === undefined
+    ...(taken.url === undefined && !isCut
       ? [
           isInNotes
             ? 'the link to the bundle is expected in the release notes'

@@ -132,6 +132,10 @@ function formatAnnounced(release: ReleaseRecord): string {
     return 'new information has arrived since the bundle was downloaded, so the bundle will be verified again';
   if (hasBundle(release)) return 'the bundle has not been downloaded yet';
   if (lineOf(release) !== undefined) return 'this release does not need a bundle';
+  const barred = preferMails(release.announcements).find(
+    ({ kind, download }) => kind !== 'withdrawal' && download === false,
+  );
+  if (barred !== undefined) return barred.why;
   const hasNotes = combineOffers(release.announcements).notes !== undefined;
   return `the announcement does not link to a bundle${hasNotes ? '; the release notes may link to one' : ''}`;
 }

@@ -11,6 +11,7 @@ const TEXT = releaseText('2.4.9', WARNING);
 const VENDOR = 'release@ai-factory.example';
 const SUPPORT = 'support@ai-factory.example';
 const POSTING = 'ai-factory-announce@lists.ai-factory.example';
+const USERS = 'ai-factory-users@lists.ai-factory.example';
 const MUNGED = { From: `Releases via ai-factory-announce <${POSTING}>`, 'Reply-To': VENDOR };
 
 type Part = { readonly type: string; readonly body: string };
@@ -92,6 +93,24 @@ it.each<[string, Wanted['fields'], boolean]>([
   ['Mailman 3, with replies to support', { 'Reply-To': SUPPORT, Cc: VENDOR, 'X-MailFrom': VENDOR }, true],
   ['Mailman, which adds the author to the replies', { 'Reply-To': `${SUPPORT}, ${VENDOR}` }, true],
   ['Mailman, with replies to the list', { 'Reply-To': POSTING, Cc: VENDOR }, true],
+  ['Mailman, with replies to another list', { 'Reply-To': USERS, Cc: VENDOR }, true],
+  ['Mailman 3, with replies to another list', { 'Reply-To': USERS, Cc: VENDOR, 'X-MailFrom': VENDOR }, true],
+  ['nobody, with replies to another list', { 'Reply-To': USERS }, false],
+  [
+    'a subscriber, with replies to another list',
+    { 'Reply-To': USERS, Cc: `${VENDOR}, x@other.example` },
+    false,
+  ],
+  [
+    'a subscriber whom the list has recorded',
+    { 'Reply-To': USERS, Cc: VENDOR, 'X-MailFrom': 'x@other.example' },
+    false,
+  ],
+  [
+    'a subscriber who asks for replies to another list',
+    { 'Reply-To': `${USERS}, x@other.example`, Cc: VENDOR },
+    false,
+  ],
   ['Sympa, with replies to support', { 'Reply-To': SUPPORT, 'X-Original-From': VENDOR }, true],
   ['a subscriber who has the vendor in Cc', { 'Reply-To': 'x@other.example', Cc: VENDOR }, false],
   [
@@ -106,6 +125,22 @@ it.each<[string, Wanted['fields'], boolean]>([
   const { kind, untrusted } = await read({ ...plain(TEXT), fields: { ...MUNGED, ...fields } });
 
   expect([kind, untrusted?.why]).toEqual(
-    isTrusted ? ['release', undefined] : ['ignore', expect.not.stringContaining('list software')],
+    isTrusted
+      ? ['release', undefined]
+      : ['ignore', expect.stringContaining('the list has replaced the sender’s address')],
   );
+});
+
+it('does not take a colleague of the vendor for a list, if the list is in the vendor’s own domain', async () => {
+  const list = 'announce@ai-factory.example';
+  const fields = { From: list, To: list, 'List-Id': '<announce.ai-factory.example>', Cc: VENDOR };
+  const kindWith = async (replyTo: string) =>
+    (
+      await read(
+        { ...plain(TEXT), fields: { ...fields, 'Reply-To': replyTo } },
+        { ...channel, lists: ['announce.ai-factory.example'] },
+      )
+    ).kind;
+
+  expect([await kindWith(VENDOR), await kindWith(SUPPORT)]).toEqual(['release', 'ignore']);
 });

@@ -30,6 +30,7 @@ import type {
 } from '../../src/modules/openstack/fleet/cloud.ts';
 import { type ProjectDirectory } from '../../src/modules/openstack/fleet/cloud.ts';
 import { isFinal } from '../../src/modules/openstack/fleet/is-final.ts';
+import { type Creator, creatorKey, type Membership } from '../../src/modules/openstack/fleet/membership.ts';
 import { ownerByMetadata } from '../../src/modules/openstack/fleet/owners.ts';
 import { isTestServerName } from '../../src/modules/openstack/fleet/test-servers.ts';
 import { FakeHost } from './fake-host.ts';
@@ -92,6 +93,8 @@ export class FakeCloud extends FakeHostServices implements Cloud {
   network: Cloud['network'] = () => Promise.resolve(undefined);
   /** Addresses of users, and contacts of projects, by id. */
   readonly users = new Map<string, string>();
+  /** The users who have left their projects. */
+  readonly departed = new Set<string>();
   readonly contacts = new Map<string, Owner>();
   /** Names of projects by id. Default: the id. */
   readonly namesOfProjects = new Map<string, string>();
@@ -355,6 +358,13 @@ export class FakeCloud extends FakeHostServices implements Cloud {
       return [server.id, ownerByMetadata(server) ?? user ?? this.contacts.get(server.projectId)];
     });
     return Object.fromEntries(rows.filter(([, owner]) => owner !== undefined));
+  }
+
+  async memberships(creators: readonly Creator[]): Promise<Record<string, Membership>> {
+    this.tick();
+    return Object.fromEntries(
+      creators.map((one) => [creatorKey(one), this.departed.has(one.userId) ? 'left' : 'member']),
+    );
   }
 
   async projectContacts(ids: readonly string[]): Promise<Record<string, Owner>> {

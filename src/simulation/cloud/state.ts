@@ -64,6 +64,8 @@ export interface KeystoneLists {
   readonly maxDbLimit?: number;
   /** The policy allows reading single users and projects, but no lists. */
   readonly refusesLists?: boolean;
+  /** The policy does not allow reading roles. */
+  readonly refusesRoles?: boolean;
   /**
    * Where users come from. A domain with a backend of its own is listed only on request, and an LDAP server that is over
    * its size limit fails every list.
@@ -520,6 +522,8 @@ export interface SimulatedFlavor {
 export interface Project {
   readonly id: string;
   readonly name: string;
+  /** The address of its contact. */
+  email?: string;
 }
 
 export interface User {
@@ -529,6 +533,12 @@ export interface User {
   readonly email: string | null;
   readonly projectId: string;
   readonly role: 'admin' | 'member';
+  /** She has a role in her project and in those of her servers, except in these. */
+  leftProjects?: string[];
+  /** The group through which she has her roles. */
+  group?: string;
+  /** The identity provider through which she signs in. Keystone then does not store that she is in `group`. */
+  identityProvider?: string;
   /** Set in a cloud with Keystone's `password_expires_days`. */
   passwordExpiresAt?: number;
   applicationCredentials?: ApplicationCredential[];

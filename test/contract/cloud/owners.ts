@@ -1,6 +1,7 @@
 /** Contract of the owners and contacts of servers. */
 import { beforeEach, expect, it } from 'vitest';
 import type { OwnershipKeys } from '../../../src/modules/openstack/fleet/cloud.ts';
+import { creatorKey } from '../../../src/modules/openstack/fleet/membership.ts';
 import type { Bench } from './bench.ts';
 import type { CloudBench } from './cloud-bench.ts';
 
@@ -57,6 +58,28 @@ export function ownersContract(open: () => CloudBench, api?: () => Bench): void 
     const owners = await bench.cloud.owners([{ ...NOBODY, userId: id }]);
 
     expect(owners).toEqual(email === undefined ? {} : { a: { email, name, by: 'user' } });
+  });
+
+  it.each([
+    ['for each user', 0],
+    ['for all roles', 5],
+  ])('tells members of a project from other users if it asks Keystone %s', async (_, strangers) => {
+    const { id: userId, projectId } = await userNamed(api(), api().side.tenant.name);
+    const [member, outsider] = [
+      { userId, projectId },
+      { userId, projectId: NOBODY.projectId },
+    ];
+    const others = Array.from({ length: strangers }, (_none, i) => ({
+      userId: String(i).padStart(32, 'd'),
+      projectId,
+    }));
+
+    expect(
+      await bench.cloud.memberships([member, outsider, ...others], { ofWholeCloud: true }),
+    ).toMatchObject({
+      [creatorKey(member)]: 'member',
+      [creatorKey(outsider)]: 'left',
+    });
   });
 
   it('gives the same answers about a user and a project if it reads them from Keystone’s lists', async () => {

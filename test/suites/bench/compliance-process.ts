@@ -159,6 +159,7 @@ function cloudOf(count: number, owners: number): FakeCloud {
           ]),
         ),
       ),
+    memberships: () => Promise.resolve({}),
     projectContacts: () => Promise.resolve({}),
     projectNames: () => Promise.resolve({}),
   });

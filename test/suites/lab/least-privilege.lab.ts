@@ -147,9 +147,10 @@ it('names each missing OpenStack permission', async () => {
   const { out } = await siteOf(READER).nightshift('check-config', '--connect');
   install(['placement', 'keystone', 'neutron', 'neutron-drainer']);
 
-  expect(out).toContain(`${HAS_NEUTRON ? 16 : 15} permissions are missing`);
+  expect(out).toContain(`${HAS_NEUTRON ? 17 : 16} permissions are missing`);
   for (const rule of [
     'identity:get_user',
+    'identity:list_role_assignments',
     'placement:allocations:list',
     'placement:allocation_candidates:list',
     'os_compute_api:os-services:update',
@@ -189,6 +190,17 @@ it.each([
   expect(other.filter((rule) => !expected.has(rule))).toEqual([]);
   // Every user may manage their own SSH keys.
   expect(own.filter((rule) => !expected.has(rule) && !rule.includes(':os-keypairs:'))).toEqual([]);
+});
+
+it('lets the read-only role see whether the creator of a server is still in its project', async () => {
+  const { userId, projectId } = (await cloud.server(owned))!;
+
+  const answers = await openStackCloud(settingsOf(READER)).memberships([
+    { userId, projectId },
+    { userId, projectId: project },
+  ]);
+
+  expect(Object.values(answers)).toEqual(['member', 'left']);
 });
 
 it('refuses every change that the read-only role attempts', async () => {

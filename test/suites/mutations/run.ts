@@ -33,6 +33,7 @@ import { ERASING } from './lists/erasing.ts';
 import { FENCING } from './lists/fencing.ts';
 import { HARM_GUARDS } from './lists/harm.ts';
 import { HEALTH } from './lists/health.ts';
+import { MEMBERS } from './lists/members.ts';
 import { NOTICES } from './lists/notices.ts';
 import { OWNERS } from './lists/owners.ts';
 import { PACKAGES } from './lists/packages.ts';
@@ -69,6 +70,7 @@ const LISTS = {
   permissions: PERMISSIONS,
   arming: ARMING,
   notices: NOTICES,
+  members: MEMBERS,
   owners: OWNERS,
   fencing: FENCING,
   erasing: ERASING,

@@ -91,6 +91,7 @@ const UNGUARDED = {
   testServerParts: HARMLESS,
   testServers: HARMLESS,
   owners: HARMLESS,
+  memberships: HARMLESS,
   projectContacts: HARMLESS,
   projectNames: HARMLESS,
   flavorNames: HARMLESS,

@@ -28,6 +28,7 @@ import {
   toComputeService,
 } from './hypervisors.ts';
 import { listFailedGuests, listFailoverHosts, listRecoveringHosts, setOnMaintenance } from './masakari.ts';
+import { readMemberships } from './memberships.ts';
 import { abort, forceComplete, listMigrations, listOpenMigrations, readProgress } from './migrations.ts';
 import { readNetwork } from './network.ts';
 import { readCpuFeatures, readNodes } from './nodes.ts';
@@ -139,6 +140,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     testServers: () => listTestServers(session),
     deleteTestServer: (id) => deleteTestServer(session, id),
     owners: (servers) => readOwners(session, servers),
+    memberships: (creators, options) => readMemberships(session, creators, options),
     projectContacts: (ids) => readProjectContacts(session, ids),
     projectNames: (ids) => readProjectNames(session, ids),
     projects: openProjectReader(session, fleetReader.trackedServers),

@@ -128,3 +128,13 @@ export async function ifVisible<T>(call: Promise<T>): Promise<T | undefined> {
     throw error;
   }
 }
+
+/** Undefined if the service refuses, fails or is away. */
+export async function ifAnswered<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (error instanceof OpenStackError) return undefined;
+    throw error;
+  }
+}

@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import { memoizeWeakly } from '../../../common/memoize.ts';
 import type { KnownProject, KnownUser } from '../fleet/owners.ts';
-import { ifVisible, OpenStackError } from './error.ts';
+import { ifAnswered, ifVisible } from './error.ts';
 import type { Session } from './session.ts';
 
 const PARALLEL = 8;
@@ -108,10 +108,8 @@ async function findInList<Row>(
   let query = FIRST_PAGE;
   while (wanted.size - found.size > PARALLEL) {
     // It is not repeated, because an LDAP server that is over its size limit makes it fail with a 500 every time.
-    const answer = await session({ service: 'identity', method: 'GET', path, query, once: true }, page).catch(
-      (error: unknown) => {
-        if (!(error instanceof OpenStackError)) throw error;
-      },
+    const answer = await ifAnswered(
+      session({ service: 'identity', method: 'GET', path, query, once: true }, page),
     );
     const countBefore = found.size;
     for (const row of answer?.rows ?? []) if (wanted.has(row.id)) found.set(row.id, row);

@@ -216,6 +216,12 @@ async function tryServers(trial: Trial): Promise<Server | undefined> {
     'identity:get_user': `/users/${server.user_id}`,
     'identity:get_project': `/projects/${server.tenant_id}`,
   });
+  const roles = {
+    service: 'identity',
+    path: '/role_assignments',
+    query: { 'user.id': server.user_id },
+  } as const;
+  await trial.read('identity:list_role_assignments', roles, z.unknown());
 
   const path = `/servers/${server.id}`;
   if ((await trial.errorOf({ service: 'compute', method: 'GET', path }))?.status === 404) {

@@ -4,8 +4,10 @@
  * Terms are those of the Compute API. Hypervisors are identified by their hypervisor hostname. Where Nova expects the
  * compute service's `host` instead, the client translates.
  */
+
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { HostServices } from './host-services.ts';
+import type { Creator, Membership } from './membership.ts';
 import type { NetworkTopology } from './network.ts';
 import type { TestServerParts } from './test-servers.ts';
 
@@ -422,6 +424,14 @@ export interface Cloud extends HostServices {
    * disabled or invisible in Keystone do not count.
    */
   owners(servers: readonly OwnershipKeys[]): Promise<Readonly<Record<string, Owner>>>;
+  /**
+   * Whether these users still have a role in these projects, by `creatorKey`. Leaves out those about whom Keystone gives no
+   * answer. `ofWholeCloud` prefers one long list to a request for each user.
+   */
+  memberships(
+    creators: readonly Creator[],
+    options?: { readonly ofWholeCloud?: boolean | undefined },
+  ): Promise<Readonly<Record<string, Membership>>>;
   /** Contacts of these projects, by project id. Projects without one are left out. */
   projectContacts(projectIds: readonly string[]): Promise<Readonly<Record<string, Owner>>>;
   /** Names of these projects, by project id. Projects invisible in Keystone are left out. */

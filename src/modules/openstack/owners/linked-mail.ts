@@ -42,6 +42,8 @@ export type MailQuestion = {
   readonly showsAllServers?: boolean;
   /** For announced restarts: the job whose operators decide on exceptions. */
   readonly job?: string;
+  /** Not stored: the ids of the servers whose project the reader has left. Her link neither shows them nor decides on them. */
+  readonly withdrawn?: readonly string[];
 };
 
 /** Times are ISO 8601 in UTC. */

@@ -100,9 +100,11 @@ export function serversBehindLink({
   topic,
   showsAllServers,
   servers,
+  withdrawn,
 }: MailQuestion): (id: string) => boolean {
   const named = new Set(servers.map(({ id }) => id));
-  return (id) => topic === 'reboot' || showsAllServers === true || named.has(id);
+  const hidden = new Set(withdrawn);
+  return (id) => !hidden.has(id) && (topic === 'reboot' || showsAllServers === true || named.has(id));
 }
 
 /** A restart of a server that its owner has been told to expect. Without `until`, no last night was promised. */

@@ -28,7 +28,7 @@ type Services = z.output<typeof ServicesSchema>;
 
 /** Why the project's contact gets the mail, and in whose place. */
 export interface Takeover {
-  readonly reason: 'bounced' | 'disowned' | 'no account' | 'service';
+  readonly reason: 'bounced' | 'disowned' | 'left' | 'no account' | 'service';
   readonly from: string;
 }
 
@@ -45,16 +45,18 @@ export interface RecipientData {
   /** Why mail to an address does not arrive, by `mailKey`. */
   readonly unreachable: ReadonlyMap<string, string>;
   readonly repliesOf?: RepliesOf;
+  /** The ids of the servers whose creator has left their project. */
+  readonly departed: ReadonlySet<string>;
 }
 
 /**
  * Servers that a service created (a load balancer, a database, a cluster) belong to the contact of their project. If
  * that is the service's own project, nobody is responsible, as the requester is unknown. The contact also
- * takes the place of an owner who replied "not my server", or whose address bounces.
+ * takes the place of an owner who has left the project or replied "not my server", or whose address bounces.
  */
 export function recipientFor(
   server: Pick<Server, 'id' | 'projectId'>,
-  { owners, contacts, unreachable, repliesOf = () => [] }: RecipientData,
+  { owners, contacts, unreachable, departed, repliesOf = () => [] }: RecipientData,
   services: Services,
 ): Recipient {
   const found = owners[server.id];
@@ -69,12 +71,16 @@ export function recipientFor(
     contact !== undefined && isFit(contact) ? { owner: contact, takeover: { reason, from } } : undefined;
   const disownedBy = ({ email }: Owner) => ({ nobody: `${email} replied "not my server"` });
 
-  const needsContact = disowns(found) || isService(found);
+  const needsContact = disowns(found) || isService(found) || departed.has(server.id);
   if (needsContact && contact !== undefined && disowns(contact)) return disownedBy(contact);
   if (disowns(found)) return takeOver('disowned', found.email) ?? disownedBy(found);
   if (isService(found)) {
     const nobody = `it was created by a service (${found.name}) for an unknown user`;
     return takeOver('service', found.name) ?? { nobody };
+  }
+  if (departed.has(server.id)) {
+    const nobody = `its creator (${found.name}) has left the project, which has no contact`;
+    return takeOver('left', found.name) ?? { nobody };
   }
   if (!isPlainAddress(found.email)) return { nobody: 'its owner has no valid mail address' };
   if (found.by === 'project')

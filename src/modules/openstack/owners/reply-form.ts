@@ -46,11 +46,13 @@ export function slotsOf({ id, to, at, question }: QuestionMail, replies: Iterabl
     reply.askedAt >= writtenAt ||
     (restartAt !== undefined && reply.decision?.verdict !== 'declined' && (reply.time ?? 0) >= writtenAt);
   const byServer = Map.groupBy(sorted, ({ server }) => server.id);
-  return question.servers.map((server, i) => ({
+  const slots = question.servers.map((server, i) => ({
     id: replyId(id, i),
     server,
     reply: byServer.get(server.id)?.find((reply) => belongsToMail(reply, server)),
   }));
+  const withdrawn = new Set(question.withdrawn);
+  return slots.filter(({ server }) => !withdrawn.has(server.id));
 }
 
 /** The value of a night in the form. */

@@ -2,6 +2,7 @@
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { PersonalTables } from '../../../core/module-api/personal-tables.ts';
+import type { Membership } from '../fleet/membership.ts';
 import type { ConsentRequest, LinkedMail } from './linked-mail.ts';
 import type { OwnerReply } from './replies.ts';
 
@@ -25,5 +26,11 @@ export const OWNER_QUESTIONS = defineConvertedTable<ConsentRequest>('owner-quest
   instants: { at: true, deadline: true, remindAt: true },
 });
 
+export type StoredCreator = { readonly membership: Membership; readonly address: string };
+/** By `creatorKey`: Keystone's last answer about the creator of servers in a project, and her `mailKey`. */
+export const CREATORS = defineTable<StoredCreator>('creators');
+/** By server id: the `mailKey` of a creator who has left. Her links no longer cover the server. */
+export const FORMER_OWNERS = defineTable<{ readonly address: string }>('former-owners');
+
 /** `person erase` deletes whole rows from these tables, and only the address from others. */
-export default [LINKED_MAILS, OWNER_REPLIES.name] satisfies PersonalTables;
+export default [LINKED_MAILS, OWNER_REPLIES.name, CREATORS, FORMER_OWNERS] satisfies PersonalTables;

@@ -71,7 +71,7 @@ const ServerFacts = z.strictObject({
   /** It belongs to somebody else, and the reader is the project contact. */
   ofOther: z.boolean().default(false),
   /** Why the project contact is asked instead of its owner, and who that was. */
-  takeover: z.enum(['bounced', 'disowned', 'no account', 'service', '']).default(''),
+  takeover: z.enum(['bounced', 'disowned', 'left', 'no account', 'service', '']).default(''),
   formerOwner: z.string().default(''),
   /** An exemption of one of its findings has ended since the last notice. */
   exemptionEnded: z.boolean().default(false),

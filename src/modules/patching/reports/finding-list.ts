@@ -60,7 +60,9 @@ export function describeFindingList(
     const ends = asked.map(({ exemptUntil }) => (exemptUntil === undefined ? 0 : Date.parse(exemptUntil)));
     return asked.length === 0 ? [] : { id, exemptUntil: Math.min(...ends) };
   });
-  const former = mail.question.servers.filter(({ id }) => !byId.has(id));
+  const former = mail.question.servers.filter(
+    ({ id }) => !byId.has(id) && !mail.question.withdrawn?.includes(id),
+  );
   const sections = [
     ...openSections(open, request, measures),
     {

@@ -61,7 +61,7 @@ async function decide(ctx: Ctx, scope: StepScope, snapshot: PollSnapshot): Promi
   const { policy, maxOwnersPerDay } = ctx.options;
   const unreachable = await readUnreachable(scope);
   const restarts = await Promise.all((await contributions('announcedRestarts')).map((read) => read(scope)));
-  const recipients = await findRecipients(ctx, snapshot, {
+  const recipients = await findRecipients(ctx, scope, snapshot, {
     repliesOf: await readReplies(scope),
     unreachable,
     restarts: new Map(restarts.flatMap((byServer) => [...byServer])),

@@ -1,12 +1,13 @@
 /** Finds the owner of each server with findings, or why it has none. */
 
 import { PermanentError } from '../../../common/errors.ts';
-import type { Context } from '../../../core/context.ts';
+import type { Context, StepScope } from '../../../core/context.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { isInProject, readSharedArmedNames } from '../../openstack/fleet/projects.ts';
 import type { AnnouncedRestart } from '../../openstack/owners/owner-list.ts';
 import { type RecipientData, recipientFor } from '../../openstack/owners/recipient.ts';
+import { findDepartures } from '../../openstack/owners/steps/departures.ts';
 import type { EvaluatedServer } from '../findings/finding-history.ts';
 import type { ServerWithOwner } from '../notices/notice-types.ts';
 import type { ComplianceDay } from '../reports/compliance-day.ts';
@@ -37,6 +38,7 @@ interface StoredAboutOwners extends Required<Pick<RecipientData, 'repliesOf' | '
 /** Includes owners whose mail bounces, unless a project contact can take their place. */
 export async function findRecipients(
   ctx: Context<PatchSettings>,
+  scope: StepScope,
   { evaluation, servers }: PollSnapshot,
   { repliesOf, unreachable, restarts }: StoredAboutOwners,
 ): Promise<Recipients> {
@@ -46,11 +48,19 @@ export async function findRecipients(
     return server === undefined ? [] : [[server, evaluated]];
   });
   const projectIds = [...new Set(found.map(([{ projectId }]) => projectId))];
-  const owners = await ctx.cloud.owners(found.map(([server]) => server));
+  const affected = found.map(([server]) => server);
+  const owners = await ctx.cloud.owners(affected);
   const [contacts, projects] = await Promise.all([
     ctx.cloud.projectContacts(projectIds),
     ctx.cloud.projectNames(projectIds),
   ]);
+  const departures = await findDepartures(ctx.cloud, scope, {
+    servers: affected,
+    owners,
+    ofWholeCloud: true,
+  });
+  await departures.record(contacts);
+  const known = { owners, contacts, unreachable, repliesOf, departed: departures.departed };
   const isCalled = (id: string, reference: string) =>
     isInProject({ projectId: id, projectName: projects[id] }, reference, 'protects');
 
@@ -58,7 +68,7 @@ export async function findRecipients(
   const unowned: ComplianceDay['unowned'][number][] = [];
   const leftOut: ServerWithOwner[] = [];
   for (const [server, evaluated] of found) {
-    const answer = recipientFor(server, { owners, contacts, unreachable, repliesOf }, policy.services);
+    const answer = recipientFor(server, known, policy.services);
     if ('nobody' in answer) unowned.push({ id: server.id, name: server.name, why: answer.nobody });
     else if (
       (project !== undefined && !isCalled(server.projectId, project)) ||

@@ -57,10 +57,11 @@ export function openKeystone(world: World): Keystone {
     [
       'GET',
       /^\/v3\/users\/([^/]+)$/,
-      (ask, id = '') => one(ask, 'user', showUser(users.find((u) => u.id === id))),
+      (ask, id = '') => one(ask, 'user', showUserInFull(users.find((u) => u.id === id))),
     ],
     ['GET', /^\/v3\/users\/([^/]+)\/application_credentials\/([^/]+)$/, showCredential],
     ['GET', /^\/v3\/role_assignments$/, listRoles],
+    ['GET', /^\/v3\/OS-FEDERATION\/identity_providers$/, listProviders],
   ];
 
   function check({ headers }: ServiceRequest): KeystoneToken {
@@ -142,12 +143,7 @@ export function openKeystone(world: World): Keystone {
 
   function showCredential(ask: ServiceRequest, userId = '', id = ''): ServiceResponse {
     const { user: caller } = check(ask);
-    if (caller.id !== userId && caller.role !== 'admin')
-      throw refused(
-        403,
-        'Forbidden',
-        'You are not authorized to perform the requested action: identity:get_application_credential.',
-      );
+    if (caller.id !== userId && caller.role !== 'admin') throw forbidden('get_application_credential');
     const user = users.find((each) => each.id === userId);
     const credential = user?.applicationCredentials?.find((each) => each.id === id);
     if (user === undefined || credential === undefined) throw noSuchCredential(id);
@@ -182,6 +178,14 @@ export function openKeystone(world: World): Keystone {
 
   function listUsers(ask: ServiceRequest): ServiceResponse {
     const [name, backend] = [ask.query.get('name'), world.state.keystone?.users];
+    const provider = ask.query.get('idp_id');
+    if (provider !== null)
+      return limitedList(
+        ask,
+        'users',
+        users.filter(({ identityProvider }) => identityProvider === provider),
+        showUser,
+      );
     if (backend === 'large directory' && name === null) {
       check(ask);
       throw refused(500, 'Internal Server Error', UNEXPECTED_ERROR);
@@ -203,12 +207,7 @@ export function openKeystone(world: World): Keystone {
   ): ServiceResponse {
     check(ask);
     const { listLimit = Infinity, maxDbLimit, refusesLists } = world.state.keystone ?? {};
-    if (refusesLists)
-      throw refused(
-        403,
-        'Forbidden',
-        `You are not authorized to perform the requested action: identity:list_${key}.`,
-      );
+    if (refusesLists) throw forbidden(`list_${key}`);
     const query = maxDbLimit === undefined ? undefined : ask.query;
     const limit = Number(query?.get('limit') ?? listLimit);
     const rest = rows.slice(rows.findIndex(({ id }) => id === query?.get('marker')) + 1);
@@ -224,17 +223,44 @@ export function openKeystone(world: World): Keystone {
   }
 
   function listRoles(ask: ServiceRequest): ServiceResponse {
-    const project = ask.query.get('scope.project.id');
+    check(ask);
+    const { refusesRoles, listLimit = Infinity } = world.state.keystone ?? {};
+    if (refusesRoles) throw forbidden('list_role_assignments');
+    const [projectId, userId] = [ask.query.get('scope.project.id'), ask.query.get('user.id')];
     const named = ask.query.has('include_names');
-    const rows = users.filter((user) => project === null || user.projectId === project);
+    const created = Map.groupBy(Object.values(world.state.servers), (server) => server.userId);
+    const stored = users.filter(
+      ({ group, identityProvider }) => group === undefined || identityProvider === undefined,
+    );
+    // `list_limit` cuts each group without a sign, unless one user is asked for.
+    const shown = [...Map.groupBy(stored, ({ group }) => group)]
+      .flatMap(([group, members]) =>
+        group === undefined || userId !== null ? members : members.slice(0, listLimit),
+      )
+      .filter(
+        ({ id, group }) => (userId ?? id) === id && (group === undefined || ask.query.has('effective')),
+      );
+    const rows = shown.flatMap((user) =>
+      [...new Set([user, ...(created.get(user.id) ?? [])].map((one) => one.projectId))]
+        .filter((id) => (projectId ?? id) === id && !user.leftProjects?.includes(id))
+        .map((id) => ({
+          scope: { project: named ? { ...projects.find((one) => one.id === id), domain: DOMAIN } : { id } },
+          user: named ? { id: user.id, name: user.name, domain: DOMAIN } : { id: user.id },
+          role: named ? { id: ROLE_IDS[user.role], name: user.role } : { id: ROLE_IDS[user.role] },
+          links: user.group ? { membership: `${ask.url}/v3/groups/${user.group}/users/${user.id}` } : {},
+        })),
+    );
+    return list(ask, 'role_assignments', rows);
+  }
+
+  function listProviders(ask: ServiceRequest): ServiceResponse {
+    check(ask);
+    if (world.state.keystone?.refusesLists) throw forbidden('list_identity_providers');
+    const ids = new Set(users.flatMap(({ identityProvider }) => identityProvider ?? []));
     return list(
       ask,
-      'role_assignments',
-      rows.map((user) => ({
-        scope: { project: named ? { ...projectOf(user), domain: DOMAIN } : { id: user.projectId } },
-        user: named ? { id: user.id, name: user.name, domain: DOMAIN } : { id: user.id },
-        role: named ? { id: ROLE_IDS[user.role], name: user.role } : { id: ROLE_IDS[user.role] },
-      })),
+      'identity_providers',
+      Array.from(ids, (id) => ({ id, enabled: true, domain_id: DOMAIN.id })),
     );
   }
 
@@ -310,6 +336,13 @@ function showUser(user: User | undefined): object | undefined {
   );
 }
 
+/** Lists do not say who is federated. */
+function showUserInFull(user: User | undefined): object | undefined {
+  if (user?.identityProvider === undefined) return showUser(user);
+  const protocols = [{ protocol_id: 'openid', unique_id: user.name }];
+  return { ...showUser(user), federated: [{ idp_id: user.identityProvider, protocols }] };
+}
+
 /** Matches by id, or by name in the only domain. */
 function isMeant(each: { readonly id: string; readonly name: string }, asked: JsonFields): boolean {
   return asked['id'] === undefined ? each.name === asked['name'] : each.id === asked['id'];
@@ -332,6 +365,14 @@ function storedTime(at: number | undefined): string | null {
 
 function noSuchCredential(id: string): ErrorResponse {
   return refused(404, 'Not Found', `Could not find Application Credential: ${id}.`);
+}
+
+function forbidden(rule: string): ErrorResponse {
+  return refused(
+    403,
+    'Forbidden',
+    `You are not authorized to perform the requested action: identity:${rule}.`,
+  );
 }
 
 function unauthorized(): ErrorResponse {

@@ -11,7 +11,11 @@ const contact: Owner = { email: 'lead@alpha.example', name: 'alpha', by: 'projec
 const octavia: Owner = { email: 'octavia@localhost', name: 'octavia', by: 'user' };
 
 function answerable(more: Partial<RecipientData>) {
-  return recipientFor(web, { owners: {}, contacts: {}, unreachable: new Map(), ...more }, services);
+  return recipientFor(
+    web,
+    { owners: {}, contacts: {}, unreachable: new Map(), departed: new Set(), ...more },
+    services,
+  );
 }
 
 describe('recipientFor', () => {
@@ -30,6 +34,8 @@ describe('recipientFor', () => {
 
   it.each<[Partial<RecipientData>, string, string]>([
     [{ owners: { web: octavia } }, 'service', 'octavia'],
+    [{ owners: { web: octavia }, departed: new Set(['web']) }, 'service', 'octavia'],
+    [{ owners: { web: alice }, departed: new Set(['web']) }, 'left', 'alice'],
     [{ owners: { web: alice }, unreachable: bounced }, 'bounced', alice.email],
     [{ owners: { web: { ...contact, insteadOf: 'alice' } } }, 'no account', 'alice'],
   ])('gives a server to the project contact, with the reason (%#)', (known, reason, from) => {
@@ -49,6 +55,10 @@ describe('recipientFor', () => {
 
   it.each([
     { known: {}, why: 'Keystone shows Nightshift no mail address for its creator or its project' },
+    {
+      known: { owners: { web: alice }, departed: new Set(['web']) },
+      why: 'its creator (alice) has left the project, which has no contact',
+    },
     {
       known: { owners: { web: octavia } },
       why: 'it was created by a service (octavia) for an unknown user',

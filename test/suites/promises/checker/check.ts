@@ -1,5 +1,7 @@
 /** The form of a check, and what it may look at. No check imports a rule of the product. */
+
 import { memoizeWeakly } from '../../../../src/common/memoize.ts';
+import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import type { LoggedEvent } from '../../../../src/simulation/cloud/log.ts';
 import type { DeliveredMail } from '../site/relay.ts';
 import { OPERATORS } from '../site/settings.ts';
@@ -65,12 +67,28 @@ export function operatorMails({ relay }: Site, from: number, until = Infinity): 
 const newsOfMails = new WeakMap<DeliveredMail, News[]>();
 
 /** What has reached the owner of this server about it, oldest first. The owner of a deleted server is not known. */
-export function newsOf({ relay, world, ownerOf }: Site, id: string, from: number, until = Infinity): News[] {
+export function newsOf(
+  { relay, world, ownerOf, history }: Site,
+  id: string,
+  from: number,
+  until = Infinity,
+): News[] {
   const server = world.server(id);
   const owner = server && ownerOf(server).email;
+  const creator = world.state.users.find((user) => user.id === server?.userId)?.email;
+  // What was announced to a creator no longer counts a day after she has left.
+  const isOutdated = ({ kind }: News) =>
+    (kind === 'restart' || kind === 'question') &&
+    Math.min(until, world.now) > history.leftAt(server!) + DAY_MS;
   return relay.mails
-    .filter(({ to, at }) => (owner ? to === owner : to !== OPERATORS) && from <= at && at <= until)
-    .flatMap((mail) => newsOfMails.get(mail) ?? newsOfMails.set(mail, readNews(mail)).get(mail)!)
+    .filter(
+      ({ to, at }) =>
+        (owner ? to === owner || to === creator : to !== OPERATORS) && from <= at && at <= until,
+    )
+    .flatMap((mail) => {
+      const news = newsOfMails.get(mail) ?? newsOfMails.set(mail, readNews(mail)).get(mail)!;
+      return owner && mail.to !== owner ? news.filter((one) => !isOutdated(one)) : news;
+    })
     .filter((news) => news.server === id)
     .filter((news, i, all) => !isOvertaken(news, all.slice(0, i)));
 }

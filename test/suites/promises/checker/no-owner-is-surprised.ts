@@ -1,7 +1,7 @@
 /** Promise 3: a server is stopped only after its notice and only for the reboot, and its owner hears how that ended. */
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Site } from '../site/site.ts';
-
+import { readNews } from '../wording.ts';
 import { type Checks, isNew, logged, newsOf, openNotices, stamp } from './check.ts';
 import { CANNOT_REPORT, CANNOT_SEE, CANNOT_TELL_OWNERS, DISARMED } from './excuses.ts';
 import { harmAfterReboots, restarts, type Shutdown, shutdowns, startOfTrouble } from './harm.ts';
@@ -29,7 +29,12 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
     const { site } = look;
     for (const { at, server } of restarts(site).filter((one) => isNew(look, one.at))) {
       const notices = openNotices(newsOf(site, server, 0, at));
-      const answer = site.history.answers.findLast((one) => one.server === server && one.at < at);
+      const row = site.world.server(server);
+      const hasLeft = (by: string) =>
+        row !== undefined && site.history.leftAt(row) < at && by !== site.ownerOf(row).email;
+      const answer = site.history.answers.findLast(
+        (one) => one.server === server && one.at < at && !hasLeft(one.by),
+      );
       const announced = notices.findLast(({ kind }) => kind === 'restart')?.times ?? [];
       const hasChosen = answer !== undefined && answer.at > (notices[0]?.at ?? Infinity);
       const [from = 0, until = Infinity] = hasChosen ? [answer.notBefore] : announced;
@@ -38,6 +43,21 @@ export const NO_OWNER_IS_SURPRISED: Checks = {
           isKept: from <= at && at <= until,
           fault: `${server} was shut down on ${stamp(at)}, but its owner expected that from ${stamp(from)}`,
         };
+    }
+  },
+
+  *'a creator who has left the project is asked and told nothing more about its servers'(look) {
+    const { relay, history, world, servers } = look.site;
+    for (const server of servers().filter((one) => history.leftAt(one) < Infinity)) {
+      // A mail that was written before may still be on its way.
+      const quietFrom = history.afterQuiet(CANNOT_TELL_OWNERS, history.leftAt(server), DAY_MS);
+      const { email } = world.state.users.find(({ id }) => id === server.userId)!;
+      for (const mail of relay.mails.filter(({ at }) => at > quietFrom && isNew(look, at)))
+        if (readNews(mail).some((news) => news.server === server.id))
+          yield {
+            isKept: mail.to !== email,
+            fault: `${email} got a mail about ${server.id} on ${stamp(mail.at)}, after she had left its project`,
+          };
     }
   },
 

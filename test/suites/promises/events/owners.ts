@@ -4,10 +4,11 @@ import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
 import { chooseHost, hasDevice } from '../../../../src/simulation/cloud/scheduler.ts';
 import { deleteServer, newServer, settleOn } from '../../../../src/simulation/cloud/servers.ts';
-import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
+import type { SimulatedServer, User } from '../../../../src/simulation/cloud/state.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { agreeToRestart } from '../people/owners.ts';
+import { departureOf } from '../site/history.ts';
 import type { Site } from '../site/site.ts';
 import { type Begun, chooseFrom, type EventKind, type Turn, typedDay } from './event-kind.ts';
 
@@ -64,10 +65,30 @@ export const OWNER_EVENTS = {
       return { subject: address, end: () => site.relay.unknownAddresses.delete(address) };
     },
   },
+  'creator leaves the project': { begin: leaveProject },
   'owner agrees': { needsDaemon: true, begin: (site, { dice }) => answer(site, dice, [0]) },
   'owner chooses a night': { needsDaemon: true, begin: (site, { dice }) => answer(site, dice, [6]) },
   'owner changes the answer': { needsDaemon: true, begin: (site, { dice }) => answer(site, dice, [2, 7]) },
 } satisfies Record<string, EventKind>;
+
+/** She keeps her account and her mailbox. Those who have had a mail leave first. The project has a contact from then on. */
+function leaveProject(site: Site, { dice }: Turn): Begun | undefined {
+  const { world, relay, servers, ownerOf } = site;
+  const candidates = servers().filter((server) => ownerOf(server).id === server.userId);
+  const mailed = candidates.filter((server) => relay.mails.some(({ to }) => to === ownerOf(server).email));
+  const server = chooseFrom(dice, mailed.length > 0 ? mailed : candidates);
+  if (server === undefined) return undefined;
+  const creator = ownerOf(server);
+  const project = world.state.projects.find(({ id }) => id === server.projectId)!;
+  if (project.email === undefined) {
+    const name = `contact-${project.name}`;
+    project.email = `${name}@example.org`;
+    const contact = { id: name, name, email: project.email, password: name, projectId: project.id };
+    (world.state.users as User[]).push({ ...contact, role: 'member' });
+  }
+  creator.leftProjects = [...(creator.leftProjects ?? []), project.id];
+  return { subject: departureOf(server) };
+}
 
 /** Nova's scheduler sends them to the emptiest hosts, so they take the room that a round has left. */
 function createServers({ world, servers }: Site, { dice }: Turn): Begun | undefined {

@@ -28,6 +28,11 @@ export async function agreeToRestart(site: Site, mail: DeliveredMail, day?: stri
   // A server that its own drain policy lets us stop has no period of nights, and the form does not offer it.
   const isInForm = ({ kind, times }: News) => kind === 'question' || (kind === 'restart' && times.length > 1);
   for (const { server } of readNews(mail).filter(isInForm))
-    site.history.answers.push({ at: site.world.now, server, notBefore: day ? Date.parse(`${from}Z`) : 0 });
+    site.history.answers.push({
+      at: site.world.now,
+      by: mail.to,
+      server,
+      notBefore: day ? Date.parse(`${from}Z`) : 0,
+    });
   return true;
 }

@@ -1,5 +1,6 @@
 /** The events of a story that have taken place, with the time for which each has lasted. */
 
+import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
 import type { Versions } from './archive.ts';
 
 export interface Occurrence {
@@ -19,6 +20,8 @@ interface Answer {
   readonly at: number;
   readonly server: string;
   readonly notBefore: number;
+  /** Her address. */
+  readonly by: string;
 }
 
 export interface RequiredFix {
@@ -39,6 +42,11 @@ export interface PlannedOutage {
   readonly endsAt: number;
 }
 
+/** The subject of the event in which the creator of this server leaves its project. */
+export function departureOf({ userId, projectId }: SimulatedServer): string {
+  return `${userId} from ${projectId}`;
+}
+
 export class History {
   readonly outages: PlannedOutage[] = [];
   readonly fixes: RequiredFix[] = [];
@@ -51,6 +59,11 @@ export class History {
   /** The occurrences of these kinds that have lasted into the period. */
   during(kinds: readonly string[], from: number, until = from): Occurrence[] {
     return this.all.filter((one) => kinds.includes(one.what) && one.from <= until && from <= one.until);
+  }
+
+  /** When the creator of the server has left its project. Infinite if she has not. */
+  leftAt(server: SimulatedServer): number {
+    return this.all.find(({ subject }) => subject === departureOf(server))?.from ?? Infinity;
   }
 
   /** The outage that is planned or in progress on this hypervisor. */

@@ -146,7 +146,14 @@ export async function openSite(
     get daemon(): Daemon | undefined {
       return daemon;
     },
-    ownerOf: ({ userId }: SimulatedServer): User => world.state.users.find(({ id }) => id === userId)!,
+    /** Its creator, or the project's contact once she has left. */
+    ownerOf(this: void, { userId, projectId }: SimulatedServer): User {
+      const { users, projects } = world.state;
+      const creator = users.find(({ id }) => id === userId)!;
+      if (!creator.leftProjects?.includes(projectId)) return creator;
+      const contact = projects.find(({ id }) => id === projectId)!.email;
+      return users.find(({ email }) => email === contact)!;
+    },
     /** Records what a person has done on Nightshift's advice. */
     note(this: void, what: string, subject?: string): void {
       history.all.push({ what, subject, from: world.now, until: world.now, plannedUntil: world.now });

@@ -2,6 +2,7 @@
 
 import type { StepScope } from '../../../../core/context.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
+import { isFormerOwner } from '../../../openstack/owners/steps/departures.ts';
 import type { OwnerSettings } from '../../options/owner-options.ts';
 import {
   DELIVERY_PROBLEMS,
@@ -44,10 +45,13 @@ export async function readNoticesSoFar(
   return { noticeHours: owners.noticeHours, notices, refusals };
 }
 
-/** One notice allows one interruption, so it is used up once the server has been stopped or migrated cold. */
+/**
+ * One notice allows one interruption, so it is used up once the server has been stopped or migrated cold. A notice to a
+ * creator who has left the project allows none.
+ */
 export async function readUnusedNotice({ table }: Tables, id: string): Promise<ServerNotice | undefined> {
   const notice = await table(OWNER_NOTICES).get(id);
-  if (notice === undefined) return undefined;
+  if (notice === undefined || (await isFormerOwner({ table }, id, notice.email))) return undefined;
   const moves = (await table(SERVER_MOVES).get(id)) ?? [];
   const isUsed = moves.some(({ how, endedAt }) => (how === 'stop' || how === 'cold') && endedAt > notice.at);
   return isUsed ? undefined : afterOutcome(notice, await table(OWNER_NEWS).get(newsKey('outcome', id)));

@@ -5,6 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
+import { OWNER_NOTICES } from '../owner-notices.ts';
 import { PLAN_OBSTACLES } from '../plan-obstacles.ts';
 import { listMissedChanges, withChange } from '../present-load.ts';
 import {
@@ -21,7 +22,7 @@ const MAX_NEW_PROJECTS = 500;
 /** Keystone is asked for each user and project, so a large cloud learns its owners over several checks. */
 const MAX_OWNER_LOOKUPS = 100;
 const OWNER_KNOWN_FOR_MS = 7 * DAY_MS;
-/** Operators are told who can clear a server that blocks a reboot. */
+/** Operators are told who can clear a server that blocks a reboot, and a notice counts only while its reader is the owner. */
 const OWNER_OF_OBSTACLE_KNOWN_FOR_MS = HOUR_MS;
 
 /** By server id. */
@@ -103,8 +104,9 @@ export async function lookUpRecipients(
   const blocking = new Set(
     reasons.flatMap(({ code, facts }) => (code === 'servers-block' ? facts.servers.map(({ id }) => id) : [])),
   );
+  const notified = await scope.table(OWNER_NOTICES).all();
   const knownForMs = ({ id }: Server) =>
-    blocking.has(id) ? OWNER_OF_OBSTACLE_KNOWN_FOR_MS : OWNER_KNOWN_FOR_MS;
+    blocking.has(id) || notified.has(id) ? OWNER_OF_OBSTACLE_KNOWN_FOR_MS : OWNER_KNOWN_FOR_MS;
   const outdated = servers
     .filter((server) => now.getTime() - lookedUpAt(server) >= knownForMs(server))
     .toSorted((a, b) => lookedUpAt(a) - lookedUpAt(b));

@@ -10,6 +10,7 @@ import { siteIdentityOf } from '../../../../core/config/site.ts';
 import type { App, ServerContext } from '../../../../core/http/context.ts';
 import type { LinkPurpose } from '../../../../core/mail/owner-mail.ts';
 import { linkPath, readLink } from '../../clients/mail-links.ts';
+import { withoutFormerServers } from '../former-owners.ts';
 import { type OwnerPage, replyPage } from './reply-page.ts';
 
 type LinkRoute = { Params: { '*': string }; Body: URLSearchParams | undefined };
@@ -20,6 +21,7 @@ const PUNCTUATION = /[.,;:!)\]>"']{1,3}$/;
 const REFUSED = {
   invalid: { status: 404, template: 'refused', data: { why: 'invalid' } },
   expired: { status: 410, template: 'refused', data: { why: 'expired' } },
+  left: { status: 410, template: 'refused', data: { why: 'left' } },
 } as const;
 
 export default async function addOwnerPages(app: App, context: ServerContext): Promise<void> {
@@ -31,8 +33,10 @@ export default async function addOwnerPages(app: App, context: ServerContext): P
     { method, params: { '*': token }, body = new URLSearchParams() }: FastifyRequest<LinkRoute>,
   ): Promise<OwnerPage> {
     const now = engine.clock.now();
-    const mail = await readLink(engine.control, { purpose, token: token.replace(PUNCTUATION, '') }, now);
-    if (typeof mail === 'string') return REFUSED[mail];
+    const sent = await readLink(engine.control, { purpose, token: token.replace(PUNCTUATION, '') }, now);
+    if (typeof sent === 'string') return REFUSED[sent];
+    const mail = await withoutFormerServers(engine.control, sent);
+    if (mail === undefined) return REFUSED.left;
     if (purpose === 'verify') {
       const revisions = (mail.revisions ?? []).filter(({ ifSentFrom }) => ifSentFrom <= now.toISOString());
       return { status: 200, template: 'verify', data: { mail, revisions } };

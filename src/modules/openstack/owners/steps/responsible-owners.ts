@@ -7,6 +7,7 @@ import { mailKey } from '../../fleet/owners.ts';
 import { ADDRESSES } from '../delivery-problems.ts';
 import { recipientFor, ServicesSchema } from '../recipient.ts';
 import { unreachableAddresses } from '../undeliverable-addresses.ts';
+import { findDepartures } from './departures.ts';
 import { readReplies } from './read-replies.ts';
 
 type Scope = Pick<StepScope, 'table' | 'now'>;
@@ -22,8 +23,11 @@ export async function responsibleOwners(
 ): Promise<Readonly<Record<string, Owner>>> {
   if (servers.length === 0) return {};
   const { services } = PatchOptionsSchema.parse(optionsOf?.('patch-compliance') ?? {}).policy;
+  const owners = await cloud.owners(servers);
+  const departures = await findDepartures(cloud, scope, { servers, owners });
   const known = {
-    owners: await cloud.owners(servers),
+    owners,
+    departed: departures.departed,
     unreachable: await readUnreachable(scope),
     repliesOf: await readReplies(scope),
   };
@@ -36,6 +40,7 @@ export async function responsibleOwners(
   });
   const projectIds = [...new Set(mayNeedContact.map(({ projectId }) => projectId))];
   const contacts = projectIds.length === 0 ? {} : await cloud.projectContacts(projectIds);
+  await departures.record(contacts);
   return Object.fromEntries(
     servers.flatMap((server) => {
       const found = recipientFor(server, { ...known, contacts }, services);

@@ -602,6 +602,24 @@ describe('the reply to a request to stop a server', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });
 
+  it("asks the project's contact in place of a creator who has left, and ignores her consent", {
+    tags: 'quick',
+  }, async () => {
+    cloud.departed.add('alice');
+    for (const owner of [ALICE, BOB])
+      await submit(linkTo(owner, first), { answer: 'may-stop', from: `${dateOn(1)}T12:00` });
+    day = 2;
+    const mails = await follow();
+
+    expect(cloud.calls).toEqual(['cordon hv1']);
+    expect(textTo(ALICE, mails)).toBe('');
+    expect(await open(linkTo(ALICE, first))).toMatchObject({ status: 410 });
+    await submit(linkTo(LEAD, mails), { answer: 'may-stop', from: `${dateOn(3)}T12:00` });
+    day = 3;
+    await end();
+    expect(cloud.calls).toContain('reboot hv1');
+  });
+
   it('ignores consent to stop a server after the server gets a new owner', async () => {
     Object.assign(cloud.servers.get('web')!, { userId: 'bob' });
     for (const owner of [ALICE, BOB])
@@ -772,6 +790,60 @@ describe('the page behind a patch notice', () => {
       /Please fix 180 servers.*Nothing is left to do on 120 servers.*All 180 servers/s,
     );
     expect(unfolded.match(/CVE-1|node-/g)).toEqual(['CVE-1']);
+  });
+});
+
+describe('a creator who has left the project', () => {
+  it('is replaced by its contact, and her links show and accept nothing', async () => {
+    const first = await patchRunOn(0);
+    cloud.departed.add('alice');
+    const mails = await patchRunOn(1);
+
+    expect(textTo(ALICE, mails)).toBe('');
+    expect(textTo(LEAD, mails)).toContain('alice created this server and has left the project');
+    for (const purpose of ['reply', 'verify'])
+      expect(await open(linkTo(ALICE, first, purpose))).toMatchObject({
+        status: 410,
+        text: expect.not.stringContaining('CVE-1'),
+      });
+    expect(await submit(linkTo(ALICE, first), { answer: 'fixed' })).toMatchObject({ status: 410 });
+    expect(await replies()).toEqual([]);
+  });
+
+  it('keeps her servers in other projects behind the same link', { tags: 'quick' }, async () => {
+    change('db', { userId: 'alice', name: 'kept-db' });
+    change('web', { name: 'left-web' });
+    feed = [report('left-web', 0), report('kept-db', 0)];
+    const link = linkTo(ALICE, await patchRunOn(0));
+    expect(await wordsOn(link)).toContain('left-web');
+    cloud.memberships = async () => ({ 'alpha alice': 'left', 'beta alice': 'member' });
+    await patchRunOn(1);
+
+    expect(await wordsOn(link)).toContain('kept-db');
+    expect(await wordsOn(link)).not.toContain('left-web');
+    await submit(link, { answer: 'fixed' });
+    expect(JSON.stringify(await replies())).not.toContain('left-web');
+    expect(await replies()).toHaveLength(1);
+  });
+
+  it('leaves the contact a notice of her own before a shutdown', { tags: 'quick' }, async () => {
+    cloud.hosts.get('hv2')!.kernel = '6.1.0-28';
+    const first = await announceRestartOf('web');
+    cloud.departed.add('alice');
+    day = 3;
+    const mails = await announceRestartOf('web');
+
+    expect(textTo(ALICE, first)).toContain('web');
+    expect([textTo(ALICE, mails), textTo(LEAD, mails)]).toEqual(['', expect.stringContaining('web')]);
+    expect(cloud.calls.filter((call) => call.startsWith('stop'))).toEqual([]);
+  });
+
+  it('is reported to operators if the project has no contact', async () => {
+    cloud.departed.add('bob');
+
+    expect(textTo(OPS, await patchRunOn(0)).replaceAll(/\s+/g, ' ')).toContain(
+      'has left the project, which has no contact',
+    );
   });
 });
 

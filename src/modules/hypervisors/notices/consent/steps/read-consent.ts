@@ -3,6 +3,7 @@
 import type { Clients, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { indexReplies, isDisowned } from '../../../../openstack/owners/replies.ts';
+import { isFormerOwner } from '../../../../openstack/owners/steps/departures.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import { OWNER_QUESTIONS, OWNER_REPLIES } from '../../../../openstack/owners/tables.ts';
 import type { Agreements } from '../../../obstacles/servers/drain-policy.ts';
@@ -22,8 +23,8 @@ type ConsentScope = Pick<StepScope, 'table' | 'answer' | 'now'>;
 type ConsentLookup = (server: Server, run: string) => Promise<NoticeAndAnswer>;
 
 /**
- * A reply counts only if it is from the server's current owner. A notice to somebody who replied "not my server" does
- * not count, so the project's contact is asked next. Keystone is queried only for servers with replies.
+ * A reply counts only if it is from the server's current owner. A notice to somebody who has left the project or replied
+ * "not my server" does not count, so the project's contact is asked next. Keystone is queried only for servers with replies.
  */
 export async function loadConsentLookup(
   ctx: Clients,
@@ -42,7 +43,8 @@ export async function loadConsentLookup(
     const notice = notices.get(id);
     if (notice === undefined || !stillCounts(notice, { now: now().getTime(), run })) return undefined;
     const { email } = notice;
-    const wentToWrongPerson = email !== null && isDisowned(repliesOf(id, { email }));
+    const wentToWrongPerson =
+      (email !== null && isDisowned(repliesOf(id, { email }))) || (await isFormerOwner({ table }, id, email));
     return wentToWrongPerson ? undefined : trackNotice({ table }, notice);
   };
 

@@ -4,6 +4,7 @@ import { DAY_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Owner, Server } from '../../../../openstack/fleet/cloud.ts';
 import { isDisowned } from '../../../../openstack/owners/replies.ts';
+import { isFormerOwner } from '../../../../openstack/owners/steps/departures.ts';
 import { readReplies } from '../../../../openstack/owners/steps/read-replies.ts';
 import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import type { OutcomeEntry } from '../../../names/list-entry.ts';
@@ -190,7 +191,11 @@ async function findRecipient(
   const reader = notice?.email ? { email: notice.email, by: notice.by ?? 'user' } : undefined;
   const tracked = notice && (await trackNotice(scope, notice));
   const isDelivered = tracked !== undefined && tracked.delivery.kind !== 'undelivered';
-  const isReader = reader !== undefined && isDelivered && !isDisowned((await readReplies(scope))(id, reader));
+  const isReader =
+    reader !== undefined &&
+    isDelivered &&
+    !isDisowned((await readReplies(scope))(id, reader)) &&
+    !(await hasLeft(ctx, scope, server, reader));
   const isInterruption = 'downFrom' in outcome;
   if (isInterruption)
     return { owner: isReader ? reader : (await responsibleOwners(ctx, scope, [server]))[id] };
@@ -199,4 +204,15 @@ async function findRecipient(
   const hasRefused =
     server.status !== 'SHUTOFF' && unexpiredRefusal(refusals, id, scope.now().getTime()) !== undefined;
   return { owner: reader, isUnsent: !isReader || hasRefused || isInDeliveredRevision(outcome, tracked) };
+}
+
+/** If Keystone is away, its last answer stands. */
+async function hasLeft(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  server: Server,
+  { email, by }: Owner,
+): Promise<boolean> {
+  if (by === 'user') await responsibleOwners(ctx, scope, [server]).catch(() => undefined);
+  return isFormerOwner(scope, server.id, email);
 }

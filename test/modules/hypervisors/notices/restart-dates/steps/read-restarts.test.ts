@@ -63,6 +63,7 @@ async function mayStop(rows: readonly StoredRow[], agreed?: DrainPolicy['agreed'
   const cloud = {
     trackedFleet: async () => ({ hypervisors: [hypervisor('hv1')], servers: [GPU], groups: [] }),
     owners: async () => ({ gpu: { email: OWNER, by: 'user' } }),
+    memberships: async () => ({}),
     projectContacts: async () => ({}),
     mayHaveEncryptedVolume: async () => false,
   };

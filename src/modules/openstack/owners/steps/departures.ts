@@ -1,0 +1,120 @@
+/** Finds and stores the creators who have left the projects of their servers. For use inside a step. */
+
+import type { StepScope } from '../../../../core/context.ts';
+import type { Json, TypedTable } from '../../../../core/engine/job.ts';
+import type { Cloud, Owner, OwnershipKeys } from '../../fleet/cloud.ts';
+import { creatorKey } from '../../fleet/membership.ts';
+import { mailKey, ownerByMetadata } from '../../fleet/owners.ts';
+import { CREATORS, FORMER_OWNERS, type StoredCreator } from '../tables.ts';
+
+type Tables = Pick<StepScope, 'table'>;
+type Owners = Readonly<Record<string, Owner>>;
+
+export interface Departures {
+  /** The ids of the servers whose creator has an account, but no longer a role in their project. */
+  readonly departed: ReadonlySet<string>;
+  /** Withdraws the servers from the links in her mails, or gives them back. Needs the contacts of their projects. */
+  record(contacts: Owners): Promise<void>;
+}
+
+/** `owners` is the answer of `Cloud.owners`. If Keystone gives no answer about a creator, the last one stands. */
+export async function findDepartures(
+  cloud: Cloud,
+  { table }: Tables,
+  {
+    servers,
+    owners,
+    ofWholeCloud,
+  }: { servers: readonly OwnershipKeys[]; owners: Owners; ofWholeCloud?: boolean },
+): Promise<Departures> {
+  const byCreator = Map.groupBy(servers, creatorKey);
+  const stored = await readRows(table(CREATORS), [...byCreator.keys()]);
+  const withAccount = [...byCreator].flatMap(([key, created]) => {
+    const server = created.find(({ id }) => owners[id]?.by === 'user');
+    return server === undefined ? [] : [{ key, server, address: mailKey(owners[server.id]!.email) }];
+  });
+  const asked = withAccount.map(({ key, server: { userId, projectId } }) => ({
+    userId,
+    projectId,
+    last: stored.get(key)?.membership,
+  }));
+  const answers = asked.length === 0 ? {} : await cloud.memberships(asked, { ofWholeCloud });
+  for (const { key, address } of withAccount) {
+    const [last, membership] = [stored.get(key), answers[key]];
+    if (membership === undefined || (last?.membership === membership && last.address === address)) continue;
+    table(CREATORS).set(key, { membership, address });
+    stored.set(key, { membership, address });
+  }
+  const hasLeft = (server: OwnershipKeys): boolean =>
+    owners[server.id]?.by === 'user' && stored.get(creatorKey(server))?.membership === 'left';
+  return {
+    departed: new Set(servers.filter(hasLeft).map(({ id }) => id)),
+    record: (contacts) => recordFormerOwners(cloud, { table }, { servers, owners, contacts, stored }),
+  };
+}
+
+interface Lookup {
+  readonly servers: readonly OwnershipKeys[];
+  readonly owners: Owners;
+  readonly contacts: Owners;
+  readonly stored: ReadonlyMap<string, StoredCreator>;
+}
+
+/** A link can show more servers than a step has asked about, so a change applies to all that she created in the project. */
+async function recordFormerOwners(cloud: Cloud, { table }: Tables, lookup: Lookup): Promise<void> {
+  const rows = table(FORMER_OWNERS);
+  const before = await readRows(
+    rows,
+    lookup.servers.map(({ id }) => id),
+  );
+  const changed = lookup.servers.filter(
+    (server) => formerOwnerOf(server, lookup) !== before.get(server.id)?.address,
+  );
+  if (changed.length === 0) return;
+  const write = (id: string, address: string | undefined): void =>
+    address === undefined ? rows.delete(id) : rows.set(id, { address });
+
+  const examples = new Map(changed.filter(hasNoNamedOwner).map((server) => [creatorKey(server), server]));
+  // No step fails for lack of the other servers. They follow when a step asks about them.
+  const all = examples.size === 0 ? [] : await cloud.trackedServers().catch(() => []);
+  for (const server of all.filter(hasNoNamedOwner)) {
+    const example = examples.get(creatorKey(server));
+    if (example !== undefined) write(server.id, formerOwnerOf(example, lookup));
+  }
+  for (const server of changed) write(server.id, formerOwnerOf(server, lookup));
+}
+
+/** A creator whose account is gone has left too. She stays the owner if the server or its project names her address. */
+function formerOwnerOf(server: OwnershipKeys, { owners, contacts, stored }: Lookup): string | undefined {
+  const [creator, owner] = [stored.get(creatorKey(server)), owners[server.id]];
+  if (creator === undefined) return undefined;
+  const hasLeft = creator.membership === 'left';
+  if (!hasLeft && (owner?.by === 'user' || owner?.by === 'metadata')) return undefined;
+  const successor = owner?.by === 'user' ? contacts[server.projectId] : owner;
+  return mailKey(successor?.email ?? '') === creator.address ? undefined : creator.address;
+}
+
+function hasNoNamedOwner(server: OwnershipKeys): boolean {
+  return ownerByMetadata(server) === undefined;
+}
+
+/** For more keys than this, one read of the table is cheaper than a read of each row. */
+const MOST_SINGLE_ROWS = 100;
+
+async function readRows<Row extends Json>(
+  table: TypedTable<Row>,
+  keys: readonly string[],
+): Promise<Map<string, Row>> {
+  if (keys.length > MOST_SINGLE_ROWS) return new Map(await table.all());
+  const rows = await Promise.all(keys.map(async (key) => [key, await table.get(key)] as const));
+  return new Map(rows.flatMap(([key, row]) => (row === undefined ? [] : [[key, row]])));
+}
+
+/** Whether a mail about the server went to its creator, who has left since. Asks only Redis. */
+export async function isFormerOwner(
+  { table }: Tables,
+  server: string,
+  address: string | null,
+): Promise<boolean> {
+  return address !== null && (await table(FORMER_OWNERS).get(server))?.address === mailKey(address);
+}

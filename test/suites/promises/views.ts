@@ -91,7 +91,12 @@ async function readEvidence({ settings, readJson }: Site): Promise<EvidenceRow[]
 
 /** What each owner sees behind the link of her latest mail about a restart, if that is recent. */
 async function readOwnersPages({ relay, world, read }: Site): Promise<Map<string, News[]>> {
+  // The link of a creator who has left shows nothing.
+  const departed = new Set(
+    world.state.users.flatMap(({ email, leftProjects }) => (leftProjects ? [email] : [])),
+  );
   const recent = relay.mails
+    .filter(({ to }) => !departed.has(to))
     .filter((mail) => mail.at > world.now - LINK_USED_FOR_MS && replyPath(mail))
     .filter((mail) => readNews(mail).some(({ kind }) => kind !== 'other'));
   const pages = new Map<string, News[]>();

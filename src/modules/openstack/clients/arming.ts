@@ -75,6 +75,7 @@ function cloudRules(cloud: Cloud, part: ArmedPart, guard: Guard): MethodRules<Cl
     // It refuses every server that is not Nightshift's own, and one that has failed is on no hypervisor.
     deleteTestServer: HARMLESS,
     owners: HARMLESS,
+    memberships: HARMLESS,
     projectContacts: HARMLESS,
     projectNames: HARMLESS,
     flavorNames: HARMLESS,

@@ -2,6 +2,7 @@
 // @module-tag slow
 
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import type { Clients } from '../../../../src/core/context.ts';
 import { openHttpClient } from '../../../../src/core/http-client/client.ts';
 import { openStackCloud } from '../../../../src/modules/openstack/api/cloud.ts';
 import type { Cloud, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
@@ -10,7 +11,6 @@ import { responsibleOwners } from '../../../../src/modules/openstack/owners/step
 import { PolicySchema } from '../../../../src/modules/patching/policy/policy.ts';
 import { findRecipients } from '../../../../src/modules/patching/steps/find-recipients.ts';
 import type { Project, User } from '../../../../src/simulation/cloud/state.ts';
-import { clientsOver } from '../../../support/clients.ts';
 import { openTestSimulator, type TestSimulator } from '../../../support/simulator.ts';
 
 const LEAD = 'lead@example.org';
@@ -82,7 +82,7 @@ function leave(...leavers: readonly User[]): void {
 }
 
 async function ownerOf(server: Server): Promise<string | undefined> {
-  return (await responsibleOwners(clientsOver({ cloud }), scope, [server]))[server.id]?.email;
+  return (await responsibleOwners({ cloud } as Clients, scope, [server]))[server.id]?.email;
 }
 
 /** The recipients of a patch run in which every server has a finding. */

@@ -2,6 +2,7 @@
 
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
+import { responsibleOwners } from '../../../../openstack/owners/steps/responsible-owners.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { armedAsInDryRun, overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readConfiguredSite } from '../../../options/site.ts';
@@ -62,7 +63,7 @@ export async function makeForecast(
   const request = { plannerInput, dueDates, runs, earlierAdvice };
   const describe = async (forecast: CampaignForecast): Promise<StoredForecast> => {
     const { ownersHelp } = forecast;
-    const owners = ownersHelp === undefined ? {} : await ctx.cloud.owners(ownersHelp.servers);
+    const owners = ownersHelp === undefined ? {} : await responsibleOwners(ctx, scope, ownersHelp.servers);
     const facts = {
       now,
       zone,

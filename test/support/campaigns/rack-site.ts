@@ -29,12 +29,14 @@ interface Layout {
   readonly rules?: Settings;
   readonly more?: Settings;
   readonly clients?: Partial<Clients>;
+  /** In place of the rack above. It needs a server `idle` too. */
+  readonly fleet?: Parameters<typeof openDaemonSite>[0]['fleet'];
 }
 
-export async function openRackSite({ rules = {}, more, clients = {} }: Layout = {}) {
+export async function openRackSite({ rules = {}, more, clients = {}, fleet = rackFleet() }: Layout = {}) {
   const options = { pollMs: 10_000, headroom: { hypervisors: 0 }, owners: false, ...rules };
   const site = await openDaemonSite({
-    fleet: rackFleet(),
+    fleet,
     jobs: { 'drain-hypervisor': { armed: true }, 'reboot-hypervisors': { window: 'nightly', options } },
     more,
     clients,

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
+import { asTyped } from '../../../common/text/shell-quote.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
   defineAction,
@@ -16,18 +17,19 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunRecord } from '../../../core/engine/runs/runs.ts';
 import { followAction } from '../../../core/reports/run-actions.ts';
-import { findHypervisor } from '../names/find-hypervisor.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { formatSet, formatSetIs, listWords } from '../names/maintenance-name.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
+import { chooseMaintenance, type NamedMaintenance, nameExactly } from '../outlook/maintenances/choose-maintenance.ts';
 import { describeNextRun } from '../reboot/maintenance/due.ts';
+import { formatMaintenance } from '../reboot/maintenance/outage-change.ts';
+import { byStart, findOverlapping, periodOf } from '../tables/maintenance-periods.ts';
 import {
   listCancelledHosts,
   listOpenHosts,
   MAINTENANCE_CHANGES,
   type Maintenance,
   type MaintenanceChange,
-  type MaintenanceRecord,
   MaintenanceSchema,
   toHostMaintenance,
   toMaintenanceRecord,
@@ -35,6 +37,7 @@ import {
 import { isWithFirstRun, readMaintenances } from '../tables/read-holds.ts';
 
 type Store = Pick<Engine, 'control' | 'runs'>;
+type Reader = Parameters<typeof formatMaintenance>[1];
 type ChangeContext = Pick<RedisActionContext, 'control' | 'by' | 'now' | 'zone'> & {
   readonly engine: Store & Pick<Engine, 'create' | 'jobs'>;
 };
@@ -52,24 +55,36 @@ const UndrainBody = z.strictObject({
   why: OptionalWhy,
 });
 
+const EndedMaintenance = MaintenanceSchema.extend({
+  hypervisors: z.array(z.string()).describe('All hypervisors to which the request applies'),
+  remaining: z.array(z.string()).describe('The other hypervisors of the maintenance, for which it goes on'),
+});
+
 export const UNDRAIN_HYPERVISOR = defineAction({
   id: 'undrainHypervisor',
   route: ['POST', '/drains/:hypervisor/end', 'End maintenance on a hypervisor now, or change the end time'],
   params,
   body: UndrainBody.prefault({}),
-  result: MaintenanceSchema,
+  result: EndedMaintenance,
   job: DRAIN_JOB,
   resolve: async (words, options) => ({ ...options, hypervisor: words.join() }),
   run: ({ hypervisor, ...request }, context) => undrain(hypervisor, request, context),
   description:
-    'Checks a drained hypervisor, or all those of an outage, starts their servers and enables them. If a check fails, the hypervisor stays disabled and operators get an email. A drain that is still moving servers is cancelled, and an outage that has not begun is called off.',
-  print({ state, stage, from, until, name, run }, { zone }, { hypervisor: typed }) {
+    'Checks a drained hypervisor, or all those of an outage, starts their servers and enables them. If a check fails, the hypervisor stays disabled and operators get an email. A drain that is still moving servers is cancelled, and an outage that has not begun is called off. Of several maintenances, it ends the one that has begun. To choose another, give the ID of its run.',
+  print({ state, stage, from, until, name, run, hypervisors, remaining }, { zone }) {
+    const typed = remaining.length === 0 && stage !== 'late' ? name : hypervisors.join();
     const follow = followAction(run);
     if (until !== null)
       return [`The maintenance of ${formatSet(name)} now ends on ${formatInstant(new Date(until), zone)}.`];
     if (from === null && state === 'draining') return [`The drain of ${name} is being cancelled.`, follow];
-    if (stage === 'planned' || stage === 'draining')
-      return [`The outage of ${formatSet(typed)} is being called off.`, follow];
+    if (stage === 'planned' || stage === 'draining') {
+      const outage = `outage of ${formatSet(name)} on ${formatInstant(new Date(from!), zone)}`;
+      if (remaining.length === 0) return [`The ${outage} is being called off.`, follow];
+      return [
+        `${formatSetIs(typed)} no longer part of the ${outage}. To undo that, repeat the command that planned the outage.`,
+        follow,
+      ];
+    }
     const once = listWords(typed).length === 1 ? 'it has passed its' : 'they have passed their';
     return [`${from === null ? name : formatSet(typed)} will be enabled once ${once} checks.`, follow];
   },
@@ -88,14 +103,18 @@ export async function undrain(
   typed: string,
   { at, acceptChanges = false, why }: z.output<typeof UndrainBody>,
   context: ChangeContext,
-): Promise<MaintenanceRecord> {
+): Promise<z.output<typeof EndedMaintenance>> {
   const { control, engine, by, zone } = context;
   const end = at === undefined ? undefined : deadlineFrom(at, context);
   if (end !== undefined && 'fault' in end) throw new InvalidField('at', end.fault);
-  const { row, hosts } = findMaintenance(typed, await readRows(engine));
+  const rows = await readRows(engine);
+  const reader = { now: context.now.getTime(), zone };
+  const { row, hosts } = findMaintenance(typed, rows, reader);
   const record = {
     ...toMaintenanceRecord(toHostMaintenance(row, hosts[0]!)),
     until: end?.toISOString() ?? null,
+    hypervisors: [...hosts],
+    remaining: listOpenHosts(row).filter((host) => !hosts.includes(host)),
   };
   const { run, name, outage } = row;
 
@@ -109,10 +128,17 @@ export async function undrain(
   }
   if (end !== undefined && hosts.length < listOpenHosts(row).length)
     throw new RefusedError(
-      `all hypervisors of ${name} have the same end. To change it, run: nightshift undrain ${name} --at TIME`,
+      `all hypervisors of ${name} have the same end. To change it, run: nightshift undrain ${nameExactly(row, rows)} --at TIME`,
     );
   if (end !== undefined && outage !== undefined && end.getTime() <= outage.from)
     throw new InvalidField('at', `must be after the start on ${formatInstant(outage.from, zone)}`);
+  const others = rows.filter((other) => other !== row && byStart(row, other) < 0);
+  const next = end && findOverlapping(others, hosts, { ...periodOf(row), until: end.getTime() });
+  if (next !== undefined)
+    throw new InvalidField(
+      'at',
+      `must be before ${formatInstant(periodOf(next).closeAt, zone)}, when ${formatMaintenance(next, reader)} begins to move servers. To keep a hypervisor disabled for longer, claim it`,
+    );
   const base = { run, at: context.now.getTime() };
   const change: MaintenanceChange =
     end === undefined
@@ -149,33 +175,20 @@ async function requestChange(
   return engine.jobs.has(DRAIN_JOB) ? engine.create({ ...describeNextRun(row), acting: true }) : row.run;
 }
 
-/** Takes the words of `drain`. Those of them whose hosts are back already are ignored. */
-function findMaintenance(typed: string, rows: readonly Maintenance[]): { row: Maintenance; hosts: string[] } {
-  const names = rows.flatMap(({ hosts }) => Object.keys(hosts));
-  const wanted = listWords(typed).flatMap((word) => {
-    const host = findHypervisor(word, [...new Set(names)]);
-    const members =
-      typeof host === 'string'
-        ? [host]
-        : rows.flatMap(({ name, hosts, aggregates = {} }) => {
-            if (name === word) return Object.keys(hosts);
-            return Object.hasOwn(aggregates, word) ? aggregates[word]! : [];
-          });
-    if (members.length === 0) throw notInMaintenance(word, rows);
-    return members;
+function findMaintenance(typed: string, rows: readonly Maintenance[], reader: Reader): NamedMaintenance {
+  const choice = chooseMaintenance(typed, rows);
+  if (choice.kind === 'one') return choice;
+  if (choice.kind === 'none') throw notInMaintenance(choice.words, rows);
+  const lines = choice.matches.map(({ row, hosts }) => {
+    const words = [row.run, ...(hosts.length < listOpenHosts(row).length ? hosts : [])];
+    return `For ${formatMaintenance(row, reader)} ("${row.reason}"), run: nightshift undrain ${asTyped(words)}`;
   });
-  const found = rows
-    .map((row) => ({ row, hosts: listOpenHosts(row).filter((name) => wanted.includes(name)) }))
-    .filter(({ hosts }) => hosts.length > 0);
-  if (found.length > 1)
-    throw new RefusedError(
-      `${formatList(listWords(typed))} belong to different maintenances. End one at a time, such as: nightshift undrain ${found[0]!.hosts.join(' ')}`,
-    );
-  if (found[0] === undefined) throw notInMaintenance(typed, rows);
-  return found[0];
+  throw new RefusedError(
+    [`${formatSetIs(typed)} in ${lines.length} maintenances, so nothing was changed.`, ...lines].join('\n'),
+  );
 }
 
 function notInMaintenance(typed: string, rows: readonly Maintenance[]): RefusedError {
-  const open = formatList(rows.map(({ name }) => name));
+  const open = formatList([...new Set(rows.map(({ name }) => name))]);
   return new RefusedError(`${formatSetIs(typed)} not in maintenance (hypervisors in maintenance: ${open})`);
 }

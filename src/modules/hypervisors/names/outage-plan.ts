@@ -20,6 +20,9 @@ export type OutageRequest = {
   readonly givenUp?: readonly string[] | undefined;
 };
 
+/** From the closing of its hosts to their return. */
+export type Period = { readonly closeAt: EpochMs; readonly until: EpochMs };
+
 /** Another open maintenance. A date that it does not have is null. */
 export type OtherOutage = {
   readonly name: string;
@@ -27,6 +30,8 @@ export type OtherOutage = {
   readonly hosts: readonly string[];
   readonly from: EpochMs | null;
   readonly until: EpochMs | null;
+  readonly reason: string;
+  readonly period: Period;
   /** The ids of the servers that it still means to move. */
   readonly moving: readonly string[];
 };
@@ -70,7 +75,13 @@ export type PlannedServer = {
 };
 
 export type OutageRefusal =
-  | { readonly code: 'in-maintenance'; readonly hosts: readonly string[]; readonly other: string }
+  | {
+      readonly code: 'in-maintenance';
+      readonly hosts: readonly string[];
+      readonly other: string;
+      /** Absent if the other one is a drain without a date. */
+      readonly reason?: string | undefined;
+    }
   | { readonly code: 'no-permission' | 'no-window'; readonly servers: readonly string[] }
   | { readonly code: 'no-notice'; readonly hoursLeft: number; readonly noticeHours: number }
   /** `why` is the answer of a host role, such as Ceph, or of a host whose roles cannot be read. */

@@ -5,7 +5,7 @@ import { listHostsWithStops, type Maintenance } from '../tables/maintenances.ts'
 import type { Exclusions } from './exclusions.ts';
 import type { Urgencies } from './urgency.ts';
 
-/** `planned` has the outage of each host. Such a host counts as claimed until the end, unless it is due sooner. */
+/** `planned` has the next outage of each host. Such a host counts as claimed until the end, unless it is due sooner. */
 export function withOutageClaims(
   exclusions: Exclusions,
   planned: ReadonlyMap<string, Maintenance>,
@@ -18,7 +18,7 @@ export function withOutageClaims(
     for (const name of listHostsWithStops(row)) {
       const isDueSooner = (urgencies[name]?.dueAt ?? Infinity) < until;
       const isClaimedLonger = (claimOn(claims, name)?.until ?? 0) >= until;
-      if (planned.has(name) && !isDueSooner && !isClaimedLonger)
+      if (planned.get(name) === row && !isDueSooner && !isClaimedLonger)
         claims[name] = { by, reason, since: exclusions.now, until };
     }
   }

@@ -175,11 +175,14 @@ export type ServerEnd =
 
 export type MaintenanceChange = { readonly run: string; readonly at: EpochMs } & (
   | { readonly kind: 'new-end'; readonly until: EpochMs }
-  | { readonly kind: 'new-dates'; readonly until: EpochMs; readonly outage: Outage }
+  | { readonly kind: 'new-dates'; readonly until: EpochMs; readonly outage: Outage; readonly added?: AddedHosts | undefined }
   /** The run that was waiting for the end has been cancelled. */
   | ({ readonly kind: 'cancel' } & ReturnRequest)
   | ({ readonly kind: 'return'; readonly hosts: readonly string[] } & ReturnRequest)
 );
+
+/** The name is that of the whole set with them, and `reported` is the news that the preview has given. */
+type AddedHosts = Pick<Maintenance, 'name' | 'aggregates' | 'hosts' | 'reported'>;
 
 /** The maintenance with what operators have requested since a run last wrote it. */
 export function withChanges(row: Maintenance, changes: Iterable<MaintenanceChange>): Maintenance {
@@ -225,7 +228,18 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
     until,
     remindAt: findReminderTime(until, at, row.remindMinutes),
   };
-  return change.kind === 'new-end' ? moved : { ...moved, outage: change.outage };
+  return change.kind === 'new-end' ? moved : withAdded({ ...moved, outage: change.outage }, change.added);
+}
+
+function withAdded(row: Maintenance, added: AddedHosts | undefined): Maintenance {
+  if (added === undefined) return row;
+  return {
+    ...row,
+    name: added.name,
+    aggregates: { ...row.aggregates, ...added.aggregates },
+    hosts: { ...row.hosts, ...added.hosts },
+    reported: [...(row.reported ?? []), ...(added.reported ?? [])],
+  };
 }
 
 /** A claim holds the return of a host if it was made after the host was closed, unless somebody has since asked for this host. */

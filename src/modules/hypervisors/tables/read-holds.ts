@@ -6,6 +6,7 @@ import { STANDING_RUNS } from '../../../core/engine/runs/standing-runs.ts';
 import type { DeclaredTable } from '../../../core/engine/table-name.ts';
 import { parseReason } from './disable-reason.ts';
 import type { HeldHost, Holds } from './holder.ts';
+import { byStart } from './maintenance-periods.ts';
 import {
   listOpenHosts,
   MAINTENANCE_CHANGES,
@@ -38,7 +39,8 @@ export async function readHolds(
     waiting: Object.fromEntries(await source.rows(WAITING_HYPERVISORS)),
     reserved: Object.fromEntries(await source.rows(RESERVATIONS)),
     maintenances: Object.fromEntries(
-      (await readMaintenances(source)).flatMap((row) =>
+      // A maintenance that is late keeps its host until it hands it to the next.
+      (await readMaintenances(source)).toReversed().flatMap((row) =>
         listOpenHosts(row)
           .filter((name) => row.hosts[name]!.stage !== 'planned')
           .map((name) => [name, toHostMaintenance(row, name)]),
@@ -54,7 +56,7 @@ export async function isStillHeld(source: HoldSource, name: string, run: string)
   return [waiting, reserved, maintenances].some((rows) => rows[name]?.run === run);
 }
 
-/** The maintenances that are in force, with the changes that operators have requested. */
+/** The maintenances that are in force, with the changes that operators have requested. The first begins first. */
 export async function readMaintenances(source: HoldSource): Promise<Maintenance[]> {
   // A run deletes a change as it copies it. In this order, the change is seen at least once.
   const changes = [...(await source.rows(MAINTENANCE_CHANGES)).values()];
@@ -65,7 +67,7 @@ export async function readMaintenances(source: HoldSource): Promise<Maintenance[
     const row = withChanges(stored, changes);
     if (!needsOpenRun(row) || (await source.isOpen(row.run))) inForce.push(row);
   }
-  return inForce;
+  return inForce.toSorted(byStart);
 }
 
 /** Until a drain without a date has emptied its host, only its run knows how to undo it. If that is killed, it leaves orphans. */

@@ -209,10 +209,10 @@ it('takes a new reason from a repeated command, and tells the owners', async () 
   const site = await openRackSite({ rules: { owners: {} } });
   await site.drain();
 
-  await site.drain('rack-a', { ...SUNDAY, reason: 'New switches' });
-  await site.drain('rack-a', { ...SUNDAY, reason: 'New cables' });
+  await site.drain('rack-a', { reason: 'New switches' });
+  await site.drain('rack-a', { reason: 'New cables' });
 
-  expect(await site.rows()).toMatchObject([{ reason: 'New cables', until: on(17, '18:00') }]);
+  expect(await site.rows()).toMatchObject([{ reason: 'New cables', until: on(16, '18:00') }]);
   expect(
     site.mailsToOwners().map(({ text }) => /The reason: (.*?)\./.exec(text.replaceAll('\n', ' '))?.[1]),
   ).toEqual(['The power is cut', 'New switches', 'New cables']);
@@ -223,21 +223,25 @@ it('refuses a new reason once the old one is in Nova', async () => {
   await site.drain();
   await site.passUntil(on(16, '03:00'));
 
-  const { error } = await site.drain('rack-a', { ...SUNDAY, reason: 'New switches' });
+  const { error } = await site.drain('rack-a', { reason: 'New switches' });
 
   expect(error).toContain("--reason 'The power is cut'");
   expect(await site.rows()).toMatchObject([{ reason: 'The power is cut', until: on(16, '18:00') }]);
 });
 
-it('refuses the hosts and switches of a repeated command that it cannot use', async () => {
+it('changes the dates of the hosts that are left, and takes back one that was taken out', async () => {
   const site = await openRackSite();
   await site.drain();
   await site.undrain('hv4');
 
-  expect((await site.drain('rack-a', SUNDAY)).error).toContain('hv4 cannot be added');
+  expect(JSON.stringify(await site.status())).toContain('It no longer includes hv4.');
   expect((await site.drain('hv3', { ...SUNDAY, takeOver: true })).error).toContain('takeOver');
   expect(await site.rows()).toMatchObject([{ until: on(16, '18:00') }]);
 
   await site.drain('hv3', SUNDAY);
   expect(await site.rows()).toMatchObject([{ name: 'rack-a', until: on(17, '18:00') }]);
+  expect(await site.stages()).toEqual(['planned']);
+
+  await site.drain('rack-a', SUNDAY);
+  expect(await site.stages()).toEqual(['planned', 'planned']);
 });

@@ -24,7 +24,7 @@ import {
   describeHostState,
   describeServers,
 } from '../../outlook/maintenances/describe-maintenance.ts';
-import { findMaintenanceOf, hostMaintenanceAt } from '../../outlook/maintenances/maintenance-state.ts';
+import { listMaintenancesOf, hostMaintenanceAt } from '../../outlook/maintenances/maintenance-state.ts';
 import { describeClaim } from '../../tables/claims.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
@@ -120,7 +120,7 @@ async function withMaintenance(
   { name, obstacles }: HypervisorStatus,
   view: FleetView,
 ): Promise<SubjectNote> {
-  const row = findMaintenanceOf(name, view);
+  const [row, ...later] = listMaintenancesOf(name, view);
   if (row === undefined) return explanation;
   const isInHeadline = view.observed.get(name)?.maintenance !== undefined && obstacles.length === 0;
   // The obstacle gives the end and the reason, but not the start.
@@ -130,6 +130,7 @@ async function withMaintenance(
   const text = joinSentences([
     isInHeadline ? '' : (isInObstacle ? describeHostState : describeHostMaintenance)(maintenance),
     describeServers((await readServersOf(control, row)).filter(({ host }) => host === name)),
+    ...later.map((next) => describeHostMaintenance(hostMaintenanceAt(next, name, view.now))),
   ]);
   return text === '' ? explanation : withSection(explanation, { key: 'maintenance', text }, view.zone);
 }

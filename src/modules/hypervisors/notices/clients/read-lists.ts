@@ -118,7 +118,7 @@ export async function readLists(
   return [...entries, ...otherNews.map(([, { entry }]) => ({ entry, isUnmailed: false })), ...ofMaintenances];
 }
 
-/** Each server has one entry: that of an open maintenance, or else the latest. */
+/** Each server has one entry: that of the first open maintenance, or else the latest. */
 async function readMaintenanceEntries(
   { control }: Store,
   news: readonly OwnerNews[],
@@ -129,7 +129,10 @@ async function readMaintenanceEntries(
   const rows = await readMaintenances({ rows: (table) => control.rows(table), isOpen: async () => true });
   const entries = new Map<string, ListEntry>();
   const isOpen = ({ entry }: OwnerNews): number => Number(entry.kind === 'outage' || entry.kind === 'down');
-  for (const { entry: told, maintenance } of news.toSorted((a, b) => isOpen(a) - isOpen(b) || a.at - b.at)) {
+  const turns = new Map(rows.map(({ run }, i) => [run, i]));
+  const turnOf = (one: OwnerNews): number => isOpen(one) * (turns.get(one.maintenance ?? '') ?? rows.length);
+  const sorted = news.toSorted((a, b) => isOpen(a) - isOpen(b) || turnOf(b) - turnOf(a) || a.at - b.at);
+  for (const { entry: told, maintenance } of sorted) {
     const row = rows.find(({ run }) => run === maintenance);
     const { server } = told;
     const present = row && !isLastEntry(told) ? findOutageEntry(row, server.id, told, now) : undefined;

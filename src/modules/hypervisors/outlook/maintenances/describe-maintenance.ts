@@ -44,6 +44,7 @@ export function describeMaintenanceState(row: Maintenance, now: EpochMs): Report
   return joinSentences([
     isPlanned ? '' : describeStages(row, now),
     describeDates(row, now),
+    isPlanned && stages.has('back') ? `It no longer includes ${formatList(stages.get('back')!, NAMED)}.` : '',
     describeServers(listServerStates(row)),
   ]);
 }

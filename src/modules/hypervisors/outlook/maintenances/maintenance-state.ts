@@ -4,6 +4,7 @@ import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { OutageTimes } from '../../names/outage-plan.ts';
+import { isOpenIn } from '../../tables/maintenance-periods.ts';
 import {
   type HostMaintenance,
   type HostStage,
@@ -39,14 +40,12 @@ export type ServerState = (typeof SERVER_STATES)[number];
 export type ServerInMaintenance = Pick<MaintainedServer, 'name' | 'host'> &
   Partial<Pick<MaintainedServer, 'fate' | 'end'>> & { readonly id: string; readonly state: ServerState };
 
-/** Its open maintenance, which may only be planned. */
-export function findMaintenanceOf(
+/** The one that holds it comes first, and those that are only planned follow in the order of their starts. */
+export function listMaintenancesOf(
   hypervisor: string,
   { maintenances = [] }: { readonly maintenances?: readonly Maintenance[] },
-): Maintenance | undefined {
-  return maintenances.find(
-    ({ hosts }) => Object.hasOwn(hosts, hypervisor) && hosts[hypervisor]!.stage !== 'back',
-  );
+): Maintenance[] {
+  return maintenances.filter((row) => isOpenIn(row, hypervisor));
 }
 
 /** The date of an outage also comes if no daemon is running, or work is frozen. */

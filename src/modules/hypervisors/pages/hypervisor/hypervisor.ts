@@ -33,7 +33,7 @@ import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { namesInItem } from '../../outlook/fleet/obstructed.ts';
 import {
-  findMaintenanceOf,
+  listMaintenancesOf,
   isOff,
   listHostsInTrouble,
   listServerStates,
@@ -59,7 +59,8 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const explanation = await whyHypervisor(engine, `hypervisor ${name}`, overview);
   const seen = overview.observed.get(name)?.seen;
   const load = await control.row(HYPERVISOR_LOADS, name);
-  const maintenance = findMaintenanceOf(name, overview);
+  const maintenances = listMaintenancesOf(name, overview);
+  const [maintenance] = maintenances;
   const servers = withShutdowns(
     load === undefined ? [] : await serversListedOn(control, name, load),
     maintenance,
@@ -93,7 +94,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
       aside: actionButtons(visit, tile, claim, maintenance),
     }),
     needsSection(visit, needs),
-    maintenance && maintenancesCard(visit, [maintenance]),
+    maintenancesCard(visit, maintenances),
     load &&
       capacityCard(
         visit,

@@ -10,6 +10,7 @@ import { byTone, type Tone } from '../../../../core/console/parts/icons.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
+import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeMaintenanceState, STAGE_NAMES } from '../../outlook/maintenances/describe-maintenance.ts';
 import { canBeCalledOff, stageAt } from '../../outlook/maintenances/maintenance-state.ts';
 import { type HostStage, listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
@@ -18,8 +19,9 @@ import { isWithFirstRun } from '../../tables/read-holds.ts';
 export const MAINTENANCES_PATH = '/maintenances';
 
 /** A list of hosts can be too long for a path, so its first one stands for it. */
-export function maintenancePath({ name, hosts }: Maintenance): string {
-  const subject = name.includes(',') ? Object.keys(hosts)[0]! : name;
+export function maintenancePath(row: Maintenance, all: readonly Maintenance[]): string {
+  const name = nameExactly(row, all);
+  const subject = name.includes(',') ? Object.keys(row.hosts)[0]! : name;
   return `${MAINTENANCES_PATH}/${encodeURIComponent(subject.toWellFormed())}`;
 }
 
@@ -46,7 +48,7 @@ export function maintenancesCard(visit: Visit, rows = visit.overview.maintenance
   const items = rows.map((row) => {
     const badges = Object.keys(row.hosts).map((name) => stageBadge(stageAt(row, name, now)));
     return {
-      name: link(maintenancePath(row), row.name),
+      name: link(maintenancePath(row, visit.overview.maintenances ?? []), row.name),
       tone: badges.toSorted(byTone)[0]!.tone,
       aside: capitalised(row.reason),
       detail: formatText(describeMaintenanceState(row, now), visit.zone),
@@ -70,14 +72,17 @@ export function maintenanceButtons(visit: Visit, row: Maintenance, hypervisor?: 
   if (hosts.length === 0) return undefined;
   // A drain without a date takes no new end while its first run is at work.
   const takesNewEnd = !isWithFirstRun(row);
-  const subjectFor = (name: string) => ({ hypervisor: name, job: DRAIN_JOB });
+  const subjectFor = (host?: string) => ({
+    hypervisor: nameExactly(row, visit.overview.maintenances ?? [], host),
+    job: DRAIN_JOB,
+  });
   return html`${changeStartButton(visit, row, now)}${
     takesNewEnd &&
-    confirmButton(visit, { form: 'maintenance-end', label: 'Change the end', subject: subjectFor(row.name) })
+    confirmButton(visit, { form: 'maintenance-end', label: 'Change the end', subject: subjectFor() })
   }${confirmButton(visit, {
     form: 'undrain',
     label: canBeCalledOff(row, hosts, now) ? 'Call off' : 'Undrain',
-    subject: subjectFor(hypervisor ?? row.name),
+    subject: subjectFor(hypervisor),
   })}`;
 }
 

@@ -23,10 +23,11 @@ import { formatText } from '../../../../core/reports/text.ts';
 import { UNDRAIN_HYPERVISOR } from '../../actions/maintenance.ts';
 import { DRAIN_HYPERVISOR } from '../../actions/start-maintenance.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
+import { listWords } from '../../names/maintenance-name.ts';
+import { chooseMaintenance, type MaintenanceChoice, nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeDates } from '../../outlook/maintenances/describe-maintenance.ts';
 import {
   canBeCalledOff,
-  findMaintenanceOf,
   isOff,
   listServerStates,
 } from '../../outlook/maintenances/maintenance-state.ts';
@@ -124,8 +125,9 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
     readsCloud: true,
     open(visit) {
       const typed = subjectOf(visit, 'hypervisor');
-      const row = findSubject(visit, typed)?.row;
-      if (row === undefined) return nothingChanged(`${typed} is not in maintenance.`);
+      const subject = findSubject(visit, typed);
+      if (subject.kind !== 'one') return nothingChanged(describeNoChoice(typed, subject));
+      const { row } = subject;
       return {
         title: `Change the end of the maintenance of ${row.name}?`,
         facts: [
@@ -146,7 +148,7 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
         async submit(values) {
           // Without a time, the action would end the maintenance.
           const { at } = required(values, 'at');
-          const params = { hypervisor: row.name };
+          const params = { hypervisor: nameExactly(row, visit.overview.maintenances ?? []) };
           const { until } = await perform(visit, UNDRAIN_HYPERVISOR, {
             params,
             body: { at, why: values.why },
@@ -160,16 +162,17 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
     scope: 'job',
     readsCloud: true,
     open(visit) {
-      const hypervisor = subjectOf(visit, 'hypervisor');
-      const subject = findSubject(visit, hypervisor);
-      if (subject === undefined) return nothingChanged(`${hypervisor} is not in maintenance.`);
+      const typed = subjectOf(visit, 'hypervisor');
+      const subject = findSubject(visit, typed);
+      if (subject.kind !== 'one') return nothingChanged(describeNoChoice(typed, subject));
       const { row, hosts } = subject;
+      const hypervisor = listWords(typed).filter((word) => word !== row.run).join() || row.name;
       const isCalledOff = canBeCalledOff(row, hosts, visit.now.getTime());
       return {
         title: isCalledOff
           ? `Call off the outage of ${hypervisor}?`
           : `End the maintenance of ${hypervisor} now?`,
-        facts: [describeOrder(row), ...describeEnding(row, hosts, visit.now.getTime())],
+        facts: [describeOrder(row), formatText(describeDates(row, visit.now.getTime()), visit.zone), ...describeEnding(row, hosts, visit.now.getTime())],
         fields: actionFields(UNDRAIN_HYPERVISOR, {
           at: false,
           acceptChanges:
@@ -179,7 +182,7 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
         button: isCalledOff ? 'Call off' : 'Undrain',
         async submit({ acceptChanges, why }) {
           const body = { why, acceptChanges: acceptChanges === 'true' };
-          await perform(visit, UNDRAIN_HYPERVISOR, { params: { hypervisor }, body });
+          await perform(visit, UNDRAIN_HYPERVISOR, { params: { hypervisor: typed }, body });
           return {
             text: isCalledOff
               ? `The outage of ${hypervisor} is being called off.`
@@ -192,11 +195,14 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
 };
 
 /** A form is about a whole maintenance, or about one of its hypervisors. */
-function findSubject({ overview }: Visit, typed: string): { row: Maintenance; hosts: string[] } | undefined {
-  const whole = overview.maintenances?.find(({ name }) => name === typed);
-  const row = whole ?? findMaintenanceOf(typed, overview);
-  const hosts = whole ? listOpenHosts(whole) : [typed];
-  return row && hosts.length > 0 ? { row, hosts } : undefined;
+function findSubject({ overview }: Visit, typed: string): MaintenanceChoice {
+  return chooseMaintenance(typed, overview.maintenances ?? []);
+}
+
+function describeNoChoice(typed: string, { kind }: MaintenanceChoice): string {
+  return kind === 'none'
+    ? `${typed} is not in maintenance.`
+    : `${typed} is in several maintenances. Choose one on the page Maintenance.`;
 }
 
 /** A browser checks only that a required field is not empty, and a blank one arrives as missing. */

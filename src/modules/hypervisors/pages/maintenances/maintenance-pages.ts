@@ -37,7 +37,7 @@ import {
 } from '../../outlook/maintenances/describe-maintenance.ts';
 import {
   findFirstStop,
-  findMaintenanceOf,
+  listMaintenancesOf,
   isOff,
   mayStillRun,
   type ServerInMaintenance,
@@ -68,8 +68,8 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
   const { name = '' } = visit.params;
   const { maintenances = [], needs } = visit.overview;
   const row =
-    maintenances.find((candidate) => candidate.name === name) ??
-    findMaintenanceOf(name, visit.overview) ??
+    maintenances.find((candidate) => candidate.run === name || candidate.name === name) ??
+    listMaintenancesOf(name, visit.overview)[0] ??
     maintenances.find(({ hosts }) => Object.hasOwn(hosts, name));
   const title = `Maintenance of ${shortened(row?.name ?? name, 60)}`;
   const trail = link(MAINTENANCES_PATH, TITLE);

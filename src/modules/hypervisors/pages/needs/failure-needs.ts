@@ -9,6 +9,7 @@ import { type OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
 import { DRAIN_JOB, RETURN_JOB } from '../../names/jobs.ts';
+import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeServers } from '../../outlook/maintenances/describe-maintenance.ts';
 import {
   isOff,
@@ -24,7 +25,7 @@ import { maintenancePath } from '../maintenances/maintenance-cards.ts';
 const NAMED = 3;
 
 /** A maintenance is one item, however many of its hypervisors are late or not ready. */
-export function maintenanceNeed(row: Maintenance, now: EpochMs): OperatorNeed | undefined {
+export function maintenanceNeed(row: Maintenance, all: readonly Maintenance[], now: EpochMs): OperatorNeed | undefined {
   const hosts = listHostsInTrouble(row, now);
   if (hosts.length === 0) return undefined;
   const { name, run, by, reason } = row;
@@ -41,9 +42,10 @@ export function maintenanceNeed(row: Maintenance, now: EpochMs): OperatorNeed | 
   // Ending an outage is no remedy for a server that is still running before its power is cut.
   const isBeforeCut = row.outage !== undefined && hosts.some((host) => stageAt(row, host, now) !== 'late');
   const hypervisor = one ? hosts[0]! : name;
+  const exact = nameExactly(row, all, one ? hypervisor : undefined);
   const action = isBeforeCut
     ? { label: 'To see the servers that are left', command: 'nightshift drains' }
-    : { label: 'To end the maintenance', command: `nightshift undrain ${asTyped([hypervisor])}` };
+    : { label: 'To end the maintenance', command: `nightshift undrain ${asTyped([exact])}` };
   return {
     tone: 'needs',
     headline: `The maintenance of ${names} needs attention`,
@@ -54,10 +56,10 @@ export function maintenanceNeed(row: Maintenance, now: EpochMs): OperatorNeed | 
         ? 'Servers that are still running when the power is cut will crash.'
         : `${names} will stay disabled, and ${servers.some(isOff) ? `${one ? 'its' : 'their'} servers will stay off` : `no new servers will be placed on ${one ? 'it' : 'them'}`}.`,
     run,
-    source: [name, maintenancePath(row)],
+    source: [name, maintenancePath(row, all)],
     forms: isBeforeCut
       ? []
-      : [{ form: 'undrain', label: 'Undrain', subject: { hypervisor, job: DRAIN_JOB } }],
+      : [{ form: 'undrain', label: 'Undrain', subject: { hypervisor: exact, job: DRAIN_JOB } }],
   };
 }
 

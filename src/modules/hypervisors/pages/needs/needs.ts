@@ -37,7 +37,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   return [
     ...incidents.map((incident) => incidentNeed(incident, view)),
     ...(await lostArgumentNeeds(engine, view)),
-    ...maintenances.flatMap((row) => maintenanceNeed(row, now) ?? []),
+    ...maintenances.flatMap((row) => maintenanceNeed(row, maintenances, now) ?? []),
     ...orphanedHypervisorNeeds(orphans),
     ...delayNeeds(view, explained),
     ...deadlineNeeds(view, explained),

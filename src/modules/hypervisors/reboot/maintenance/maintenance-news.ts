@@ -15,7 +15,7 @@ import {
 import { toSentences } from '../../../../core/reports/text.ts';
 import { formatSet, formatSetIs, listWords } from '../../names/maintenance-name.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
-import { describeDisabled, isHandOverReason } from '../../tables/disable-reason.ts';
+import { describeDisabled, isHandOverReason, purposeOf } from '../../tables/disable-reason.ts';
 import {
   listHostsIn,
   listMaintainedServers,
@@ -327,7 +327,7 @@ function describeLeftDisabled(row: Maintenance): string[] {
   return listHostsIn(row, 'back').flatMap((name) => {
     const { disabledByOthers: reason } = row.hosts[name]!;
     if (reason === undefined) return [];
-    if (isHandOverReason(reason)) return `${name} stays ${describeDisabled(reason)}.`;
+    if (isHandOverReason(reason) || purposeOf(reason) === 'maintenance') return `${name} stays ${describeDisabled(reason)}.`;
     return `${name} stays disabled, because Nova has the reason "${reason}", which is not that of this maintenance. Enable it yourself once it may take servers.`;
   });
 }

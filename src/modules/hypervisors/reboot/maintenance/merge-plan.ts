@@ -2,6 +2,7 @@
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { OtherOutage, OutagePlan, OutageRequest } from '../../names/outage-plan.ts';
+import { periodOf } from '../../tables/maintenance-periods.ts';
 import {
   listMaintainedServers,
   listOpenHosts,
@@ -38,6 +39,8 @@ export function listOthers(rows: readonly Maintenance[], ownRun: string): OtherO
       hosts: listOpenHosts(row),
       from: row.outage?.from ?? null,
       until: row.until,
+      reason: row.reason,
+      period: periodOf(row),
       moving: listMaintainedServers(row).flatMap(({ id, fate, end }) =>
         fate.kind === 'moves' && !end ? id : [],
       ),

@@ -99,6 +99,11 @@ function fatesOf({ servers }: OutagePlan): Record<string, string> {
   );
 }
 
+function repairUntil(until: number) {
+  const period = { closeAt: 0, until };
+  return { name: 'a2', hosts: ['a2'], from: null, until, reason: 'disk swap', period, moving: [] };
+}
+
 describe('the fate of a server', () => {
   it.each<[string, Partial<Server>, string, Partial<Case>?]>([
     ['fits elsewhere', {}, 'to t1'],
@@ -151,6 +156,8 @@ describe('the room', () => {
     hosts: ['b1'],
     from,
     until: from + HOUR_MS,
+    reason: 'New switches',
+    period: { closeAt: 0, until: Infinity },
     moving: ['theirs'],
   });
   const withRackB = {
@@ -331,9 +338,10 @@ describe('a request', () => {
     ],
     [
       'is refused for a host of another maintenance',
-      { servers: [], others: [{ name: 'a2', hosts: ['a2'], from: null, until: null, moving: [] }] },
+      { servers: [], others: [repairUntil(Infinity)] },
       [{ code: 'in-maintenance', hosts: ['a2'], other: 'a2' }],
     ],
+    ['is accepted for a host whose repair ends before the closing', { servers: [], others: [repairUntil(1)] }, []],
   ])('%s', (_, given, refusals) => {
     expect(plan(given).refusals).toEqual(refusals);
   });

@@ -8,7 +8,8 @@ import {
   formatList,
 } from '../../../../../common/format.ts';
 import { plainName } from '../../../../../common/names.ts';
-import { asSentence } from '../../../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../../../common/text/sentence.ts';
+import { shellQuote } from '../../../../../common/text/shell-quote.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { sum } from '../../../../../common/totals.ts';
 import {
@@ -86,7 +87,7 @@ function describePeriod({ from, until }: OutageRequest, { zone, now }: Reader): 
 export function describeOutageRefusal(refusal: OutageRefusal): string {
   switch (refusal.code) {
     case 'in-maintenance':
-      return `the maintenance of ${refusal.other} already includes ${formatList(refusal.hosts, NAMED)}. To end that maintenance, run: nightshift undrain ${refusal.other}`;
+      return describeOverlap(refusal);
     case 'no-window':
       return `the maintenance window leaves no time to move ${formatCount(refusal.servers.length, 'server')}. Choose a later start, or add --outside-window (option outsideWindow)`;
     case 'no-permission':
@@ -96,6 +97,13 @@ export function describeOutageRefusal(refusal: OutageRefusal): string {
     case 'cannot-be-spared':
       return refusal.why;
   }
+}
+
+function describeOverlap({ other, hosts, reason }: OutageRefusal & { code: 'in-maintenance' }): string {
+  const overlap = `the maintenance of ${formatSet(other)} holds ${formatList(hosts, NAMED)} at that time, counting the nights in which servers move`;
+  const change =
+    reason && `To change that outage instead, name all its hypervisors, and use --reason ${shellQuote(reason)}`;
+  return joinClauses(overlap, change, 'To see its dates, run: nightshift drains');
 }
 
 /** Servers with the same fate, and the text that is built around their names. */

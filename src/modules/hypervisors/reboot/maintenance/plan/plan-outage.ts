@@ -26,6 +26,7 @@ import {
 } from '../../../obstacles/servers/drain-policy.ts';
 import { interpretStatus } from '../../../obstacles/servers/server-status.ts';
 import { estimateDrain } from '../../../planner/estimate-reboot.ts';
+import { doOverlap } from '../../../tables/maintenance-periods.ts';
 import { findFixedTimes, scheduleMoves } from './schedule-moves.ts';
 import { type RoomTerms, SharedRoom } from './share-room.ts';
 
@@ -81,7 +82,7 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
         ties.has(server.id) ? judgeStop(server, whyStays(server), input) : { kind: 'was-off' },
       ),
     );
-  return { ...times, servers: [...moves, ...staying], losses, refusals: listRefusals(staying, input) };
+  return { ...times, servers: [...moves, ...staying], losses, refusals: [...listOverlaps(times.closeAt, input), ...listRefusals(staying, input)] };
 }
 
 interface PreparedInput extends OutageInput {
@@ -172,7 +173,7 @@ function openRoom(input: OutageInput, outages: readonly Pick<OtherOutage, 'hosts
   return new SharedRoom(input.fleet, new Set(outages.flatMap(({ hosts }) => hosts)), input);
 }
 
-/** A host that is in both is refused, and its servers must not take room twice meanwhile. */
+/** The servers of a host that is in both must not take room twice. */
 function listMoving({ moving, hosts }: OtherOutage, { fleet, request }: OutageInput): Server[] {
   const ids = new Set(moving);
   return fleet.servers.filter(
@@ -222,16 +223,21 @@ function admitByPriority(
   return [...admitted, ...sorted.filter((server) => !places.has(server.id) && room.admitIntoGap(server))];
 }
 
+function listOverlaps(closeAt: EpochMs, { request, others }: OutageInput): OutageRefusal[] {
+  return others.flatMap(({ name, hosts, from, reason, period }) => {
+    const shared = hosts.filter((host) => request.hosts.includes(host));
+    if (shared.length === 0 || !doOverlap(period, { closeAt, until: request.until })) return [];
+    return { code: 'in-maintenance', hosts: shared, other: name, reason: from === null ? undefined : reason };
+  });
+}
+
 function listRefusals(staying: readonly PlannedServer[], input: OutageInput): OutageRefusal[] {
-  const { request, others, noticeHours, now } = input;
+  const { request, noticeHours, now } = input;
   const named = (fits: (fate: Extract<ServerFate, { cause: unknown }>) => boolean): string[] =>
     staying.flatMap(({ name, fate }) => ('cause' in fate && fits(fate) ? name : []));
   const bannedBy = (ban: StopBan): string[] =>
     named((fate) => fate.kind === 'left-to-you' && fate.ban === ban);
-  const refusals: OutageRefusal[] = others.flatMap(({ name, hosts }) => {
-    const shared = hosts.filter((host) => request.hosts.includes(host));
-    return shared.length === 0 ? [] : { code: 'in-maintenance', hosts: shared, other: name };
-  });
+  const refusals: OutageRefusal[] = [];
   const late = named(({ cause }) => cause.code === 'no-time');
   // A cut that is only minutes away leaves no time in any window, and a clean stop is better than a crash.
   const isUrgent = request.outsideWindow && request.ignoreLimits;

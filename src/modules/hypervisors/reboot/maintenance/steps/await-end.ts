@@ -1,5 +1,6 @@
 /** Keeps a run that another one has started open until its maintenance is over, because the later steps count on that. */
 
+import { plainName } from '../../../../../common/names.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { isCancelled } from '../../../../../core/steps/try-step.ts';
@@ -8,14 +9,16 @@ import { MAINTENANCE_CHANGES, type Maintenance } from '../../../tables/maintenan
 import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 
 /** A cancellation ends the maintenance too. */
-export async function awaitEnd(
-  ctx: Ctx,
-  { name, hosts }: Pick<Maintenance, 'name' | 'hosts'>,
-): Promise<void> {
-  const findOpen = async (scope: StepScope) =>
-    (await readMaintenances(holdSource(scope))).find((row) =>
-      Object.keys(hosts).some((host) => host in row.hosts),
-    );
+export async function awaitEnd(ctx: Ctx, { name, hosts }: Pick<Maintenance, 'name' | 'hosts'>): Promise<void> {
+  // A run that has repeated an outage has no row of its own.
+  const isRepeated = (row: Maintenance): boolean =>
+    ctx.options.from !== undefined &&
+    row.reason === plainName(ctx.options.reason, 1000) &&
+    Object.keys(hosts).every((host) => host in row.hosts);
+  const findOpen = async (scope: StepScope) => {
+    const rows = await readMaintenances(holdSource(scope));
+    return rows.find(({ run }) => run === ctx.runId) ?? rows.find(isRepeated);
+  };
   let needsOperator = false;
   const wait = {
     why: () =>

@@ -27,6 +27,7 @@ import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 import { assertConfigured } from '../../steps/readiness/assert-configured.ts';
 import { describeKeptDisabled, listPreviewedKeys } from '../maintenance-news.ts';
 import { listOthers, toRequest, withPlan } from '../merge-plan.ts';
+import { describeUnchanged, findRepeated, listAdded, withReplaced } from '../outage-change.ts';
 import { findFixedTimes } from '../plan/schedule-moves.ts';
 import { previewOutage } from '../plan/steps/preview-outage.ts';
 import { storeRow } from './stored-row.ts';
@@ -36,7 +37,7 @@ export async function beginOutage(ctx: Ctx, wanted: Maintenance, from: EpochMs):
   await assertConfigured(ctx, 'settings');
   if (ctx.acting) await ctx.lease('maintenances', 'it is planning an outage');
   // A new reason is written into the row itself, which no other run may change meanwhile.
-  const reworded = ctx.acting ? await findReworded(ctx, wanted) : null;
+  const reworded = ctx.acting ? await findReworded(ctx, wanted, from) : null;
   if (reworded !== null) await ctx.lease(`maintenance ${reworded}`, 'it is changing the reason');
   const options = {
     effect: ctx.acting ? 'idempotent' : 'read',
@@ -57,9 +58,9 @@ export async function beginOutage(ctx: Ctx, wanted: Maintenance, from: EpochMs):
 }
 
 /** The run that names the outage which is to get another reason, or null. */
-function findReworded(ctx: Ctx, wanted: Maintenance): Promise<string | null> {
+function findReworded(ctx: Ctx, wanted: Maintenance, from: EpochMs): Promise<string | null> {
   return ctx.step('find the outage', { effect: 'read', added: true }, async (scope) => {
-    const earlier = findEarlier(await readMaintenances(holdSource(scope)), wanted);
+    const earlier = findRepeated(await readMaintenances(holdSource(scope)), { ...wanted, from });
     return earlier !== undefined && earlier.reason !== wanted.reason && isRewordable(earlier)
       ? earlier.run
       : null;
@@ -75,12 +76,8 @@ function isRewordable(row: Maintenance): boolean {
 
 /** Refuses what a repeated command could only ignore. */
 function whyUnchangeable(earlier: Maintenance, wanted: Maintenance, mayReword: boolean): string | undefined {
-  const open = listOpenHosts(earlier);
-  const others = Object.keys(wanted.hosts).filter((name) => !open.includes(name));
-  if (others.length > 0)
-    return `${formatList(others, 5)} cannot be added to the outage that is already planned. To change its dates, name only its own hypervisors: ${open.join(' ')}`;
   if (earlier.reason !== wanted.reason && !(mayReword && isRewordable(earlier)))
-    return `the reason cannot be changed once the drain has begun. To change the dates, repeat the command with --reason ${shellQuote(earlier.reason)}`;
+    return `the reason cannot be changed once the drain has begun. To change anything else, repeat the command with --reason ${shellQuote(earlier.reason)}`;
   return undefined;
 }
 
@@ -101,7 +98,7 @@ async function planAndStore(
   const now = scope.now().getTime();
   const { stopServers, ignoreLimits, outsideWindow, commands } = ctx.options;
   const rows = await readMaintenances(holdSource(scope));
-  const earlier = findEarlier(rows, wanted);
+  const earlier = findRepeated(rows, { ...wanted, from });
   const why = earlier && whyUnchangeable(earlier, wanted, !ctx.acting || reworded === earlier.run);
   if (why !== undefined) {
     ctx.report({
@@ -112,8 +109,11 @@ async function planAndStore(
   }
   const times = { ...findFixedTimes(from, 0), closeAt: now };
   const asked: Outage = { ...times, from, stopServers, ignoreLimits, outsideWindow, commands };
-  const change = (outage: Outage): MaintenanceChange => {
-    return { kind: 'new-dates', run: earlier!.run, at: now, until: wanted.until!, outage };
+  const change = (outage: Outage, reported?: readonly string[]): MaintenanceChange => {
+    const hosts = Object.fromEntries(listAdded(earlier!, wanted).map((name) => [name, wanted.hosts[name]!]));
+    const { name, aggregates, until } = wanted;
+    const added = Object.keys(hosts).length === 0 ? undefined : { name, aggregates, hosts, reported };
+    return { kind: 'new-dates', run: earlier!.run, at: now, until: until!, outage, added };
   };
   const row = earlier === undefined ? wanted : withChanges(earlier, [change(asked)]);
   const request = {
@@ -127,28 +127,21 @@ async function planAndStore(
   const disabled = describeKeptDisabled(
     request.hosts.map((name) => [name, isOwnReason(reasons.get(name) ?? '') ? undefined : reasons.get(name)]),
   );
-  const sections = withoutEmptySections([...report.sections, disabled]);
-  ctx.report({ ...report, sections, ...(refusal !== undefined && { code: REFUSED }) });
+  const reader = { now, zone: ctx.zone };
+  const others = refusal === undefined ? rows.filter(({ run }) => run !== row.run) : [];
+  const unchanged = describeUnchanged(others, request.hosts, reader);
+  const whole = { ...report, sections: withoutEmptySections([unchanged, ...report.sections, disabled]) };
+  if (refusal !== undefined) ctx.report({ ...whole, code: REFUSED });
+  else ctx.report(earlier ? withReplaced(whole, { earlier, wanted, outage: asked }, reader) : whole);
   if (refusal !== undefined || !ctx.acting) return refusal ?? null;
 
   const planned = withPlan(row, asked, plan, now);
-  if (earlier === undefined) storeRow(scope.table, { ...planned, reported: listPreviewedKeys(planned, now) });
-  else scope.table(MAINTENANCE_CHANGES).set(`${row.name} ${ctx.runId}`, change(planned.outage!));
+  const reported = listPreviewedKeys(planned, now);
+  if (earlier === undefined) storeRow(scope.table, { ...planned, reported });
+  else scope.table(MAINTENANCE_CHANGES).set(`${row.name} ${ctx.runId}`, change(planned.outage!, reported));
   if (reworded === row.run) {
     const { by, reason } = wanted;
     await scope.table(MAINTENANCES).update(reworded, (last) => last && { ...last, by, reason });
   }
   return null;
-}
-
-/** The outage that the request changes. It may name all its hosts, or those that are still part of it. */
-function findEarlier(rows: readonly Maintenance[], { name, hosts }: Maintenance): Maintenance | undefined {
-  const wanted = new Set(Object.keys(hosts));
-  const isWanted = (own: readonly string[]): boolean => wanted.symmetricDifference(new Set(own)).size === 0;
-  return rows.find(
-    (row) =>
-      row.outage !== undefined &&
-      listOpenHosts(row).length > 0 &&
-      (row.name === name || isWanted(Object.keys(row.hosts)) || isWanted(listOpenHosts(row))),
-  );
 }

@@ -29,7 +29,9 @@ export async function dropIfOutdated(ctx: Ctx, run: string): Promise<void> {
     if ((await table(STANDING_RUNS).get(run)) !== 'outdated') return null;
     const stored = await table(MAINTENANCES).get(run);
     const row = stored && withChanges(stored, (await table(MAINTENANCE_CHANGES).all()).values());
-    const plannedAgain = (await readMaintenances(holdSource(scope))).flatMap(listOpenHosts);
+    const plannedAgain = (await readMaintenances(holdSource(scope)))
+      .filter((other) => other.reason === row?.reason || other.outage?.from === row?.outage?.from)
+      .flatMap(listOpenHosts);
     deleteRow(table, run);
     if (row?.outage === undefined || listOpenHosts(row).every((name) => plannedAgain.includes(name)))
       return null;

@@ -65,7 +65,7 @@ export async function previewMaintenance(ctx: Ctx, maintenance: HostMaintenance)
   await assertConfigured(ctx, 'settings');
   const staleRecords = await checkStaleRecords(ctx, name);
   // A real run has asked this before it took the hypervisor's lease.
-  const busy = ctx.acting ? null : await whyBusy(ctx, name);
+  const busy = ctx.acting ? null : await whyBusy(ctx, maintenance);
   return ctx.step('plan', { effect: 'read', label: 'Plan the maintenance' }, async (scope) => {
     const plan = await planMaintenance(ctx, maintenance, scope);
     const reportRefusal = (why: string, code = REFUSED): MaintenancePlan => {
@@ -105,7 +105,7 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
     kind: 'undone',
     result: { name, verdict: Verdict.notStarted, why },
   });
-  const busy = await whyBusy(ctx, name);
+  const busy = await whyBusy(ctx, maintenance);
   if (busy !== null) return refused(busy);
   await ctx
     .lease(`hypervisor ${name}`, 'it is draining the hypervisor for maintenance')

@@ -1,0 +1,46 @@
+/** A maintenance holds a host from its closing to its return. So a host can have several, if those periods do not overlap. */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import type { Period } from '../names/outage-plan.ts';
+import type { Maintenance } from './maintenances.ts';
+
+export function isHolding({ hosts }: Maintenance, name: string): boolean {
+  return Object.hasOwn(hosts, name) && !['planned', 'back'].includes(hosts[name]!.stage);
+}
+
+/** Drains without a date come first, because they have begun. */
+export function byStart(a: Maintenance, b: Maintenance): number {
+  return (a.outage?.from ?? 0) - (b.outage?.from ?? 0) || a.since - b.since;
+}
+
+/** One that is overdue, or that lasts as long as its commands, may end at any moment. It then hands its hosts to the next. */
+export function periodOf({ outage, since, until }: Maintenance): Period {
+  return { closeAt: outage?.closeAt ?? since, until: until ?? since };
+}
+
+export function doOverlap(a: Period, b: Period): boolean {
+  return a.closeAt < b.until && b.closeAt < a.until;
+}
+
+/** The first of `rows` that holds one of the hosts at some time of the period. */
+export function findOverlapping(
+  rows: readonly Maintenance[],
+  hosts: readonly string[],
+  period: Period,
+): Maintenance | undefined {
+  return rows.find((row) => hosts.some((name) => isOpenIn(row, name)) && doOverlap(periodOf(row), period));
+}
+
+/** Whether the maintenance holds the host, or is going to. */
+export function isOpenIn({ hosts }: Maintenance, name: string): boolean {
+  return Object.hasOwn(hosts, name) && hosts[name]!.stage !== 'back';
+}
+
+/** When a drain that begins at `now` is over at the latest, unless its host fails. */
+export function findEndOfDrain(
+  until: EpochMs | null,
+  commands: readonly { readonly withinMinutes: number }[],
+  now: EpochMs,
+): EpochMs {
+  return until ?? commands.reduce((end, { withinMinutes }) => end + withinMinutes * 60_000, now);
+}

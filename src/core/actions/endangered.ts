@@ -6,6 +6,8 @@ import type { RedisActionContext } from './action.ts';
 /** With `isPlanned`, it is not in force yet, and its end is unknown. */
 export type OperatorStop = { readonly isPlanned?: true } & (
   | { readonly kind: 'freeze' }
+  /** The configuration of the context has just taken effect. */
+  | { readonly kind: 'reload' }
   | { readonly kind: 'pause'; readonly job: string }
   /** For each server's ID, the time before which it is not to be restarted. */
   | { readonly kind: 'exception'; readonly until: Readonly<Record<string, EpochMs>> }
@@ -30,7 +32,7 @@ export const describeEndangered: DescribeEndangered = async (stop, context) => {
 
 declare module '../module-api/define-module.ts' {
   interface Contributions {
-    /** Warns of the deadlines that a freeze, a pause or an owner's exception puts at risk. */
+    /** Warns of the deadlines and dates that a freeze, a reload, a pause or an owner's exception puts at risk. */
     readonly endangered: DescribeEndangered;
   }
 }

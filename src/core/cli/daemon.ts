@@ -8,6 +8,7 @@
 import { realpathSync } from 'node:fs';
 import { messageOf } from '../../common/errors.ts';
 import { once } from '../../common/once.ts';
+import { describeEndangered } from '../actions/endangered.ts';
 import { keepLastConfiguration } from '../config/last-configuration.ts';
 import { type Config, ConfigError, readFirst } from '../config/read-config.ts';
 import {
@@ -130,7 +131,10 @@ export class Daemon {
     this.#reportedChanges = '';
     this.#logSettings('settings reloaded', { url: this.#server.url });
     await this.#keepConfiguration();
-    this.#publish({ beganAt });
+    const { engine, config } = next;
+    const site = { engine, config, now: engine.clock.now(), zone: config.timezone };
+    const warning = engine.isUnmigrated ? undefined : await describeEndangered({ kind: 'reload' }, site);
+    this.#publish({ beganAt, warning });
   }
 
   /** Hands over all runs. Does not wait for a reload, which may itself be waiting for Redis. */

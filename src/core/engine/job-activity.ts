@@ -16,3 +16,7 @@ export type JobStop = { readonly since: EpochMs } & (
   /** The latest two runs have failed. `since` is the start of the earlier one. */
   | { readonly kind: 'failures'; readonly run: string; readonly error: string }
 );
+
+export function isHeldByFreeze({ stoppedBy }: JobActivity): boolean {
+  return stoppedBy.some(({ kind }) => kind === 'freeze');
+}

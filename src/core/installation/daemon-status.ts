@@ -18,8 +18,12 @@ export interface DaemonStatus {
   readonly started: string;
   readonly runtime?: NodeRuntime;
   readonly settings: SettingsSnapshot;
-  /** `beganAt`: ms since 1970. `error`: why it was refused. */
-  readonly reload?: { readonly beganAt: number; readonly error?: string };
+  /** `beganAt`: ms since 1970. `error`: why it was refused. `warning`: what the new settings endanger. */
+  readonly reload?: {
+    readonly beganAt: number;
+    readonly error?: string;
+    readonly warning?: string | undefined;
+  };
   /** Its name in Redis. */
   readonly node?: string;
   /** See `HEALTH_KEY`. */

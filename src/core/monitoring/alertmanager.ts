@@ -69,7 +69,7 @@ export function openAlertmanager(settings: JsonApiSettings): Alertmanager {
           endsAt: until.toISOString(),
           createdBy: mark,
           comment:
-            'Nightshift is rebooting this hypervisor, and will end this silence when the hypervisor has passed its checks.',
+            'Nightshift has taken this hypervisor out of service, and will end this silence when the hypervisor has passed its checks.',
         },
         answer: z.object({ silenceID: z.string() }),
       });

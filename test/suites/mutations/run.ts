@@ -33,6 +33,7 @@ import { ERASING } from './lists/erasing.ts';
 import { FENCING } from './lists/fencing.ts';
 import { HARM_GUARDS } from './lists/harm.ts';
 import { HEALTH } from './lists/health.ts';
+import { MAINTENANCE_GUARDS } from './lists/maintenances.ts';
 import { MEMBERS } from './lists/members.ts';
 import { NOTICES } from './lists/notices.ts';
 import { OWNERS } from './lists/owners.ts';
@@ -60,6 +61,7 @@ const LISTS = {
   stops: STOPS,
   repairs: REPAIR_GUARDS,
   returns: RETURN_GUARDS,
+  maintenances: MAINTENANCE_GUARDS,
   packages: PACKAGES,
   reboots: REBOOTS,
   pins: PINS,

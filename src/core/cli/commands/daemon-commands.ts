@@ -80,6 +80,7 @@ interface Reloaded {
   readonly pid: number;
   readonly result: 'applied' | 'refused' | 'unknown';
   readonly why?: string;
+  readonly warning?: string | undefined;
 }
 
 async function reloadAll(common: GlobalOptions): Promise<number> {
@@ -102,6 +103,7 @@ async function reloadAll(common: GlobalOptions): Promise<number> {
       terminal.warn(why, `The daemon (pid ${pid}) keeps running with its old settings.`);
     else terminal.warn(`The daemon (pid ${pid}) ${why}; see its log.`);
   }
+  for (const warning of new Set(daemons.flatMap((daemon) => daemon.warning ?? []))) terminal.warn(warning);
   terminal.json({ daemons });
   if (daemons.some(({ result }) => result === 'refused')) return EXIT.configuration;
   return daemons.every(({ result }) => result === 'applied') ? EXIT.done : EXIT.tryAgain;
@@ -115,9 +117,11 @@ async function reloadOne(stateDir: string, pid: number): Promise<Reloaded> {
     await sleep(POLL_MS);
     const status = localDaemons(stateDir).find((daemon) => daemon.pid === pid);
     if (status === undefined) return { pid, result: 'unknown', why: 'has exited' };
-    const { beganAt = 0, error } = status.reload ?? {};
+    const { beganAt = 0, error, warning } = status.reload ?? {};
     if (beganAt >= askedAt)
-      return error === undefined ? { pid, result: 'applied' } : { pid, result: 'refused', why: error };
+      return error === undefined
+        ? { pid, result: 'applied', warning }
+        : { pid, result: 'refused', why: error };
   }
   return { pid, result: 'unknown', why: `has not answered within ${RELOAD_WITHIN_S} s` };
 }

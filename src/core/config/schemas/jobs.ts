@@ -35,7 +35,7 @@ const Armed = z.union(
 );
 
 /** The keys that are the same for all jobs. Making them again for each job would delay every command. */
-const SHARED_KEYS = {
+export const SHARED_KEYS = {
   armed: Armed.default(false).describe(
     'Whether the job may make changes: `true`, `false`, or only within `{ aggregates: [NAME, …] }` or `{ projects: [NAME, …] }`',
   ),

@@ -1,4 +1,4 @@
-/** Names the deadline that a freeze, a pause, a claim or an exception endangers, for the command or the form that sets it. */
+/** Names the deadline or the outage that a freeze, a reload, a pause, a claim or an exception endangers, for the command or the form that sets it. */
 import { formatDay, formatList } from '../../../common/format.ts';
 import { mayBeSameHost } from '../../../common/names.ts';
 import type { DescribeEndangered, OperatorStop } from '../../../core/actions/endangered.ts';
@@ -10,17 +10,19 @@ import { describeEndangeredMachines, groupByDelay } from '../outlook/deadlines/d
 import type { PatchDelay } from '../outlook/deadlines/patch-delay.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
+import { nameEndangeredOutages } from '../outlook/maintenances/outage-risks.ts';
 import { findServers, type KnownServer } from './servers.ts';
 
+type Reload = Extract<OperatorStop, { readonly kind: 'reload' }>;
 type Exception = Extract<OperatorStop, { readonly kind: 'exception' }>;
 /** A freeze, a pause or a claim. With `isPlanned`, the operator has not confirmed it yet, so its end is unknown. */
 type Stop =
-  | Exclude<OperatorStop, Exception>
+  | Exclude<OperatorStop, Exception | Reload>
   | { readonly kind: 'claim'; readonly key: string; readonly isPlanned?: true };
 
 /** Returns undefined if no deadline is at risk. */
 export default async function nameEndangeredDeadline(
-  stop: Stop | Exception,
+  stop: Stop | Exception | Reload,
   { engine, config, now, zone }: Parameters<DescribeEndangered>[1],
 ): Promise<string | undefined> {
   const view = await readFleetView(engineSource(engine, now), parseSite(config, zone), now.getTime());
@@ -32,8 +34,12 @@ export default async function nameEndangeredDeadline(
     );
     return describeException(stop, servers, view);
   }
-  if (stop.isPlanned) return describeFirstDeadline(stop, view);
-  return describeForeseenRisk(stop, view) ?? describePauseWithoutForecast(stop, view);
+  if (stop.kind === 'reload') return nameEndangeredOutages(view, 'reload');
+  const deadline = stop.isPlanned
+    ? describeFirstDeadline(stop, view)
+    : (describeForeseenRisk(stop, view) ?? describePauseWithoutForecast(stop, view));
+  const outages = stop.kind === 'freeze' ? nameEndangeredOutages(view, 'freeze') : undefined;
+  return [outages, deadline].filter(Boolean).join(' ') || undefined;
 }
 
 function describeException(

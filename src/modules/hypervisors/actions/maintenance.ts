@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
+import type { RecordOf } from '../../../common/record-type.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
@@ -20,7 +21,11 @@ import { followAction } from '../../../core/reports/run-actions.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { formatSet, formatSetIs, listWords } from '../names/maintenance-name.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
-import { chooseMaintenance, type NamedMaintenance, nameExactly } from '../outlook/maintenances/choose-maintenance.ts';
+import {
+  chooseMaintenance,
+  type NamedMaintenance,
+  nameExactly,
+} from '../outlook/maintenances/choose-maintenance.ts';
 import { describeNextRun } from '../reboot/maintenance/due.ts';
 import { formatMaintenance } from '../reboot/maintenance/outage-change.ts';
 import { byStart, findOverlapping, periodOf } from '../tables/maintenance-periods.ts';
@@ -103,7 +108,7 @@ export async function undrain(
   typed: string,
   { at, acceptChanges = false, why }: z.output<typeof UndrainBody>,
   context: ChangeContext,
-): Promise<z.output<typeof EndedMaintenance>> {
+): Promise<RecordOf<typeof EndedMaintenance>> {
   const { control, engine, by, zone } = context;
   const end = at === undefined ? undefined : deadlineFrom(at, context);
   if (end !== undefined && 'fault' in end) throw new InvalidField('at', end.fault);

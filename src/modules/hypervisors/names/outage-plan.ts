@@ -87,6 +87,11 @@ export type OutageRefusal =
   /** `why` is the answer of a host role, such as Ceph, or of a host whose roles cannot be read. */
   | { readonly code: 'cannot-be-spared'; readonly why: string };
 
+/** What the shutdown will need, and does not work now. */
+export type OutageFault =
+  | { readonly code: 'unreachable'; readonly hosts: readonly string[]; readonly why: string }
+  | { readonly code: 'alertmanager'; readonly why: string };
+
 export type OutageTimes = {
   /** From then on the hosts take no new servers, and servers are moved whenever the window is open. */
   readonly closeAt: EpochMs;

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { asMeant } from '../../../common/as-meant.ts';
 import type { Armed } from '../../../common/dry-run.ts';
 import { durationMs } from '../../../common/time/duration.ts';
-import { jobSchema } from '../../../core/config/schemas/jobs.ts';
+import { jobSchema, SHARED_KEYS } from '../../../core/config/schemas/jobs.ts';
 import { WindowSchema } from '../../../core/config/schemas/windows.ts';
 import type { JobSchedule } from '../../../core/context.ts';
 import { jobSchedule } from '../../../core/installation/scheduled-starts.ts';
@@ -33,6 +33,10 @@ export interface SiteSettings {
   readonly rules: SiteRules;
   readonly controllerJob: ControllerJobSettings;
   readonly schedules: { readonly campaign?: JobSchedule; readonly controllerJob?: JobSchedule };
+  /** That of every job. Absent inside a run, and if the configuration is unknown. */
+  readonly arming?:
+    | { readonly isDryRun: boolean; readonly jobs: Readonly<Record<string, Armed>> }
+    | undefined;
   /** They are absent if the configuration is unknown. */
   readonly fingerprints?: Fingerprints;
 }
@@ -101,6 +105,10 @@ const ConfigSchema = z.object({
   jobs: z.object({ [CAMPAIGN_JOB]: JobSchema, [ROLL_SERVICES_JOB]: JobSchema }).prefault({}),
 });
 
+const ArmedJobs = z.object({
+  jobs: z.record(z.string(), z.object({ armed: SHARED_KEYS.armed })).default({}),
+});
+
 const OptionsSchema = z.object(campaignSettings);
 
 /** What `ConfigSchema` leaves open, but `asMeant` must know to read a raw file as the daemon does. */
@@ -124,10 +132,13 @@ export function parseSite(config: unknown, zone: string): SiteSettings {
     return readConfiguredSite({ zone });
   const { dryRun, jobs, windows, ...requirements } = data;
   const settings: Parameters<typeof jobSchedule>[0] = { dryRun, jobs, windows, timezone: zone };
-  return readConfiguredSite({
+  const site = readConfiguredSite({
     ...requirements,
     zone,
     optionsOf: (job) => settings.jobs[job]?.options ?? {},
     scheduleOf: (job) => jobSchedule(settings, job),
   });
+  const all = ArmedJobs.safeParse(asMeant(ArmedJobs, config)).data?.jobs;
+  const armed = all && Object.fromEntries(Object.entries(all).map(([job, one]) => [job, one.armed]));
+  return { ...site, arming: armed && { isDryRun: dryRun, jobs: armed } };
 }

@@ -11,7 +11,7 @@ import type { Json } from '../../../core/engine/job.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { type DataFinding, describeData } from '../names/data-finding.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
-import type { OutageTimes, PlannedServer } from '../names/outage-plan.ts';
+import type { OutageFault, OutageTimes, PlannedServer } from '../names/outage-plan.ts';
 import type { RoleName } from '../names/roles.ts';
 import type { Claim } from './claims.ts';
 import type { FilledHoldOffCommand } from './hold-off-command.ts';
@@ -69,6 +69,8 @@ export type Outage = OutageTimes & {
   }[];
   /** Why the roles of its hosts could not spare them, when they were last asked before the date. */
   readonly roles?: { readonly askedAt: EpochMs; readonly refusals: readonly string[] } | undefined;
+  /** What the last planning has found. */
+  readonly faults?: readonly OutageFault[] | undefined;
   /** The earliest boot of a host since its servers went off. */
   readonly firstBootAt?: EpochMs | undefined;
 };
@@ -103,6 +105,8 @@ export type MaintainedHost = {
   readonly askedBack?: ReturnRequest | undefined;
   /** When an outage closed it to new servers. */
   readonly closedAt?: EpochMs | undefined;
+  /** Somebody has enabled it since, and the outage has closed it again. */
+  readonly wasEnabled?: true | undefined;
   /** The end of the claim that holds its return. */
   readonly claimedUntil?: EpochMs | undefined;
   /** When such a claim was found to have ended. The time for its return counts from then. */
@@ -148,7 +152,13 @@ export type Precautions = {
   readonly commands: readonly FilledHoldOffCommand[];
   /** The end of the maintenance for which the silences and commands were set. */
   readonly until?: EpochMs | undefined;
+  /** The commands that have failed without any effect. An outage tries them again. */
+  readonly pending?: readonly FilledHoldOffCommand[] | undefined;
+  readonly renewal?: { readonly at: EpochMs; readonly missing: readonly MissingPrecaution[] } | undefined;
 };
+
+/** `command` is the name of a `holdOff` command. Without it, the silences are meant. */
+export type MissingPrecaution = { readonly command?: string | undefined; readonly why: string };
 
 export type MaintainedServer = Omit<PlannedServer, 'id'> & {
   /** Its owner's address, which Nova cannot give while it is away. */
@@ -175,7 +185,12 @@ export type ServerEnd =
 
 export type MaintenanceChange = { readonly run: string; readonly at: EpochMs } & (
   | { readonly kind: 'new-end'; readonly until: EpochMs }
-  | { readonly kind: 'new-dates'; readonly until: EpochMs; readonly outage: Outage; readonly added?: AddedHosts | undefined }
+  | {
+      readonly kind: 'new-dates';
+      readonly until: EpochMs;
+      readonly outage: Outage;
+      readonly added?: AddedHosts | undefined;
+    }
   /** The run that was waiting for the end has been cancelled. */
   | ({ readonly kind: 'cancel' } & ReturnRequest)
   | ({ readonly kind: 'return'; readonly hosts: readonly string[] } & ReturnRequest)

@@ -8,6 +8,7 @@ import { readSiteRules } from '../options/site-rules.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { describeNextRun, findNextRun } from '../reboot/maintenance/due.ts';
 import { judgeHost } from '../reboot/maintenance/judge-host.ts';
+import { findEnabledHosts } from '../reboot/maintenance/steps/find-enabled.ts';
 import { inspectHosts } from '../reboot/maintenance/steps/inspect-hosts.ts';
 import { listHostsIn, MAINTENANCES, type Maintenance } from '../tables/maintenances.ts';
 import { isWithFirstRun, readMaintenances } from '../tables/read-holds.ts';
@@ -62,12 +63,14 @@ export function maintenanceWatch({
     const site = clientsOf(DRAIN_JOB);
     const clients = { ...site, options: readSiteRules(site) };
     const findings = await inspectHosts({ clients, scope: readOnlyScope(engine(), log), row, now });
+    const enabled = await findEnabledHosts(site.cloud, row, now);
     return Object.entries(findings)
       .flatMap(([name, finding]) =>
         judgeHost(row, name, finding, now)
           ? [name, finding.kind, finding.claim?.until, row.hosts[name]!.claimedUntil].join(' ')
           : [],
       )
+      .concat(enabled)
       .join();
   }
 

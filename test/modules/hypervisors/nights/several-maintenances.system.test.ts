@@ -39,7 +39,9 @@ it('swaps a disk in a rack of 24 hosts whose outage is planned five days ahead',
   await site.undrain('hv7');
 
   expect(site.disabled()).toEqual([]);
-  expect(await site.rows()).toMatchObject([{ run: planned!.run, hosts: planned!.hosts, until: planned!.until }]);
+  expect(await site.rows()).toMatchObject([
+    { run: planned!.run, hosts: planned!.hosts, until: planned!.until },
+  ]);
   await site.passUntil(on(17, '22:05'));
   expect([site.running(rack), site.disabled()]).toEqual([[], rack]);
   expect([site.running().length, site.subjects().at(-1)]).toEqual([48, 'rack-a is ready to be switched off']);
@@ -86,7 +88,7 @@ it('calls off one of two outages only by its run', async () => {
   await site.drain();
   const { id } = await site.drain('rack-a', SWITCHES);
 
-  await expect(site.undrain('rack-a')).rejects.toThrow(`("New switches"), run: nightshift undrain ${id}`);
+  await expect(site.undrain('rack-a')).rejects.toThrow(`("New switches"), run: nightshift undrain '${id}'`);
   await site.undrain(id);
 
   expect(await site.rows()).toMatchObject([{ reason: 'The power is cut' }]);
@@ -104,7 +106,10 @@ it('hands a host whose repair is late to its outage, without enabling it', async
 
   await site.undrain('hv3');
 
-  expect(site.world.named('hv3')).toMatchObject({ disabled: true, disabledReason: expect.stringContaining(id) });
+  expect(site.world.named('hv3')).toMatchObject({
+    disabled: true,
+    disabledReason: expect.stringContaining(id),
+  });
   expect(site.subjects().filter((subject) => subject.includes('cannot be prepared'))).toEqual([]);
   expect(await site.stages()).toEqual(['draining', 'draining']);
   await site.passUntil(on(16, '18:30'));

@@ -24,7 +24,7 @@ import {
   describeHostState,
   describeServers,
 } from '../../outlook/maintenances/describe-maintenance.ts';
-import { listMaintenancesOf, hostMaintenanceAt } from '../../outlook/maintenances/maintenance-state.ts';
+import { hostMaintenanceAt, listMaintenancesOf } from '../../outlook/maintenances/maintenance-state.ts';
 import { describeClaim } from '../../tables/claims.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';

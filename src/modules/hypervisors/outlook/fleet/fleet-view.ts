@@ -5,7 +5,7 @@
 
 import { byName } from '../../../../common/names.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
-import type { JobActivity } from '../../../../core/engine/job-activity.ts';
+import { isHeldByFreeze, type JobActivity } from '../../../../core/engine/job-activity.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
@@ -60,6 +60,7 @@ export interface FleetView extends Present {
   readonly claims?: Claims;
   /** Also the outages that are only planned. The one that begins first comes first. */
   readonly maintenances?: readonly Maintenance[];
+  readonly isFrozen?: boolean;
   /** Empty at a site without rings. */
   readonly rollouts?: readonly KindProgress[];
   readonly forecast: ForecastRecord | undefined;
@@ -134,6 +135,7 @@ export async function readFleetView(
     maintenances: (await readMaintenances(source)).toSorted(
       (a, b) => (a.outage?.from ?? 0) - (b.outage?.from ?? 0) || byName(a.name, b.name),
     ),
+    isFrozen: isHeldByFreeze(activity),
     rollouts,
     isForecastOutdated: forecastChange === undefined ? hasNews() : isChangeOfOperator(forecastChange),
     expectedRestarts: forecast?.restarts,

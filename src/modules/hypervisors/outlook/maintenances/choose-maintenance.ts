@@ -28,7 +28,10 @@ export function chooseMaintenance(typed: string, all: readonly Maintenance[]): M
   if (unknown !== undefined) return { kind: 'none', words: unknown };
   const wanted = new Set(words.flatMap((word) => listMembers(word, rows)));
   const matches = rows
-    .map((row) => ({ row, hosts: listOpenHosts(row).filter((name) => words.length === 0 || wanted.has(name)) }))
+    .map((row) => ({
+      row,
+      hosts: listOpenHosts(row).filter((name) => words.length === 0 || wanted.has(name)),
+    }))
     .filter(({ hosts }) => hosts.length > 0);
   if (matches.length === 0) return { kind: 'none', words: typed };
 
@@ -57,7 +60,8 @@ function listMembers(word: string, rows: readonly Maintenance[]): readonly strin
 export function nameExactly(row: Maintenance, all: readonly Maintenance[], host?: string): string {
   const isAlone = !all.some(
     ({ run, name, hosts }) =>
-      run !== row.run && (name === row.name || Object.keys(hosts).some((one) => Object.hasOwn(row.hosts, one))),
+      run !== row.run &&
+      (name === row.name || Object.keys(hosts).some((one) => Object.hasOwn(row.hosts, one))),
   );
   if (isAlone) return host ?? row.name;
   return host === undefined ? row.run : `${row.run},${host}`;

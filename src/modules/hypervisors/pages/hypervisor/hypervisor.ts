@@ -33,9 +33,9 @@ import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { namesInItem } from '../../outlook/fleet/obstructed.ts';
 import {
-  listMaintenancesOf,
   isOff,
   listHostsInTrouble,
+  listMaintenancesOf,
   listServerStates,
 } from '../../outlook/maintenances/maintenance-state.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';

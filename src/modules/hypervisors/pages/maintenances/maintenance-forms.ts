@@ -24,13 +24,13 @@ import { UNDRAIN_HYPERVISOR } from '../../actions/maintenance.ts';
 import { DRAIN_HYPERVISOR } from '../../actions/start-maintenance.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { listWords } from '../../names/maintenance-name.ts';
-import { chooseMaintenance, type MaintenanceChoice, nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
-import { describeDates } from '../../outlook/maintenances/describe-maintenance.ts';
 import {
-  canBeCalledOff,
-  isOff,
-  listServerStates,
-} from '../../outlook/maintenances/maintenance-state.ts';
+  chooseMaintenance,
+  type MaintenanceChoice,
+  nameExactly,
+} from '../../outlook/maintenances/choose-maintenance.ts';
+import { describeDates } from '../../outlook/maintenances/describe-maintenance.ts';
+import { canBeCalledOff, isOff, listServerStates } from '../../outlook/maintenances/maintenance-state.ts';
 import { listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
 import { CAMPAIGN_FORMS } from '../campaign-forms.ts';
 
@@ -166,13 +166,20 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
       const subject = findSubject(visit, typed);
       if (subject.kind !== 'one') return nothingChanged(describeNoChoice(typed, subject));
       const { row, hosts } = subject;
-      const hypervisor = listWords(typed).filter((word) => word !== row.run).join() || row.name;
+      const hypervisor =
+        listWords(typed)
+          .filter((word) => word !== row.run)
+          .join() || row.name;
       const isCalledOff = canBeCalledOff(row, hosts, visit.now.getTime());
       return {
         title: isCalledOff
           ? `Call off the outage of ${hypervisor}?`
           : `End the maintenance of ${hypervisor} now?`,
-        facts: [describeOrder(row), formatText(describeDates(row, visit.now.getTime()), visit.zone), ...describeEnding(row, hosts, visit.now.getTime())],
+        facts: [
+          describeOrder(row),
+          formatText(describeDates(row, visit.now.getTime()), visit.zone),
+          ...describeEnding(row, hosts, visit.now.getTime()),
+        ],
         fields: actionFields(UNDRAIN_HYPERVISOR, {
           at: false,
           acceptChanges:

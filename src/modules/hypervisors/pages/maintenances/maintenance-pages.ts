@@ -37,8 +37,8 @@ import {
 } from '../../outlook/maintenances/describe-maintenance.ts';
 import {
   findFirstStop,
-  listMaintenancesOf,
   isOff,
+  listMaintenancesOf,
   mayStillRun,
   type ServerInMaintenance,
   type ServerState,

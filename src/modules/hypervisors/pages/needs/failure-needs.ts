@@ -25,7 +25,11 @@ import { maintenancePath } from '../maintenances/maintenance-cards.ts';
 const NAMED = 3;
 
 /** A maintenance is one item, however many of its hypervisors are late or not ready. */
-export function maintenanceNeed(row: Maintenance, all: readonly Maintenance[], now: EpochMs): OperatorNeed | undefined {
+export function maintenanceNeed(
+  row: Maintenance,
+  all: readonly Maintenance[],
+  now: EpochMs,
+): OperatorNeed | undefined {
   const hosts = listHostsInTrouble(row, now);
   if (hosts.length === 0) return undefined;
   const { name, run, by, reason } = row;

@@ -17,6 +17,7 @@ import { fixNeeds } from './fix-needs.ts';
 import { incidentNeed } from './incident-needs.ts';
 import { lostArgumentNeeds } from './lost-argument-needs.ts';
 import { obstructedControllerNeeds, obstructedHypervisorNeeds } from './obstacle-needs.ts';
+import { outageRiskNeeds } from './outage-needs.ts';
 
 export async function readHypervisorNeeds(engine: Engine, view: FleetView): Promise<OperatorNeed[]> {
   const { hypervisors, controllers, fixes, maintenances = [], now } = view;
@@ -38,6 +39,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
     ...incidents.map((incident) => incidentNeed(incident, view)),
     ...(await lostArgumentNeeds(engine, view)),
     ...maintenances.flatMap((row) => maintenanceNeed(row, maintenances, now) ?? []),
+    ...outageRiskNeeds(view),
     ...orphanedHypervisorNeeds(orphans),
     ...delayNeeds(view, explained),
     ...deadlineNeeds(view, explained),

@@ -12,6 +12,7 @@ import {
   type Maintenance,
   type Outage,
 } from '../../tables/maintenances.ts';
+import { listRenewalTimes } from './renewals.ts';
 
 export const LATE_AFTER_MS = HOUR_MS;
 /** How long before the servers are stopped the updates are installed. */
@@ -69,6 +70,7 @@ export function findNextRun(row: Maintenance): EpochMs {
   if (last === undefined) return row.changedAt;
   const times = [
     row.remindAt,
+    ...listRenewalTimes(row, last),
     row.until,
     ...listOpenHosts(row).flatMap((name) => listReturnTimes(row, name, last)),
     ...(outage === undefined ? [] : listOutageTimes(row, outage, last)),

@@ -32,32 +32,23 @@ import {
   summarizeMaintenance,
   summarizeReminder,
 } from './maintenance-report.ts';
+import type { News, Reader } from './news.ts';
+import { describeAgenda, describeEnabledHosts, describeRisks, describeUnprotected } from './warnings.ts';
 
 const NAMED = 10;
-
-interface News {
-  /** It is news unless all of these have been reported. */
-  readonly keys: readonly string[];
-  readonly subject: string;
-  readonly report: StructuredReport;
-}
-
-interface Reader {
-  readonly now: EpochMs;
-  readonly zone: string;
-  /** Sentences about the hosts that would boot a stopped or untried version. Null unless `isLastDayDue`. */
-  readonly boots?: readonly string[] | null;
-}
 
 /** Most of it has been reported before. */
 export function listNews(row: Maintenance, reader: Reader): News[] {
   const { outage } = row;
-  if (outage === undefined) return listNewsOfDrain(row, reader);
+  if (outage === undefined)
+    return [...listNewsOfDrain(row, reader), describeUnprotected(row)].filter((news) => news !== undefined);
   return [
     describeRefusals(row, outage, reader),
-    describeRoleRefusals(row, outage, reader),
     describeFurtherStops(row, outage, reader),
     describeLastDay(row, outage, reader),
+    describeRisks(row, outage, reader),
+    describeEnabledHosts(row, outage, reader),
+    describeUnprotected(row),
     describeBootWarnings(row, outage, reader),
     describeReadiness(row, outage, reader),
     describeReturn(row, reader),
@@ -71,7 +62,7 @@ export function describeProgress(row: Maintenance, reader: Reader): StructuredRe
   const latest =
     describeReturn(row, reader) ??
     describeReadiness(row, outage, reader) ??
-    describeRoleRefusals(row, outage, reader);
+    describeRisks(row, outage, reader);
   const period = [outage.from, until!].map((at) => formatInstant(at, reader.zone, reader.now));
   const headline = `${formatSetIs(name)} out from ${period[0]} until ${period[1]}.`;
   return (
@@ -128,25 +119,6 @@ function describeRefusals(row: Maintenance, { from }: Outage, { now, zone }: Rea
   };
 }
 
-/** It is news once more on the last day. */
-function describeRoleRefusals(
-  row: Maintenance,
-  { from, stopAt, roles }: Outage,
-  { now, zone }: Reader,
-): News | undefined {
-  if (!roles?.refusals.length || now >= stopAt || listOutgoing(row, now).length === 0) return undefined;
-  const subject = `${formatSet(row.name)} can no longer be spared for the outage on ${formatInstant(from, zone, now)}`;
-  const items = roles.refusals.map((why) => ({ text: asSentence(why) }));
-  return {
-    keys: [`roles ${roles.askedAt >= from - DAY_MS ? 'on the last day before' : 'before'} ${from}`],
-    subject,
-    report: {
-      headline: `${subject}. The outage is still planned.`,
-      sections: [{ key: 'roles', state: NEEDS_ATTENTION, items }],
-    },
-  };
-}
-
 /** Room is not reserved, so more servers may have to go off than the preview has said. */
 function describeFurtherStops(row: Maintenance, { from }: Outage, { now, zone }: Reader): News | undefined {
   const reported = new Set(row.reported);
@@ -195,15 +167,23 @@ function lastDayKey({ from }: Outage): string {
   return `last day before ${from}`;
 }
 
-function describeLastDay(row: Maintenance, outage: Outage, { now, zone, boots }: Reader): News | undefined {
+/** It includes the risks, so that one mail is enough. */
+function describeLastDay(row: Maintenance, outage: Outage, reader: Reader): News | undefined {
+  const { now, zone, boots } = reader;
   const left = listStaying(row).filter(({ fate }) => fate.kind === 'left-to-you');
-  if (!boots || left.length + boots.length === 0) return undefined;
+  if (!boots) return undefined;
+  const risks = describeRisks(row, outage, reader);
   const subject = `The outage of ${formatSet(row.name)} begins on ${formatInstant(outage.from, zone, now)}`;
-  const sections = [describeLeft(left), { key: 'updates', title: 'Updates', items: textItems(boots) }];
+  const sections = [
+    ...(risks?.report.sections ?? []),
+    describeLeft(left),
+    describeAgenda(row, outage, reader),
+    { key: 'updates', title: 'Updates', items: textItems(boots) },
+  ];
   return {
-    keys: [lastDayKey(outage)],
-    subject,
-    report: { headline: `${subject}.`, sections: withoutEmptySections(sections) },
+    keys: [lastDayKey(outage), ...(risks?.keys ?? [])],
+    subject: risks?.subject ?? subject,
+    report: { headline: risks?.report.headline ?? `${subject}.`, sections: withoutEmptySections(sections) },
   };
 }
 
@@ -327,7 +307,8 @@ function describeLeftDisabled(row: Maintenance): string[] {
   return listHostsIn(row, 'back').flatMap((name) => {
     const { disabledByOthers: reason } = row.hosts[name]!;
     if (reason === undefined) return [];
-    if (isHandOverReason(reason) || purposeOf(reason) === 'maintenance') return `${name} stays ${describeDisabled(reason)}.`;
+    if (isHandOverReason(reason) || purposeOf(reason) === 'maintenance')
+      return `${name} stays ${describeDisabled(reason)}.`;
     return `${name} stays disabled, because Nova has the reason "${reason}", which is not that of this maintenance. Enable it yourself once it may take servers.`;
   });
 }

@@ -10,7 +10,9 @@ import { listOpenHosts, type Maintenance, type Outage } from '../../tables/maint
 
 const NAMED = 10;
 
-type Request = Pick<Maintenance, 'name' | 'hosts' | 'reason' | 'until' | 'since'> & { readonly from: EpochMs };
+type Request = Pick<Maintenance, 'name' | 'hosts' | 'reason' | 'until' | 'since'> & {
+  readonly from: EpochMs;
+};
 
 interface Reader {
   readonly now: EpochMs;

@@ -341,7 +341,11 @@ describe('a request', () => {
       { servers: [], others: [repairUntil(Infinity)] },
       [{ code: 'in-maintenance', hosts: ['a2'], other: 'a2' }],
     ],
-    ['is accepted for a host whose repair ends before the closing', { servers: [], others: [repairUntil(1)] }, []],
+    [
+      'is accepted for a host whose repair ends before the closing',
+      { servers: [], others: [repairUntil(1)] },
+      [],
+    ],
   ])('%s', (_, given, refusals) => {
     expect(plan(given).refusals).toEqual(refusals);
   });

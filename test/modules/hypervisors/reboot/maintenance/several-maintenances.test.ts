@@ -47,7 +47,10 @@ describe('undrain', () => {
 
   it('is offered with the run only if a host has several maintenances', () => {
     expect([nameExactly(cut, [cut]), nameExactly(cut, [cut], 'hv3')]).toEqual(['rack-a', 'hv3']);
-    expect([nameExactly(cut, [repair, cut]), nameExactly(cut, [repair, cut], 'hv3')]).toEqual(['cut', 'cut,hv3']);
+    expect([nameExactly(cut, [repair, cut]), nameExactly(cut, [repair, cut], 'hv3')]).toEqual([
+      'cut',
+      'cut,hv3',
+    ]);
   });
 });
 
@@ -59,8 +62,16 @@ describe('a request for an outage', () => {
     ['rewords the one with its dates', { from: 100, until: 110 }, 'cut'],
     ['is another one with another reason and other dates', {}, undefined],
     ['adds hosts', { reason: 'cut', name: 'rack-a,hv2', hosts: { ...cut.hosts, hv2: planned } }, 'cut'],
-    ['does not move hosts that it leaves out', { reason: 'cut', name: 'hv3', hosts: { hv3: planned } }, undefined],
-    ['adds none after the end', { reason: 'cut', since: 120, hosts: { ...cut.hosts, hv2: planned } }, undefined],
+    [
+      'does not move hosts that it leaves out',
+      { reason: 'cut', name: 'hv3', hosts: { hv3: planned } },
+      undefined,
+    ],
+    [
+      'adds none after the end',
+      { reason: 'cut', since: 120, hosts: { ...cut.hosts, hv2: planned } },
+      undefined,
+    ],
   ])('%s', ([, changes, run]) => {
     const request = { ...cut, reason: 'cables', from: 300, until: 310, ...changes };
 

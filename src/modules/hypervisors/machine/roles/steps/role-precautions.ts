@@ -94,6 +94,10 @@ export class RolePrecautions {
     return precautions;
   }
 
+  get isUnavoidable(): boolean {
+    return this.#isUnavoidable;
+  }
+
   get stored(): Pick<Precautions, 'roles' | 'prepared'> {
     return { roles: this.#takenDownRow.roles, prepared: [...this.#prepared] };
   }

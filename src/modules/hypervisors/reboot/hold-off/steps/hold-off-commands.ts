@@ -47,11 +47,20 @@ export async function reapplyCommands(
   { paused, scope }: { paused: AppliedCommands; scope: StepScope },
 ): Promise<string | undefined> {
   for (const command of paused.commands) {
-    if ((await scope.table(APPLIED_COMMANDS).get(appliedCommandKey(name, command))) !== undefined) continue;
-    const why = await applyCommand(ctx, name, { command, paused, scope });
+    const why = (await isApplied(scope, name, command))
+      ? undefined
+      : await applyCommand(ctx, name, { command, paused, scope });
     if (why !== undefined) return joinClauses(`the holdOff command "${command.name}" failed`, why);
   }
   return undefined;
+}
+
+export async function isApplied(
+  { table }: StepScope,
+  name: string,
+  command: FilledHoldOffCommand,
+): Promise<boolean> {
+  return (await table(APPLIED_COMMANDS).get(appliedCommandKey(name, command))) !== undefined;
 }
 
 export function registerSharedUse(name: string, { command, paused, scope }: CommandInStep): void {
@@ -131,7 +140,7 @@ async function isDoneAlready(
 }
 
 /** Writes the instructions for undoing it, then runs `before`. Returns why it did nothing, or undefined on success. */
-async function applyCommand(
+export async function applyCommand(
   ctx: Context<RebootSettings>,
   name: string,
   { command, paused, scope }: CommandInStep,

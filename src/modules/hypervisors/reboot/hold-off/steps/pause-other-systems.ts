@@ -12,13 +12,9 @@ import type { ObstacleCode } from '../../../names/obstacle.ts';
 import { precautionDetails } from '../../../names/precaution.ts';
 import { asReason, type Reason } from '../../../names/reason.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
+import type { FilledHoldOffCommand } from '../../../tables/hold-off-command.ts';
 import { fillHoldOffCommand } from '../hold-off.ts';
-import {
-  type AppliedCommands,
-  applyHoldOffCommand,
-  reapplyCommands,
-  registerSharedUse,
-} from './hold-off-commands.ts';
+import { type AppliedCommands, applyHoldOffCommand, reapplyCommands } from './hold-off-commands.ts';
 import { endSilences, silenceAlerts } from './silences.ts';
 import { undoHoldOffCommand } from './undo-hold-off.ts';
 
@@ -26,47 +22,70 @@ import { undoHoldOffCommand } from './undo-hold-off.ts';
 export interface PausedSystems extends AppliedCommands {
   readonly roles: RolePrecautions;
   silenced: boolean;
+  /** The commands that have failed without any effect. */
+  pending?: readonly FilledHoldOffCommand[] | undefined;
 }
 
 /** How much longer a silence lasts than the longest reboot: enough for the steps in between, but not for hours. */
 const MARGIN_MINUTES = 30;
-const RENEWAL_MARGIN_MINUTES = 10;
+export const RENEWAL_MARGIN_MINUTES = 10;
 
 /**
  * Prepares the host's roles, silences its alerts and runs the site's `holdOff` commands. Returns an obstacle unless
  * all of that succeeds. Everything is added to `paused` before it is started, so that `resumeOtherSystems` can undo it
- * even if this throws.
+ * even if this throws. If the host goes down in any case, each precaution is tried, whatever became of the others.
  */
 export async function pauseOtherSystems(
   ctx: Context<RebootSettings>,
   name: string,
   paused: PausedSystems,
 ): Promise<Reason<ObstacleCode> | undefined> {
+  const { isUnavoidable } = paused.roles;
   const refusal = await paused.roles.prepare();
-  if (refusal !== undefined) return asReason('not-ready', refusal);
-  if (ctx.options.silences.length > 0) {
-    paused.silenced = true;
-    const label = `Silence the alerts of ${name}`;
-    const details = precautionDetails('take', 'silence');
-    const options = { effect: 'idempotent', disruptive: true, label, details } as const;
-    const silenced = await tryStep(() =>
-      ctx.step(`silence ${name}`, options, async (scope) =>
-        silenceAlerts(ctx, name, { scope, maintenanceEnd: paused.until, marginMinutes: MARGIN_MINUTES }),
-      ),
-    );
-    if (!silenced.ok)
-      return asReason(
-        'hold-off-failed',
-        joinClauses('its alerts cannot be silenced', messageOf(silenced.error)),
-      );
+  if (refusal !== undefined && !isUnavoidable) return asReason('not-ready', refusal);
+  const commands = ctx.options.holdOff.map((template) => fillHoldOffCommand(template, name));
+  const precautions = [
+    () => pauseAlerts(ctx, name, paused),
+    ...commands.map((command) => () => pauseByCommand(ctx, name, { command, paused })),
+  ];
+  const failures = refusal === undefined ? [] : [refusal];
+  paused.pending = undefined;
+  for (const take of precautions) {
+    const why = await take();
+    if (why !== undefined) failures.push(why);
+    if (why !== undefined && !isUnavoidable) break;
   }
-  for (const command of ctx.options.holdOff.map((template) => fillHoldOffCommand(template, name))) {
-    const applied = await tryStep(() => applyHoldOffCommand(ctx, name, { command, paused }));
-    const why = applied.ok ? applied.value : messageOf(applied.error);
-    if (why !== undefined)
-      return asReason('hold-off-failed', joinClauses(`the holdOff command "${command.name}" failed`, why));
-  }
-  return undefined;
+  return failures.length === 0 ? undefined : asReason('hold-off-failed', joinClauses(...failures));
+}
+
+async function pauseAlerts(
+  ctx: Context<RebootSettings>,
+  name: string,
+  paused: PausedSystems,
+): Promise<string | undefined> {
+  if (ctx.options.silences.length === 0) return undefined;
+  paused.silenced = true;
+  const label = `Silence the alerts of ${name}`;
+  const details = precautionDetails('take', 'silence');
+  const options = { effect: 'idempotent', disruptive: true, label, details } as const;
+  const silenced = await tryStep(() =>
+    ctx.step(`silence ${name}`, options, async (scope) =>
+      silenceAlerts(ctx, name, { scope, maintenanceEnd: paused.until, marginMinutes: MARGIN_MINUTES }),
+    ),
+  );
+  return silenced.ok ? undefined : joinClauses('its alerts cannot be silenced', messageOf(silenced.error));
+}
+
+async function pauseByCommand(
+  ctx: Context<RebootSettings>,
+  name: string,
+  { command, paused }: { command: FilledHoldOffCommand; paused: PausedSystems },
+): Promise<string | undefined> {
+  const applied = await tryStep(() => applyHoldOffCommand(ctx, name, { command, paused }));
+  const why = applied.ok ? applied.value : messageOf(applied.error);
+  if (why === undefined) return undefined;
+  if (!paused.commands.includes(command)) paused.pending = [...(paused.pending ?? []), command];
+  return joinClauses(`the holdOff command "${command.name}" failed`, why);
 }
 
 /**
@@ -90,17 +109,6 @@ export async function renewPauses(
     scope.signal.throwIfAborted();
     return joinClauses('the alert silences or holdOff commands could not be renewed', messageOf(error));
   }
-}
-
-/** Keeps everything paused until a new `paused.until`. For use inside a step; returns why that failed, if it did. */
-export async function extendPauses(
-  ctx: Context<RebootSettings>,
-  name: string,
-  { paused, scope }: { paused: PausedSystems; scope: StepScope },
-): Promise<string | undefined> {
-  for (const command of paused.commands)
-    if (command.shared) registerSharedUse(name, { command, paused, scope });
-  return renewPauses(ctx, name, { paused, scope });
 }
 
 /** Undoes everything in reverse order, even if some of it fails. Returns the first failure, which a person must fix. */

@@ -55,6 +55,11 @@ export async function silenceAlerts(
   scope.log.info('alerts silenced', { until: formatInstant(actualEnd, ctx.zone ?? 'UTC') });
 }
 
+/** Throws if the site wants silences, and Alertmanager does not answer. It changes nothing. */
+export async function probeSilences(ctx: Context<RebootSettings>): Promise<void> {
+  if (ctx.options.silences.length > 0) await requireAlertmanager(ctx).alerts({ alertname: 'Nightshift' });
+}
+
 async function requireAddress({ cloud }: Context<unknown>, name: string): Promise<string> {
   const address = await cloud.address(name);
   if (address === undefined)

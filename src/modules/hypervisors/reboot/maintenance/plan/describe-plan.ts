@@ -102,7 +102,8 @@ export function describeOutageRefusal(refusal: OutageRefusal): string {
 function describeOverlap({ other, hosts, reason }: OutageRefusal & { code: 'in-maintenance' }): string {
   const overlap = `the maintenance of ${formatSet(other)} holds ${formatList(hosts, NAMED)} at that time, counting the nights in which servers move`;
   const change =
-    reason && `To change that outage instead, name all its hypervisors, and use --reason ${shellQuote(reason)}`;
+    reason &&
+    `To change that outage instead, name all its hypervisors, and use --reason ${shellQuote(reason)}`;
   return joinClauses(overlap, change, 'To see its dates, run: nightshift drains');
 }
 

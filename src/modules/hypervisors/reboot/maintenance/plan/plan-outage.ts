@@ -82,7 +82,12 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
         ties.has(server.id) ? judgeStop(server, whyStays(server), input) : { kind: 'was-off' },
       ),
     );
-  return { ...times, servers: [...moves, ...staying], losses, refusals: [...listOverlaps(times.closeAt, input), ...listRefusals(staying, input)] };
+  return {
+    ...times,
+    servers: [...moves, ...staying],
+    losses,
+    refusals: [...listOverlaps(times.closeAt, input), ...listRefusals(staying, input)],
+  };
 }
 
 interface PreparedInput extends OutageInput {

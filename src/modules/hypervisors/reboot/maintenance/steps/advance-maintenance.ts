@@ -21,7 +21,7 @@ import { closeHosts } from './close-hosts.ts';
 import { dropIfOutdated } from './drop-outdated.ts';
 import { runOutageCommands } from './maintenance-commands.ts';
 import { moveServers, planOutageAgain } from './move-servers.ts';
-import { extendPrecautions } from './precautions.ts';
+import { renewPrecautions } from './renew-precautions.ts';
 import { reviewHosts } from './review-hosts.ts';
 import { shutDown } from './shut-down.ts';
 import { deleteRow, inNameOf } from './stored-row.ts';
@@ -38,7 +38,7 @@ export async function advanceMaintenance(ownCtx: Ctx, run: string): Promise<Main
   const { now } = opened;
   const ctx = inNameOf(ownCtx, opened.row);
 
-  let row = await extendPrecautions(ctx, opened.row);
+  let row = await renewPrecautions(ctx, opened.row, now);
   // A run that waited for a person or for the end of a freeze would keep all later ones from their dates.
   const punctual = { ...ctx, ...failingInsteadOfWaiting(ctx) };
   if (row.outage !== undefined) row = await prepareOutage(punctual, row, now);

@@ -9,7 +9,10 @@ import { MAINTENANCE_CHANGES, type Maintenance } from '../../../tables/maintenan
 import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
 
 /** A cancellation ends the maintenance too. */
-export async function awaitEnd(ctx: Ctx, { name, hosts }: Pick<Maintenance, 'name' | 'hosts'>): Promise<void> {
+export async function awaitEnd(
+  ctx: Ctx,
+  { name, hosts }: Pick<Maintenance, 'name' | 'hosts'>,
+): Promise<void> {
   // A run that has repeated an outage has no row of its own.
   const isRepeated = (row: Maintenance): boolean =>
     ctx.options.from !== undefined &&

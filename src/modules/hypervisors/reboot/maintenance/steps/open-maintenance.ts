@@ -56,8 +56,15 @@ export async function openMaintenance(
     servers: {},
   };
   const ctx = withRules(jobCtx, request.rules);
+  // The switch is the permission. An outage needs none, because its notice replaces consent.
+  const stop = ctx.options.allow.stop || (from === undefined && options.stopServers);
   return {
-    ctx: { ...ctx, takenOver: request.takenOver, disableReason: maintenanceReason(run, reason) },
+    ctx: {
+      ...ctx,
+      options: { ...ctx.options, allow: { ...ctx.options.allow, stop } },
+      takenOver: request.takenOver,
+      disableReason: maintenanceReason(run, reason),
+    },
     row,
     from,
   };

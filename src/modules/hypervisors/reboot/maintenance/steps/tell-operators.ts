@@ -13,6 +13,7 @@ import { formatStaying } from '../maintenance-report.ts';
 import { describeNextBoots } from '../updates/next-boots.ts';
 import { readNextBoots } from '../updates/steps/read-next-boots.ts';
 import { warnOfOpenFixes } from './open-fixes.ts';
+import { readRisks } from './read-risks.ts';
 import { changeRow } from './stored-row.ts';
 
 /** The mails link to the run of `ctx`. */
@@ -20,7 +21,7 @@ export function tellOperators(ctx: Ctx, run: string, key: string): Promise<Maint
   return changeRow({ ...ctx, runId: run }, key, async (row, scope) => {
     const now = scope.now().getTime();
     const boots = isLastDayDue(row, now) ? await describeRiskyBoots(ctx, scope, row) : null;
-    const reader = { now, zone: ctx.zone, boots };
+    const reader = { now, zone: ctx.zone, boots, risks: await readRisks(ctx, scope, row) };
     const isOver = row.outage === undefined && listOpenHosts(row).length === 0;
     const warnings =
       isOver && row.hosts[row.name]?.disabledByOthers === undefined

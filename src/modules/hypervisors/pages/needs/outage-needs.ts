@@ -1,0 +1,39 @@
+/** The items under "Needs attention" for outages whose shutdown would be held, and for precautions that are missing. */
+
+import type { OperatorNeed } from '../../../../core/console/needs.ts';
+import { formatSet } from '../../names/maintenance-name.ts';
+import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
+import { describeMissingPrecautions } from '../../outlook/maintenances/missing-precautions.ts';
+import {
+  describeRisk,
+  holdsServers,
+  listOutageRisks,
+  permissionIn,
+  summarizeRisk,
+} from '../../outlook/maintenances/outage-risks.ts';
+import { maintenancePath } from '../maintenances/maintenance-cards.ts';
+
+export function outageRiskNeeds(view: FleetView): OperatorNeed[] {
+  const { maintenances = [], now } = view;
+  return maintenances.flatMap((row) => {
+    const need = (headline: string, lines: readonly string[], otherwise: string): OperatorNeed[] => {
+      const item = { subject: row.name, text: [`${headline}.`, ...lines].join(' ') };
+      const source = [row.name, maintenancePath(row, maintenances)] as const;
+      return lines.length === 0
+        ? []
+        : [{ tone: 'needs', headline, lines, item, otherwise, source, forms: [] }];
+    };
+    const risks = listOutageRisks(row, permissionIn(view), now);
+    const consequence = risks.some(holdsServers)
+      ? 'Servers that are still running when the power is cut will crash.'
+      : 'Nightshift will shut the servers down, but will not call the hypervisors ready.';
+    return [
+      ...(risks.length === 0 ? [] : need(summarizeRisk(row, view), risks.map(describeRisk), consequence)),
+      ...need(
+        `A precaution is missing in the maintenance of ${formatSet(row.name)}`,
+        describeMissingPrecautions(row),
+        'Nightshift will try again every hour.',
+      ),
+    ];
+  });
+}

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { ADDS, LAYERS } from '../../src/common/option-layers.ts';
 import { declareJob } from '../../src/core/installation/declare-job.ts';
 import { AssignmentSchema } from '../../src/modules/hypervisors/drain/parallel-limits.ts';
+import { ChosenVersionsSchema } from '../../src/modules/hypervisors/names/chosen-versions.ts';
 import { REBOOT_LAYOUT } from '../../src/modules/hypervisors/options/option-layout.ts';
 import { rebootSettings } from '../../src/modules/hypervisors/options/reboot-options.ts';
 
@@ -22,6 +23,9 @@ const Options = z.strictObject({
     ),
   assigned: AssignmentSchema.optional().describe(
     'The migrations planned for this drain. A reboot campaign sets this option when it drains several hypervisors in parallel',
+  ),
+  chosenVersions: ChosenVersionsSchema.optional().describe(
+    'The older versions to install, so that the announced date of a restart holds. A reboot campaign sets this option',
   ),
   stubborn: z
     .array(z.string())
@@ -44,5 +48,5 @@ export default declareJob({
   selectsArmedTargets: true,
   options: Options,
   layout: REBOOT_LAYOUT,
-  version: 9,
+  version: 10,
 });

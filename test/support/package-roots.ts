@@ -204,6 +204,7 @@ export class DnfRoot extends PackageRoot {
   static readonly isInstalled = ['dnf', 'rpmbuild', 'createrepo_c'].every((name) =>
     existsSync(`/usr/bin/${name}`),
   );
+  #isSigning = false;
 
   constructor() {
     super();
@@ -221,6 +222,14 @@ export class DnfRoot extends PackageRoot {
     this.put('/etc/dnf/locks', '');
     this.program('dnf', `exec /usr/bin/dnf --installroot=${root} --releasever=9 "$@"`);
     this.program('rpm', `exec /usr/bin/rpm --root ${root} "$@"`);
+  }
+
+  /** The packages that are published from now on are signed with a new key, which the host trusts. */
+  signPackages(): void {
+    this.#isSigning = true;
+    this.shell(`mkdir -m 700 gnupg; export GNUPGHOME=$PWD/gnupg
+      gpg --batch --passphrase '' --quick-generate-key packager rsa2048 sign
+      gpg --armor --export >key; rpm --import $PWD/key; gpgconf --kill all`);
   }
 
   publish(...packages: readonly Built[]): void {
@@ -259,6 +268,9 @@ export class DnfRoot extends PackageRoot {
         `rpmbuild -bb --target x86_64 ${folders} --dbpath ${this.root}/srv/build/db srv/build/package.spec`,
       );
     }
+    if (this.#isSigning)
+      this.shell(`export GNUPGHOME=$PWD/gnupg
+        rpmsign --define '__gpg /usr/bin/gpg' --define '_gpg_name packager' --addsign ${repository}/*/*.rpm; gpgconf --kill all`);
     this.shell(`createrepo_c ${repository}`);
   }
 

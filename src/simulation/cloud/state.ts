@@ -175,6 +175,10 @@ export interface SimulatedHypervisor {
 export interface SimulatedPackages {
   /** The newest version that its mirror offers, by package. For `kernel`, the release as `uname -r` prints it. */
   mirror?: Readonly<Record<string, string>>;
+  /** The releases of older kernels that the mirror still has, as Debian's does. It has no older metapackage. */
+  superseded?: readonly string[];
+  /** Those of them that the host has installed without their metapackage. */
+  installedByName?: readonly string[];
   /** What the host knew of its mirror at its last refresh. Absent if its lists are always fresh. */
   lists?: { readonly at: number; readonly offers: Readonly<Record<string, string>> };
   /** The same for Nightshift's private copy of the lists. Only a host with `lists` keeps it. */

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { commonPatterns, LAYERS } from '../../../common/option-layers.ts';
 import type { Settings } from '../../../common/record-type.ts';
 import { placeholderNames } from '../../../common/text/placeholders.ts';
+import type { ChosenVersions } from '../names/chosen-versions.ts';
 import type { RequiredFixes } from './required-fixes.ts';
 import { longSiteCommand } from './site-command.ts';
 import {
@@ -129,6 +130,7 @@ type ProbeSettings = Omit<Settings<typeof needSettings>, keyof PackageSettings>;
 /** Some jobs have only a part of these options. An absent one switches its requirement off. */
 export interface NeedSettings extends Partial<ProbeSettings> {
   readonly nextKernel: string;
+  readonly chosenVersions?: ChosenVersions | undefined;
   /** The host is asked every few seconds, so its initramfs is not unpacked. Not an option of jobs. */
   readonly isPolling?: boolean;
   /** An update will replace the next kernel, so it is not judged by its version or its drivers. Not an option of jobs. */
@@ -138,6 +140,8 @@ export interface NeedSettings extends Partial<ProbeSettings> {
 }
 
 export interface UpdateRules {
+  /** What the campaign has chosen in place of the newest versions. */
+  readonly chosenVersions?: ChosenVersions | undefined;
   readonly install?: 'needed' | 'all';
   /** The site's own command, which installs in place of Nightshift. */
   readonly update?: string;

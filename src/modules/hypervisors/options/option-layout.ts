@@ -128,5 +128,8 @@ export const CAMPAIGN_LAYOUT: Layout = {
 export const REBOOT_LAYOUT: Layout = {
   ...SHARED_LAYOUT,
   common: ['install', 'wait', ...COMMON_DRAIN_OPTIONS],
-  subjects: { ...SHARED_LAYOUT.subjects, 'Set by a campaign': ['gated', 'assigned', 'stubborn'] },
+  subjects: {
+    ...SHARED_LAYOUT.subjects,
+    'Set by a campaign': ['gated', 'assigned', 'stubborn', 'chosenVersions'],
+  },
 };

@@ -67,7 +67,10 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   const { queue, awaitingRestarts } = applyPostponements(input, drainable, postponed);
 
   // 4. Apply rings, window, budgets and limit.
-  const { tonight, later, allowedWaits, overLimits } = applyStartLimits(input, roomOrder, { queue, waits });
+  const awaiting = awaitingRestarts.map((hypervisor) => markLaterTonight(input, hypervisor));
+  const allowed = applyStartLimits(input, roomOrder, { queue, waits });
+  const { allowedWaits, overLimits } = allowed;
+  const { tonight, later } = keepPlacesOfDates(allowed, [...awaiting, ...overLimits], input.limit);
   const order = tonight.map(({ name, bringsFirstGuests }) => {
     // Tonight's drains may differ from those of stage 2, so each reboot is completed anew from its bare estimate.
     const estimate = ready.find((reboot) => reboot.name === name)!;
@@ -78,7 +81,7 @@ export function planReboots(rawInput: RebootPlanInput): RebootPlan {
   // 5. Choose the blocked hypervisors to wait for.
   const { chosen, tooMany, neededAsTargets } = chooseWaits(input, allowedWaits);
 
-  const held = [...withObstacles, ...awaitingRestarts, ...overLimits, ...tooMany, ...neededAsTargets];
+  const held = [...withObstacles, ...awaiting, ...overLimits, ...tooMany, ...neededAsTargets];
   // Journals store the plan, so its fields keep their short names. `RebootPlan` describes them.
   return {
     order: markScarceRoom(order),
@@ -178,22 +181,41 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, candidat
     const held = withWhy([{ code, facts: { finding: why } }], exclusions.zone);
     // The servers that block a hypervisor will still be there when its ring begins.
     const blocking = newWaits.find((wait) => wait.name === name)?.reasons ?? [];
-    const followsAt = rules.rings.followsAt(queue.find((reboot) => reboot.name === name) ?? { name });
+    const planned = queue.find((reboot) => reboot.name === name);
+    const followsAt = rules.rings.followsAt(planned ?? { name });
     const followsTonight =
       followsAt !== undefined && isTonight(followsAt, startLimits.window, exclusions.now);
     return {
       name,
       ...held,
       reasons: [...held.reasons, ...blocking],
-      ...(followsTonight && { laterTonight: toIso(followsAt) }),
+      ...(followsTonight && { laterTonight: toIso(followsAt), keepsDate: planned?.keepsDate }),
     };
   });
   const allowedWaits = [...waits.filter(isUnderWay), ...startingWaits.order];
-  const tonight = reboots.order.map(({ name }) => ({
+  const tonight = reboots.order.map(({ name, keepsDate, after }) => ({
     name,
+    keepsDate,
+    after,
     bringsFirstGuests: rules.rings.bringsFirstGuests(name) || undefined,
   }));
   return { tonight, later: reboots.later, allowedWaits, overLimits };
+}
+
+/** The last hypervisors without a date leave the night to those with one that follow later in it. */
+function keepPlacesOfDates(
+  { tonight, later }: Pick<ReturnType<typeof applyStartLimits>, 'tonight' | 'later'>,
+  held: readonly LeftOutHypervisor[],
+  limit: number,
+) {
+  const places = limit - held.filter(({ keepsDate }) => keepsDate).length;
+  const staying = [...tonight];
+  for (const host of tonight.toReversed()) {
+    if (staying.length <= places) break;
+    const isNeeded = host.keepsDate || staying.some(({ after }) => after === host.name);
+    if (!isNeeded) staying.splice(staying.indexOf(host), 1);
+  }
+  return { tonight: staying, later: [...tonight.filter((host) => !staying.includes(host)), ...later] };
 }
 
 /** A ring must not wait for a hypervisor that needs the room of a later ring, so only those that have room count. */
@@ -254,7 +276,8 @@ function markLaterTonight(
   const [reason, ...others] = held.reasons ?? [];
   const until = reason && others.length === 0 ? endOfNotices(reason) : undefined;
   const endsTonight = until !== undefined && isTonight(until, startLimits.window, exclusions.now);
-  return endsTonight ? { ...held, laterTonight: toIso(until) } : held;
+  if (!endsTonight) return held;
+  return { ...held, laterTonight: toIso(until), keepsDate: reason?.code === 'restart-planned' || undefined };
 }
 
 /**

@@ -177,6 +177,8 @@ export type LeftOutHypervisor = {
   readonly lacksRoom?: true;
   /** Set if its only obstacle is a notice period or the trial of its kind, which ends at this time of the same night. */
   readonly laterTonight?: string;
+  /** With `laterTonight`: owners expect it tonight, so it keeps a place, and goes before the others once it may. */
+  readonly keepsDate?: true | undefined;
 };
 
 /** A hypervisor that can go once the servers that cannot be moved have ended. */

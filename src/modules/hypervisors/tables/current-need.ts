@@ -20,7 +20,14 @@ export function findRebootSinceAnswer({
   readonly reboot?: RebootRecord | undefined;
 }): RebootRecord | undefined {
   if (reboot === undefined || reboot.verdict === Verdict.returnedToService) return undefined;
-  return seen.answer === undefined || reboot.at >= seen.answer.at ? reboot : undefined;
+  const { answer } = seen;
+  // The run itself stores the answer of a host that it has left with a newer update to get.
+  const isOfNewBoot =
+    reboot.verdict === Verdict.rebooted &&
+    answer?.need === 'yes' &&
+    answer.at > (reboot.requestedAt ?? Infinity) &&
+    answer.running === reboot.kernel;
+  return !isOfNewBoot && (answer === undefined || reboot.at >= answer.at) ? reboot : undefined;
 }
 
 /** Returns the host's last answer, unless the host has been rebooted successfully since. */
@@ -33,7 +40,9 @@ export function findOpenNeed(observations: Observations): HostAnswer | undefined
 /** A successful reboot ends this time, even if the host has not answered a check since. */
 export function findUnpatchedSince({ seen, reboot }: Observations): EpochMs | undefined {
   const since = seen.unpatched?.since;
-  return reboot?.verdict === Verdict.rebooted && since !== undefined && reboot.at >= since
+  return reboot?.verdict === Verdict.rebooted &&
+    since !== undefined &&
+    (reboot.requestedAt ?? reboot.at) >= since
     ? undefined
     : since;
 }

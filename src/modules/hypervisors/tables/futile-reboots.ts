@@ -3,6 +3,13 @@
 import { type EpochMs, toIso } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { Reason } from '../names/reason.ts';
+import {
+  asKernelVersion,
+  type BootChange,
+  listNewVersions,
+  listVersions,
+  withoutStandIns,
+} from '../names/update.ts';
 import type { RebootNeed } from './reboot-need.ts';
 
 /** Futile reboots, by hypervisor. */
@@ -19,6 +26,18 @@ export type FutileReboot = {
   /** The codes of the reasons in `why`. */
   readonly signs: readonly string[];
 };
+
+/** Whether the host is due for a version that its reboot, which was to bring `brought`, did not try to install. */
+export function needsNewerUpdate(
+  need: RebootNeed,
+  brought: BootChange | undefined,
+  intendedKernel = '',
+): boolean {
+  if (need.need !== 'yes' || need.kernelAfterUpdate === undefined || brought === undefined) return false;
+  const had = [...listVersions({ kernel: need.running, brings: brought }), asKernelVersion(intendedKernel)];
+  const next = withoutStandIns({ kernel: need.kernelAfterUpdate, brings: need.brings });
+  return listNewVersions(next).some((version) => !had.includes(version));
+}
 
 /** Returns the record to store if the host still needs a reboot, unless another kernel boots next. */
 export function detectFutileReboot(need: RebootNeed, at: Date): FutileReboot | undefined {

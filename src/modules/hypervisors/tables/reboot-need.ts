@@ -1,8 +1,10 @@
 /** Whether a hypervisor needs a reboot, as journals and tables store the answer. */
 
+import type { ChosenVersions } from '../names/chosen-versions.ts';
 import type { RoleAssessment } from '../names/roles.ts';
 import type { ServiceProcess } from '../names/service-processes.ts';
 import { type BootChange, type Image, type Update, withImage } from '../names/update.ts';
+import type { PassedRings } from './passed-versions.ts';
 import type { UpdateStatus } from './updates.ts';
 
 export type RebootNeed = KnownNeed | UnclearNeed;
@@ -23,6 +25,12 @@ export type KnownNeed = RoleAssessment & {
   readonly kernelAfterUpdate?: string;
   /** What the reboot brings besides its kernel. A host that is due always has it. */
   readonly brings?: BootChange | undefined;
+  /** Set if the host gets older versions than the newest, so that the date of its restarts holds. */
+  readonly chosenVersions?: ChosenVersions | undefined;
+  /** The rings that those versions have passed on hosts that have moved on since, by version. */
+  readonly passedRings?: Readonly<Record<string, PassedRings>> | undefined;
+  /** It has not kept the files of the kernel on offer, which matters once it has a date, or has some to remove. */
+  readonly kernelFiles?: 'missing' | 'obsolete' | undefined;
   readonly image?: Image | undefined;
   /** The pending updates, if they were looked for. */
   readonly updates?: UpdateStatus;

@@ -105,7 +105,11 @@ function aptGet(session: ShellSession): number {
 }
 
 function listNamedUpdates(packages: HostPackageState, args: readonly string[]): SimulatedUpdate[] {
-  return packages.pending().filter(({ name, to }) => args.includes(`${name}=${to}`));
+  const installable = [
+    ...packages.pending(),
+    ...(args.includes('--only-upgrade') ? [] : packages.superseded()),
+  ];
+  return installable.filter(({ name, to }) => args.includes(`${name}=${to}`));
 }
 
 function simulate(packages: HostPackageState, [verb, ...args]: readonly string[]): string[] {
@@ -188,7 +192,7 @@ function dnf(session: ShellSession): number {
   if (verb === 'makecache')
     return packages.refresh() ? 0 : fail("Failed to download metadata for repo 'baseos'");
 
-  const updates = unlocked.filter(
+  const updates = [...unlocked, ...(names.length === 0 ? [] : packages.superseded())].filter(
     ({ name, to }) => names.length === 0 || names.includes(`${name}-${to}.x86_64`),
   );
   if (args.includes('--assumeno')) {

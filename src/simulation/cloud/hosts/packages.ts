@@ -156,7 +156,8 @@ export class HostPackageState {
     const images = (kernels.includes(boot.kernel) ? kernels : [boot.kernel, ...kernels]).map((release) =>
       this.#kernel(release),
     );
-    const newest = this.#kernel(kernels.at(-1) ?? boot.kernel);
+    const ofMetapackage = kernels.findLast((release) => !this.state.installedByName?.includes(release));
+    const newest = this.#kernel(ofMetapackage ?? boot.kernel);
     return [...others, ...images, ...(this.usesRpm ? [] : [{ ...newest, name: this.#kernelPackage }])];
   }
 
@@ -204,9 +205,11 @@ export class HostPackageState {
       kernel !== undefined && !(name in SOURCES) && byName(version, kernelVersion(kernel)) > 0;
     const listed = [...updates, ...this.installed().filter((one) => !isWithdrawn(one))];
     // That kernel is on offer even if the host has skipped it for a newer one.
-    const skipped = (kernel === undefined ? [] : [this.#kernel(kernel)]).filter(
-      (image) => !listed.some(({ name, version }) => name === image.name && version === image.version),
-    );
+    const skipped = (kernel === undefined ? [] : [kernel, ...(this.state.superseded ?? [])])
+      .map((release) => this.#kernel(release))
+      .filter(
+        (image) => !listed.some(({ name, version }) => name === image.name && version === image.version),
+      );
     return [...listed, ...skipped, { name: 'nginx', version: '1.22.1-9' }];
   }
 
@@ -227,6 +230,16 @@ export class HostPackageState {
     });
   }
 
+  /** The images of older kernels, which only their own names install. */
+  superseded(): SimulatedUpdate[] {
+    return (this.state.superseded ?? [])
+      .filter((release) => !this.#hypervisor.kernels.includes(release))
+      .map((release) => {
+        const { name, version } = this.#kernel(release);
+        return { name, to: version, isHeld: false, isPinned: false, isSecurity: true };
+      });
+  }
+
   /** Returns false if the mirror is down. */
   refresh(): boolean {
     if (this.state.fault === 'mirror down') return false;
@@ -237,11 +250,18 @@ export class HostPackageState {
 
   /** Returns false if the installation has failed halfway. That leaves a package unfinished, and a kernel without a usable initramfs. */
   install(updates: readonly SimulatedUpdate[]): boolean {
-    const kernel = updates.some(({ name }) => name === this.#kernelPackage) ? this.#listed.kernel : undefined;
+    const older = this.state.superseded?.find((release) => {
+      const image = this.#kernel(release);
+      return updates.some(({ name, to }) => name === image.name && to === image.version);
+    });
+    const hasNewest = updates.some(({ name }) => name === this.#kernelPackage);
+    const kernel = older ?? (hasNewest ? this.#listed.kernel : undefined);
     const others = updates.filter(({ name }) => name in SOURCES);
     const updated = others.map(({ name, to }) => [name, { version: to, at: this.#world.now }] as const);
     if (this.state.fault === 'default kernel kept')
       this.#hypervisor.pinnedKernel = this.#hypervisor.boot.kernel;
+    if (older !== undefined && !hasNewest)
+      this.#change({ installedByName: [...(this.state.installedByName ?? []), older] });
     if (kernel !== undefined) {
       this.#hypervisor.kernels = [...this.#hypervisor.kernels, kernel];
       runKernelHooks(this.#hypervisor);

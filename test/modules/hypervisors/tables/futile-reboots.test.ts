@@ -1,6 +1,10 @@
 /** A hypervisor whose reboot did not help is not rebooted again, unless the reason has changed. */
 import { expect, it } from 'vitest';
-import { detectFutileReboot, whyFutile } from '../../../../src/modules/hypervisors/tables/futile-reboots.ts';
+import {
+  detectFutileReboot,
+  needsNewerUpdate,
+  whyFutile,
+} from '../../../../src/modules/hypervisors/tables/futile-reboots.ts';
 
 const need = {
   need: 'yes',
@@ -27,4 +31,17 @@ it.each([
 
 it('reboots again for a newer kernel that was installed since the last boot', () => {
   expect(detectFutileReboot({ ...need, next: '6.1.0-30' }, new Date())).toBeUndefined();
+});
+
+it.each<[string, string | undefined, string[], boolean]>([
+  ['a newer kernel', '6.1.0-30', [], true],
+  ['a QEMU that was left out', '6.1.0-28', ['qemu 2'], true],
+  ['the libvirt that was to be installed', '6.1.0-28', ['libvirt 2'], false],
+  ['changes without a version', '6.1.0-28', ['changes of 2026-11-25'], false],
+  ['no update', undefined, [], false],
+])('tells a further update from a loop if the host asks for %s', (_, kernelAfterUpdate, added, expected) => {
+  const brought = { previousKernel: '6.1.0-18', added: ['libvirt 2'], kept: [] };
+  const brings = { previousKernel: need.running, added, kept: [] };
+
+  expect(needsNewerUpdate({ ...need, kernelAfterUpdate, brings }, brought, need.running)).toBe(expected);
 });

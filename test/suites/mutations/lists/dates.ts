@@ -8,9 +8,41 @@ const DIRECT_PORTS = [`${TESTS}/nights/direct-ports.test.ts`];
 const FIRST_BOOTS = [`${TESTS}/jobs/first-boots.test.ts`];
 const FORECAST = [`${TESTS}/outlook/forecast/owners-dates.test.ts`];
 const WAITS = [`${TESTS}/nights/waits.system.test.ts`];
+const VERSIONS = [`${TESTS}/updates/firm-dates/choose-versions.test.ts`];
 const NIGHTS = [`${TESTS}/nights/owners-dates.system.test.ts`];
 
 export const DATES = [
+  ...mutantsOf(
+    `${SOURCE}/planner/rings/rings-for-date.ts`,
+    [`${TESTS}/planner/rings/kind-rings.test.ts`],
+    [
+      ['a date brings a stopped version', "return { standing: 'stopped' };", ';'],
+      [
+        'a date brings an untried version',
+        "!isPastFirstRing(rings, group)) return 'untried'",
+        "false) return 'untried'",
+      ],
+      ['earlier passes end the pause of a ring', ' || isPaused', ''],
+    ],
+  ),
+  ...mutantsOf(`${SOURCE}/updates/firm-dates/choose-versions.ts`, VERSIONS, [
+    ['a date brings a kernel that was stopped', '...(history?.bad ?? []), ', ''],
+    ['a date brings a withdrawn kernel', ', ...(history?.withdrawn ?? [])', ''],
+    ['a date brings a kernel that the site does not allow', ' || !isKernelAllowed(release, rules)', ''],
+    ['a date leaves out a required fix', 'lacking.length > 0 && !date.isLastNight', 'false'],
+    ['a date leaves out an update that is due soon', 'isDueSoon ? undefined : chosen', 'chosen'],
+    ['servers are restarted for nothing', 'signs.length === 0 &&', 'false &&'],
+  ]),
+  ...mutantsOf(`${SOURCE}/updates/firm-dates/narrow-updates.ts`, VERSIONS, [
+    [
+      'the newest kernel replaces a chosen one that has gone',
+      'older === undefined) return undefined',
+      'older === undefined) return host',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/updates/package-managers/dnf.ts`, VERSIONS, [
+    ['a kept kernel is installed without its signature', '[VERIFY_FILES, ...names]', 'names'],
+  ]),
   ...mutantsOf(
     `${SOURCE}/watch/watch-closures.ts`,
     [`${TESTS}/watch/watch-closures.system.test.ts`],

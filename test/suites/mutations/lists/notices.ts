@@ -239,16 +239,8 @@ export const NOTICES = [
     'src/modules/hypervisors/planner/restarts/late-restarts.ts',
     ['test/modules/hypervisors/planner/restarts/late-restarts.test.ts'],
     [
-      [
-        'a late restart leaves no night for the rings',
-        'Math.max(lastRingNight, nightAfterNotice(start))',
-        'nightAfterNotice(start)',
-      ],
-      [
-        'a late restart leaves no time for a failure and a new notice',
-        ' && nightAfterNotice(nightAfter(start)) !== TOO_LATE',
-        '',
-      ],
+      ['a late restart leaves no night for the rings', 'givesWay ? 0 :', 'true ? 0 :'],
+      ['a late restart leaves no reserve nights', 'Math.max(RESERVE_NIGHTS, ', 'Math.max(0, '],
       ['a late restart stays late for a required fix', 'return !mayWait || ', 'return '],
     ],
   ),

@@ -52,9 +52,15 @@ export class Archive {
   serve(host: SimulatedHypervisor): void {
     if (this.#usesContainers) this.#deployImage(host);
     const packages = { hasQemuData: true, ...host.packages };
+    const older = new Set(
+      this.offers.map(({ kernel }) => kernel).filter((kernel) => kernel < this.newest.kernel),
+    );
+    const superseded = [...older].map(kernelRelease);
     // Controllers use the mirror at every site.
     if (!this.usesSnapshots || CONTROLLERS.includes(host.name)) {
-      host.packages = packages.contentAt ? packages : { ...packages, mirror: mirrorOf(this.newest) };
+      host.packages = packages.contentAt
+        ? packages
+        : { ...packages, mirror: mirrorOf(this.newest), superseded };
       return;
     }
     const snapshots = Object.fromEntries(

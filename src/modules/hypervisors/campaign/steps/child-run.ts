@@ -43,6 +43,8 @@ function chooseOptions(
   const pending = wait ? [] : listPendingReboots(progress).filter((name) => name !== hypervisor);
   const { self: ownServers } = options;
   const { stubborn: serversThatKeepFailing } = progress.plan;
+  const need = progress.plan.needs?.[hypervisor];
+  const chosenVersions = need?.need === 'yes' && !wait ? need.chosenVersions : undefined;
   // The keys are the released options of the job, some of which have other names than this code uses.
   return {
     hypervisor,
@@ -54,6 +56,7 @@ function chooseOptions(
     ...(ownServers && { self: ownServers }),
     ...(drain && { assigned: toAssignment(drain) }),
     ...(serversThatKeepFailing && { stubborn: serversThatKeepFailing }),
+    ...(chosenVersions && { chosenVersions }),
   };
 }
 

@@ -12,6 +12,7 @@ import type { CampaignContext } from '../../options/campaign-options.ts';
 import { isUnderWay } from '../../planner/reboot-plan.ts';
 import { chooseCustomers } from '../announcements/round-mails.ts';
 import { disableUntilRestart } from '../announcements/steps/disable-until-restart.ts';
+import { keepKernels } from '../announcements/steps/keep-kernels.ts';
 import { mailFurtherRestarts } from '../announcements/steps/mail-owners.ts';
 import { listPendingReboots, namesWithVerdict, needsFreshPlan } from '../campaign-progress.ts';
 import type { CampaignResult, CampaignStop } from '../campaign-result.ts';
@@ -128,6 +129,7 @@ async function runNight(
       (await startWaitingForServers(ctx, night, afterDrains));
     await waitAfterFailedMigrations(ctx, night, stop);
     if (plan.announcements !== undefined) await prepareRestarts(ctx, night, stop);
+    await keepKernels(ctx, night);
     return stop ?? {};
   } catch (error) {
     if (isCancelled(error)) return { stopped: error.message, cancelled: true, error };

@@ -15,7 +15,7 @@ export interface RestartNight {
 
 export const NIGHTS_AHEAD = 100;
 /** A notice also covers so many further nights, so that one failure or a slow night does not cost a new notice period. */
-const RESERVE_NIGHTS = 2;
+export const RESERVE_NIGHTS = 2;
 
 /** `scheduled`: the coming starts of the campaign. Without any, somebody is expected to start it once a day. */
 export function comingNights(

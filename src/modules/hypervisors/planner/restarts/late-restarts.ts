@@ -2,13 +2,14 @@
  * A server that was restarted within the period of the standing rule is restarted again as late as its deadline safely
  * allows. One restart then serves several kernels, and its owner gets a longer notice.
  */
-import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
 import { kindOf } from '../../../openstack/fleet/host-kinds.ts';
-import type { RestartNight } from '../../notices/restart-dates/restart-nights.ts';
+import { isStandIn } from '../../names/stand-ins.ts';
+import { RESERVE_NIGHTS, type RestartNight } from '../../notices/restart-dates/restart-nights.ts';
 import { isRingOfKinds, withoutWaves } from '../../options/start-limit-options.ts';
 import type { ServerNotice } from '../../tables/owner-notices.ts';
+import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { LastResort, LastResortInput } from '../reboot-plan.ts';
 import type { RingSettings } from '../rings/rollout-progress.ts';
 import type { Urgency } from '../urgency.ts';
@@ -16,31 +17,24 @@ import type { Urgency } from '../urgency.ts';
 /** Stands for a night that would end after the due date. */
 const TOO_LATE = Number.POSITIVE_INFINITY;
 
-type SafetyMargins = Pick<RingSettings, 'rings' | 'ringDays'> & Pick<LastResort, 'noticeHours'>;
-
 /**
- * The start of the last night for which a restart can be announced, or undefined if none is safe. On that very night, a
- * new kernel may begin its rings, or a new server may need its notice. After either, one more night may go wrong.
- * Or the host may fail, which ends its notices: the next campaign must still have time to send new ones.
- * A wave holds back no announced restart, and so needs no night.
+ * The start of the last night for which a restart can be announced, or undefined if none is safe. The reserve nights of its
+ * notice still end in time. Where the version cannot give way, a newer one may need those for its rings, and one more night
+ * may go wrong.
  */
 export function lastSafeNight(
   nights: readonly RestartNight[],
   dueAt: EpochMs,
-  { rings, ringDays, noticeHours }: SafetyMargins,
+  { rings, ringDays, givesWay }: RingSettings & { readonly givesWay: boolean },
 ): EpochMs | undefined {
-  const starts = nights.filter(({ end }) => end <= dueAt).map(({ start }) => start);
-  const nightAfter = (at: EpochMs): EpochMs => starts.find((start) => start > at) ?? TOO_LATE;
-  const nightAfterNotice = (at: EpochMs): EpochMs =>
-    starts.find((start) => start >= at + noticeHours * HOUR_MS) ?? TOO_LATE;
-  return starts.findLast((start) => {
-    // A ring ends during its night, so the campaign that begins exactly `ringDays` later is too early.
-    const lastRingNight = withoutWaves(rings)
-      .slice(1)
-      .reduce((at) => nightAfter(at + ringDays * DAY_MS), start);
-    const afterDelay = nightAfter(Math.max(lastRingNight, nightAfterNotice(start)));
-    return afterDelay !== TOO_LATE && nightAfterNotice(nightAfter(start)) !== TOO_LATE;
-  });
+  const ringNights = givesWay ? 0 : (withoutWaves(rings).length - 1) * Math.ceil(ringDays);
+  return nights.filter(({ end }) => end <= dueAt).at(-1 - Math.max(RESERVE_NIGHTS, ringNights + 1))?.start;
+}
+
+/** Only where Nightshift itself installs the packages can it choose older ones. */
+function canGiveWay(need: RebootNeed | undefined): boolean {
+  if (need?.need !== 'yes' || need.kernelAfterUpdate === undefined) return false;
+  return !need.brings?.added.some(isStandIn);
 }
 
 /**
@@ -51,7 +45,7 @@ export function lastSafeNight(
  * the night before the last safe one.
  */
 export function findLateNight(
-  { lastResort, urgencies, startLimits, fleet }: LastResortInput,
+  { lastResort, urgencies, startLimits, fleet, needs }: LastResortInput,
   { name: hypervisor, servers }: { readonly name: string; readonly servers: readonly Server[] },
   dates: ReadonlyMap<string, EpochMs>,
 ): EpochMs | undefined {
@@ -66,7 +60,7 @@ export function findLateNight(
   if (holdsUpOthers) return undefined;
 
   const { nights } = lastResort;
-  const safe = lastSafeNight(nights, dueAt, { ...startLimits, ...lastResort });
+  const safe = lastSafeNight(nights, dueAt, { ...startLimits, givesWay: canGiveWay(needs[hypervisor]) });
   const ring = startLimits.rings.find(isRingOfKinds);
   if (safe === undefined || ring === undefined) return safe;
 

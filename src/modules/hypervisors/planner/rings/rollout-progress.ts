@@ -66,10 +66,12 @@ export interface Rollout {
   readonly passes: readonly Pass[];
 }
 
+export type NeedsRings = (version: string, need: KnownNeed) => boolean;
+
 /** A forecast asks about each hypervisor for each ring of each night. */
 const describeNeed = memoizeWeakly((need: KnownNeed) => {
   const update = updateOf(need);
-  return { update, key: trialKey(update) };
+  return { update, key: trialKey(update) + JSON.stringify(need.passedRings ?? {}) };
 });
 
 /**
@@ -80,7 +82,7 @@ const describeNeed = memoizeWeakly((need: KnownNeed) => {
 export function traceRollouts(
   settings: RingSettings,
   input: RingInput,
-  needsRings: (version: string) => boolean = () => true,
+  needsRings: NeedsRings = () => true,
 ): (hypervisor: string) => Rollout | undefined {
   const verified = listVerified(input);
   const records = verified.map(({ record }) => record);
@@ -100,7 +102,8 @@ export function traceRollouts(
       chosen.set(
         key,
         listNewVersions(update)
-          .filter((version) => sortOfStandIn(version) === input.sort && needsRings(version))
+          .filter((version) => sortOfStandIn(version) === input.sort && needsRings(version, need))
+          .filter((version) => need.passedRings?.[version] !== 'all')
           .toSorted((a, b) => rank(a) - rank(b))[0],
       );
     return chosen.get(key);

@@ -7,10 +7,11 @@ import { pollUntil } from '../../../../core/steps/pause.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import { askBoot } from '../../machine/probes/steps/ask-host.ts';
 import type { NeedSettings } from '../../options/need-options.ts';
-import { detectFutileReboot, FUTILE_REBOOTS } from '../../tables/futile-reboots.ts';
-import type { KnownNeed, RebootNeed } from '../../tables/reboot-need.ts';
+import { detectFutileReboot, FUTILE_REBOOTS, needsNewerUpdate } from '../../tables/futile-reboots.ts';
+import type { RebootNeed } from '../../tables/reboot-need.ts';
 import { recordHypervisorChange } from '../../tables/steps/record-seen.ts';
-import { findNeed } from '../../updates/reboot-need/steps/find-need.ts';
+import { findNeed, recordNeed } from '../../updates/reboot-need/steps/find-need.ts';
+import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 
 /** If a run is resumed later than this, a need may have arisen since the reboot, such as the next kernel. */
 const PROMPT_MS = 6 * HOUR_MS;
@@ -28,7 +29,7 @@ export async function recordFutileReboot(
   ctx: Ctx,
   name: string,
   rebootedAt: Date,
-  { goesBack }: Pick<KnownNeed, 'goesBack'> = {},
+  { goesBack, brings, intendedKernel }: Pick<RebootBaseline, 'goesBack' | 'brings' | 'intendedKernel'> = {},
 ): Promise<string | undefined> {
   const label = `Check that ${name} needs no further reboot`;
   const remainingNeed = await tryStep(() =>
@@ -40,9 +41,11 @@ export async function recordFutileReboot(
           ? { kind: 'unknown' as const, why: need.why, isUnanswered: !need.unfit }
           : need.updates;
       await recordHypervisorChange(scope, name, { updatesAfterReboot });
+      const isDueAgain = !goesBack && needsNewerUpdate(need, brings, intendedKernel);
+      if (isDueAgain) await recordNeed(ctx, scope, { name, need, at: now().getTime() });
       const isPrompt = now().getTime() - rebootedAt.getTime() < PROMPT_MS;
       // The way back installs nothing, so the updates that it has left are no sign of a loop.
-      const futileReboot = isPrompt && !goesBack ? detectFutileReboot(need, now()) : undefined;
+      const futileReboot = isPrompt && !goesBack && !isDueAgain ? detectFutileReboot(need, now()) : undefined;
       if (futileReboot === undefined) table(FUTILE_REBOOTS).delete(name);
       else table(FUTILE_REBOOTS).set(name, futileReboot);
       return futileReboot?.why ?? null;

@@ -13,6 +13,8 @@ interface ListedVersion {
   readonly name: string;
   readonly version: string;
   readonly isInstalled: boolean;
+  /** apt would install this version if the package were named. */
+  readonly isCandidate: boolean;
   /** Ubuntu is still rolling it out to a share of all machines. */
   readonly isPhased: boolean;
   /** Empty if no repository has it. */
@@ -38,7 +40,11 @@ export function readOffers(policy: readonly string[], upgrade: readonly PendingU
     const isOptional = versions.some((row) => row.version === update.version && optionalVersions.has(row));
     return [isOptional ? { ...update, isOptional } : update];
   });
-  return { pending, offered: groupVersions(onOffer.map((row) => [offerName(row), row.version])) };
+  const images = onOffer.flatMap(({ name, version, isCandidate }) => {
+    const release = parseKernelRelease(name);
+    return release !== undefined && isCandidate ? { release, version } : [];
+  });
+  return { pending, images, offered: groupVersions(onOffer.map((row) => [offerName(row), row.version])) };
 }
 
 /** All kernel images are listed under the name `kernel`. */
@@ -57,11 +63,20 @@ function offerName({ name }: ListedVersion): string {
 function parsePolicy(lines: readonly string[]): ListedVersion[] {
   const listed: ListedVersion[] = [];
   let name = '';
+  let candidate = '';
   for (const line of lines) {
     name = /^([^\s:]+)\S*:$/.exec(line)?.[1] ?? name;
+    candidate = /^ {2}Candidate: (\S+)/.exec(line)?.[1] ?? candidate;
     const [, mark, version, phased] = /^ (\*{3}| {3}) (\S+) -?\d+( \(phased)?/.exec(line) ?? [];
     if (version !== undefined)
-      listed.push({ name, version, isInstalled: mark === '***', isPhased: phased !== undefined, suites: [] });
+      listed.push({
+        name,
+        version,
+        isInstalled: mark === '***',
+        isCandidate: version === candidate,
+        isPhased: phased !== undefined,
+        suites: [],
+      });
     const suite = /^ {6,}-?\d+ \S+ (.*)Packages$/.exec(line)?.[1];
     if (suite !== undefined) listed.at(-1)?.suites.push(suite);
   }

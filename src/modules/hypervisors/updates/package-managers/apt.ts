@@ -101,6 +101,19 @@ export const apt: PackageManager = {
   compare: compareDebVersions,
   branch,
   kernelMetapackage: KERNEL_METAPACKAGE,
+  olderKernels: {
+    list: ({ images = [] }) => images,
+    // The image, the modules and the headers are named after their release. Metapackages stay as they are.
+    packagesOf: ({ release, version }, { newest, ofKernel }) =>
+      ofKernel
+        .filter(({ name }) => name.includes(newest.release))
+        .map(({ name, kernel }) => ({
+          name: name.replace(newest.release, release),
+          // Modules and headers may be numbered apart from the signed image.
+          ...(kernel !== undefined && { version, kernel: release }),
+          isSuperseded: true,
+        })),
+  },
   roles: {
     kernel: /^linux-(?:image|modules|headers|generic|virtual)(?:-|$)|-dkms(?:-|$)/,
     qemu: /^qemu(?!-guest-agent)(?:-|$)/,
@@ -115,9 +128,9 @@ export const apt: PackageManager = {
     refresh: ['--config-file=/dev/stdin'],
     input: '#clear APT::Update::Post-Invoke; #clear APT::Update::Post-Invoke-Success;',
   },
-  download: (updates) => [...INSTALL, '--download-only', ...nameWithVersions(updates)],
+  download: (updates) => [...installOf(updates), '--download-only', ...nameWithVersions(updates)],
   blames: (line, { name }) => line.startsWith('E: Failed to fetch ') && line.includes(`/${name}_`),
-  install: (updates) => [...INSTALL, ...nameWithVersions(updates)],
+  install: (updates) => [...installOf(updates), ...nameWithVersions(updates)],
   removal: {
     ofUnneeded: ['autoremove'],
     // A site may have told apt to remove all unneeded packages along with any other.
@@ -130,9 +143,17 @@ export const apt: PackageManager = {
   repair: 'dpkg --configure -a',
 };
 
+/** With `--only-upgrade`, apt would skip a kernel that is named, and report success. */
+function installOf(updates: readonly PendingUpdate[]): string[] {
+  const namesKernel = updates.some(({ isSuperseded }) => isSuperseded);
+  return INSTALL.filter((arg) => !namesKernel || arg !== '--only-upgrade');
+}
+
 /** New packages are left to apt, which then marks them as automatically installed. */
 function nameWithVersions(updates: readonly PendingUpdate[]): string[] {
-  return updates.filter(({ isNew }) => !isNew).map(({ name, version }) => `${name}=${version}`);
+  return updates
+    .filter(({ isNew }) => !isNew)
+    .map(({ name, version }) => (version === undefined ? name : `${name}=${version}`));
 }
 
 /** The line after `The following packages have unmet dependencies:` says more than the error itself. */

@@ -3,6 +3,7 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { linesAfter, parseLines } from '../../machine/probes/host-boot.ts';
 import { compareRpmVersions } from '../../names/versions.ts';
+import { parseKeptFiles } from './dnf-kept-kernels.ts';
 import type { PendingUpdate, Repositories } from './host-packages.ts';
 import {
   type CapturedOutput,
@@ -59,6 +60,7 @@ export function parseRepositories(
       (update) => (securityUpdateNames.has(update.name) ? { ...update, isSecurity: true } : update),
     ),
     offered: parseOffers(offered, flavour, [...installed, ...includingHeld]),
+    keptFiles: parseKeptFiles(stdout),
     sources: Object.fromEntries(sources.filter(({ length }) => length === 2)),
     newRelease: findNewRelease(installable, readSystem('os:', stdout), { isIncomplete }),
     refreshFailure: readable.exit === 0 ? undefined : (readable.lines[0] ?? 'no error output'),

@@ -3,6 +3,7 @@
 import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { parseLines } from '../../machine/probes/host-boot.ts';
 import { compareRpmVersions } from '../../names/versions.ts';
+import { LIST_KEPT_FILES, OLDER_RPM_KERNELS, VERIFY_FILES } from './dnf-kept-kernels.ts';
 import { HAS_UPDATES, parseRepositories, toKernelRelease } from './dnf-repositories.ts';
 import type { InstalledPackage, PendingUpdate } from './host-packages.ts';
 import type { ManagerAnswer, PackageManager, Transaction } from './package-manager.ts';
@@ -71,6 +72,7 @@ const ASK_UNLOCKED = `${ASK} ${NO_EXCLUDES}`;
  */
 const PROBE = `
 if [ -e /run/ostree-booted ]; then echo "image=yes"; fi
+${LIST_KEPT_FILES}
 if command -v dnf5 >/dev/null 2>&1; then
   no_wait=--setopt=skip_system_repo_lock=True
   if cat /etc/dnf/versionlock.toml 2>/dev/null | grep -q '^ *name'; then no_locks='--setopt=disable_excludes=all,*'; fi
@@ -127,6 +129,7 @@ export const dnf: PackageManager = {
   kernelVersion,
   compare: compareRpmVersions,
   branch,
+  olderKernels: OLDER_RPM_KERNELS,
   roles: ROLES,
   refresh: [...REFRESH, STRICT],
   // Each cache has its own copy of the keys of signed metadata, which dnf asks to import.
@@ -145,7 +148,8 @@ export const dnf: PackageManager = {
 };
 
 function nameWithVersions(updates: readonly PendingUpdate[]): string[] {
-  return updates.map(({ name, version, arch }) => `${name}-${version}.${arch}`);
+  const names = updates.map(({ name, version, arch, file }) => file ?? `${name}-${version}.${arch}`);
+  return updates.some(({ file }) => file !== undefined) ? [VERIFY_FILES, ...names] : names;
 }
 
 function blames(line: string, { name, version = '', arch }: PendingUpdate): boolean {

@@ -31,6 +31,10 @@ export type PendingUpdate = {
   readonly arch?: string;
   /** The package is not installed yet. Another update depends on it. */
   readonly isNew?: true;
+  /** It belongs to an older kernel than the newest. Nothing depends on it, so it has to be named. */
+  readonly isSuperseded?: true;
+  /** The repositories have dropped it, so it is installed from this file on the host. */
+  readonly file?: string | undefined;
   /** Only for reports. Archives drop this mark, so it never decides whether a host is patched. */
   readonly isSecurity?: true;
   /** It comes from backports or a testing archive, which the installed version did not. */
@@ -49,6 +53,10 @@ export type Repositories =
       readonly pending: readonly PendingUpdate[];
       /** The versions on offer, whatever is pinned or held. `kernel` has those of the running flavour. */
       readonly offered: Readonly<Record<string, readonly string[]>>;
+      /** Only for apt: the kernels of the running flavour that its pins let it install by name. */
+      readonly images?: readonly InstalledKernel[];
+      /** Only for dnf: the paths of the kernel packages that Nightshift has kept on the host, by their version. */
+      readonly keptFiles?: Readonly<Record<string, readonly string[]>> | undefined;
       /** The source packages of the binary packages that were asked about. */
       readonly sources?: Readonly<Record<string, string>>;
       /** The pending updates belong to this later minor release of the distribution, such as `9.8`. */
@@ -68,6 +76,8 @@ export type Repositories =
       readonly isPrivate?: true;
     }
   | { readonly kind: 'unknown'; readonly why: string };
+
+export type KnownRepositories = Extract<Repositories, { kind: 'known' }>;
 
 /** The container or the snap in which libvirt and QEMU run. Its packages are among those of its host. */
 export type LibvirtContainer = {

@@ -2,7 +2,7 @@
 
 import type { CompareVersions } from '../../names/versions.ts';
 import type { PackageRole } from '../../tables/updates.ts';
-import type { HostPackages, PendingUpdate } from './host-packages.ts';
+import type { HostPackages, InstalledKernel, KnownRepositories, PendingUpdate } from './host-packages.ts';
 
 /** The part of a host's answer that depends on its package manager. */
 export type ManagerAnswer = Pick<
@@ -16,6 +16,21 @@ export type Transaction =
   | { readonly kind: 'unresolvable'; readonly why: string }
   /** The package manager did not get as far as the dependencies, for example because sudo refused. */
   | { readonly kind: 'unknown' };
+
+/** How a host gets a kernel that a newer one has superseded. */
+export interface OlderKernels {
+  /** The kernels of the running flavour that can be had, among them the newest. */
+  list(repositories: KnownRepositories): readonly InstalledKernel[];
+  /** What takes the place of `ofKernel`, the updates that would bring the kernel `newest`. */
+  packagesOf(
+    older: InstalledKernel,
+    upgrade: {
+      readonly newest: InstalledKernel;
+      readonly ofKernel: readonly PendingUpdate[];
+      readonly repositories: KnownRepositories;
+    },
+  ): PendingUpdate[];
+}
 
 export interface PackageManager {
   /** Shell condition that recognises a host with this package manager. */
@@ -51,6 +66,7 @@ export interface PackageManager {
   readonly branch: (version: string) => string | undefined;
   /** Matches the packages that choose the series of the kernel. Absent if a flavour is one package, in any series. */
   readonly kernelMetapackage?: RegExp;
+  readonly olderKernels: OlderKernels;
   readonly roles: Readonly<Record<PackageRole, RegExp>>;
   /** The following commands need root. This one fails if a repository cannot be reached. */
   readonly refresh: readonly string[];

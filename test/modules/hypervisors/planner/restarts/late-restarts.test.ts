@@ -11,22 +11,21 @@ const evening = (day: number): number => Date.UTC(2027, 0, day, 22, 30);
 const MONDAY_TO_THURSDAY = [11, 12, 13, 14, 18, 19, 20, 21, 25, 26, 27, 28];
 const DAILY = Array.from({ length: 18 }, (_, index) => 11 + index);
 const FIRST_RING: Ring[] = [{ hypervisors: 2 }, 'all'];
+const THREE_RINGS: Ring[] = [{ hypervisors: 2 }, { perKind: 2 }, 'all'];
 
-it.each<[string, number[], Ring[], number, number, number | undefined]>([
-  ['a bad night', DAILY, [], 0, 25, 23],
-  ['a notice period and a bad night', DAILY, [], 48, 25, 21],
-  ['a ring and a bad night', DAILY, FIRST_RING, 0, 25, 21],
-  ['two rings and a bad night', DAILY, [{ hypervisors: 1 }, ...FIRST_RING], 48, 25, 19],
-  ['a ring, a bad night and a weekend', MONDAY_TO_THURSDAY, FIRST_RING, 48, 25, 18],
-  ['a ring that ends after the weekend', MONDAY_TO_THURSDAY, FIRST_RING, 0, 27, 21],
-  ['a failure before the weekend and a new notice', MONDAY_TO_THURSDAY, [], 48, 27, 20],
-  ['more than the deadline allows', MONDAY_TO_THURSDAY, FIRST_RING, 48, 14, undefined],
-])('keeps nights in reserve for %s', (_, days, rings, noticeHours, dueDay, expected) => {
+it.each<[string, number[], Ring[], boolean, number, number | undefined]>([
+  ['its notice', DAILY, FIRST_RING, true, 25, 22],
+  ['its notice, across a weekend', MONDAY_TO_THURSDAY, FIRST_RING, true, 26, 20],
+  ['its notice alone, whatever the rings', DAILY, THREE_RINGS, true, 25, 22],
+  ['its notice, which covers one ring of a version that cannot give way', DAILY, FIRST_RING, false, 25, 22],
+  ['two rings of such a version, and a bad night', DAILY, THREE_RINGS, false, 25, 21],
+  ['more than the deadline allows', MONDAY_TO_THURSDAY, FIRST_RING, true, 13, undefined],
+])('keeps nights in reserve for %s', (_, days, rings, givesWay, dueDay, expected) => {
   const nights = days
     .map(evening)
     .map((start) => ({ start, startBy: start + 5 * HOUR_MS, end: start + 6 * HOUR_MS }));
 
-  expect(lastSafeNight(nights, evening(dueDay), { rings, ringDays: 1, noticeHours })).toBe(
+  expect(lastSafeNight(nights, evening(dueDay), { rings, ringDays: 1, givesWay })).toBe(
     expected && evening(expected),
   );
 });

@@ -11,12 +11,18 @@ import {
   listRollouts,
   summarizeRollout,
 } from '../../../../../src/modules/hypervisors/outlook/fleet/rollouts.ts';
+import type { Exclusions } from '../../../../../src/modules/hypervisors/planner/exclusions.ts';
 import { lastSafeNight } from '../../../../../src/modules/hypervisors/planner/restarts/late-restarts.ts';
 import {
   limitByRollout,
   withRingsFirst,
 } from '../../../../../src/modules/hypervisors/planner/rings/kind-rings.ts';
+import {
+  findPassedRings,
+  judgeForDate,
+} from '../../../../../src/modules/hypervisors/planner/rings/rings-for-date.ts';
 import { applyStartRules } from '../../../../../src/modules/hypervisors/planner/start-rules.ts';
+import type { PassedRings } from '../../../../../src/modules/hypervisors/tables/passed-versions.ts';
 import { ANYWHERE } from '../../../../../src/modules/openstack/fleet/migration-compatibility.ts';
 import { hypervisor, needsNone, needsReboot, server } from '../../../../support/builders.ts';
 import { hoursAgo, KERNEL, NOW, watched, witnesses } from '../../support/watched-machines.ts';
@@ -178,7 +184,7 @@ describe('a wave', () => {
       return { start, startBy: start + DAY_MS / 8, end: start + DAY_MS / 4 };
     });
     const lastNightWith = (list: Ring[]) =>
-      lastSafeNight(nights, NOW + 10 * DAY_MS, { rings: list, ringDays: 0.9, noticeHours: 24 });
+      lastSafeNight(nights, NOW + 10 * DAY_MS, { rings: list, ringDays: 0.9, givesWay: false });
 
     expect([lastNightWith(RINGS), lastNightWith(rings)]).toEqual([nights[6]!.start, nights[6]!.start]);
   });
@@ -271,5 +277,68 @@ describe('a kernel on trial', () => {
     expect(summarizeRollout(rows)).toBe(
       `Kernel ${KERNEL} has passed its trial on 1 kind of host, is on trial on 1, is waiting on 1 and is stopped on 1.`,
     );
+  });
+});
+
+it('lets only a host with a date follow the last member of its ring in the same night', () => {
+  const rule = limitByRollout(
+    { rings: RINGS, ringDays: 0.9 },
+    inputOf('b2 b3 b4', { ...FIRST_RING, b1: 23 }),
+  );
+  rule.take({ name: 'b2' });
+
+  expect(rule.followsAt({ name: 'b3', keepsDate: true })).toBeGreaterThan(NOW);
+  expect(rule.followsAt({ name: 'b4' })).toBeUndefined();
+});
+
+describe('a kernel for the hosts of one night', () => {
+  function siteOf(queue: string, passed: Record<string, number>, breakers = {}) {
+    const { fleet, lost, reach, ...stored } = inputOf(queue, passed);
+    const exclusions = { ...stored, breakers } as unknown as Exclusions;
+    const site = {
+      settings: { rings: RINGS, ringDays: 0.9 },
+      fleet,
+      lost,
+      reach,
+      exclusions,
+      window: undefined,
+    };
+    return [site, { kind: 'b', names: queue.split(' '), at: NOW }] as const;
+  }
+  const version = `kernel ${KERNEL}`;
+
+  it.each<[string, string, Record<string, number>, PassedRings | undefined, string]>([
+    ['is in its first ring', 'b1', { a1: 5, A2: 5 }, undefined, 'untried'],
+    ['fits into the ring of the kind', 'b1 b2', FIRST_RING, undefined, 'goes'],
+    ['does not fit into that ring', 'b1 b2 b3', FIRST_RING, undefined, 'leads'],
+    ['is tried on the kind', 'b3 b4 b5', { ...FIRST_RING, b1: 23, B2: 23 }, undefined, 'goes'],
+    ['has lost the hosts of its first ring', 'b1 b2', {}, 'first', 'goes'],
+    ['has lost those, and still needs the ring of the kind', 'b1 b2 b3', {}, 'first', 'leads'],
+    ['has lost the hosts of all its rings', 'b1 b2 b3', {}, 'all', 'goes'],
+  ])('%s', (_, queue, passed, remembered, standing) => {
+    expect(judgeForDate(...siteOf(queue, passed), { version, remembered }).standing).toBe(standing);
+  });
+
+  it('is stopped whatever it has passed', () => {
+    const site = siteOf('b1', FIRST_RING, { [version]: { state: 'open' } });
+
+    expect(judgeForDate(...site, { version, remembered: 'all' }).standing).toBe('stopped');
+  });
+
+  it('stays paused by a member that is down, whatever it has passed', () => {
+    const [site, group] = siteOf('b1', FIRST_RING);
+    const hypervisors = site.fleet.hypervisors.map((host) => ({ ...host, up: host.name !== 'A2' }));
+    const paused = { ...site, fleet: { ...site.fleet, hypervisors } };
+
+    expect(judgeForDate(paused, group, { version, remembered: 'all' }).standing).toBe('untried');
+  });
+
+  it.each<[Record<string, number>, PassedRings | undefined]>([
+    [{ a1: 5, A2: 5 }, undefined],
+    [FIRST_RING, 'first'],
+    [{ ...FIRST_RING, b1: 5, B2: 5 }, 'first'],
+    [{ ...FIRST_RING, b1: 23, B2: 23 }, 'all'],
+  ])('is remembered after the passes %o as %s', (passed, expected) => {
+    expect(findPassedRings(...siteOf('b3', passed), version)).toBe(expected);
   });
 });

@@ -42,7 +42,7 @@ it.each([
 ])('reads %s', (_, table, upgrade, offered, pending) => {
   const policy = ['libvirt0:', '  Installed: 1-1', '  Candidate: 1-1', '  Version table:', ...table];
 
-  expect(readOffers(policy, upgrade)).toEqual({ offered: { libvirt0: offered }, pending });
+  expect(readOffers(policy, upgrade)).toEqual({ images: [], offered: { libvirt0: offered }, pending });
 });
 
 it('does not offer a kernel whose metapackage is being phased in', () => {

@@ -23,6 +23,7 @@ import { lookUpRecipients, recordServers } from '../../../tables/steps/record-se
 import { pruneEvidence } from '../../../updates/patched/steps/prune-evidence.ts';
 import { foreseeLifts, type LiftSettings } from '../../../updates/pins/steps/foresee-lifts.ts';
 import { followWithdrawals, mailWithdrawals } from '../../go-back/steps/follow-withdrawals.ts';
+import { readFirmDates } from './read-firm-dates.ts';
 
 export interface FleetCheckSettings extends LiftSettings {
   /** The hypervisors to ask. An empty list means all. */
@@ -108,6 +109,7 @@ async function askHypervisors(
     names,
     refreshOf: (name) => refreshed.has(name) || (settings.install !== undefined && 'private'),
     settings: { ...settings, listDomains },
+    dates: await readFirmDates(ctx, scope, fleet),
     foreseeKernel: await foreseeLifts(ctx, scope, settings),
   });
   return markOccupied(ctx, scope, { fleet, needs, listDomains });

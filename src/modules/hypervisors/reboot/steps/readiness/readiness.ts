@@ -25,6 +25,7 @@ import type { CheckScope } from '../../../names/check-scope.ts';
 import type { NeedSettings } from '../../../options/need-options.ts';
 import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../../../options/reboot-options.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
+import type { FirmDate } from '../../../updates/firm-dates/choose-versions.ts';
 import {
   askRightToInstall,
   askRightToReboot,
@@ -45,6 +46,8 @@ interface Examination {
   readonly settings: ReadinessSettings;
   /** Which package lists of a machine are refreshed first. By default, none. */
   readonly refreshOf?: (name: string) => Refresh;
+  /** The hypervisors that get older versions if the newest would cost them their date. */
+  readonly dates?: ReadonlyMap<string, FirmDate>;
   /** The kernel to assume for a machine whose boot loader is yet to be changed. Never for a check before a reboot. */
   readonly foreseeKernel?: (name: string) => Promise<string | undefined>;
 }
@@ -55,7 +58,7 @@ const AT_ONCE = 16;
 export async function examineMachines(
   ctx: Clients,
   scope: CheckScope,
-  { names, settings, refreshOf, foreseeKernel }: Examination,
+  { names, settings, refreshOf, dates, foreseeKernel }: Examination,
 ): Promise<Record<string, RebootNeed>> {
   const needs = await mapWithLimit(names, AT_ONCE, (name) =>
     withOneLogin(async () => {
@@ -66,6 +69,7 @@ export async function examineMachines(
       const need = await findNeed(clients, name, scope, {
         settings: foreseen,
         refresh: refreshOf?.(name),
+        date: dates?.get(name),
         onDue: (host) => askAhead(listProbesFor(host, settings)),
       });
       return [name, await checkPrerequisites(clients, scope, { name, need, settings })] as const;

@@ -9,13 +9,11 @@ import { MISSED_DRIVERS } from '../../../tables/updates.ts';
 import { PACKAGE_MANAGERS } from '../../package-managers/package-managers.ts';
 import { PACKAGE_PROBE_MS } from '../../package-managers/steps/ask-packages.ts';
 import { simulateTransaction } from '../../package-managers/steps/simulate-transaction.ts';
-import type { CheckedPackages } from '../../patched/steps/check-packages.ts';
+import type { CheckedPackages, KnownPackages } from '../../patched/steps/check-packages.ts';
 import { whyReleaseIsIncomplete } from '../../patched/update-rules.ts';
 import { describeDrivers, driversProbe, whyDriversWillBeMissing } from '../drivers.ts';
 import { whyNoRoomForKernel } from '../old-kernels.ts';
 import { findRemovableKernels, removesOldKernels } from './remove-old-kernels.ts';
-
-type KnownPackages = Extract<CheckedPackages, { kind: 'known' }>;
 
 interface ComingUpdate {
   readonly name: string;

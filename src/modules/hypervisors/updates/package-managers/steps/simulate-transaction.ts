@@ -8,17 +8,27 @@ import { PACKAGE_PROBE_MS } from './ask-packages.ts';
 /** `args` are those of the real command. It is resolved against the package lists from which the packages were read. */
 export async function simulateTransaction(
   host: Host,
-  { manager: name, repositories }: Pick<HostPackages, 'manager' | 'repositories'>,
+  packages: Pick<HostPackages, 'manager' | 'repositories'>,
   args: readonly string[],
   signal: AbortSignal,
 ): Promise<Transaction> {
+  const { exit, lines } = await runSimulation(host, packages, args, signal);
+  return PACKAGE_MANAGERS[packages.manager].simulation.parse(exit, lines);
+}
+
+export async function runSimulation(
+  host: Host,
+  { manager: name, repositories }: Pick<HostPackages, 'manager' | 'repositories'>,
+  args: readonly string[],
+  signal: AbortSignal,
+): Promise<{ readonly exit: number; readonly lines: readonly string[] }> {
   const manager = PACKAGE_MANAGERS[name];
-  const { needsRoot, adapt, parse } = manager.simulation;
+  const { needsRoot, adapt } = manager.simulation;
   const isPrivate = repositories.kind === 'known' && repositories.isPrivate;
   const simulated = [...adapt(args), ...(isPrivate ? manager.privateLists.options : [])];
   const command = needsRoot
     ? packageCommandAsRoot(manager, simulated, { inEnglish: true })
     : ['sh', '-c', `LC_ALL=C ${manager.program} "$@"`, manager.program, ...simulated];
   const { exit, stdout, stderr } = await host.run(command, { timeoutMs: PACKAGE_PROBE_MS, signal });
-  return parse(exit, `${stdout}\n${stderr}`.split('\n'));
+  return { exit, lines: `${stdout}\n${stderr}`.split('\n') };
 }

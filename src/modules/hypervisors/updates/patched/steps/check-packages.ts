@@ -3,11 +3,13 @@
 import { durationMs } from '../../../../../common/time/duration.ts';
 import type { Clients } from '../../../../../core/context.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
+import type { ChosenVersions } from '../../../names/chosen-versions.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { UpdateRules } from '../../../options/need-options.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
+import { narrowUpdates } from '../../firm-dates/narrow-updates.ts';
 import type { JudgedHost } from '../../package-managers/host-packages.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import type { PackageAnswer } from '../../package-managers/parse-packages.ts';
@@ -30,9 +32,9 @@ export interface PackageCheck {
   readonly checks?: readonly string[];
 }
 
-export type CheckedPackages =
-  | { readonly kind: 'known'; readonly host: JudgedHost; readonly plan: UpdatePlan }
-  | Extract<PackageAnswer, { kind: 'unknown' }>;
+export type KnownPackages = { readonly kind: 'known'; readonly host: JudgedHost; readonly plan: UpdatePlan };
+
+export type CheckedPackages = KnownPackages | Extract<PackageAnswer, { kind: 'unknown' }>;
 
 /** Runs one command on the host, and another if the site has selected a snapshot. */
 export async function checkPackages(
@@ -72,17 +74,33 @@ export async function checkPackages(
       ? { ...history, pastFirstRing: await readPastFirstRing(ctx, scope, name) }
       : history,
   };
-  const plan = planUpdates(
-    host,
-    {
-      ...settings,
-      fixes,
-      patchWithinMs: ctx.patchWithin === undefined ? undefined : durationMs(ctx.patchWithin),
-    },
-    recorder.earlier,
-  );
+  const rules = updateRulesOf(ctx, settings);
+  const plan = planUpdates(host, rules, recorder.earlier);
   recorder.recordAnswer(host, plan.verdicts, check.hasReadBootLoader);
-  return { kind: 'known', host, plan };
+  const checked = { kind: 'known', host, plan } as const;
+  const { chosenVersions: chosen } = settings;
+  if (chosen?.bootId !== host.bootId) return checked;
+  // The newest versions have no place in tonight's rings.
+  const why = `kernel ${chosen.kernel}, which was chosen for the announced date, can no longer be installed`;
+  return withChosenVersions(checked, chosen, rules) ?? { kind: 'unknown', why };
+}
+
+export function updateRulesOf({ fixes = {}, patchWithin }: Clients, settings: UpdateRules): UpdateRules {
+  return {
+    ...settings,
+    fixes,
+    patchWithinMs: patchWithin === undefined ? undefined : durationMs(patchWithin),
+  };
+}
+
+/** Narrows what is installed, but not what the host lacks. Undefined if those versions cannot be had. */
+export function withChosenVersions(
+  { host: whole, plan: { status, verdicts } }: KnownPackages,
+  chosen: ChosenVersions,
+  rules: UpdateRules,
+): KnownPackages | undefined {
+  const host = narrowUpdates(whole, chosen);
+  return host && { kind: 'known', host, plan: { ...planUpdates(host, rules), status, verdicts } };
 }
 
 /** Returns false before the first fleet check, because until then any member of a cluster may be a hypervisor. */

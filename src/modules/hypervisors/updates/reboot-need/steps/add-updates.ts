@@ -15,6 +15,9 @@ import {
 } from '../../../tables/reboot-need.ts';
 import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
 import { KERNEL_UPDATES, UPDATED_HOSTS, type UpdatedHost } from '../../../tables/updates.ts';
+import type { FirmDate } from '../../firm-dates/choose-versions.ts';
+import { judgeKernelFiles } from '../../firm-dates/kernels-to-keep.ts';
+import { giveWay } from '../../firm-dates/steps/give-way.ts';
 import { findLeftOut } from '../../install/left-out.ts';
 import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
 import type { PackageManagerName } from '../../package-managers/host-packages.ts';
@@ -23,7 +26,11 @@ import { updatedKernel } from '../../patched/boot-kernel.ts';
 import { findBootVersions, findImage } from '../../patched/boot-versions.ts';
 import { describeUpdates, hasOldLists } from '../../patched/describe-updates.ts';
 import { findOldLists } from '../../patched/old-lists.ts';
-import { type CheckedPackages, checkPackages } from '../../patched/steps/check-packages.ts';
+import {
+  type CheckedPackages,
+  checkPackages,
+  type KnownPackages,
+} from '../../patched/steps/check-packages.ts';
 import {
   ignoredKernelNeed,
   unpinnedNeed,
@@ -50,6 +57,8 @@ interface ReportedNeed {
   readonly need: KnownNeed;
   readonly settings: Settings;
   readonly refresh: Refresh;
+  /** Set if owners have a date for restarts on it. */
+  readonly date?: FirmDate | undefined;
   readonly onDue?: ((host: DueHost) => void) | undefined;
 }
 
@@ -60,11 +69,11 @@ export async function addUpdates(
   scope: CheckScope,
   reported: ReportedNeed,
 ): Promise<RebootNeed> {
-  const { name, settings, refresh } = reported;
+  const { name, settings, refresh, date } = reported;
   const { updateProbe } = settings;
   // If the site's own commands install updates, `need` already includes the result of updateProbe.
   const checks = updateProbe === undefined || hasOwnUpdateCommands(settings) ? [] : [updateProbe];
-  const checked = await checkPackages(ctx, scope, {
+  const whole = await checkPackages(ctx, scope, {
     name,
     nextKernel: reported.need.next,
     hasReadBootLoader: true,
@@ -72,6 +81,9 @@ export async function addUpdates(
     refresh,
     checks,
   });
+  const known = whole.kind === 'known' ? whole : undefined;
+  const forDate = date && known && (await giveWay(ctx, scope, { name, settings, checked: known, date }));
+  const checked = forDate?.checked ?? whole;
   const plan = checked.kind === 'known' ? checked.plan : undefined;
   const updates = applyUpdateProbe(checked, settings);
   const oldLists = checked.kind === 'known' ? findOldLists(checked.host) : undefined;
@@ -81,6 +93,7 @@ export async function addUpdates(
   const need = {
     ...withoutWithdrawnKernel(withoutAvoidedKernel(reported.need, history), host),
     image: host && findImage(host),
+    kernelFiles: known && findKernelFiles(known, settings),
   };
   const update = await scope.table(UPDATED_HOSTS).get(name);
   const updateOfBoot =
@@ -120,7 +133,7 @@ export async function addUpdates(
   const due: KnownNeed = {
     ...need,
     need: 'yes',
-    why: joinClauses(reportedWhy, ...signs.map(({ why }) => why)),
+    why: joinClauses(reportedWhy, ...signs.map(({ why }) => why), forDate?.why),
     signs: [...(need.signs ?? []), ...signs.map(({ code }) => code)],
     updates,
     oldLists,
@@ -128,8 +141,16 @@ export async function addUpdates(
       checked.kind === 'known' ? findLeftOut(checked.host, { ...settings, fixes: ctx.fixes }) : undefined,
     kernelAfterUpdate,
     goesForward,
+    chosenVersions: forDate?.chosenVersions,
+    passedRings: forDate?.passedRings,
   };
   return { ...due, brings: await predictBootChange(ctx, scope, { ...reported, need: due }, checked) };
+}
+
+function findKernelFiles({ host, plan }: KnownPackages, settings: Settings): KnownNeed['kernelFiles'] {
+  const { missing, obsolete } = judgeKernelFiles(host, plan);
+  if (obsolete.length > 0) return 'obsolete';
+  return missing === undefined || hasOwnUpdateCommands(settings) ? undefined : 'missing';
 }
 
 /** Returns what the next boot brings, with a stand-in for whatever has no version. */

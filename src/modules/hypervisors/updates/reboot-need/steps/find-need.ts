@@ -15,6 +15,7 @@ import { withAnswer } from '../../../tables/merge-last-seen.ts';
 import type { KnownNeed, RebootNeed } from '../../../tables/reboot-need.ts';
 import { REBOOT_REQUESTS, type RebootRequest } from '../../../tables/reboot-requests.ts';
 import { MISSED_DRIVERS } from '../../../tables/updates.ts';
+import type { FirmDate } from '../../firm-dates/choose-versions.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import { beginCheck } from '../../patched/steps/record-evidence.ts';
 import { addUpdates, type DueHost } from './add-updates.ts';
@@ -25,6 +26,7 @@ interface NeedCheck {
   /** The time of a reboot that this run has verified, which counts even if the host's clock is wrong. */
   readonly rebootedAt?: Date;
   readonly refresh?: Refresh;
+  readonly date?: FirmDate | undefined;
   readonly onDue?: (host: DueHost) => void;
 }
 
@@ -36,7 +38,7 @@ export async function findNeed(
   ctx: Clients,
   name: string,
   scope: CheckScope,
-  { settings, rebootedAt, refresh = false, onDue }: NeedCheck,
+  { settings, rebootedAt, refresh = false, date, onDue }: NeedCheck,
 ): Promise<RebootNeed> {
   const { signal, table, now } = scope;
   const openRequests = await readOpenRequests(scope, name, rebootedAt);
@@ -50,7 +52,7 @@ export async function findNeed(
   let boot: Pick<KnownNeed, 'running' | 'bootedAt'> | undefined;
   const onAnswer = (reported: KnownNeed): Promise<RebootNeed> => {
     boot = { running: reported.running, bootedAt: reported.bootedAt };
-    return addUpdates(ctx, scope, { name, need: reported, settings, refresh, onDue });
+    return addUpdates(ctx, scope, { name, need: reported, settings, refresh, date, onDue });
   };
   const need = await askNeed(ctx, name, settings, {
     signal,

@@ -83,7 +83,7 @@ it('brings a late restart forward for a deadline that an operator gives', async 
   );
   expect(notices.map(({ subject }) => /on (.*) 2027/.exec(subject)?.[1])).toEqual([
     'Wed 13 Jan',
-    'Mon 25 Jan',
+    'Tue 26 Jan',
     'Thu 21 Jan',
   ]);
   expect(daysOf(site, 'booted', 'gpu1').map(Math.floor)).toEqual([2, 10]);

@@ -15,7 +15,7 @@ export default declareJob({
     subjects: {
       'During the maintenance': ['commands', 'erases', 'remindMinutes'],
       Overrides: ['takeOver', 'ignoreLimits', 'outsideWindow'],
-      'Set by the daemon': ['maintenance'],
+      'Set by the daemon': ['maintenance', 'task'],
     },
   },
   windowFrom: CAMPAIGN_JOB,

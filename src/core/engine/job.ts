@@ -518,6 +518,8 @@ export interface EngineContext<Options> {
   progress(done: number, total: number, unit: string): void;
 }
 
+export type StepKeys = readonly (string | RegExp)[];
+
 export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
   /** A few words, shown in the web console. Default: derived from the name. */
   readonly title?: string;
@@ -575,8 +577,8 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
    * this one has created or advanced to other daemons.
    */
   readonly version?: number;
-  /** Keys of steps with an effect that earlier versions had and this one no longer calls. */
-  readonly removedSteps?: readonly (string | RegExp)[];
+  /** Keys of steps with an effect that earlier versions had and this one no longer calls. They may depend on the run's options. */
+  readonly removedSteps?: StepKeys | ((storedOptions: Json) => StepKeys);
   /** Converts the options of a run that an earlier version created. Called only if they do not fit `options`. */
   readonly upgradeOptions?: (
     stored: Readonly<Record<string, Json | undefined>>,

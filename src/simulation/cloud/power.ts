@@ -105,6 +105,13 @@ function scheduleBoot(world: World, hypervisor: SimulatedHypervisor): void {
     world.plan(world.state.pace.awayMs, 'host boot', hypervisor.host);
 }
 
+/** As `poweroff`: libvirt-guests shuts the guests down, and the compute service still reports that before it ends. */
+export function powerOff(world: World, hypervisor: SimulatedHypervisor): void {
+  for (const { domain } of world.aboard(hypervisor.host)) if (domain !== null) domain.running = false;
+  noticeDeadGuests(world, { of: hypervisor.host });
+  cutPower(world, hypervisor);
+}
+
 /** Ends everything that runs on the machine. */
 export function cutPower(world: World, hypervisor: SimulatedHypervisor): void {
   const { host } = hypervisor;
@@ -174,16 +181,17 @@ function look(world: World, event: Event): void {
 }
 
 /**
- * The compute service notices guests that do not run. Of their servers, only active ones become stopped. It writes through
+ * The compute service notices guests that do not run. Of their servers, active and paused ones become stopped. It writes through
  * Nova's conductor, so Nova learns nothing while it is down or cut off from the message bus.
  */
-function noticeDeadGuests(world: World, { of: host }: Event): void {
+function noticeDeadGuests(world: World, { of: host }: Pick<Event, 'of'>): void {
   if (!answers(world.hypervisor(host))) return;
   for (const server of world.aboard(host)) {
     const { domain, vmState, task } = server;
-    const isKnownToBeDown = server.power === POWER_SHUTDOWN && vmState !== 'active';
+    const isStoppedByNova = vmState === 'active' || vmState === 'paused';
+    const isKnownToBeDown = server.power === POWER_SHUTDOWN && !isStoppedByNova;
     if (domain?.running || isKnownToBeDown || task !== null) continue;
-    if (vmState === 'active') {
+    if (isStoppedByNova) {
       server.vmState = 'stopped';
       const request = `req-stop-${server.id}-${world.now}`;
       world.state.actions.push({

@@ -3,7 +3,7 @@
  * process. Nothing reaches the outside.
  */
 
-import { HOUR_MS } from '../../common/time/duration.ts';
+import { HOUR_MS, MINUTE_MS } from '../../common/time/duration.ts';
 import type { Clients } from '../../core/context.ts';
 import type { CronJob } from '../../core/engine/cron.ts';
 import type { Engine, EngineOptions } from '../../core/engine/engine.ts';
@@ -119,7 +119,7 @@ export async function openEnvironment({
       const maintenances = [...(await control.rows(MAINTENANCES)).values()];
       const isWatching = (await control.rows(WAITING_HYPERVISORS)).size + maintenances.length > 0;
       const everyMs = isWatching ? HOUR_MS / 4 : HOUR_MS;
-      const dueTimes = maintenances.map(findNextRun).filter((at) => at > world.now);
+      const dueTimes = maintenances.map((row) => Math.max(findNextRun(row), world.now + MINUTE_MS));
       const nextLook = Math.min(world.now - (world.now % everyMs) + everyMs, ...dueTimes);
       await virtual.play({ ...goal, upTo: Math.min(upTo, nextLook) });
       if (world.now < nextLook) return;
@@ -129,7 +129,8 @@ export async function openEnvironment({
       Object.assign(pace, { apiMs: 0, rowMs: 0 });
       for (const watch of watches)
         for await (const due of watch.findDue(world.now))
-          if (due.kind === 'new-run' && (await startOnce(virtual.engine, due, world.now))) break;
+          if (due.kind === 'new-run' && (await startOnce(virtual.engine, due, world.now)) && !due.isOneOfMany)
+            break;
       Object.assign(pace, { apiMs, rowMs });
     }
   }

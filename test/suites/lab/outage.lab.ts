@@ -11,7 +11,7 @@ import { atMachine, domainsOn, HAS_NAMESPACES, serviceHost, setHostFault, until 
 import { ALICE, BOB } from './support/owners.ts';
 import { FIRST, PAIR, SECOND, setUpPair } from './support/pair.ts';
 
-const OUTAGE = ['drain', 'rack-b', '--from', '2m', '--until', '4m', '--reason', 'The power is cut'];
+const OUTAGE = ['drain', 'rack-b', '--from', '2m', '--until', '7m', '--reason', 'The power is cut'];
 const FLAGS = ['--stop-servers', '--ignore-limits', '--outside-window'];
 const RUNNING = {
   web: `ACTIVE on ${FIRST}`,

@@ -67,7 +67,8 @@ export async function openRackSite({ rules = {}, more, clients = {}, fleet = rac
       while (world.now < end) {
         const due = Math.min(end, ...(await rows()).map(findNextRun));
         await site.skip(Math.max(0, due - TURN_MS - world.now));
-        await site.pass(Math.min(TURN_MS, end - world.now));
+        // One run makes the next one due, and a real daemon looks every minute.
+        await site.pass(Math.min(due <= world.now ? MINUTE_MS : TURN_MS, end - world.now));
       }
     },
     switchOff(names = RACK): void {

@@ -146,7 +146,9 @@ export class Execution<Clients extends object> {
     const { job, changed } = continuation;
     const changedTo = changed ? (job.version ?? 1) : undefined;
     this.#continuation = continuation;
-    this.#replayCheck = new ReplayCheck(journal, { changed, removedSteps: job.removedSteps });
+    const removedSteps =
+      typeof job.removedSteps === 'function' ? job.removedSteps(continuation.options) : job.removedSteps;
+    this.#replayCheck = new ReplayCheck(journal, { changed, removedSteps });
     this.#scheduled = new ScheduledMails(run, deps);
     const afterPause = () => this.#postDueMails();
     this.#steps = new Steps(

@@ -3,7 +3,7 @@
  * a change until the replay has reached all recorded steps, because the new step may be a recorded step under a new name.
  */
 import type { StepConflict } from '../errors.ts';
-import type { Job, Json, StepOptions } from '../job.ts';
+import type { Json, StepKeys, StepOptions } from '../job.ts';
 import { asDecided, FAILED, type StepRecord } from './journal.ts';
 
 type Journal = ReadonlyMap<string, StepRecord>;
@@ -17,7 +17,7 @@ export class ReplayCheck {
 
   constructor(
     journal: Journal,
-    { changed, removedSteps = [] }: { changed: boolean; removedSteps: Job['removedSteps'] },
+    { changed, removedSteps = [] }: { changed: boolean; removedSteps: StepKeys | undefined },
   ) {
     const isRemoved = (key: string): boolean =>
       removedSteps.some((removed) =>

@@ -51,6 +51,19 @@ export function mayDivert(
 
 /** Number of simultaneous migrations of a drain that runs alone. It fits every link, wherever the servers go. */
 export function migrationsOfSoleDrain(limits: ParallelLimits): number {
-  const { servers, migrations = servers, perTarget = servers, links } = limits;
-  return Math.min(servers, migrations, perTarget, ...links.map((link) => link.migrations));
+  return migrationsPerLane(limits, 1);
+}
+
+/** The same for each of several drains that run side by side without reserved links. */
+export function migrationsPerLane(limits: ParallelLimits, lanes: number): number {
+  return Math.max(1, Math.min(limits.servers, Math.floor(narrowestLink(limits) / lanes)));
+}
+
+/** How many migrations fit every link at once. */
+export function narrowestLink({
+  migrations = Infinity,
+  perTarget = Infinity,
+  links,
+}: ParallelLimits): number {
+  return Math.min(migrations, perTarget, ...links.map((link) => link.migrations));
 }

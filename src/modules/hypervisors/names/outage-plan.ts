@@ -102,7 +102,17 @@ export type OutageTimes = {
   readonly stopAt: EpochMs;
 };
 
+/** The limits that would have to be raised, and whether servers would have to move outside the window. */
+export type SpeedUp = {
+  readonly parallel: Readonly<Record<'hypervisors' | 'perZone' | 'perRack', number>> | undefined;
+  readonly outsideWindow: boolean;
+};
+
 export type OutagePlan = OutageTimes & {
+  /** The hosts with moves. One host of each lane is drained at a time. */
+  readonly lanes: readonly (readonly string[])[];
+  /** What would spare the servers that have no time to move. */
+  readonly speedUp?: SpeedUp | undefined;
   /** All servers on the hosts. Those that move come first, in the order of their moves. */
   readonly servers: readonly PlannedServer[];
   /** The names of the servers that other maintenances could move without this one, and cannot with it. */

@@ -99,6 +99,10 @@ export const MaintenanceOptions = z.strictObject({
     .min(1)
     .optional()
     .describe('The ID of the run that has stored a maintenance. This run then only does what is due for it'),
+  task: z
+    .enum(['host', 'moves'])
+    .optional()
+    .describe('This run works on one hypervisor of that outage. With `moves`, it also migrates its servers'),
 });
 export type MaintenanceOrder = z.output<typeof MaintenanceOptions>;
 

@@ -11,12 +11,12 @@ import type { Json } from '../../../core/engine/job.ts';
 import { defineTable } from '../../../core/engine/table-name.ts';
 import { type DataFinding, describeData } from '../names/data-finding.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
-import type { OutageFault, OutageTimes, PlannedServer } from '../names/outage-plan.ts';
+import type { OutageFault, OutagePlan, OutageTimes, PlannedServer } from '../names/outage-plan.ts';
 import type { RoleName } from '../names/roles.ts';
 import type { Claim } from './claims.ts';
 import type { FilledHoldOffCommand } from './hold-off-command.ts';
 
-/** By `run`. Only runs write it, one at a time. Read it with `readMaintenances`. */
+/** By `run`. Only runs write it, with `changeRow`. Read it with `readMaintenances`. */
 export const MAINTENANCES = defineTable<Maintenance>('maintenances');
 /** The changes that no run has copied into their maintenance yet, by its name and a random word. */
 export const MAINTENANCE_CHANGES = defineTable<MaintenanceChange>('maintenance-changes');
@@ -46,8 +46,12 @@ export type Maintenance = {
   readonly hosts: Readonly<Record<string, MaintainedHost>>;
   /** By id. Without a date, only those that have gone off. */
   readonly servers: Readonly<Record<string, MaintainedServer>>;
-  /** When a run last did what was due. Absent until then, and after a change. */
+  /** When the run of the whole maintenance last did what was due. Absent until then, and after a change. */
   readonly advancedAt?: EpochMs | undefined;
+  /** The time for which the plan of an outage holds. Its hosts wait for that after a change, and before their shutdown. */
+  readonly plannedAt?: EpochMs | undefined;
+  /** The latest run of a host, until its results have been mailed. */
+  readonly unreported?: { readonly run: string; readonly at: EpochMs } | undefined;
   /** The `from` for which its hosts have got their updates. */
   readonly updatedFor?: EpochMs | undefined;
   /** The keys of the news that operators have been mailed. */
@@ -71,6 +75,8 @@ export type Outage = OutageTimes & {
   readonly roles?: { readonly askedAt: EpochMs; readonly refusals: readonly string[] } | undefined;
   /** What the last planning has found. */
   readonly faults?: readonly OutageFault[] | undefined;
+  /** See `OutagePlan`. Without it, one host is drained at a time. */
+  readonly lanes?: OutagePlan['lanes'] | undefined;
   /** The earliest boot of a host since its servers went off. */
   readonly firstBootAt?: EpochMs | undefined;
 };
@@ -90,6 +96,19 @@ export type HostStage = (typeof HOST_STAGES)[number];
 
 export type MaintainedHost = {
   readonly stage: HostStage;
+  /** In an outage: its own run while that is open, and when the latest one began. */
+  readonly advancingRun?: string | undefined;
+  readonly advancedAt?: EpochMs | undefined;
+  /** When its run last had to leave moves that were due. */
+  readonly stalledAt?: EpochMs | undefined;
+  /** The update that has been chosen for it, until its run has tried to install that. */
+  readonly update?: Json | undefined;
+  /** It has booted since the start of the outage, so the power has been off already. */
+  readonly wasOff?: true | undefined;
+  /** Its return was overdue when the daemon first saw it, so it is late only from then on. */
+  readonly graceUntil?: EpochMs | undefined;
+  /** When it returned from an outage, and in which boot. */
+  readonly returned?: { readonly at: EpochMs; readonly bootId: string } | undefined;
   /** What was last found wrong with it. */
   readonly problem?: string | undefined;
   /** Why it could not be disabled, drained or shut down. That is tried again, and is part of `problem`. */
@@ -164,9 +183,12 @@ export type MaintainedServer = Omit<PlannedServer, 'id'> & {
   /** Its owner's address, which Nova cannot give while it is away. */
   readonly owner?: string | undefined;
   readonly failedMoves?: number | undefined;
+  readonly failedStarts?: number | undefined;
+  /** Its status in Nova when the shutdown of its host began. */
+  readonly statusAtShutdown?: string | undefined;
   /** Set just before Nightshift stops it, or once it is found to have lost power while it was running. */
   readonly off?: ServerOff | undefined;
-  /** Absent while the maintenance may still affect it. A failed start is tried again. */
+  /** Absent while the maintenance may still affect it. A failed start is tried again until its host is back. */
   readonly end?: ServerEnd | undefined;
 };
 
@@ -219,7 +241,7 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
       { ...change, kind: 'return', isIndirect: true, hosts: listCancelledHosts(before) },
     );
   const { at } = change;
-  const row = { ...before, changedAt: at, advancedAt: undefined };
+  const row = { ...before, changedAt: at, advancedAt: undefined, plannedAt: undefined };
   const open = listOpenHosts(row);
   const afresh = { waitsForOperator: undefined, checks: undefined, failedStartAt: undefined };
   if (change.kind === 'return') {
@@ -298,6 +320,15 @@ export function withServerUpdates(row: Maintenance, updates: readonly ServerUpda
   const servers = { ...row.servers };
   for (const [id, update] of updates) servers[id] = { ...servers[id]!, ...update };
   return { ...row, servers };
+}
+
+/** The maintenance as if it had only these hosts. */
+export function narrowTo(row: Maintenance, names: readonly string[]): Maintenance {
+  return {
+    ...row,
+    hosts: Object.fromEntries(names.map((name) => [name, row.hosts[name]!])),
+    servers: Object.fromEntries(Object.entries(row.servers).filter(([, { host }]) => names.includes(host))),
+  };
 }
 
 export function listHostsIn({ hosts }: Maintenance, ...stages: readonly HostStage[]): string[] {

@@ -65,6 +65,8 @@ export interface DueRun {
   readonly key: string;
   /** If the same key is still due after this time, its run has not helped, and another one starts. */
   readonly repeatAfterMs?: number;
+  /** The run deals with only a part of what its watch has seen, so the loop asks on. */
+  readonly isOneOfMany?: true;
   readonly options: Json;
   readonly trigger: Trigger;
 }
@@ -87,7 +89,7 @@ export function keepWatch(
     const now = engine.clock.now().getTime();
     for await (const due of watch.findDue(now)) {
       if (due.kind !== 'new-run') await followUp(installation, due);
-      else if (await startOnce(engine, due, now)) return;
+      else if ((await startOnce(engine, due, now)) && !due.isOneOfMany) return;
     }
   }
 

@@ -1,16 +1,18 @@
-/** Starts a short run whenever a maintenance has something due, or one of its hosts has news. */
+/** Starts a short run whenever a maintenance or a host of an outage has something due, or a host has news. */
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
+import type { RunBrief, Runs } from '../../../core/engine/runs/runs.ts';
 import { STANDING_RUNS } from '../../../core/engine/runs/standing-runs.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
-import { describeNextRun, findNextRun } from '../reboot/maintenance/due.ts';
+import { describeNextRun, findNextSetRun, findReturnTime, type HostTask } from '../reboot/maintenance/due.ts';
+import { listDueHosts, type OpenRuns } from '../reboot/maintenance/host-runs.ts';
 import { judgeHost } from '../reboot/maintenance/judge-host.ts';
 import { findEnabledHosts } from '../reboot/maintenance/steps/find-enabled.ts';
 import { inspectHosts } from '../reboot/maintenance/steps/inspect-hosts.ts';
-import { listHostsIn, MAINTENANCES, type Maintenance } from '../tables/maintenances.ts';
+import { listOpenHosts, MAINTENANCES, type Maintenance, narrowTo } from '../tables/maintenances.ts';
 import { isWithFirstRun, readMaintenances } from '../tables/read-holds.ts';
 import type { DueRun } from './watch-loop.ts';
 import { readOnlyScope } from './watch-waits.ts';
@@ -33,46 +35,84 @@ export function maintenanceWatch({
     );
     for (const run of lastLooks.keys()) if (!rows.some((row) => row.run === run)) lastLooks.delete(run);
     const open = rows.length === 0 ? [] : (await engine().runs.open()).filter(({ outdated }) => !outdated);
-    const idle = rows.filter(
-      ({ run }) =>
-        !open.some(({ job, trigger }) => job === DRAIN_JOB && trigger.kind === 'run' && trigger.by === run),
-    );
-    const toRun = (row: Maintenance, news: string): DueRun => ({
-      kind: 'new-run',
-      key: `${row.run} ${row.changedAt} ${news}`,
-      repeatAfterMs: REPEAT_AFTER_MS,
-      ...describeNextRun(row),
-    });
     for (const [run, standing] of await engine().control.rows(STANDING_RUNS)) {
       const outdated = standing === 'outdated' ? await engine().control.row(MAINTENANCES, run) : undefined;
       if (outdated !== undefined) yield toRun(outdated, 'outdated');
     }
-    for (const row of idle) if (findNextRun(row) <= now) yield toRun(row, String(findNextRun(row)));
-    for (const row of idle) {
-      const news = await findNews(row, now).catch((error: unknown) =>
-        log.warn(`could not look at the maintenance of ${row.name}`, { why: String(error) }),
-      );
-      if (news) yield toRun(row, news);
+    const watched = await Promise.all(
+      rows.map(async (row) => ({ row, runs: await findOpenRuns(engine().runs, row, open) })),
+    );
+    for (const { row, runs } of watched) {
+      if (!runs.isSetOpen && findNextSetRun(row) <= now)
+        yield toRun(row, [findNextSetRun(row), row.unreported?.run].join(' '));
+      for (const { dueAt, ...ofHost } of listDueHosts(row, runs, now))
+        yield toRun(row, String(dueAt), ofHost);
     }
+    // These come last, because a host that does not answer takes its time.
+    for (const { row, runs } of watched)
+      yield* await findNews(row, runs, now).catch((error: unknown) => {
+        log.warn(`could not look at the maintenance of ${row.name}`, { why: String(error) });
+        return [];
+      });
   }
 
-  async function findNews(row: Maintenance, now: EpochMs): Promise<string> {
-    const isRecent = now - (lastLooks.get(row.run) ?? -Infinity) < LOOK_EVERY_MS;
-    if (isRecent && listHostsIn(row, 'returning').length === 0) return '';
+  async function findNews(row: Maintenance, runs: OpenRuns, now: EpochMs): Promise<DueRun[]> {
+    const isSetBusy = runs.isSetOpen || findNextSetRun(row) <= now;
+    if (row.outage === undefined ? isSetBusy : (row.plannedAt ?? row.advancedAt) === undefined) return [];
+    const idle = listOpenHosts(row).filter(
+      (name) => !runs.ofHosts.some(({ hypervisor }) => hypervisor === name),
+    );
+    const lastLook = lastLooks.get(row.run) ?? -Infinity;
+    const isRecent = now - lastLook < LOOK_EVERY_MS && lastLook > (row.advancedAt ?? 0);
+    if (isRecent && !idle.some((name) => isExpected(row, name, now))) return [];
     lastLooks.set(row.run, now);
     const site = clientsOf(DRAIN_JOB);
     const clients = { ...site, options: readSiteRules(site) };
-    const findings = await inspectHosts({ clients, scope: readOnlyScope(engine(), log), row, now });
-    const enabled = await findEnabledHosts(site.cloud, row, now);
-    return Object.entries(findings)
-      .flatMap(([name, finding]) =>
-        judgeHost(row, name, finding, now)
-          ? [name, finding.kind, finding.claim?.until, row.hosts[name]!.claimedUntil].join(' ')
-          : [],
-      )
-      .concat(enabled)
-      .join();
+    const findings = await inspectHosts({
+      clients,
+      scope: readOnlyScope(engine(), log),
+      row: narrowTo(row, idle),
+      now,
+    });
+    const due: DueRun[] = [];
+    const forSet: string[] = [];
+    for (const [name, finding] of Object.entries(findings)) {
+      const verdict = judgeHost(row, name, finding, now);
+      if (verdict === undefined) continue;
+      const news = [name, finding.kind, finding.claim?.until, row.hosts[name]!.claimedUntil].join(' ');
+      if (row.outage === undefined || verdict.kind === 'update') forSet.push(news);
+      else due.push(toRun(row, news, { hypervisor: name, task: 'host' }));
+    }
+    for (const hypervisor of await findEnabledHosts(site.cloud, narrowTo(row, idle), now))
+      due.push(toRun(row, 'enabled', { hypervisor, task: 'host' }));
+    return forSet.length === 0 || isSetBusy ? due : [toRun(row, forSet.join()), ...due];
   }
 
   return { what: 'look for maintenances that have something due', everyMs: MINUTE_MS, findDue };
+}
+
+function toRun(row: Maintenance, news: string, ofHost?: HostTask): DueRun {
+  return {
+    kind: 'new-run',
+    key: [row.run, row.changedAt, news, ofHost?.hypervisor, ofHost?.task].join(' '),
+    repeatAfterMs: REPEAT_AFTER_MS,
+    isOneOfMany: true,
+    ...describeNextRun(row, ofHost),
+  };
+}
+
+async function findOpenRuns(runs: Runs, { run }: Maintenance, open: readonly RunBrief[]): Promise<OpenRuns> {
+  const ids = open.flatMap(({ id, job, trigger }) =>
+    job === DRAIN_JOB && trigger.kind === 'run' && trigger.by === run ? id : [],
+  );
+  const own = (await runs.optionsOf(ids)).map((options) => (options ?? {}) as Partial<HostTask>);
+  const ofHosts = own.filter((options): options is HostTask => options.task !== undefined);
+  return { isSetOpen: ofHosts.length < own.length, ofHosts };
+}
+
+function isExpected(row: Maintenance, name: string, now: EpochMs): boolean {
+  const { stage, waitsForOperator, claimedUntil } = row.hosts[name]!;
+  return (
+    findReturnTime(row, name, now) !== undefined && stage !== 'late' && !waitsForOperator && !claimedUntil
+  );
 }

@@ -5,6 +5,7 @@ const SOURCE = 'src/modules/hypervisors';
 const TESTS = 'test/modules/hypervisors';
 const NAMES = [`${TESTS}/actions/check-names.test.ts`];
 const ACTS = [`${TESTS}/machine/release-host.test.ts`];
+const BAD_DAY = [`${TESTS}/nights/outage-bad-day.system.test.ts`];
 const JUDGED = [`${TESTS}/reboot/maintenance/due-and-judged.test.ts`];
 const STORIES = [`${TESTS}/nights/last-holder.system.test.ts`];
 
@@ -44,6 +45,12 @@ export const RETURN_GUARDS = [
       'claim !== undefined && servers.some',
       'false && servers.some',
     ],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/maintenance/steps/return-host.ts`, BAD_DAY, [
+    ['a host is enabled although its power has failed again', '  if (isWatched) {', '  if (false) {'],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/maintenance/judge-server.ts`, BAD_DAY, [
+    ['a server that was paused is started', '!ranBefore(facts)', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/reboot/waits/steps/begin-and-end.ts`, STORIES, [
     ['the end of a wait trusts any boot', 'isBootKnown: false', 'isBootKnown: true'],

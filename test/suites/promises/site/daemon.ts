@@ -1,4 +1,5 @@
 /** The simulated daemon with its HTTP server, paced so that it plays weeks in seconds. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
@@ -7,6 +8,8 @@ import { followedByDate } from '../../../../src/core/engine/virtual-time.ts';
 import { openServer } from '../../../../src/core/http/server.ts';
 import { openInstallation } from '../../../../src/core/installation/installation.ts';
 import { CHECK_JOB } from '../../../../src/modules/hypervisors/names/jobs.ts';
+import { findNextRun } from '../../../../src/modules/hypervisors/reboot/maintenance/due.ts';
+import { MAINTENANCES } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
 import type { World } from '../../../../src/simulation/cloud/world.ts';
 import { openSimulatedDaemon } from '../../../../src/simulation/demo/simulated-daemon.ts';
 import { cacheTables } from './table-cache.ts';
@@ -91,7 +94,9 @@ export async function startDaemon(
           world.now < lastCheck.at + AFTER_CHECK_FOR_MS ? AFTER_CHECK_PAUSE_MS : CALM_PAUSE_MS;
         const pause = isWatchful ? WATCHFUL_PAUSE_MS : calmPause;
         const nextEvent = isWatchful ? Infinity : (world.state.events[0]?.at ?? Infinity);
-        const upTo = Math.min(end, nextEvent, (Math.floor(world.now / pause) + 1) * pause);
+        const rows = await installation.engine.control.rows(MAINTENANCES);
+        const nextRun = Math.max(Math.min(...rows.values().map(findNextRun)), world.now + MINUTE_MS);
+        const upTo = Math.min(end, nextEvent, nextRun, (Math.floor(world.now / pause) + 1) * pause);
         await play(upTo, () => isOverAtOnce() || (!isWatchful && world.log.length > seen));
         await keepHouse();
         if (world.log.length > seen || upTo === nextEvent) watchfulUntil = world.now + WATCHFUL_FOR_MS;

@@ -59,7 +59,8 @@ const OUTAGE_OVER = {
   },
   ended: {
     heading: 'Maintenance over',
-    textForAll: 'We have not shut these servers down. Please start each one that is not running.',
+    textForAll:
+      'We have not shut these servers down. Please start each one that is not running. One that is in ERROR needs a hard reboot instead.',
   },
 } as const;
 

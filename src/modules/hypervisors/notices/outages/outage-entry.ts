@@ -53,7 +53,8 @@ function isOver({ hosts }: Maintenance, { end, host }: MaintainedServer): boolea
 
 /** A host that is known to stay out gets no hour of grace, and no run would come at the end of that hour. */
 function isLate({ hosts, until }: Maintenance, host: string, now: EpochMs): boolean {
-  const { stage, waitsForOperator = false } = hosts[host] ?? {};
+  const { stage, waitsForOperator = false, graceUntil = 0 } = hosts[host] ?? {};
+  if (stage === 'returning' && now < graceUntil) return false;
   if (until === null) return stage === 'late' || waitsForOperator;
   return now >= until + (stage === 'late' ? 0 : LATE_AFTER_MS) && stage !== 'back';
 }
@@ -116,12 +117,11 @@ export function withStopLength(entry: ListEntry, until: EpochMs | null | undefin
   return until > entry.from + LATE_AFTER_MS ? { ...entry, until } : { ...entry, offForMs: until - now };
 }
 
-/** Whether the server should run again within minutes. */
+/** Whether the server should run again within minutes, or has been started and is still being watched. */
 export function isStarting(row: Maintenance, { off, end, host }: MaintainedServer, now: EpochMs): boolean {
+  const { stage, advancingRun } = row.hosts[host] ?? {};
+  if (off === undefined || (stage !== 'returning' && stage !== 'late')) return false;
   return (
-    off !== undefined &&
-    end === undefined &&
-    row.hosts[host]?.stage === 'returning' &&
-    !isLate(row, host, now)
+    advancingRun !== undefined || (end === undefined && stage === 'returning' && !isLate(row, host, now))
   );
 }

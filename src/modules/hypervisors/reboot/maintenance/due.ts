@@ -20,6 +20,8 @@ export const UPDATE_LEAD_MS = 4 * HOUR_MS;
 /** Servers that are off already stay off if the start is put off by less than this. */
 const WORTH_STARTING_MS = 2 * HOUR_MS;
 const STOP_RETRY_MS = 5 * MINUTE_MS;
+/** How long the mail about readiness waits for a host that is still shutting down. */
+const READY_GRACE_MS = 2 * MINUTE_MS;
 
 /** Whether nothing has been shut down or paused on the host yet. */
 export function isUntouched({ stage }: MaintainedHost): boolean {
@@ -38,6 +40,17 @@ function findDueTime(row: Maintenance, host: MaintainedHost, now: EpochMs): Epoc
   if (isOutagePutOff(row, now) && !isUntouched(host)) return row.changedAt;
   const end = row.until ?? row.changedAt;
   return end <= now ? end : undefined;
+}
+
+/** When a host whose return is due counts as late. */
+export function findLateTime({ graceUntil = 0 }: MaintainedHost, since: EpochMs): EpochMs {
+  return Math.max(since + LATE_AFTER_MS, graceUntil);
+}
+
+/** From when a host of an outage is judged ready or not. */
+export function findReadinessTime({ from }: Outage, host: MaintainedHost): EpochMs {
+  const isShuttingDown = isUntouched(host) || host.advancingRun !== undefined;
+  return isShuttingDown ? from + READY_GRACE_MS : from;
 }
 
 /** On whose word the servers of a host are started, and the host is enabled. */
@@ -64,8 +77,17 @@ export function listUnprepared(row: Maintenance, now: EpochMs): string[] {
   });
 }
 
-/** News from the hosts themselves can make a run due earlier. Infinity if nothing else will. */
+/** The next run of any kind. News from the hosts themselves can make one due earlier. Infinity if nothing else will. */
 export function findNextRun(row: Maintenance): EpochMs {
+  const ofHosts = listOpenHosts(row).flatMap((name) => [
+    findNextHostRun(row, name),
+    findNextMoves(row, name),
+  ]);
+  return Math.min(findNextSetRun(row), ...ofHosts);
+}
+
+/** The next run that plans and mails. Without a date, it also works on the one host. */
+export function findNextSetRun(row: Maintenance): EpochMs {
   const { advancedAt: last, outage } = row;
   if (last === undefined) return row.changedAt;
   const times = [
@@ -75,14 +97,56 @@ export function findNextRun(row: Maintenance): EpochMs {
     ...listOpenHosts(row).flatMap((name) => listReturnTimes(row, name, last)),
     ...(outage === undefined ? [] : listOutageTimes(row, outage, last)),
   ];
-  return Math.min(...times.filter((at): at is EpochMs => typeof at === 'number' && at > last));
+  const next = Math.min(...times.filter((at): at is EpochMs => typeof at === 'number' && at > last));
+  return Math.min(next, row.unreported?.at ?? Infinity);
+}
+
+/** When a host of an outage needs its own run, apart from its moves and its return. Infinity while it waits for a plan. */
+export function findNextHostRun(row: Maintenance, name: string): EpochMs {
+  const plan = findPlanFor(row, name);
+  if (plan === undefined) return Infinity;
+  const { plannedAt, closeAt, lastCallAt, noticeBy, stopAt, from, commands } = plan;
+  const host = row.hosts[name]!;
+  const { advancedAt: last = -Infinity, refusal } = host;
+  const after = (ms: number): EpochMs => (last < row.changedAt ? row.changedAt : last + ms);
+  if (plannedAt >= stopAt) {
+    if (isUntouched(host)) return stopAt;
+    if (refusal !== undefined) return after(last < from + HOUR_MS ? STOP_RETRY_MS : HOUR_MS);
+    return host.stage === 'ready' && commands.length > 0 && host.commandsAt === undefined ? from : Infinity;
+  }
+  if (!isUntouched(host)) return Infinity;
+  if (host.stage === 'planned') return refusal === undefined ? closeAt : Math.max(closeAt, after(HOUR_MS));
+  if (host.update !== undefined) return plannedAt;
+  // Somebody may have enabled it, or a kernel may have been stopped.
+  const checks = [lastCallAt, noticeBy, from - DAY_MS, stopAt - UPDATE_LEAD_MS].filter((at) => at > last);
+  return Math.min(after(refusal === undefined ? DAY_MS : HOUR_MS), ...checks);
+}
+
+/** From when the host should be moving servers. */
+export function findNextMoves(row: Maintenance, name: string): EpochMs {
+  const plan = findPlanFor(row, name);
+  const { stage, refusal, stalledAt = -Infinity } = row.hosts[name]!;
+  const mayMove = stage === 'draining' || (stage === 'planned' && refusal === undefined);
+  if (plan === undefined || plan.plannedAt >= plan.stopAt || !mayMove) return Infinity;
+  const nights = Object.values(row.servers).flatMap(({ host, fate, end }) =>
+    host === name && fate.kind === 'moves' && !end ? fate.at : [],
+  );
+  return Math.max(Math.min(...nights), stalledAt < row.changedAt ? -Infinity : stalledAt + HOUR_MS);
+}
+
+/** Undefined unless the host is going out, and its outage has been planned since the last change. */
+export function findPlanFor(row: Maintenance, name: string): (Outage & { plannedAt: EpochMs }) | undefined {
+  const { outage, plannedAt = row.advancedAt } = row;
+  if (outage === undefined || plannedAt === undefined || row.hosts[name]!.stage === 'back') return undefined;
+  return findReturnTime(row, name, plannedAt) === undefined ? { ...outage, plannedAt } : undefined;
 }
 
 function listReturnTimes(row: Maintenance, name: string, last: EpochMs): (EpochMs | undefined)[] {
-  const { stage, failedStartAt } = row.hosts[name]!;
+  const host = row.hosts[name]!;
+  const { stage, failedStartAt } = host;
   const since = findReturnTime(row, name, last);
   return [
-    since !== undefined && stage !== 'late' ? since + LATE_AFTER_MS : undefined,
+    since !== undefined && stage !== 'late' ? findLateTime(host, since) : undefined,
     failedStartAt && findNextStartTry(failedStartAt, last),
   ];
 }
@@ -91,8 +155,9 @@ function listOutageTimes(row: Maintenance, outage: Outage, last: EpochMs): Epoch
   const { closeAt, lastCallAt, noticeBy, stopAt, from } = outage;
   const fixed = [closeAt, lastCallAt, noticeBy, from - DAY_MS, stopAt - UPDATE_LEAD_MS, stopAt, from];
   const unprepared = listUnprepared(row, last).map((name) => row.hosts[name]!);
-  if (unprepared.length === 0) return [from];
-  if (last >= stopAt) return [from, last + (last < from + HOUR_MS ? STOP_RETRY_MS : HOUR_MS)];
+  const readiness = listOutgoing(row, last).map((name) => findReadinessTime(outage, row.hosts[name]!));
+  if (unprepared.length === 0) return [from, ...readiness];
+  if (last >= stopAt) return [from, ...readiness, last + (last < from + HOUR_MS ? STOP_RETRY_MS : HOUR_MS)];
   const nights = listMaintainedServers(row).flatMap(({ fate, end }) =>
     fate.kind === 'moves' && !end ? fate.at : [],
   );
@@ -104,11 +169,13 @@ function listOutageTimes(row: Maintenance, outage: Outage, last: EpochMs): Epoch
   return [...fixed, ...new Set(nights), last + (isBehind ? HOUR_MS : DAY_MS)];
 }
 
-/** The run that does what is due. */
-export function describeNextRun({ run, name, reason }: Maintenance) {
+export type HostTask = { readonly hypervisor: string; readonly task: 'host' | 'moves' };
+
+/** The run that does what is due for the whole maintenance, or for one host of an outage. */
+export function describeNextRun({ run, name, reason }: Maintenance, ofHost?: HostTask) {
   return {
     job: DRAIN_JOB,
-    options: { hypervisor: name, reason, maintenance: run },
+    options: { hypervisor: name, reason, maintenance: run, ...ofHost },
     trigger: { kind: 'run', by: run },
   } as const;
 }

@@ -14,7 +14,7 @@ import {
   type MaintainedHost,
   type Maintenance,
 } from '../../tables/maintenances.ts';
-import { findReturnTime, isUntouched, LATE_AFTER_MS } from './due.ts';
+import { findLateTime, findReturnTime, isUntouched } from './due.ts';
 import { describeRecovery } from './maintenance-report.ts';
 
 /** A host that boots later than this may be under repair. */
@@ -26,7 +26,8 @@ export type HostFinding = {
   /** The claim that holds its return. */
   readonly claim?: Claim | undefined;
 } & (
-  | { readonly kind: 'unknown' | 'empty' | 'removed' }
+  | { readonly kind: 'unknown' | 'removed' }
+  | { readonly kind: 'empty'; readonly wasOff?: true | undefined }
   | { readonly kind: 'occupied' | 'away'; readonly why: string }
   /** `failsSince` is its boot, if it reports to Nova and its own checks fail. */
   | {
@@ -111,7 +112,7 @@ function decide(row: Maintenance, name: string, finding: HostFinding, now: Epoch
 
   if (finding.kind === 'broken' && finding.isVersionStopped)
     return update({ stage: 'late', problem: finding.why });
-  const stage = now - since < LATE_AFTER_MS && host.stage !== 'late' ? 'returning' : 'late';
+  const stage = now < findLateTime(host, since) && host.stage !== 'late' ? 'returning' : 'late';
   if (finding.kind !== 'sound')
     return update({ stage, problem: 'why' in finding ? finding.why : 'OpenStack does not answer' });
   const expectedAt = Math.max(since, outage?.firstBootAt ?? since);
@@ -151,7 +152,8 @@ function judgeTakenOver(
   return update({ stage: 'not-ready', problem, waitsForOperator: true, askedBack: undefined });
 }
 
-function mayTryStarts({ advancedAt }: Maintenance, { failedStartAt }: MaintainedHost, now: EpochMs): boolean {
+function mayTryStarts(row: Maintenance, host: MaintainedHost, now: EpochMs): boolean {
+  const { failedStartAt, advancedAt = row.advancedAt } = host;
   return (
     failedStartAt === undefined || (findNextStartTry(failedStartAt, advancedAt ?? now) ?? Infinity) <= now
   );
@@ -163,11 +165,21 @@ function judgeReadiness(
   finding: HostFinding,
 ): HostVerdict | undefined {
   if (finding.kind !== 'empty' && finding.kind !== 'occupied') return undefined;
-  const whys = [host.refusal, host.commandFailure, finding.kind === 'occupied' ? finding.why : undefined];
+  const isUnfinished = row.outage !== undefined && (isUntouched(host) || host.advancingRun !== undefined);
+  const refusal = isUnfinished && !isUntouched(host) ? undefined : host.refusal;
+  const whys = [refusal, host.commandFailure, finding.kind === 'occupied' ? finding.why : undefined];
+  // The stage belongs to the host's own run, which has yet to end.
+  if (isUnfinished) return update({ problem: joinClauses('its shutdown has not finished', ...whys) });
   const problem = joinClauses(...whys) || undefined;
   // Whoever has been warned of a started server should see why, even after it has stopped again.
   if (row.outage === undefined && host.stage === 'not-ready' && !host.needsLook) return undefined;
-  return update({ stage: problem === undefined ? 'ready' : 'not-ready', problem, needsLook: undefined });
+  const wasOff = (finding.kind === 'empty' && finding.wasOff) || host.wasOff;
+  return update({
+    stage: problem === undefined ? 'ready' : 'not-ready',
+    problem,
+    needsLook: undefined,
+    wasOff,
+  });
 }
 
 /** Somebody may still be working on the host, so even a sound one waits for a person. */

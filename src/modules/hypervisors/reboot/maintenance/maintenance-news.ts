@@ -105,7 +105,7 @@ function describeDrain(row: Maintenance, zone: string): Omit<News, 'keys'> {
 
 function describeRefusals(row: Maintenance, { from }: Outage, { now, zone }: Reader): News | undefined {
   const refused = listHostsIn(row, 'planned', 'draining', 'shutting-down').filter(
-    (name) => row.hosts[name]!.refusal !== undefined,
+    (name) => row.hosts[name]!.refusal !== undefined && row.hosts[name]!.problem !== undefined,
   );
   if (refused.length === 0 || now >= from) return undefined;
   const hosts = formatList(refused.map(shortName), 2);
@@ -209,7 +209,10 @@ function describeLeft(servers: readonly MaintainedServer[]): ReportSection {
 function describeReadiness(row: Maintenance, { from }: Outage, { now, zone }: Reader): News | undefined {
   const hosts = listOutgoing(row, now);
   if (now < from || hosts.length === 0) return undefined;
-  const unready = hosts.filter((name) => row.hosts[name]!.stage !== 'ready');
+  const unready = hosts.filter((name) => !['ready', 'running-commands'].includes(row.hosts[name]!.stage));
+  // A host without a problem has yet to be looked at. And once the power has been off, "ready" would invite a second cut.
+  if (unready.some((name) => row.hosts[name]!.problem === undefined)) return undefined;
+  if (unready.length === 0 && hosts.some((name) => row.hosts[name]!.wasOff)) return undefined;
   const subject = `${formatSetIs(row.name)} ${unready.length === 0 ? 'ready' : 'not ready'} to be switched off`;
   const stopped = listMaintainedServers(row).filter(
     ({ off, end }) => off?.kind === 'stopped' && end === undefined,
@@ -248,13 +251,21 @@ function describeReturn(row: Maintenance, { now }: Reader): News | undefined {
   const servers = listMaintainedServers(row).filter(
     ({ fate, off }) => fate.kind !== 'was-off' || off !== undefined,
   );
-  const down = servers.filter(({ host, end }) => late.includes(host) && (!end || end.kind === 'failed'));
+  const down = servers.filter(({ host, end }) => (end ? end.kind === 'failed' : late.includes(host)));
+  const givenUp = down.flatMap(({ name, host, end }) =>
+    end?.kind === 'failed' && !late.includes(host)
+      ? {
+          subject: plainName(name),
+          text: `${asSentence(end.why)} Nightshift has given up after three starts.`,
+        }
+      : [],
+  );
   const exceptions = [
     ...(missing.length > 2 ? [formatCount(missing.length, 'hypervisor')] : missing.map(shortName)),
     ...(down.length === 0 ? [] : [formatCount(down.length, 'server')]),
   ];
   const wasCalledOff = isOver && Object.values(row.hosts).every(({ wasChecked }) => !wasChecked);
-  let subject = `${formatSetIs(row.name)} back${missing.length === 0 ? '' : `, except ${formatList(exceptions)}`}`;
+  let subject = `${formatSetIs(row.name)} back${exceptions.length === 0 ? '' : `, except ${formatList(exceptions)}`}`;
   if (wasCalledOff) subject = `The outage of ${formatSet(row.name)} is called off`;
   else if (listHostsIn(row, 'back').length === handedOver.length)
     subject = `${formatSetIs(row.name)} not back yet`;
@@ -268,6 +279,7 @@ function describeReturn(row: Maintenance, { now }: Reader): News | undefined {
       sections: withoutEmptySections([
         { key: 'down', text: stillOff },
         listProblems(row, late),
+        { key: 'given-up', state: NEEDS_ATTENTION, items: givenUp },
         { key: 'claimed', items: textItems(claimed.map((name) => `${name} returns when its claim ends.`)) },
         { key: 'servers', items: textItems([...describeServers(servers), ...describeLeftDisabled(row)]) },
       ]),

@@ -13,6 +13,7 @@ import {
 import { isUntouched, listOutgoing } from './due.ts';
 
 const TRIES_TO_MOVE = 2;
+const NOT_SHUT_DOWN = { statusAtShutdown: undefined, failedStarts: undefined };
 
 export function toRequest(row: Maintenance, outage: Outage, now: EpochMs): OutageRequest {
   const { from, stopServers, ignoreLimits, outsideWindow } = outage;
@@ -49,19 +50,20 @@ export function listOthers(rows: readonly Maintenance[], ownRun: string): OtherO
 
 /** The servers keep the order of the plan, which is that of their moves. */
 export function withPlan(row: Maintenance, outage: Outage, plan: OutagePlan, now: EpochMs): Maintenance {
-  const { closeAt, lastCallAt, noticeBy, stopAt } = plan;
+  const { closeAt, lastCallAt, noticeBy, stopAt, lanes } = plan;
   const servers: Record<string, MaintainedServer> = {};
   for (const { id, ...planned } of plan.servers) {
     const before = row.servers[id];
     // It has run again since its stop, because the start of the outage was put off.
-    const isAfresh = before?.end !== undefined && isUntouched(row.hosts[planned.host]!);
+    const isAhead = isUntouched(row.hosts[planned.host]!);
+    const isAfresh = before?.end !== undefined && isAhead;
     const isOff = before?.off !== undefined && !isAfresh;
     const isCutOff = now >= stopAt && planned.fate.kind === 'left-to-you' && planned.fate.ban === 'host-down';
     servers[id] =
       before !== undefined && (isOff || isCutOff)
         ? before
-        : { ...before, ...planned, off: undefined, end: undefined };
+        : { ...before, ...planned, off: undefined, end: undefined, ...(isAhead && NOT_SHUT_DOWN) };
   }
   for (const [id, server] of Object.entries(row.servers)) servers[id] ??= server;
-  return { ...row, outage: { ...outage, closeAt, lastCallAt, noticeBy, stopAt }, servers };
+  return { ...row, outage: { ...outage, closeAt, lastCallAt, noticeBy, stopAt, lanes }, servers };
 }

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../../src/common/time/duration.ts';
 import {
-  findNextRun,
+  findNextSetRun,
   findReturnTime,
 } from '../../../../../src/modules/hypervisors/reboot/maintenance/due.ts';
 import {
@@ -80,7 +80,7 @@ describe('the next run of a maintenance', () => {
     ],
     ['only with news from a late host', outage({ stage: 'late' }), UNTIL + HOUR_MS, Infinity],
   ])('comes %s', ([, row, advancedAt, expected]) => {
-    expect(findNextRun({ ...row, advancedAt })).toBe(expected);
+    expect(findNextSetRun({ ...row, advancedAt })).toBe(expected);
   });
 });
 

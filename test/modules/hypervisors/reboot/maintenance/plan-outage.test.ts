@@ -82,6 +82,8 @@ function inputOf({
     encrypted: [],
     now: MONDAY,
     noticeHours: 48,
+    parallel: { hypervisors: 1, perZone: 1, perRack: 1, servers: 1, links: [] },
+    rackPrefixes: ['rack-'],
     window: NIGHTLY,
     ...more,
   };
@@ -328,8 +330,16 @@ describe('a request', () => {
     ],
     [
       'is refused for moves without a window',
-      { ...byDay, request: afternoon },
-      [{ code: 'no-window', servers: ['web'] }],
+      { ...byDay, request: { ...afternoon, stopServers: false } },
+      [
+        { code: 'no-window', servers: ['web'] },
+        { code: 'no-permission', servers: ['web'] },
+      ],
+    ],
+    [
+      'is accepted if servers without time may go off',
+      { ...byDay, request: { ...afternoon, ignoreLimits: true } },
+      [],
     ],
     [
       'is accepted by day with --outside-window',
@@ -348,6 +358,34 @@ describe('a request', () => {
     ],
   ])('%s', (_, given, refusals) => {
     expect(plan(given).refusals).toEqual(refusals);
+  });
+});
+
+describe('a rack of 24 hosts with 648 servers', () => {
+  const hosts = Array.from({ length: 24 }, (_, i) => `a${i + 1}`);
+  const rack: Case = {
+    servers: hosts.flatMap((hypervisor) =>
+      Array.from({ length: 27 }, (_, i) => vm(`${hypervisor}-${i}`, 10, { hypervisor })),
+    ),
+    targets: [...hosts.map((name) => target(name, 384, { aggregates: ['rack-a'] })), target('t1', 9999)],
+    request: { hosts },
+    now: at(13, '12:00'),
+    speeds: { rules: rulesWith({ mbPerSecond: 80 }), measured: {} },
+  };
+  const parallel = { hypervisors: 8, perZone: 8, perRack: 8, servers: 1, links: [] };
+
+  it('is emptied within two nights in eight lanes', () => {
+    const { servers, lanes } = plan({ ...rack, parallel });
+    const nights = servers.flatMap(({ fate }) => (fate.kind === 'moves' ? fate.at : []));
+    expect([nights.length, lanes.length]).toEqual([648, 8]);
+    expect(new Set(nights).size).toBeLessThanOrEqual(2);
+  });
+
+  it('has one lane under the limit of its rack, and its plan names the limits that would spare the rest', () => {
+    const { lanes, refusals, speedUp } = plan({ ...rack, parallel: { ...parallel, perRack: 1 } });
+    expect([lanes.length, refusals]).toEqual([1, []]);
+    const { servers } = plan({ ...rack, parallel: { ...parallel, ...speedUp!.parallel } });
+    expect(servers.filter(({ fate }) => fate.kind !== 'moves')).toEqual([]);
   });
 });
 

@@ -18,12 +18,14 @@ import {
   textItems,
   withoutEmptySections,
 } from '../../../../../core/reports/report.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { formatSet, listWords } from '../../../names/maintenance-name.ts';
 import type {
   OutagePlan,
   OutageRefusal,
   OutageRequest,
   PlannedServer,
+  SpeedUp,
   StopBan,
   WhyStays,
 } from '../../../names/outage-plan.ts';
@@ -60,6 +62,7 @@ export function describeOutagePlan(
     },
     describeMoves(plan.servers, reader),
     describeStops(plan, reader),
+    { key: 'speed-up', text: plan.speedUp && describeSpeedUp(plan.speedUp) },
     { key: 'left', title: 'Left to you', ...withEveryName(describeLeft(plan.servers), reader) },
     { key: 'updates', title: 'Updates', items: textItems(describeNextBoots(plan.boots)) },
     { key: 'losses', title: 'Other outages', items: textItems(plan.losses.map(describeLoss)) },
@@ -167,6 +170,15 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, reader: Reader
     text: `${formatCount(stops.length, 'server')}, ${when}`,
     ...withEveryName(causes, reader),
   };
+}
+
+function describeSpeedUp({ parallel, outsideWindow }: SpeedUp): string {
+  const limits = parallel && Object.entries(parallel).map(([name, limit]) => `${name}: ${limit}`);
+  const changes = [
+    limits && `set \`parallel: { ${limits.join(', ')} }\` in the options of ${CAMPAIGN_JOB}`,
+    outsideWindow && 'add --outside-window (option outsideWindow)',
+  ];
+  return `To give every migration time, ${changes.filter(Boolean).join(', and ')}.`;
 }
 
 function labelOf(cause: WhyStays): string {

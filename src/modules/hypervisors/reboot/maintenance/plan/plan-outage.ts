@@ -4,8 +4,11 @@ import { compareText } from '../../../../../common/text/compare-text.ts';
 import { HOUR_MS, SECOND_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { SiteWindow } from '../../../../../common/time/window.ts';
+import { sum } from '../../../../../common/totals.ts';
 import type { Fleet, Server } from '../../../../openstack/fleet/cloud.ts';
+import { domainsOf } from '../../../../openstack/fleet/failure-domains.ts';
 import { findGroupTies } from '../../../../openstack/fleet/group-ties.ts';
+import type { ParallelLimits } from '../../../drain/parallel-limits.ts';
 import type {
   OtherOutage,
   OutagePlan,
@@ -13,6 +16,7 @@ import type {
   OutageRequest,
   PlannedServer,
   ServerFate,
+  SpeedUp,
   StopBan,
   WhyStays,
 } from '../../../names/outage-plan.ts';
@@ -27,6 +31,7 @@ import {
 import { interpretStatus } from '../../../obstacles/servers/server-status.ts';
 import { estimateDrain } from '../../../planner/estimate-reboot.ts';
 import { doOverlap } from '../../../tables/maintenance-periods.ts';
+import { assignLanes } from './assign-lanes.ts';
 import { findFixedTimes, scheduleMoves } from './schedule-moves.ts';
 import { type RoomTerms, SharedRoom } from './share-room.ts';
 
@@ -40,6 +45,8 @@ export interface OutageInput extends RoomTerms {
   readonly encrypted: readonly string[];
   readonly now: EpochMs;
   readonly noticeHours: number;
+  readonly parallel: ParallelLimits;
+  readonly rackPrefixes: readonly string[];
   readonly window: SiteWindow | undefined;
 }
 
@@ -53,13 +60,7 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
   const movable = running.filter(({ id }) => ties.get(id) === undefined);
 
   const { room, admitted, losses } = shareWithOthers(input, movable);
-  const { times, nights } = scheduleMoves(
-    admitted.map(
-      (server) => estimateDrain(input.speeds, server.hypervisor, [server]).drainSeconds * SECOND_MS,
-    ),
-    request,
-    { ...input, window: request.outsideWindow ? undefined : input.window },
-  );
+  const { times, nights, lanes } = schedule(admitted, input);
   const { places } = room;
   const moves = admitted
     .flatMap((server, i) => (nights[i] === undefined ? [] : { server, at: nights[i] }))
@@ -82,12 +83,61 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
         ties.has(server.id) ? judgeStop(server, whyStays(server), input) : { kind: 'was-off' },
       ),
     );
+  const speedUp = nights.includes(undefined) ? findSpeedUp(admitted, input) : undefined;
   return {
     ...times,
+    lanes,
+    speedUp,
     servers: [...moves, ...staying],
     losses,
     refusals: [...listOverlaps(times.closeAt, input), ...listRefusals(staying, input)],
   };
+}
+
+function schedule(moving: readonly Server[], input: OutageInput) {
+  const { request, fleet, speeds, parallel, rackPrefixes } = input;
+  const msOf = (server: Server) =>
+    estimateDrain(speeds, server.hypervisor, [server]).drainSeconds * SECOND_MS;
+  const byHost = Map.groupBy(moving, ({ hypervisor }) => hypervisor);
+  const hosts = fleet.hypervisors
+    .filter(({ name }) => byHost.has(name))
+    .map((host) => ({
+      name: host.name,
+      domains: domainsOf(host, rackPrefixes),
+      drainMs: sum(byHost.get(host.name)!.map(msOf)),
+    }));
+  const lanes = assignLanes(hosts, parallel);
+  const moves = moving.map((server) => ({
+    lane: lanes.findIndex((lane) => lane.includes(server.hypervisor)),
+    ms: msOf(server),
+  }));
+  const window = request.outsideWindow ? undefined : input.window;
+  return { ...scheduleMoves(moves, request, { ...input, window }), lanes };
+}
+
+/** The least change with which every move would have time. More parallel drains come before work by day. */
+function findSpeedUp(moving: readonly Server[], input: OutageInput): SpeedUp | undefined {
+  const { request, parallel } = input;
+  for (const outsideWindow of new Set([request.outsideWindow, true]))
+    for (let atOnce = 1; atOnce < 2 * request.hosts.length; atOnce *= 2) {
+      const raise = (limit: number): number => Math.max(limit, Math.min(atOnce, request.hosts.length));
+      const raised = {
+        hypervisors: raise(parallel.hypervisors),
+        perZone: raise(parallel.perZone),
+        perRack: raise(parallel.perRack),
+      };
+      const changed = {
+        ...input,
+        request: { ...request, outsideWindow },
+        parallel: { ...parallel, ...raised },
+      };
+      if (!schedule(moving, changed).nights.includes(undefined))
+        return {
+          parallel: atOnce > 1 ? raised : undefined,
+          outsideWindow: outsideWindow !== request.outsideWindow,
+        };
+    }
+  return undefined;
 }
 
 interface PreparedInput extends OutageInput {
@@ -244,9 +294,7 @@ function listRefusals(staying: readonly PlannedServer[], input: OutageInput): Ou
     named((fate) => fate.kind === 'left-to-you' && fate.ban === ban);
   const refusals: OutageRefusal[] = [];
   const late = named(({ cause }) => cause.code === 'no-time');
-  // A cut that is only minutes away leaves no time in any window, and a clean stop is better than a crash.
-  const isUrgent = request.outsideWindow && request.ignoreLimits;
-  if (late.length > 0 && !isUrgent) refusals.push({ code: 'no-window', servers: late });
+  if (late.length > 0 && !request.stopServers) refusals.push({ code: 'no-window', servers: late });
   const unpermitted = bannedBy('no-permission');
   if (unpermitted.length > 0) refusals.push({ code: 'no-permission', servers: unpermitted });
   if (bannedBy('no-notice').length > 0) {

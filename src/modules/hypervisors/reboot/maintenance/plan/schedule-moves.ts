@@ -31,22 +31,31 @@ export function findFixedTimes(from: EpochMs, noticeHours: number): Omit<OutageT
   return { stopAt, noticeBy, lastCallAt: noticeBy - LAST_CALL_LEAD_MS };
 }
 
-/** The moves are made one after the other. `nights` has the start of each one's night, or undefined if none has time. */
+export interface LaneMove {
+  readonly lane: number;
+  readonly ms: number;
+}
+
+/** The moves of each lane are made one after the other. `nights` has the start of each one's night, or undefined if none has time. */
 export function scheduleMoves(
-  durationsMs: readonly number[],
+  moves: readonly LaneMove[],
   { from, closedAt }: Pick<OutageRequest, 'from' | 'closedAt'>,
   { now, noticeHours, window }: Terms,
 ): { readonly times: OutageTimes; readonly nights: readonly (EpochMs | undefined)[] } {
   const times = findFixedTimes(from, noticeHours);
-  const closeAt = closedAt ?? Math.max(now, findLatestStart(durationsMs, window, now, times.lastCallAt));
-  const open = listNights(window, Math.max(now, closeAt), times.stopAt).map((night) => ({
-    ...night,
-    busyUntil: night.at,
-  }));
-  const nights = durationsMs.map((ms) => {
-    const night = open.find(
-      ({ busyUntil, startBy, backBy }) => busyUntil < startBy && busyUntil + ms <= backBy,
-    );
+  const lanes = Map.groupBy(moves, ({ lane }) => lane);
+  const starts = lanes
+    .values()
+    .map((own) => findLatestStart(sum(own.map(({ ms }) => ms)), window, now, times.lastCallAt));
+  const closeAt = closedAt ?? Math.max(now, Math.min(times.lastCallAt, ...starts));
+  const all = listNights(window, Math.max(now, closeAt), times.stopAt);
+  const open = new Map(
+    lanes.keys().map((lane) => [lane, all.map((night) => ({ ...night, busyUntil: night.at }))]),
+  );
+  const nights = moves.map(({ lane, ms }) => {
+    const night = open
+      .get(lane)!
+      .find(({ busyUntil, startBy, backBy }) => busyUntil < startBy && busyUntil + ms <= backBy);
     if (night !== undefined) night.busyUntil += ms;
     return night?.at;
   });
@@ -55,13 +64,12 @@ export function scheduleMoves(
 
 /** The latest start from which the moves should be over by `end`. */
 function findLatestStart(
-  durationsMs: readonly number[],
+  durationMs: number,
   window: SiteWindow | undefined,
   now: EpochMs,
   end: EpochMs,
 ): EpochMs {
-  if (durationsMs.length === 0) return end;
-  let neededMs = RESERVE * sum(durationsMs);
+  let neededMs = RESERVE * durationMs;
   if (window === undefined) return end - Math.max(DAY_MS, neededMs);
   for (const { at, startBy } of listNights(window, now, end).toReversed()) {
     neededMs -= startBy - at;

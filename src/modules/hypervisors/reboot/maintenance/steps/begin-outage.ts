@@ -70,7 +70,8 @@ function findReworded(ctx: Ctx, wanted: Maintenance, from: EpochMs): Promise<str
 /** Nightshift knows a host that it has disabled by the exact words of the reason in Nova. */
 function isRewordable(row: Maintenance): boolean {
   return listOpenHosts(row).every(
-    (name) => row.hosts[name]!.stage === 'planned' && !row.hosts[name]!.refusal,
+    (name) =>
+      row.hosts[name]!.stage === 'planned' && !row.hosts[name]!.refusal && !row.hosts[name]!.advancingRun,
   );
 }
 

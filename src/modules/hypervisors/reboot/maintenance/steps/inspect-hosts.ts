@@ -5,23 +5,25 @@ import { formatCount, formatList } from '../../../../../common/format.ts';
 import { plainName, serverName } from '../../../../../common/names.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
-import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
+import { parseBootTime } from '../../../machine/probes/host-boot.ts';
+import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { probeMachines, unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import {
   findHoldingClaim,
   listMaintainedServers,
   listOpenHosts,
+  type MaintainedHost,
   type Maintenance,
 } from '../../../tables/maintenances.ts';
 import type { ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
 import type { CheckingClients, CheckingScope } from '../../boot-checks/steps/verify-host.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
 import { findPresentState } from '../../repair/steps/judge-failed-host.ts';
-import { findReturnTime, isUntouched } from '../due.ts';
+import { findReadinessTime, findReturnTime, isUntouched } from '../due.ts';
 import type { HostFinding } from '../judge-host.ts';
 
-const HOSTS_AT_ONCE = 32;
+export const HOSTS_AT_ONCE = 32;
 
 interface Look {
   readonly clients: CheckingClients;
@@ -33,9 +35,10 @@ interface Look {
 /** Hosts from which nothing is expected yet are left out, and cost no request. */
 export async function inspectHosts(look: Look): Promise<Record<string, HostFinding>> {
   const { clients, scope, row, now } = look;
-  const isOut = now >= (row.outage?.from ?? now);
+  const isOut = (host: MaintainedHost): boolean =>
+    row.outage === undefined ? !isUntouched(host) : now >= findReadinessTime(row.outage, host);
   const names = listOpenHosts(row).filter(
-    (name) => findReturnTime(row, name, now) !== undefined || (isOut && !isUntouched(row.hosts[name]!)),
+    (name) => findReturnTime(row, name, now) !== undefined || isOut(row.hosts[name]!),
   );
   if (names.length === 0) return {};
   const services = await unlessCloudIsAway(() => clients.cloud.serviceStates(names));
@@ -95,7 +98,7 @@ async function inspectGuests(
 ): Promise<HostFinding> {
   const { clients, scope, row } = look;
   const { stage, needsLook = false } = row.hosts[name]!;
-  const isFirstLook = stage === 'shutting-down' || needsLook;
+  const isFirstLook = stage === 'shutting-down' || isUntouched(row.hosts[name]!) || needsLook;
   if (row.outage !== undefined && !isFirstLook && !service?.up) return { kind: 'unknown' };
   const running = await listRunning(look, name, service);
   if (stage === 'ready') {
@@ -108,12 +111,22 @@ async function inspectGuests(
   if (!guests.known && (!isFirstLook || (needsLook && service === undefined))) return { kind: 'unknown' };
   if (!guests.known && service?.up) return { kind: 'occupied', why: guests.why };
   const count = guests.known ? Math.max(guests.domains.length, guests.processes) : running.length;
-  if (count === 0) return { kind: 'empty' };
+  if (count === 0)
+    return {
+      kind: 'empty',
+      wasOff: stage === 'not-ready' && guests.known ? await hasBeenOff(look, name) : undefined,
+    };
   const names = running.length === 0 ? 'Nova does not list them' : formatList(running, 3);
   const why = guests.known
     ? `it still runs ${formatCount(count, 'guest')}: ${names}`
     : `it has gone down with ${formatCount(count, 'running server')}: ${names}`;
   return { kind: 'occupied', why };
+}
+
+async function hasBeenOff({ clients, scope, row }: Look, name: string): Promise<true | undefined> {
+  const boot = await askBoot(clients, name, scope.signal);
+  const bootedAt = 'away' in boot ? undefined : parseBootTime(boot);
+  return (bootedAt ?? 0) > (row.outage?.from ?? Infinity) || undefined;
 }
 
 /** While Nova is away, the row says which servers were left running. */
@@ -125,7 +138,7 @@ async function listRunning(
   const occupancy = service && (await unlessCloudIsAway(() => clients.cloud.occupancy(name)));
   if (occupancy !== undefined)
     return occupancy.servers.filter(({ status }) => status === 'ACTIVE').map(serverName);
-  if (row.hosts[name]!.stage !== 'shutting-down') return [];
+  if (row.hosts[name]!.stage !== 'shutting-down' && !isUntouched(row.hosts[name]!)) return [];
   return listMaintainedServers(row)
     .filter(({ host, fate, off, end }) => host === name && fate.kind !== 'was-off' && !off && !end)
     .map((server) => plainName(server.name));

@@ -9,11 +9,10 @@ import { runLongSiteCommand } from '../../../machine/probes/steps/run-site-comma
 import { placeholdersFor } from '../../../names/placeholders.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { fillCommand, type LongSiteCommand } from '../../../options/site-command.ts';
-import { type HostUpdate, type Maintenance, withHostUpdates } from '../../../tables/maintenances.ts';
+import type { Maintenance } from '../../../tables/maintenances.ts';
 import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
-import { listOutgoing } from '../due.ts';
 import { checkData } from './check-data.ts';
-import { changeRow } from './stored-row.ts';
+import { changeHost } from './stored-row.ts';
 
 /** Why the command with this index must not start. */
 type WhyNot = (scope: StepScope, index: number) => Promise<string | undefined>;
@@ -28,28 +27,23 @@ export function runCommands(ctx: Ctx, name: string): Promise<Error | undefined> 
   return runEach({ ...ctx, step }, commandsFor(ctx.options.commands, name), { keySuffix: '', whyNot });
 }
 
-/** Runs the commands of an outage on each host that has become ready. Returns whether there were any. */
-export async function runOutageCommands(ctx: Ctx, row: Maintenance, now: EpochMs): Promise<boolean> {
-  const { commands = [], from = Infinity } = row.outage ?? {};
-  const names = listOutgoing(row, now).filter((name) => {
-    const { stage, commandsAt } = row.hosts[name]!;
-    return stage === 'ready' && commandsAt === undefined;
+/** Runs the commands of an outage, if the host has become ready and has not had them. */
+export async function runOutageCommands(
+  ctx: Ctx,
+  row: Maintenance,
+  name: string,
+  now: EpochMs,
+): Promise<Maintenance> {
+  const { commands, from } = row.outage!;
+  const { stage, commandsAt } = row.hosts[name]!;
+  if (commands.length === 0 || now < from || stage !== 'ready' || commandsAt !== undefined) return row;
+  await changeHost(ctx, 'begin the commands', name, { stage: 'running-commands', commandsAt: now });
+  const problem = await runOnReadyHost(ctx, name, commandsFor(commands, name));
+  return changeHost(ctx, 'record the commands', name, {
+    stage: problem === undefined ? 'ready' : 'not-ready',
+    problem,
+    commandFailure: problem,
   });
-  if (commands.length === 0 || now < from || names.length === 0) return false;
-  const record = (key: string, updates: readonly HostUpdate[]) =>
-    changeRow(ctx, key, (current) => withHostUpdates(current, updates));
-  await record(
-    'begin the commands',
-    names.map((name) => [name, { stage: 'running-commands', commandsAt: now }]),
-  );
-  // A command that switches its host off may never be heard of again, so no host waits for another.
-  const ended = names.map(async (name): Promise<HostUpdate> => {
-    const problem = await runOnReadyHost(ctx, name, commandsFor(commands, name));
-    return [name, { stage: problem === undefined ? 'ready' : 'not-ready', problem, commandFailure: problem }];
-  });
-  await Promise.allSettled(ended);
-  await record('record the commands', await Promise.all(ended));
-  return true;
 }
 
 /** Returns what has gone wrong. Nova may be switched off by now, so only the host says whether it is empty. */

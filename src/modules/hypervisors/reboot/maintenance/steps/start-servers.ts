@@ -1,14 +1,19 @@
 /** Starts every server of a host that ran before its maintenance, whether Nightshift has stopped it or it has lost power. */
 
+import { codeOf, isUnanswered } from '../../../../../common/errors.ts';
 import { formatList } from '../../../../../common/format.ts';
+import { serverName } from '../../../../../common/names.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
-import type { Server } from '../../../../openstack/fleet/cloud.ts';
+import type { Occupancy } from '../../../../openstack/fleet/cloud.ts';
+import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { startEach } from '../../../drain/stop-and-start/steps/start-again.ts';
 import { parseBootTime } from '../../../machine/probes/host-boot.ts';
 import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
+import { whyMightStayOff } from '../../../obstacles/servers/drain-policy.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
   findHoldingClaim,
@@ -21,9 +26,13 @@ import {
 import { readHost } from '../../../tables/read-host.ts';
 import type { LastBoot } from '../../boot-checks/new-boot.ts';
 import { whoReturns } from '../due.ts';
+import { judgeServer } from '../judge-server.ts';
 
-/** The clocks of the host and of Nova may differ by this much. */
-const CLOCK_MARGIN_MS = MINUTE_MS;
+/** More may overload Glance, Cinder or Neutron. */
+export const STARTS_AT_ONCE = 50;
+const TRIES_TO_START = 3;
+/** After this time, the run of a host leaves further starts to the next one. */
+const STARTS_WITHIN_MS = 20 * MINUTE_MS;
 
 interface Starts {
   readonly servers: readonly ServerUpdate[];
@@ -52,7 +61,7 @@ export async function startServers(
     if (off === undefined || end !== undefined) return [];
     const history = {
       hasCrashed: off.kind === 'crashed',
-      hasFailedBefore: row.servers[id]?.end?.kind === 'failed',
+      hasFailedBefore: row.servers[id]?.end?.kind === 'failed' || row.servers[id]?.failedStarts !== undefined,
     };
     const { action, wasInError } = off;
     const stop = {
@@ -67,21 +76,45 @@ export async function startServers(
   });
   if (toStart.length === 0) return { servers, whyPending };
 
+  // Those that have failed least come first, so that the time limit does not keep the same ones waiting.
+  const failuresOf = (id: string): number => row.servers[id]?.failedStarts ?? 0;
+  const queue = toStart.toSorted((a, b) => failuresOf(a.id) - failuresOf(b.id));
+  const endAt = row.outage === undefined ? Infinity : ctx.now().getTime() + STARTS_WITHIN_MS;
   const results = new Map<string, string | Error | null>();
-  for (let i = 0; i < toStart.length; i += atOnce)
-    for (const [id, result] of await startEach(ctx, toStart.slice(i, i + atOnce), `, from ${i + 1}`))
+  for (let i = 0; i < queue.length && ctx.now().getTime() < endAt; i += atOnce) {
+    for (const [id, result] of await startEach(ctx, queue.slice(i, i + atOnce), `, from ${i + 1}`))
       results.set(id, result);
+    if (row.outage !== undefined && results.values().some((result) => isUnanswered(result))) break;
+  }
   const label = `Record which servers run on ${name}`;
   const ends = await ctx.step(`servers started on ${name}`, { effect: 'read', label }, async ({ now }) => {
     const all: Record<string, ServerEnd> = {};
     for (const [id, result] of results) all[id] = await judgeStart(ctx, id, result, now().getTime());
     return all;
   });
+  const countFailures = (id: string): number => failuresOf(id) + Number(isOwnFailure(results.get(id)));
+  const failures = [...results].flatMap(([id, result]) =>
+    result instanceof Error && !isGivenUp(row, countFailures(id)) ? result.message : [],
+  );
   return {
-    servers: servers.map(([id, server]) => [id, { ...server, end: ends[id] ?? server.end }]),
-    failure: [...results.values()].find((result) => result instanceof Error)?.message,
-    whyPending,
+    servers: servers.map(([id, server]) => [
+      id,
+      { ...server, end: ends[id] ?? server.end, failedStarts: countFailures(id) || undefined },
+    ]),
+    failure: failures[0],
+    whyPending:
+      whyPending ?? (results.size < queue.length ? 'not all its servers have been started yet' : undefined),
   };
+}
+
+/** A start that lacked the host or Cinder says nothing about the server. */
+function isOwnFailure(result: unknown): boolean {
+  return result instanceof Error && !isUnanswered(result) && codeOf(result) !== CLOUD_UNAVAILABLE;
+}
+
+/** In an outage, one server that cannot start must not keep its host out of service. */
+function isGivenUp({ outage }: Maintenance, failedStarts = 0): boolean {
+  return outage !== undefined && failedStarts >= TRIES_TO_START;
 }
 
 async function judgeStart(
@@ -103,14 +136,22 @@ async function findServers(ctx: Ctx, scope: StepScope, row: Maintenance, name: s
   const bootedAt = await findNewBoot(ctx, scope, row, name);
   const present = bootedAt === undefined ? [] : (await ctx.cloud.occupancy(name)).servers;
   const open = listMaintainedServers(row).filter(
-    ({ host, end }) => host === name && (!end || end.kind === 'failed'),
+    ({ host, end, failedStarts }) =>
+      host === name && (!end || (end.kind === 'failed' && !isGivenUp(row, failedStarts))),
   );
+  const cutAt = bootedAt && Math.min(bootedAt, row.outage?.from ?? bootedAt);
   const servers: [string, MaintainedServer][] = [];
   for (const id of new Set([...open, ...present].map((server) => server.id))) {
     const known = open.some((server) => server.id === id)
       ? { ...row.servers[id]!, end: undefined }
       : undefined;
-    const judged = await judgeServer(ctx, { name, bootedAt, now }, await ctx.cloud.server(id), known);
+    const server = await ctx.cloud.server(id);
+    const actions = server === undefined || cutAt === undefined ? [] : await ctx.cloud.actions(id);
+    const needsSecret = server !== undefined && whyMightStayOff(server, ctx.options) === 'needs-secret';
+    const judged: MaintainedServer | undefined =
+      server === undefined
+        ? known && { ...known, end: { kind: 'deleted', at: now } }
+        : judgeServer({ host: name, now, cutAt, server, actions, needsSecret, known });
     if (judged !== undefined) servers.push([id, { ...row.servers[id], ...judged }]);
   }
 
@@ -124,13 +165,15 @@ async function findServers(ctx: Ctx, scope: StepScope, row: Maintenance, name: s
   if (active.length === 0) return { servers };
   const guests = await askGuests(ctx, name, ctx.options.listDomains, scope.signal);
   if (guests.known && Math.max(guests.domains.length, guests.processes) >= active.length) return { servers };
-  const names = formatList(
-    active.map((server) => server.name),
-    3,
+  const gone = guests.known ? await listGone(ctx, active, guests.domains) : active;
+  // Nova never notices if the site has turned off its synchronisation of power states.
+  const whyGone = joinClauses(
+    `Nova still lists ${formatList(gone.map(serverName), 3)} as running, but the host does not`,
+    `If that lasts, run for each: openstack server reboot --hard ${gone.length === 1 ? gone[0]!.id : 'ID'}`,
   );
   return {
-    servers: servers.filter(([, { end }]) => end?.kind !== 'running'),
-    whyPending: guests.known ? `Nova lists more running servers than the host has: ${names}` : guests.why,
+    servers: servers.filter(([id]) => !gone.some((server) => server.id === id)),
+    whyPending: guests.known ? whyGone : guests.why,
   };
 }
 
@@ -154,39 +197,10 @@ async function findNewBoot(
     : undefined;
 }
 
-/** Undefined for a server that the maintenance has nothing to do with. */
-async function judgeServer(
-  { cloud }: Ctx,
-  {
-    name,
-    bootedAt,
-    now: at,
-  }: { readonly name: string; readonly bootedAt: EpochMs | undefined; readonly now: EpochMs },
-  server: Server | undefined,
-  known: MaintainedServer | undefined,
-): Promise<MaintainedServer | undefined> {
-  if (server === undefined) return known && { ...known, end: { kind: 'deleted', at } };
-  const actions = bootedAt === undefined ? [] : await cloud.actions(server.id);
-  const [last] = actions;
-  const crash = { kind: 'crashed', at, action: last?.id ?? null } as const;
-  // Nova records a stop without a user when it finds a guest gone. Before the boot, that was a shutdown from inside.
-  const isAfterBoot = last?.at !== undefined && Date.parse(last.at) >= bootedAt! - CLOCK_MARGIN_MS;
-  if (server.hypervisor === name && last?.byNova && last.action === 'stop' && isAfterBoot) {
-    const unplanned = {
-      name: server.name,
-      host: name,
-      ramMb: server.size.ramMb,
-      fate: { kind: 'was-off' },
-    } as const;
-    return { ...(known ?? unplanned), off: crash, end: undefined };
-  }
-  if (known === undefined) return undefined;
-  if (known.off !== undefined) return known;
-  if (known.fate.kind === 'was-off') return undefined;
-  if (server.hypervisor !== name)
-    return { ...known, off: last?.action === 'evacuate' ? crash : undefined, end: { kind: 'moved', at } };
-  if (server.status === 'ACTIVE') return { ...known, end: { kind: 'running', at } };
-  const why =
-    server.status === 'SHUTOFF' ? 'somebody else has shut it down' : `it is in the status ${server.status}`;
-  return { ...known, end: { kind: 'left', at, why } };
+/** All of them if the host's guests cannot be told apart. */
+async function listGone({ cloud }: Ctx, active: Occupancy['servers'], domains: readonly string[]) {
+  const gone: Occupancy['servers'][number][] = [];
+  for (const server of active)
+    if (!domains.includes((await cloud.domainName(server.id)) ?? '')) gone.push(server);
+  return gone.length === 0 ? active : gone;
 }

@@ -5,7 +5,16 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { STANDING_RUNS } from '../../../../../core/engine/runs/standing-runs.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { maintenanceReason } from '../../../tables/disable-reason.ts';
-import { MAINTENANCES, type Maintenance } from '../../../tables/maintenances.ts';
+import {
+  MAINTENANCES,
+  type MaintainedHost,
+  type Maintenance,
+  narrowTo,
+  type ServerUpdate,
+  withHostUpdates,
+  withServerUpdates,
+} from '../../../tables/maintenances.ts';
+import { mergeRows } from '../merge-rows.ts';
 
 /** Reasons in Nova, silences, hand-back files and the history of servers then name one run, whichever has acted. */
 export function inNameOf(ctx: Ctx, { run, reason }: Pick<Maintenance, 'run' | 'reason'>): Ctx {
@@ -31,7 +40,10 @@ export function deleteRow(table: StepScope['table'], run: string): void {
   table(STANDING_RUNS).delete(run);
 }
 
-/** A step that replaces the row of `ctx.runId`. The caller holds the lease of the maintenance. */
+/**
+ * A step that changes the row of `ctx.runId`, and keeps what other runs write meanwhile. The run of a host knows that host
+ * best, so it prevails. It gets back only its own part, which keeps its journal small.
+ */
 export function changeRow(
   ctx: Ctx,
   key: string,
@@ -41,7 +53,33 @@ export function changeRow(
     const row = await scope.table(MAINTENANCES).get(ctx.runId);
     if (row === undefined) throw new PermanentError('the maintenance is no longer stored');
     const changed = await change(row, scope);
-    scope.table(MAINTENANCES).set(row.run, changed);
-    return changed;
+    const { task, hypervisor } = ctx.options;
+    await writeChanges(scope, row, changed, { prevails: task !== undefined });
+    return task === undefined ? changed : narrowTo(changed, [hypervisor]);
   });
+}
+
+export function changeHost(
+  ctx: Ctx,
+  key: string,
+  name: string,
+  {
+    servers = [],
+    ...host
+  }: Partial<MaintainedHost> & { readonly servers?: readonly ServerUpdate[] | undefined },
+): Promise<Maintenance> {
+  return changeRow(ctx, key, (row) => withServerUpdates(withHostUpdates(row, [[name, host]]), servers));
+}
+
+/** For use inside a step. */
+export function writeChanges(
+  { table }: Pick<StepScope, 'table'>,
+  before: Maintenance,
+  own: Maintenance,
+  { prevails = false } = {},
+): Promise<void> {
+  return table(MAINTENANCES).update(
+    before.run,
+    (stored) => stored && mergeRows({ before, own, stored }, prevails),
+  );
 }

@@ -11,6 +11,7 @@ import type { MaintenanceContext as Ctx } from '../../../options/maintenance-opt
 import { MAINTENANCES, withServerUpdates } from '../../../tables/maintenances.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { hasNotBooted, isSuspect, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
+import { writeChanges } from './stored-row.ts';
 
 export function tellOwners(ctx: Ctx, run: string, key = 'tell the owners'): Promise<void> {
   return sendOwnerNews(ctx, key, async (scope) => {
@@ -21,7 +22,7 @@ export function tellOwners(ctx: Ctx, run: string, key = 'tell the owners'): Prom
       stored,
       Array.from(readers, ([id, { email }]) => [id, { owner: email ?? undefined }]),
     );
-    if (readers.size > 0) scope.table(MAINTENANCES).set(run, row);
+    if (readers.size > 0) await writeChanges(scope, stored, row);
     const news = await findOutageNews(scope, row, readers);
     return withBootResults(ctx, scope, [...news, ...(await endUsedNotices(scope, row))]);
   });

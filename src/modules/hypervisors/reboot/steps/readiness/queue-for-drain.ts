@@ -16,6 +16,8 @@ type QueueSettings = RebootSettings & AssignedSettings & AskedBy & { readonly is
 interface QueuedHost {
   readonly isEmpty?: boolean;
   readonly doubtedKind?: string | undefined;
+  /** The plan of its outage has checked it against the other drains. */
+  readonly isInLane?: boolean;
 }
 
 /**
@@ -45,10 +47,13 @@ export async function queueForDrain(
 }
 
 /** A hypervisor goes alone, unless it is empty or its campaign has checked it against the other drains. */
-async function takeSlot(ctx: Context<QueueSettings>, { isEmpty, doubtedKind }: QueuedHost): Promise<void> {
+async function takeSlot(
+  ctx: Context<QueueSettings>,
+  { isEmpty, doubtedKind, isInLane }: QueuedHost,
+): Promise<void> {
   const { atOnce } = ctx.options.parallelEmpty;
   const { hypervisors } = ctx.options.parallel;
-  const isParallelDrain = ctx.options.assigned !== undefined;
+  const isParallelDrain = ctx.options.assigned !== undefined || isInLane;
   try {
     if (doubtedKind !== undefined)
       await ctx.slot(`trial on ${doubtedKind}`, 1, 'one hypervisor of a kind at a time tries the kernel');

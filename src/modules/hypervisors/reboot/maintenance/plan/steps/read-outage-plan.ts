@@ -53,6 +53,8 @@ async function readInput(
     speeds: { rules: options, measured: Object.fromEntries(await scope.table(BANDWIDTH).all()) },
     now: scope.now().getTime(),
     noticeHours: ownerRulesOf(options)?.noticeHours ?? 0,
+    parallel: options.parallel,
+    rackPrefixes: options.rackPrefixes,
     window,
   };
 }

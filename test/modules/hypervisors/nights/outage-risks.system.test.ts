@@ -49,7 +49,8 @@ it.for([
     expect(await needs(site)).toContain(AT_RISK);
     await site.passUntil(site.world.now + DAY_MS + HOUR_MS);
     expect(site.subjects()).toContain(AT_RISK);
-    expect(lastMail(site)).toContain(why);
+    const warning = site.mailsToOperators().findLast(({ subject }) => subject.includes(AT_RISK));
+    expect(warning?.text.replaceAll(/\s+/g, ' ')).toContain(why);
   },
 );
 

@@ -82,8 +82,17 @@ export function findNextRun(row: Maintenance): EpochMs {
   const ofHosts = listOpenHosts(row).flatMap((name) => [
     findNextHostRun(row, name),
     findNextMoves(row, name),
+    findPendingReturn(row, name),
   ]);
   return Math.min(findNextSetRun(row), ...ofHosts);
+}
+
+/** The watch starts the run of a host that has been found sound, as soon as it has looked at the host itself. */
+function findPendingReturn(row: Maintenance, name: string): EpochMs {
+  const { stage, problem, advancedAt = 0 } = row.hosts[name]!;
+  const isSound = row.outage !== undefined && stage === 'returning' && problem === undefined;
+  const since = isSound ? findReturnTime(row, name, row.advancedAt ?? 0) : undefined;
+  return since !== undefined && advancedAt < since ? since : Infinity;
 }
 
 /** The next run that plans and mails. Without a date, it also works on the one host. */

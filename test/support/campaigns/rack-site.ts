@@ -8,7 +8,11 @@ import type { Json } from '../../../src/core/engine/job.ts';
 import { undrain } from '../../../src/modules/hypervisors/actions/maintenance.ts';
 import { type DrainRequest, startDrain } from '../../../src/modules/hypervisors/actions/start-maintenance.ts';
 import { findNextRun } from '../../../src/modules/hypervisors/reboot/maintenance/due.ts';
-import { MAINTENANCES } from '../../../src/modules/hypervisors/tables/maintenances.ts';
+import {
+  MAINTENANCE_CHANGES,
+  MAINTENANCES,
+  withChanges,
+} from '../../../src/modules/hypervisors/tables/maintenances.ts';
 import { cutPower, powerOn } from '../../../src/simulation/cloud/power.ts';
 import { listMaintenances } from '../list-maintenances.ts';
 import { openDaemonSite } from './daemon-site.ts';
@@ -65,7 +69,8 @@ export async function openRackSite({ rules = {}, more, clients = {}, fleet = rac
     /** Lets time pass cheaply: the daemon looks around only when a row has something due. */
     async passUntil(end: number): Promise<void> {
       while (world.now < end) {
-        const due = Math.min(end, ...(await rows()).map(findNextRun));
+        const changes = [...(await site.engine.control.rows(MAINTENANCE_CHANGES)).values()];
+        const due = Math.min(end, ...(await rows()).map((row) => findNextRun(withChanges(row, changes))));
         await site.skip(Math.max(0, due - TURN_MS - world.now));
         // One run makes the next one due, and a real daemon looks every minute.
         await site.pass(Math.min(due <= world.now ? MINUTE_MS : TURN_MS, end - world.now));

@@ -1,6 +1,5 @@
 /** Combines what two runs have changed in the row of one maintenance at the same time. */
 
-import { isDeepStrictEqual } from 'node:util';
 import type { Maintenance } from '../../tables/maintenances.ts';
 
 interface Versions<T> {
@@ -14,7 +13,7 @@ interface Versions<T> {
 /** Works field by field. If both have changed a field, the stored value stays, unless `prevails`. */
 export function mergeRows(rows: Versions<Maintenance>, prevails: boolean): Maintenance {
   const pick = <T>({ before, own, stored }: Versions<T>): T =>
-    !isDeepStrictEqual(before, own) && (prevails || isDeepStrictEqual(before, stored)) ? own : stored;
+    !isSame(before, own) && (prevails || isSame(before, stored)) ? own : stored;
   const mergeFields = <T extends object | undefined>(versions: Versions<T>): T =>
     versions.before && versions.own && versions.stored ? mergeEach(versions, pick) : pick(versions);
   return {
@@ -23,6 +22,10 @@ export function mergeRows(rows: Versions<Maintenance>, prevails: boolean): Maint
     hosts: mergeEach(versionsOf(rows, 'hosts'), mergeFields),
     servers: mergeEach(versionsOf(rows, 'servers'), mergeFields),
   };
+}
+
+function isSame(a: unknown, b: unknown): boolean {
+  return JSON.stringify(a) === JSON.stringify(b);
 }
 
 function versionsOf<T, Key extends keyof T>(

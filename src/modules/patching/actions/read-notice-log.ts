@@ -1,6 +1,7 @@
 /** Reads which notices owners have received, for lists and explanations. */
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
-import { afterDelivery, type DeliveredLog } from '../notices/notice-delivery.ts';
+import { afterDelivery } from '../notices/notice-delivery.ts';
+import type { DeliveredLog } from '../notices/notice-types.ts';
 import { PATCH_NOTICES, PATCH_RECEIPTS } from '../tables.ts';
 
 export async function readNoticeLog(control: Pick<RunControl, 'rows'>, now: Date): Promise<DeliveredLog> {

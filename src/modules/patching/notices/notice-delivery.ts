@@ -12,22 +12,7 @@ import {
   type NoticeRow,
   type NoticeTimes,
 } from './notice-log.ts';
-import type { PatchNotice } from './notice-types.ts';
-
-/** The latest notice to a reader, if it has not reached them. */
-interface UndeliveredNotice {
-  /** It is still in the outbox. */
-  readonly isWaiting: boolean;
-  /** The day on which it was written, `20261127`. */
-  readonly period: string;
-  readonly why: string;
-}
-
-export interface DeliveredLog {
-  readonly log: NoticeLog;
-  /** By the keys of the log. */
-  readonly undelivered: ReadonlyMap<string, UndeliveredNotice>;
-}
+import type { DeliveredLog, PatchNotice, UndeliveredNotice } from './notice-types.ts';
 
 /** A notice that has waited this long is out of date, so a new one is written. */
 const LONGEST_WAIT_MS = 7 * DAY_MS;

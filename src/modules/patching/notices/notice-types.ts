@@ -6,7 +6,6 @@ import type { Takeover } from '../../openstack/owners/recipient.ts';
 import type { OwnerReply } from '../../openstack/owners/replies.ts';
 import type { EvaluatedFinding, EvaluatedServer } from '../findings/finding-history.ts';
 import type { EscalationStep, Policy } from '../policy/policy.ts';
-import type { DeliveredLog } from './notice-delivery.ts';
 import type { NoticeKind, NoticeLog, NoticeRow } from './notice-log.ts';
 
 /** An evaluated server and its owner. */
@@ -167,4 +166,19 @@ export interface PatchNotices {
   readonly needsScan: readonly PastDeadline[];
   /** Changed rows of readers without any decision. */
   readonly spent: ReadonlyMap<string, NoticeRow | null>;
+}
+
+/** The latest notice to a reader, if it has not reached them. */
+export interface UndeliveredNotice {
+  /** It is still in the outbox. */
+  readonly isWaiting: boolean;
+  /** The day on which it was written, `20261127`. */
+  readonly period: string;
+  readonly why: string;
+}
+
+export interface DeliveredLog {
+  readonly log: NoticeLog;
+  /** By the keys of the log. */
+  readonly undelivered: ReadonlyMap<string, UndeliveredNotice>;
 }

@@ -1,7 +1,7 @@
 /** What the journal of a failed run says that its hypervisor did. */
 import { expect, it } from 'vitest';
 import type { JournalEntry } from '../../../../src/core/engine/job.ts';
-import { readHostDid } from '../../../../src/modules/hypervisors/reboot/host-did.ts';
+import { readHostDid } from '../../../../src/modules/hypervisors/reboot/steps/host-did.ts';
 import type { HostDid } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 
 const startedAt = '2027-01-12T23:00:00Z';

@@ -22,6 +22,12 @@ export const HEALTH = [
   ...mutantsOf(
     'src/core/mail/smtp-transport.ts',
     ['test/core/mail/smtp-transport.test.ts'],
-    [['a refusal for everybody blames each address', '!blamesAddressOrMail(replyOf(error))', 'false']],
+    [
+      [
+        'a refusal for everybody blames each address',
+        "!(error.command === 'DATA' ? blamesTransmittedMail(reply) : blamesAddressOrMail(reply))",
+        'false',
+      ],
+    ],
   ),
 ];

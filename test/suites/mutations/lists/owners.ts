@@ -27,7 +27,7 @@ export const OWNERS = [
     ['one failed check of a collector gains time', ' && !mayBeSameBacklog(reports)', ''],
   ]),
   ...mutantsOf(`${SOURCE}/notices/notice-log.ts`, RENEWALS, [
-    ['a notice about the previous update counts as a warning', ' && times.at >= renewedAt', ''],
+    ['a notice about the previous update counts as a warning', ' && times.at >= earliest', ''],
   ]),
   ...mutantsOf(`${SOURCE}/notices/notice-decision.ts`, LIMIT, [
     ['an escalation goes before a first notice', 'criticalWarning: 0', 'criticalWarning: 2'],

@@ -144,7 +144,7 @@ export const STOPS: readonly Mutant[] = [
     ['a written percentage tolerates two failures', '? 2 : 0', '? 2 : 2'],
   ]),
   ...mutantsOf(
-    `${SOURCE}/reboot/host-did.ts`,
+    `${SOURCE}/reboot/steps/host-did.ts`,
     [`${TESTS}/reboot/host-did.test.ts`],
     [
       ['a host that vanishes has only stayed up', "failed.includes('answers')", 'false'],

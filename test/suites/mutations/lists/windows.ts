@@ -149,7 +149,13 @@ export const WINDOWS = [
   ...mutantsOf(
     'src/core/engine/execution/scheduled-mails.ts',
     ['test/modules/hypervisors/nights/window-closes.test.ts'],
-    [['a resumed hypervisor is reported as overdue', 'mail.at > this.#run.reopenedAt', 'true']],
+    [
+      [
+        'a resumed hypervisor is reported as overdue',
+        'mail.at > (this.#run.reopenedAt ?? new Date(0))',
+        'true',
+      ],
+    ],
   ),
   ...mutantsOf(
     'src/modules/backend-ai/steps/await-sessions.ts',

@@ -40,13 +40,13 @@ export function failedReboot(error: Error): FailedReboot {
 }
 
 /** A step that was refused by a breaker, or during a freeze or a second look, has not touched the machine. */
-export function isRefusal(code: string | undefined): boolean {
+export function wasStepRefused(code: string | undefined): boolean {
   return code === FROZEN || code === UPDATE_STOPPED || code === NOT_IN_RETRY;
 }
 
 export function toSetback(during: FailedReboot['during'], error: Error): Setback {
   const code = codeOf(error);
-  if (isRefusal(code))
+  if (wasStepRefused(code))
     return { ...notRebooted(asReason('not-ready', error.message)), isSecondLook: code === NOT_IN_RETRY };
   return { kind: 'failed', during, error };
 }

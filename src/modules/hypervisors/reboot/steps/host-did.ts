@@ -1,10 +1,10 @@
 /** Reads from the journal of a failed run what the hypervisor did. The stop, the sentence and the advice follow from that. */
 
-import type { JournalEntry } from '../../../core/engine/job.ts';
-import { rebootKey } from '../names/step-keys.ts';
-import { type HostDid, hasMissedUpdate, type RebootRecord } from '../tables/reboots.ts';
-import { rebootStory } from './reboot-story.ts';
-import { isRefusal } from './steps/setback.ts';
+import type { JournalEntry } from '../../../../core/engine/job.ts';
+import { rebootKey } from '../../names/step-keys.ts';
+import { type HostDid, hasMissedUpdate, type RebootRecord } from '../../tables/reboots.ts';
+import { rebootStory } from '../reboot-story.ts';
+import { wasStepRefused } from './setback.ts';
 
 /**
  * `steps` are those for this hypervisor, and `earlier` is its failure before the run was resumed. Undefined if it has failed
@@ -27,7 +27,7 @@ export function readHostDid(
 /** Before the request, each step of the phase `reboot` belongs to the update, whatever that brings. */
 function judgeInstallation(steps: readonly JournalEntry[]): HostDid | undefined {
   const failed = steps.findLast(({ phase, state }) => phase === 'reboot' && state === 'failed');
-  if (failed === undefined || isRefusal(failed.code)) return undefined;
+  if (failed === undefined || wasStepRefused(failed.code)) return undefined;
   return failed.isUnanswered ? 'vanished' : 'failed-installation';
 }
 

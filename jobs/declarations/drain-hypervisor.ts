@@ -1,5 +1,6 @@
 /** The description and the options of the job drain-hypervisor. */
 
+import { isMapping } from '../../src/common/is-mapping.ts';
 import { declareJob } from '../../src/core/installation/declare-job.ts';
 import { CAMPAIGN_JOB } from '../../src/modules/hypervisors/names/jobs.ts';
 import { MaintenanceOptions } from '../../src/modules/hypervisors/options/maintenance-options.ts';
@@ -7,6 +8,8 @@ import { MaintenanceOptions } from '../../src/modules/hypervisors/options/mainte
 export default declareJob({
   summary: 'Drain hypervisors for maintenance, and enable them again afterwards',
   version: 8,
+  // The run of a set used to work on its hosts too. Their own runs go on from the row, wherever it had got to.
+  removedSteps: (options) => (isMapping(options) && options.maintenance && !options.task ? [/./] : []),
   followsUp: [],
   selectsArmedTargets: true,
   options: MaintenanceOptions,

@@ -84,7 +84,7 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
     schema: {
       operationId: 'readiness',
       summary:
-        'Readiness check: reports whether runs can be started. The reasons need a token that may read everything',
+        'Readiness check: reports whether runs can be started, and gives the reasons to a token that may read everything',
       security: [],
       querystring: ReadinessQuery,
       response: { 200: READY, ...ERROR_RESPONSES },

@@ -63,7 +63,7 @@ jobs:
     armed: false
     window: nightly
     options:
-      # To get advice on further options, run: nightshift rehearse --recommend
+      # rehearse --recommend suggests more settings.
       install: all   # every update, except those of your deployment tool's services
       removeOldKernels: true   # or apt fills /boot; the running and the previous kernel stay
       limit: 1000   # as many as fit into the window

@@ -31,11 +31,11 @@ async function openSite() {
   return {
     site,
     relay,
-    run(day: number, { acting = true, policy = {} } = {}) {
+    run(this: void, day: number, { acting = true, policy = {} } = {}) {
       site.now = dayAfter(day);
       return look(daemon, { acting, options: { policy } });
     },
-    async retryMails(day: number) {
+    async retryMails(this: void, day: number) {
       site.now = dayAfter(day);
       for (const id of await redis.zrange('{periods}:outbox:due', '0', '-1'))
         await redis.zadd('{periods}:outbox:due', 0, id);

@@ -84,7 +84,7 @@ describe('GPU servers that were restarted recently', () => {
     [
       'one night if no kind is larger than its ring',
       { hosts: { hv3: NEW, hv4: NEW } },
-      { a: 10, b: 10, c: 10, d: 10 },
+      { a: 11, b: 11, c: 11, d: 11 },
     ],
     [
       'one night without a ring of the kinds',
@@ -102,9 +102,9 @@ describe('GPU servers that were restarted recently', () => {
       { c: 9, d: 9 },
     ],
     [
-      'no night that leaves no time for a failure and a new notice',
+      'no night that leaves fewer than two reserve nights',
       { rings: [{ perKind: 2 }, 'all'], days: [0, 2, 5, 7, 9, 12, 13, 14, 15] },
-      { a: 5, b: 5, c: 7, d: 7 },
+      { a: 7, b: 7, c: 9, d: 9 },
     ],
     ['the earliest night for a required fix', { isRequired: true }, { a: 2, b: 2, c: 2, d: 2 }],
   ])('get %s', (_, { rings = RINGS, hosts, statuses, days = [], isRequired }, dates) => {

@@ -5,7 +5,7 @@ import { formatInstant } from '../../common/format.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import { NO_REASON } from '../../common/text/no-reason.ts';
 import { BREAKERS } from '../breakers/breakers.ts';
-import { DISMISSED_NEEDS } from '../console/job-summaries.ts';
+import { DISMISSED_NEEDS } from '../console/dismissals.ts';
 import type { AuditEntry } from '../engine/audit-trail.ts';
 import { DISMISSED_FAILURES } from '../engine/open-failures.ts';
 import type { Answered } from '../engine/runs/records.ts';

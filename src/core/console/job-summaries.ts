@@ -5,10 +5,11 @@
 import type { EpochMs } from '../../common/time/instant.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Json, StepScope } from '../engine/job.ts';
-import { type DeclaredTable, defineTable } from '../engine/table-name.ts';
+import type { DeclaredTable } from '../engine/table-name.ts';
 import { contributions } from '../module-api/contributions.ts';
 import type { ReportItem } from '../reports/report.ts';
 import { joinSentences, type ReportText } from '../reports/text.ts';
+import { DISMISSED_NEEDS, withoutDismissed } from './dismissals.ts';
 import type { OperatorNeed } from './needs.ts';
 
 export interface JobSummary {
@@ -43,9 +44,6 @@ export interface SummarySource {
 /** Returns undefined if the site does not use the job. */
 export type SummarizeJob = (source: SummarySource) => Promise<JobSummary | undefined>;
 
-/** By the key of a need: the cases that it had when an operator dismissed it. */
-export const DISMISSED_NEEDS = defineTable<readonly string[]>('dismissed-needs');
-
 /** A need that an operator has dismissed is left out until it has a new case. */
 export async function readJobSummaries(source: SummarySource): Promise<JobSummary[]> {
   const [summarizers, dismissed] = await Promise.all([
@@ -56,17 +54,6 @@ export async function readJobSummaries(source: SummarySource): Promise<JobSummar
   return summaries
     .filter((summary) => summary !== undefined)
     .map((summary) => ({ ...summary, needs: summary.needs && withoutDismissed(summary.needs, dismissed) }));
-}
-
-/** `dismissed` has the rows of `DISMISSED_NEEDS`. */
-export function withoutDismissed(
-  needs: readonly OperatorNeed[],
-  dismissed: ReadonlyMap<string, readonly string[]>,
-): OperatorNeed[] {
-  return needs.filter(
-    ({ dismissal }) =>
-      dismissal === undefined || !new Set(dismissal.cases).isSubsetOf(new Set(dismissed.get(dismissal.key))),
-  );
 }
 
 /** The line of each job, followed by the headlines of its needs. */
@@ -82,19 +69,6 @@ export async function summarizeInStep(config: Config, { table, now }: StepScope)
     state: needs.length > 0 ? 'needs you' : undefined,
     text: joinSentences([...needs.map(({ headline }) => `${headline}.`), text]),
   }));
-}
-
-/** Adds the button that dismisses the need. `cases` tell a later need with the same key from this one. */
-export function dismissible(
-  need: Omit<OperatorNeed, 'forms'>,
-  key: string,
-  cases: readonly string[],
-): OperatorNeed {
-  return {
-    ...need,
-    dismissal: { key, cases },
-    forms: [{ form: 'dismiss-need', label: 'Dismiss', subject: { key } }],
-  };
 }
 
 declare module '../module-api/define-module.ts' {

@@ -24,7 +24,7 @@ import type { ReportAction, ReportItem } from '../reports/report.ts';
 import { showAction } from '../reports/run-actions.ts';
 import { type ReportText, toSentences } from '../reports/text.ts';
 import { formatHostsToRetry, targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
-import { DISMISSED_NEEDS, dismissible, withoutDismissed } from './job-summaries.ts';
+import { DISMISSED_NEEDS, type Dismissal, dismissible, withoutDismissed } from './dismissals.ts';
 import type { ManualPlace } from './manual/places.ts';
 import type { FormLink } from './parts/form-values.ts';
 import { pathTo } from './parts/links.ts';
@@ -60,7 +60,7 @@ export interface OperatorNeed {
   /** Needs with the same cause share a card. Default: the headline. */
   readonly cause?: string;
   /** Set if operators may dismiss it. See `dismissible`. */
-  readonly dismissal?: { readonly key: string; readonly cases: readonly string[] };
+  readonly dismissal?: Dismissal;
   /** The many needs that this one sums up for people. JSON lists those. */
   readonly standsFor?: readonly OperatorNeed[];
   /** The next steps, each with its condition. One with a form has a button. */

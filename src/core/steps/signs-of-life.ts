@@ -4,7 +4,7 @@
  */
 import { DAY_MS } from '../../common/time/duration.ts';
 import type { EpochMs } from '../../common/time/instant.ts';
-import { dismissible } from '../console/job-summaries.ts';
+import { dismissible } from '../console/dismissals.ts';
 import type { OperatorNeed } from '../console/needs.ts';
 import type { StepScope } from '../engine/job.ts';
 import { defineConvertedTable } from '../engine/table-name.ts';

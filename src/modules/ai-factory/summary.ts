@@ -1,7 +1,8 @@
 /** Which release is waiting to be installed, for `status`, the console's first page and the morning mail. */
 
 import { capitalised, endSentence } from '../../common/text/sentence.ts';
-import { dismissible, type JobSummary, type SummarizeJob } from '../../core/console/job-summaries.ts';
+import { dismissible } from '../../core/console/dismissals.ts';
+import type { JobSummary, SummarizeJob } from '../../core/console/job-summaries.ts';
 import type { OperatorNeed } from '../../core/console/needs.ts';
 import { describeSources, SIGNS_OF_LIFE } from '../../core/steps/signs-of-life.ts';
 import { watchedSource } from './announcements/announcement-source.ts';

@@ -10,7 +10,7 @@ import { FREEZE, HALT, THAW } from '../../actions/mode.ts';
 import { BREAKERS } from '../../breakers/breakers.ts';
 import { formatText } from '../../reports/text.ts';
 import { describeWork } from '../console-module.ts';
-import { DISMISSED_NEEDS } from '../job-summaries.ts';
+import { DISMISSED_NEEDS } from '../dismissals.ts';
 import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import { html } from '../parts/html.ts';
 import { jobTitle } from '../parts/run-labels.ts';

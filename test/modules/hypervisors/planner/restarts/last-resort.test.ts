@@ -84,12 +84,12 @@ describe('GPU servers that were restarted recently', () => {
     [
       'one night if no kind is larger than its ring',
       { hosts: { hv3: NEW, hv4: NEW } },
-      { a: 11, b: 11, c: 11, d: 11 },
+      { a: 10, b: 10, c: 10, d: 10 },
     ],
     [
       'one night without a ring of the kinds',
       { rings: [{ hypervisors: 2 }, 'all'] },
-      { a: 10, b: 10, c: 10, d: 10 },
+      { a: 11, b: 11, c: 11, d: 11 },
     ],
     [
       'the next night if others were given the first',
@@ -300,7 +300,7 @@ describe('a lack of room', () => {
   });
 
   it.each<[string, Load, Record<string, number>]>([
-    ['no other hypervisor needs its room', { hv1: { a: 64, b: 8 }, hv2: { e: 72 } }, { a: 10 }],
+    ['no other hypervisor needs its room', { hv1: { a: 64, b: 8 }, hv2: { e: 72 } }, { a: 11 }],
     ['another hypervisor needs its room', { hv1: { a: 48, b: 32 }, hv2: { e: 48, f: 32 } }, { a: 2, e: 2 }],
   ])('dates the restart of a recently restarted server if %s', (_, cloud, dates) => {
     const due = { dueAt: 14 * DAY_MS, mayWait: true } as const;

@@ -1,5 +1,5 @@
 /** `nightshift status` as report data: the verdict, an overview, and the unfinished runs. */
-import { formatCount } from '../../common/format.ts';
+import { formatCount, formatList } from '../../common/format.ts';
 import { shortRunName } from '../../common/run-names.ts';
 import { endSentence } from '../../common/text/sentence.ts';
 import { DAY_MS } from '../../common/time/duration.ts';
@@ -56,7 +56,7 @@ export function statusSections(
     ...(dryRun
       ? [{ subject: 'Changes', text: 'Disabled, because the configuration says dryRun: true.' }]
       : []),
-    ...disarmed.map(describeDisarmed),
+    ...describeDisarmed(disarmed),
   ];
   const opening = window ? [{ subject: 'Window', text: describeWindow(window, now) }] : [];
   const overview = {
@@ -94,13 +94,23 @@ export function statusSections(
   ];
 }
 
-function describeDisarmed({ job, why, isHeld }: DisarmedRun): ReportItem {
-  return isHeld
-    ? {
-        subject: 'Held',
-        text: `${job} is held, because ${why}. It continues once it may make changes again.`,
-      }
-    : { subject: 'Stopping', text: `${job} will clean up and end before its next change, because ${why}.` };
+/** One line for the held runs and one for the others, however many there are. */
+function describeDisarmed(runs: readonly DisarmedRun[]): ReportItem[] {
+  return [...Map.groupBy(runs, ({ isHeld }) => isHeld)].map(([isHeld, alike]) => {
+    const jobs = [...new Set(alike.map(({ job }) => job))];
+    const reasons = [...new Set(alike.map(({ why }) => why))];
+    const why = reasons.length === 1 ? reasons[0] : 'their jobs are not armed';
+    const [names, isOne] = [formatList(jobs, 3), jobs.length === 1];
+    return isHeld
+      ? {
+          subject: 'Held',
+          text: `${names} ${isOne ? 'is' : 'are'} held, because ${why}. ${isOne ? 'It' : 'Each'} continues once it may make changes again.`,
+        }
+      : {
+          subject: 'Stopping',
+          text: `${names} will clean up and end before ${isOne ? 'its' : 'their'} next change, because ${why}.`,
+        };
+  });
 }
 
 /** Whether the status says that nothing needs attention. */

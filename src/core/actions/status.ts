@@ -9,6 +9,7 @@ import { eachNeed, type OperatorNeed } from '../console/needs.ts';
 import { overviewReader } from '../console/overview.ts';
 import { runLine } from '../console/parts/run-labels.ts';
 import type { RunBrief } from '../engine/runs/runs.ts';
+import { isWaitingForPerson } from '../engine/runs/runs.ts';
 import { localDaemons } from '../installation/daemon-status.ts';
 import { contributions, exampleJob } from '../module-api/contributions.ts';
 import { formatText, joinSentences } from '../reports/text.ts';
@@ -108,10 +109,10 @@ export const SHOW_STATUS = defineAction({
   ],
 });
 
-/** Runs that only follow up on earlier work are left out, because they go on whatever the arming is. */
+/** Runs that only follow up on earlier work go on whatever the arming is, and those that wait for a person have their own item. */
 function listDisarmed(site: Parameters<typeof whyDisarmed>[0], open: readonly RunBrief[]): DisarmedRun[] {
   return open.flatMap((run) => {
-    const why = run.acting ? whyDisarmed(site, run) : undefined;
+    const why = run.acting && !isWaitingForPerson(run) ? whyDisarmed(site, run) : undefined;
     if (why === undefined) return [];
     const { holdsIfDisarmed, followsUp } = site.jobs.get(run.job)?.job ?? {};
     if (holdsIfDisarmed) return { job: run.job, why, isHeld: true };

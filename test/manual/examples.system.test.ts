@@ -75,8 +75,10 @@ describe('the YAML examples in the manual', () => {
   });
 });
 
-test('the example of a fleet file is valid, and its page names every field that has a default', () => {
-  const page = readFileSync(join(ROOT, 'docs/reference/steps.md'), 'utf8');
+test('the example of a fleet file is valid, and its two pages name every field that has a default', () => {
+  const page = ['docs/reference/steps.md', 'src/modules/openstack/fleet/README.md']
+    .map((file) => readFileSync(join(ROOT, file), 'utf8'))
+    .join('\n');
   const fleet = parseFleet(/```json\n(.*?)```/s.exec(page)![1]!, 'the example');
   const fields = [fleet, ...fleet.hypervisors, ...fleet.servers].flatMap((part) => Object.keys(part));
   expect(fields.filter((field) => !page.includes(`\`${field}\``) && !page.includes(`"${field}"`))).toEqual(

@@ -248,6 +248,8 @@ export interface HostSetup {
   readonly strayGuests?: readonly string[];
   /** Names of other processes, such as `ceph-osd`. */
   readonly services?: readonly string[];
+  /** Paths of further files, such as those of a stopped database. */
+  readonly files?: readonly string[];
   /** The in-tree kernel modules that it needs to reach the network, such as `igc`. */
   readonly drivers?: readonly string[];
   /** An out-of-tree module, with the kernels for which it has been built. No update builds it for another. */

@@ -6,8 +6,8 @@
 import { serverName } from '../../../common/names.ts';
 import type { Occupancy } from '../../openstack/fleet/cloud.ts';
 import type { KnownRows } from '../../openstack/fleet/stale-records.ts';
-import type { DataFinding } from '../names/data-finding.ts';
-import type { ServiceProcess } from '../names/service-processes.ts';
+import type { DataFinding, ServiceFiles } from '../names/data-finding.ts';
+import type { DataService, ServiceProcess } from '../names/service-processes.ts';
 import { isAtRest, reasonsByRecords } from './is-empty.ts';
 import type { DefinedDomains } from './probes/defined-domains.ts';
 
@@ -17,18 +17,20 @@ export interface DataReadings {
   readonly domains: DefinedDomains;
   /** Whatever `hostRoles.handledBySite` says: a service that may go down may not therefore be erased. */
   readonly services: readonly ServiceProcess[];
+  /** A service that is stopped has no process, but still has its data. */
+  readonly files: readonly ServiceFiles[];
 }
 
 export interface DataQuestion {
   /** The services whose data the work leaves intact. */
-  readonly keeps: readonly ServiceProcess[];
+  readonly keeps: readonly DataService[];
   /** Before a drain, the ids of the servers that it will move. The answer is then a forecast, and no proof. */
   readonly leaving?: readonly string[] | undefined;
 }
 
 /** The hypervisor holds no data only if nothing is found. */
 export function findData(
-  { occupancy, staleRecords, domains, services }: DataReadings,
+  { occupancy, staleRecords, domains, services, files }: DataReadings,
   { keeps, leaving }: DataQuestion,
 ): DataFinding[] {
   const findings: DataFinding[] = [];
@@ -47,7 +49,15 @@ export function findData(
 
   const atRisk = services.filter((service) => !keeps.includes(service));
   if (atRisk.length > 0) findings.push({ kind: 'services', names: atRisk });
+  const settled = [...services, ...keeps].map(asOwnerOfFiles);
+  const found = files.filter(({ service }) => !settled.includes(asOwnerOfFiles(service)));
+  if (found.length > 0) findings.push({ kind: 'files', found });
   return findings;
+}
+
+/** Files do not tell MySQL from MariaDB. */
+function asOwnerOfFiles(service: DataService): DataService {
+  return service === 'mysqld' ? 'mariadbd' : service;
 }
 
 /** A server that is being migrated may have a domain on both hosts. */
@@ -58,5 +68,5 @@ function countKnownServers({ servers, migrations }: Occupancy, leaving: readonly
 
 /** Whether it also refuses a drain that only moves the stopped servers. Such a drain reports the other findings. */
 export function concernsServers({ kind }: DataFinding): boolean {
-  return kind !== 'services' && kind !== 'no-access';
+  return kind !== 'services' && kind !== 'files' && kind !== 'no-access';
 }

@@ -2,6 +2,10 @@
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
+import type { DataService } from './service-processes.ts';
+
+/** A file, folder or device that shows a service on a host, even if it is not running. */
+export type ServiceFiles = { readonly service: DataService; readonly path: string };
 
 export type DataFinding =
   | { readonly kind: 'servers'; readonly names: readonly string[] }
@@ -10,6 +14,7 @@ export type DataFinding =
   /** Nova's servers and migrations account for `explained` of libvirt's domains. */
   | { readonly kind: 'domains'; readonly names: readonly string[]; readonly explained: number }
   | { readonly kind: 'services'; readonly names: readonly string[] }
+  | { readonly kind: 'files'; readonly found: readonly ServiceFiles[] }
   | UnlistedDomains;
 
 export type UnlistedDomains =
@@ -30,6 +35,8 @@ export function describeData(finding: DataFinding): string {
       );
     case 'services':
       return `the host runs ${formatList(finding.names)}, whose data may be on its disks`;
+    case 'files':
+      return `the host has files of ${formatList(finding.found.map(({ service, path }) => `${service} (${path})`))}, whose data may be on its disks`;
     case 'no-answer':
       return joinClauses('Nightshift could not check whether the host still holds data', finding.why);
     case 'no-access':

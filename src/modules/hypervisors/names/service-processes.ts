@@ -12,3 +12,8 @@ export const SERVICE_PROCESSES = [
 ] as const;
 
 export type ServiceProcess = (typeof SERVICE_PROCESSES)[number];
+
+/** The services whose data may be on a host's disks. No role looks after PostgreSQL. */
+export const DATA_SERVICES = [...SERVICE_PROCESSES, 'postgres'] as const;
+
+export type DataService = (typeof DATA_SERVICES)[number];

@@ -153,6 +153,7 @@ function filesOf(
     ...processFiles(hypervisor, guests),
     ...capacityFiles(hypervisor),
     ...deploymentFiles(hypervisor.setup),
+    ...(hypervisor.setup?.files ?? []).map((path) => [path, ''] as const),
     ...systemFiles(hypervisor, new HostPackageState(world, hypervisor)),
     ...bootFilesOf(hypervisor, (kernel) => driversOf(world, hypervisor, kernel)),
     [

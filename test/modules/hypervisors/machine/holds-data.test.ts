@@ -21,7 +21,8 @@ const nova = (found: Partial<Occupancy> = {}) => ({
 });
 const server = (id: string, status: string) => ({ id, name: id, status, hypervisor: 'hv1' });
 const domains = (...names: string[]) => ({ domains: { kind: 'listed', names } as const });
-const NOTHING: DataReadings = { ...nova(), ...domains(), staleRecords: [], services: [] };
+const NOTHING: DataReadings = { ...nova(), ...domains(), staleRecords: [], services: [], files: [] };
+const DATABASE = { files: [{ service: 'mariadbd', path: '/var/lib/mysql' }] } as const;
 const ALLOCATION = nova({ allocations: [{ consumer: 'x', resources: '1 VCPU' }] });
 
 it.each<[string, Partial<DataReadings>, Partial<DataQuestion>, string[]]>([
@@ -41,6 +42,10 @@ it.each<[string, Partial<DataReadings>, Partial<DataQuestion>, string[]]>([
     { keeps: ['ceph-osd'] },
     ['services'],
   ],
+  ['a stopped database', DATABASE, {}, ['files']],
+  ['a stopped database beside kept OSDs', DATABASE, { keeps: ['ceph-osd'] }, ['files']],
+  ['a running database and its files', { ...DATABASE, services: ['mariadbd'] }, {}, ['services']],
+  ['a MySQL that is kept', DATABASE, { keeps: ['mysqld'] }, []],
   [
     'servers that are about to leave',
     { ...nova({ servers: [server('a', 'SHUTOFF'), server('b', 'ACTIVE')] }), ...domains('d', 'e') },

@@ -120,6 +120,17 @@ describe('a drain whose command erases the disks', () => {
     });
   });
 
+  it('is refused by a stopped database, unless it is listed in keeps', async () => {
+    const { drain, hv01, all } = await open();
+    hv01.setup = { files: ['/var/lib/mysql/ibdata1'] };
+
+    expect((await drain(ERASING)).error).toMatch(/files of mariadbd \(\/var\/lib\/mysql\).*`keeps`/);
+    expect(all('cordoned')).toEqual([]);
+    expect(await drain({ ...ERASING, erases: { keeps: ['mariadbd'] } })).toMatchObject({
+      state: 'succeeded',
+    });
+  });
+
   it('does not start the command if libvirt can no longer be asked after the drain', async () => {
     const { drain, hv01, after } = await open();
     after('drain', () => (hv01.setup = { sudoRules: OLD_RULES }));

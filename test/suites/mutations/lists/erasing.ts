@@ -16,6 +16,15 @@ export const ERASING = [
       ['a domain that Nova lists elsewhere is erased', 'domains.names.length > explained', 'false'],
       ['a libvirt that was not asked has no domains', 'findings.push(domains);', ';'],
       ['one entry of keeps permits erasing every service', '!keeps.includes(service)', 'keeps.length === 0'],
+      ['a stopped database is erased', 'if (found.length > 0)', 'if (false)'],
+    ],
+  ),
+  ...mutantsOf(
+    `${HYPERVISORS}/machine/probes/service-files.ts`,
+    ['test/modules/hypervisors/machine/probes/service-files.test.ts'],
+    [
+      ['a folder that cannot be read is empty', ' || echo closed', ''],
+      ['a probe that was cut off has found nothing', '!lines.includes(END)', 'false'],
     ],
   ),
   ...mutantsOf(

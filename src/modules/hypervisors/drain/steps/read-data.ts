@@ -3,6 +3,7 @@
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { type DataQuestion, findData } from '../../machine/holds-data.ts';
 import { askDefinedDomains, type DomainCommands } from '../../machine/probes/defined-domains.ts';
+import { parseServiceFiles, SERVICE_FILES_PROBE } from '../../machine/probes/service-files.ts';
 import { parseServices } from '../../machine/probes/service-probe.ts';
 import { PROBE_MS, whyOf } from '../../machine/probes/steps/ask-host.ts';
 import { askServices } from '../../machine/roles/steps/ask-services.ts';
@@ -20,9 +21,10 @@ export async function readData(
   try {
     const domains = await askDefinedDomains(run, ctx.options);
     const services = parseServices(await askServices(ctx, name, signal));
+    const files = parseServiceFiles((await run(['sh', '-c', SERVICE_FILES_PROBE])).stdout);
     const occupancy = await ctx.cloud.occupancy(name);
     const staleRecords = (await table(STALE_RECORDS).get(name)) ?? [];
-    return findData({ occupancy, staleRecords, domains, services }, question);
+    return findData({ occupancy, staleRecords, domains, services, files }, question);
   } catch (error) {
     signal.throwIfAborted();
     return [{ kind: 'no-answer', why: whyOf(error) }];

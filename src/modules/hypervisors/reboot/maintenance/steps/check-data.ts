@@ -30,5 +30,6 @@ export async function checkData(
 
 function describeRefusal(finding: DataFinding): string {
   const advice = 'Move that data first. If your command leaves it intact, list the service in `keeps`';
-  return finding.kind === 'services' ? joinClauses(describeData(finding), advice) : describeData(finding);
+  const isOfService = finding.kind === 'services' || finding.kind === 'files';
+  return isOfService ? joinClauses(describeData(finding), advice) : describeData(finding);
 }

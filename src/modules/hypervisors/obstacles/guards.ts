@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { type SiteWindow, whyNotBack } from '../../../common/time/window.ts';
-import { type Breaker, whyOpen } from '../../../core/breakers/breakers.ts';
+import { type Breaker, describeOpenBreaker } from '../../../core/breakers/breakers.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { ALL_REBOOTS, LIVE_MIGRATION } from '../names/breakers.ts';
 import { type Update, withImage } from '../names/update.ts';
@@ -62,6 +62,7 @@ function findStop(guard: StopGuard, { breakers }: HostFacts, name: string | unde
   return breaker?.state === 'open' ? { guard, name, breaker } : undefined;
 }
 
+/** It suggests no command, because a failure stores this text, and may outlast the stop. */
 export function describeHostRefusal(refusal: Refusal, zone = 'UTC'): string {
   switch (refusal.guard) {
     case 'outage':
@@ -71,7 +72,7 @@ export function describeHostRefusal(refusal: Refusal, zone = 'UTC'): string {
     case 'stoppedUpdate':
     case 'stop':
     case 'brokenMigration':
-      return whyOpen({ [refusal.name]: refusal.breaker }, refusal.name, zone)!;
+      return formatText(describeOpenBreaker(refusal.name, refusal.breaker), zone);
     case 'window':
       return whyNotBack(refusal.window, refusal.at, 0)!;
     case 'inService':

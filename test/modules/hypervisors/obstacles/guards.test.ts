@@ -4,7 +4,7 @@ import { WEEKDAYS } from '../../../../src/common/time/window.ts';
 import { ALL_REBOOTS, LIVE_MIGRATION } from '../../../../src/modules/hypervisors/names/breakers.ts';
 import type { Who } from '../../../../src/modules/hypervisors/names/hypervisor-work.ts';
 import type { Guard, PresentFacts } from '../../../../src/modules/hypervisors/obstacles/guards.ts';
-import { type Act, findRefusal } from '../../../../src/modules/hypervisors/obstacles/may-do.ts';
+import { type Act, findRefusal, whyRefused } from '../../../../src/modules/hypervisors/obstacles/may-do.ts';
 import type { Maintenance } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
 import type { HostFacts } from '../../../../src/modules/hypervisors/tables/read-host.ts';
 
@@ -46,4 +46,10 @@ it.each<[keyof typeof TROUBLE, Act, Who, Who]>([
   expect(findRefusal(act, facts, held)).toMatchObject({ guard });
   expect(findRefusal(act, facts, exempt)).toBeUndefined();
   expect(findRefusal(act, facts, [held, exempt])).toBeUndefined();
+});
+
+it('names a stop without a command, because the failure that stores the text may outlast the stop', () => {
+  expect(whyRefused('move', { ...CALM, ...TROUBLE.stoppedUpdate }, 'unattended', {})).toBe(
+    '"kernel 6.1.0-51" has been stopped since Tue 24 Nov 2026 12:00 UTC. A server was lost',
+  );
 });

@@ -7,6 +7,7 @@ import { formatCount, formatDay, formatList } from '../../../../common/format.ts
 import { byName } from '../../../../common/names.ts';
 import { capitalised } from '../../../../common/text/sentence.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
+import { hasOnlyDryRuns } from '../../options/timetable.ts';
 import { judgeDeadline, Outlook } from '../../outlook/deadlines/deadline-outlook.ts';
 import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
@@ -26,7 +27,10 @@ export type ProgressRow = {
   readonly text: string;
 };
 
-type View = Pick<FleetView, 'hypervisors' | 'dueMachines' | 'expectedRestarts' | 'claims' | 'now' | 'zone'>;
+type View = Pick<
+  FleetView,
+  'hypervisors' | 'dueMachines' | 'expectedRestarts' | 'claims' | 'campaignTimetable' | 'now' | 'zone'
+>;
 
 /** The hypervisors on which an incident has happened, and those that are waiting for its end. */
 export type Affected = Readonly<Record<'troubled' | 'held', readonly string[]>>;
@@ -75,6 +79,8 @@ function listComingNights(dated: readonly HypervisorStatus[], view: View): Progr
   const inOrder = dated.toSorted((a, b) => a.plannedFor! - b.plannedFor!);
   const [next, ...later] = Map.groupBy(inOrder, ({ plannedFor }) => nightOf(plannedFor!, view.zone));
   if (next === undefined) return [];
+  if (hasOnlyDryRuns(view.campaignTimetable))
+    return [toRow('Left to do', dated, ', but the coming campaigns are only dry runs')];
   const rows = later.length > 1 ? [next] : [next, ...later];
   const labelled = rows.map(([night, hosts]) => [capitalised(nameNightOf(night, view)), hosts] as const);
   if (later.length > 1)
@@ -90,11 +96,11 @@ function listComingNights(dated: readonly HypervisorStatus[], view: View): Progr
 }
 
 /** A deadline that is in danger has a warning of its own. It is on time for a date only if all the work precedes that. */
-function describeTimeliness({ dueMachines, now, zone }: View): string {
+function describeTimeliness({ dueMachines, campaignTimetable, now, zone }: View): string {
   const outlook = judgeDeadline(dueMachines, now);
   if (outlook === undefined || outlook.atRisk.length > 0) return '';
   const { kind, deadline } = outlook;
-  if (kind !== Outlook.onTrack) {
+  if (kind !== Outlook.onTrack || hasOnlyDryRuns(campaignTimetable)) {
     const first = Math.min(...dueMachines.map(({ dueAt }) => dueAt));
     return `; the deadline is ${formatDay(first, zone, now)}`;
   }

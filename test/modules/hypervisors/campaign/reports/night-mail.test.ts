@@ -46,6 +46,8 @@ const NO_DEADLINES = {
   situations: {},
 };
 const NOT_AFFECTED = { troubled: [], held: [] };
+const TIMETABLE = { job: 'reboot-hypervisors', schedule: undefined, isRunning: false, stoppedBy: [] };
+const SITE = { campaignTimetable: TIMETABLE, now: NOW, zone: 'UTC' };
 
 function names(count: number, prefix = 'hv'): string[] {
   return Array.from({ length: count }, (_, i) => `${prefix}${i + 1}`);
@@ -89,8 +91,7 @@ it('tells a night that went to plan in a few lines', () => {
     dueMachines: [{ name: 'gpu1', dueAt, estimate: { kind: 'dated', at: NOW + 5 * DAY_MS } as const }],
     expectedRestarts: { gpu1: names(28, 'vm') },
     claims: { highmem01: { ...CLAIM, until: NOW + DAY_MS } },
-    now: NOW,
-    zone: 'UTC',
+    ...SITE,
   };
   const gains = Object.fromEntries(
     rebooted.map((name) => [name, { update: 'kernel 6.1.0-51', isPatched: true }]),
@@ -211,13 +212,28 @@ it.each<[Partial<HypervisorStatus>[], string[]]>([
     ...others.map((status, i) => host(`hv${i + 1}`, status)),
   ];
 
-  const table = listProgress(
-    { hypervisors, claims: {}, dueMachines: [], now: NOW, zone: 'UTC' },
-    NOT_AFFECTED,
-  );
+  const table = listProgress({ hypervisors, claims: {}, dueMachines: [], ...SITE }, NOT_AFFECTED);
 
   expect(table.map(({ label, text }) => `${label}: ${text}`)).toEqual(rows);
 });
+
+it.each([{ armed: false }, { armed: true, isDryRun: true }])(
+  'promises no night to a job with %j',
+  (arming) => {
+    const at = NOW + DAY_MS;
+    const view = {
+      ...SITE,
+      hypervisors: [host('hv1', { label: 'rebooted', patched: true }), host('hv2', { plannedFor: at })],
+      dueMachines: [{ name: 'hv2', dueAt: NOW + 9 * DAY_MS, estimate: { kind: 'dated', at } as const }],
+      campaignTimetable: { ...TIMETABLE, schedule: { cron: '30 22 * * *', ...arming } },
+    };
+
+    expect(listProgress(view, NOT_AFFECTED).map(({ label, text }) => `${label}: ${text}`)).toEqual([
+      'Patched: 1 of 2; the deadline is Thu 4 Feb',
+      'Left to do: hv2, but the coming campaigns are only dry runs',
+    ]);
+  },
+);
 
 it('has a table whose counts add up, and whose first count is that of status', async () => {
   const drawn = fc.record({
@@ -244,7 +260,7 @@ it('has a table whose counts add up, and whose first count is that of status', a
       );
 
       const [done, ...others] = listProgress(
-        { hypervisors, claims, dueMachines: [], now: NOW, zone: 'UTC' },
+        { hypervisors, claims, dueMachines: [], ...SITE },
         { troubled: withRole('troubled'), held: withRole('held') },
       );
 
@@ -456,8 +472,7 @@ it('gives no command for an owner who has been asked, and keeps the deadline in 
   const view = {
     hypervisors: [host('hv1', { label: 'blocked', obstacles })],
     dueMachines: [{ ...due, estimate: { kind: 'needs-somebody' } as const }],
-    now: NOW,
-    zone: 'UTC',
+    ...SITE,
   };
   const fleet = { ...NO_NEWS, progress: listProgress(view, NOT_AFFECTED) };
 

@@ -12,5 +12,13 @@ export type OutOfService = {
   /** The kernel that it was running then, if that is known. */
   readonly kernel?: string | undefined;
   /** Set once the work on it is over, and it waits only for the end of a claim, or for its checks. */
-  readonly handedOver?: { readonly run: string; readonly at: EpochMs; readonly reason: string } | undefined;
+  readonly handedOver?: HandOver | undefined;
+};
+
+type HandOver = {
+  readonly run: string;
+  readonly at: EpochMs;
+  readonly reason: string;
+  /** The state in which it has last failed its checks. */
+  readonly failedIn?: string | undefined;
 };

@@ -5,9 +5,9 @@ import { shortName } from '../../../common/names.ts';
 import { timestampForId } from '../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
-import { judgeReach, type MachineReading } from '../machine/probes/reach.ts';
 import { probeHypervisors } from '../machine/probes/steps/probe-machines.ts';
 import { RETURN_JOB as job } from '../names/jobs.ts';
+import { nameHandOverState } from '../reboot/orphans/hand-over-state.ts';
 import { OUT_OF_SERVICE } from '../tables/out-of-service.ts';
 import { readHost } from '../tables/read-host.ts';
 import type { DueRun, Watch } from './watch-loop.ts';
@@ -23,11 +23,14 @@ export function handOverWatch({ clientsOf, engine, log }: BackgroundContext): Wa
       const [holder] = await engine().runs.holders([`hypervisor ${name}`]);
       const readings = holder === undefined ? await probeHypervisors(clientsOf(job), [name]) : undefined;
       if (readings === undefined) continue;
-      const state = fingerprint(`${name} ${nameState(readings.get(name), handedOver.reason)}`).slice(0, 6);
+      // Each state gets one run. So a host that has failed its checks is checked again after each boot, and not every minute.
+      const state = nameHandOverState(readings.get(name), handedOver.reason);
+      if (state === handedOver.failedIn) continue;
+      const digest = fingerprint(`${name} ${state}`).slice(0, 6);
       yield {
         kind: 'new-run',
         job,
-        key: `${timestampForId(new Date(handedOver.at))}-${shortName(name)}-${state}`,
+        key: `${timestampForId(new Date(handedOver.at))}-${shortName(name)}-${digest}`,
         options: { hypervisor: name, handedOver: true },
         trigger: { kind: 'run', by: handedOver.run },
       };
@@ -35,11 +38,4 @@ export function handOverWatch({ clientsOf, engine, log }: BackgroundContext): Wa
   }
 
   return { what: 'return the hypervisors that were handed over', everyMs: MINUTE_MS, findDue };
-}
-
-/** Each state gets one run. So a host that has failed its checks is checked again after each boot, and not every minute. */
-function nameState(reading: MachineReading | undefined, reason: string): string {
-  if (reading?.service?.disabled !== reason) return 'changed';
-  const { answer } = reading;
-  return answer.kind === 'answered' && judgeReach(reading) === 'answers' ? answer.boot.bootId : 'away';
 }

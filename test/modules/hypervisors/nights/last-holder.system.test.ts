@@ -6,6 +6,7 @@ import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { CLAIM_HYPERVISOR, UNCLAIM_HYPERVISOR } from '../../../../src/modules/hypervisors/actions/claims.ts';
+import { undrain } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 import { startDrain } from '../../../../src/modules/hypervisors/actions/start-maintenance.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import { HAND_OVER_REASONS } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
@@ -226,6 +227,30 @@ it('keeps a waiting host disabled that was rebooted into a stopped kernel, until
   await site.pass(SOON_MS);
   expect(site.disabled()).toEqual([]);
   expect(JSON.stringify((await site.status()).needs)).not.toContain('return-orphan');
+});
+
+it('reports once that a host has failed its checks, although they began before it had booted', async () => {
+  const dryRuns = { schedule: '30 22 * * tue' };
+  const jobs = { 'drain-hypervisor': { armed: true }, 'reboot-hypervisors': dryRuns };
+  const site = await openDaemonSite({ hosts: 2, jobs });
+  const [{ world }, host] = [site, site.world.named('hv1')];
+  await site.skip(25 * MINUTE_MS);
+  await site.pass(10 * MINUTE_MS);
+  const outage = { from: '4h', until: '6h', reason: 'The power is cut', ignoreLimits: true, go: true };
+  await startDrain('hv1', outage, site.asOperator(), 'cli');
+  await site.pass(SOON_MS);
+  cutPower(world, host);
+  await undrain('hv1', { why: 'called off' }, site.asOperator());
+  await site.pass(15 * MINUTE_MS);
+  expect(await site.engine.runs.list({ job: 'return-orphan' })).toHaveLength(1);
+
+  await stopKernel(site);
+  powerOn(world, host);
+  await site.pass(HOUR_MS);
+
+  const alarms = site.mailsToOperators().filter(({ subject }) => subject.includes('has failed its checks'));
+  expect([site.disabled(), alarms.length]).toEqual([['hv1'], 1]);
+  expect(await site.engine.runs.list({ job: 'return-orphan' })).toMatchObject([{ state: 'failed' }]);
 });
 
 it('hands a repaired host to the outage that has closed it, and does not call it back in service', async () => {

@@ -69,6 +69,7 @@ export const RETURN_GUARDS = [
   ),
   ...mutantsOf(`${SOURCE}/watch/watch-hand-overs.ts`, STORIES, [
     ['a host is checked while it is still claimed', 'claim !== undefined || ', ''],
+    ['a boot that has failed its checks is checked again', 'state === handedOver.failedIn', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/reboot/orphans/steps/return-handed-over.ts`, STORIES, [
     [

@@ -1,16 +1,19 @@
 /** Checks and enables a hypervisor on which the work is over, but which a claim or an unchecked boot has kept disabled. */
 
+import { isUnanswered } from '../../../../../common/errors.ts';
 import { asSentence } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { operatorMail } from '../../../../../core/reports/operator-mail.ts';
 import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import { enableInNova, handBackSubject } from '../../../machine/compute-service/steps/disable-and-enable.ts';
 import { findService } from '../../../machine/compute-service/steps/find-service.ts';
+import { probeHypervisors } from '../../../machine/probes/steps/probe-machines.ts';
 import { ReleasedTo } from '../../../names/released-to.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { configuredRules, parseStoredRules } from '../../../options/site-rules.ts';
 import { OUT_OF_SERVICE } from '../../../tables/out-of-service.ts';
 import { judgeFailedHost } from '../../repair/steps/judge-failed-host.ts';
+import { nameHandOverState } from '../hand-over-state.ts';
 
 /** `rules` are the configured options of campaigns as JSON, which say how a host is checked. */
 type HandedOverHost = {
@@ -51,6 +54,7 @@ export async function returnHandedOver(jobCtx: Context<unknown>, name: string): 
     const mail = operatorMail(ctx, `${name} has failed its checks, and stays disabled`, report);
     if (ctx.operators.length > 0 && !isCancelled(judged.error))
       await ctx.mail(`failed checks ${ctx.resumes}`, { ...mail, reportsFailure: true }, 'Tell the operators');
+    if (!isUnanswered(judged.error) && !isCancelled(judged.error)) await recordFailedState(ctx, name);
     throw judged.error;
   }
   const { checks } = judged.value;
@@ -68,6 +72,19 @@ export async function returnHandedOver(jobCtx: Context<unknown>, name: string): 
   const why = `all ${checks.length} checks passed`;
   ctx.note({ subject: `hypervisor ${name}`, verdict: Verdict.returnedToService, why });
   ctx.report({ headline: `${name} is back in service. ${passed}` });
+}
+
+/** The hypervisor may have booted during the checks, and that boot needs no run of its own. */
+async function recordFailedState(ctx: Context<unknown>, name: string): Promise<void> {
+  const options = { effect: 'idempotent', label: `Save the result for ${name}` } as const;
+  await ctx.step(`record the failure ${ctx.resumes}`, options, async ({ table, signal }) => {
+    const readings = await probeHypervisors(ctx, [name], signal);
+    const row = await table(OUT_OF_SERVICE).get(name);
+    if (row?.handedOver === undefined || readings?.get(name)?.service?.disabled !== row.handedOver.reason)
+      return;
+    const failedIn = nameHandOverState(readings.get(name), row.handedOver.reason);
+    table(OUT_OF_SERVICE).set(name, { ...row, handedOver: { ...row.handedOver, failedIn } });
+  });
 }
 
 /** Null if somebody has enabled the hypervisor, taken it over or removed it. Nightshift then forgets it. */

@@ -61,7 +61,13 @@ export function countSentPackets(world: World, server: SimulatedServer): number 
 /** The count begins anew on each host. A guest that gets as far as its network has also mounted its disk. */
 export function countWrittenBytes(world: World, server: SimulatedServer): number {
   if (server.domain?.isMigrated) return 0;
+  if (waitsForMetadata(server)) return BYTES_OF_BOOT_LOADER;
   return countSentPackets(world, server) > 0 ? BYTES_OF_BOOT : BYTES_OF_BOOT_LOADER;
+}
+
+/** Ignition stays in the initramfs until it finds a metadata service or a config drive. */
+function waitsForMetadata({ source, lacksNetwork, hasConfigDrive }: SimulatedServer): boolean {
+  return source?.properties['os_distro'] === 'fedora-coreos' && lacksNetwork === true && !hasConfigDrive;
 }
 
 export function isPortActive(world: World, server: SimulatedServer): boolean {

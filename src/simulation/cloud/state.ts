@@ -51,6 +51,10 @@ export interface SimulatorState {
   readonly rowsPerPage: number;
   /** Id of the default image, which has no properties. */
   readonly image: string;
+  /** The sizes of images in GiB, by id. An image that is named here exists even if no server uses it. */
+  imageSizes?: Record<string, number>;
+  /** Nova's `default_schedule_zone`, which also applies to a request that names its host. */
+  defaultZone?: string;
   /** Scheduled events, sorted by time, then by when they were scheduled. */
   readonly events: Event[];
   /** Last assigned number of a server or migration. */
@@ -393,6 +397,7 @@ export interface SimulatedServer {
   lacksBalloon?: boolean;
   /** It was created with `networks: none`, and so has neither a port nor packet counters. */
   lacksNetwork?: boolean;
+  hasConfigDrive?: boolean;
   /** Its build has reached a hypervisor and failed there. Nova then takes the host off its record. */
   hasFailedOnHost?: boolean;
 }
@@ -530,6 +535,15 @@ export interface Project {
   readonly name: string;
   /** The address of its contact. */
   email?: string;
+  /** Absent if it has no limits, as in the test lab. */
+  quota?: Quota;
+}
+
+/** By Nova's names. `ram` is in MiB, and -1 is unlimited. */
+export interface Quota {
+  readonly instances: number;
+  readonly cores: number;
+  readonly ram: number;
 }
 
 export interface User {

@@ -41,8 +41,8 @@ function openFakeBench(): CloudBench {
   const host = (name: string) => cloud.hosts.get(name)!;
   let created = 0;
   cloud.offeredForTestServers = {
-    images: [{ id: 'cirros', name: 'cirros', firmware: 'BIOS', ramMb: 0, diskGb: 1 }],
-    flavors: [{ id: 'm1.small', name: 'm1.small', ramMb: SMALL.ramMb, diskGb: SMALL.diskGb }],
+    images: [{ id: 'cirros', name: 'cirros', firmware: 'BIOS', ramMb: 0, diskGb: 1, sizeGb: 1 }],
+    flavors: [{ id: 'm1.small', name: 'm1.small', vcpus: 1, ramMb: SMALL.ramMb, diskGb: SMALL.diskGb }],
   };
 
   async function until<T>(look: () => T | Promise<T>): Promise<T> {

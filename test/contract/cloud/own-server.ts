@@ -100,7 +100,9 @@ export function ownServerContract(open: () => CloudBench): void {
     const { images, flavors } = await bench.cloud.testServerParts();
 
     expect(images).toContainEqual(expect.objectContaining({ id: bench.side.image, firmware: 'BIOS' }));
-    expect(flavors).toContainEqual({ id: 'm1.small', name: 'm1.small', ramMb: 2048, diskGb: 10 });
+    expect(flavors).toContainEqual(
+      expect.objectContaining({ id: 'm1.small', name: 'm1.small', vcpus: 1, ramMb: 2048, diskGb: 10 }),
+    );
     expect(flavors.filter(({ id }) => id === 'g1.gpu' || id === 't1.vtpm')).toEqual([]);
   });
 

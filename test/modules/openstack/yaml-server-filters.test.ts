@@ -1,5 +1,5 @@
 /** The filters of `from: servers` against the simulated cloud: what they select, and what Nova is asked. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { Clients } from '../../../src/context.ts';
 import { listTargetCandidates } from '../../../src/core/yaml-jobs/targets/target-sources.ts';
 import {
@@ -89,6 +89,18 @@ it.each([
 it('selects the servers of an image and a flavor that have been deleted', async () => {
   const withoutThem = { ...cloud, imagesCalled: async () => [], flavorNames: async () => [] };
   expect(await select({ where: { image: OLD_IMAGE, flavor: 'm1.small' } }, withoutThem)).toBe('old');
+});
+
+it.each<{ name: string } & Record<string, string>>([
+  { name: 'ubuntu:24.04' },
+  { name: 'shared-by-a-user', visibility: 'community' },
+])('finds the image %j by its name', async (properties) => {
+  const old = Object.values(simulated.simulator.world.state.servers).find(({ name }) => name === 'old')!;
+  const { source } = old;
+  old.source = { kind: 'image', id: OLD_IMAGE, properties };
+  onTestFinished(() => void Object.assign(old, { source }));
+
+  expect(await select({ where: { image: properties.name } })).toBe('old');
 });
 
 it('refuses a name that several images have', async () => {

@@ -7,7 +7,8 @@ import { type Connection, skipped } from '../../../core/connections/check.ts';
 import type { Cloud } from '../../openstack/fleet/cloud.ts';
 import { describeUntriedStarts } from '../names/untried-starts.ts';
 import type { SiteRules } from '../options/site-rules.ts';
-import { chooseTestServers, startsTestServers } from '../reboot/boot-checks/test-servers.ts';
+import { chooseTestServers, foreseeUntriedStarts } from '../reboot/boot-checks/choose-test-servers.ts';
+import { startsTestServers } from '../reboot/boot-checks/test-servers.ts';
 
 const NAME = 'test server';
 
@@ -23,10 +24,10 @@ export async function checkTestServer(
   try {
     const parts = await cloud.testServerParts();
     const fleet = { hypervisors: await cloud.hypervisors(), servers: await cloud.serversOn(name) };
-    const specs = chooseTestServers(parts, fleet, name, canary);
-    const untried = specs.find((spec) => 'code' in spec);
+    const choices = chooseTestServers(parts, fleet, name, canary);
+    const untried = foreseeUntriedStarts(choices);
     if (untried !== undefined) return skipped(NAME, describeUntriedStarts(untried));
-    const images = specs.flatMap((spec) => ('code' in spec ? [] : spec.imageName));
+    const images = choices.flatMap((choice) => ('code' in choice ? [] : (choice[0]?.imageName ?? [])));
     return { name: NAME, result: 'ok', detail: `starts can be tried with ${formatList(images)}` };
   } catch (error) {
     return skipped(NAME, describeUntriedStarts({ code: 'not-possible', finding: messageOf(error) }));

@@ -3,8 +3,12 @@
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Firmware } from '../../openstack/fleet/test-servers.ts';
 
+/** The largest image that Nightshift chooses by itself. */
+export const LARGEST_IMAGE_GB = 10;
+
 export type UntriedStarts =
-  | { readonly code: 'no-image' | 'no-flavor'; readonly firmware?: Firmware | undefined }
+  | { readonly code: 'no-image' | 'no-small-image' | 'no-flavor'; readonly firmware?: Firmware | undefined }
+  | { readonly code: 'no-quota' }
   /** The cloud has refused the test, or could not tell its result. */
   | { readonly code: 'not-possible'; readonly finding: string }
   /** The test server has failed, and no hypervisor without the update could be tried. */
@@ -16,6 +20,10 @@ export function describeUntriedStarts(reason: UntriedStarts): string {
   switch (reason.code) {
     case 'no-image':
       return `${untried} Glance has no public image${forFirmware(reason)}`;
+    case 'no-small-image':
+      return `${untried} every public image${forFirmware(reason)} is larger than ${LARGEST_IMAGE_GB} GiB, or could fill the hypervisor's disk`;
+    case 'no-quota':
+      return `${untried} Nightshift's project has no quota for a test server`;
     case 'no-flavor':
       return `${untried} no public flavor without devices fits a public image${forFirmware(reason)}`;
     case 'not-possible':

@@ -18,9 +18,7 @@ const Canary = z.strictObject({
     .string()
     .min(1)
     .optional()
-    .describe(
-      'ID of the image of the test server. By default, it is the most used public one of each firmware',
-    ),
+    .describe('ID of the image of the test server. By default, it is a small public one of each firmware'),
   network: z
     .string()
     .min(1)

@@ -1,6 +1,7 @@
 /** The lines of this module in `nightshift status`. */
 
 import { formatCount } from '../../../common/format.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { toIso } from '../../../common/time/instant.ts';
 import { windowAt } from '../../../common/time/window.ts';
@@ -9,6 +10,7 @@ import { OVERVIEW } from '../../../core/actions/status-sections.ts';
 import type { ReportItem, ReportSection } from '../../../core/reports/report.ts';
 import { joinLines, joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
 import { describeDayWork, nightHeadline, summariseNight } from '../campaign/reports/night-summary.ts';
+import { describeUntriedStarts } from '../names/untried-starts.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { firstStartFrom, hasOnlyDryRuns, NEVER } from '../options/timetable.ts';
 import { hasMissedScheduledCheck } from '../outlook/deadlines/check-is-due.ts';
@@ -58,6 +60,10 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
     ['Maintenance', describeMaintenances(view)],
     ['Going back', describeWayBack(view)],
     ['Rollout', summarizeRollout(view.rollouts ?? []), isHeldByTrial(view) && 'Rollout'],
+    [
+      'Test server',
+      view.untriedStarts && `${asSentence(describeUntriedStarts(view.untriedStarts))} See the option canary.`,
+    ],
     ['Restarts', describeComingRestarts(view), !areRestartsRoutine(view) && 'Restarts'],
     [
       'Last check',

@@ -79,6 +79,8 @@ export type WatchedBoot = Update & {
   readonly siteRings?: string;
   /** Why its test server has shown nothing. */
   readonly untriedStarts?: UntriedStarts | undefined;
+  /** The ids of the images from which its test servers have booted. Absent if it has made no test. */
+  readonly bootedImages?: readonly string[] | undefined;
   /** When it fell silent while the other machines kept answering. */
   readonly stalledAt?: EpochMs | undefined;
   /** Oldest first. */

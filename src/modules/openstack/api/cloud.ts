@@ -150,7 +150,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
       const namesakes = await listServersOfOwnProject(session, patternOfName(request.name));
       const made = namesakes.find(({ name }) => name === request.name);
       if (made !== undefined) return made.id;
-      return requestServer(session, request, (await needService(session, request.hypervisor)).host);
+      return requestServer(session, request, await needService(session, request.hypervisor));
     },
 
     async liveMigrate(serverId, target) {

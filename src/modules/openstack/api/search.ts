@@ -46,7 +46,10 @@ export async function listFlavorNames(session: Session): Promise<string[]> {
 const Image = z.object({ id: z.string(), name: z.string().nullish() });
 const ImageList = z.object({ images: z.array(Image) });
 
-/** Glance lists hidden images only separately, and sites often hide an image before they withdraw it. */
+/**
+ * Glance lists hidden images only separately, and sites often hide an image before they withdraw it. It lists the community
+ * images of other projects only on request, and takes the text before the first colon of a name for an operator.
+ */
 export async function findImages(session: Session, reference: string): Promise<string[]> {
   if (!(await session.has('image'))) return [];
   const get = { service: 'image', method: 'GET' } as const;
@@ -54,11 +57,10 @@ export async function findImages(session: Session, reference: string): Promise<s
     const image = await ifVisible(session({ ...get, path: `/images/${reference}` }, Image));
     return image === undefined ? [] : [image.id];
   }
+  const query = { name: `eq:${reference}`, visibility: 'all' };
   const lists = await Promise.all(
     ['false', 'true'].map((hidden) =>
-      ifVisible(
-        session({ ...get, path: '/images', query: { name: reference, os_hidden: hidden } }, ImageList),
-      ),
+      ifVisible(session({ ...get, path: '/images', query: { ...query, os_hidden: hidden } }, ImageList)),
     ),
   );
   return lists

@@ -205,19 +205,24 @@ export async function listServersOfOwnProject(session: Session, pattern: string)
 
 const CreatedServer = z.object({ server: z.object({ id: z.string() }) });
 
-/** Creates the server on that hypervisor, which Nova supports since 2.74. Returns its id. */
+/**
+ * Creates the server on that hypervisor, which Nova supports since 2.74. Returns its id. Without a zone, Nova would apply
+ * its `default_schedule_zone` although the host is named.
+ */
 export async function requestServer(
   session: Session,
-  { name, hypervisor, flavor, image, network }: NewServer,
-  serviceHost: string,
+  { name, hypervisor, flavor, image, network, hasConfigDrive }: NewServer,
+  service: { readonly host: string; readonly zone?: string | null | undefined },
 ): Promise<string> {
   const server = {
     name,
     flavorRef: flavor,
     imageRef: image,
     networks: network === undefined ? 'none' : [{ uuid: network }],
-    host: serviceHost,
+    host: service.host,
     hypervisor_hostname: hypervisor,
+    availability_zone: service.zone ?? undefined,
+    config_drive: hasConfigDrive || undefined,
   };
   const call: ServiceCall = { service: 'compute', method: 'POST', path: '/servers', body: { server } };
   return (await session(call, CreatedServer)).server.id;

@@ -2,9 +2,16 @@
 
 import { z } from 'zod';
 import type { Server } from '../fleet/cloud.ts';
-import { isTestServerName, type TestServerParts } from '../fleet/test-servers.ts';
-import { OpenStackError, unlessGone } from './error.ts';
-import { extraRequestOf, Flavor, ImageProperties, usesUefi } from './flavor.ts';
+import { isTestServerName, type TestImage, type TestServerParts } from '../fleet/test-servers.ts';
+import { ifAnswered, OpenStackError, unlessGone } from './error.ts';
+import {
+  extraRequestOf,
+  Flavor,
+  hostNeedsOf,
+  ImageProperties,
+  traitsRequiredBy,
+  usesUefi,
+} from './flavor.ts';
 import { obstaclesOf } from './migration-obstacles.ts';
 import { readPages } from './pages.ts';
 import { listServersOfOwnProject, readServerRow, toServer } from './servers.ts';
@@ -28,12 +35,43 @@ const ListedFlavor = Flavor.extend({
   'OS-FLV-DISABLED:disabled': z.boolean().optional(),
 });
 
+const Limits = z.object({
+  limits: z.object({
+    absolute: z.object({
+      maxTotalInstances: z.number(),
+      maxTotalCores: z.number(),
+      maxTotalRAMSize: z.number(),
+      totalInstancesUsed: z.number(),
+      totalCoresUsed: z.number(),
+      totalRAMUsed: z.number(),
+    }),
+  }),
+});
+
+const GIB = 2 ** 30;
+/** Our allowance for the growth of a compressed image when Nova converts it to a raw one. */
+const GROWTH_OF_QCOW2 = 5;
+
 /** See `Cloud.testServerParts`. */
 export async function listTestServerParts(session: Session): Promise<TestServerParts> {
   if (await session.isRestricted())
     throw new OpenStackError("Nightshift's role in OpenStack may not create servers", { retryable: false });
   const images = await listPublicImages(session);
-  return { images, flavors: images.length === 0 ? [] : await listPlainFlavors(session) };
+  if (images.length === 0) return { images, flavors: [] };
+  return { images, flavors: await listPlainFlavors(session), freeQuota: await readFreeQuota(session) };
+}
+
+/** Nova shows an unlimited quota as -1. */
+async function readFreeQuota(session: Session): Promise<TestServerParts['freeQuota']> {
+  const call = { service: 'compute', method: 'GET', path: '/limits', once: true } as const;
+  const limits = (await ifAnswered(session(call, Limits)))?.limits.absolute;
+  if (limits === undefined) return undefined;
+  const free = (limit: number, used: number): number => (limit < 0 ? Number.MAX_SAFE_INTEGER : limit - used);
+  return {
+    servers: free(limits.maxTotalInstances, limits.totalInstancesUsed),
+    vcpus: free(limits.maxTotalCores, limits.totalCoresUsed),
+    ramMb: free(limits.maxTotalRAMSize, limits.totalRAMUsed),
+  };
 }
 
 /** An admin sees the images of all projects, and any member can make one `community`. Only an admin can make one public. */
@@ -43,13 +81,23 @@ async function listPublicImages(session: Session): Promise<TestServerParts['imag
   const call = { service: 'image', method: 'GET', path: '/images', query, once: true } as const;
   return (await session(call, ImageList)).images
     .filter(({ visibility, disk_format: format }) => visibility === 'public' && isDisk(format))
-    .map((image) => ({
-      id: image.id,
-      name: image.name ?? image.id,
-      firmware: usesUefi(image) ? 'UEFI' : 'BIOS',
-      ramMb: image.min_ram ?? 0,
-      diskGb: Math.max(image.min_disk ?? 0, Math.ceil((image.virtual_size ?? image.size ?? 0) / 2 ** 30)),
-    }));
+    .flatMap((image) => toTestImage(image) ?? []);
+}
+
+/** Glance may lack the virtual size of an image. Undefined if it does not even know the size of its file. */
+function toTestImage(image: z.infer<typeof Image>): TestImage | undefined {
+  const bytes = image.virtual_size || image.size;
+  if (!bytes) return undefined;
+  const isSizeEstimated = !image.virtual_size && image.disk_format !== 'raw';
+  return {
+    id: image.id,
+    name: image.name ?? image.id,
+    firmware: usesUefi(image) ? 'UEFI' : 'BIOS',
+    ramMb: image.min_ram ?? 0,
+    diskGb: Math.max(image.min_disk ?? 0, Math.ceil(bytes / GIB)),
+    sizeGb: (isSizeEstimated ? GROWTH_OF_QCOW2 * bytes : bytes) / GIB,
+    isSizeEstimated: isSizeEstimated || undefined,
+  };
 }
 
 /** Installation media, kernels and ramdisks write nothing to a disk. */
@@ -64,7 +112,15 @@ async function listPlainFlavors(session: Session): Promise<TestServerParts['flav
     obstaclesOf(flavor) === undefined && Object.keys(extraRequestOf(flavor)?.resources ?? {}).length === 0;
   return (await readPages(session, call, { key: 'flavors', row: ListedFlavor }))
     .filter((flavor) => !flavor['OS-FLV-DISABLED:disabled'] && isPlain(flavor))
-    .map(({ id, name, ram, disk }) => ({ id, name, ramMb: ram, diskGb: disk }));
+    .map((flavor) => ({
+      id: flavor.id,
+      name: flavor.name,
+      vcpus: flavor.vcpus,
+      ramMb: flavor.ram,
+      diskGb: flavor.disk,
+      hostNeeds: hostNeedsOf(flavor),
+      requiredTraits: traitsRequiredBy(flavor),
+    }));
 }
 
 type Marks = Pick<Server, 'name' | 'projectId' | 'userId'>;

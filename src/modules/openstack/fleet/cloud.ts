@@ -177,6 +177,8 @@ export interface NewServer {
   readonly flavor: string;
   readonly image: string;
   readonly network?: string | undefined;
+  /** Gives the guest its metadata on a disk. */
+  readonly hasConfigDrive?: boolean | undefined;
 }
 
 export interface ServerGroup {

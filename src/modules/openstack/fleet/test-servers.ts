@@ -5,11 +5,29 @@ export type Firmware = 'BIOS' | 'UEFI';
 /** For an image, the sizes are the least that it needs. */
 type Part = { readonly id: string; readonly name: string; readonly ramMb: number; readonly diskGb: number };
 
+export type TestImage = Part & {
+  readonly firmware: Firmware;
+  /** What one unpacked copy takes on a hypervisor. */
+  readonly sizeGb: number;
+  readonly isSizeEstimated?: true | undefined;
+};
+
+/** A `diskGb` of 0 gives a server a disk of its image's size. `hostNeeds` and `requiredTraits` are as for a `Server`. */
+export type TestFlavor = Part & {
+  readonly vcpus: number;
+  readonly hostNeeds?: readonly (readonly string[])[];
+  readonly requiredTraits?: readonly string[];
+};
+
 export interface TestServerParts {
   /** The public disk images, newest first. */
-  readonly images: readonly (Part & { readonly firmware: Firmware })[];
-  /** The public flavors without devices. A `diskGb` of 0 gives a server a disk of its image's size. */
-  readonly flavors: readonly Part[];
+  readonly images: readonly TestImage[];
+  /** The public flavors without devices. */
+  readonly flavors: readonly TestFlavor[];
+  /** What is left of our own project's quota. Absent if Nova does not tell. */
+  readonly freeQuota?:
+    | { readonly servers: number; readonly vcpus: number; readonly ramMb: number }
+    | undefined;
 }
 
 const PREFIX = 'nightshift-canary-';

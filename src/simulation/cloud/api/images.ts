@@ -4,12 +4,16 @@ import type { World } from '../world.ts';
 import type { ServiceHandler, ServiceRequest } from './http.ts';
 import type { Keystone } from './keystone.ts';
 
+const GIB = 2 ** 30;
+const USUAL_IMAGE_GB = 3;
+
 /** The properties of each image, by id. As in Glance, they stand beside its fields, so they can make it private. */
 export function listImages(state: World['state']): Map<string, Readonly<Record<string, string>>> {
   const sources = Object.values(state.servers).flatMap(({ source }) =>
     source?.kind === 'image' ? [[source.id, source.properties] as const] : [],
   );
-  return new Map([[state.image, {}], ...sources]);
+  const named = Object.keys(state.imageSizes ?? {}).map((id) => [id, {}] as const);
+  return new Map([...named, [state.image, {}], ...sources]);
 }
 
 export function openGlance({ state }: World, keystone: Keystone): ServiceHandler {
@@ -23,13 +27,21 @@ export function openGlance({ state }: World, keystone: Keystone): ServiceHandler
       disk_format: 'qcow2',
       min_ram: 0,
       min_disk: 0,
+      virtual_size: (state.imageSizes?.[id] ?? USUAL_IMAGE_GB) * GIB,
       ...properties,
     }));
     if (request.path === '/v2/images') {
+      const { query } = request;
+      const [, operator = 'eq', name] = /^(?:([^:]*):)?(.*)$/s.exec(query.get('name') ?? '') ?? [];
+      if (operator !== 'eq')
+        return { status: 400, body: { message: `Unable to filter by unknown operator '${operator}'.` } };
+      const visibility = query.get('visibility');
       const isWanted = (image: (typeof images)[number]): boolean =>
-        (['name', 'visibility', 'status'] as const).every(
-          (key) => (request.query.get(key) ?? image[key]) === image[key],
-        );
+        (!query.has('name') || image.name === name) &&
+        (query.get('status') ?? image.status) === image.status &&
+        (visibility === null
+          ? image.visibility !== 'community'
+          : ['all', image.visibility].includes(visibility));
       // No simulated image is hidden.
       const shown = request.query.get('os_hidden') === 'true' ? [] : images;
       return { status: 200, body: { images: shown.filter(isWanted) } };

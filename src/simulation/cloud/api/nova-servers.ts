@@ -19,6 +19,7 @@ import {
   type SignedIn,
 } from './nova-call.ts';
 import { changedServer, changedSince } from './nova-changes.ts';
+import { needQuota } from './nova-quotas.ts';
 import {
   briefServer,
   serverLinks,
@@ -168,11 +169,13 @@ function create(world: World, { body, token, url }: NovaRequest): ServiceRespons
   const metadata = isMapping(spec['metadata']) ? spec['metadata'] : {};
   if (name === undefined)
     throw refused(400, "Invalid input for field/attribute server. 'name' is a required property");
-  if (world.findFlavor(flavor) === undefined) throw refused(400, `Flavor ${flavor} could not be found.`);
+  const size = world.findFlavor(flavor);
+  if (size === undefined) throw refused(400, `Flavor ${flavor} could not be found.`);
   if (host !== undefined && world.state.hypervisors[host] === undefined) {
     throw refused(400, `Compute host ${host} could not be found.`);
   }
-  const zone = text(spec, 'availability_zone');
+  needQuota(world, token.project.id, size);
+  const zone = text(spec, 'availability_zone') ?? world.state.defaultZone;
   const server = createServer(
     world,
     {
@@ -191,6 +194,7 @@ function create(world: World, { body, token, url }: NovaRequest): ServiceRespons
   if (properties !== undefined && image !== world.state.image)
     server.source = { kind: 'image', id: image, properties };
   if (spec['networks'] === 'none') server.lacksNetwork = true;
+  if (spec['config_drive'] === true) server.hasConfigDrive = true;
   const links = [{ rel: 'self', href: `${url}/v2.1/servers/${server.id}` }];
   return {
     status: 202,

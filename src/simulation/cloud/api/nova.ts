@@ -10,6 +10,7 @@ import { groupRoutes } from './nova-groups.ts';
 import { hypervisorRoutes } from './nova-hypervisors.ts';
 import { instanceActionRoutes } from './nova-instance-actions.ts';
 import { migrationRoutes } from './nova-migrations.ts';
+import { quotaRoutes } from './nova-quotas.ts';
 import { serverRoutes } from './nova-servers.ts';
 import { serviceRoutes } from './nova-services.ts';
 
@@ -27,6 +28,7 @@ export function openNova(world: World, keystone: Keystone): ServiceHandler {
     hypervisorRoutes,
     serviceRoutes,
     groupRoutes,
+    quotaRoutes,
   ];
   const routes = parts.flatMap((part) => part(world, as));
 

@@ -5,24 +5,39 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
-import { newServer, settleOn } from '../../../../src/simulation/cloud/servers.ts';
+import { newServer, purgeServer, settleOn } from '../../../../src/simulation/cloud/servers.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
 const KERNEL = `kernel ${NEW_KERNEL}`;
 const NIGHT_MS = 4 * HOUR_MS;
 const UEFI = { kind: 'image', id: 'uefi-1', properties: { hw_firmware_type: 'uefi' } } as const;
+const DEFAULT_QUOTA = { instances: 10, cores: 20, ram: 51_200 };
 const LEFTOVER = 'nightshift-canary-reboot-hypervisors~20270111T223000Z~hv1';
 
-async function openSite(options: Record<string, Json> = {}) {
+async function openSite(options: Record<string, Json> = {}, servers?: readonly Json[]) {
   const campaign = {
     armed: true,
     schedule: '30 22 * * *',
     window: 'nightly',
     options: { pollMs: 20_000, ...options },
   };
-  const site = await openDaemonSite({ hosts: 3, jobs: { 'reboot-hypervisors': campaign } });
+  const site = await openDaemonSite({
+    hosts: 3,
+    ...(servers && { fleet: { servers } }),
+    jobs: { 'reboot-hypervisors': campaign },
+  });
   const { state } = site.world;
+  const admin = state.users.find(({ role }) => role === 'admin')!;
+  const project = Object.assign(state.projects.find(({ id }) => id === admin.projectId)!, {
+    quota: DEFAULT_QUOTA,
+  });
   return Object.assign(site, {
+    project,
+    /** The line of `status` about starts, with the key of its section. */
+    untriedInStatus: async () =>
+      (await site.status()).sections.flatMap(({ key, items = [] }) =>
+        items.filter((item) => JSON.stringify(item).includes('untried')).map(({ text }) => [key, text]),
+      ),
     faults: state.faults,
     /** The hypervisors on which a test server has run. */
     starts: () => site.events('server came').map(({ hypervisor }) => hypervisor),
@@ -64,6 +79,7 @@ describe('a good update', () => {
     expect(images).toEqual([undefined, UEFI.id, undefined, UEFI.id]);
     expect([site.patched().length, site.testServers(), site.files()]).toEqual([3, [], []]);
     expect(site.mails().join()).not.toMatch(/untried|nightshift-canary/);
+    expect(await site.untriedInStatus()).toEqual([]);
   });
 
   it('starts none if the option canary is false', async () => {
@@ -103,6 +119,109 @@ it.for([
   expect(site.mails().join()).toContain(`Needs attention ${site.patched()[0]} A test server of`);
 });
 
+/** Nobody uses the flavor with 2 GiB. */
+async function openSiteWithTwoFlavors() {
+  const size = { vcpus: 2, ramMb: 4096, diskGb: 10 };
+  const usual = ['hv1', 'hv2', 'hv3'].map((hypervisor) => ({ ...size, id: `web-${hypervisor}`, hypervisor }));
+  const site = await openSite({}, [...usual, { ...size, id: 'small', hypervisor: 'hv1', ramMb: 2048 }]);
+  const [large, small] = ['web-hv1', 'small'].map((id) => site.world.flavorOf(site.world.server(id)!));
+  purgeServer(site.world, 'small');
+  return Object.assign(site, { large: large!, small: small! });
+}
+
+type Preparation = (site: Awaited<ReturnType<typeof openSiteWithTwoFlavors>>) => {
+  image?: string;
+  ramMb?: number;
+};
+
+/** Each prepares a cloud, and says what its test servers are made of. */
+const ORDINARY_CLOUDS: Record<string, Preparation> = {
+  'servers exceed the default quota'({ large }) {
+    Object.assign(large, { vcpus: 24 });
+    return {};
+  },
+  'the smallest flavor is refused'({ small }) {
+    Object.assign(small, { aggregate: 'elsewhere' });
+    return { ramMb: 4096 };
+  },
+  'the default zone is another one'({ world }) {
+    world.state.defaultZone = 'az1';
+    return {};
+  },
+  'servers boot from volumes, and the newest image is large'({ world }) {
+    for (const flavor of world.state.flavors) Object.assign(flavor, { diskGb: 0 });
+    for (const server of Object.values(world.state.servers))
+      server.source = { kind: 'volume', id: `volume-${server.id}`, properties: {} };
+    world.state.imageSizes = { windows: 80 };
+    return {};
+  },
+  'all servers have an image that waits for metadata'({ world }) {
+    for (const server of Object.values(world.state.servers))
+      server.source = { kind: 'image', id: 'coreos', properties: { os_distro: 'fedora-coreos' } };
+    return { image: 'coreos' };
+  },
+};
+
+it.for(Object.keys(ORDINARY_CLOUDS))(
+  'an update that lets no guest boot reaches one hypervisor if %s',
+  async (story) => {
+    const site = await openSiteWithTwoFlavors();
+    const { image, ramMb = 2048 } = ORDINARY_CLOUDS[story]!(site);
+    const started: unknown[] = [];
+    onStart(site, (server) => void started.push([server.source?.id, site.world.flavorOf(server).ramMb]));
+    site.faults.kernels = { [NEW_KERNEL]: { what: 'guests do not boot' } };
+
+    await site.skip(NIGHT_MS);
+
+    expect([site.patched().length, await site.openBreakers()]).toEqual([1, [KERNEL]]);
+    expect(started).toEqual(Array.from({ length: 3 }, () => [image, ramMb]));
+  },
+);
+
+it('an image that boots nowhere gives way to the next one, which the next hypervisor takes at once', async () => {
+  const site = await openSite();
+  site.world.state.imageSizes = { broken: 1 };
+  site.world.server('web-hv3-0')!.source = { kind: 'image', id: 'broken', properties: {} };
+  const images: string[] = [];
+  onStart(site, (server) => {
+    images.push(server.source?.id ?? 'debian');
+    if (server.source?.id === 'broken') silence(server);
+  });
+
+  await site.skip(NIGHT_MS);
+
+  expect(images).toEqual(['broken', 'broken', 'debian', 'debian']);
+  expect([await site.openBreakers(), await site.untriedInStatus()]).toEqual([[], []]);
+});
+
+describe('status says that starts are untried', () => {
+  it('after the round has ended, until the site turns the test off', async () => {
+    const site = await openSite();
+    site.world.state.imageSizes = { [site.world.state.image]: 11 };
+
+    await site.skip(2 * DAY_MS + NIGHT_MS);
+
+    expect([site.patched().length, site.starts()]).toEqual([3, []]);
+    expect(await site.untriedInStatus()).toEqual([
+      ['overview', expect.stringContaining('larger than 10 GiB')],
+    ]);
+    await site.reload({ jobs: { 'reboot-hypervisors': { options: { canary: false } } } });
+    expect(await site.untriedInStatus()).toEqual([]);
+  });
+
+  it('until a night finds that the project has got its quota', async () => {
+    const site = await openSite();
+    site.project.quota = { ...DEFAULT_QUOTA, instances: 0 };
+    await site.skip(DAY_MS + NIGHT_MS);
+    expect(await site.untriedInStatus()).toEqual([['overview', expect.stringContaining('has no quota')]]);
+
+    site.project.quota = DEFAULT_QUOTA;
+    await site.skip(DAY_MS);
+
+    expect(await site.untriedInStatus()).toEqual([]);
+  });
+});
+
 it('a hypervisor returns, and its update goes on, once it can start a guest and is resumed', async () => {
   const site = await openSite();
   site.faults.kernels = { [NEW_KERNEL]: { what: 'builds fail' } };
@@ -125,16 +244,8 @@ const INNOCENT: Record<string, { prepare: (site: Site) => void; says?: string }>
     prepare: (site) => site.onEvent('server came', ({ server }) => silence(site.world.server(server)!)),
   },
   'the project has no quota': {
-    prepare({ faults, world }) {
-      // The other requests with this method are below this path.
-      const refusal = { service: 'compute', method: 'POST', path: '/v2.1/servers', answer: 403 } as const;
-      const record = world.record.bind(world);
-      world.record = (event) => {
-        record(event);
-        if (event.what === 'uncordoned') faults.api.push({ ...refusal, times: 1 });
-      };
-    },
-    says: 'POST /servers to Nova returned 403',
+    prepare: ({ project }) => void Object.assign(project, { quota: { ...DEFAULT_QUOTA, cores: 0 } }),
+    says: 'has no quota for a test server',
   },
   'the only image is private': {
     prepare({ world }) {

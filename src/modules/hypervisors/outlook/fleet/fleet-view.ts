@@ -6,7 +6,9 @@
 import { byName } from '../../../../common/names.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import { isHeldByFreeze, type JobActivity } from '../../../../core/engine/job-activity.ts';
+import { findUntriedTrial } from '../../harm/trial/untried-trial.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
+import type { UntriedStarts } from '../../names/untried-starts.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
 import type { SiteSettings } from '../../options/site.ts';
@@ -63,6 +65,8 @@ export interface FleetView extends Present {
   readonly isFrozen?: boolean;
   /** Empty at a site without rings. */
   readonly rollouts?: readonly KindProgress[];
+  /** Why the latest trial has started no test server, unless the site has turned the test off. */
+  readonly untriedStarts?: UntriedStarts | undefined;
   readonly forecast: ForecastRecord | undefined;
   /** The names of the servers that the forecast expects to be restarted, by hypervisor. */
   readonly expectedRestarts?: Readonly<Record<string, readonly string[]>>;
@@ -103,10 +107,8 @@ export async function readFleetView(
   const deadlinesByOption = [...(await source.rows(DEADLINES)).values()].filter(
     (row) => !isLongOverdue(row, now),
   );
-  const rollouts =
-    site.rules.rings.length === 0
-      ? []
-      : listRollouts(observed, Object.fromEntries(await source.rows(WATCHED_MACHINES)), now);
+  const watched = Object.fromEntries(await source.rows(WATCHED_MACHINES));
+  const rollouts = site.rules.rings.length === 0 ? [] : listRollouts(observed, watched, now);
   const addOwnersTime = createOwnersTimeAdder(statuses, { ...facts, rollouts });
   const deadlines = judgeDeadlines(machines, {
     site,
@@ -137,6 +139,7 @@ export async function readFleetView(
     ),
     isFrozen: isHeldByFreeze(activity),
     rollouts,
+    untriedStarts: site.rules.canary === false ? undefined : findUntriedTrial(watched)?.reason,
     isForecastOutdated: forecastChange === undefined ? hasNews() : isChangeOfOperator(forecastChange),
     expectedRestarts: forecast?.restarts,
     tonight: planTonight({

@@ -4,68 +4,196 @@ import {
   testServerSections,
 } from '../../../../../src/modules/hypervisors/campaign/reports/start-news.ts';
 import { checkTestServer } from '../../../../../src/modules/hypervisors/clients/check-test-server.ts';
+import { findUntriedTrial } from '../../../../../src/modules/hypervisors/harm/trial/untried-trial.ts';
 import { verificationSettings } from '../../../../../src/modules/hypervisors/options/verification-options.ts';
 import {
   chooseTestServers,
-  listHostsToCompare,
-} from '../../../../../src/modules/hypervisors/reboot/boot-checks/test-servers.ts';
+  type TestServerChoice,
+} from '../../../../../src/modules/hypervisors/reboot/boot-checks/choose-test-servers.ts';
+import { listHostsToCompare } from '../../../../../src/modules/hypervisors/reboot/boot-checks/test-servers.ts';
+import type {
+  TestFlavor,
+  TestImage,
+  TestServerParts,
+} from '../../../../../src/modules/openstack/fleet/test-servers.ts';
 import { hypervisor, server } from '../../../../support/builders.ts';
 import { FakeCloud } from '../../../../support/fake-cloud.ts';
 
-const part = (id: string, ramMb = 0, diskGb = 0) => ({ id, name: id, ramMb, diskGb });
-const PARTS = {
-  images: [
-    { ...part('newest'), firmware: 'BIOS' },
-    { ...part('debian', 0, 10), firmware: 'BIOS' },
-    { ...part('windows', 4096, 40), firmware: 'UEFI' },
-  ],
-  flavors: [part('large', 8192, 80), part('tiny', 512, 10), part('diskless', 2048), part('small', 1024, 5)],
-} as const;
-const HOSTS = [hypervisor('hv1'), hypervisor('hv2'), hypervisor('hv3', { properties: ['type=big'] })];
-const large = { flavor: { name: 'large', vcpus: 1 } };
+function image(id: string, sizeGb: number, more: Partial<TestImage> = {}): TestImage {
+  return { id, name: id, firmware: 'BIOS', ramMb: 0, diskGb: sizeGb, sizeGb, ...more };
+}
 
-it.for([
-  ['the newest image in an empty cloud', [], {}, ['newest on small']],
+function flavor(id: string, ramMb: number, diskGb: number, more: Partial<TestFlavor> = {}): TestFlavor {
+  return { id, name: id, vcpus: 1, ramMb, diskGb, ...more };
+}
+
+function describeChoice(choice: TestServerChoice): string {
+  return 'code' in choice ? choice.code : choice.map((spec) => `${spec.image} on ${spec.flavor}`).join(', ');
+}
+
+const [DEBIAN, ROCKY, WINDOWS] = [image('debian', 3), image('rocky', 10), image('windows', 80)];
+const [SMALL, LARGE, DISKLESS] = [
+  flavor('small', 1024, 5),
+  flavor('large', 65_536, 80),
+  flavor('diskless', 1024, 0),
+];
+const PARTS: TestServerParts = { images: [DEBIAN], flavors: [flavor('tiny', 512, 10), SMALL] };
+const HOSTS = [hypervisor('hv1'), hypervisor('hv2'), hypervisor('hv3', { properties: ['type=big'] })];
+const DEFAULT_QUOTA = { servers: 10, vcpus: 20, ramMb: 51_200 };
+const MEDIUM = flavor('medium', 4096, 20);
+const UEFI = { firmware: 'UEFI' } as const;
+
+interface Story extends Partial<TestServerParts> {
+  readonly host?: Parameters<typeof hypervisor>[1];
+  readonly guests?: readonly Parameters<typeof server>[2][];
+  readonly preferences?: Parameters<typeof chooseTestServers>[3];
+}
+
+const SMALL_DISK = { capacity: { vcpus: 32, ramMb: 131_072, diskGb: 40 } };
+
+it.for<[string, Story, string[]]>([
+  ['the smallest flavor in which an image can boot', {}, ['debian on small']],
   [
-    'the most used image, and a flavor that holds it',
-    [['hv2', { image: 'debian' }]],
-    {},
+    'the smallest flavor first, and then one that like hosts carry',
+    { flavors: [LARGE, MEDIUM, SMALL], guests: [{ flavor: { name: 'large', vcpus: 1 } }] },
+    ['debian on small, debian on large'],
+  ],
+  [
+    'the two smallest images',
+    { images: [ROCKY, DEBIAN, image('cirros', 1)], flavors: [MEDIUM] },
+    ['cirros on medium, debian on medium'],
+  ],
+  [
+    'an image that like hosts run before a smaller one',
+    { images: [DEBIAN, ROCKY], flavors: [MEDIUM], guests: [{ image: 'rocky' }] },
+    ['rocky on medium, debian on medium'],
+  ],
+  [
+    'the image that has booted before',
+    { images: [DEBIAN, ROCKY], flavors: [MEDIUM], preferences: { booted: ['rocky'] } },
+    ['rocky on medium, debian on medium'],
+  ],
+  ['a flavor with a disk first', { flavors: [DISKLESS, MEDIUM] }, ['debian on medium, debian on diskless']],
+  [
+    'a flavor within the quota first',
+    { flavors: [LARGE, DISKLESS], freeQuota: DEFAULT_QUOTA },
+    ['debian on diskless, debian on large'],
+  ],
+  [
+    "a flavor of the host's type first",
+    { flavors: [{ ...SMALL, hostNeeds: [['type=big']] }, MEDIUM] },
+    ['debian on medium, debian on small'],
+  ],
+  [
+    'a flavor with the trait for which the host is reserved first',
+    {
+      flavors: [SMALL, { ...MEDIUM, requiredTraits: ['CUSTOM_X'] }],
+      host: { traits: ['CUSTOM_X'], properties: ['trait:CUSTOM_X=required'] },
+    },
+    ['debian on medium, debian on small'],
+  ],
+  ['no large image', { images: [WINDOWS], flavors: [DISKLESS, LARGE] }, ['no-small-image']],
+  [
+    'no image that could fill a small disk',
+    { images: [ROCKY, DEBIAN], flavors: [DISKLESS], host: SMALL_DISK },
     ['debian on diskless'],
   ],
-  ['a flavor that like hosts carry', [['hv2', large]], {}, ['newest on large']],
+  [
+    'an image of unknown size only with a disk that limits it',
+    { images: [{ ...DEBIAN, isSizeEstimated: true }], flavors: [DISKLESS, SMALL] },
+    ['debian on small'],
+  ],
   [
     'one for each firmware in use',
-    [
-      ['hv2', {}],
-      ['hv2', { usesUefi: true }],
-    ],
-    {},
-    ['newest on small', 'windows on large'],
+    { images: [DEBIAN, image('ubuntu', 4, UEFI)], guests: [{}, { usesUefi: true }] },
+    ['debian on small', 'ubuntu on small'],
   ],
-  ['no firmware that nobody uses', [['hv2', { usesUefi: true }]], {}, ['windows on large']],
-  ['a written image, even a private one', [['hv2', { usesUefi: true }]], { image: 'own' }, ['own on small']],
-  ['a written flavor', [], { flavor: 'own' }, ['newest on own']],
-] as const)('a test server gets %s', ([, guests, written, expected]) => {
-  const servers = guests.map(([on, more], i) => server(`s${i}`, on, more));
+  [
+    'no firmware that nobody uses',
+    { images: [DEBIAN, image('ubuntu', 4, UEFI)], guests: [{ usesUefi: true }] },
+    ['ubuntu on small'],
+  ],
+  [
+    'nothing without an image or a flavor',
+    { images: [ROCKY], guests: [{}, { usesUefi: true }] },
+    ['no-flavor', 'no-image'],
+  ],
+  ['a written image, even a private one', { preferences: { image: 'own' } }, ['own on small']],
+  [
+    'a written image of any size',
+    { images: [WINDOWS], flavors: [LARGE], preferences: { image: 'windows' } },
+    ['windows on large'],
+  ],
+  [
+    'a written flavor, but no large image for it',
+    { images: [WINDOWS, DEBIAN], preferences: { flavor: 'own' } },
+    ['debian on own'],
+  ],
+])('a test server gets %s', ([, { host, guests = [], preferences, ...parts }, expected]) => {
+  const servers = guests.map((more, i) => server(`s${i}`, 'hv2', more));
+  const hypervisors = [hypervisor('hv1', host), ...HOSTS.slice(1)];
 
-  const specs = chooseTestServers(PARTS, { hypervisors: HOSTS, servers }, 'hv1', written);
+  const choices = chooseTestServers({ ...PARTS, ...parts }, { hypervisors, servers }, 'hv1', preferences);
 
-  expect(specs.map((spec) => ('code' in spec ? spec.code : `${spec.image} on ${spec.flavor}`))).toEqual(
-    expected,
-  );
+  expect(choices.map(describeChoice)).toEqual(expected);
 });
 
-it('a firmware stays untried without an image or a flavor', () => {
-  const servers = [server('a', 'hv2'), server('b', 'hv2', { usesUefi: true })];
-  const parts = { images: PARTS.images.slice(0, 1), flavors: [part('tiny', 512)] };
+const UNTRIED = { untriedStarts: { code: 'no-image' }, bootedImages: [] } as const;
+const TRIED = { bootedImages: ['debian'] };
 
-  expect(chooseTestServers(parts, { hypervisors: HOSTS, servers }, 'hv1')).toEqual([
-    { code: 'no-flavor', firmware: 'BIOS' },
-    { code: 'no-image', firmware: 'UEFI' },
-  ]);
+it.for([
+  ['no host has made the test', [['51', {}]], false],
+  [
+    'no ring host has started one',
+    [
+      ['51', UNTRIED],
+      ['51', UNTRIED],
+      ['51', {}],
+    ],
+    true,
+  ],
+  [
+    'one ring host has started one',
+    [
+      ['51', TRIED],
+      ['51', UNTRIED],
+    ],
+    false,
+  ],
+  [
+    'only an earlier trial has started one',
+    [
+      ['50', TRIED],
+      ['51', UNTRIED],
+    ],
+    true,
+  ],
+  [
+    'a later trial has started one',
+    [
+      ['50', UNTRIED],
+      ['51', TRIED],
+    ],
+    false,
+  ],
+] as const)('whether starts are untried if %s', ([, tests, isUntried]) => {
+  const machines = tests.map(([kernel, result], since) => {
+    const boot = {
+      kernel,
+      kind: 'hypervisor',
+      since,
+      run: '',
+      services: [],
+      crashes: [],
+      ...result,
+    } as const;
+    return [`hv${since}`, { boot }] as const;
+  });
+
+  expect(findUntriedTrial(Object.fromEntries(machines)) !== undefined).toBe(isUntried);
 });
 
-it('a failure is compared only on hypervisors that lack the update, are in service, and may be changed', () => {
+it('a failure is compared only on hypervisors that lack the update, are in service, have the disk, and may be changed', () => {
   const inside = { aggregates: ['pilot'] };
   const hosts = [
     hypervisor('unlike', { ...inside, properties: ['type=big'] }),
@@ -73,6 +201,7 @@ it('a failure is compared only on hypervisors that lack the update, are in servi
     hypervisor('disabled', { ...inside, disabled: '' }),
     hypervisor('down', { ...inside, up: false }),
     hypervisor('outside'),
+    hypervisor('small disk', { ...inside, ...SMALL_DISK }),
   ];
   const boot = {
     kernel: '6.1.0-51',
@@ -88,6 +217,7 @@ it('a failure is compared only on hypervisors that lack the update, are in servi
     machines: { updated: { boot } },
     armed: inside,
     claimed: ['claimed'],
+    freeDiskGb: 60,
   };
 
   expect(listHostsToCompare(hosts, comparison)).toEqual(['like', 'unlike']);
@@ -122,7 +252,14 @@ it.for([
 });
 
 it.for([
-  [PARTS, { result: 'ok', detail: 'starts can be tried with newest' }],
+  [PARTS, { result: 'ok', detail: 'starts can be tried with debian' }],
+  [
+    { ...PARTS, freeQuota: { ...DEFAULT_QUOTA, servers: 0 } },
+    {
+      result: 'skipped',
+      detail: "Starts are untried, because Nightshift's project has no quota for a test server",
+    },
+  ],
   [
     { ...PARTS, images: [] },
     { result: 'skipped', detail: 'Starts are untried, because Glance has no public image' },

@@ -48,14 +48,18 @@ export async function startTestServer(
     `# Nightshift has created a test server on ${hypervisor}, in its own project. To delete it:`,
     asTyped(['openstack', 'server', 'delete', '--force', name]),
   ]);
-  const network = ctx.options.canary ? ctx.options.canary.network : undefined;
-  const start = await ctx.cloud.createServer({ name, hypervisor, flavor, image, network }).then(
-    (id) => awaitBoot(ctx.cloud, { id, hypervisor }, pollingOf(ctx, scope)),
-    (error: unknown): Start => ({
-      kind: isRetryable(error) ? 'unknown' : 'refused',
-      finding: messageOf(error),
-    }),
-  );
+  const { network, image: writtenImage } = ctx.options.canary || {};
+  // Without a network, some images wait for their metadata before they write anything.
+  const hasConfigDrive = network === undefined && writtenImage === undefined;
+  const start = await ctx.cloud
+    .createServer({ name, hypervisor, flavor, image, network, hasConfigDrive })
+    .then(
+      (id) => awaitBoot(ctx.cloud, { id, hypervisor }, pollingOf(ctx, scope)),
+      (error: unknown): Start => ({
+        kind: isRetryable(error) ? 'unknown' : 'refused',
+        finding: messageOf(error),
+      }),
+    );
   scope.log.info(`test server on ${hypervisor}: ${start.kind}`, { hypervisor, image, flavor, ...start });
   await beforeDeletion?.(start);
   await deleteTestServers(ctx, scope);

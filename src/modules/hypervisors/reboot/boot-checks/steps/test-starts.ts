@@ -15,13 +15,9 @@ import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { REBOOTS } from '../../../tables/reboots.ts';
 import type { WatchedBoot } from '../../../tables/watched-machines.ts';
 import { disableAgain, enableAgain } from '../../steps/recovery/re-disable.ts';
-import {
-  chooseTestServers,
-  isRingHost,
-  listHostsToCompare,
-  startsTestServers,
-  type TestServerSpec,
-} from '../test-servers.ts';
+import { FLAVORS_TRIED, IMAGES_TRIED } from '../choose-test-servers.ts';
+import { isRingHost, listHostsToCompare, startsTestServers, type TestServerSpec } from '../test-servers.ts';
+import { findTestServers } from './find-test-servers.ts';
 import { deleteTestServers, type Start, startTestServer, timeToBootMs } from './start-test-server.ts';
 
 type Ctx = Context<RebootSettings>;
@@ -34,8 +30,11 @@ interface Test {
 
 /** A full hypervisor refuses a test server, which costs nothing, so the next one is asked. */
 const HOSTS_ASKED = 3;
-/** Each of two firmwares can take three starts, and each start waits for the server and for its deletion. */
-const MOST_WAITS = 2 * 3 * 2 + 1;
+/**
+ * For each of two firmwares, a pair of an image and a flavor can take two starts on the host and one elsewhere. Each start
+ * waits for the server and for its deletion.
+ */
+const MOST_WAITS = 2 * IMAGES_TRIED * FLAVORS_TRIED * 3 * 2 + 1;
 
 /** Throws, with the hypervisor disabled again, if it cannot start a guest. A resumed run makes the test again. */
 export async function testStarts(ctx: Ctx, name: string): Promise<void> {
@@ -54,10 +53,10 @@ export async function testStarts(ctx: Ctx, name: string): Promise<void> {
     const boot = machines[name]?.boot?.run === ctx.runId ? machines[name].boot : undefined;
     if (!canary && !(await isInRing(scope, boot)))
       return scope.skipped('only the hypervisors of a ring do that');
-    const untriedStarts = await tryAllFirmwares(ctx, scope, { name, boot });
+    const { untriedStarts, bootedImages } = await tryAllFirmwares(ctx, scope, { name, boot });
     scope.signal.throwIfAborted();
     if (untriedStarts !== undefined) scope.skipped(describeUntriedStarts(untriedStarts));
-    await changeBoot(scope, name, { untriedStarts });
+    await changeBoot(scope, name, { untriedStarts, bootedImages });
   });
   if (!canary && !ctx.hasBegun(`no canary on ${name}`)) return;
   await ctx.step(
@@ -83,43 +82,66 @@ async function isInRing(scope: StepScope, boot: WatchedBoot | undefined): Promis
   return isRingHost(boot, Object.fromEntries(sound));
 }
 
-/** Returns the first reason for which a firmware stays untried. */
-async function tryAllFirmwares(ctx: Ctx, scope: StepScope, test: Test): Promise<UntriedStarts | undefined> {
-  let untried: UntriedStarts | undefined;
-  for (const spec of await findTestServers(ctx, test.name).catch((error: unknown) => [notPossible(error)])) {
-    const reason = 'code' in spec ? spec : await tryStart(ctx, scope, test, spec);
-    untried ??= reason;
+/** `untriedStarts` is the first reason for which a firmware stays untried. */
+async function tryAllFirmwares(
+  ctx: Ctx,
+  scope: StepScope,
+  test: Test,
+): Promise<Pick<WatchedBoot, 'untriedStarts' | 'bootedImages'>> {
+  const known = { canary: ctx.options.canary, machines: await readMachines(scope) };
+  const choices = await findTestServers(ctx.cloud, test.name, known).catch((error: unknown) => [
+    notPossible(error),
+  ]);
+  const bootedImages: string[] = [];
+  let untriedStarts: UntriedStarts | undefined;
+  for (const choice of choices) {
+    const result = 'code' in choice ? choice : await tryInTurn(ctx, scope, test, choice);
+    if ('code' in result) untriedStarts ??= result;
+    else bootedImages.push(result.image);
   }
-  return untried;
+  return { untriedStarts, bootedImages };
 }
 
 function notPossible(error: unknown): UntriedStarts {
   return { code: 'not-possible', finding: messageOf(error) };
 }
 
-async function findTestServers(
-  { cloud, options }: Ctx,
-  name: string,
-): Promise<(TestServerSpec | UntriedStarts)[]> {
-  const { image, flavor } = options.canary || {};
-  if (image !== undefined && flavor !== undefined) return [{ image, imageName: image, flavor }];
-  const parts = await cloud.testServerParts();
-  if (image === undefined && parts.images.length === 0) return [{ code: 'no-image' }];
-  return chooseTestServers(parts, await cloud.trackedFleet(), name, { image, flavor });
+/**
+ * Returns the test server that has booted, or else why the first has not. A refusal leads to the next pair, and an image
+ * that also fails without the update leads to the next image.
+ */
+async function tryInTurn(
+  ctx: Ctx,
+  scope: StepScope,
+  test: Test,
+  [spec, ...others]: readonly TestServerSpec[],
+): Promise<TestServerSpec | UntriedStarts> {
+  if (spec === undefined) return { code: 'no-flavor' };
+  const { reason, isRefused } = await tryStart(
+    ctx,
+    scope,
+    { ...test, isLastPair: others.length === 0 },
+    spec,
+  );
+  if (reason === undefined) return spec;
+  const otherImages =
+    reason.code === 'fails-elsewhere' ? others.filter(({ image }) => image !== spec.image) : [];
+  const next = await tryInTurn(ctx, scope, test, isRefused ? others : otherImages);
+  return 'code' in next ? reason : next;
 }
 
 /**
  * The hypervisor fails only if its test server fails twice, and boots on a host without the update in between. The image
  * may be broken, or Glance may have been away for a moment. Each failed build puts a host last for new servers, so there
- * is no further try.
+ * is no third try.
  */
 async function tryStart(
   ctx: Ctx,
   scope: StepScope,
-  test: Test,
+  test: Test & { readonly isLastPair: boolean },
   spec: TestServerSpec,
-): Promise<UntriedStarts | undefined> {
-  const { name } = test;
+): Promise<{ readonly reason?: UntriedStarts; readonly isRefused?: true }> {
+  const { name, isLastPair } = test;
   const image = spec.imageName;
   /** The hypervisor is disabled before the deletion, which may fail as well. */
   async function startHere(isFatal: (start: Start) => boolean, summary: string): Promise<Start> {
@@ -133,22 +155,24 @@ async function tryStart(
 
   // A site that has named its test server knows that every hypervisor can build it.
   const breaksWrittenRule = ({ kind }: Start): boolean =>
-    Boolean(ctx.options.canary) && (kind === 'refused' || kind === 'not built');
+    Boolean(ctx.options.canary) && ((kind === 'refused' && isLastPair) || kind === 'not built');
   const first = await startHere(breaksWrittenRule, 'the test server of the option canary could not be built');
-  if (first.kind === 'booted') return undefined;
-  if (!hasFailed(first)) return notPossible(first.finding);
+  if (first.kind === 'booted') return {};
+  if (first.kind === 'refused')
+    return { reason: spec.exceedsQuota ? { code: 'no-quota' } : notPossible(first.finding), isRefused: true };
+  if (!hasFailed(first)) return { reason: notPossible(first.finding) };
 
   const other = await startElsewhere(ctx, scope, test, spec);
   if (other?.start.kind !== 'booted') {
     const code = other !== undefined && hasFailed(other.start) ? 'fails-elsewhere' : 'no-comparison';
-    return { code, image, finding: first.finding };
+    return { reason: { code, image, finding: first.finding } };
   }
   const lacking = test.boot === undefined ? '' : ', which lacks the update';
   const second = await startHere(
     hasFailed,
     `a test server of ${image} has failed twice on ${name}, but booted on ${other.hypervisor}${lacking}`,
   );
-  return second.kind === 'booted' ? undefined : notPossible(second.finding);
+  return second.kind === 'booted' ? {} : { reason: notPossible(second.finding) };
 }
 
 function hasFailed({ kind }: Start): boolean {
@@ -171,6 +195,7 @@ async function startElsewhere(
     machines: await readMachines(scope),
     armed: ctx.armed,
     claimed: claimed.map((host) => host.name),
+    freeDiskGb: spec.freeDiskGb,
   });
   for (const hypervisor of others.slice(0, HOSTS_ASKED)) {
     const start = await startTestServer(ctx, scope, { ...spec, hypervisor });

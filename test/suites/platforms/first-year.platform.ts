@@ -117,7 +117,7 @@ it.skipIf(!canRun).each([
       until pgrep -f ^./$name; do :; done; rm $name; /bin/sleep 0.02
     done`);
 
-  const answer = await askPackagesOf(host.user, { names: [], checks: [], refresh: false, isForRule: true });
+  const answer = await askPackagesOf(host.user, { names: [], checks: [], refresh: false });
 
   expect(answer).toMatchObject({ packages: { libvirtContainer: { qemu: { running, installed } } } });
 });

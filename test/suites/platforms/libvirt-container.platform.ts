@@ -36,7 +36,7 @@ it.skipIf(!canRun)('does not count a guest as protected that has outlived its co
   const fix = host.requiring({ qemu: FIXED }, 'debian 12');
   /** What the standing rule compares. */
   async function compareQemu() {
-    const answer = await askPackagesOf(host.user, { names: [], checks: [], refresh: false, isForRule: true });
+    const answer = await askPackagesOf(host.user, { names: [], checks: [], refresh: false });
     return answer.kind === 'known' ? answer.packages.libvirtContainer?.qemu : undefined;
   }
   const startGuest = `${VIRSH} create --paused /run/libvirt/guest.xml`;

@@ -53,6 +53,7 @@ export const ADVICE = {
   enableHost: /Enable it in Nova/,
   otherChoices: /Other choices.*\s*nightshift why (\S+)/,
   otherWay: /Or enable it yourself\W.*/g,
+  addRule: /`patchWithin: 14d` to the configuration/,
   changeSettings: /Set these keys and reload/,
   addCapacity: /\b[Aa]dd (?:a hypervisor|or free|that capacity)|\badds? \d[\d,.]* [GT]iB/,
 };

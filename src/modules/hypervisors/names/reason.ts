@@ -115,6 +115,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
   readonly 'update-held': { readonly components: readonly string[] };
   /** Campaigns install no updates at all, or the option `kernels` does not allow this `kernel`. */
   readonly 'update-not-allowed': { readonly kernel?: string | undefined };
+  /** A guest is not running `qemu`, the version in its container, and the site has no rule that moves guests for that. */
+  readonly 'older-guests': { readonly qemu: string };
   /** Its updates belong to a later minor release of its distribution, to which campaigns may not upgrade it. */
   readonly 'new-release': { readonly release: string };
   /** These servers cannot leave, and will be restarted in place because its deadline is near. */

@@ -20,6 +20,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
     'update-not-allowed',
     'new-release',
   ],
+  'docs/guides/required-fixes.md#qemu-and-libvirt-in-a-container': ['older-guests'],
   'docs/jobs/reboot-hypervisors.md#will-the-deadline-be-met': ['out-of-reach'],
   'docs/guides/troubleshoot.md#a-hypervisor-is-still-disabled': ['reboot-failed'],
   'docs/guides/troubleshoot.md#a-campaign-makes-plans-but-changes-nothing': [

@@ -19,6 +19,8 @@ export type UpdateStatus =
       readonly forbiddenKernel?: string;
       /** The roles that were updated after the last boot. */
       readonly inactive?: readonly PackageRole[];
+      /** At a site without the standing rule: the version of its container's QEMU, which a guest is not running yet. */
+      readonly containerQemu?: string;
       /** The boot loader starts this kernel, although the site's rules ask for a newer one. */
       readonly pinnedKernel?: string;
       /** With `pinnedKernel`: this kernel succeeds the one that the pin avoids. */

@@ -13,12 +13,26 @@ const SILENCES = [`${TESTS}/nights/silence.system.test.ts`];
 const ERRORS = [`${TESTS}/nights/one-repair.system.test.ts`];
 const BROKEN_MIGRATION = [`${TESTS}/nights/broken-migration.system.test.ts`];
 const TEST_SERVERS = [`${TESTS}/nights/test-servers.system.test.ts`];
+const TEST_SERVER_RULES = [`${TESTS}/reboot/boot-checks/test-servers.test.ts`];
 
 export const STOPS: readonly Mutant[] = [
   ...mutantsOf(`${SOURCE}/reboot/boot-checks/steps/test-starts.ts`, TEST_SERVERS, [
     ['a broken image stops an update', "other?.start.kind !== 'booted'", 'other === undefined'],
     ['every host starts a test server', '!canary && !(await isInRing(scope, boot))', 'false'],
   ]),
+  ...mutantsOf(`${SOURCE}/reboot/boot-checks/choose-test-servers.ts`, TEST_SERVER_RULES, [
+    ['a test server gets a large image', 'sizeGb <= LARGEST_IMAGE_GB && ', ''],
+    ['a test server fills a small disk', ' && hasFreeDisk(host, sizeGb * FREE_DISK_PER_IMAGE_GB)', ''],
+    ['nothing limits an image of unknown size', '!image.isSizeEstimated', 'true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/reboot/boot-checks/test-servers.ts`, TEST_SERVER_RULES, [
+    ['a comparison fills a small disk', 'hasFreeDisk(other, freeDiskGb)', 'true'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/updates/reboot-need/plan-updates.ts`,
+    [`${TESTS}/updates/patched/boot-versions.test.ts`],
+    [['a new image drains hosts without the rule', 'component !== image', 'component !== undefined']],
+  ),
   ...mutantsOf(`${SOURCE}/reboot/boot-checks/steps/start-test-server.ts`, TEST_SERVERS, [
     ['a boot loader counts as a boot', 'writtenBytes >= WRITTEN_BY_BOOT', 'writtenBytes > 0'],
   ]),

@@ -62,6 +62,7 @@ export async function followStatus(
   for (const need of needs) await decide(site, need);
   for (const text of urgent.filter((item) => ADVICE.dismiss.test(item))) await dismiss(site, text);
   if (buysHardware && urgent.some((text) => ADVICE.addCapacity.test(text))) addCapacity(site);
+  if (urgent.some((text) => ADVICE.addRule.test(text))) await addRule(site);
   const needsSnapshot = site.layout.choices?.usesSnapshots && urgent.some((text) => ADVICE.renew.test(text));
   if (needsSnapshot && site.archive.newest.at < site.world.now - 7 * DAY_MS) await site.publish({});
 }
@@ -180,6 +181,12 @@ function repairAtConsole({ world, history, note }: Site, host: SimulatedHypervis
 function finishInstallation(_: Site, host: SimulatedHypervisor): void {
   host.truncatedInitramfs = undefined;
   Object.assign(host.packages ?? {}, { unfinished: undefined });
+}
+
+async function addRule(site: Site): Promise<void> {
+  site.settings.patchWithin = '14d';
+  await site.reload();
+  site.note('advised rule');
 }
 
 /** A new hypervisor takes a few days to arrive. */

@@ -147,6 +147,12 @@ export const RECORDED_OBSTACLES = {
           : 'Add it to that option once you have approved it.',
       ),
   },
+  'older-guests': {
+    label: 'blocked',
+    describe: ({ qemu }) => `not all its guests are running QEMU ${qemu}, which its container has`,
+    advise: () =>
+      byOperator('Add `patchWithin: 14d` to the configuration, so that campaigns move guests to a new QEMU.'),
+  },
   'new-release': {
     label: 'blocked',
     describe: ({ release }) =>

@@ -17,6 +17,9 @@ import { describeDisabled, isDisabledBy, isLossReason, purposeOf } from '../../t
 import type { HostMaintenance } from '../../tables/maintenances.ts';
 import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
 import { isUnrepaired } from '../../tables/repair-checks.ts';
+import { listStoppedImages } from '../../tables/stopped-images.ts';
+import type { UpdateStatus } from '../../tables/updates.ts';
+import { asImageVersion } from '../../updates/package-managers/libvirt-container.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
 import { isPatched } from '../../updates/patched/patch-verdict.ts';
 import { whyNotAllowed, whyNoUpdates } from '../../updates/patched/update-rules.ts';
@@ -171,10 +174,20 @@ function findUpdateReasons(facts: StoredFacts): Reason[] {
   const { rules } = facts.site;
   const reason =
     whyNoUpdates(updates, rules) ??
-    (isCampaignArmedFor(facts) ? whyNotAllowed(updates, installsUpdates(rules)) : undefined);
+    (isCampaignArmedFor(facts)
+      ? (whyNotAllowed(updates, installsUpdates(rules)) ?? whyGuestsStay(updates, facts))
+      : undefined);
   if (reason?.code === 'awaits-kernel' && isCleared(reason.facts.kernel, facts))
     return [{ code: 'kernel-cleared', facts: reason.facts }];
   return reason === undefined ? [] : [reason];
+}
+
+/** A reboot for another reason moves the guests anyway, and none should be moved to a QEMU that is stopped. */
+function whyGuestsStay(updates: UpdateStatus, facts: StoredFacts): Reason | undefined {
+  const qemu = updates.kind === 'pending' ? updates.containerQemu : undefined;
+  if (qemu === undefined || facts.site.patchWithinMs !== undefined || mayNeedReboot(facts)) return undefined;
+  const stopped = listStoppedImages(new Map(Object.entries(facts.breakers ?? {})));
+  return stopped.includes(asImageVersion(qemu)) ? undefined : { code: 'older-guests', facts: { qemu } };
 }
 
 /** Operators count on an armed campaign to patch the hypervisor. */

@@ -87,7 +87,7 @@ export type LibvirtContainer = {
   readonly hasStartedAllGuests: boolean;
   /** The versions of its own QEMU and of those that guests are running. Absent unless all could be read. */
   readonly qemusInUse?: readonly string[] | undefined;
-  /** Its QEMU, and the oldest that a guest is running. Only for the standing rule, and only if both could be read. */
+  /** Its QEMU, and the oldest that a guest is running. Only if both could be read. */
   readonly qemu?: { readonly installed: string; readonly running: string };
 };
 

@@ -13,8 +13,6 @@ export interface PackageQuestion {
   /** Shell commands whose exit codes are wanted. */
   readonly checks: readonly string[];
   readonly refresh: Refresh;
-  /** The QEMU in libvirt's container is always read for its trial, but only the standing rule makes a host due for it. */
-  readonly isForRule?: boolean;
   /** With `all`, the updates that cannot be resolved are marked. */
   readonly install?: 'needed' | 'all' | undefined;
 }

@@ -64,7 +64,7 @@ export function parsePackages(result: CommandResult, query: PackageQuestion): Pa
     installed: [...installed, ...(container?.installed ?? [])],
     libvirtContainer: container && {
       ...container.libvirtContainer,
-      qemu: query.isForRule ? compareQemu(container.installed) : undefined,
+      qemu: compareQemu(container.installed),
     },
     cpuVendor: fields.get('cpu'),
     checks,

@@ -16,6 +16,7 @@ interface OpenWork {
   readonly outdated: OutdatedComponents;
   readonly openFixes: readonly string[];
   readonly pinnedKernel: string | undefined;
+  readonly containerQemu: string | undefined;
 }
 
 export function summarizeUpdates(host: JudgedHost, openWork: OpenWork, rules: UpdateRules): UpdateStatus {
@@ -42,7 +43,7 @@ export function summarizeUpdates(host: JudgedHost, openWork: OpenWork, rules: Up
 /** Each field is undefined if there is nothing of its kind. */
 function listWhatIsPending(
   host: JudgedHost,
-  { outdated, openFixes, pinnedKernel }: OpenWork,
+  { outdated, openFixes, pinnedKernel, containerQemu }: OpenWork,
   rules: UpdateRules,
 ) {
   const { repositories, snapshot, unfinished } = host;
@@ -61,6 +62,7 @@ function listWhatIsPending(
     held: unlessEmpty(listRoles(outdated.held)),
     heldDrivers: heldOfKernel.includes(KERNEL) ? undefined : unlessEmpty(heldOfKernel),
     inactive: unlessEmpty(listRolesAwaitingBoot(outdated)),
+    containerQemu,
     unfinished: unlessEmpty(unfinished),
     fixes: unlessEmpty(openFixes),
     ...(avoidedKernel === undefined

@@ -1,6 +1,7 @@
 /** Decides what to install on a host, and which of its updates and open fixes call for a reboot. */
 
 import type { RebootSign } from '../../machine/probes/external-signs.ts';
+import { CONTAINER_QEMU } from '../../names/update.ts';
 import type { UpdateRules } from '../../options/need-options.ts';
 import type { RequiredFixes } from '../../options/required-fixes.ts';
 import type { CheckedHost } from '../../tables/fix-evidence.ts';
@@ -56,8 +57,11 @@ export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: Chec
   const goesBack =
     history && !isWayForward(running, newKernel, history) && judgeWayBack({ running, next }, history);
   const [selected, kernel] = goesBack ? [[], undefined] : [wanted, newKernel];
-  const outdated = findOutdated(host);
   const hasStandingRule = rules.patchWithinMs !== undefined;
+  const lacking = findOutdated(host);
+  // Without the standing rule, a new image is reported, but only a required fix drains a host for it.
+  const image = hasStandingRule ? undefined : lacking.installed.find(({ name }) => name === CONTAINER_QEMU);
+  const outdated = { ...lacking, installed: lacking.installed.filter((component) => component !== image) };
   const signs: RebootSign[] = [];
   // The standing rule also needs a boot for updates that somebody else has installed.
   if (rules.install !== undefined || hasStandingRule)
@@ -71,7 +75,11 @@ export function planUpdates(host: JudgedHost, rules: UpdateRules, earlier?: Chec
   const pinnedKernel = wantsNewestKernel ? findPinnedKernel(host) : undefined;
   return {
     signs,
-    status: summarizeUpdates(host, { outdated, openFixes, pinnedKernel }, rules),
+    status: summarizeUpdates(
+      host,
+      { outdated, openFixes, pinnedKernel, containerQemu: image?.installed },
+      rules,
+    ),
     verdicts,
     remedies,
     selected,

@@ -107,6 +107,23 @@ it('names every component that is due in the update of its host, and brings noth
 });
 
 it.for([
+  [{ install: 'needed' }, [], { containerQemu: NEW }],
+  [{}, [], { containerQemu: NEW }],
+  [{ patchWithinMs: DAY_MS }, ['inactive:qemu'], { inactive: ['qemu'] }],
+] as const)(
+  'with the rules %j, guests on an older QEMU than their container cause the reboots %j',
+  ([rules, codes, lack]) => {
+    const packages = PACKAGES.map(() => 'current' as const);
+    const host = hostOf({ kernel: 'current', keepsRelease: true, packages, container: 'installed' });
+
+    const { signs, status } = planUpdates(host, rules);
+
+    expect(signs.map(({ code }) => code)).toEqual(codes);
+    expect(status).toMatchObject({ kind: 'pending', ...lack });
+  },
+);
+
+it.for([
   [[], []],
   [[`container/qemu ${NEW}`], [OLD]],
 ])(

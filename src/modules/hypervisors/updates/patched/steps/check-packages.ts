@@ -50,7 +50,6 @@ export async function checkPackages(
     checks: [...forFixes.checks, ...checks],
     refresh,
     install: settings.install,
-    isForRule: ctx.patchWithin !== undefined,
   };
   const recorder = await beginCheck(ctx, scope, name);
   const isController = await isKnownController(ctx, scope, name);

@@ -14,7 +14,10 @@ const UEFI = { kind: 'image', id: 'uefi-1', properties: { hw_firmware_type: 'uef
 const DEFAULT_QUOTA = { instances: 10, cores: 20, ram: 51_200 };
 const LEFTOVER = 'nightshift-canary-reboot-hypervisors~20270111T223000Z~hv1';
 
-async function openSite(options: Record<string, Json> = {}, servers?: readonly Json[]) {
+async function openSite(
+  options: Record<string, Json> = {},
+  fleet?: { hypervisors: object[]; servers: object[] },
+) {
   const campaign = {
     armed: true,
     schedule: '30 22 * * *',
@@ -23,7 +26,7 @@ async function openSite(options: Record<string, Json> = {}, servers?: readonly J
   };
   const site = await openDaemonSite({
     hosts: 3,
-    ...(servers && { fleet: { servers } }),
+    fleet,
     jobs: { 'reboot-hypervisors': campaign },
   });
   const { state } = site.world;
@@ -122,8 +125,11 @@ it.for([
 /** Nobody uses the flavor with 2 GiB. */
 async function openSiteWithTwoFlavors() {
   const size = { vcpus: 2, ramMb: 4096, diskGb: 10 };
-  const usual = ['hv1', 'hv2', 'hv3'].map((hypervisor) => ({ ...size, id: `web-${hypervisor}`, hypervisor }));
-  const site = await openSite({}, [...usual, { ...size, id: 'small', hypervisor: 'hv1', ramMb: 2048 }]);
+  const names = ['hv1', 'hv2', 'hv3'];
+  const hypervisors = names.map((name) => ({ name, vcpus: 96, ramMb: 131_072, diskGb: 3000 }));
+  const usual = names.map((hypervisor) => ({ ...size, id: `web-${hypervisor}`, hypervisor }));
+  const servers = [...usual, { ...size, id: 'small', hypervisor: 'hv1', ramMb: 2048 }];
+  const site = await openSite({}, { hypervisors, servers });
   const [large, small] = ['web-hv1', 'small'].map((id) => site.world.flavorOf(site.world.server(id)!));
   purgeServer(site.world, 'small');
   return Object.assign(site, { large: large!, small: small! });

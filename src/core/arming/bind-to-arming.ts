@@ -47,9 +47,13 @@ export async function bindToArming(ctx: Ctx, job: JobArming): Promise<Ctx> {
  * For use inside a step, with a host that a job names beside its targets. For a job that selects armed targets, it may be
  * any machine but one that the arming leaves out.
  */
-export async function assertHostIsArmed(name: string, { evenInRead = false } = {}): Promise<void> {
+export async function assertHostIsArmed(
+  name: string,
+  laterStep?: { readonly onlyReads: boolean },
+): Promise<void> {
   const step = currentStep.getStore();
-  if (evenInRead || !step?.onlyReads) await step?.guard.checkHost(`run a command on ${name}`, name);
+  if (step === undefined || ((laterStep ?? step).onlyReads && step.guard.readsAnyHost)) return;
+  await step.guard.checkHost(`run a command on ${name}`, name);
 }
 
 /** For use inside a step. See `Guard.checkUnplaced`. */
@@ -60,14 +64,15 @@ export async function assertMayActUnplaced(act: string): Promise<void> {
 class RunGuard implements Guard {
   readonly #armed: PartialArming;
   readonly #locator: Locator | undefined;
-  readonly #readsAnyHost: boolean;
+  /** See `Job.readsAnyHost`. */
+  readonly readsAnyHost: boolean;
   /** See `Job.selectsArmedTargets`. */
   readonly servesArmedTargets: boolean;
 
   constructor(armed: PartialArming, locator: Locator | undefined, job: JobArming) {
     this.#armed = armed;
     this.#locator = locator;
-    this.#readsAnyHost = job.readsAnyHost === true;
+    this.readsAnyHost = job.readsAnyHost === true;
     this.servesArmedTargets = job.selectsArmedTargets === true;
   }
 
@@ -92,7 +97,7 @@ class RunGuard implements Guard {
   async checkCommand(act: string, host?: Parameters<Guard['checkCommand']>[1]): Promise<void> {
     if (this.servesArmedTargets) return;
     // A step may call itself `read` by mistake, so its hosts are checked too.
-    if (currentStep.getStore()?.onlyReads && (host === undefined || this.#readsAnyHost)) return;
+    if (currentStep.getStore()?.onlyReads && (host === undefined || this.readsAnyHost)) return;
     await (host === undefined ? this.checkUnplaced(act) : this.checkHost(act, host.name, host.access));
   }
 

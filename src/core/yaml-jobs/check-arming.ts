@@ -16,11 +16,12 @@ export async function checkArming(
   if (!ctx.hasBegun(KEY) && (typeof ctx.armed === 'boolean' || hasBegun)) return;
   await ctx.step(KEY, { effect: 'read', label: 'Check that the job is armed for its steps' }, async () => {
     for (const { label, on, when, action } of [...steps, ...onError, ...lastSteps]) {
-      if (when !== undefined || action.effect === undefined || action.effect === 'read') continue;
-      if (action.isLocal || action.needsRealWorld === 'http')
-        await assertMayActUnplaced(`run the step "${label}"`);
-      else if (on !== undefined && namesInTemplates(on).every((name) => values.has(name)))
-        await assertHostIsArmed(fillString(on, values), { evenInRead: true });
+      if (when !== undefined || action.effect === undefined) continue;
+      const onlyReads = action.effect === 'read';
+      if (action.isLocal || action.needsRealWorld === 'http') {
+        if (!onlyReads) await assertMayActUnplaced(`run the step "${label}"`);
+      } else if (on !== undefined && namesInTemplates(on).every((name) => values.has(name)))
+        await assertHostIsArmed(fillString(on, values), { onlyReads });
     }
   });
 }

@@ -46,6 +46,8 @@ export interface Definition {
   readonly keepGoing: boolean;
   /** The run may succeed although it reached no target, or every step failed. */
   readonly mayDoNothing: boolean;
+  /** See `Job.readsAnyHost`. */
+  readonly readsAnyHost: boolean;
   readonly steps: readonly YamlStep[];
   readonly onError: readonly YamlStep[];
   readonly finally: readonly YamlStep[];

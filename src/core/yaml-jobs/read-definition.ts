@@ -78,6 +78,10 @@ export const JobFile = z.strictObject({
     .describe(
       'If true, the run succeeds even if it has no targets to run on, or if every step fails under `onError: continue`',
     ),
+  readsAnyHost: z
+    .boolean()
+    .default(false)
+    .describe('If true, `read` steps and waits may use hosts that the job is not armed for'),
   steps: List.min(1).describe('The steps of the job, in order'),
   onError: List.default([]).describe(
     'Cleanup steps that run after the job has failed on a target machine, or after the run has failed',
@@ -156,6 +160,7 @@ export function readDefinition(
       ...(file.alerts ? {} : { alerts: false }),
       keepGoing: file.keepGoing,
       mayDoNothing: file.mayDoNothing,
+      readsAnyHost: file.readsAnyHost,
       steps: stepsOf('steps'),
       onError: stepsOf('onError'),
       finally: stepsOf('finally'),

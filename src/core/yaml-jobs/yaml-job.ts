@@ -106,8 +106,7 @@ function buildJob(definition: Definition): YamlJob['job'] {
     windowNeededMs: () => targets?.takes ?? 0,
     alerts,
     selectsArmedTargets: targets !== undefined,
-    // The writer of a step names its host, and its effect is `read` only if she says so.
-    readsAnyHost: true,
+    readsAnyHost: definition.readsAnyHost,
     // Child runs inherit the job's maintenance window, and would otherwise refuse to start outside it.
     passesOn: [OUTSIDE_WINDOW],
     run: (ctx) => runYamlJob(ctx, definition),

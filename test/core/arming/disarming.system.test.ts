@@ -6,6 +6,7 @@ import { defineJob } from '../../../src/core/context.ts';
 import type { Json, Trigger } from '../../../src/core/engine/job.ts';
 import { declaredJobs } from '../../../src/core/installation/declared-jobs.ts';
 import { formatText } from '../../../src/core/reports/text.ts';
+import { OpenStackOperators } from '../../modules/edpm/support/openstack-operators.ts';
 import { openDaemonSite } from '../../support/campaigns/daemon-site.ts';
 
 type Site = Awaited<ReturnType<typeof openDaemonSite>>;
@@ -240,6 +241,25 @@ it('a defragmentation that is disarmed makes no further move, and enables the hy
   ]);
 });
 
+it('an EDPM update that is disarmed deploys nothing more, and is finished once it is armed again', async () => {
+  const operators = new OpenStackOperators();
+  const jobs = { 'update-edpm': { armed: true } };
+  const site = await openDaemonSite({ hosts: 1, jobs, clients: { kubernetes: operators } });
+  const run = await start(site, 'update-edpm');
+  await skipUntil(site, () => operators.actions.length > 0);
+  const begun = operators.actions.length;
+  expect(begun).toBeLessThan(3);
+
+  await site.reload({ jobs: {} });
+  await site.pass(30 * MINUTE_MS);
+  expect([operators.actions.length, await site.engine.runs.state(run)]).toEqual([begun, 'waiting']);
+  expect(await overviewOf(site)).toContainEqual(expect.stringMatching(/^Held: update-edpm is held, because/));
+
+  await site.reload({ jobs });
+  await site.pass(30 * MINUTE_MS);
+  expect([operators.actions.length, await site.engine.runs.state(run)]).toEqual([3, 'succeeded']);
+});
+
 it('every platform upgrade is held, and no other job is', async () => {
   const held = (await declaredJobs()).values().filter(({ job }) => job.holdsIfDisarmed);
 
@@ -271,6 +291,29 @@ it('disarming between the commands of a maintenance does not end it', async () =
   await site.pass(HOUR_MS);
 
   expect([site.disabled(), await site.engine.runs.state('repair~1')]).toEqual([['hv1'], 'waiting']);
+});
+
+it('disarming during a command of a maintenance lets it end, starts no other, and holds the host for an operator', async () => {
+  const whileEmpty = [{ ssh: ['sleep', '600'] }, { ssh: ['sudo', 'reboot'] }];
+  const repair = {
+    summary: 'Repair a host',
+    targets: { from: 'hypervisors', where: { name: ['hv1'] } },
+    steps: [{ drain: { reason: 'Firmware', whileEmpty } }],
+  };
+  const site = await openDaemonSite({ hosts: 2, jobs: { repair: { armed: true } }, ownJobs: { repair } });
+  let hasBegun = false;
+  site.beforeStep(/^command 1/, () => void (hasBegun = true));
+  await start(site, 'repair');
+  await skipUntil(site, () => hasBegun);
+  await site.skip(MINUTE_MS);
+
+  await site.reload({ dryRun: true });
+  await site.pass(HOUR_MS);
+
+  expect([site.disabled(), rebooted(site)]).toEqual([['hv1'], []]);
+  expect(JSON.stringify((await site.status()).needs)).toMatch(
+    /hv1 needs attention.*2 of 2, `sudo reboot` on hv1, was not started.*dryRun: true/,
+  );
 });
 
 describe('a run that has not begun', () => {

@@ -195,6 +195,29 @@ it.for([
   expect(outcomes).toEqual(expected);
 });
 
+it.for([
+  ['are refused', {}, 'failed'],
+  ['are allowed if the job declares that it reads any host', { readsAnyHost: true }, 'succeeded'],
+] as const)('read steps of a YAML job on other hosts %s', async ([, declared, state]) => {
+  const read = (on: string, word = 'hv2') => ({ ssh: ['echo', word], on, effect: 'read' });
+  const job = (...steps: Json[]) => ({ summary: 'Look around', ...declared, steps });
+  const targets = { from: 'hypervisors' };
+  const jobs = {
+    named: { ...job({ name: 'first', ssh: ['true'] }, read('hv2')), targets },
+    later: { ...job({ name: 'peer', ...read('hv1') }, read('{{ steps.peer.stdout }}')), targets },
+    untargeted: job(read('hv2')),
+  };
+  const { site, play } = await openSite(AGGREGATE, async () => {}, jobs);
+
+  for (const name of Object.keys(jobs)) {
+    const ended = await play(name);
+    const journal = JSON.stringify(await site.engine.runs.journal(`${name}~real`));
+    expect([name, ended, journal.includes('armed only for')]).toEqual([name, state, state === 'failed']);
+  }
+  const begun = await site.engine.runs.journal('named~real');
+  expect(begun.some(({ key }) => key.includes('first'))).toBe(state === 'succeeded');
+});
+
 it('a name that two projects share arms neither of them', async () => {
   const { site, play } = await openSite(PROJECT, (ctx) =>
     ctx.step('stop', { effect: 'once' }, () => ctx.cloud.stop(OTHER)),

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { LIVE_MIGRATION } from '../../../../src/modules/hypervisors/names/breakers.ts';
 import { server } from '../../../support/builders.ts';
+import { UPDATE, UPDATE_PROBE } from '../../../support/fake-host.ts';
 import { KIM, StagedRun } from '../support/staged-run.ts';
 import { claim, GIVEN_BACK, openBreaker } from '../support/world-changes.ts';
 
@@ -28,6 +29,33 @@ it.each([
     await run.start('reboot-hypervisor', REBOOT);
 
     expect(run.cloud.calls).toEqual(calls);
+  },
+);
+
+it('a claim just before a command of `before` keeps it from running', async () => {
+  const run = withServer('live');
+  run.before('offer packages to hv1, command 1', claim);
+  const before = [{ on: 'hv1', run: ['sh', '-c', UPDATE, '{{ machine }}'] }];
+
+  await run.start('reboot-hypervisor', { ...REBOOT, before, updateProbe: UPDATE_PROBE });
+
+  expect([run.hv1.isUpdated, run.hv1.reboots]).toEqual([false, 0]);
+});
+
+it.each([
+  ['a claim', true, claim, false],
+  ['a stop', false, openBreaker, false],
+  ['a stop', true, openBreaker, true],
+])(
+  '%s holds the next command of a drain unless the drain may ignore it (ignoreLimits: %s)',
+  async (_, ignoreLimits, change, hasRun) => {
+    const run = withServer('live');
+    run.before('command 2', change);
+    const commands = [{ run: ['sh', '-c', 'exit 0'] }, { run: ['sh', '-c', UPDATE] }];
+
+    await run.start('drain-hypervisor', { ...DRAIN, commands, ignoreLimits });
+
+    expect([run.hv1.isUpdated, run.cloud.calls.includes('uncordon hv1')]).toEqual([hasRun, false]);
   },
 );
 

@@ -253,6 +253,23 @@ it('reports once that a host has failed its checks, although they began before i
   expect(await site.engine.runs.list({ job: 'return-orphan' })).toMatchObject([{ state: 'failed' }]);
 });
 
+it('keeps a waiting host disabled that was rebooted into a stopped QEMU', async () => {
+  const qemu = '1:7.2+dfsg-7+deb12u99';
+  const site = await openWaitingSite();
+  const { engine, world } = site;
+  const host = world.named('hv1');
+  host.packages = { updated: { 'qemu-system-x86': { version: qemu, at: world.now - MINUTE_MS } } };
+  const by = { by: 'nightshift', why: 'guests die on it' };
+  const value = { state: 'open', since: world.now, why: by.why } as const;
+  await engine.control.setRow({ table: BREAKERS, key: `update qemu ${qemu}`, value }, by);
+
+  reboot(world, host);
+  await site.pass(90 * MINUTE_MS);
+
+  expect(site.disabled()).toEqual(['hv1']);
+  expect(site.mailsToOperators().at(-1)?.text).toMatch(/deb12u99,\s+which\s+is\s+stopped/);
+});
+
 it('hands a repaired host to the outage that has closed it, and does not call it back in service', async () => {
   const options = { hosts: ['hv1'], owners: false, pollMs: 60_000, backWithinMinutes: 20 };
   const site = await openDaemonSite({

@@ -37,6 +37,9 @@ it.each<[keyof typeof TROUBLE, Act, Who, Who]>([
   ['stop', 'move', 'outage', 'forcedDrain'],
   ['stop', 'stop', 'drain', 'outage'],
   ['brokenMigration', 'move', 'outage', 'test'],
+  ['claim', 'command', 'forcedDrain', 'outage'],
+  ['stop', 'command', 'drain', 'forcedDrain'],
+  ['outage', 'command', 'unattended', 'outage'],
   ['window', 'install', 'unattended', 'resume'],
   ['inService', 'install', 'person', 'bootFiles'],
 ])('the guard %s holds the act %s for the caller %s, but not for %s', (guard, act, held, exempt) => {
@@ -52,4 +55,12 @@ it('names a stop without a command, because the failure that stores the text may
   expect(whyRefused('move', { ...CALM, ...TROUBLE.stoppedUpdate }, 'unattended', {})).toBe(
     '"kernel 6.1.0-51" has been stopped since Tue 24 Nov 2026 12:00 UTC. A server was lost',
   );
+});
+
+it.each<[Act, Who]>([
+  ['disable', 'cleanup'],
+  ['command', 'plainCommand'],
+])('no guard holds the act %s for the caller %s', (act, who) => {
+  for (const trouble of Object.values(TROUBLE))
+    expect(findRefusal(act, { ...CALM, ...trouble }, who)).toBeUndefined();
 });

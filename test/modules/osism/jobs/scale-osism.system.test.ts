@@ -1,5 +1,6 @@
 /** Adding and removing OSISM nodes affects only the given node, and stops no service under a server. */
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { HAND_OVER_REASONS } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { server } from '../../../support/builders.ts';
 import { eventually, openTestBed, type TestBed } from '../../../support/engine.ts';
 import { OsismManager } from '../support/osism-manager.ts';
@@ -73,6 +74,22 @@ it('scale-osism stops no services if a server appears on the node after the drai
 
   expect((await ended).error).toContain('hv1 still has server');
   expect(manager.told).toHaveLength(1);
+});
+
+it('scale-osism does not enable a node unchecked that has crashed during its drain', async () => {
+  const { cloud, scale } = await open();
+  cloud.faults.set('a', 'refused');
+  const hv1 = cloud.hosts.get('hv1')!;
+  const migrate = cloud.liveMigrate.bind(cloud);
+  cloud.liveMigrate = (...request) => {
+    hv1.reset();
+    hv1.reboots += 1;
+    while (hv1.isAway) cloud.tick();
+    return migrate(...request);
+  };
+
+  expect((await scale({ remove: 'hv1' })).error).toContain('hv1 was not removed');
+  expect((await cloud.service('hv1')).disabled).toBe(HAND_OVER_REASONS.checks);
 });
 
 it.each<[string, object, (cloud: ScaledCloud) => unknown]>([

@@ -33,6 +33,7 @@ export const ARMING = [
   ]),
   ...mutantsOf('src/modules/hypervisors/reboot/maintenance/steps/maintenance-commands.ts', SITE, [
     ['disarming ends a maintenance early', ", ifDisarmed: 'fail'", ''],
+    ['nobody learns which command disarming has held', 'codeOf(ran.error) !== FROZEN', 'true'],
   ]),
   ...mutantsOf('src/modules/hypervisors/notices/mails/steps/write-to-owners.ts', SITE, [
     ['a disarmed run announces work to owners', 'scope.whyDisarmed === undefined', 'true'],
@@ -46,7 +47,10 @@ export const ARMING = [
   ...mutantsOf(
     'src/core/arming/bind-to-arming.ts',
     ['test/core/arming/partial-arming.system.test.ts'],
-    [['a read step escapes partial arming', 'job.readsAnyHost === true', 'true']],
+    [
+      ['a read step escapes partial arming', 'job.readsAnyHost === true', 'true'],
+      ['a read step of a YAML job names any host', ' && step.guard.readsAnyHost', ''],
+    ],
   ),
   ...mutantsOf(
     'src/core/http/service-routes.ts',

@@ -67,6 +67,14 @@ export const RETURN_GUARDS = [
       ['the end of a reservation ignores a claim', "who: 'unattended'", "who: 'cleanup'"],
     ],
   ),
+  ...mutantsOf(`${SOURCE}/reboot/boot-checks/steps/judge-new-boot.ts`, STORIES, [
+    ['a stopped package goes unnoticed after a wait', '{ ...last, kept }', 'last'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/reboot/maintenance/steps/drain-for-removal.ts`,
+    ['test/modules/osism/jobs/scale-osism.system.test.ts'],
+    [['a node that was not removed is enabled on any boot', 'isBootKnown: false', 'isBootKnown: true']],
+  ),
   ...mutantsOf(`${SOURCE}/watch/watch-hand-overs.ts`, STORIES, [
     ['a host is checked while it is still claimed', 'claim !== undefined || ', ''],
     ['a boot that has failed its checks is checked again', 'state === handedOver.failedIn', 'false'],

@@ -272,6 +272,18 @@ export const STOPS: readonly Mutant[] = [
         '',
       ],
       [
+        'updates/install/steps/provide-packages.ts',
+        'the commands of `before` ask no guard',
+        '...guardUpdate(ctx, host),',
+        '',
+      ],
+      [
+        'reboot/maintenance/steps/maintenance-commands.ts',
+        'the commands of a drain ask no guard',
+        "await whyGuardsRefuse(ctx, scope, { act: 'command', name, mandate: drainMandate(ctx) })",
+        'undefined',
+      ],
+      [
         'machine/compute-service/steps/disable-and-enable.ts',
         'a host that has just been claimed is disabled',
         "await whyGuardsRefuse(ctx, scope, { act: 'disable', name, mandate })",
@@ -280,6 +292,48 @@ export const STOPS: readonly Mutant[] = [
     ] as const
   ).flatMap(([file, ...mutant]) =>
     mutantsOf(`${SOURCE}/${file}`, ['test/modules/hypervisors/jobs/guarded-acts.test.ts'], [mutant]),
+  ),
+  ...(
+    [
+      [
+        'updates/install/steps/finish-update.ts',
+        'a mitigation asks no guard',
+        '...guardUpdate(ctx, machine, goal.kernel),',
+        '',
+      ],
+      [
+        'updates/install/steps/remove-old-kernels.ts',
+        'removing old kernels asks no guard',
+        'whyBootFilesMustStay(ctx, scope, name)',
+        'undefined',
+      ],
+      [
+        'updates/pins/steps/change-pin.ts',
+        'setting a pin asks no guard',
+        'await assertMayChange(ctx, scope, name);',
+        '',
+      ],
+      [
+        'updates/pins/steps/change-pin.ts',
+        'lifting a pin asks no guard',
+        'await assertMayChange(ctx, scope, subject.name);',
+        '',
+      ],
+      [
+        'machine/compute-service/steps/reserve.ts',
+        'a reservation ignores the stops',
+        "withoutUpdate('unattended')",
+        "withoutUpdate('person')",
+      ],
+      [
+        'reboot/maintenance/steps/drain-for-removal.ts',
+        'the removal of a node ignores the stops',
+        "withoutUpdate('unattended')",
+        "withoutUpdate('person')",
+      ],
+    ] as const
+  ).flatMap(([file, ...mutant]) =>
+    mutantsOf(`${SOURCE}/${file}`, ['test/modules/hypervisors/obstacles/guarded-steps.test.ts'], [mutant]),
   ),
   ...mutantsOf(
     `${SOURCE}/obstacles/guards.ts`,

@@ -26,7 +26,7 @@ export function withoutUpdate(who: Who): Mandate {
 }
 
 type Request = { readonly name: string; readonly mandate: Mandate; readonly kernel?: string | undefined } & (
-  | { readonly act: 'disable' | 'move' | 'stop' | 'reboot' }
+  | { readonly act: 'disable' | 'move' | 'stop' | 'reboot' | 'command' }
   | ({ readonly act: 'install' } & Pick<PresentFacts, 'window' | 'isInService'>)
 );
 

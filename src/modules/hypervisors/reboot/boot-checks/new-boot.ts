@@ -10,7 +10,12 @@ import {
   sortByWeight,
   type Update,
 } from '../../names/update.ts';
-import { findUpdateStop, kernelBreaker, listAccused } from '../../tables/reboot-breakers.ts';
+import {
+  findUpdateStop,
+  kernelBreaker,
+  listAccused,
+  listPackageStops,
+} from '../../tables/reboot-breakers.ts';
 
 /** The name of the check that fails for a stopped version. */
 export const STOPPED_VERSION = 'stopped version';
@@ -34,6 +39,19 @@ export function findBootedUpdate(
     ...(isNewerKernel(last.kernel, kernel) && added.length === 0 && { isReturn: true }),
   };
   return bringsNothing({ kernel, brings }) ? undefined : { kernel, brings };
+}
+
+/**
+ * Stands in for `kept` if nobody has listed the packages before the boot. A stopped version then counts as new, unless it
+ * is among those that the host is `known` to have run.
+ */
+export function presumeKept(
+  versions: readonly string[],
+  breakers: Breakers,
+  known: readonly string[],
+): string[] {
+  const stopped = listPackageStops(breakers).flatMap(listAccused);
+  return versions.filter((version) => known.includes(version) || !stopped.includes(version));
 }
 
 /** The new versions that are stopped. A host is no worse off on a stopped kernel that it was running before. */

@@ -11,17 +11,24 @@ import { storeStops } from '../../../harm/breakers/steps/store-stops.ts';
 import type { HostCheck } from '../../../machine/probes/check.ts';
 import { type HostBoot, parseBootTime } from '../../../machine/probes/host-boot.ts';
 import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
-import { describeUpdate, describeVersion, type Update } from '../../../names/update.ts';
+import { describeUpdate, describeVersion, listVersions, type Update } from '../../../names/update.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { MAINTENANCES } from '../../../tables/maintenances.ts';
 import { OUT_OF_SERVICE } from '../../../tables/out-of-service.ts';
 import { nextRebootRecord, REBOOTS } from '../../../tables/reboots.ts';
+import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
 import { findBootVersions } from '../../../updates/patched/boot-versions.ts';
 import { findNeedAgain } from '../../../updates/reboot-need/steps/find-need.ts';
-import { findBootedUpdate, type LastBoot, listStoppedNews, STOPPED_VERSION } from '../new-boot.ts';
+import {
+  findBootedUpdate,
+  type LastBoot,
+  listStoppedNews,
+  presumeKept,
+  STOPPED_VERSION,
+} from '../new-boot.ts';
 import type { ExpectedHost } from '../post-reboot-checks.ts';
 import { beginWatchingForCrashes, type CheckingScope } from './verify-host.ts';
 
@@ -119,8 +126,22 @@ async function readBootedUpdate(
 ): Promise<Update | undefined> {
   const last = expected.lastBoot ?? (await readLastSeenBoot(scope, name));
   if (last === undefined || last.bootId === boot.bootId) return undefined;
-  const versions = await askBootVersions(ctx, name, scope.signal);
-  return findBootedUpdate(last, { kernel: boot.running, versions: versions?.kept });
+  const versions = (await askBootVersions(ctx, name, scope.signal))?.kept ?? [];
+  const kept = last.kept ?? (await readPresumedKept(scope, { name, boot }, versions));
+  return findBootedUpdate({ ...last, kept }, { kernel: boot.running, versions });
+}
+
+/** A wait or a reservation records no packages. */
+async function readPresumedKept(
+  { table }: CheckingScope,
+  { name, boot }: Omit<BootedHost, 'expected'>,
+  versions: readonly string[],
+): Promise<readonly string[]> {
+  const { soundAt = 0 } = (await table(OUT_OF_SERVICE).get(name)) ?? {};
+  if ((parseBootTime(boot) ?? Infinity) <= soundAt) return versions;
+  const earlier = (await table(WATCHED_MACHINES).get(name))?.boot;
+  const breakers = Object.fromEntries(await table(BREAKERS).all());
+  return presumeKept(versions, breakers, earlier === undefined ? [] : listVersions(earlier));
 }
 
 /** For a host that went down before anything was recorded. */

@@ -10,7 +10,7 @@ import { REFUSED, REFUSED_BY_WINDOW } from '../../../../../core/steps/refused.ts
 import { CLEANUP, isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import { checkStaleRecords } from '../../../drain/steps/check-stale-records.ts';
 import { disableInNova } from '../../../machine/compute-service/steps/disable-and-enable.ts';
-import { switchService } from '../../../machine/compute-service/steps/switch-service.ts';
+import { disableAsCleanup } from '../../../machine/compute-service/steps/disable-as-cleanup.ts';
 import { RolePrecautions } from '../../../machine/roles/steps/role-precautions.ts';
 import { whoHasStarted } from '../../../names/hypervisor-work.ts';
 import { Verdict } from '../../../names/verdict.ts';
@@ -173,7 +173,7 @@ async function restoreReason(ctx: Ctx, name: string): Promise<void> {
   await ctx.step(`restore the disable reason of ${name}`, CLEANUP, async (scope) => {
     // Nova does not accept an empty reason.
     if ((await cloud.service(name)).disabled === disableReason)
-      await switchService(ctx, scope, name, { from: disableReason, to: takenOver || NO_REASON });
+      await disableAsCleanup(ctx, scope, name, { from: disableReason, to: takenOver || NO_REASON });
   });
 }
 

@@ -1,17 +1,22 @@
 /** The commands of a maintenance. Each starts only while the hypervisor is empty, and is never repeated. */
 
+import { codeOf, PermanentError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
+import { FROZEN } from '../../../../../core/engine/errors.ts';
+import { formatCommandOn } from '../../../../../core/steps/detached-command.ts';
 import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { runLongSiteCommand } from '../../../machine/probes/steps/run-site-command.ts';
 import { placeholdersFor } from '../../../names/placeholders.ts';
+import { whyGuardsRefuse, withoutUpdate } from '../../../obstacles/steps/ask-guards.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { fillCommand, type LongSiteCommand } from '../../../options/site-command.ts';
 import type { Maintenance } from '../../../tables/maintenances.ts';
 import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
 import { checkData } from './check-data.ts';
+import { drainMandate } from './plan-maintenance.ts';
 import { changeHost } from './stored-row.ts';
 
 /** Why the command with this index must not start. */
@@ -21,7 +26,8 @@ type WhyNot = (scope: StepScope, index: number) => Promise<string | undefined>;
 export function runCommands(ctx: Ctx, name: string): Promise<Error | undefined> {
   const whyNot: WhyNot = async (scope, index) =>
     (await whyNotEmpty(ctx, name, scope))?.facts.finding ??
-    (await checkData(ctx, scope, name, { isErased: index > 0 })).refusal;
+    (await checkData(ctx, scope, name, { isErased: index > 0 })).refusal ??
+    (await whyGuardsRefuse(ctx, scope, { act: 'command', name, mandate: drainMandate(ctx) }));
   // Disarming would otherwise cancel the run, and that ends a maintenance before its time.
   const step: Ctx['step'] = (key, options, act) => ctx.step(key, { ...options, ifDisarmed: 'fail' }, act);
   return runEach({ ...ctx, step }, commandsFor(ctx.options.commands, name), { keySuffix: '', whyNot });
@@ -52,10 +58,11 @@ async function runOnReadyHost(
   name: string,
   commands: readonly LongSiteCommand[],
 ): Promise<string | undefined> {
-  const whyNot = async ({ signal }: StepScope) => {
-    const guests = await askGuests(ctx, name, ctx.options.listDomains, signal);
+  const whyNot = async (scope: StepScope) => {
+    const guests = await askGuests(ctx, name, ctx.options.listDomains, scope.signal);
     if (!guests.known) return guests.why;
-    return guests.domains.length + guests.processes > 0 ? `${name} is no longer empty` : undefined;
+    if (guests.domains.length + guests.processes > 0) return `${name} is no longer empty`;
+    return whyGuardsRefuse(ctx, scope, { act: 'command', name, mandate: withoutUpdate('outage') });
   };
   const error = await runEach(ctx, commands, { keySuffix: ` for ${name}`, whyNot });
   if (error === undefined) return undefined;
@@ -82,7 +89,11 @@ async function runEach(
           orPlainly: true,
         }),
       );
-      if (!ran.ok) return ran.error;
+      if (ran.ok) continue;
+      if (codeOf(ran.error) !== FROZEN) return ran.error;
+      // Whoever returns the host must know how far its commands have got.
+      const what = `command ${i + 1} of ${commands.length}, ${formatCommandOn({ host: command.on, argv: command.run })},`;
+      return new PermanentError(joinClauses(`${what} was not started`, ran.error.message));
     }
     return undefined;
   } catch (error) {

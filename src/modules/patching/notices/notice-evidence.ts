@@ -46,7 +46,7 @@ export function waitsUntil(
   policy: Pick<Policy, 'waitForAutoUpdates' | 'preset'>,
 ): number {
   const { kind, since, exploited, rule } = finding;
-  const waitMs = autoUpdateWaitMs(policy);
+  const waitMs = autoUpdateWaitMs(policy, kind);
   if (waitMs === 0 || exploited || rule?.critical || kind === 'silence') return 0;
   const found = Date.parse(since);
   return observed >= found + waitMs ? 0 : (found + Date.parse(steadyDue(finding))) / 2;

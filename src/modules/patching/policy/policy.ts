@@ -113,7 +113,7 @@ export const PolicySchema = z.strictObject({
     'The patch policy does not apply to servers that are younger than this, such as 12h or 7d',
   ),
   waitForAutoUpdates: Span.optional().describe(
-    'Delays the first notice until a scan shows that the finding has lasted this long, so that owners with automatic updates get no mail. The default is 3d with the preset `recommended`, and otherwise 0d. The delay ends after half of the time to the deadline. It does not apply to exploited vulnerabilities or to rules with `critical: true`',
+    'Delays the first notice until a scan shows that the finding has lasted this long, so that owners with automatic updates get no mail. By default, only pending updates wait: 3d with the preset `recommended`. The delay ends after half of the time to the deadline. It does not apply to exploited vulnerabilities or to rules with `critical: true`',
   ),
   escalation: z
     .array(EscalationSchema)
@@ -208,12 +208,15 @@ export function rulesOf({ rules, preset }: Pick<Policy, 'rules' | 'preset'>): re
   return preset === undefined ? (rules ?? defaultRules()) : [...(rules ?? []), ...PRESETS[preset]()];
 }
 
-/** How long a first notice waits for automatic updates; 0 if it does not wait. */
-export function autoUpdateWaitMs({
-  waitForAutoUpdates,
-  preset,
-}: Pick<Policy, 'waitForAutoUpdates' | 'preset'>): number {
-  const wait = waitForAutoUpdates ?? (preset === 'recommended' ? '3d' : undefined);
+/**
+ * How long a first notice waits for automatic updates; 0 if it does not wait. Only a site can decide to hold back the
+ * warning of a vulnerability, or that its servers reboot by themselves.
+ */
+export function autoUpdateWaitMs(
+  { waitForAutoUpdates, preset }: Pick<Policy, 'waitForAutoUpdates' | 'preset'>,
+  kind: FindingKind,
+): number {
+  const wait = waitForAutoUpdates ?? (preset === 'recommended' && kind === 'updates' ? '3d' : undefined);
   return wait === undefined ? 0 : durationMs(wait);
 }
 

@@ -1,6 +1,7 @@
 /** An owner is reported only after a fair warning and a scan from after the deadline. */
 import { describe, expect, it } from 'vitest';
 import type { PatchNotices } from '../../../../src/modules/patching/notices/notice-types.ts';
+import type { ReportedHost } from '../../../../src/modules/patching/polls/patch-feed.ts';
 import { ALICE, BOB, CONTACT, NoticeSite } from '../support/notices.ts';
 import { dayAfter, host, policy, poll, servers } from '../support/polls.ts';
 
@@ -141,15 +142,24 @@ describe('the wait for automatic updates', () => {
     expect([mailsIn(run(site, 0)), mailsIn(run(site, day, scanned))]).toEqual([[], mails]);
   });
 
-  it.each([
-    [{ preset: 'recommended' }, [[], ['first alice']]],
-    [{ preset: 'recommended', waitForAutoUpdates: '0d' }, [['first alice'], []]],
-    [{ preset: 'egi' }, [['first alice'], []]],
-  ])('lasts three days with the recommended preset, unless the site turns it off (%j)', (chosen, mails) => {
-    const site = siteOf({ ...chosen, rules: [{ match: {}, grace: '14d', remind: 'weekly' }] });
+  it.each<[string, object, Partial<ReportedHost>, boolean]>([
+    ['pending updates', {}, { securityUpdates: 2 }, true],
+    ['pending updates with 0d', { waitForAutoUpdates: '0d' }, { securityUpdates: 2 }, false],
+    ['pending updates with another preset', { preset: 'egi' }, { securityUpdates: 2 }, false],
+    ['a pending reboot', {}, { rebootRequired: true }, false],
+    ['a serious vulnerability', {}, { findings: [{ id: CVE, tags: ['High'] }] }, false],
+    ['a serious vulnerability with 3d', waiting, { findings: [{ id: CVE, tags: ['High'] }] }, true],
+  ])(
+    'applies by default only to the pending updates of the recommended preset: %s',
+    (_, chosen, shown, waits) => {
+      const site = siteOf({ preset: 'recommended', rules: undefined, ...chosen });
+      const report = { findings: [], ...shown };
 
-    expect([mailsIn(run(site, 0, -1)), mailsIn(run(site, 4))]).toEqual(mails);
-  });
+      expect([mailsIn(run(site, 0, -1, report)), mailsIn(run(site, 4, 4, report))]).toEqual(
+        waits ? [[], ['first alice']] : [['first alice'], []],
+      );
+    },
+  );
 
   it.each([{ kev: [CVE] }, { rules: [{ match: {}, grace: '14d', critical: true }] }])(
     'does not delay an urgent notice (%j)',

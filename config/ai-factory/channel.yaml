@@ -6,6 +6,7 @@
 products: [AI Factory, AIsware]
 
 # The List-Id of each announcement list, without the angle brackets.
+# If a list replaces the sender's address and sends replies to another list, add that one too.
 lists: [ai-factory-announce.lists.ai-factory.example]
 
 # The exact addresses that may announce releases. Mail from any other sender is ignored or rejected.

@@ -11,12 +11,11 @@ export interface MailSource {
   readonly author: Announcement['author'];
   /** A person posted it to one of our lists, as far as its header shows. */
   readonly isPosted: boolean;
-  /** The list has put its own address in place of the author's. */
-  readonly hasListAsSender: boolean;
+  /** Why its author is unknown, if the list has put its own address in place of hers. */
+  readonly whyAuthorIsHidden: string | undefined;
 }
 
-export const REPLACED_SENDER =
-  'the list has replaced the sender’s address with its own, and the mail does not show that its author is listed under `senders` in the channel file';
+const REPLACED_SENDER = 'the list has replaced the sender’s address with its own';
 
 /** `within`: a digest of one of our lists proves that the list sent the mails in it. */
 export function sourceOfMail(
@@ -30,7 +29,7 @@ export function sourceOfMail(
   const hasListAsSender = channel.lists.map(postingAddress).includes(senderOf(mail));
   return {
     role,
-    hasListAsSender,
+    whyAuthorIsHidden: hasListAsSender && role === 'robot' ? whyAuthorIsHidden(mail, channel) : undefined,
     isPosted: listFault === undefined && (role !== 'robot' || hasListAsSender),
     faults: [
       ...doubledFields(mail),
@@ -52,7 +51,7 @@ function roleOf(mail: AnnouncementMail, channel: Channel): MailSource['role'] {
   const list = channel.lists.map(postingAddress).find((address) => isRobotOf(sender, address));
   if (list === undefined) return 'stranger';
   // Lists replace the address of a sender whose DMARC policy forbids forwarding by their own.
-  return sender === list && isMunged(mail, list, channel) ? 'announcer' : 'robot';
+  return sender === list && isMunged(mail, channel) ? 'announcer' : 'robot';
 }
 
 function senderOf({ from }: AnnouncementMail): string {
@@ -78,28 +77,41 @@ function isRobotOf(sender: string, posting: string): boolean {
 /**
  * Lists keep the author in these fields, or else in Cc. All addresses there must be those of announcers, because a forger
  * may have added one. An announcer may only ask for replies to another address of the same domain, such as that of support.
- * A list may send replies to another list on its host.
+ *
+ * Mailman adds the author to Reply-To, or to Cc if the list sets Reply-To itself. Nothing in the mail says which it has
+ * done, so an address in Reply-To may be the author's unless the channel names it as a list.
  */
-function isMunged(mail: AnnouncementMail, list: string, channel: Channel): boolean {
-  const addressesIn = (...names: readonly string[]) =>
-    names
-      .flatMap((name) => mail.fields.get(name) ?? [])
-      .flatMap((value) => value.toLowerCase().match(/[^\s<>",;:@]{1,64}@[\w.-]{1,255}/g) ?? [])
-      .filter((address) => address !== list);
+function isMunged(mail: AnnouncementMail, channel: Channel): boolean {
   const isTrusted = (address: string) => isAnnouncer(address, channel);
-  // Where people have their addresses on the list's host, one in Reply-To may be the author.
-  const hasOnlyLists = !channel.senders.some((each) => domainOf(each.toLowerCase()) === domainOf(list));
-  const isOfList = (address: string) => hasOnlyLists && domainOf(address) === domainOf(list);
-  const recorded = addressesIn('x-mailfrom', 'x-original-from');
-  const replyTo = addressesIn('reply-to').filter((address) => !isOfList(address));
+  const recorded = peopleIn(mail, channel, 'x-mailfrom', 'x-original-from');
+  const replyTo = peopleIn(mail, channel, 'reply-to');
   const authors =
-    recorded.length + replyTo.length === 0 ? addressesIn('cc') : [...recorded, ...replyTo.filter(isTrusted)];
+    recorded.length + replyTo.length === 0
+      ? peopleIn(mail, channel, 'cc')
+      : [...recorded, ...replyTo.filter(isTrusted)];
   const domains = new Set(authors.map(domainOf));
   return (
     authors.length > 0 &&
     authors.every(isTrusted) &&
     replyTo.every((address) => domains.has(domainOf(address)))
   );
+}
+
+/** The addresses in these fields, without those of our lists. */
+function peopleIn({ fields }: AnnouncementMail, { lists }: Channel, ...names: readonly string[]): string[] {
+  return names
+    .flatMap((name) => fields.get(name) ?? [])
+    .flatMap((value) => value.toLowerCase().match(/[^\s<>",;:@]{1,64}@[\w.-]{1,255}/g) ?? [])
+    .filter((address) => !lists.map(postingAddress).includes(address));
+}
+
+function whyAuthorIsHidden(mail: AnnouncementMail, channel: Channel): string {
+  const [replyTo = ''] = peopleIn(mail, channel, 'reply-to');
+  const list = replyTo.replace('@', '.');
+  const mayBeList = /^[\w-]+@/.test(replyTo) && domainOf(replyTo) === domainOf(senderOf(mail));
+  return mayBeList && isMunged(mail, { ...channel, lists: [...channel.lists, list] })
+    ? `${REPLACED_SENDER}, and ${replyTo} in Reply-To may be the author. If you know that address to be a mailing list, add ${list} to \`lists\` in the channel file`
+    : `${REPLACED_SENDER}, and the mail does not show that its author is listed under \`senders\` in the channel file`;
 }
 
 function domainOf(address: string): string {

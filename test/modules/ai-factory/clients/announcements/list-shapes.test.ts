@@ -13,6 +13,8 @@ const SUPPORT = 'support@ai-factory.example';
 const POSTING = 'ai-factory-announce@lists.ai-factory.example';
 const USERS = 'ai-factory-users@lists.ai-factory.example';
 const MUNGED = { From: `Releases via ai-factory-announce <${POSTING}>`, 'Reply-To': VENDOR };
+const NEIGHBOR = 'bob@lists.ai-factory.example';
+const BOTH_LISTS = { ...channel, lists: [...channel.lists, 'ai-factory-users.lists.ai-factory.example'] };
 
 type Part = { readonly type: string; readonly body: string };
 
@@ -119,16 +121,28 @@ it.each<[string, Wanted['fields'], boolean]>([
     false,
   ],
   ['a subscriber who has added a field', { 'Reply-To': 'x@other.example', 'X-MailFrom': VENDOR }, false],
+  ['somebody on the host of the list, who has the vendor in Cc', { 'Reply-To': NEIGHBOR, Cc: VENDOR }, false],
+  ['somebody on that host, who has added a field', { 'Reply-To': NEIGHBOR, 'X-MailFrom': VENDOR }, false],
+  ['somebody on that host, with replies to the vendor', { 'Reply-To': `${VENDOR}, ${NEIGHBOR}` }, false],
   ['support, who has the vendor in Cc', { 'Reply-To': SUPPORT, Cc: VENDOR }, false],
   ['support, with replies to the vendor', { 'X-MailFrom': SUPPORT }, false],
 ])('finds the author of a mail with the address of the list: %s', async (_, fields, isTrusted) => {
-  const { kind, untrusted } = await read({ ...plain(TEXT), fields: { ...MUNGED, ...fields } });
+  const { kind, untrusted } = await read({ ...plain(TEXT), fields: { ...MUNGED, ...fields } }, BOTH_LISTS);
 
   expect([kind, untrusted?.why]).toEqual(
     isTrusted
       ? ['release', undefined]
       : ['ignore', expect.stringContaining('the list has replaced the sender’s address')],
   );
+});
+
+it.each([
+  [VENDOR, 'add ai-factory-users.lists.ai-factory.example to `lists`'],
+  ['x@other.example', 'does not show that its author is listed'],
+])('asks for the list in Reply-To only if naming it would help, with %s in Cc', async (Cc, words) => {
+  const { kind, untrusted } = await read({ ...plain(TEXT), fields: { ...MUNGED, 'Reply-To': USERS, Cc } });
+
+  expect([kind, untrusted?.why]).toEqual(['ignore', expect.stringContaining(words)]);
 });
 
 it('does not take a colleague of the vendor for a list, if the list is in the vendor’s own domain', async () => {

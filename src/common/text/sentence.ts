@@ -8,7 +8,7 @@ const FUNCTION_WORD =
   /^(?:after|all|an?|another|cannot|could|every|in|its?|no|nobody|none|not|nothing|of|only|outside|several|some|somebody|someone|that|the|there|these|they|this|to|too|up|your) /;
 /** The other words with which stored errors, notes and rows begin. */
 const WORD_OF_STORED_REASON =
-  /^(?:cancelled|claimed|connecting|declined|disabled|drained|during|ended|exit|failed:?|invalid|kernel|killed|left|live|network|new|rebooted|reboots|requested|ring|sending|server group|servers|step|stopped|timed|version|waiting) /;
+  /^(?:cancelled|claimed|connecting|declined|disabled|drained|during|ended|exit|failed:?|invalid|kernel|killed|left|live|mail to|network|new|rebooted|reboots|requested|ring|sending|server group|servers|step|stopped|timed|version|waiting) /;
 
 export function asSentence(text: string): string {
   return beginSentence(endSentence(text));

@@ -29,6 +29,12 @@ const OwnerSchema = z
     open: z.int().describe('Number of findings that are neither overdue nor exempt'),
     exempt: z.int(),
     firstDue: Timestamp,
+    notNotified: z
+      .literal(true)
+      .optional()
+      .describe(
+        'Set until a period of this owner begins. `firstDue` is then the date that a notice would give now',
+      ),
     lastNotified: Timestamp.optional(),
     held: z.string().optional().describe('Why the owner has not been sent a patch notice that is due'),
   })
@@ -63,7 +69,7 @@ export const LIST_OWNERS = defineAction({
       one.overdue,
       one.open,
       one.exempt,
-      { at: one.firstDue },
+      one.notNotified ? null : { at: one.firstDue },
       one.lastNotified === undefined ? 'not yet' : { at: one.lastNotified },
       one.held ?? '',
     ]);
@@ -104,6 +110,7 @@ export async function listOwners(
       servers: own.length,
       ...countByState(own, context.now),
       firstDue,
+      ...(own.every(({ findings }) => findings.every((one) => one.notNotified)) && { notNotified: true }),
       ...(lastNotified !== undefined && { lastNotified }),
       ...(held && { held: held.why }),
     };

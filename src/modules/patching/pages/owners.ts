@@ -31,16 +31,20 @@ import { complianceTab } from './compliance.ts';
 
 export async function ownersPage(visit: Visit): Promise<ConsolePage> {
   const { total, owners, unowned } = await listOwners({ search: visit.query.q, ...pageQuery(visit) }, visit);
-  const rows = owners.map(({ email, projects, servers, overdue, open, firstDue, lastNotified, held }) => [
-    withDetail(link(subjectPath(`owner ${email}`), email), formatList(projects, 3)),
-    badge(
-      overdue > 0 ? { tone: 'failed', word: `${overdue} overdue` } : { tone: 'waits', word: `${open} open` },
-    ),
-    servers,
-    when(firstDue, visit),
-    withDetail(lastNotified ? when(lastNotified, visit) : 'Not yet', held),
-    linkButton(withQuery('/compliance/notice', { owner: email }), 'Next notice'),
-  ]);
+  const rows = owners.map(
+    ({ email, projects, servers, overdue, open, firstDue, notNotified, lastNotified, held }) => [
+      withDetail(link(subjectPath(`owner ${email}`), email), formatList(projects, 3)),
+      badge(
+        overdue > 0
+          ? { tone: 'failed', word: `${overdue} overdue` }
+          : { tone: 'waits', word: `${open} open` },
+      ),
+      servers,
+      notNotified ? 'None yet' : when(firstDue, visit),
+      withDetail(lastNotified ? when(lastNotified, visit) : 'Not yet', held),
+      linkButton(withQuery('/compliance/notice', { owner: email }), 'Next notice'),
+    ],
+  );
   const content = [
     total === 0
       ? remark('No owners with open findings were found.')

@@ -2,6 +2,7 @@
 // @module-tag slow
 import { expect, it, onTestFinished } from 'vitest';
 import { listFindings } from '../../../../src/modules/patching/actions/findings.ts';
+import { listOwners } from '../../../../src/modules/patching/actions/owners.ts';
 import { readPatchReport } from '../../../../src/modules/patching/actions/read-patch-report.ts';
 import { openTestBed } from '../../../support/engine.ts';
 import { itemIn, look, PatchedSite } from '../support/patching.ts';
@@ -42,17 +43,19 @@ async function openSite() {
       await daemon.engine.sendMails();
     },
     finding: async (day: number) => (await listFindings({}, viewOn(day))).findings[0],
+    owner: async (day: number) => (await listOwners({}, viewOn(day))).owners[0],
     report: (period: string, day: number) => readPatchReport({ period }, viewOn(day)),
   };
 }
 
 it('gives an owner her whole period after three weeks of dry runs', { tags: 'quick' }, async () => {
-  const { run, relay, finding, report } = await openSite();
+  const { run, relay, finding, owner, report } = await openSite();
   await run(0, { acting: false });
   const dryRun = await run(21, { acting: false });
   const before = await report('2026-11-20..2026-12-10', 21);
 
   expect(await finding(21)).toMatchObject({ state: 'open', notNotified: true });
+  expect(await owner(21)).toMatchObject({ notNotified: true });
   expect(itemIn(dryRun, 'not-warned')).toBeDefined();
   expect(before).toMatchObject({
     late: [],
@@ -66,6 +69,7 @@ it('gives an owner her whole period after three weeks of dry runs', { tags: 'qui
   // No poll has stored the period yet.
   expect(await finding(30)).toMatchObject({ state: 'open', due: '2026-12-28T17:00:00Z' });
   expect(await finding(30)).not.toHaveProperty('notNotified');
+  expect(await owner(30)).not.toHaveProperty('notNotified');
   const unstored = await report('2026-12', 43);
   expect(unstored.late).toMatchObject([{ due: '2026-12-28T17:00:00Z', daysLate: 3.3 }]);
 

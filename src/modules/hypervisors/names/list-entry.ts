@@ -83,6 +83,8 @@ export type PlannedEntry =
       readonly status: string;
       readonly instead?: Remedy;
       readonly isReminder?: boolean;
+      /** Only views add it, and `from` is then the time to which she has agreed. */
+      readonly answer?: 'yes' | 'no';
     };
 
 /** The server blocks a hypervisor, and its owner can change that. */

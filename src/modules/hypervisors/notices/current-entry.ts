@@ -2,7 +2,7 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { OwnerReply, RepliesOf } from '../../openstack/owners/replies.ts';
-import type { ListEntry, OutcomeEntry } from '../names/list-entry.ts';
+import type { EntryOf, ListEntry, OutcomeEntry } from '../names/list-entry.ts';
 import type { OwnerNews, ServerNotice } from '../tables/owner-notices.ts';
 import type { ServerMove } from '../tables/servers.ts';
 import type { TrackedNotice } from './notice-delivery.ts';
@@ -87,6 +87,18 @@ export function withTimeChosenByOwner(
   const chosen = findChosenTime(entry, email, repliesOf);
   if (chosen === undefined || chosen <= entry.from) return entry;
   return chosen < entry.until ? { ...entry, from: chosen } : { kind: 'postponed', server: entry.server };
+}
+
+/** A question with its answer so far. As in `findAnswer`, what an operator has recorded comes before the link. */
+export function withOwnersAnswer(
+  entry: EntryOf<'question'>,
+  { recorded, reply }: { readonly recorded?: 'yes' | 'no'; readonly reply?: OwnerReply },
+): ListEntry {
+  if (recorded !== undefined) return { ...entry, answer: recorded };
+  if (reply === undefined) return entry;
+  return reply.answer === 'may-stop'
+    ? { ...entry, answer: 'yes', from: Math.max(entry.from, reply.time ?? 0) }
+    : { ...entry, answer: 'no' };
 }
 
 /** Moves an announced restart to the first of its nights in which it can still happen. */

@@ -10,6 +10,9 @@ import type { AskedServer, MailQuestion } from './linked-mail.ts';
 export const ANSWERS = ['fixed', 'more-time', 'may-stop', 'not-mine'] as const;
 export type OwnerAnswer = (typeof ANSWERS)[number];
 
+/** Has declined the requests of a creator who has left the project. */
+export const NO_OPERATOR = 'nightshift';
+
 /** One answer about one server. */
 export type OwnerReply = {
   readonly id: string;

@@ -15,6 +15,7 @@ import {
   formatReply,
   formatServers,
   groupReplies,
+  NO_OPERATOR,
   needsDecision,
   type OwnerReply,
 } from '../../openstack/owners/replies.ts';
@@ -124,6 +125,10 @@ export const ACCEPT_REPLY = defineAction({
     .prefault({}),
   result: ReplySchema,
   async run({ id, why = '' }, context) {
+    const servers = (await findReplies(id, context)).map(({ server }) => server);
+    const { recheckOwners } = await import('../../openstack/clients/recheck-owners.ts');
+    // This declines the replies of somebody who has left, so they are read again.
+    await recheckOwners(context.engine, servers);
     const replies = await findReplies(id, context);
     const [reply] = replies;
     if (!needsDecision(reply, context.now))
@@ -224,8 +229,7 @@ async function findReplies(id: string, context: ActionContext): Promise<Replies>
   if (reply === undefined)
     throw new RefusedError(`there is no reply ${id}; to list the replies, run: nightshift replies`);
   const isRevocable = reply.answer === 'may-stop' && reply.decision?.verdict === 'accepted';
-  if (reply.decision && !isRevocable)
-    throw refusal(id, `was already ${reply.decision.verdict} by ${reply.decision.by}`);
+  if (reply.decision && !isRevocable) throw refusal(id, `was already ${describeDecision(reply.decision)}`);
   const ended = await readEndedRequests([reply, ...others], context);
   const [first, ...rest] = [reply, ...others].filter((one) => !ended.has(one.id));
   if (first === undefined) throw refusal(id, 'needs no decision, because its findings are gone');
@@ -300,7 +304,12 @@ function toShownReplies(
 /** What has become of a reply that needs no decision. */
 export function describeReplyOutcome({ decision, hasEnded }: ShownReply): string | undefined {
   if (hasEnded) return 'not needed, the findings are gone';
-  return decision && `${decision.verdict} by ${decision.by}`;
+  return decision && describeDecision(decision);
+}
+
+/** An operator's reason is addressed to the owner, but only operators read that of Nightshift. */
+function describeDecision({ verdict, by, why }: Omit<NonNullable<OwnerReply['decision']>, 'at'>): string {
+  return by === NO_OPERATOR ? `${verdict}, because ${why}` : `${verdict} by ${by}`;
 }
 
 function rowOf(reply: ShownReply) {

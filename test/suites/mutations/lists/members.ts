@@ -33,6 +33,16 @@ export const MEMBERS = [
     ['the link of a creator who has left still opens', 'hasNone ? undefined :', 'false ? undefined :'],
     ['a link about two projects shows the one that she has left', '{ ...question, withdrawn }', 'question'],
   ]),
+  ...mutantsOf(`${SOURCE}/owners/pages/routes.ts`, PAGES, [
+    [
+      'a creator who has left can answer until the next run',
+      "if (method === 'POST') await",
+      'if (false) await',
+    ],
+  ]),
+  ...mutantsOf('src/modules/patching/actions/replies.ts', PAGES, [
+    ['the offer of a creator who has left is accepted', 'await recheckOwners(context.engine, servers);', ''],
+  ]),
   ...mutantsOf('src/modules/hypervisors/notices/steps/read-notices.ts', PAGES, [
     [
       'a notice to a creator who has left allows a shutdown',
@@ -50,6 +60,12 @@ export const MEMBERS = [
   ...mutantsOf(
     'src/modules/ai-factory/announcements/mail-source.ts',
     ['test/modules/ai-factory/clients/announcements/list-shapes.test.ts'],
-    [['a colleague of the vendor is taken for a list', 'hasOnlyLists && ', '']],
+    [
+      [
+        'anybody on the host of a list is taken for a list',
+        '!lists.map(postingAddress).includes(address)',
+        '!lists.map(postingAddress).map(domainOf).includes(domainOf(address))',
+      ],
+    ],
   ),
 ];

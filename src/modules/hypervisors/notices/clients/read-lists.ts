@@ -26,7 +26,13 @@ import { readMaintenances } from '../../tables/read-holds.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { SERVER_MOVES } from '../../tables/servers.ts';
 import { WAITING_HYPERVISORS } from '../../tables/waiting-hypervisors.ts';
-import { findCurrentEntry, withFirstPossibleDate, withTimeChosenByOwner } from '../current-entry.ts';
+import { replyToQuestion } from '../consent/consent.ts';
+import {
+  findCurrentEntry,
+  withFirstPossibleDate,
+  withOwnersAnswer,
+  withTimeChosenByOwner,
+} from '../current-entry.ts';
 import { readNoticeRecords } from '../notice-records.ts';
 import { findOutageEntry, isLastEntry } from '../outages/outage-entry.ts';
 import type { AnnouncedWork } from '../outcomes/judge-outcome.ts';
@@ -101,9 +107,22 @@ export async function readLists(
       other.kind === 'outage' && other.server.id === id ? other : [],
     );
     const closed = [{ from: now, until: Math.max(claim?.until ?? now, pausedUntil) }, ...outages];
-    const nightFacts = terms && { terms, repliesOf, notices, closed };
+    const nightFacts = terms && {
+      terms,
+      repliesOf,
+      notices,
+      closed,
+      limit: site.rules.limit,
+      restartNotices,
+    };
     const renewed = withDelivery && nightFacts && findRenewedRestart(entry, withDelivery, nightFacts);
-    const answered = renewed ?? withTimeChosenByOwner(entry, notice.email, repliesOf);
+    const answered =
+      entry.kind === 'question'
+        ? withOwnersAnswer(entry, {
+            recorded: (await control.answerTo(notice.run, `stop ${id}`))?.answer,
+            reply: replyToQuestion(repliesOf(id, { email: notice.email! }), { run: notice.run, now }),
+          })
+        : (renewed ?? withTimeChosenByOwner(entry, notice.email, repliesOf));
     entries.push({
       entry: withDelivery === undefined ? answered : withFirstPossibleDate(answered, withDelivery, terms),
       isUnmailed,

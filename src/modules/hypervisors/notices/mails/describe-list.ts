@@ -178,6 +178,16 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
           'We move each server to another machine while it keeps running. It may be slower or pause briefly.',
       };
     case 'question':
+      if (entry.answer === 'yes')
+        return {
+          heading: `Restart on ${at(entry.from)} or later, as agreed`,
+          sentences: [preparation(entry.status, 'will')],
+        };
+      if (entry.answer === 'no')
+        return {
+          heading: 'Restart not agreed',
+          textForAll: 'Without your consent or a further notice, the maintenance has to wait.',
+        };
       return {
         heading: `Please tell us by ${at(entry.deadline)} whether we may restart`,
         sentences: [

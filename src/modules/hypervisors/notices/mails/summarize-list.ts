@@ -24,14 +24,17 @@ const TOPICS: readonly Topic[] = [
     covers: ofKinds('down', 'still-down'),
     describe: (servers) => `Our maintenance is keeping ${servers} down`,
   },
-  { covers: ofKinds('question'), describe: (servers) => `We have asked whether we may restart ${servers}` },
+  { covers: isOpenQuestion, describe: (servers) => `We have asked whether we may restart ${servers}` },
   { covers: ofKinds('request'), describe: (servers) => `We need your help with ${servers}` },
   {
     covers: (entry) => entry.kind === 'outage' || isLongStop(entry),
     describe: (servers) => `An outage will affect ${servers}`,
   },
   {
-    covers: ofKinds('restart', 'delayed', 'stop', 'cold-move'),
+    covers: (entry) =>
+      entry.kind === 'question'
+        ? entry.answer === 'yes'
+        : ofKinds('restart', 'delayed', 'stop', 'cold-move')(entry),
     describe: (servers) => `A restart is planned for ${servers}`,
   },
   {
@@ -65,8 +68,12 @@ export function mentionOtherWork(hidden: readonly ListEntry[], zone: string): st
       ];
 }
 
+function isOpenQuestion(entry: ListEntry): boolean {
+  return entry.kind === 'question' && entry.answer === undefined;
+}
+
 function describeStart(entries: readonly ListEntry[], zone: string): string {
-  const starts = entries.flatMap((entry) => ('from' in entry && entry.kind !== 'question' ? entry.from : []));
+  const starts = entries.flatMap((entry) => ('from' in entry && !isOpenQuestion(entry) ? entry.from : []));
   if (starts.length === 0) return '';
   const days = new Set(starts.toSorted((a, b) => a - b).map((start) => formatDay(start, zone)));
   return `${days.size === 1 ? ' on' : ', the first on'} ${[...days][0]}`;

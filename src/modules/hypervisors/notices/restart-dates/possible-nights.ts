@@ -9,6 +9,7 @@ import { asksForException, type RepliesOf } from '../../../openstack/owners/repl
 import type { ListEntry } from '../../names/list-entry.ts';
 import { findChosenReply } from '../current-entry.ts';
 import type { TrackedNotice } from '../notice-delivery.ts';
+import type { NoticeRecords } from '../notice-records.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 import { comingNights, periodFrom, type RestartNight } from './restart-nights.ts';
 import { findCommonRestartTime, type RestartTerms } from './restart-time.ts';
@@ -19,6 +20,9 @@ interface NightFacts {
   readonly repliesOf: RepliesOf;
   /** The notices of restarts on the same hypervisor. */
   readonly notices: readonly TrackedNotice[];
+  /** Those of all hypervisors, and how many hypervisors a campaign may reboot. */
+  readonly restartNotices: NoticeRecords['restartNotices'];
+  readonly limit: number;
   /** No campaign reboots the hypervisor in these periods, because of a claim, a pause or an outage. */
   readonly closed: readonly { readonly from: EpochMs; readonly until: EpochMs }[];
 }
@@ -54,7 +58,33 @@ function listNightsOfRestart(notice: TrackedNotice, lastChoice: EpochMs, facts: 
   // After the nights of the notices, only those are possible that leave time for a new one.
   const isInTime = (start: EpochMs): boolean =>
     findCommonRestartTime(start, together, facts.terms) - start < SAME_NIGHT_MS;
-  return [earliest, ...listLaterNights(earliest, lastChoice, facts).filter(isInTime)];
+  const others = listOtherReboots(notice, facts);
+  const hasTurn = (start: EpochMs): boolean =>
+    others.filter((at) => Math.abs(at - start) < SAME_NIGHT_MS).length < countTurns(start, facts);
+  return [earliest, ...listLaterNights(earliest, lastChoice, facts).filter(isInTime).filter(hasTurn)];
+}
+
+/** When each of the other hypervisors with announced restarts is to be rebooted. */
+function listOtherReboots({ restart }: TrackedNotice, facts: NightFacts): EpochMs[] {
+  return [...facts.restartNotices].flatMap(([hypervisor, notices]) => {
+    const starts = notices
+      .filter(({ entry }) => isCertainRestart(entry))
+      .map((one) => Math.max(one.restart!.from, findChosenNight(one, facts) ?? 0));
+    return hypervisor === undefined || hypervisor === restart?.hypervisor || starts.length === 0
+      ? []
+      : Math.max(...starts);
+  });
+}
+
+/** The limit applies to each run, and a night can have several. */
+function countTurns(start: EpochMs, { limit, terms }: NightFacts): number {
+  const { cron, zone = 'UTC' } = terms.schedule ?? {};
+  const period = {
+    after: new Date(start - SAME_NIGHT_MS),
+    upTo: new Date(start + SAME_NIGHT_MS - 1),
+    most: Infinity,
+  };
+  return limit * (cron === undefined ? 1 : dueInstants({ cron, zone }, period).length);
 }
 
 /**

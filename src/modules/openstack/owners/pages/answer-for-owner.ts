@@ -14,6 +14,8 @@ import type { FormField } from '../../../../core/console/parts/fields.ts';
 import type { HtmlContent } from '../../../../core/console/parts/html.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import { faulty } from '../../../../core/http/problem.ts';
+import { recheckOwners } from '../../clients/recheck-owners.ts';
+import { withoutFormerServers } from '../former-owners.ts';
 import type { MailQuestion } from '../linked-mail.ts';
 import { formatReply } from '../replies.ts';
 import type { QuestionMail, ReplySlot } from '../reply-form.ts';
@@ -71,11 +73,12 @@ async function findOpenQuestions(visit: Visit, server: string): Promise<OpenQues
     .toSorted((a, b) => compareText(a.at, b.at));
   const latest = new Map(mails.map((mail) => [mail.question.topic, mail]));
   const questions = await Promise.all(
-    [...latest.values()].map(async (mail) =>
-      (await readOpenSlots(engine, mail, { now, zone, config }))
-        .filter((slot) => slot.server.id === server)
-        .map((slot) => ({ mail, slot })),
-    ),
+    [...latest.values()].map(async (sent) => {
+      const mail = await withoutFormerServers(control, sent);
+      if (mail === undefined) return [];
+      const slots = await readOpenSlots(engine, mail, { now, zone, config });
+      return slots.filter((slot) => slot.server.id === server).map((slot) => ({ mail, slot }));
+    }),
   );
   return questions.flat();
 }
@@ -84,7 +87,9 @@ export default {
   'answer-for-owner': {
     async open(visit) {
       const { engine, config, now, zone } = visit;
-      const questions = await findOpenQuestions(visit, subjectOf(visit, 'server'));
+      const id = subjectOf(visit, 'server');
+      await recheckOwners(engine, [{ id }]);
+      const questions = await findOpenQuestions(visit, id);
       const open = questions.find(({ mail }) => mail.question.topic === visit.query.topic);
       if (open === undefined) return nothingChanged('No answer about this server is awaited.');
       const { mail, slot } = open;

@@ -6,7 +6,7 @@ import type { IdentifiedMail, RunControl } from '../../../../core/engine/runs/ru
 import { contributions } from '../../../../core/module-api/contributions.ts';
 import type { AskedServer } from '../linked-mail.ts';
 import type { OwnerList } from '../owner-list.ts';
-import { asksForException, byServerName, nextReplyId, type OwnerReply, repeatsFixed } from '../replies.ts';
+import { byServerName, needsDecision, nextReplyId, type OwnerReply, repeatsFixed } from '../replies.ts';
 import {
   MAX_COMMENT_LENGTH,
   type QuestionMail,
@@ -132,6 +132,8 @@ export async function submitReply(
   const earlier = [...(await engine.control.rows(OWNER_REPLIES)).values()];
   const replies = given.map((reply): OwnerReply => {
     const replaced = open.find(({ id }) => id === reply.id)?.reply;
+    if (replaced !== undefined && onlyComments(reply, replaced))
+      return { ...replaced, comment: reply.comment };
     // The replaced answer may belong to a later mail than this link.
     const next = replaced
       ? {
@@ -157,6 +159,11 @@ export async function submitReply(
     stored.every(Boolean) || isAlreadySaved(form, { mail, ...(await readSlots(engine, mail, list)) }, site);
   if (isSaved) return { status: 200, saved: true };
   return { status: 409, fault: 'Another answer was saved before yours. The saved answers are shown below.' };
+}
+
+/** An exception that operators have accepted stays so, as long as she asks for nothing else. */
+function onlyComments({ answer, time }: OwnerReply, saved: OwnerReply): boolean {
+  return saved.decision?.verdict === 'accepted' && saved.answer === answer && saved.time === time;
 }
 
 /** A double click or a reload sends the same answer again. "All" then means the servers that it was saved for. */
@@ -190,7 +197,7 @@ function isAlreadySaved(
 /** An exception puts a deadline at risk, so operators hear of it at once. All replies of one form share the mail. */
 function writeExceptionRequest(replies: readonly OwnerReply[], site: ReplySite): IdentifiedMail | undefined {
   const { operators = [], now } = site;
-  const requests = replies.filter((reply) => asksForException(reply, now.getTime()));
+  const requests = replies.filter((reply) => needsDecision(reply, now) && reply.topic === 'reboot');
   if (requests.length === 0 || operators.length === 0) return undefined;
   return { ...newRepliesMail({ ...site, operators }, requests, now), id: `exception.${requests[0]!.id}` };
 }
@@ -204,6 +211,10 @@ async function storeReply(
   const { id, answer, server } = reply;
   const why = `${answer}: server ${server.id}`;
   const actor = by === undefined ? { by: 'reply link', why } : { by, why: `on behalf of the owner, ${why}` };
+  if (id === replaces?.id) {
+    await control.setRow({ table: OWNER_REPLIES, key: id, value: reply }, actor);
+    return true;
+  }
   // The new answer is stored before the old one is deleted, so that a run never finds the server without either.
   const isStored = await control.addRow({ table: OWNER_REPLIES, key: id, value: reply }, actor, mail);
   // A declined answer has no effect, and stays as the record of that decision.

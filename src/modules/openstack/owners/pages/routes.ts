@@ -10,6 +10,7 @@ import { siteIdentityOf } from '../../../../core/config/site.ts';
 import type { App, ServerContext } from '../../../../core/http/context.ts';
 import type { LinkPurpose } from '../../../../core/mail/owner-mail.ts';
 import { linkPath, readLink } from '../../clients/mail-links.ts';
+import { recheckOwners } from '../../clients/recheck-owners.ts';
 import { withoutFormerServers } from '../former-owners.ts';
 import { type OwnerPage, replyPage } from './reply-page.ts';
 
@@ -35,6 +36,7 @@ export default async function addOwnerPages(app: App, context: ServerContext): P
     const now = engine.clock.now();
     const sent = await readLink(engine.control, { purpose, token: token.replace(PUNCTUATION, '') }, now);
     if (typeof sent === 'string') return REFUSED[sent];
+    if (method === 'POST') await recheckOwners(engine, sent.question?.servers ?? []);
     const mail = await withoutFormerServers(engine.control, sent);
     if (mail === undefined) return REFUSED.left;
     if (purpose === 'verify') {

@@ -5,9 +5,11 @@ import type { Json, TypedTable } from '../../../../core/engine/job.ts';
 import type { Cloud, Owner, OwnershipKeys } from '../../fleet/cloud.ts';
 import { creatorKey } from '../../fleet/membership.ts';
 import { mailKey, ownerByMetadata } from '../../fleet/owners.ts';
-import { CREATORS, FORMER_OWNERS, type StoredCreator } from '../tables.ts';
+import { NO_OPERATOR, needsDecision } from '../replies.ts';
+import { CREATORS, FORMER_OWNERS, OWNER_REPLIES, REPLIES_MAILED, type StoredCreator } from '../tables.ts';
 
 type Tables = Pick<StepScope, 'table'>;
+type Scope = Pick<StepScope, 'table' | 'now'>;
 type Owners = Readonly<Record<string, Owner>>;
 
 export interface Departures {
@@ -20,13 +22,14 @@ export interface Departures {
 /** `owners` is the answer of `Cloud.owners`. If Keystone gives no answer about a creator, the last one stands. */
 export async function findDepartures(
   cloud: Cloud,
-  { table }: Tables,
+  scope: Scope,
   {
     servers,
     owners,
     ofWholeCloud,
   }: { servers: readonly OwnershipKeys[]; owners: Owners; ofWholeCloud?: boolean },
 ): Promise<Departures> {
+  const { table } = scope;
   const byCreator = Map.groupBy(servers, creatorKey);
   const stored = await readRows(table(CREATORS), [...byCreator.keys()]);
   const withAccount = [...byCreator].flatMap(([key, created]) => {
@@ -49,7 +52,7 @@ export async function findDepartures(
     owners[server.id]?.by === 'user' && stored.get(creatorKey(server))?.membership === 'left';
   return {
     departed: new Set(servers.filter(hasLeft).map(({ id }) => id)),
-    record: (contacts) => recordFormerOwners(cloud, { table }, { servers, owners, contacts, stored }),
+    record: (contacts) => recordFormerOwners(cloud, scope, { servers, owners, contacts, stored }),
   };
 }
 
@@ -61,27 +64,45 @@ interface Lookup {
 }
 
 /** A link can show more servers than a step has asked about, so a change applies to all that she created in the project. */
-async function recordFormerOwners(cloud: Cloud, { table }: Tables, lookup: Lookup): Promise<void> {
-  const rows = table(FORMER_OWNERS);
+async function recordFormerOwners(cloud: Cloud, scope: Scope, lookup: Lookup): Promise<void> {
   const before = await readRows(
-    rows,
+    scope.table(FORMER_OWNERS),
     lookup.servers.map(({ id }) => id),
   );
   const changed = lookup.servers.filter(
     (server) => formerOwnerOf(server, lookup) !== before.get(server.id)?.address,
   );
   if (changed.length === 0) return;
-  const write = (id: string, address: string | undefined): void =>
-    address === undefined ? rows.delete(id) : rows.set(id, { address });
+  const addresses = new Map(changed.map((server) => [server.id, formerOwnerOf(server, lookup)]));
+  await writeFormerOwners(scope, addresses);
 
   const examples = new Map(changed.filter(hasNoNamedOwner).map((server) => [creatorKey(server), server]));
   // No step fails for lack of the other servers. They follow when a step asks about them.
   const all = examples.size === 0 ? [] : await cloud.trackedServers().catch(() => []);
-  for (const server of all.filter(hasNoNamedOwner)) {
-    const example = examples.get(creatorKey(server));
-    if (example !== undefined) write(server.id, formerOwnerOf(example, lookup));
+  const others = all.filter(hasNoNamedOwner).flatMap((server) => {
+    const example = addresses.has(server.id) ? undefined : examples.get(creatorKey(server));
+    return example === undefined ? [] : [[server.id, formerOwnerOf(example, lookup)] as const];
+  });
+  await writeFormerOwners(scope, new Map(others));
+}
+
+/** By server id. Her requests that wait for an operator are declined, without a mail to her. */
+async function writeFormerOwners(
+  { table, now }: Scope,
+  addresses: ReadonlyMap<string, string | undefined>,
+): Promise<void> {
+  if (addresses.size === 0) return;
+  for (const [id, address] of addresses)
+    if (address === undefined) table(FORMER_OWNERS).delete(id);
+    else table(FORMER_OWNERS).set(id, { address });
+  const at = now();
+  const why = 'its sender has left the project';
+  const decision = { verdict: 'declined', by: NO_OPERATOR, why, at: at.getTime() } as const;
+  for (const [id, reply] of await table(OWNER_REPLIES).all()) {
+    if (addresses.get(reply.server.id) !== mailKey(reply.from) || !needsDecision(reply, at)) continue;
+    table(OWNER_REPLIES).set(id, { ...reply, decision });
+    table(REPLIES_MAILED).set(id, decision.verdict);
   }
-  for (const server of changed) write(server.id, formerOwnerOf(server, lookup));
 }
 
 /** A creator whose account is gone has left too. She stays the owner if the server or its project names her address. */

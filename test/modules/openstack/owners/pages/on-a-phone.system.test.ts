@@ -10,6 +10,8 @@ import { parseSite } from '../../../../../src/modules/hypervisors/options/site.t
 import { engineSource } from '../../../../../src/modules/hypervisors/outlook/fleet/engine-source.ts';
 import { readFleetView } from '../../../../../src/modules/hypervisors/outlook/fleet/fleet-view.ts';
 import { isPlanned } from '../../../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
+import { OWNER_REPLIES } from '../../../../../src/modules/openstack/owners/tables.ts';
+import { ACCEPT_REPLY } from '../../../../../src/modules/patching/actions/replies.ts';
 import { launchChromium, openUser } from '../../../../core/console/support/browser.ts';
 import { openDaemonSite } from '../../../../support/campaigns/daemon-site.ts';
 import { finding, host, poll } from '../../../patching/support/polls.ts';
@@ -132,6 +134,29 @@ it('restarts a server in the last night that its owner has chosen, and shows eac
   );
 });
 
+it('keeps an exception accepted when its owner adds a comment, but not when she asks for more', async () => {
+  const site = await openSite(RESTARTS);
+  const replies = async () => [...(await site.engine.control.rows(OWNER_REPLIES)).values()];
+  const requests = () => site.mailsToOperators().filter(({ subject }) => subject.includes('your decision'));
+  await site.follow(/will be restarted/);
+  await site.page.locator('[value="more-time"]').check();
+  await site.page.locator('[name="until"]').fill('2027-02-10');
+  await site.send();
+  await ACCEPT_REPLY.run({ id: (await replies())[0]!.id }, site.asOperator());
+
+  await site.page.getByLabel('Comment').fill('Thank you.');
+  await site.send();
+  await site.pass(HOUR_MS / 4);
+  expect(await replies()).toMatchObject([{ comment: 'Thank you.', decision: { verdict: 'accepted' } }]);
+  expect(requests()).toHaveLength(1);
+
+  await site.page.locator('[name="until"]').fill('2027-02-20');
+  await site.send();
+  await site.pass(HOUR_MS / 4);
+  expect((await replies()).map(({ decision }) => decision)).toEqual([undefined]);
+  expect(requests()).toHaveLength(2);
+});
+
 it('tells an owner of her patch request, her restart and an outage, whichever of their mails she opens', async () => {
   const site = await openSite(RESTARTS);
   await site.engine.create({
@@ -185,6 +210,11 @@ it('lets an owner who is asked agree to a night, and shows her answer', async ()
   await site.choose('Mon 18');
   await site.send();
 
-  expect(await site.read('question-answered')).toContain('You may stop and restart it from Mon 18 Jan');
+  const answered = await site.read('question-answered');
+  expect(answered).toContain('You may stop and restart it from Mon 18 Jan');
+  expect(answered).toMatch(
+    /A restart is planned for 1 server on Mon 18 Jan.*Restart on Mon 18 Jan.*as agreed/s,
+  );
+  expect(answered).not.toMatch(/Please tell us by|We have asked/);
   expect(await site.chosenNight()).toContain('Mon 18');
 });

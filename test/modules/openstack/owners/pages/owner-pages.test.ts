@@ -605,9 +605,9 @@ describe('the reply to a request to stop a server', () => {
   it("asks the project's contact in place of a creator who has left, and ignores her consent", {
     tags: 'quick',
   }, async () => {
-    cloud.departed.add('alice');
     for (const owner of [ALICE, BOB])
       await submit(linkTo(owner, first), { answer: 'may-stop', from: `${dateOn(1)}T12:00` });
+    cloud.departed.add('alice');
     day = 2;
     const mails = await follow();
 
@@ -808,6 +808,36 @@ describe('a creator who has left the project', () => {
       });
     expect(await submit(linkTo(ALICE, first), { answer: 'fixed' })).toMatchObject({ status: 410 });
     expect(await replies()).toEqual([]);
+  });
+
+  it('cannot answer, although no run has noticed that yet', { tags: 'quick' }, async () => {
+    const link = linkTo(ALICE, await patchRunOn(0));
+    cloud.departed.add('alice');
+
+    expect(await submit(link, { answer: 'may-stop' })).toMatchObject({ status: 410 });
+    expect([await replies(), (await open(link)).status]).toEqual([[], 410]);
+  });
+
+  it('has her earlier offer declined when an operator accepts it, and gets no mail', {
+    tags: 'quick',
+  }, async () => {
+    await submit(linkTo(ALICE, await patchRunOn(0)), { answer: 'may-stop' });
+    const [offer] = await replies();
+    cloud.departed.add('alice');
+
+    const { text } = await api.ask(`/api/v1/replies/${offer!.id}/accept`, { method: 'POST', body: {} });
+
+    expect(text).toContain('declined, because its sender has left the project');
+    expect(await replies()).toMatchObject([{ needsDecision: false, decision: { verdict: 'declined' } }]);
+    expect(textTo(ALICE, await patchRunOn(1))).toBe('');
+  });
+
+  it('is still taken for the owner while the cloud does not answer', async () => {
+    const link = linkTo(ALICE, await patchRunOn(0));
+    cloud.departed.add('alice');
+    cloud.owners = () => Promise.reject(new Error('ECONNRESET'));
+
+    expect(await submit(link, { answer: 'fixed' })).toMatchObject({ status: 200 });
   });
 
   it('keeps her servers in other projects behind the same link', { tags: 'quick' }, async () => {

@@ -33,17 +33,25 @@ interface Layout {
   readonly rules?: Settings;
   readonly more?: Settings;
   readonly clients?: Partial<Clients>;
+  readonly relay?: Parameters<typeof openDaemonSite>[0]['relay'];
   /** In place of the rack above. It needs a server `idle` too. */
   readonly fleet?: Parameters<typeof openDaemonSite>[0]['fleet'];
 }
 
-export async function openRackSite({ rules = {}, more, clients = {}, fleet = rackFleet() }: Layout = {}) {
+export async function openRackSite({
+  rules = {},
+  more,
+  clients = {},
+  relay,
+  fleet = rackFleet(),
+}: Layout = {}) {
   const options = { pollMs: 10_000, headroom: { hypervisors: 0 }, owners: false, ...rules };
   const site = await openDaemonSite({
     fleet,
     jobs: { 'drain-hypervisor': { armed: true }, 'reboot-hypervisors': { window: 'nightly', options } },
     more,
     clients,
+    relay,
   });
   const { world } = site;
   const servers = () => ['hv1', 'hv2', ...RACK].flatMap((name) => world.aboard(world.named(name).host));

@@ -54,7 +54,14 @@ async function openSite(names: readonly string[]) {
   });
   const context = () => {
     const config = { jobs: { 'patch-compliance': { options: options() } }, timezone: 'UTC' };
-    return { control, config, now: site.now, by: 'kim', zone: 'UTC' } as unknown as ActionContext;
+    return {
+      engine: daemon.engine,
+      control,
+      config,
+      now: site.now,
+      by: 'kim',
+      zone: 'UTC',
+    } as unknown as ActionContext;
   };
   const inDays = (days: number) => dayAfter(days, site.now);
   return {

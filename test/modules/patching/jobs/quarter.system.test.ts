@@ -140,7 +140,8 @@ async function playQuarter(openFeed: OpenFeed) {
       time,
     } as const;
     await control.setRow({ table: OWNER_REPLIES, key: 'r1', value }, { by: 'slow', why: 'a reply' });
-    await ACCEPT_REPLY.run({ id: 'r1' }, { control, by: 'kim', now: site.now, zone: 'UTC' } as ActionContext);
+    const operator = { engine: daemon.engine, control, by: 'kim', now: site.now, zone: 'UTC' };
+    await ACCEPT_REPLY.run({ id: 'r1' }, operator as unknown as ActionContext);
     granted = { from: day, until: day + GRANTED_DAYS };
   }
 

@@ -38,7 +38,14 @@ export const NOTICES = [
   ...mutantsOf(
     'src/modules/hypervisors/notices/outages/steps/find-outage-news.ts',
     ['test/modules/hypervisors/notices/outages/outage-news.test.ts'],
-    [['an outage begins earlier without a new notice period', ' && entry.from >= first.from', '']],
+    [
+      ['an outage begins earlier without a new notice period', ' && entry.from >= first.from', ''],
+      [
+        'a notice that never leaves takes the place of a later one',
+        "=== 'delivered' ||",
+        "!== 'undelivered' ||",
+      ],
+    ],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/notices/outages/steps/read-outage-notice.ts',

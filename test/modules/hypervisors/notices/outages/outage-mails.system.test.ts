@@ -10,8 +10,8 @@ import { ADDRESSES } from '../../../../../src/modules/openstack/owners/delivery-
 import { newServer, settleOn } from '../../../../../src/simulation/cloud/servers.ts';
 import { on, openRackSite, RACK } from '../../../../support/campaigns/rack-site.ts';
 
-async function openRack(rules = {}) {
-  const site = await openRackSite({ rules: { owners: {}, ...rules } });
+async function openRack(rules = {}, relay?: () => void) {
+  const site = await openRackSite({ rules: { owners: {}, ...rules }, relay });
   const { world } = site;
   const email = world.state.users.find(({ id }) => id === world.server('db-1')!.userId)!.email!;
   return Object.assign(site, {
@@ -125,6 +125,49 @@ it('stops no server whose notice has come back', async () => {
 
   expect(site.running(RACK)).toEqual(['db-1', 'db-2']);
   expect(site.subjects()).toContain('rack-a is not ready to be switched off');
+});
+
+/** The outage is planned while the relay is down. */
+async function openRackWithoutRelay() {
+  let isDown = true;
+  const site = await openRack({}, () => {
+    if (isDown) throw Object.assign(new Error('421 4.3.2 Not available'), { retryable: true, forAll: true });
+  });
+  await site.drain();
+  return Object.assign(site, {
+    /** The outbox pauses in real time, so the pause is ended here. */
+    async repairRelay(): Promise<void> {
+      isDown = false;
+      const redis = site.redis.connect();
+      await redis.del('{nightshift}:outbox:closed').finally(() => redis.disconnect());
+    },
+  });
+}
+
+it('sends a second notice in place of one that has outlasted its date, and stops nothing without one', async () => {
+  const site = await openRackWithoutRelay();
+  await site.passUntil(on(16, '04:40'));
+
+  await site.repairRelay();
+  await site.pass(HOUR_MS);
+
+  expect(site.mailsToOwners().map(({ text }) => text)).toEqual([
+    expect.stringContaining('Please shut down yourself'),
+  ]);
+  expect(site.running(RACK)).toEqual(['db-1', 'db-2']);
+});
+
+it('counts the notice period from the mail with the new date, if the first one is outdated when the relay returns', async () => {
+  const site = await openRackWithoutRelay();
+  await site.drain('rack-a', { from: '2027-01-19T05:00', until: '2027-01-19T18:00' });
+  await site.passUntil(on(16, '12:00'));
+
+  await site.repairRelay();
+  await site.pass(HOUR_MS / 3);
+  await site.passUntil(on(19, '05:10'));
+
+  expect(site.ownersSubjects()).toEqual([expect.stringContaining('will be off on Tue 19 Jan 2027')]);
+  expect(site.running(RACK)).toEqual([]);
 });
 
 it('asks the owner of a locked server to shut it down, and tells her when the outage is called off', async () => {

@@ -286,6 +286,15 @@ describe('the guard before a stop', () => {
       {},
     ],
     [
+      'new dates have overtaken a notice in the outbox',
+      true,
+      [
+        [0, {}, 'waiting'],
+        [24, { from: 102 }],
+      ],
+      { from: 102 },
+    ],
+    [
       'only the conditional notice came in time',
       true,
       [

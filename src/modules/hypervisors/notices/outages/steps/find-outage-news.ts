@@ -166,7 +166,10 @@ async function hasMissed(scope: StepScope, told: Told, { email }: Reader): Promi
   return delivery.kind === 'undelivered' && scope.now().getTime() - told.at >= RESEND_AFTER_MS;
 }
 
-/** The earlier mail from which the notice period still counts after this entry. An earlier start needs a new period. */
+/**
+ * The earlier mail from which the notice period still counts after this entry. An earlier start needs a new period, and a
+ * mail that is still in the outbox may never leave it.
+ */
 async function findValidNotice(
   scope: StepScope,
   entry: OutageEntry,
@@ -176,5 +179,6 @@ async function findValidNotice(
   if (entry.kind === 'outage-over') return undefined;
   if (first === undefined || entry.kind !== 'outage') return first;
   const { delivery } = await trackNotice(scope, first);
-  return delivery.kind !== 'undelivered' && entry.from >= first.from ? first : undefined;
+  const counts = delivery.kind === 'delivered' || delivery.kind === 'no-owner';
+  return counts && entry.from >= first.from ? first : undefined;
 }

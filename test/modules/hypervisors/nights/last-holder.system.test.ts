@@ -102,6 +102,20 @@ it('starts no server on a host that is claimed during its checks, until an opera
   expect([site.disabled(), site.running(RACK)]).toEqual([[], ['db-1', 'db-2']]);
 });
 
+it('disables a host again that somebody has enabled after its servers were shut down', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  await site.passUntil(on(16, '05:05'));
+
+  uncordon(site.world, site.world.named('hv3'));
+  await site.pass(SOON_MS);
+
+  expect([site.disabled(), await site.stages()]).toEqual([RACK, ['ready', 'ready']]);
+  expect(lastSubject(site)).toBe('Nightshift has disabled hv3 again for the outage of rack-a');
+  await site.passUntil(on(16, '18:30'));
+  expect([site.disabled(), site.running(RACK)]).toEqual([[], ['db-1', 'db-2']]);
+});
+
 it('takes hosts with an earlier claim through their outage, and gives each the state that it had', async () => {
   const site = await openRackSite();
   await site.drain();

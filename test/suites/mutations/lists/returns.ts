@@ -59,6 +59,9 @@ export const RETURN_GUARDS = [
     ['a host that is claimed and disabled misses its outage', " || holder === 'claim'", ''],
     ['an outage that is put off enables a dead host', 'isBootKnown: false', 'isBootKnown: true'],
   ]),
+  ...mutantsOf(`${SOURCE}/reboot/maintenance/due.ts`, STORIES, [
+    ['a host may stay enabled after its shutdown', "!.stage !== 'planned')", "!.stage === 'draining')"],
+  ]),
   ...mutantsOf(
     `${SOURCE}/machine/compute-service/steps/reserve.ts`,
     ['test/modules/defragment/jobs/reserved.test.ts'],

@@ -69,6 +69,12 @@ export function listOutgoing(row: Maintenance, now: EpochMs): string[] {
   return listOpenHosts(row).filter((name) => findReturnTime(row, name, now) === undefined);
 }
 
+/** The hosts that an outage keeps disabled, from their closing until they are due back. */
+export function listClosedHosts(row: Maintenance, now: EpochMs): string[] {
+  if (row.outage === undefined) return [];
+  return listOutgoing(row, now).filter((name) => row.hosts[name]!.stage !== 'planned');
+}
+
 /** The hosts for which something before the outage is still to be done, or to be tried again. */
 export function listUnprepared(row: Maintenance, now: EpochMs): string[] {
   return listOutgoing(row, now).filter((name) => {

@@ -11,12 +11,8 @@ import {
   listMissingPrecautions,
 } from '../../outlook/maintenances/missing-precautions.ts';
 import { describeRisk, holdsServers, summarizeRisk } from '../../outlook/maintenances/outage-risks.ts';
-import {
-  listHostsIn,
-  type MaintainedServer,
-  type Maintenance,
-  type Outage,
-} from '../../tables/maintenances.ts';
+import { type MaintainedServer, type Maintenance, type Outage } from '../../tables/maintenances.ts';
+import { listClosedHosts } from './due.ts';
 import type { News, Reader } from './news.ts';
 
 const NAMED = 10;
@@ -83,7 +79,7 @@ export function describeEnabledHosts(
   { from }: Outage,
   { now, zone }: Reader,
 ): News | undefined {
-  const hosts = listHostsIn(row, 'draining').filter((name) => row.hosts[name]!.wasEnabled);
+  const hosts = listClosedHosts(row, now).filter((name) => row.hosts[name]!.wasEnabled);
   if (hosts.length === 0) return undefined;
   const [names, them] = [formatList(hosts.map(shortName), 2), hosts.length === 1 ? 'it' : 'them'];
   const text = `To keep ${them} in service, take ${them} out of the outage.`;
@@ -92,7 +88,7 @@ export function describeEnabledHosts(
     keys: hosts.map((name) => `enabled ${name} ${from}`),
     subject: `Nightshift has disabled ${names} again for the outage of ${formatSet(row.name)}`,
     report: {
-      headline: `Somebody enabled ${names}. Nightshift has disabled ${them} again for the outage on ${formatInstant(from, zone, now)}.`,
+      headline: `Somebody enabled ${names}. Nightshift has disabled ${them} again for the outage ${now < from ? 'on' : 'that began on'} ${formatInstant(from, zone, now)}.`,
       sections: [{ key: 'next', items: [{ text, actions }] }],
     },
   };

@@ -62,19 +62,26 @@ it('stops a bad image after the guests of two hosts, and not the kernel of two d
   expect(await site.show(['status'])).toContain('deploy the previous image');
 });
 
-it('tries an image at a site without a standing rule, where it makes no host due', async () => {
+it('tries an image at a site without a standing rule, where it leaves hosts unpatched but not due', async () => {
   await using site = await openSite();
+  async function listVerdicts() {
+    type Row = { patched: boolean; obstacles: { code: string }[] };
+    const { hypervisors } = await site.readJson<{ hypervisors: Row[] }>('/hypervisors');
+    return hypervisors.map(({ patched, obstacles }) => [patched, obstacles.map(({ code }) => code)]);
+  }
   site.settings.patchWithin = undefined;
   await site.reload();
   deployImage(site, BAD);
   await site.passNights(1);
   expect(site.reboots()).toBe(0);
+  expect(await listVerdicts()).toEqual(Array.from({ length: 6 }, () => [false, ['older-guests']]));
 
   await publish(site, 'a kernel');
   await site.passNights(2);
 
   expect(await site.stops()).toContain(STOP);
   expect(site.reboots()).toBe(2);
+  expect((await listVerdicts()).flat(2)).not.toContain('older-guests');
 });
 
 it('stops both if a kernel and an image are untried, and neither if both are good', async () => {

@@ -33,6 +33,17 @@ export const STOPS: readonly Mutant[] = [
     [`${TESTS}/updates/patched/boot-versions.test.ts`],
     [['a new image drains hosts without the rule', 'component !== image', 'component !== undefined']],
   ),
+  ...mutantsOf(
+    `${SOURCE}/outlook/fleet/judge-hypervisor.ts`,
+    [`${TESTS}/nights/new-image.system.test.ts`],
+    [
+      [
+        'operators are told to move guests to a stopped QEMU',
+        'stopped.includes(asImageVersion(qemu))',
+        'false',
+      ],
+    ],
+  ),
   ...mutantsOf(`${SOURCE}/reboot/boot-checks/steps/start-test-server.ts`, TEST_SERVERS, [
     ['a boot loader counts as a boot', 'writtenBytes >= WRITTEN_BY_BOOT', 'writtenBytes > 0'],
   ]),

@@ -149,7 +149,7 @@ export const RECORDED_OBSTACLES = {
   },
   'older-guests': {
     label: 'blocked',
-    describe: ({ qemu }) => `not all its guests are running QEMU ${qemu}, which its container has`,
+    describe: ({ qemu }) => `some guests are not running QEMU ${qemu} yet, which their container has`,
     advise: () =>
       byOperator('Add `patchWithin: 14d` to the configuration, so that campaigns move guests to a new QEMU.'),
   },

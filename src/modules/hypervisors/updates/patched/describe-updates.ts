@@ -38,7 +38,7 @@ export function describeUpdates(status: UpdateStatus): string {
     awaitingBoot.length > 0 &&
       `the host has not booted since the update of ${formatPackageRoles(awaitingBoot)}`,
     status.containerQemu !== undefined &&
-      `not all its guests are running QEMU ${status.containerQemu}, which its container has`,
+      `some guests are not running QEMU ${status.containerQemu} yet, which their container has`,
     status.pinnedKernel !== undefined &&
       `its boot loader is pinned to the older kernel ${status.pinnedKernel}`,
     status.avoidedKernel !== undefined && `it is waiting for a kernel that corrects ${status.avoidedKernel}`,

@@ -167,6 +167,11 @@ it('forgets a host that was handed to a claim, once an operator has disabled it 
   for (const name of RACK) await unclaim(site, name);
 
   expect([site.disabled(), reasonOf(site, 'hv3'), listFiles(site)]).toEqual([['hv3'], 'for sale', []]);
+  const returns = await site.engine.runs.list({ job: 'return-orphan' });
+  const reports = await Promise.all(returns.map(async ({ id }) => (await site.engine.runs.get(id))?.report));
+  expect(reports.map((report) => report?.headline)).toEqual(
+    RACK.map(() => expect.stringContaining('Nothing was changed')),
+  );
   expect((await site.status()).needs).toEqual([]);
 });
 

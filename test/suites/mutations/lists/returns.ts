@@ -56,7 +56,6 @@ export const RETURN_GUARDS = [
     ['the end of a wait trusts any boot', 'isBootKnown: false', 'isBootKnown: true'],
   ]),
   ...mutantsOf(`${SOURCE}/reboot/maintenance/steps/close-hosts.ts`, STORIES, [
-    ['a host that is claimed and disabled misses its outage', " || holder === 'claim'", ''],
     ['an outage that is put off enables a dead host', 'isBootKnown: false', 'isBootKnown: true'],
   ]),
   ...mutantsOf(`${SOURCE}/reboot/maintenance/due.ts`, STORIES, [

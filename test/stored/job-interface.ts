@@ -209,6 +209,7 @@ export type MembersAddedLater = [
     StepScope,
     | 'activityOf'
     | 'describe'
+    | 'disputingTime'
     | 'isKnownRun'
     | 'journal'
     | 'markUntraced'

@@ -370,6 +370,8 @@ export interface StepScope {
   readonly noteAbout: (subject: string) => Promise<Note | undefined>;
   /** Whether a job is making changes right now, and what keeps it from doing so. */
   readonly activityOf: (job: string) => Promise<JobActivity>;
+  /** Redis's time in ms since the epoch, if it differs from `now` by more than a few minutes. Either may be the wrong one. */
+  readonly disputingTime: () => Promise<number | undefined>;
   /** Makes the run that started this one check again what it is waiting for, so that it need not poll. */
   readonly signalParent: () => Promise<void>;
   /** Queues a mail that is sent once the end of the step is journalled, and not before. */

@@ -72,7 +72,10 @@ export function describeTrouble(trouble: Trouble): TroubleText {
     case 'schedules-stopped':
       return {
         headline: `${daemon} is not starting scheduled runs`,
-        lines: [`This is because ${trouble.why}.`],
+        lines: [
+          `This is because ${trouble.why}.`,
+          ...(trouble.isStuck ? [] : ['Work that is planned for a date may be waiting too.']),
+        ],
         otherwise: 'Scheduled jobs will run only if another daemon starts them.',
         command: 'nightshift schedule',
       };

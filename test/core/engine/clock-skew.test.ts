@@ -114,6 +114,28 @@ describe('the clock of a daemon', () => {
     },
   );
 
+  it.each([
+    [4 * MINUTE_MS, false],
+    [6 * MINUTE_MS, true],
+    [-6 * MINUTE_MS, true],
+  ])(
+    'tells the steps of a daemon without schedules, and its alarm, of a difference of %i ms: %s',
+    async (aheadMs, isTold) => {
+      let seen: number | undefined;
+      const ask = jobOf((ctx) =>
+        ctx.step('ask', { effect: 'read' }, async ({ disputingTime }) => void (seen = await disputingTime())),
+      );
+      const { engine } = await testBed.engine({ ask }, { clock: clockAhead(aheadMs) });
+      const id = 'ask~1';
+      await engine.create({ id, job: 'ask', ...CLI });
+
+      await engine.work(id);
+      await engine.start();
+
+      expect([seen !== undefined, engine.daemonState?.schedulesHeld !== undefined]).toEqual([isTold, isTold]);
+    },
+  );
+
   it("stops reporting a daemon's wrong clock after that daemon has stopped", async () => {
     const wrong = await testBed.engine(jobs, { schedules: [MINUTELY], clock: clockAhead(90_000) });
     const right = await testBed.engine(jobs);

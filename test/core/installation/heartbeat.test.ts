@@ -165,7 +165,7 @@ describe('the heartbeat', () => {
   });
 
   it('sends no heartbeat while clock skew pauses the schedules, unless there are no schedules', async () => {
-    const clock: Clock = { now: () => new Date(Date.now() + 3_600_000), realMs: (ms) => ms, isReal: true };
+    const clock: Clock = { now: () => new Date(Date.now() + 90_000), realMs: (ms) => ms, isReal: true };
     const held = await daemon({ clock });
     await held.start();
     await eventually('the word', async () => said().length > 0);

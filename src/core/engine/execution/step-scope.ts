@@ -1,4 +1,5 @@
 /** The scope passed to one attempt of a step. Its table writes and mails are buffered until the step has ended. */
+
 import type { Redis } from 'ioredis';
 import type { Clock } from '../clock.ts';
 import type { Answered, ChildEnd, Json, Mail, OpenTable, StepDisplay, StepScope } from '../job.ts';
@@ -59,6 +60,7 @@ export interface StepDependencies {
   readonly requestOf: StepScope['requestOf'];
   readonly noteOf: (run: string, subject: string) => ReturnType<StepScope['noteAbout']>;
   readonly activityOf: StepScope['activityOf'];
+  readonly disputingTime: StepScope['disputingTime'];
 }
 
 export interface AttemptScope extends StepScope {
@@ -118,6 +120,7 @@ export function scopeOf(
       await deps.call('signal-parent', {});
     },
     activityOf: deps.activityOf,
+    disputingTime: deps.disputingTime,
     hasEnded: async (run) => (await deps.endOf(run)) !== undefined,
     isKnownRun: deps.isKnownRun,
     requestOf: deps.requestOf,

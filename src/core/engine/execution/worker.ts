@@ -74,6 +74,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly requestOf: StepScope['requestOf'];
   readonly noteOf: ExecutionDependencies['noteOf'];
   readonly activityOf: (job: string) => Promise<JobActivity>;
+  readonly disputingTime: () => Promise<number | undefined>;
   readonly answerTo: (run: string, key: string) => Promise<Answered | undefined>;
 }
 
@@ -393,6 +394,7 @@ export class Worker<Clients extends object> {
       requestOf,
       noteOf,
       activityOf,
+      disputingTime: this.#options.disputingTime,
       answerTo: (key, of = run.id) => answerTo(of, key),
       askOperators: (step, evidence) => askOperators(run.id, step, evidence),
       askApproval: (key, question) => askApproval(run.id, key, question),

@@ -14,6 +14,9 @@ export const NOTEWORTHY_MS = 2000;
 /** Schedules are paused from this difference on. */
 const TOO_FAR_MS = 30_000;
 
+/** From this difference on, no date can be judged by one of the clocks alone. */
+const DISPUTED_MS = 5 * 60_000;
+
 export interface ClockGuardOptions {
   readonly clock: Clock;
   readonly redis: Redis;
@@ -28,6 +31,7 @@ export class ClockGuard {
   readonly #options: ClockGuardOptions;
   #state: ClockState = 'right';
   #objection: string | undefined;
+  #isDisputed = false;
 
   constructor(options: ClockGuardOptions) {
     this.#options = options;
@@ -36,6 +40,11 @@ export class ClockGuard {
   /** Why schedules are paused in this process, completing "schedules paused: …"; undefined if they are not. */
   get objection(): string | undefined {
     return this.#objection;
+  }
+
+  /** Whether the clocks differ so much that even a daemon without schedules must raise the alarm. */
+  get isDisputed(): boolean {
+    return this.#isDisputed;
   }
 
   /**
@@ -59,6 +68,7 @@ export class ClockGuard {
     const { redis, prefix, node, log } = this.#options;
     const state = judgeDifference(atLeastMs);
     const why = `its clock is ${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} the Redis server's clock`;
+    this.#isDisputed = atLeastMs > DISPUTED_MS;
     this.#objection = state === 'too far' ? why : undefined;
     if (state === 'too far') await redis.hset(`${prefix}:held-schedules`, node, why);
     if (state === this.#state) return;
@@ -75,6 +85,13 @@ export class ClockGuard {
       log.error('schedules paused: clock skew', { why, next, ...fields });
     }
   }
+}
+
+/** Redis's time, if it differs from `clock` by more than a few minutes. A simulated clock is never checked. */
+export async function readDisputingTime(clock: Clock, redis: Redis): Promise<number | undefined> {
+  if (clock.isReal !== true) return undefined;
+  const theirs = await redisNow(redis);
+  return Math.abs(clock.now().getTime() - theirs) > DISPUTED_MS ? theirs : undefined;
 }
 
 /** The running daemons whose schedules are paused, and why. Removes the entries of daemons that are gone. */

@@ -162,7 +162,8 @@ export class Housekeeping {
     const isLeaving = this.#options.isLeaving();
     if (!this.#hasStarted) return isLeaving ? { isLeaving } : undefined;
     const { runsStuck, schedulesStuck, overdue } = this.#liveness;
-    const schedulesHeld = this.#options.scheduled ? this.schedulesHeld : undefined;
+    const schedulesHeld =
+      this.#options.scheduled || this.#clockGuard.isDisputed ? this.schedulesHeld : undefined;
     return { isLeaving, runsStuck, schedulesStuck, schedulesHeld, overdue };
   }
 

@@ -159,6 +159,8 @@ type ReturnRequest = {
   readonly acceptChanges: boolean;
   /** The request was about a whole set or a run, and not about this host. */
   readonly isIndirect?: true | undefined;
+  /** The clocks disagreed, so `at` may be wrong. */
+  readonly isUndated?: true | undefined;
 };
 
 /** What has been paused for a host, and must be undone at the end. */
@@ -176,8 +178,12 @@ export type Precautions = {
   readonly renewal?: { readonly at: EpochMs; readonly missing: readonly MissingPrecaution[] } | undefined;
 };
 
-/** `command` is the name of a `holdOff` command. Without it, the silences are meant. */
-export type MissingPrecaution = { readonly command?: string | undefined; readonly why: string };
+/** `command` is the name of a `holdOff` command. Without it and without `role`, the silences are meant. */
+export type MissingPrecaution = {
+  readonly command?: string | undefined;
+  readonly role?: RoleName | undefined;
+  readonly why: string;
+};
 
 export type MaintainedServer = Omit<PlannedServer, 'id'> & {
   /** Its owner's address, which Nova cannot give while it is away. */
@@ -203,7 +209,13 @@ type ServerOff = {
 /** `running` without `off` means that it never went down, as far as Nightshift knows. */
 export type ServerEnd =
   | { readonly kind: 'moved' | 'deleted' | 'running'; readonly at: EpochMs }
-  | { readonly kind: 'left' | 'failed'; readonly at: EpochMs; readonly why: string };
+  | {
+      readonly kind: 'left' | 'failed';
+      readonly at: EpochMs;
+      readonly why: string;
+      /** It should be running, but only a person can start it. */
+      readonly needsPerson?: true | undefined;
+    };
 
 export type MaintenanceChange = { readonly run: string; readonly at: EpochMs } & (
   | { readonly kind: 'new-end'; readonly until: EpochMs }

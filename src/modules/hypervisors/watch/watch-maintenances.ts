@@ -1,4 +1,5 @@
 /** Starts a short run whenever a maintenance or a host of an outage has something due, or a host has news. */
+
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { RunBrief, Runs } from '../../../core/engine/runs/runs.ts';
@@ -7,9 +8,11 @@ import type { BackgroundContext } from '../../../core/installation/background-wo
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { readSiteRules } from '../options/site-rules.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
+import { findDispute, listAskedBack } from '../reboot/maintenance/disputed-time.ts';
 import { describeNextRun, findNextSetRun, findReturnTime, type HostTask } from '../reboot/maintenance/due.ts';
 import { listDueHosts, type OpenRuns } from '../reboot/maintenance/host-runs.ts';
 import { judgeHost } from '../reboot/maintenance/judge-host.ts';
+import { findBootedHosts } from '../reboot/maintenance/steps/find-booted.ts';
 import { findEnabledHosts } from '../reboot/maintenance/steps/find-enabled.ts';
 import { inspectHosts } from '../reboot/maintenance/steps/inspect-hosts.ts';
 import { listOpenHosts, MAINTENANCES, type Maintenance, narrowTo } from '../tables/maintenances.ts';
@@ -39,21 +42,41 @@ export function maintenanceWatch({
       const outdated = standing === 'outdated' ? await engine().control.row(MAINTENANCES, run) : undefined;
       if (outdated !== undefined) yield toRun(outdated, 'outdated');
     }
+    const otherTime = rows.length === 0 ? undefined : await engine().disputingTime();
     const watched = await Promise.all(
-      rows.map(async (row) => ({ row, runs: await findOpenRuns(engine().runs, row, open) })),
+      rows.map(async (row) => ({
+        row,
+        runs: await findOpenRuns(engine().runs, row, open),
+        isDisputed: findDispute(row, now, otherTime) !== undefined,
+      })),
     );
-    for (const { row, runs } of watched) {
+    for (const { row, runs, isDisputed } of watched) {
+      if (isDisputed) continue;
       if (!runs.isSetOpen && findNextSetRun(row) <= now)
         yield toRun(row, [findNextSetRun(row), row.unreported?.run].join(' '));
       for (const { dueAt, ...ofHost } of listDueHosts(row, runs, now))
         yield toRun(row, String(dueAt), ofHost);
     }
     // These come last, because a host that does not answer takes its time.
-    for (const { row, runs } of watched)
-      yield* await findNews(row, runs, now).catch((error: unknown) => {
+    for (const { row, runs, isDisputed } of watched)
+      yield* await (isDisputed ? findReturns : findNews)(row, runs, now).catch((error: unknown) => {
         log.warn(`could not look at the maintenance of ${row.name}`, { why: String(error) });
         return [];
       });
+  }
+
+  function readClients() {
+    const site = clientsOf(DRAIN_JOB);
+    return { ...site, options: readSiteRules(site) };
+  }
+
+  /** While the clocks disagree, no date starts a run. A request and a boot still do. */
+  async function findReturns(row: Maintenance, runs: OpenRuns, now: EpochMs): Promise<DueRun[]> {
+    const booted = await findBootedHosts(readClients(), row, readOnlyScope(engine(), log).signal);
+    const hasNews = row.advancedAt === undefined || row.unreported !== undefined || booted.length > 0;
+    const ofSet = hasNews && !runs.isSetOpen ? [toRun(row, [row.unreported?.run, ...booted].join(' '))] : [];
+    const asked = narrowTo(row, listAskedBack(row));
+    return [...ofSet, ...(await findNews(asked, { ...runs, isSetOpen: true }, now))];
   }
 
   async function findNews(row: Maintenance, runs: OpenRuns, now: EpochMs): Promise<DueRun[]> {
@@ -63,11 +86,10 @@ export function maintenanceWatch({
       (name) => !runs.ofHosts.some(({ hypervisor }) => hypervisor === name),
     );
     const lastLook = lastLooks.get(row.run) ?? -Infinity;
-    const isRecent = now - lastLook < LOOK_EVERY_MS && lastLook > (row.advancedAt ?? 0);
+    const isRecent = Math.abs(now - lastLook) < LOOK_EVERY_MS && lastLook > (row.advancedAt ?? 0);
     if (isRecent && !idle.some((name) => isExpected(row, name, now))) return [];
     lastLooks.set(row.run, now);
-    const site = clientsOf(DRAIN_JOB);
-    const clients = { ...site, options: readSiteRules(site) };
+    const clients = readClients();
     const findings = await inspectHosts({
       clients,
       scope: readOnlyScope(engine(), log),
@@ -83,7 +105,7 @@ export function maintenanceWatch({
       if (row.outage === undefined || verdict.kind === 'update') forSet.push(news);
       else due.push(toRun(row, news, { hypervisor: name, task: 'host' }));
     }
-    for (const hypervisor of await findEnabledHosts(site.cloud, narrowTo(row, idle), now))
+    for (const hypervisor of await findEnabledHosts(clients.cloud, narrowTo(row, idle), now))
       due.push(toRun(row, 'enabled', { hypervisor, task: 'host' }));
     return forSet.length === 0 || isSetBusy ? due : [toRun(row, forSet.join()), ...due];
   }

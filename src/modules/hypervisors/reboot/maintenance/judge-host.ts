@@ -116,7 +116,8 @@ function decide(row: Maintenance, name: string, finding: HostFinding, now: Epoch
   if (finding.kind !== 'sound')
     return update({ stage, problem: 'why' in finding ? finding.why : 'OpenStack does not answer' });
   const expectedAt = Math.max(since, outage?.firstBootAt ?? since);
-  if ((finding.bootedAt ?? since) <= expectedAt + RETURNS_BY_ITSELF_MS) return { kind: 'check' };
+  const isInTime = (finding.bootedAt ?? since) <= expectedAt + RETURNS_BY_ITSELF_MS;
+  if (isInTime || host.askedBack?.isUndated) return { kind: 'check' };
   const problem = describeRecovery(name, { wasAway: true });
   return update({ stage: 'late', problem, waitsForOperator: true, checks: 'passed' });
 }

@@ -1,6 +1,8 @@
 /** When a maintenance needs its next run, and what follows from the present state of one of its hosts. */
+
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../../src/common/time/duration.ts';
+import { findDispute } from '../../../../../src/modules/hypervisors/reboot/maintenance/disputed-time.ts';
 import {
   findNextSetRun,
   findReturnTime,
@@ -224,4 +226,17 @@ describe('a claim that holds the return of a host', () => {
     expect(judgeHost(held, 'hv1', sound, claim.until)).toMatchObject({ update: freed });
     expect(judgeHost(outage(freed, withServer), 'hv1', sound, claim.until)).toEqual({ kind: 'check' });
   });
+});
+
+it.for<[string, number, number | undefined, number, boolean]>([
+  ['goes on while the clocks agree', UNTIL + DAY_MS, undefined, 0, false],
+  ['waits while only the daemon has passed its end', UNTIL + DAY_MS, FROM, 0, true],
+  ['waits while only Redis has passed its shutdown', stopAt - MINUTE_MS, FROM, 0, true],
+  ['is not put off by a clock that is behind', stopAt - 3 * HOUR_MS, stopAt - HOUR_MS, 0, true],
+  ['is not put off by two clocks that are behind', DAY_MS, 0, FROM, true],
+  ['goes on once both clocks have passed its shutdown', stopAt, FROM + HOUR_MS, 0, false],
+])('an outage %s', ([, now, other, advancedAt, waits]) => {
+  const row = maintenanceRow('hv1', {}, { outage: OUTAGE, until: UNTIL, advancedAt });
+
+  expect(findDispute(row, now, other) !== undefined).toBe(waits);
 });

@@ -13,6 +13,7 @@ import {
   withHostUpdates,
 } from '../../../tables/maintenances.ts';
 import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
+import { findDispute, listAskedBack } from '../disputed-time.ts';
 import { findPlanFor, findReturnTime, listUnprepared } from '../due.ts';
 import { prepareBoot } from '../updates/steps/prepare-boots.ts';
 import { ignoreCancellation } from './advance-maintenance.ts';
@@ -59,6 +60,7 @@ function takeHost(ctx: Ctx, run: string, name: string): Promise<Opened | null> {
     const row = (await readMaintenances(holdSource(scope))).find((one) => one.run === run);
     if (row?.outage === undefined || !listOpenHosts(row).includes(name)) return null;
     const now = scope.now().getTime();
+    if (findDispute(row, now, await scope.disputingTime()) && !listAskedBack(row).includes(name)) return null;
     const taken = { advancingRun: ctx.runId, advancedAt: now };
     await scope.table(MAINTENANCES).update(run, (last) => last && withHostUpdates(last, [[name, taken]]));
     // For its own run, the host is not in other hands.

@@ -17,9 +17,11 @@ import {
   withHostUpdates,
 } from '../../../tables/maintenances.ts';
 import { isWithFirstRun } from '../../../tables/read-holds.ts';
+import { type Dispute, findDispute, withUndatedReturns } from '../disputed-time.ts';
 import { listUnprepared } from '../due.ts';
 import { chooseUpdates } from '../updates/steps/prepare-boots.ts';
 import { dropIfOutdated } from './drop-outdated.ts';
+import { findBootedHosts } from './find-booted.ts';
 import { planOutageAgain } from './move-servers.ts';
 import { renewPrecautions } from './renew-precautions.ts';
 import { returnHost } from './return-host.ts';
@@ -27,6 +29,8 @@ import { reviewHosts, takeBackDarkHosts } from './review-hosts.ts';
 import { changeRow, deleteRow, inNameOf } from './stored-row.ts';
 import { tellOperators } from './tell-operators.ts';
 import { tellOwners } from './tell-owners.ts';
+
+type Opened = { readonly row: Maintenance; readonly now: EpochMs; readonly dispute?: Dispute | undefined };
 
 /** Returns the row as it was left, or undefined if the maintenance was already over. */
 export async function advanceMaintenance(ownCtx: Ctx, run: string): Promise<Maintenance | undefined> {
@@ -38,29 +42,52 @@ export async function advanceMaintenance(ownCtx: Ctx, run: string): Promise<Main
   const { now } = opened;
   const ctx = inNameOf(ownCtx, opened.row);
 
-  let row = await renewPrecautions(ctx, opened.row, now);
-  // A run that waited for a person or for the end of a freeze would keep all later ones from their dates.
-  const punctual = { ...ctx, ...failingInsteadOfWaiting(ctx) };
-  if (row.outage !== undefined) row = await prepareOutage(punctual, row, now);
-  const reviewed = await reviewHosts(ctx, row, now);
-  const [one] = row.outage === undefined ? reviewed.returns : [];
-  row = one
-    ? await returnHost(ctx, reviewed.row, one, { now, ownRun: ownCtx.runId, openHosts: 1 })
-    : reviewed.row;
+  const { dispute } = opened;
+  let row = dispute
+    ? await returnBootedHosts(ctx, opened.row, dispute)
+    : await doWhatIsDue(ctx, ownCtx.runId, opened);
   // A host that returns later than this gets its mails from the next run.
   const isOver = listOpenHosts(row).length === 0;
-  await tellOwners(ctx, run);
-  row = await tellOperators(ownCtx, run, 'tell the operators');
+  // A wrong clock would call a return late, or an outage over.
+  if (dispute === undefined || isOver) {
+    await tellOwners(ctx, run);
+    row = await tellOperators(ownCtx, run, 'tell the operators');
+  }
 
   await ctx.step('finish the work on the maintenance', { effect: 'idempotent' }, async ({ table }) => {
     if (isOver) return deleteRow(table, run);
     await table(MAINTENANCES).update(run, (last) => {
       const isReported = last?.unreported?.run === opened.row.unreported?.run;
-      return last && { ...last, advancedAt: now, unreported: isReported ? undefined : last.unreported };
+      // What has been left out is due as soon as the clocks agree.
+      const advancedAt = dispute ? (last?.advancedAt ?? 0) : now;
+      return last && { ...last, advancedAt, unreported: isReported ? undefined : last.unreported };
     });
   });
   await ownCtx.release(lease);
   return row;
+}
+
+async function doWhatIsDue(ctx: Ctx, ownRun: string, { row: stored, now }: Opened): Promise<Maintenance> {
+  let row = await renewPrecautions(ctx, stored, now);
+  // A run that waited for a person or for the end of a freeze would keep all later ones from their dates.
+  const punctual = { ...ctx, ...failingInsteadOfWaiting(ctx) };
+  if (row.outage !== undefined) row = await prepareOutage(punctual, row, now);
+  const reviewed = await reviewHosts(ctx, row, now);
+  const [one] = row.outage === undefined ? reviewed.returns : [];
+  return one ? await returnHost(ctx, reviewed.row, one, { now, ownRun, openHosts: 1 }) : reviewed.row;
+}
+
+/** All that happens while the clocks disagree about the stage of an outage. The runs of the hosts do the rest. */
+async function returnBootedHosts(ctx: Ctx, row: Maintenance, dispute: Dispute): Promise<Maintenance> {
+  const booted = await ctx.step('find the hypervisors that have booted', { effect: 'read' }, ({ signal }) =>
+    findBootedHosts(ctx, row, signal),
+  );
+  ctx.report({
+    headline: 'The clocks of the daemon and Redis disagree, so hypervisors only return from this outage.',
+  });
+  return changeRow(ctx, 'let the hypervisors return', (current) =>
+    withUndatedReturns(current, booted, dispute),
+  );
 }
 
 /** A cancelled run must replay up to its cleanup. The next disruptive step reports the cancellation. */
@@ -68,8 +95,9 @@ export function ignoreCancellation(error: unknown): void {
   if (!isCancelled(error)) throw error;
 }
 
-function takeChanges(ctx: Ctx, run: string): Promise<{ row: Maintenance; now: EpochMs } | null> {
-  return ctx.step('read the maintenance', { effect: 'idempotent' }, async ({ table, now, hasEnded }) => {
+function takeChanges(ctx: Ctx, run: string): Promise<Opened | null> {
+  return ctx.step('read the maintenance', { effect: 'idempotent' }, async (scope) => {
+    const { table, hasEnded } = scope;
     const stored = await table(MAINTENANCES).get(run);
     if (stored !== undefined && isWithFirstRun(stored)) return null;
     const changes = [...(await table(MAINTENANCE_CHANGES).all())].filter(([, change]) => change.run === run);
@@ -88,7 +116,8 @@ function takeChanges(ctx: Ctx, run: string): Promise<{ row: Maintenance; now: Ep
       );
     };
     await table(MAINTENANCES).update(run, (last) => last && renew(last));
-    return { row: renew(stored), now: now().getTime() };
+    const [row, now] = [renew(stored), scope.now().getTime()];
+    return { row, now, dispute: findDispute(row, now, await scope.disputingTime()) };
   });
 }
 

@@ -16,6 +16,7 @@ import { reviewMachines, reviewServers } from '../src/modules/hypervisors/harm/s
 import { findOutcomes } from '../src/modules/hypervisors/notices/outcomes/steps/find-outcomes.ts';
 import { sendOwnerNews } from '../src/modules/hypervisors/notices/outcomes/steps/send-outcomes.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
+import { deleteLeftTestServers } from '../src/modules/hypervisors/reboot/boot-checks/steps/start-test-server.ts';
 import { listEntitlingJobs } from '../src/modules/openstack/fleet/may-drain.ts';
 import declaration from './declarations/check-moved-servers.ts';
 
@@ -62,12 +63,8 @@ export default defineJob({
 });
 
 async function deleteTestServers(ctx: Context<unknown>, ids: readonly string[]): Promise<void> {
-  await ctx.step(
-    'delete test servers',
-    { effect: 'idempotent', label: 'Delete the test servers' },
-    async () => {
-      for (const id of ids) await ctx.cloud.deleteTestServer(id);
-    },
+  await ctx.step('delete test servers', { effect: 'idempotent', label: 'Delete the test servers' }, (scope) =>
+    deleteLeftTestServers(ctx, scope, ids),
   );
   ctx.report({
     headline: `Nova was asked to delete ${formatCount(ids.length, 'test server')} that a run had left behind.`,

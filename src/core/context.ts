@@ -89,6 +89,8 @@ export interface JobSchedule extends Pick<Clients, 'armed' | 'window'> {
  */
 export interface Handback {
   write(subject: string, lines: readonly string[], recovery?: Recovery): Promise<void>;
+  /** The `undo` that was written for the subject on this machine, and by which run. */
+  read(subject: string): Promise<{ readonly run: string; readonly undo: Json } | undefined>;
   clear(subject: string, options?: { readonly writtenBy: readonly string[] | 'any run' }): Promise<void>;
 }
 

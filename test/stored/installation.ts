@@ -55,6 +55,7 @@ export function optionsOf(
         zone: ZONE,
         handback: {
           write: (...args) => hold(handback.write(...args)),
+          read: (...args) => hold(handback.read(...args)),
           clear: (...args) => hold(handback.clear(...args)),
         },
         ...site.clients(job, hold),

@@ -59,6 +59,7 @@ export async function openProcess(
         handback.set(subject, lines);
         world.recoveries?.set(subject, recovery);
       },
+      read: async () => undefined,
       clear: async (subject) => void handback.delete(subject),
     },
   });

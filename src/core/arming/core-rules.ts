@@ -61,7 +61,7 @@ export const CLIENT_RULES = {
     }),
   prometheus: (prometheus) => withChecks(prometheus, { query: HARMLESS }),
   mailbox: (mailbox) => (name) => withChecks(mailbox(name), { read: HARMLESS, watch: HARMLESS }),
-  handback: (handback) => withChecks(handback, { write: HARMLESS, clear: HARMLESS }),
+  handback: (handback) => withChecks(handback, { write: HARMLESS, read: HARMLESS, clear: HARMLESS }),
   inventory: HARMLESS,
   secret: HARMLESS,
   redact: HARMLESS,

@@ -177,7 +177,7 @@ function look(world: World, event: Event): void {
     if (migration.from === event.of && migration.status === 'running')
       world.plan(0, 'live fail', migration.uuid);
   }
-  noticeDeadGuests(world, event);
+  if (!world.state.skipsPowerSync) noticeDeadGuests(world, event);
 }
 
 /**

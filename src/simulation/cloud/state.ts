@@ -37,6 +37,8 @@ export interface SimulatorState {
   providers?: ChildProvider[];
   /** Nova's `resume_guests_state_on_host_boot`: guests that were running are started again, without any action. */
   resumesGuests?: boolean;
+  /** Nova's `sync_power_state_interval = -1`: after a boot, servers without a guest stay ACTIVE. */
+  skipsPowerSync?: boolean;
   /** Nova's `skip_cpu_compare_on_dest`, which Kolla sets: only libvirt notices a lesser CPU, once the migration runs. */
   skipsCpuCheck?: boolean;
   /** With `skipsCpuCheck`: the features of the custom CPU model that all guests get instead of their host's. */

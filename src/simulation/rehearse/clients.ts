@@ -12,7 +12,7 @@ export function clientsOver(own: Pick<Clients, 'cloud' | 'host' | 'letter'> & Pa
     },
     operators: ['ops@example.org'],
     armed: true,
-    handback: { write: async () => {}, clear: async () => {} },
+    handback: { write: async () => {}, read: async () => undefined, clear: async () => {} },
     ...own,
   } as Clients;
 }

@@ -76,6 +76,7 @@ export async function openEnvironment({
     host: (name: string) => inProcess.host(name),
     handback: {
       write: async (subject: string, lines: readonly string[]) => void handback.set(subject, lines),
+      read: async () => undefined,
       clear: async (subject: string) => void handback.delete(subject),
     },
   };

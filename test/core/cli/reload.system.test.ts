@@ -1,10 +1,13 @@
 /** Reloads of one real daemon, whose jobs lie outside the repository. */
+
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { DAY_MS } from '../../../src/common/time/duration.ts';
 import { createToken } from '../../../src/core/cli/commands/token-command.ts';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { eventually } from '../../support/engine.ts';
+import { maintenanceRow } from '../../support/maintenance-row.ts';
 import { openSite, type Running, type Site } from '../../support/nightshift.ts';
 import { startSmtp } from '../../support/smtp.ts';
 
@@ -145,6 +148,29 @@ it('a configuration reload waits for a step that must not be repeated, and then 
     report: { headline: 'Asia/Tokyo' },
   });
   expect(readFileSync(join(site.dir, 'acted'), 'utf8')).toBe('once');
+});
+
+it('warns of a planned outage that the new configuration endangers', async () => {
+  const from = Date.now() + 30 * DAY_MS;
+  const times = { from, closeAt: from - DAY_MS, lastCallAt: from, noticeBy: from, stopAt: from };
+  const outage = { ...times, stopServers: true, ignoreLimits: false, outsideWindow: false, commands: [] };
+  const row = maintenanceRow(
+    'hv1',
+    { stage: 'planned' },
+    { outage, until: from + DAY_MS, advancedAt: Date.now() },
+  );
+  const [anyKey = ''] = await site.redis.keys('*:nodes');
+  const table = anyKey.replace(/nodes$/, 'table:maintenances');
+  await site.redis.hset(table, row.run, JSON.stringify(row));
+  configure({ dryRun: true });
+
+  const { exit, err } = await site.nightshift('reload');
+
+  await site.redis.del(table);
+  expect([exit, err.replaceAll(/\s+/g, ' ')]).toEqual([
+    0,
+    expect.stringMatching(/The outage of hv1 .* is at risk.*dryRun: true/),
+  ]);
 });
 
 it('reports that there is no daemon to reload after the daemon was killed', async () => {

@@ -2,6 +2,7 @@
  * Before each change, a run writes a hand-back file that says how to undo it. These types are what the files record, so
  * that a hypervisor can be returned to service even if its run is lost.
  */
+import { plainName } from '../../../common/names.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { Recovery } from '../../../core/context.ts';
 import type { Json } from '../../../core/engine/job.ts';
@@ -53,9 +54,9 @@ function describeUndoableChange(hypervisor: string, change: UndoableChange): str
     case 'disabled':
       return `${hypervisor} is disabled in Nova with the reason "${change.reason}".`;
     case 'stopped server':
-      return `${change.name} on ${hypervisor} was stopped for a reboot.`;
+      return `${plainName(change.name)} on ${hypervisor} was stopped for a reboot.`;
     case 'unpaused server':
-      return `${change.name} on ${hypervisor} was unpaused for a moment.`;
+      return `${plainName(change.name)} on ${hypervisor} was unpaused for a moment.`;
     case 'silences':
       return `Alerts for ${hypervisor} were silenced.`;
     case 'role':
@@ -79,6 +80,10 @@ export function listOrphanedChanges(orphans: Iterable<Orphan>): OrphanedChange[]
     if (orphan.undone || undo?.hypervisor === undefined || undo.hold === undefined) return [];
     return [{ ...orphan, hypervisor: undo.hypervisor, hold: undo.hold }];
   });
+}
+
+export function roleSubject(role: RoleName, hypervisor: string): string {
+  return `role ${role} of ${hypervisor}`;
 }
 
 /** With the name of a machine, this is the subject of the file for its pinned kernel. */

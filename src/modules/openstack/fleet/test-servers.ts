@@ -37,6 +37,10 @@ export function nameTestServer(runId: string): string {
   return `${PREFIX}${runId}`.slice(0, 255);
 }
 
+export function findRunOfTestServer(name: string): string {
+  return name.slice(PREFIX.length);
+}
+
 /** The id of every run has a `~`. Anybody can choose such a name, so it alone never makes a server ours. */
 export function isTestServerName(name: string): boolean {
   return name.startsWith(PREFIX) && name.includes('~');

@@ -85,7 +85,7 @@ export async function openWorld(): Promise<World> {
       operators: ['ops@example.org'],
       letter: SHIPPED_TEMPLATES,
       armed: true,
-      handback: { write: async () => {}, clear: async () => {} },
+      handback: { write: async () => {}, read: async () => undefined, clear: async () => {} },
       ...clients,
     };
     const registry = new Map(Object.entries(jobs).map(([name, text]) => [name, registered(name, text)]));

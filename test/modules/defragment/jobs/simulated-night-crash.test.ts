@@ -55,6 +55,7 @@ async function night(place: string, dies: (boundary: string) => boolean = () => 
         operators: [],
         handback: {
           write: async (subject, lines) => void handback.set(subject, lines),
+          read: async () => undefined,
           clear: async (subject) => void handback.delete(subject),
         },
       }),

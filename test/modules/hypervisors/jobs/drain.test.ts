@@ -321,7 +321,7 @@ describe('a guest that prefers to be stopped', () => {
   it('stops a server whose drain preference is to be stopped, and starts it again before the hypervisor is enabled', async () => {
     const waysBack: string[][] = [];
     cloud.onCall = (call) => {
-      if (call === 'stop a') waysBack.push([...(world.handback.get('server a a') ?? [])]);
+      if (call === 'stop a') waysBack.push([...(world.handback.get('server a') ?? [])]);
     };
 
     const worked = await reboot(ALLOWED);
@@ -385,7 +385,7 @@ describe('a guest that prefers to be stopped', () => {
     expect(worked.outcome).toBe('failed');
     expect(said(worked)).toMatch(/^needs you: it rebooted into kernel .*\. The server a is in ERROR$/i);
     expect(cloud.calls).not.toContain('uncordon hv1');
-    expect([...world.handback.keys()].toSorted()).toEqual(['hypervisor hv1', 'server a a']);
+    expect([...world.handback.keys()].toSorted()).toEqual(['hypervisor hv1', 'server a']);
   });
 
   it('names the stopped server if the reboot fails, and starts it when an operator resumes the run', async () => {

@@ -74,7 +74,7 @@ function open(story: Story) {
     if (bootedAt === 'silent') throw new Error('no route to host');
     return { exit: 0, stdout: `running=6.1.0-28-amd64\nboot=b\nbooted=${(bootedAt ?? NOW) / 1000}` };
   };
-  const handback = { write: async () => {}, clear: async () => {} };
+  const handback = { write: async () => {}, read: async () => undefined, clear: async () => {} };
   const runId = isOutage ? OUTAGE_RUN : RUN;
   const ctx = { cloud, host: () => ({ run }), handback, runId, disableReason } as unknown as Context<unknown>;
   const scope = {

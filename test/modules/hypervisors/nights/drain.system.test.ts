@@ -46,6 +46,7 @@ beforeAll(async () => {
           handback.set(subject, lines);
           written.push(...lines);
         },
+        read: async () => undefined,
         clear: async (subject) => void handback.delete(subject),
       },
     }),

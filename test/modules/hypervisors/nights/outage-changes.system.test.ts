@@ -61,8 +61,8 @@ it('stops no server for an outage that a restore has brought back, until its com
   ]);
 });
 
-it('leaves the hosts and the stopped servers of an outage as orphans after a restore', async () => {
-  const site = await openRackSite();
+it('leaves the hosts and the stopped servers of an outage as orphans after a restore, and tells owners of their return', async () => {
+  const site = await openRackSite({ rules: { owners: {} } });
   await site.drain();
   const restore = await backUp(site);
   await site.passUntil(on(16, '05:05'));
@@ -75,6 +75,19 @@ it('leaves the hosts and the stopped servers of an outage as orphans after a res
     ['hv3', 'hv3', 'hv4', 'hv4'].map((name) => `nightshift orphan return ${name}`),
   );
   expect([await site.rows(), site.running(RACK), site.disabled()]).toEqual([[], [], RACK]);
+
+  const before = site.mailsToOwners().length;
+  const trigger = { kind: 'cli', by: 'kim' } as const;
+  await site.engine.create({ job: 'return-orphan', options: { hypervisor: 'hv3' }, trigger, acting: true });
+  await site.pass(30 * MINUTE_MS);
+
+  expect(site.running(RACK)).toEqual(['db-1']);
+  expect(
+    site
+      .mailsToOwners()
+      .slice(before)
+      .map(({ subject, text }) => subject + text),
+  ).toEqual([expect.stringMatching(/^Your server db-1 is running again/)]);
 });
 
 it('calls a late host ready for a new end only after it has seen that no server runs on it', async () => {

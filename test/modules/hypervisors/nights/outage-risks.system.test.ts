@@ -1,9 +1,12 @@
 /** What endangers a planned outage is told in time, and its precautions stay in place. On the real daemon in simulated time. */
+
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { describeEndangered } from '../../../../src/core/actions/endangered.ts';
+import { handbackDir, handbackIn } from '../../../../src/core/installation/handback.ts';
 import type { Matchers, Silence } from '../../../../src/core/monitoring/monitoring.ts';
 import { APPLIED_COMMANDS } from '../../../../src/modules/hypervisors/tables/applied-commands.ts';
+import { undoInstructionsFor } from '../../../../src/modules/hypervisors/tables/hand-back.ts';
 import { on, openRackSite, RACK } from '../../../support/campaigns/rack-site.ts';
 import { FakeAlertmanager } from '../../../support/fake-site.ts';
 
@@ -139,3 +142,78 @@ it('stops a server with the policy stop for --stop-servers alone', async () => {
 
   expect([site.running(['hv4']), await site.stages()]).toEqual([[], ['ready']]);
 });
+
+it('tries a holdOff command again that has failed at the shutdown, and undoes it at the end', async () => {
+  const holdOff = [{ name: 'backups', on: 'hv1', before: ['true'], after: ['true'] }];
+  const site = await openRackSite({ rules: { holdOff } });
+  const applied = async () => (await site.engine.control.rows(APPLIED_COMMANDS)).has('hv3 backups');
+  await site.drain('hv3');
+  await site.passUntil(on(16, '04:20'));
+  const reconnect = site.network.cutSsh(['hv1']);
+  await site.passUntil(on(16, '05:05'));
+  site.switchOff(['hv3']);
+  await site.passUntil(on(16, '06:30'));
+  expect(await applied()).toBe(false);
+  expect(await needs(site)).toContain('A precaution is missing in the maintenance of hv3');
+
+  reconnect();
+  await site.passUntil(on(16, '07:40'));
+  expect([await applied(), await needs(site)]).toEqual([true, []]);
+
+  site.switchOn(['hv3']);
+  await site.undrain('hv3');
+  await site.pass(20 * MINUTE_MS);
+  expect([await applied(), site.disabled()]).toEqual([false, []]);
+});
+
+async function planCephOutage(): Promise<Site> {
+  const site = await openRackSite();
+  for (const host of Object.values(site.world.state.hypervisors)) host.setup = { services: ['ceph-osd'] };
+  await site.drain('hv3');
+  await site.passUntil(on(16, '04:20'));
+  return site;
+}
+
+it('sets noout again within the hour, and only reports its lack during a freeze', async () => {
+  const site = await planCephOutage();
+  const hv3 = site.world.named('hv3');
+  await site.passUntil(on(16, '05:05'));
+  site.switchOff(['hv3']);
+
+  hv3.noout = false;
+  await site.passUntil(on(16, '06:15'));
+  expect([hv3.noout, await needs(site)]).toEqual([true, []]);
+
+  await site.engine.control.setMode('freeze', KIM);
+  hv3.noout = false;
+  await site.passUntil(on(16, '07:25'));
+  expect([hv3.noout, lastMail(site)]).toEqual([
+    false,
+    expect.stringContaining("Ceph's noout flag may not be set for hv3"),
+  ]);
+});
+
+it.for(['before', 'after'])(
+  'clears a noout that a run has set without recording it, if the daemon returns %s the cut',
+  async (when) => {
+    const site = await planCephOutage();
+    const hv3 = site.world.named('hv3');
+    const [row] = await site.rows();
+    // This is what release 0.11.0 has done by then.
+    const state = { osds: [], monitors: [], unflagged: ['hv3'], peers: ['hv1'] };
+    await handbackIn(handbackDir(site.stateDir), row!.run).write(
+      'role ceph of hv3',
+      ['ceph osd unset-group noout hv3'],
+      undoInstructionsFor('hv3', { kind: 'role', role: 'ceph', state }),
+    );
+    hv3.noout = true;
+
+    await (when === 'before' ? site.passUntil(on(16, '05:05')) : site.stayDown(45 * MINUTE_MS));
+    site.switchOff(['hv3']);
+    await site.stayDown(13 * HOUR_MS);
+    site.switchOn(['hv3']);
+    await site.pass(45 * MINUTE_MS);
+
+    expect([hv3.noout, site.disabled(), await site.rows()]).toEqual([false, [], []]);
+  },
+);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { handbackDir, handbackIn } from '../../../../src/core/installation/handback.ts';
 import { newServer, purgeServer, settleOn } from '../../../../src/simulation/cloud/servers.ts';
 import { NEW_KERNEL, openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 
@@ -312,6 +313,25 @@ describe('a crash', () => {
 
     expect([killed.size, site.patched().length, site.testServers()]).toEqual([1, 1, []]);
     expect([site.disabled(), await site.openBreakers()]).toEqual([site.patched(), [KERNEL]]);
+  });
+
+  it('that kills the run leaves no request to delete a test server that the daemon has deleted', async () => {
+    const site = await openSite();
+    const run = LEFTOVER.replace('nightshift-canary-', '');
+    const { world } = site;
+    const { id: userId, projectId } = world.state.users.find(({ role }) => role === 'admin')!;
+    const { flavor } = world.server('web-hv1-0')!;
+    settleOn(
+      world,
+      newServer(world, { userId, projectId, flavor, name: LEFTOVER, metadata: {} }),
+      world.named('hv1').host,
+    );
+    await handbackIn(handbackDir(site.stateDir), run).write(`test server of ${run}`, ['# A test server']);
+
+    await site.pass(MINUTE_MS);
+    await site.skip(2 * MINUTE_MS);
+
+    expect([site.testServers(), site.files()]).toEqual([[], []]);
   });
 
   it('that loses the run and its files leaves no test server for long, and spares the servers of others', async () => {

@@ -147,6 +147,7 @@ export class StagedRun extends ConvergedSite {
       window: NIGHTLY,
       handback: {
         write: async (subject, lines) => void handback.set(subject, lines),
+        read: async () => undefined,
         clear: async (subject) => void handback.delete(subject),
       },
     });

@@ -14,18 +14,20 @@ export function listMissingPrecautions(row: Maintenance): (MissingPrecaution & {
 
 /** One text for each precaution, however many hosts lack it. */
 export function describeMissingPrecautions(row: Maintenance): string[] {
-  return Array.from(
-    Map.groupBy(listMissingPrecautions(row), ({ command }) => command),
-    ([command, alike]) => {
-      const hosts = formatList(
-        alike.map(({ host }) => host),
-        NAMED,
-      );
-      const lack =
-        command === undefined
-          ? `The alerts of ${hosts} may not be silenced.`
-          : `The holdOff command "${command}" is not in effect for ${hosts}.`;
-      return `${lack} ${asSentence(alike[0]!.why)}`;
-    },
-  );
+  const groups = Map.groupBy(listMissingPrecautions(row), ({ command, role }) => `${command} ${role}`);
+  return Array.from(groups.values(), (alike) => {
+    const hosts = formatList(
+      alike.map(({ host }) => host),
+      NAMED,
+    );
+    return `${describeLack(alike[0]!, hosts)} ${asSentence(alike[0]!.why)}`;
+  });
+}
+
+function describeLack({ command, role }: MissingPrecaution, hosts: string): string {
+  if (command !== undefined) return `The holdOff command "${command}" is not in effect for ${hosts}.`;
+  if (role === undefined) return `The alerts of ${hosts} may not be silenced.`;
+  if (role === 'ceph') return `Ceph's noout flag may not be set for ${hosts}.`;
+  if (role === 'masakari') return `${hosts} may not be in maintenance in Masakari.`;
+  return `The role ${role} of ${hosts} may not be prepared.`;
 }

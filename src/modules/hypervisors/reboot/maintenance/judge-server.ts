@@ -27,15 +27,15 @@ export function judgeServer(facts: ServerFacts): MaintainedServer | undefined {
   const [last] = actions;
   const crash = { kind: 'crashed', at, action: last?.id ?? null } as const;
   const unplanned = { name: server.name, host, ramMb: server.size.ramMb, fate: { kind: 'was-off' } } as const;
-  const leave = (why: string): MaintainedServer => ({
+  const leave = (why: string, needsPerson?: true): MaintainedServer => ({
     ...(known ?? unplanned),
-    end: { kind: 'left', at, why },
+    end: { kind: 'left', at, why, needsPerson },
   });
   if (server.hypervisor === host && wasEndedWithHost(facts)) {
     if (!ranBefore(facts)) return leave('it did not run before the outage');
     const ban = known?.fate.kind === 'left-to-you' ? known.fate.ban : undefined;
     if (facts.needsSecret || ban === 'needs-secret' || ban === 'encrypted-volume')
-      return leave('only its owner has the secret that it needs to start');
+      return leave('only its owner has the secret that it needs to start', true);
     return { ...(known ?? unplanned), off: crash, end: undefined };
   }
   if (known === undefined) return undefined;
@@ -46,8 +46,12 @@ export function judgeServer(facts: ServerFacts): MaintainedServer | undefined {
   if (server.status === 'ACTIVE') return { ...known, end: { kind: 'running', at } };
   if (server.status === 'SHUTOFF') return leave('somebody else has shut it down');
   // Nova refuses to start a server in ERROR, as after a failed resume.
-  const cure = server.status === 'ERROR' ? `, and needs \`openstack server reboot --hard ${server.id}\`` : '';
-  return leave(`it is in the status ${server.status}${cure}`);
+  if (server.status === 'ERROR')
+    return leave(
+      `it is in the status ERROR, and needs \`openstack server reboot --hard ${server.id}\``,
+      true,
+    );
+  return leave(`it is in the status ${server.status}`);
 }
 
 /**

@@ -251,7 +251,9 @@ function describeReturn(row: Maintenance, { now }: Reader): News | undefined {
   const servers = listMaintainedServers(row).filter(
     ({ fate, off }) => fate.kind !== 'was-off' || off !== undefined,
   );
-  const down = servers.filter(({ host, end }) => (end ? end.kind === 'failed' : late.includes(host)));
+  const down = servers.filter(({ host, end }) =>
+    end ? end.kind === 'failed' || (end.kind === 'left' && end.needsPerson) : late.includes(host),
+  );
   const givenUp = down.flatMap(({ name, host, end }) =>
     end?.kind === 'failed' && !late.includes(host)
       ? {

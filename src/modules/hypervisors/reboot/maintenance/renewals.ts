@@ -11,10 +11,11 @@ const RETRY_MS = 5 * MINUTE_MS;
 export function findRenewalTime(row: Maintenance, name: string): EpochMs {
   const { precautions, askedBack, refusal } = row.hosts[name]!;
   if (precautions === undefined || askedBack !== undefined) return Infinity;
-  const { silenced, commands, pending = [], renewal, until } = precautions;
+  const { silenced, roles, commands, pending = [], renewal, until } = precautions;
   if (until !== (row.until ?? undefined)) return row.changedAt;
   // A shutdown that has a refusal is repeated, with all its precautions.
-  if (refusal !== undefined || (!silenced && commands.length + pending.length === 0)) return Infinity;
+  if (refusal !== undefined || (!silenced && roles.length + commands.length + pending.length === 0))
+    return Infinity;
   const due =
     renewal === undefined && row.outage ? row.outage.stopAt : (renewal?.at ?? row.changedAt) + HOUR_MS;
   return due < (row.until ?? Infinity) ? due : Infinity;

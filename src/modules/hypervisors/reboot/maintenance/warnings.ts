@@ -65,7 +65,7 @@ export function describeUnprotected(row: Maintenance): News | undefined {
   const subject = `A precaution is missing in the maintenance of ${formatSet(row.name)}`;
   const items = textItems(describeMissingPrecautions(row));
   return {
-    keys: missing.map(({ command = 'silences' }) => `missing ${command} until ${row.until}`),
+    keys: missing.map(({ role, command = 'silences' }) => `missing ${role ?? command} until ${row.until}`),
     subject,
     report: {
       headline: `${subject}. Nightshift tries again every hour.`,

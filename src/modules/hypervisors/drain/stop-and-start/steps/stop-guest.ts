@@ -19,7 +19,7 @@ import {
 import { moveStep } from '../../steps/record-move.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { createInterruptionGuard, type InterruptionGuard } from './interruption-guards.ts';
-import { stoppedServerSubject } from './start-again.ts';
+import { serverSubject } from './server-files.ts';
 
 type Down = { readonly how: 'stopped' | 'deleted' };
 
@@ -154,7 +154,7 @@ class StopRequest {
   async #stop(): Promise<StopResult> {
     const { guest, from } = this.#move;
     await this.#ctx.handback.write(
-      stoppedServerSubject(guest),
+      serverSubject('server', guest.id),
       [`# ${guest.name} on ${from} was stopped for a reboot`, `openstack server start ${guest.id}`],
       undoInstructionsFor(from, {
         kind: 'stopped server',

@@ -13,6 +13,7 @@ import { NEEDS_ATTENTION } from '../../../names/needs-attention.ts';
 import { whyNoticeForbids } from '../../../notices/steps/notice-guard.ts';
 import { type DrainPolicy, mayUnpauseBriefly } from '../../../obstacles/servers/drain-policy.ts';
 import { undoInstructionsFor } from '../../../tables/hand-back.ts';
+import { clearServerFile, serverSubject } from './server-files.ts';
 
 type Ctx = Context<DrainPolicy & { readonly pollMs: number }>;
 type PausedServer = { readonly id: string; readonly name: string; readonly hypervisor: string };
@@ -71,7 +72,7 @@ async function unpause(ctx: Ctx, paused: PausedServer, whyFutile: WhyFutile): Pr
       if (why !== undefined) throw new PermanentError(why);
       await scope.pointOfNoReturn();
       await ctx.handback.write(
-        subjectOf(paused),
+        serverSubject('pause of', id),
         [`# ${name} on ${hypervisor} was unpaused for a moment`, pauseCommand(id)],
         undoInstructionsFor(hypervisor, { kind: 'unpaused server', id, name }),
       );
@@ -107,11 +108,11 @@ export async function pauseAgain(
     return undefined;
   };
   const options = { ...CLEANUP, label: `Pause ${name} again`, phase: 'drain' };
-  await ctx.step(`pause ${id} on ${hypervisor} again`, options, async ({ signal, timers }) => {
+  await ctx.step(`pause ${id} on ${hypervisor} again`, options, async ({ signal, timers, log }) => {
     const everyMs = Math.min(ctx.options.pollMs, LONGEST_POLL_MS);
     if (!(await poll(isSettled, { everyMs, withinMs: PAUSE_WITHIN_MS, signal, timers })))
       throw new PermanentError(`Nova did not pause ${name} in time`);
-    await ctx.handback.clear(subjectOf(paused));
+    await clearServerFile(ctx, { log }, 'pause of', paused);
   });
 }
 
@@ -125,8 +126,4 @@ async function isUnpausedByUs({ cloud }: Context<unknown>, id: string): Promise<
 
 function pauseCommand(id: string): string {
   return `openstack server pause ${id}`;
-}
-
-function subjectOf({ name, id }: PausedServer): string {
-  return `pause of ${name} ${id}`;
 }

@@ -52,6 +52,8 @@ interface RolePreparation<State extends Json> {
   /** How an operator can undo `apply` by hand; no lines if `apply` changes nothing. */
   describeUndo(call: RoleContext, state: State): readonly string[];
   apply(call: RoleContext, state: State): Promise<void>;
+  /** Set if `apply` leaves a state that must last until `undo`. Both must then work while the host is down. */
+  isInEffect?(call: RoleContext, state: State): Promise<boolean>;
   /** Must work while the host is down, and after an `apply` that was interrupted. */
   undo(call: RoleContext, state: State): Promise<void>;
 }

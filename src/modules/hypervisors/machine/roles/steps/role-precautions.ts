@@ -14,7 +14,7 @@ import { CLEANUP, tryStep } from '../../../../../core/steps/try-step.ts';
 import { precautionDetails } from '../../../names/precaution.ts';
 import type { DetectedRole, RoleName } from '../../../names/roles.ts';
 import { type BootTimeouts, longestBootTimeout } from '../../../options/boot-timeout.ts';
-import { undoInstructionsFor } from '../../../tables/hand-back.ts';
+import { roleSubject, undoInstructionsFor } from '../../../tables/hand-back.ts';
 import type { Precautions } from '../../../tables/maintenances.ts';
 import { DEFAULT_ROLE_SETTINGS } from '../host-roles.ts';
 import {
@@ -139,6 +139,18 @@ export class RolePrecautions {
     return (await this.#askWithRetries(scope))?.why;
   }
 
+  /** For use inside a step. Repeats a preparation that is no longer in effect, unless `whyHeld`. Returns why it is missing. */
+  async renew(scope: StepScope, role: RoleName, whyHeld: string | undefined): Promise<string | undefined> {
+    const { preparation } = ROLES[role];
+    if (preparation?.isInEffect === undefined) return undefined;
+    if (!this.#prepared.has(role)) return 'its state could not be read before the shutdown';
+    const state = this.#prepared.get(role)!;
+    const call = await createRoleContext(this.#ctx, scope, { name: this.#name, role });
+    if (await preparation.isInEffect(call, state)) return undefined;
+    if (whyHeld === undefined) await this.#apply(scope, role, state);
+    return whyHeld;
+  }
+
   /** Returns the error if a role has not recovered in time. `keySuffix` keeps the step keys of repeated waits apart. */
   async awaitRecovery(keySuffix = ''): Promise<Error | undefined> {
     const options = { effect: 'read', timeoutMs: this.#recoveryMs + STEP_MARGIN_MS } as const;
@@ -163,7 +175,7 @@ export class RolePrecautions {
       const undone = await tryStep(() =>
         ctx.step(`restore ${role} for ${name}`, { ...CLEANUP, label, details }, async (scope) => {
           await ROLES[role].preparation?.undo(await createRoleContext(ctx, scope, { name, role }), state);
-          await ctx.handback.clear(this.#handbackSubject(role));
+          await ctx.handback.clear(roleSubject(role, this.#name));
         }),
       );
       if (!undone.ok) failures.push(undone.error);
@@ -266,7 +278,7 @@ export class RolePrecautions {
     const { preparation } = ROLES[role];
     const lines = preparation?.describeUndo(call, state) ?? [];
     const recovery = undoInstructionsFor(this.#name, { kind: 'role', role, state });
-    if (lines.length > 0) await this.#ctx.handback.write(this.#handbackSubject(role), lines, recovery);
+    if (lines.length > 0) await this.#ctx.handback.write(roleSubject(role, this.#name), lines, recovery);
     await preparation?.apply(call, state);
   }
 
@@ -313,10 +325,6 @@ export class RolePrecautions {
       scope.signal.throwIfAborted();
       return error;
     }
-  }
-
-  #handbackSubject(role: RoleName): string {
-    return `role ${role} of ${this.#name}`;
   }
 
   get #everyMs(): number {

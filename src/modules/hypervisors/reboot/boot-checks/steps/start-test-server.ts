@@ -3,11 +3,12 @@
 import { codeOf, isRetryable, messageOf } from '../../../../../common/errors.ts';
 import { formatDuration } from '../../../../../common/format.ts';
 import { asTyped } from '../../../../../common/text/shell-quote.ts';
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { type Polling, poll, pollUntil } from '../../../../../core/steps/pause.ts';
 import type { Cloud } from '../../../../openstack/fleet/cloud.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
-import { nameTestServer } from '../../../../openstack/fleet/test-servers.ts';
+import { findRunOfTestServer, nameTestServer } from '../../../../openstack/fleet/test-servers.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { BOOT_SECONDS } from '../../../options/verification-options.ts';
 import { TEST_SERVER_SUBJECT } from '../../../tables/hand-back.ts';
@@ -45,7 +46,7 @@ export async function startTestServer(
   const remains = await deleteTestServers(ctx, scope);
   if (remains !== undefined) return { kind: 'unknown', finding: remains };
   await ctx.handback.write(TEST_SERVER_SUBJECT + ctx.runId, [
-    `# Nightshift has created a test server on ${hypervisor}, in its own project. To delete it:`,
+    `# Nightshift has created a test server on ${hypervisor}, in its own project. The daemon deletes it within minutes, unless Nova fails.`,
     asTyped(['openstack', 'server', 'delete', '--force', name]),
   ]);
   const { network, image: writtenImage } = ctx.options.canary || {};
@@ -144,4 +145,19 @@ export async function deleteTestServers(ctx: Ctx, scope: StepScope): Promise<str
   );
   if (why === undefined) await ctx.handback.clear(TEST_SERVER_SUBJECT + ctx.runId);
   return why;
+}
+
+/** Deletes the test servers of runs that have ended. Their hand-back files go with them, so `status` stops listing them. */
+export async function deleteLeftTestServers(
+  { cloud, handback }: Context<unknown>,
+  { signal, timers }: StepScope,
+  ids: readonly string[],
+): Promise<void> {
+  const listLeft = async () => (await cloud.testServers()).filter(({ id }) => ids.includes(id));
+  const servers = await listLeft();
+  for (const id of ids) await cloud.deleteTestServer(id);
+  const areGone = async () => (await listLeft()).length === 0;
+  if (!(await pollUntil(areGone, { signal, timers, everyMs: 2000, withinMs: MINUTE_MS }))) return;
+  for (const { name } of servers)
+    await handback.clear(TEST_SERVER_SUBJECT + findRunOfTestServer(name), { writtenBy: 'any run' });
 }

@@ -1,11 +1,12 @@
-/** Keeps the silences and `holdOff` commands of a maintenance in effect. One that fails does not hold up the others. */
+/** Keeps the roles, silences and `holdOff` commands of a maintenance in effect. One that fails does not hold up the others. */
 
 import { mapWithLimit } from '../../../../../common/concurrency-limit.ts';
 import { messageOf } from '../../../../../common/errors.ts';
-import { HOUR_MS } from '../../../../../common/time/duration.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { isHeldByFreeze } from '../../../../../core/engine/job-activity.ts';
+import { RolePrecautions } from '../../../machine/roles/steps/role-precautions.ts';
 import { DRAIN_JOB } from '../../../names/jobs.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import type { FilledHoldOffCommand } from '../../../tables/hold-off-command.ts';
@@ -24,6 +25,8 @@ import { listOutgoing } from '../due.ts';
 import { findRenewalTime } from '../renewals.ts';
 
 const HOSTS_AT_ONCE = 32;
+/** Nearer to the end, a renewal could overtake the return of the host, and set a flag that nobody clears. */
+const LAST_ROLE_RENEWAL_MS = 15 * MINUTE_MS;
 
 export async function renewPrecautions(ctx: Ctx, row: Maintenance, now: EpochMs): Promise<Maintenance> {
   const due = listOutgoing(row, now).filter((name) => findRenewalTime(row, name) <= now);
@@ -58,6 +61,11 @@ async function renew(ctx: Ctx, scope: StepScope, name: string, before: Precautio
     scope.signal.throwIfAborted();
     return messageOf(error);
   };
+  const roles = RolePrecautions.restore(ctx, name, before, { isUnavoidable: true });
+  for (const role of at < (until ?? Infinity) - LAST_ROLE_RENEWAL_MS ? before.roles : []) {
+    const why = await roles.renew(scope, role, await whyHeld(scope)).catch(describeError);
+    if (why !== undefined) missing.push({ role, why });
+  }
   if (silenced)
     await silenceAlerts(ctx, name, {
       scope,
@@ -87,10 +95,13 @@ async function renewCommand(
 ): Promise<string | undefined> {
   const use = { command, paused: { commands: [], until }, scope };
   if (!(await isApplied(scope, name, command))) {
-    const whyHeld = isHeldByFreeze(await scope.activityOf(DRAIN_JOB)) ? 'work is frozen' : scope.whyDisarmed;
-    const why = whyHeld ?? (await applyCommand(ctx, name, use));
+    const why = (await whyHeld(scope)) ?? (await applyCommand(ctx, name, use));
     if (why !== undefined) return why;
   }
   if (command.shared) registerSharedUse(name, use);
   return undefined;
+}
+
+async function whyHeld(scope: StepScope): Promise<string | undefined> {
+  return isHeldByFreeze(await scope.activityOf(DRAIN_JOB)) ? 'work is frozen' : scope.whyDisarmed;
 }

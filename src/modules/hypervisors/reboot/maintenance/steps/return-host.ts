@@ -32,7 +32,7 @@ import { returnToService } from '../../steps/return-to-service.ts';
 import { findLateTime, findReturnTime, isOutagePutOff, whoReturns } from '../due.ts';
 import type { HostFinding, HostVerdict } from '../judge-host.ts';
 import { readWork } from './inspect-hosts.ts';
-import { toPausedSystems } from './precautions.ts';
+import { recallPrecautions, toPausedSystems } from './precautions.ts';
 import { STARTS_AT_ONCE, startServers } from './start-servers.ts';
 import { changeHost, changeRow } from './stored-row.ts';
 
@@ -100,7 +100,8 @@ async function checkAndStart(
   { name, verdict, finding }: Return,
   { now, openHosts }: Terms,
 ): Promise<Progress> {
-  const { precautions, askedBack, failedStartAt } = row.hosts[name]!;
+  const { askedBack, failedStartAt } = row.hosts[name]!;
+  const precautions = await recallPrecautions(ctx, row, name);
   const paused = precautions && toPausedSystems(ctx, row, name, precautions);
   let why = verdict.kind === 'release' ? verdict.why : '';
   let bootId: string | undefined;

@@ -24,6 +24,7 @@ export function inNameOf(ctx: Ctx, { run, reason }: Pick<Maintenance, 'run' | 'r
     runId: run,
     disableReason: maintenanceReason(run, reason),
     handback: {
+      ...handback,
       write: (subject, lines, recovery) => handback.write(subject, lines, recovery && { ...recovery, run }),
       clear: (subject, options = { writtenBy: [run] }) => handback.clear(subject, options),
     },

@@ -87,6 +87,12 @@ export const ceph: HostRole<CephBefore> = {
             asTyped([...(ceph.command ?? ['ceph']), 'osd', 'unset-group', 'noout', ...unflagged]),
           ],
     apply: (call, before) => changeNoout(call, before, 'set-group'),
+    async isInEffect(call, { unflagged, peers }) {
+      if (unflagged.length === 0) return true;
+      const { read } = await openCeph(call, cephMachines(call, peers));
+      const { crush_node_flags: flags } = await read(OsdDump, 'osd', 'dump');
+      return unflagged.every((bucket) => flags[bucket]?.includes('noout'));
+    },
     undo: (call, before) => changeNoout(call, before, 'unset-group'),
   },
 };

@@ -55,6 +55,7 @@ export const masakari: HostRole<WatchedHost> = {
     async apply({ ctx }, host) {
       if (host !== null) await ctx.cloud.setOnMaintenance(host, true);
     },
+    isInEffect: async (call, host) => host === null || ((await findEntry(call))?.onMaintenance ?? true),
     async undo(call, host) {
       if (host === null) return;
       // Masakari refuses even a request that changes nothing while it handles a failure.

@@ -20,7 +20,7 @@ export const VIEWS = [
     [['a report that 0.7.0 has held back is lost', 'postponedSince === undefined ? at : undefined', 'at']],
   ),
   ...mutantsOf(
-    'src/core/console/job-summaries.ts',
+    'src/core/console/dismissals.ts',
     ['test/core/console/job-summaries.test.ts'],
     [
       [

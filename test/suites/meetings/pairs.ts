@@ -24,6 +24,7 @@ export const CHOICE: readonly Pair[] = [
   { row: 'a drain', column: 'armed: false' },
   { row: 'the last move of a drain', column: 'a freeze' },
   { row: 'the outage of a failed host', column: 'a resume' },
+  { row: 'the outage of a failed host', column: 'its death' },
   { row: 'a maintenance', column: 'a claim' },
   { row: 'an outage that is draining', column: 'a stop of everything' },
 ];

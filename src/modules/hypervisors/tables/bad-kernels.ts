@@ -23,6 +23,11 @@ export function listClearedKernels(breakers: StoredBreakers): string[] {
   return listKernels(breakers, ({ state, wasRejected }) => state === 'closed' && wasRejected === true);
 }
 
+/** Those whose stop has ended, whether or not they were rejected. An outage pins a host for a mere stop. */
+export function listReleasedKernels(breakers: StoredBreakers): string[] {
+  return listKernels(breakers, ({ state, isSuperseded }) => state === 'closed' && !isSuperseded);
+}
+
 /** Those that are stopped on this kind of host, or were until a newer kernel replaced them. No host goes back to one. */
 export function listBadKernels(breakers: StoredBreakers, kind?: string): string[] {
   return listKernels(breakers, (breaker) => breaker.isSuperseded === true || isOpenFor(breaker, kind));

@@ -14,7 +14,9 @@ import { hasFaultPassed } from '../machine/probes/reach.ts';
 import { probeHypervisors } from '../machine/probes/steps/probe-machines.ts';
 import { CAMPAIGN_JOB, DEFRAGMENT_JOB, WATCH_JOB } from '../names/jobs.ts';
 import { findUnansweredStep } from '../reboot/second-look.ts';
+import { listReleasedKernels } from '../tables/bad-kernels.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
+import { kernelBreaker } from '../tables/reboot-breakers.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { isCampaignScheduled } from './arming.ts';
 import type { Due, Watch } from './watch-loop.ts';
@@ -102,13 +104,19 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
     return undefined;
   }
 
-  /** When the rejection of a kernel was taken back, if no check has followed. */
+  /** When the rejection of a kernel was taken back, or a stop was lifted that has caused a pin, if no check has followed. */
   async function findResetSinceCheck(): Promise<EpochMs | undefined> {
     const { control } = engine();
-    const resets = [...(await control.rows(BREAKERS)).values()].filter(({ wasRejected }) => wasRejected);
-    if (resets.length === 0) return undefined;
-    const resetAt = Math.max(...resets.map(({ since }) => since));
-    return (await control.rows(LAST_SEEN)).values().some(({ at }) => at < resetAt) ? resetAt : undefined;
+    const breakers = await control.rows(BREAKERS);
+    const released = listReleasedKernels(breakers);
+    if (released.length === 0) return undefined;
+    const seen = [...(await control.rows(LAST_SEEN)).values()];
+    const resets = released.flatMap((kernel) => {
+      const { since, wasRejected } = breakers.get(kernelBreaker(kernel))!;
+      return wasRejected || seen.some(({ pin }) => pin?.insteadOf === kernel) ? since : [];
+    });
+    const resetAt = Math.max(...resets);
+    return seen.some(({ at }) => at < resetAt) ? resetAt : undefined;
   }
 
   return { what: 'check the hypervisors that have come back', everyMs: 5 * MINUTE_MS, findDue };

@@ -84,7 +84,7 @@ export const PINS = [
     ['a host is pinned without arming', 'whyNotArmed(armed, aggregates)', 'undefined'],
   ]),
   ...mutantsOf(`${SOURCE}/updates/pins/steps/foresee-lifts.ts`, STORIES, [
-    ['a dry run after a reset counts on pins that will be lifted', 'cleared.length === 0', 'true'],
+    ['a dry run after a reset counts on pins that will be lifted', 'released.length === 0', 'true'],
   ]),
   ...mutantsOf(`${SOURCE}/updates/pins/steps/plan-pin.ts`, STORIES, [
     ['a kernel that cannot boot is pinned', 'if (unfit !== undefined) continue;', ''],

@@ -3,7 +3,7 @@
 import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { NeedSettings } from '../../../options/need-options.ts';
-import { listClearedKernels } from '../../../tables/bad-kernels.ts';
+import { listReleasedKernels } from '../../../tables/bad-kernels.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
 import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
 import { decidePinChange } from '../pin-rules.ts';
@@ -21,14 +21,14 @@ export async function foreseeLifts(
   settings: LiftSettings,
 ): Promise<(name: string) => Promise<string | undefined>> {
   const { table, signal, now } = scope;
-  const cleared = listClearedKernels(await table(BREAKERS).all());
-  if (cleared.length === 0) return async () => undefined;
+  const released = listReleasedKernels(await table(BREAKERS).all());
+  if (released.length === 0) return async () => undefined;
   const claims = Object.fromEntries(await table(CLAIMS).all());
   return async (name) => {
     if (settings.hasUpdatedPins && currentClaim(claims, name, now().getTime()) === undefined)
       return undefined;
     const history = await readKernelHistory(scope, name);
-    if (history.pin === undefined || !cleared.includes(history.pin.insteadOf)) return undefined;
+    if (history.pin === undefined || !released.includes(history.pin.insteadOf)) return undefined;
     try {
       const change = decidePinChange(await askBootLoader(ctx, name, settings, signal), history);
       return change?.kind === 'lift' ? change.kernel : undefined;

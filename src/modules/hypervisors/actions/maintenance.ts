@@ -77,7 +77,8 @@ export const UNDRAIN_HYPERVISOR = defineAction({
   description:
     'Checks a drained hypervisor, or all those of an outage, starts their servers and enables them. If a check fails, the hypervisor stays disabled and operators get an email. A drain that is still moving servers is cancelled, and an outage that has not begun is called off. Of several maintenances, it ends the one that has begun. To choose another, give the ID of its run.',
   print({ state, stage, from, until, name, run, hypervisors, remaining }, { zone }) {
-    const typed = remaining.length === 0 && stage !== 'late' ? name : hypervisors.join();
+    const typed =
+      remaining.length === 0 && stage !== 'late' && stage !== 'returning' ? name : hypervisors.join();
     const follow = followAction(run);
     if (until !== null)
       return [`The maintenance of ${formatSet(name)} now ends on ${formatInstant(new Date(until), zone)}.`];

@@ -15,7 +15,7 @@ import {
 import { toSentences } from '../../../../core/reports/text.ts';
 import { formatSet, formatSetIs, listWords } from '../../names/maintenance-name.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
-import { describeDisabled, isHandOverReason, purposeOf } from '../../tables/disable-reason.ts';
+import { describeDisabled, isHandOverReason, isOwnReason, purposeOf } from '../../tables/disable-reason.ts';
 import {
   listHostsIn,
   listMaintainedServers,
@@ -267,7 +267,7 @@ function describeReturn(row: Maintenance, { now }: Reader): News | undefined {
     ...(down.length === 0 ? [] : [formatCount(down.length, 'server')]),
   ];
   const wasCalledOff = isOver && Object.values(row.hosts).every(({ wasChecked }) => !wasChecked);
-  let subject = `${formatSetIs(row.name)} back${exceptions.length === 0 ? '' : `, except ${formatList(exceptions)}`}`;
+  let subject = summarizeReturn(row.name, missing, exceptions);
   if (wasCalledOff) subject = `The outage of ${formatSet(row.name)} is called off`;
   else if (listHostsIn(row, 'back').length === handedOver.length)
     subject = `${formatSetIs(row.name)} not back yet`;
@@ -287,6 +287,16 @@ function describeReturn(row: Maintenance, { now }: Reader): News | undefined {
       ]),
     },
   };
+}
+
+/** A host that the operator has typed by name is not first called back, and then excepted. */
+function summarizeReturn(name: string, missing: readonly string[], exceptions: readonly string[]): string {
+  if (exceptions.length === 0) return `${formatSetIs(name)} back`;
+  const typed = listWords(name);
+  const back = typed.filter((word) => !missing.some((host) => [host, shortName(host)].includes(word)));
+  return back.length === typed.length || back.length === 0
+    ? `${formatSetIs(name)} back, except ${formatList(exceptions)}`
+    : `${formatSetIs(back.join())} back, but not ${formatList(exceptions)}`;
 }
 
 function describeServers(servers: readonly MaintainedServer[]): string[] {
@@ -312,9 +322,15 @@ export function describeKeptDisabled(
   const sentences = hosts.flatMap(([name, reason]) =>
     reason === undefined || isHandOverReason(reason)
       ? []
-      : `${quoteReason(`Somebody else has disabled ${name}`, reason)}. It will stay disabled after the outage.`,
+      : `${describeEarlierDisabling(name, reason)}. It will stay disabled after the outage.`,
   );
   return { key: 'disabled', items: textItems(sentences) };
+}
+
+function describeEarlierDisabling(name: string, reason: string): string {
+  return isOwnReason(reason)
+    ? `${name} is already ${describeDisabled(reason)}`
+    : quoteReason(`Somebody else has disabled ${name}`, reason);
 }
 
 function describeLeftDisabled(row: Maintenance): string[] {
@@ -323,6 +339,8 @@ function describeLeftDisabled(row: Maintenance): string[] {
     if (reason === undefined) return [];
     if (isHandOverReason(reason) || purposeOf(reason) === 'maintenance')
       return `${name} stays ${describeDisabled(reason)}.`;
+    if (isOwnReason(reason))
+      return `${name} stays ${describeDisabled(reason)}. To see what it needs, run: nightshift why ${name}`;
     return `${name} stays disabled, because Nova has the reason "${reason}", which is not that of this maintenance. Enable it yourself once it may take servers.`;
   });
 }
@@ -333,14 +351,15 @@ function listProblems(row: Maintenance, hosts: readonly string[]): ReportSection
   const items = Array.from(
     Map.groupBy(troubled, (name) => row.hosts[name]!.problem!),
     ([problem, alike]) => {
-      const { stage, claimedUntil, waitsForOperator } = row.hosts[alike[0]!]!;
+      const { stage, claimedUntil, waitsForOperator, checks } = row.hosts[alike[0]!]!;
       const label =
         claimedUntil && !waitsForOperator ? 'To return it despite the claim' : 'Once it is repaired';
       const command = `nightshift undrain ${alike.length === 1 ? alike[0] : row.name}`;
       return {
         subject: formatList(alike, NAMED),
         text: asSentence(problem),
-        actions: stage === 'late' ? [{ label, command }] : [],
+        // A host that has recovered has the command in its text.
+        actions: stage === 'late' && !(waitsForOperator && checks === 'passed') ? [{ label, command }] : [],
       };
     },
   );

@@ -90,10 +90,14 @@ export const MEETING_EVENTS = {
   // It stays down until it is repaired, even if the power returns after an outage.
   'host dies': {
     hours: [12, 100],
-    begin({ world, hosts }, turn) {
+    begin({ world, hosts, history }, turn) {
       const host = chooseHost(turn, hosts());
       crashHost(world, host, 'freezes');
-      return { subject: host.name, end: () => powerOn(world, host) };
+      const hasDiedAgain = () =>
+        history
+          .during(['host dies'], world.now)
+          .some(({ subject, plannedUntil }) => subject === host.name && plannedUntil > turn.until);
+      return { subject: host.name, end: () => hasDiedAgain() || powerOn(world, host) };
     },
   },
 } satisfies Record<string, EventKind>;

@@ -31,6 +31,8 @@ export function on(day: number, time: string): number {
 interface Layout {
   /** The options of campaigns. */
   readonly rules?: Settings;
+  /** The settings of the job `reboot-hypervisors`, such as its schedule. */
+  readonly campaign?: Settings;
   readonly more?: Settings;
   readonly clients?: Partial<Clients>;
   readonly relay?: Parameters<typeof openDaemonSite>[0]['relay'];
@@ -40,6 +42,7 @@ interface Layout {
 
 export async function openRackSite({
   rules = {},
+  campaign,
   more,
   clients = {},
   relay,
@@ -48,7 +51,10 @@ export async function openRackSite({
   const options = { pollMs: 10_000, headroom: { hypervisors: 0 }, owners: false, ...rules };
   const site = await openDaemonSite({
     fleet,
-    jobs: { 'drain-hypervisor': { armed: true }, 'reboot-hypervisors': { window: 'nightly', options } },
+    jobs: {
+      'drain-hypervisor': { armed: true },
+      'reboot-hypervisors': { window: 'nightly', ...campaign, options },
+    },
     more,
     clients,
     relay,

@@ -27,8 +27,11 @@ export type StopLength = { readonly until?: EpochMs | undefined; readonly offFor
 /** The hypervisor is switched off at a date, whatever the owner answers. */
 type OutageNotice = {
   readonly kind: 'outage';
-  /** `possible`: the server is shut down only if its move fails. `left`: Nightshift does not shut it down. */
-  readonly how: 'stop' | 'possible' | 'left';
+  /**
+   * `possible`: the server is shut down only if its move fails. `left`: Nightshift does not shut it down. `host-down`:
+   * nobody can shut it down or move it.
+   */
+  readonly how: 'stop' | 'possible' | 'left' | 'host-down';
   readonly ban?: StopBan | undefined;
   readonly from: EpochMs;
   readonly until: EpochMs;

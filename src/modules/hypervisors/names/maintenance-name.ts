@@ -3,7 +3,10 @@
 import { formatList } from '../../../common/format.ts';
 
 export function listWords(name: string): string[] {
-  return name.split(',').map((word) => word.trim());
+  return name
+    .split(',')
+    .map((word) => word.trim())
+    .filter((word) => word !== '');
 }
 
 /** For a sentence, such as "hv03 and hv04". Commands need the name itself. */

@@ -1,6 +1,7 @@
 /** The plan for a maintenance with a date: what becomes of each server and when, and what speaks against it. */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
+import type { ReasonFacts } from './reason.ts';
 import type { ServerCause } from './server-cause.ts';
 
 export type OutageRequest = {
@@ -41,6 +42,8 @@ export type WhyStays =
   | ServerCause
   /** It fits elsewhere, but only into the spare capacity. */
   | { readonly code: 'no-headroom' }
+  /** It fits only on hypervisors that a stop or a failure bars. */
+  | { readonly code: 'no-safe-target' }
   /** No window is left for its migration. */
   | { readonly code: 'no-time' }
   /** Its drain policy asks for a shutdown or a cold migration. */
@@ -111,6 +114,10 @@ export type SpeedUp = {
 export type OutagePlan = OutageTimes & {
   /** The hosts with moves. One host of each lane is drained at a time. */
   readonly lanes: readonly (readonly string[])[];
+  /** A server that comes to one of the hosts before then can still be moved away. */
+  readonly arrivalsUntil: EpochMs;
+  /** What bars the targets of the servers that have no safe one. */
+  readonly bars?: ReasonFacts['no-safe-target'] | undefined;
   /** What would spare the servers that have no time to move. */
   readonly speedUp?: SpeedUp | undefined;
   /** All servers on the hosts. Those that move come first, in the order of their moves. */

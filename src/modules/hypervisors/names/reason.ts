@@ -95,6 +95,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     /** Further hypervisors, which somebody has enabled after a failure. */
     readonly unrepaired?: readonly string[];
   };
+  /** Its servers fit only on hosts of the outages with these names, which would shut them down. `until` is the last end. */
+  readonly 'outage-ahead': { readonly outages: readonly string[]; readonly until: string };
   /** `until` is absent while an owner has yet to be notified. */
   readonly 'notice-period': {
     readonly finding: string;

@@ -5,6 +5,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import { amounts, NOTHING } from '../../openstack/fleet/resources.ts';
 import type { Shortage } from '../../openstack/fleet/shortage.ts';
 import { describeStop } from '../names/breakers.ts';
+import { formatSet } from '../names/maintenance-name.ts';
 import type { ReasonFacts } from '../names/reason.ts';
 
 const SHOWN = 3;
@@ -76,6 +77,10 @@ export function describeFragmentedRoom({
       ? 'Nightshift found no other servers whose migration would make room'
       : `Moving ${formatCount(movesNeeded, 'other server')} would make room, but the option makeRoom allows ${makeRoom}`;
   return joinClauses('the free capacity is enough, but it is in pieces', problem, help);
+}
+
+export function describeOutageAhead({ outages }: Pick<ReasonFacts['outage-ahead'], 'outages'>): string {
+  return `the only hypervisors with room are in the outage of ${formatList(outages.map(formatSet), SHOWN)}, and servers could not leave them again in time`;
 }
 
 export function describeNoSafeTarget({

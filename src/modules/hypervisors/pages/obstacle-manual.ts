@@ -13,6 +13,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/concepts.md#dry-runs-and-arming': ['not-armed'],
   'docs/concepts.md#windows-and-schedules': ['window'],
   'docs/guides/maintenance.md#drain-one-hypervisor-now': ['in-maintenance'],
+  'docs/reference/maintenances.md#servers-in-an-outage': ['outage-ahead'],
   'docs/jobs/reboot-hypervisors.md#install-updates': [
     'updates-unknown',
     'kernel-held',

@@ -77,7 +77,7 @@ function describeHypervisors(view: FleetView): Pick<JobSummary, 'text' | 'facts'
   const describe = (describeDates: typeof describeContentDate): [ofRule: string, ofFleet: ReportText] => [
     rule ? summarizeRule(rule, view, describeDates) : '',
     hasRuleCounts
-      ? describeExceptions(hypervisors)
+      ? describeExceptions(hypervisors, rule.machines)
       : joinSentences([
           describeFleet(hypervisors, forecast && parseForecastTimes(forecast), now),
           describeDates(listRepositoryDates(hypervisors, view), view),

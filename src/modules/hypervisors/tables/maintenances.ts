@@ -77,6 +77,8 @@ export type Outage = OutageTimes & {
   readonly faults?: readonly OutageFault[] | undefined;
   /** See `OutagePlan`. Without it, one host is drained at a time. */
   readonly lanes?: OutagePlan['lanes'] | undefined;
+  /** See `OutagePlan`. Without it, the plan has no time for further servers. */
+  readonly arrivalsUntil?: EpochMs | undefined;
   /** The earliest boot of a host since its servers went off. */
   readonly firstBootAt?: EpochMs | undefined;
 };

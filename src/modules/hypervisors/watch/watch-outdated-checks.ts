@@ -2,6 +2,7 @@
  * A fault that has outlasted the window may have ended a scheduled campaign or defragmentation, or recorded healthy
  * hypervisors as down. Once it is over, the views must not say so any more.
  */
+
 import { SCHEDULED_RUN, timestampForId, topRunOf } from '../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
@@ -13,9 +14,13 @@ import type { BackgroundContext } from '../../../core/installation/background-wo
 import { hasFaultPassed } from '../machine/probes/reach.ts';
 import { probeHypervisors } from '../machine/probes/steps/probe-machines.ts';
 import { CAMPAIGN_JOB, DEFRAGMENT_JOB, WATCH_JOB } from '../names/jobs.ts';
+import { parseForecast } from '../outlook/forecast/parse-forecast.ts';
 import { findUnansweredStep } from '../reboot/second-look.ts';
 import { listReleasedKernels } from '../tables/bad-kernels.ts';
+import { FORECASTS } from '../tables/forecasts.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
+import { listMaintainedServers, MAINTENANCES } from '../tables/maintenances.ts';
+import { newsKey, OWNER_NEWS } from '../tables/owner-notices.ts';
 import { kernelBreaker } from '../tables/reboot-breakers.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
 import { isCampaignScheduled } from './arming.ts';
@@ -34,7 +39,8 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
       (await findCheckDuringSilence()) ??
       (await findUnfinishedCheck()) ??
       (await findCheckBeforeCrash()) ??
-      (await findResetSinceCheck());
+      (await findResetSinceCheck()) ??
+      (await findUsedNoticeSinceForecast());
     if (outdatedCheckAt === undefined) return;
     const key = `${timestampForId(new Date(outdatedCheckAt))}-again`;
     yield { kind: 'new-run', job: WATCH_JOB, key, options: {}, trigger: { kind: 'cron' } };
@@ -117,6 +123,23 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
     });
     const resetAt = Math.max(...resets);
     return seen.some(({ at }) => at < resetAt) ? resetAt : undefined;
+  }
+
+  /** When the shutdown for a maintenance has used up the notice of a restart, if the forecast still counts on that date. */
+  async function findUsedNoticeSinceForecast(): Promise<EpochMs | undefined> {
+    const { control } = engine();
+    const stopped = [...(await control.rows(MAINTENANCES)).values()]
+      .flatMap(listMaintainedServers)
+      .filter(({ off, end }) => off?.kind === 'stopped' && end === undefined);
+    const forecast = stopped.length === 0 ? undefined : await control.row(FORECASTS, CAMPAIGN_JOB);
+    if (forecast === undefined) return undefined;
+    const news = await control.rows(OWNER_NEWS);
+    const times = stopped.flatMap(({ id }) => {
+      const told = news.get(newsKey('outcome', id));
+      return told?.entry.kind === 'called-off' ? told.at : [];
+    });
+    const usedAt = Math.max(...times);
+    return usedAt > parseForecast(forecast).at ? usedAt : undefined;
   }
 
   return { what: 'check the hypervisors that have come back', everyMs: 5 * MINUTE_MS, findDue };

@@ -66,5 +66,7 @@ it('a planned outage does not say that its host is in service, because something
 it('an urgent outage names no time for its shutdowns that is before its request', () => {
   const times = { from: FROM, stopAt: FROM - HOUR_MS / 2, closeAt: FROM - HOUR_MS / 10 };
   const row = { ...outage({ stage: 'draining' }), outage: times } as Maintenance;
-  expect(formatText(describeServerState(listServerStates(row)[0]!, row), 'UTC')).toContain('04:54');
+  const readAt = (now: number) => formatText(describeServerState(listServerStates(row)[0]!, row, now), 'UTC');
+  expect(readAt(0)).toContain('04:54');
+  expect(readAt(Date.parse('2100-01-01'))).toContain('Its shutdown is due.');
 });

@@ -10,8 +10,23 @@ const CLOCKS = [`${TESTS}/nights/outage-clocks.system.test.ts`];
 const RISKS = [`${TESTS}/nights/outage-risks.system.test.ts`];
 const BAD_DAY = [`${TESTS}/nights/outage-bad-day.system.test.ts`];
 const OUTAGE = `${SOURCE}/reboot/maintenance`;
+const TARGETS = [`${TESTS}/drain/targets/outage-targets.test.ts`];
 
 export const MAINTENANCE_GUARDS = [
+  ...mutantsOf(`${SOURCE}/drain/targets/outage-targets.ts`, TARGETS, [
+    ['a server moves into an outage that has no time for it', '!outage.hasTime ||', ''],
+    ['a server that is migrated cold moves into an outage', 'cold.length > 0 ||', ''],
+    ['a server is to return to a host of another outage', 'isSourceOut || !canReturn()', '!canReturn()'],
+    ['a server moves into an outage on a newer CPU', 'isSourceOut || !canReturn()', 'isSourceOut'],
+    ['a server loses its way out of an outage', 'hasMoves && !canReturn()', 'hasMoves && false'],
+    ['a server is to return to a host that is still in repair', 'Math.max(now, backAt)', 'now'],
+  ]),
+  ...mutantsOf(`${SOURCE}/drain/targets/steps/migration-target.ts`, TARGETS, [
+    ['a new outage does not change a planned target', 'stranding.length === 0', 'true'],
+  ]),
+  ...mutantsOf(`${SOURCE}/planner/room/planned-fleet.ts`, TARGETS, [
+    ['a server is restarted instead of waiting for an outage', 'until < dueAt', 'false'],
+  ]),
   ...mutantsOf(`${SOURCE}/tables/maintenance-periods.ts`, RULES, [
     ['a drain may last into an outage', 'outage?.closeAt ?? since', 'outage?.from ?? since'],
   ]),

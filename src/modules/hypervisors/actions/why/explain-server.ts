@@ -57,7 +57,7 @@ export async function whyServer(
     { key: 'reply', text: await describeLatestReply(engine, server.id, view) },
     { key: 'renewal', text: renewal ? joinSentences([renewal.cause, renewal.nextStep]) : '' },
     { key: 'delay', text: describeDelay(status, view) },
-    { key: 'maintenance', text: describeServerInMaintenance(server.id, view.maintenances) },
+    { key: 'maintenance', text: describeServerInMaintenance(server.id, view.now, view.maintenances) },
     { key: 'planned', text: describePlanFor(server, view)?.text ?? '' },
     { key: 'place', text: joinSentences(listRemarks(server, { isInTheWay })) },
     ...(await describeWhatOwnerSees(engine, server.id, view)),

@@ -37,8 +37,17 @@ export function formatHeadline(
 /** Leaves out the hypervisors that get a sentence of their own in the headline. */
 export function withoutOwnSentence(obstructed: readonly Obstructed[]): Obstructed[] {
   return obstructed.filter(
-    (group) => group.label !== 'needs-update' && !isUnchecked(group) && !hasFailedWhilePatched(group),
+    (group) =>
+      group.label !== 'needs-update' &&
+      !isUnchecked(group) &&
+      !hasFailedWhilePatched(group) &&
+      !isOnlyInMaintenance(group),
   );
+}
+
+/** Nobody knows whether it needs a reboot, because it may be switched off. */
+function isOnlyInMaintenance(group: Obstructed): boolean {
+  return group.label === 'in-maintenance' && !isKnownUnpatched(group);
 }
 
 /** A hypervisor that a run has left disabled may be up to date all the same. */

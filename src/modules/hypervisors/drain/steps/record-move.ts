@@ -134,7 +134,10 @@ export async function recordMove(
 
 /** What became of a server that a run had asked to shut down. */
 export type EndOfStop =
-  { readonly kind: 'running' | 'never stopped' } | { readonly kind: 'failed' | 'left'; readonly why: string };
+  /** `at` is Nova's time of the start. */
+  | { readonly kind: 'running'; readonly at?: EpochMs | undefined }
+  | { readonly kind: 'never stopped' }
+  | { readonly kind: 'failed' | 'left'; readonly why: string };
 
 /** Completes the entry that the run `stoppedBy` has made in the history of the server, if there is one. */
 export async function recordEndOfStop(
@@ -161,6 +164,8 @@ function completeStop(
   at: EpochMs,
 ): ServerMove[] {
   if (end.kind === 'never stopped') return moves.toSpliced(index, 1);
-  const outcome = 'why' in end ? { notStarted: { ...end, at } } : { runningAt: at, notStarted: undefined };
-  return moves.with(index, { ...moves[index]!, ...outcome });
+  if ('why' in end) return moves.with(index, { ...moves[index]!, notStarted: { ...end, at } });
+  // Nova's clock may differ from ours.
+  const runningAt = Math.min(at, Math.max(end.at ?? at, moves[index]!.endedAt));
+  return moves.with(index, { ...moves[index]!, runningAt, notStarted: undefined });
 }

@@ -6,6 +6,7 @@ import { imageOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
 import type { Reason, ReasonFacts } from '../../names/reason.ts';
 import { packageNameIn } from '../../names/update.ts';
 import { kernelBreaker, listAccused, type StoppedTarget } from '../../tables/reboot-breakers.ts';
+import type { OutageAhead } from './outage-targets.ts';
 
 export interface AvoidedTargets {
   /** Hypervisors that get servers only if no other has room. */
@@ -16,6 +17,8 @@ export interface AvoidedTargets {
   readonly stoppedKernels: Readonly<Record<string, StoppedTarget>>;
   /** Failed hypervisors that have not shown a repair. They get no server, even if somebody has enabled them. */
   readonly unrepaired?: readonly string[];
+  /** Absent if there is none. */
+  readonly outages?: readonly OutageAhead[] | undefined;
   /** Hypervisors whose kernel needs guests for its trial. Servers from their own kind go there first. */
   readonly awaitingGuests?: readonly string[];
   /** The host types that Nova has recently refused to let a server leave. */

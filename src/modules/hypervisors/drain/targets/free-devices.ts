@@ -67,7 +67,7 @@ function placeFor(question: ColdQuestion, left: Remaining, server: Server): Cold
   if (!room.found) return { why: `a matching device is free on ${formatList(names, 3)}, but ${room.why}` };
 
   const rankFurther = ({ name }: Hypervisor): number => (names.includes(name) ? 0 : BARRED);
-  const rules = { ...reach, ...preferences, rankFurther };
+  const rules = { ...reach, ...preferences, cold: [server], rankFurther };
   // If a breaker bars all that have room, the drain stops and names it. The server must not count as one without a device.
   const places = placeGuests(new FleetDraft(left.fleet), from, [server], rules) ?? room.places;
   const to = places.get(server.id)!;

@@ -313,7 +313,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'called-off':
       if (entry.announced !== undefined)
         return {
-          heading: 'Restart called off',
+          heading: 'Restart called off, because of a shutdown',
           sentences: [`Its restart was announced for ${at(entry.announced.from)}.`],
           textForAll:
             'We have shut each server down for other maintenance, and will start it again afterwards. If it still needs a restart then, we will send you a new date first.',

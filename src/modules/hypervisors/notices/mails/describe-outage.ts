@@ -18,12 +18,17 @@ const OUTAGES = {
     state: 'Please shut down yourself: off',
     text: 'We cannot shut these servers down for you. Please do that in time, and start them when we write that the maintenance is over. A server that is still running will crash, and we will then try to start it.',
   },
+  'host-down': {
+    state: 'Off',
+    text: 'The machine of each server is not answering, so the server may already be down. We cannot move it or shut it down now, and you need not do anything. We will write when this changes.',
+  },
 } as const;
 
 const WHY_LEFT: Readonly<Partial<Record<StopBan, string>>> = {
   'policy-never': 'Its settings forbid us to shut it down.',
   locked: 'It is locked.',
-  'not-active': 'It is not in the status ACTIVE.',
+  'not-active':
+    'It is not in the status ACTIVE. If it is paused, in rescue mode or being resized, end that first, or it cannot be shut down.',
   'needs-secret': 'It needs a secret to start, which only you may have.',
   'encrypted-volume': 'It may have an encrypted volume, whose key only you may have.',
   'no-notice': 'We could not give you enough notice of a shutdown.',

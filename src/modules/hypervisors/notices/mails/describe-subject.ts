@@ -25,6 +25,7 @@ export function describeSubject(entries: readonly ListEntry[], zone: string): st
 
 function topicOf(entry: ListEntry): string {
   if (entry.kind === 'outage-over') return `outage ${entry.how}`;
+  if (entry.kind === 'called-off' && entry.announced !== undefined) return 'shut down instead';
   if (entry.kind === 'down' && entry.until !== undefined) return 'down until';
   return SAME_TOPIC_AS[entry.kind] ?? entry.kind;
 }
@@ -103,7 +104,9 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
     case 'postponed':
       return `the restart of ${servers} is postponed`;
     case 'called-off':
-      return `the restart of ${servers} is called off`;
+      return first.announced === undefined
+        ? `the restart of ${servers} is called off`
+        : `${servers} ${alike.length === 1 ? 'has' : 'have'} been shut down for maintenance`;
   }
 }
 

@@ -18,7 +18,7 @@ export function findOutageEntry(
   if (server === undefined) return told && { kind: 'outage-over', how: 'moved' };
   const { off, end, host } = server;
   if (end?.kind === 'deleted') return undefined;
-  if (isPutOff(row, server)) return announce(row, server, told);
+  if (isPutOff(row, server)) return announce(row, server, told, now);
   if (off !== undefined) {
     const down = { downFrom: off.at, wentOff: off.kind === 'crashed' ? 'lost-power' : undefined } as const;
     if (end?.kind === 'running') return { kind: 'running-again', ...down, downUntil: end.at };
@@ -34,7 +34,7 @@ export function findOutageEntry(
   if (isOver(row, server))
     return { kind: 'outage-over', how: (end?.at ?? now) < from ? 'called-off' : 'ended' };
   if (isLate(row, host, now)) return { kind: 'still-down', downFrom: from, wentOff: 'unknown' };
-  return announce(row, server, told);
+  return announce(row, server, told, now);
 }
 
 /** Whether the server has been started again because the outage has got a later date. */
@@ -64,15 +64,17 @@ function isLate({ hosts, until }: Maintenance, host: string, now: EpochMs): bool
  * is spared only once it has moved.
  */
 function announce(
-  { outage, until, reason, since }: Maintenance,
+  { outage, until, reason }: Maintenance,
   { fate }: MaintainedServer,
   told: ListEntry | undefined,
+  now: EpochMs,
 ): OutageEntry {
   const earlier = told?.kind === 'outage' ? told : undefined;
   const { how, ban } = chooseHow(fate, earlier);
-  // An urgent outage is planned after its usual time for the shutdown.
-  const from = Math.max(outage!.stopAt, since);
-  const hasNewDates = earlier !== undefined && (earlier.from !== from || earlier.until !== until);
+  // An urgent outage is planned or moved after its usual time for the shutdown.
+  const from = Math.max(outage!.stopAt, now);
+  const hasNewDates =
+    earlier !== undefined && (Math.max(earlier.from, now) !== from || earlier.until !== until);
   return { kind: 'outage', how, ban, from, until: until!, reason, isRenewed: hasNewDates };
 }
 
@@ -80,7 +82,10 @@ type Way = Pick<OutageEntry & { readonly kind: 'outage' }, 'how' | 'ban'>;
 
 function chooseHow(fate: MaintainedServer['fate'], earlier: Way | undefined): Way {
   if (fate.kind === 'goes-off') return { how: 'stop' };
-  return fate.kind === 'left-to-you' ? { how: 'left', ban: fate.ban } : (earlier ?? { how: 'possible' });
+  if (fate.kind === 'left-to-you')
+    return fate.ban === 'host-down' ? { how: 'host-down' } : { how: 'left', ban: fate.ban };
+  const isHostBack = earlier?.how === 'host-down' && fate.kind === 'moves';
+  return earlier === undefined || isHostBack ? { how: 'possible' } : earlier;
 }
 
 /** That a server goes down as announced is no news. */

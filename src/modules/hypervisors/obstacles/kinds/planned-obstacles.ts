@@ -12,6 +12,7 @@ import {
   describeFragmentedRoom,
   describeLostFeatures,
   describeNoSafeTarget,
+  describeOutageAhead,
   describeShortage,
 } from '../describe-room.ts';
 import { describeNotified, describePlannedRestarts } from '../servers/describe-restarts.ts';
@@ -158,6 +159,11 @@ export const PLANNED_OBSTACLES = {
       movesNeeded === undefined
         ? byOperator('Add a hypervisor, or shut down its largest servers for the reboot.')
         : byOperator(`Set the option makeRoom of ${CAMPAIGN_JOB} to at least ${movesNeeded}.`),
+  },
+  'outage-ahead': {
+    label: 'skipped',
+    describe: describeOutageAhead,
+    advise: () => byItself('The reboot waits until that outage is over.'),
   },
   'no-safe-target': {
     label: 'blocked',

@@ -18,6 +18,12 @@ export function matchingClasses(server: ClusterServer, classes: readonly Cluster
   return classes.filter((rule) => matchesRule(server, rule));
 }
 
+export function isAmphora(server: ClusterServer, classes: readonly ClusterRule[]): boolean {
+  return [...classes, ...DEFAULT_CLASSES].some(
+    (rule) => rule.class === 'amphora' && matchesRule(server, rule),
+  );
+}
+
 function matchesRule(server: ClusterServer, rule: ClusterRule): boolean {
   const { name, metadata = {}, project, tag, flavor, minVcpus = 0 } = rule;
   if (flavor !== undefined && !(server.flavor && matchesWildcard(server.flavor.name, flavor))) return false;

@@ -2,13 +2,14 @@
 
 import { formatList } from '../../../../common/format.ts';
 import { quoteReason, withoutNoReason } from '../../../../common/text/no-reason.ts';
-import { endSentence } from '../../../../common/text/sentence.ts';
+import { asSentence, endSentence } from '../../../../common/text/sentence.ts';
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import { pathTo, withQuery } from '../../../../core/console/parts/links.ts';
 import type { ReportAction, ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { showAction } from '../../../../core/reports/run-actions.ts';
 import { joinSentences, type ReportText, reportText, toSentences } from '../../../../core/reports/text.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { describeOutageAhead } from '../../obstacles/describe-room.ts';
 import type { DueMachine } from './deadline-outlook.ts';
 import type { PatchDelay } from './patch-delay.ts';
 
@@ -75,6 +76,8 @@ export function describePatchDelay(delay: PatchDelay): ReportText {
       return reportText`${delay.by} has claimed ${delay.key} until ${{ at: delay.until }}.`;
     case 'maintenance':
       return reportText`${delay.hypervisor} is in maintenance until ${{ at: delay.until }}.`;
+    case 'outage':
+      return reportText`${asSentence(describeOutageAhead(delay))} The outage ends on ${{ at: delay.until }}.`;
     case 'no-run':
       return delay.next === undefined
         ? `No scheduled run of ${job} falls into its maintenance window.`
@@ -107,6 +110,13 @@ function listActions(delay: PatchDelay): ReportAction[] {
       const path = withQuery('/do/undrain', { hypervisor });
       return [{ label: 'End the maintenance', command: `nightshift undrain ${hypervisor}`, path }];
     }
+    case 'outage':
+      return [
+        {
+          label: 'Free room on other hypervisors, or change the outage. To see it',
+          command: 'nightshift drains',
+        },
+      ];
     case 'no-run':
       return [runNow('Change the schedule or the window, or start a run while the window is open')];
   }

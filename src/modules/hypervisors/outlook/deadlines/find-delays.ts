@@ -18,7 +18,7 @@ import type { PatchDelay } from './patch-delay.ts';
 interface JobFacts {
   readonly now: EpochMs;
   readonly timetable: Timetable;
-  readonly observed: ReadonlyMap<string, Pick<StoredFacts, 'claim' | 'maintenance'>>;
+  readonly observed: ReadonlyMap<string, Pick<StoredFacts, 'claim' | 'maintenance' | 'plan'>>;
   readonly firstStart: (from: EpochMs) => EpochMs;
 }
 
@@ -62,7 +62,12 @@ function findDelay(machine: DueMachine, facts: JobFacts): PatchDelay | undefined
   if (machine.needsMoreThanReboot) return undefined;
   const stop = findStopOfAllRuns(facts.timetable);
   if (stop !== undefined) return { job: facts.timetable.job, ...stop };
-  return findPause(machine, facts) ?? findClaimOrMaintenance(machine, facts) ?? findLackOfRun(machine, facts);
+  return (
+    findPause(machine, facts) ??
+    findClaimOrMaintenance(machine, facts) ??
+    findOutageAhead(machine, facts) ??
+    findLackOfRun(machine, facts)
+  );
 }
 
 function findPause(machine: DueMachine, facts: JobFacts): PatchDelay | undefined {
@@ -81,6 +86,15 @@ function findClaimOrMaintenance(machine: DueMachine, facts: JobFacts): PatchDela
   if (maintenance?.until && makesLate(maintenance.until, machine, facts))
     return { job, kind: 'maintenance', hypervisor: name, until: maintenance.until };
   return undefined;
+}
+
+function findOutageAhead(machine: DueMachine, facts: JobFacts): PatchDelay | undefined {
+  const reason = facts.observed.get(machine.name)?.plan?.reasons?.find((one) => one.code === 'outage-ahead');
+  if (reason === undefined) return undefined;
+  const until = Date.parse(reason.facts.until);
+  return makesLate(until, machine, facts)
+    ? { job: facts.timetable.job, kind: 'outage', outages: reason.facts.outages, until }
+    : undefined;
 }
 
 /** Whether a pause, a claim or a maintenance that ends at `until` keeps the machine from its deadline. */

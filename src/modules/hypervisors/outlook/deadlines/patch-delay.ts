@@ -6,6 +6,7 @@ export type PatchDelay = { readonly job: string } & (
   | JobStop
   /** `key` is the name of the hypervisor as the operator has typed it. */
   | { readonly kind: 'claim'; readonly key: string; readonly by: string; readonly until: EpochMs }
+  | { readonly kind: 'outage'; readonly outages: readonly string[]; readonly until: EpochMs }
   | { readonly kind: 'maintenance'; readonly hypervisor: string; readonly until: EpochMs }
   /** The schedule and the window allow no run before the deadline. */
   | { readonly kind: 'no-run'; readonly next: EpochMs | undefined }

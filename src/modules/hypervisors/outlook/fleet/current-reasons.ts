@@ -10,6 +10,7 @@ import { findCommonRestartTime } from '../../notices/restart-dates/restart-time.
 import { endsByItself, isLaterTurn } from '../../obstacles/ends-by-itself.ts';
 import { findHostReasons } from '../../obstacles/kinds/host-obstacles.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
+import { isUnchecked } from '../../obstacles/unchecked.ts';
 import { whyStopped } from '../../planner/exclusions.ts';
 import { updateOf } from '../../tables/reboot-need.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../../tables/reboots.ts';
@@ -72,7 +73,8 @@ function findObservedReasons({
     const isOverdue = stage === 'returning' || stage === 'late' || undefined;
     return [
       { code: 'in-maintenance', facts: { by, reason, until: toIso(until ?? undefined), isOverdue } },
-      ...findHostReasons(host),
+      // It may be switched off on purpose, and the maintenance itself reports a host that does not return.
+      ...(need !== undefined && isUnchecked(need) ? [] : findHostReasons(host)),
     ];
   }
   if (activeRun !== undefined) return findHostReasons({ ...host, claim });

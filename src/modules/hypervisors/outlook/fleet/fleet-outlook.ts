@@ -109,8 +109,15 @@ function awaitsCampaign(hypervisor: HypervisorStatus): boolean {
 }
 
 /** Accounts for the hypervisors that no count includes, such as a patched one in maintenance. */
-export function describeExceptions(hypervisors: readonly HypervisorStatus[]): string {
-  return describeByLabel(listExceptions(hypervisors));
+export function describeExceptions(
+  hypervisors: readonly HypervisorStatus[],
+  counted: readonly { readonly name: string; readonly state: string }[],
+): string {
+  // One that the standing rule counts as patched or due must not be called unknown as well.
+  const unknown = new Set(counted.flatMap(({ name, state }) => (state === 'unknown' ? name : [])));
+  return describeByLabel(
+    listExceptions(hypervisors).filter(({ name, label }) => label !== 'unknown' || unknown.has(name)),
+  );
 }
 
 function listExceptions(hypervisors: readonly HypervisorStatus[]): HypervisorStatus[] {

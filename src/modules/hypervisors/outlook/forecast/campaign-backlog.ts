@@ -15,7 +15,7 @@ import {
 import { LONG_AGO } from '../../options/timetable.ts';
 import { whyAllStopped } from '../../planner/exclusions.ts';
 import { planReboots } from '../../planner/reboot-order.ts';
-import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.ts';
+import { type PlannedReboot, type RebootPlan, type RebootPlanInput } from '../../planner/reboot-plan.ts';
 import { withoutOverdueDates } from '../../planner/restarts/overdue-dates.ts';
 import { claimOn } from '../../tables/claims.ts';
 
@@ -57,11 +57,8 @@ export function withSecondNotice(backlog: Backlog, { lastResort: forcedRestarts 
 
 /** Plans the whole round without the limits of a single night. Missing notices are sent at the time `nextRun`. */
 export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
-  const {
-    order,
-    waits: waitingForServers,
-    held: leftOut,
-  } = planReboots(withoutOverdueDates(withoutDelays(input, nextRun)));
+  const { plan, afterOutages } = planPastOutages(withoutOverdueDates(withoutDelays(input, nextRun)));
+  const { order, waits: waitingForServers, held: leftOut } = plan;
   const blocked = [...waitingForServers, ...leftOut].map(({ name, why, reasons }) => ({
     name,
     why,
@@ -82,9 +79,28 @@ export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
     const servers = (serversByHost.get(planned.name) ?? []).filter(({ id }) => !restarted.has(id));
     const noticeEnds = servers.flatMap((server) => findEndOfNotice(input, server, nextRun) ?? []);
     const notBefore = Math.max(planned.notBefore ?? LONG_AGO, ...noticeEnds);
-    return { ...planned, notBefore, availableFrom: findWhenAvailable(input, planned.name) };
+    const availableFrom = Math.max(findWhenAvailable(input, planned.name), afterOutages(planned.name));
+    return { ...planned, notBefore, availableFrom };
   });
   return { queue, blocked, withUnmovableServers };
+}
+
+/** An outage only delays the hypervisors that need the room on its hosts. */
+function planPastOutages(input: RebootPlanInput): {
+  readonly plan: RebootPlan;
+  readonly afterOutages: (name: string) => EpochMs;
+} {
+  const plan = planReboots(input);
+  const ends = plan.held
+    .flatMap(({ reasons = [] }) => reasons)
+    .flatMap(({ code, facts }) => (code === 'outage-ahead' ? Date.parse(facts.until) : []));
+  if (ends.length === 0) return { plan, afterOutages: () => LONG_AGO };
+  const end = Math.max(...ends);
+  const unhindered = new Set(plan.order.map(({ name }) => name));
+  return {
+    plan: planReboots({ ...input, avoided: { ...input.avoided, outages: undefined } }),
+    afterOutages: (name) => (unhindered.has(name) ? LONG_AGO : end),
+  };
 }
 
 /** Notice periods, claims and the limits of a night only delay a reboot, so the projection applies them later. */

@@ -42,7 +42,8 @@ export class ProjectedLoad {
     this.#input = input;
     this.#draft = new FleetDraft(fleet);
     this.#selectMigrating = selectMigratingFor(input);
-    this.#avoided = input.avoided;
+    // The backlog already delays the drains that have to wait for an outage.
+    this.#avoided = { ...input.avoided, outages: undefined };
   }
 
   /** Updates the estimate of a drain for the servers that are on the hypervisor by now. */

@@ -13,6 +13,7 @@ import {
   listOpenHosts,
   type Maintenance,
 } from '../../tables/maintenances.ts';
+import { describeLeftServers } from './left-to-you.ts';
 import {
   findFirstStop,
   isOff,
@@ -41,12 +42,20 @@ export function describeMaintenanceState(row: Maintenance, now: EpochMs): Report
   const stages = Map.groupBy(Object.keys(row.hosts), (name) => stageAt(row, name, now));
   const isPlanned =
     stages.has('planned') && [...stages.keys()].every((one) => one === 'planned' || one === 'back');
+  const staying = formatStaying(listOpenHosts(row).flatMap((name) => row.hosts[name]!.staying ?? []));
   return joinSentences([
     isPlanned ? '' : describeStages(row, now),
     describeDates(row, now),
     isPlanned && stages.has('back') ? `It no longer includes ${formatList(stages.get('back')!, NAMED)}.` : '',
     describeServers(listServerStates(row)),
+    staying === undefined ? '' : asSentence(staying),
   ]);
+}
+
+/** Whoever swaps a disk must know that the hypervisor is not empty. */
+export function formatStaying(staying: readonly string[] = []): string | undefined {
+  if (staying.length === 0) return undefined;
+  return `${formatCount(staying.length, 'stopped server is', 'stopped servers are')} still on the hypervisor, with any local disks: ${formatList(staying, 10)}`;
 }
 
 function describeStages(row: Maintenance, now: EpochMs): string {
@@ -106,27 +115,36 @@ export function describeServers(servers: readonly Pick<ServerInMaintenance, 'nam
 }
 
 /** What happens to one server, without its name. */
-export function describeServerState(server: ServerInMaintenance, { outage }: Maintenance): ReportText {
+export function describeServerState(
+  server: ServerInMaintenance,
+  { outage }: Maintenance,
+  now: EpochMs,
+): ReportText {
   const { state, fate, end } = server;
   if (end !== undefined && 'why' in end)
     return `${state === 'failed' ? 'It did not start' : 'Nightshift has not started it'}. ${asSentence(end.why)}`;
+  if (state === 'moves' && fate?.kind === 'moves' && fate.at <= now)
+    return 'It is waiting for its live migration.';
+  if (state === 'goes-off' && outage !== undefined && findFirstStop(outage) <= now)
+    return 'Its shutdown is due. It will be started again at the end.';
   if (state === 'moves' && fate?.kind === 'moves')
     return reportText`It will be live-migrated, on ${{ at: fate.at }} at the earliest.`;
   if (state === 'goes-off' && outage !== undefined)
     return reportText`It will be shut down on ${{ at: findFirstStop(outage) }}, and started again at the end.`;
-  if (state === 'left-to-you')
-    return 'Nightshift may not shut it down. Unless somebody stops it, it crashes.';
+  if (state === 'left-to-you' && fate?.kind === 'left-to-you')
+    return `It ${describeLeftServers(fate.ban, 1)}`;
   return isOff(server) || state === 'stopping' ? 'It will be started when its hypervisor is back.' : '';
 }
 
 /** Empty unless an open maintenance has something left to say about the server. */
 export function describeServerInMaintenance(
   id: string,
+  now: EpochMs,
   maintenances: readonly Maintenance[] = [],
 ): ReportText {
   const texts = maintenances.flatMap((row) => {
     const server = id in row.servers ? listServerStates(row).find((one) => one.id === id) : undefined;
-    const text = server === undefined ? '' : describeServerState(server, row);
+    const text = server === undefined ? '' : describeServerState(server, row, now);
     if (server === undefined || text === '') return [];
     const state = isOff(server) ? 'off for' : 'affected by';
     return [`It is ${state} the maintenance of ${formatSet(row.name)}.`, text];

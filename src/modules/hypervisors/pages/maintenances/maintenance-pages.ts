@@ -157,7 +157,7 @@ function serversCard(visit: Visit, row: Maintenance, { key, title, servers }: Se
     server.state === 'deleted' ? server.name : serverLink(server),
     hypervisorLink(server.host),
     badge(SERVER_BADGES[server.state]),
-    formatText(describeServerState(server, row), visit.zone),
+    formatText(describeServerState(server, row, visit.now.getTime()), visit.zone),
   ];
   const sorted = servers.toSorted(
     (a, b) => byTone(SERVER_BADGES[a.state], SERVER_BADGES[b.state]) || byName(a.name, b.name),

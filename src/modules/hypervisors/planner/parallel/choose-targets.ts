@@ -4,8 +4,10 @@ import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom, type Room } from '../../../openstack/fleet/find-room.ts';
 import { linksBetween } from '../../drain/parallel-limits.ts';
 import { noSafeTarget } from '../../drain/targets/avoided-targets.ts';
+import { toOutageFacts } from '../../drain/targets/outage-targets.ts';
 import { BARRED, Drawback, placeGuests } from '../../drain/targets/target-ranks.ts';
-import { describeNoSafeTarget } from '../../obstacles/describe-room.ts';
+import { describeNoSafeTarget, describeOutageAhead } from '../../obstacles/describe-room.ts';
+import { listAwaitedOutages } from '../room/room-after-outages.ts';
 import { mustMoveOnce, type SchedulerInput } from './commitments.ts';
 
 /** The links between two hypervisors, with the number of further migrations that each can carry. */
@@ -65,6 +67,9 @@ export function chooseParallelTargets(
   const anywhere = findRoom(futureFleet, from, guests, question);
   if (!anywhere.found) return anywhere;
   const hasSafeTargets = placeGuests(futureDraft, from, guests, question) !== undefined;
+  const outages =
+    hasSafeTargets || !avoided.outages ? [] : listAwaitedOutages(futureFleet, from.name, guests, question);
+  if (outages.length > 0) return { found: false, why: describeOutageAhead(toOutageFacts(outages)) };
   const why = hasSafeTargets
     ? 'the network links to its targets are in use'
     : describeNoSafeTarget(noSafeTarget(avoided, from.name, futureFleet.hypervisors).facts);

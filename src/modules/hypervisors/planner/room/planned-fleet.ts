@@ -31,6 +31,7 @@ import {
   NO_BARS,
   noSafeTarget,
 } from '../../drain/targets/avoided-targets.ts';
+import { type OutageAhead, toOutageFacts, wouldStrand } from '../../drain/targets/outage-targets.ts';
 import { BARRED, Drawback, placeGuests, rankStrain, rankTargets } from '../../drain/targets/target-ranks.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { whyMustWait } from '../../obstacles/servers/cluster-members.ts';
@@ -47,6 +48,7 @@ import { listMigratingServers } from '../blocking-servers.ts';
 import type { DrainCheckInput } from '../reboot-plan.ts';
 import { findSmallestSubset, listRestartCandidates } from '../restarts/restart-candidates.ts';
 import { findLostFeatures } from './lost-features.ts';
+import { listAwaitedOutages } from './room-after-outages.ts';
 
 export type RoomInput = Pick<
   DrainCheckInput,
@@ -193,11 +195,15 @@ export class PlannedFleet {
 
   /**
    * Plans a drain in which the fewest `candidates` stay and are restarted, so that the other guests fit. Returns
-   * undefined if all guests fit anyway, because a restart never makes up for missing headroom or a bad kernel.
+   * undefined if all guests fit anyway, because a restart never makes up for missing headroom or a bad kernel. Nor
+   * does it replace the wait for an outage that ends before the deadline.
    */
   findDrainWithRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
     if (candidates.length === 0 || this.#findPlaces(name) !== undefined || this.#lacksOnlySafeTargets(name))
       return undefined;
+    const dueAt = this.#input.urgencies[name]?.dueAt ?? Infinity;
+    const awaited = this.#listAwaitedOutages(name);
+    if (awaited.length > 0 && awaited.every(({ until }) => until < dueAt)) return undefined;
     const restarts = findSmallestSubset(
       candidates,
       (staying) => this.#findPlaces(name, { staying }) !== undefined,
@@ -338,6 +344,8 @@ export class PlannedFleet {
     const places = this.#findPlaces(name);
     if (places !== undefined) return asReason('no-room', this.#whyNoHeadroom(name, places));
     if (this.#lacksOnlySafeTargets(name)) return noSafeTarget(this.#avoided, name, [...this.#draft.hosts]);
+    const outages = this.#listAwaitedOutages(name);
+    if (outages.length > 0) return { code: 'outage-ahead', facts: toOutageFacts(outages) };
 
     const { from, guests, rules } = this.#describeDrain(name);
     const { fleet } = this.#draft;
@@ -414,6 +422,12 @@ export class PlannedFleet {
     return placeGuests(this.#draft, from, guests, { ...rules, ...NO_BARS }) !== undefined;
   }
 
+  #listAwaitedOutages(name: string): OutageAhead[] {
+    if (this.#avoided.outages === undefined) return [];
+    const { guests, rules } = this.#describeDrain(name);
+    return listAwaitedOutages(this.#draft.fleet, name, guests, rules);
+  }
+
   #whyNoHeadroom(name: string, places: ReadonlyMap<string, string>): string | undefined {
     const { headroom } = roomRules(this.#input.rules);
     // The whole fleet is costly to build after every drain.
@@ -431,7 +445,8 @@ export class PlannedFleet {
       most: limits.maxMoves,
       rankStrain: limits.weighsSoftGroups ? rankStrain : undefined,
       targets: rankTargets(this.#draft, from, rules),
-      mayTravel: (source, to) => !isBarred(rules, source, to),
+      mayTravel: (source, to) =>
+        !isBarred(rules, source, to) && !wouldStrand(rules, this.#draft.host(source), this.#draft.host(to)),
       mayMove: (server) => this.#mayMove(server),
       mayUse: (host) => this.#mayUse(host),
     });

@@ -15,6 +15,7 @@ import {
 import { toSentences } from '../../../../core/reports/text.ts';
 import { formatSet, formatSetIs, listWords } from '../../names/maintenance-name.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { describeLeftServers } from '../../outlook/maintenances/left-to-you.ts';
 import { describeDisabled, isHandOverReason, isOwnReason, purposeOf } from '../../tables/disable-reason.ts';
 import {
   listHostsIn,
@@ -200,10 +201,11 @@ function describeBootWarnings(row: Maintenance, { from }: Outage, { now }: Reade
 }
 
 function describeLeft(servers: readonly MaintainedServer[]): ReportSection {
-  if (servers.length === 0) return { key: 'left' };
-  const fate = servers.length === 1 ? 'it, it crashes' : 'them, they crash';
-  const text = `Nightshift may not shut down ${listNames(servers)}. Unless somebody stops ${fate}.`;
-  return { key: 'left', state: NEEDS_ATTENTION, items: [{ text }] };
+  const byBan = Map.groupBy(servers, ({ fate }) => (fate.kind === 'left-to-you' ? fate.ban : undefined));
+  const texts = [...byBan].flatMap(([ban, alike]) =>
+    ban === undefined ? [] : `${listNames(alike)} ${describeLeftServers(ban, alike.length)}`,
+  );
+  return { key: 'left', state: NEEDS_ATTENTION, items: textItems(texts) };
 }
 
 function describeReadiness(row: Maintenance, { from }: Outage, { now, zone }: Reader): News | undefined {
@@ -366,9 +368,7 @@ function listProblems(row: Maintenance, hosts: readonly string[]): ReportSection
   return { key: 'attention', state: NEEDS_ATTENTION, items };
 }
 
+/** All of them, because the row is gone once the outage is over. */
 function listNames(servers: readonly MaintainedServer[]): string {
-  return formatList(
-    servers.map(({ name }) => plainName(name)),
-    NAMED,
-  );
+  return formatList(servers.map(({ name }) => plainName(name)));
 }

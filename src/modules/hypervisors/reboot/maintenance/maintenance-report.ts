@@ -1,6 +1,6 @@
 /** What operators read about a maintenance on demand: its preview, its status and its reminder. */
 
-import { formatCount, formatEstimate, formatList } from '../../../../common/format.ts';
+import { formatCount, formatEstimate } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import { withQuery } from '../../../../core/console/parts/links.ts';
@@ -13,6 +13,7 @@ import { type DataFinding, describeData } from '../../names/data-finding.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { type DetectedRole, formatRoles } from '../../names/roles.ts';
+import { formatStaying } from '../../outlook/maintenances/describe-maintenance.ts';
 import type { HostMaintenance } from '../../tables/maintenances.ts';
 
 interface Preview {
@@ -99,12 +100,6 @@ export function describeRefusedDrain(
     sheet: tabulateEffects(effects),
     sections: [],
   };
-}
-
-/** Undefined if no server has stayed. */
-export function formatStaying(staying: readonly string[] = []): string | undefined {
-  if (staying.length === 0) return undefined;
-  return `${formatCount(staying.length, 'stopped server is', 'stopped servers are')} still on the hypervisor, with any local disks: ${formatList(staying, 10)}`;
 }
 
 /** The status of a hypervisor that is drained, and what can be done next. */

@@ -50,7 +50,7 @@ export function listOthers(rows: readonly Maintenance[], ownRun: string): OtherO
 
 /** The servers keep the order of the plan, which is that of their moves. */
 export function withPlan(row: Maintenance, outage: Outage, plan: OutagePlan, now: EpochMs): Maintenance {
-  const { closeAt, lastCallAt, noticeBy, stopAt, lanes } = plan;
+  const { closeAt, lastCallAt, noticeBy, stopAt, lanes, arrivalsUntil } = plan;
   const servers: Record<string, MaintainedServer> = {};
   for (const { id, ...planned } of plan.servers) {
     const before = row.servers[id];
@@ -65,5 +65,9 @@ export function withPlan(row: Maintenance, outage: Outage, plan: OutagePlan, now
         : { ...before, ...planned, off: undefined, end: undefined, ...(isAhead && NOT_SHUT_DOWN) };
   }
   for (const [id, server] of Object.entries(row.servers)) servers[id] ??= server;
-  return { ...row, outage: { ...outage, closeAt, lastCallAt, noticeBy, stopAt, lanes }, servers };
+  return {
+    ...row,
+    outage: { ...outage, closeAt, lastCallAt, noticeBy, stopAt, lanes, arrivalsUntil },
+    servers,
+  };
 }

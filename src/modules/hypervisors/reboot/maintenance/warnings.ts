@@ -45,13 +45,13 @@ export function describeAgenda(
   const at = (time: number): string => formatInstant(time, zone, now);
   const remaining = Object.values(row.servers).filter(({ end }) => end === undefined);
   const { moves, 'goes-off': stops } = Object.groupBy(remaining, ({ fate }) => fate.kind);
-  const name = (servers: readonly MaintainedServer[]): string =>
+  const name = (servers: readonly MaintainedServer[], most?: number): string =>
     `${formatCount(servers.length, 'server')}: ${formatList(
       servers.map((one) => plainName(one.name)),
-      NAMED,
+      most,
     )}`;
   const sentences = [
-    moves && `Nightshift has yet to move ${name(moves)}.`,
+    moves && `Nightshift has yet to move ${name(moves, NAMED)}.`,
     stops && `On ${at(stopAt)}, Nightshift shuts down ${name(stops)}.`,
     `On ${at(from)}, a mail tells you whether the hypervisors are ready to be switched off.`,
     `Switch them on again by ${at(row.until!)}. Nightshift then checks them and returns them to service.`,

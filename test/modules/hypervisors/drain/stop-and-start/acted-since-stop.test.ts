@@ -1,6 +1,9 @@
 /** A server's action log shows who, if anybody, has acted on it since Nightshift stopped it. */
 import { expect, it } from 'vitest';
-import { actionSinceStop } from '../../../../../src/modules/hypervisors/drain/stop-and-start/acted-since-stop.ts';
+import {
+  actionSinceStop,
+  findStartTime,
+} from '../../../../../src/modules/hypervisors/drain/stop-and-start/acted-since-stop.ts';
 import type { ServerAction } from '../../../../../src/modules/openstack/fleet/cloud.ts';
 
 const create = { id: 'r1', action: 'create', ours: false };
@@ -44,4 +47,20 @@ it.each<[string, ServerAction[], string | null, object]>([
   ],
 ])('determines who last acted on a stopped server when %s', (_, actions, before, acted) => {
   expect(actionSinceStop(actions, before)).toEqual(acted);
+});
+
+it.each([
+  ['our last try', ['our stop', 'our start', 'our start'], 2],
+  ["the owner's first start", ['our stop', 'her start', 'her stop', 'her start'], 1],
+  ["the owner's hard reboot after our failed start", ['our stop', 'our start', 'her reboot'], 2],
+  ['no start from before the stop', ['our stop'], undefined],
+])('ends a downtime with %s', (_, oldestFirst, at) => {
+  const actions = ['her start', ...oldestFirst].map((words, i) => ({
+    id: `req-${i}`,
+    action: words.slice(4),
+    ours: words.startsWith('our'),
+    at: new Date(i - 1).toISOString(),
+  }));
+
+  expect(findStartTime(actions.toReversed(), 'req-0')).toBe(at);
 });

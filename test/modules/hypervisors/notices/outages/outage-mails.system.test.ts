@@ -1,4 +1,5 @@
 /** What the owner of a rack's servers reads of a planned outage, on the daemon. */
+
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../../src/common/time/duration.ts';
 import readOwnerList from '../../../../../src/modules/hypervisors/clients/owner-list.ts';
@@ -8,6 +9,7 @@ import {
 } from '../../../../../src/modules/hypervisors/tables/owner-notices.ts';
 import { ADDRESSES } from '../../../../../src/modules/openstack/owners/delivery-problems.ts';
 import { newServer, settleOn } from '../../../../../src/simulation/cloud/servers.ts';
+import { actAsOwner } from '../../../../support/campaigns/owner-actions.ts';
 import { on, openRackSite, RACK } from '../../../../support/campaigns/rack-site.ts';
 
 async function openRack(rules = {}, relay?: () => void) {
@@ -243,10 +245,43 @@ it('takes back an announced restart whose notice the shutdown has used up, unles
   expect(site.ownersSubjects()).toEqual([
     NOTICE,
     'The restart of your server db-2 is postponed',
-    'The restart of your server db-1 is called off',
+    'Your server db-1 has been shut down for maintenance',
   ]);
   expect(site.mailsToOwners()[2]?.text.replaceAll(/\s+/g, ' ')).toContain(
     'announced for Sun 17 Jan 2027 22:30',
   );
   expect([(await control.rows(OWNER_NOTICES)).size, await site.page()]).toEqual([0, ['down: db-1,db-2']]);
+});
+
+it('does not ask for the shutdown of a server whose host has died before the outage', async () => {
+  const site = await openRack();
+  await site.drain();
+  site.switchOff(['hv4']);
+
+  await site.passUntil(site.world.now + 26 * HOUR_MS);
+
+  const [owner, operators] = [site.mailsToOwners(), site.mailsToOperators()].map((mails) =>
+    mails.map(({ text }) => text.replaceAll(/\s+/g, ' ')).join(' '),
+  );
+  expect(owner).toContain('may already be down');
+  expect(operators).toContain('If the hypervisor is dead, power it off and evacuate them.');
+  expect(`${owner} ${operators}`).not.toMatch(/shut down yourself|will crash,|Unless somebody stops/);
+});
+
+it('ends the downtime of a server when its owner starts it, and names no time in the past', async () => {
+  const site = await openRack();
+  await site.drain();
+  const movedAt = site.world.now;
+  const from = new Date(movedAt + 15 * 60_000).toISOString();
+  const until = new Date(movedAt + 3 * HOUR_MS).toISOString();
+  await site.drain('rack-a', { from, until, ignoreLimits: true, outsideWindow: true });
+  await site.passUntil(movedAt + 30 * 60_000);
+  const [, hour, minute] = /Off from \w+ \d+ Jan 2027 (\d+):(\d+)/.exec(site.mailsToOwners()[1]!.text)!;
+  expect(`${hour}:${minute}` >= new Date(movedAt).toISOString().slice(11, 16)).toBe(true);
+
+  actAsOwner(site.world, site.servers().find(({ name }) => name === 'db-1')!.id, 'start');
+  await site.passUntil(movedAt + 4 * HOUR_MS);
+
+  const last = site.mailsToOwners().at(-1)!.text.replaceAll(/\s+/g, ' ');
+  expect(last).toMatch(/db-1[^:]*: It was down for [23]\d minutes/);
 });

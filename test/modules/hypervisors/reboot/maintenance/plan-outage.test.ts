@@ -464,6 +464,44 @@ describe('the preview', () => {
   });
 });
 
+describe('the reasons and the advice of a plan', () => {
+  const textOf = (given: Case): string =>
+    JSON.stringify(
+      describeOutagePlan(REQUEST, { ...plan(given), boots: [] }, { run: 'r', now: MONDAY, zone: 'UTC' }),
+    );
+
+  it('tells a barred target from a lack of room', () => {
+    const stoppedKernels = { t1: { kernel: '6.1', hasHarmedArrivals: false } };
+    const preferences = { ...RULES, ...NONE_AVOIDED, stoppedKernels, pending: new Set<string>() };
+    const given = { servers: [vm('small', 8), vm('huge', 100)], preferences };
+
+    expect(fatesOf(plan(given))).toEqual({ small: 'off: no-safe-target', huge: 'off: no-room' });
+    expect(textOf(given)).toMatch(
+      /small \(no safe target.*Other hypervisors have room, but .*6\.1.*nightshift/,
+    );
+  });
+
+  it.each(['PAUSED', 'RESCUE'])('asks nobody to stop a server in the status %s', (status) => {
+    expect(textOf({ servers: [vm('one', 100, { status })] })).toContain(
+      'Unless somebody returns it to the status ACTIVE, it crashes.',
+    );
+  });
+
+  it('gives the room to an amphora before a smaller server, although another amphora keeps running', () => {
+    const servers = [vm('small', 30), vm('amphora-1', 40), vm('amphora-2', 1, { hypervisor: 't1' })];
+
+    expect(fatesOf(plan({ servers }))).toEqual({ 'amphora-1': 'to t1', small: 'off: no-room' });
+  });
+
+  it.each<[string, Partial<Case>, number]>([
+    ['until the last call for notices', {}, at(14, '02:30')],
+    ['until its last night begins', { noticeHours: 0 }, at(15, '22:00')],
+    ['no longer once a move lacks time', { now: at(16, '04:10') }, at(16, '04:10')],
+  ])('has time for further servers %s', (_, given, until) => {
+    expect(plan({ servers: [vm('one', 8)], ...given }).arrivalsUntil).toBe(until);
+  });
+});
+
 describe('any plan', () => {
   const cases = fc
     .record({

@@ -17,6 +17,7 @@ import { advanceFleetRecords } from '../../../outlook/standing-rule/steps/advanc
 import { checkControllers } from '../../../reboot/steps/controllers/check-controllers.ts';
 import { examineMachines } from '../../../reboot/steps/readiness/readiness.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
+import { holdSource, readHolds } from '../../../tables/read-holds.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { recordFleetCheck } from '../../../tables/steps/record-seen.ts';
 import { lookUpRecipients, recordServers } from '../../../tables/steps/record-servers.ts';
@@ -69,6 +70,8 @@ export async function checkFleet(
     const failedChecks = noneChecked(needs);
     const wasAnyChecked = failedChecks === undefined;
     if (wasAnyChecked) return needs;
+    const { maintenances } = await readHolds(holdSource(scope));
+    if (failedChecks.every(({ name }) => Object.hasOwn(maintenances, name))) return needs;
     for (const note of notesOnUnchecked(failedChecks)) ctx.note(note);
     throw new PermanentError(formatNoneChecked(failedChecks), { isUnanswered: true });
   });

@@ -2,8 +2,10 @@
  * One try to start a server that a drain has stopped. It leaves the server alone if somebody else has acted on it
  * since.
  */
+
 import { PermanentError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
+import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
@@ -14,7 +16,7 @@ import { describeDisabled, isOfAnotherRun, ownReason } from '../../../tables/dis
 import { findHoldingClaim } from '../../../tables/maintenances.ts';
 import { readHost } from '../../../tables/read-host.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
-import { actionSinceStop } from '../acted-since-stop.ts';
+import { actionSinceStop, findStartTime } from '../acted-since-stop.ts';
 import { isStorageOutage } from '../start-tries.ts';
 
 /** A server that the run `stoppedBy` has stopped, or may have. */
@@ -44,6 +46,8 @@ export class StartAttempt {
   #mayRepeat: boolean;
   /** Whether this try has requested the start. Otherwise it only waits for an earlier request. */
   hasRequested = false;
+  /** Nova's time of the start, once the server runs. */
+  startedAt: EpochMs | undefined;
 
   constructor(ctx: Context<unknown>, scope: StepScope, guest: ToStart) {
     this.#ctx = ctx;
@@ -62,7 +66,9 @@ export class StartAttempt {
     if (server === undefined) return leave('it was deleted in the meantime');
     if (server.task !== undefined) return undefined;
 
-    const actions = actionSinceStop(await cloud.actions(id), lastActionBeforeStop);
+    const history = await cloud.actions(id);
+    if (isRunning) this.startedAt = findStartTime(history, lastActionBeforeStop);
+    const actions = actionSinceStop(history, lastActionBeforeStop);
     const isOffSinceCrash = actions.kind === 'no-action' && this.#guest.hasCrashed;
     const sinceStop = isOffSinceCrash ? ({ kind: 'own-actions', isStartedAgain: false } as const) : actions;
     if (sinceStop.kind === 'no-action') return leave('Nightshift did not stop it');

@@ -14,7 +14,11 @@ import {
   mayFailOnCpu,
 } from '../../../../openstack/fleet/migration-compatibility.ts';
 import { readStoppedTargets } from '../../../harm/breakers/steps/stopped-kernels.ts';
-import { describeLostFeatures, describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
+import {
+  describeLostFeatures,
+  describeNoSafeTarget,
+  describeOutageAhead,
+} from '../../../obstacles/describe-room.ts';
 import { NOT_REQUESTED } from '../../../tables/journaled-moves.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
@@ -34,6 +38,7 @@ import {
   listBarredTargets,
   noSafeTarget,
 } from '../avoided-targets.ts';
+import { hasOutageAhead, listStrandingOutages, toOutageFacts } from '../outage-targets.ts';
 import {
   BARRED,
   couldExceedMemory,
@@ -42,7 +47,7 @@ import {
   type TargetPreferences,
 } from '../target-ranks.ts';
 import { readConfirmedTies } from './confirm-host-types.ts';
-import { readAvoidedTargets } from './record-arrivals.ts';
+import { readAvoidedTargets, readOutagesAhead } from './record-arrivals.ts';
 
 type Scope = Pick<MoveScope, 'table' | 'now'>;
 
@@ -107,16 +112,29 @@ export async function fallbackTarget(
   );
 }
 
+type TargetSoFar = { readonly target?: string | undefined; readonly tried?: readonly string[] };
+
+/** The last look before a request. Returns a target that nothing bars, or undefined if Nova's scheduler may choose. */
+export async function avoidBarredTargets(
+  ctx: Context<unknown>,
+  scope: Scope,
+  move: GuestMove,
+  { target, tried }: TargetSoFar,
+): Promise<string | undefined> {
+  const safe = await avoidUnsafeTargets(ctx, scope, move, { target, tried });
+  return avoidOutages(ctx, scope, move, { target: safe, tried });
+}
+
 /**
  * A breaker may have opened since the targets were chosen, or a failed hypervisor been enabled. Returns `target`, unless that
  * is barred, or Nova's scheduler could choose such a host. Then it returns another target, or throws a permanent error
  * if there is none.
  */
-export async function avoidBarredTargets(
+async function avoidUnsafeTargets(
   ctx: Context<unknown>,
   scope: Scope,
   move: GuestMove,
-  { target, tried = [] }: { readonly target?: string; readonly tried?: readonly string[] },
+  { target, tried = [] }: TargetSoFar,
 ): Promise<string | undefined> {
   const { guest, from, mustUsePlannedTarget } = move;
   // A kernel cannot harm a server that is off.
@@ -139,6 +157,40 @@ export async function avoidBarredTargets(
     `${guest.name} did not leave ${from}, because ${describeNoSafeTarget(facts)}. ${formatHowToReset(facts)}`,
     { code: tried.length === 0 ? NOT_REQUESTED : undefined },
   );
+}
+
+/**
+ * An outage may have been planned since the targets were chosen. Returns `target`, unless the guest could not leave it again
+ * in time, or Nova's scheduler could choose such a host. Then it returns another target, or throws a permanent error.
+ */
+async function avoidOutages(
+  ctx: Context<unknown>,
+  scope: Scope,
+  move: GuestMove,
+  { target, tried = [] }: TargetSoFar,
+): Promise<string | undefined> {
+  const { guest, from, settings, mustUsePlannedTarget } = move;
+  const outages = guest.isStopped ? undefined : await readOutagesAhead(scope, settings);
+  if (outages === undefined || (target !== undefined && !hasOutageAhead({ outages }, target))) return target;
+  const { hypervisors } = await withRememberedKinds(scope, await ctx.cloud.trackedFleet());
+  const source = hypervisors.find(({ name }) => name === from);
+  const isCold = guest.by === 'cold';
+  const terms = { ...settings, ...(await readConfirmedTies(scope)), outages, cold: isCold ? [guest] : [] };
+  const stranding = hypervisors
+    .filter(({ name, disabled }) => (target === undefined ? disabled === undefined : name === target))
+    .flatMap((to) => (source && to !== source ? listStrandingOutages(terms, source, to) : []));
+  if (stranding.length === 0) return target;
+  const isTargetFixed = mustUsePlannedTarget || (isCold && target !== undefined);
+  // The search for another target takes every guest for one that is live-migrated.
+  const excluded = isCold ? stranding.flatMap(({ hosts }) => Object.keys(hosts)) : [];
+  const other = isTargetFixed
+    ? undefined
+    : await chooseAnother(ctx, scope, move, { tried: [...tried, ...excluded] });
+  if (other !== undefined) return other;
+  const why = describeOutageAhead(toOutageFacts(stranding));
+  throw new PermanentError(`${guest.name} did not leave ${from}, because ${why}`, {
+    code: tried.length === 0 ? NOT_REQUESTED : undefined,
+  });
 }
 
 /**

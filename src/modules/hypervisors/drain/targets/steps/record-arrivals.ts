@@ -14,6 +14,7 @@ import { isOnTrial } from '../../../harm/trial/stage.ts';
 import { stageOn } from '../../../harm/trial/watched-boots.ts';
 import { describeUpdate } from '../../../names/update.ts';
 import { FAILED_ARRIVALS, type FailedArrivals } from '../../../tables/failed-arrivals.ts';
+import { MAINTENANCES } from '../../../tables/maintenances.ts';
 import { nightOf } from '../../../tables/nights.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
@@ -31,6 +32,7 @@ import {
   keepsFailing,
   withFailedArrival,
 } from '../failing-targets.ts';
+import { listOutagesAhead, type OutageAhead } from '../outage-targets.ts';
 import { findTrialTargets, hasLeftUpdateOf } from '../trial-targets.ts';
 import { bindLostFeatures, hasAcceptedCpuLoss } from './bind-lost-features.ts';
 import { readConfirmedTies } from './confirm-host-types.ts';
@@ -49,13 +51,12 @@ export async function readFailingTargets({
 /**
  * The last choices are the hypervisors that migrations fail to reach, that have lost a server, or that are beyond a ring. Late
  * choices are those of `pending` that a server has failed to leave. Those are nearly empty, so Nova's scheduler
- * would fill them again. The hosts of a planned outage are late choices too. Barring them would stop all patching
- * in the weeks before an outage of a whole cloud.
+ * would fill them again. The hosts of a planned outage are late choices too, where `wouldStrand` does not bar them.
  */
 export async function readAvoidedTargets(
   scope: Pick<StepScope, 'table' | 'now'>,
   pending: readonly string[],
-  drain: Pick<TargetSettings, 'mayUseStoppedImage'> = {},
+  drain: Pick<TargetSettings, 'mayUseStoppedImage' | 'backAt'> = {},
 ): Promise<AvoidedTargets> {
   const failedSources = Object.values(await readFailedDepartures(scope)).map(({ from }) => from);
   const lost = [...(await scope.table(LOST_SERVERS).all()).values()];
@@ -75,8 +76,17 @@ export async function readAvoidedTargets(
     ],
     stoppedKernels: await readStoppedTargets(scope, drain),
     unrepaired: await readUnrepaired(scope),
+    outages: await readOutagesAhead(scope, drain),
     ...(await readConfirmedTies(scope)),
   };
+}
+
+export async function readOutagesAhead(
+  { table, now }: Pick<StepScope, 'table' | 'now'>,
+  { backAt }: Pick<TargetSettings, 'backAt'>,
+): Promise<OutageAhead[] | undefined> {
+  const outages = listOutagesAhead([...(await table(MAINTENANCES).all()).values()], now().getTime(), backAt);
+  return outages.length === 0 ? undefined : outages;
 }
 
 interface Attempts {

@@ -11,9 +11,10 @@ import { trackNotice } from '../../steps/read-notices.ts';
 type Scope = Pick<StepScope, 'table' | 'now'>;
 
 /** Undefined unless a mail has announced the stop for this date, or for an earlier one. */
-async function readNotice(scope: Scope, { run, outage, since }: Maintenance, id: string) {
+async function readNotice(scope: Scope, { run, outage }: Maintenance, id: string) {
   const { firstNotice } = (await scope.table(OWNER_NEWS).get(maintenanceNewsKey(run, id))) ?? {};
-  if (firstNotice === undefined || outage === undefined || Math.max(outage.stopAt, since) < firstNotice.from)
+  const now = scope.now().getTime();
+  if (firstNotice === undefined || outage === undefined || Math.max(outage.stopAt, now) < firstNotice.from)
     return undefined;
   return trackNotice(scope, firstNotice);
 }

@@ -18,6 +18,7 @@ import {
   textItems,
   withoutEmptySections,
 } from '../../../../../core/reports/report.ts';
+import { formatHowToReset } from '../../../drain/targets/avoided-targets.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { formatSet, listWords } from '../../../names/maintenance-name.ts';
 import type {
@@ -26,10 +27,11 @@ import type {
   OutageRequest,
   PlannedServer,
   SpeedUp,
-  StopBan,
   WhyStays,
 } from '../../../names/outage-plan.ts';
+import { describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
 import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
+import { describeLeftServers, isLiftable } from '../../../outlook/maintenances/left-to-you.ts';
 import { nightOf } from '../../../tables/nights.ts';
 import { describeNextBoots, type NextBoot } from '../updates/next-boots.ts';
 
@@ -62,6 +64,7 @@ export function describeOutagePlan(
     },
     describeMoves(plan.servers, reader),
     describeStops(plan, reader),
+    { key: 'bars', text: plan.bars && describeBars(plan.bars) },
     { key: 'speed-up', text: plan.speedUp && describeSpeedUp(plan.speedUp) },
     { key: 'left', title: 'Left to you', ...withEveryName(describeLeft(plan.servers), reader) },
     { key: 'updates', title: 'Updates', items: textItems(describeNextBoots(plan.boots)) },
@@ -114,16 +117,22 @@ function describeOverlap({ other, hosts, reason }: OutageRefusal & { code: 'in-m
 interface Group {
   readonly servers: readonly PlannedServer[];
   readonly describe: (names: string) => string;
+  /** What the list of all servers says about each of these. */
+  readonly each: string;
 }
 
-/** If a group has too many servers for a line, the short texts become the summary of those that name them all. */
+/** If a group has too many servers for a line, the texts become the summary of a list with an item for each server. */
 function withEveryName(groups: readonly Group[], { run }: Reader): Pick<ReportSection, 'items' | 'summary'> {
-  const listTexts = (most?: number) =>
-    groups.map(({ servers, describe }) => describe(listNames(servers, most)));
-  const [whole, short] = [listTexts(), listTexts(NAMED)];
-  if (whole.every((text, i) => text === short[i])) return { items: textItems(whole) };
+  const texts = textItems(groups.map(({ servers, describe }) => describe(listNames(servers, NAMED))));
+  if (groups.every(({ servers }) => listNames(servers, NAMED) === listNames(servers)))
+    return { items: texts };
   const actions = [{ label: 'To see each server', command: `nightshift show ${run} --verbose` }];
-  return { items: textItems(whole), summary: [...textItems(short), { text: '', actions }] };
+  return {
+    items: groups.flatMap(({ servers, each }) =>
+      servers.map(({ name }) => ({ subject: plainName(name), text: each })),
+    ),
+    summary: [...texts, { text: '', actions }],
+  };
 }
 
 function describeMoves(servers: readonly PlannedServer[], reader: Reader): ReportSection {
@@ -135,6 +144,7 @@ function describeMoves(servers: readonly PlannedServer[], reader: Reader): Repor
     servers: alike.map(({ server }) => server),
     describe: (names: string) =>
       `${formatCount(alike.length, 'server')}, from ${formatInstant(alike[0]!.at, zone, now)}: ${names}`,
+    each: `From ${formatInstant(alike[0]!.at, zone, now)}.`,
   }));
   return { key: 'moves', title: 'Move', ...withEveryName(nights, reader) };
 }
@@ -144,7 +154,7 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, reader: Reader
   const { zone, now } = reader;
   const stops = servers.flatMap((server) => {
     const { fate } = server;
-    const goesOff = fate.kind === 'goes-off' || (fate.kind === 'left-to-you' && !(fate.ban in BANS));
+    const goesOff = fate.kind === 'goes-off' || (fate.kind === 'left-to-you' && isLiftable(fate.ban));
     return goesOff ? { server, label: labelOf(fate.cause) } : [];
   });
   if (stops.length === 0) return { key: 'stops' };
@@ -153,7 +163,11 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, reader: Reader
     ([label, alike]) => {
       const stopped = alike.map(({ server }) => server);
       const gib = Math.ceil(sum(stopped.map(({ ramMb }) => ramMb)) / 1024);
-      return { servers: stopped, describe: (names: string) => `${names} (${label}; ${gib} GiB)` };
+      return {
+        servers: stopped,
+        describe: (names: string) => `${names} (${label}; ${gib} GiB)`,
+        each: asSentence(label),
+      };
     },
   );
   const isShortNotice = now > noticeBy && servers.some(({ fate }) => fate.kind === 'goes-off');
@@ -172,6 +186,13 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, reader: Reader
   };
 }
 
+function describeBars(bars: NonNullable<OutagePlan['bars']>): string {
+  return joinClauses(
+    `Other hypervisors have room, but ${describeNoSafeTarget(bars)}`,
+    formatHowToReset(bars),
+  );
+}
+
 function describeSpeedUp({ parallel, outsideWindow }: SpeedUp): string {
   const limits = parallel && Object.entries(parallel).map(([name, limit]) => `${name}: ${limit}`);
   const changes = [
@@ -183,37 +204,23 @@ function describeSpeedUp({ parallel, outsideWindow }: SpeedUp): string {
 
 function labelOf(cause: WhyStays): string {
   if (cause.code === 'no-headroom') return 'no room beside the spare capacity of the option headroom';
+  if (cause.code === 'no-safe-target') return 'no safe target';
   if (cause.code === 'no-time') return 'no time left for a migration';
   if (cause.code === 'not-live') return 'the drain policy rules out a live migration';
   return cause.code === 'host-down' ? 'hypervisor down' : describeServerCause(cause).label;
 }
 
-/** Each continues the name of one server, and the names of several. */
-const BANS: Partial<Record<StopBan, readonly [string, string]>> = {
-  'policy-never': ['has the drain policy never', 'have the drain policy never'],
-  locked: ['is locked', 'are locked'],
-  'not-active': [
-    'is paused, being rescued or resized, or in ERROR',
-    'are paused, being rescued or resized, or in ERROR',
-  ],
-  'needs-secret': ['has a vTPM', 'have a vTPM'],
-  'encrypted-volume': ['may have an encrypted volume', 'may have encrypted volumes'],
-  'runs-nightshift': ['is needed by Nightshift itself', 'are needed by Nightshift itself'],
-  'host-down': ['is on a hypervisor that is down', 'are on a hypervisor that is down'],
-};
-
 function describeLeft(servers: readonly PlannedServer[]): Group[] {
-  const byBan = Map.groupBy(servers, ({ fate }) =>
-    fate.kind === 'left-to-you' ? BANS[fate.ban] : undefined,
+  const byBan = Map.groupBy(servers, ({ fate }) => (fate.kind === 'left-to-you' ? fate.ban : undefined));
+  return [...byBan].flatMap(([ban, alike]) =>
+    ban === undefined || isLiftable(ban)
+      ? []
+      : {
+          servers: alike,
+          describe: (names: string) => `${names} ${describeLeftServers(ban, alike.length)}`,
+          each: `It ${describeLeftServers(ban, 1)}`,
+        },
   );
-  return [...byBan].flatMap(([words, alike]) => {
-    if (words === undefined) return [];
-    const rest =
-      alike.length === 1
-        ? `${words[0]}. Unless somebody stops it, it crashes.`
-        : `${words[1]}. Unless somebody stops them, they crash.`;
-    return { servers: alike, describe: (names: string) => `${names} ${rest}` };
-  });
 }
 
 function describeLoss({ other, servers }: OutagePlan['losses'][number]): string {

@@ -9,6 +9,7 @@ import type { Fleet, Server } from '../../../../openstack/fleet/cloud.ts';
 import { domainsOf } from '../../../../openstack/fleet/failure-domains.ts';
 import { findGroupTies } from '../../../../openstack/fleet/group-ties.ts';
 import type { ParallelLimits } from '../../../drain/parallel-limits.ts';
+import { listBarredTargets, NO_BARS, noSafeTarget } from '../../../drain/targets/avoided-targets.ts';
 import type {
   OtherOutage,
   OutagePlan,
@@ -20,7 +21,7 @@ import type {
   StopBan,
   WhyStays,
 } from '../../../names/outage-plan.ts';
-import { clusterOf } from '../../../obstacles/servers/cluster-members.ts';
+import { clusterOf, isAmphora } from '../../../obstacles/servers/cluster-members.ts';
 import {
   type DrainPolicy,
   decideDrain,
@@ -69,8 +70,10 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
 
   // Which member of a group gets the last place is decided with the room, so these ties only explain.
   const groupTies = findGroupTies(fleet, input.preferences);
+  const barred = listBarredFromRoom(input, movable, places);
   const whyStays = ({ id }: Server): WhyStays => {
     if (places.has(id)) return { code: 'no-time' };
+    if (barred.some((server) => server.id === id)) return { code: 'no-safe-target' };
     if (room.keptByHeadroom.has(id)) return { code: 'no-headroom' };
     return ties.get(id) ?? (groupTies[id] ? { code: 'group', ...groupTies[id] } : { code: 'no-room' });
   };
@@ -88,10 +91,27 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
     ...times,
     lanes,
     speedUp,
+    bars: barred[0] && noSafeTarget(input.preferences, barred[0].hypervisor, fleet.hypervisors).facts,
     servers: [...moves, ...staying],
     losses,
     refusals: [...listOverlaps(times.closeAt, input), ...listRefusals(staying, input)],
   };
+}
+
+/** The servers without a place that would have got one if no target were barred. */
+function listBarredFromRoom(
+  input: PreparedInput,
+  movable: readonly Server[],
+  places: ReadonlyMap<string, string>,
+): Server[] {
+  const { preferences } = input;
+  const suspects = movable.filter(
+    ({ id, hypervisor }) => !places.has(id) && listBarredTargets(preferences, hypervisor).length > 0,
+  );
+  if (suspects.length === 0) return [];
+  const unbarred = shareWithOthers({ ...input, preferences: { ...preferences, ...NO_BARS } }, movable).room
+    .places;
+  return suspects.filter(({ id }) => unbarred.has(id));
 }
 
 function schedule(moving: readonly Server[], input: OutageInput) {
@@ -237,8 +257,9 @@ function listMoving({ moving, hosts }: OtherOutage, { fleet, request }: OutageIn
 }
 
 /**
- * The room goes first to servers that may not be stopped, then to one member of each cluster, then to the smallest. An
- * owner who has been told nothing does not lose her room to one who expects the stop. Returns those that have got room.
+ * The room goes first to servers that may not be stopped, then to amphorae, then to one member of each cluster, then to the
+ * smallest. Octavia replaces a stopped amphora, which needs room anyway. An owner who has been told nothing does not lose
+ * her room to one who expects the stop. Returns those that have got room.
  */
 function admitByPriority(
   room: SharedRoom,
@@ -263,6 +284,7 @@ function admitByPriority(
   const admitted: Server[] = [];
   for (const hasTurn of [
     (server: Server) => findBan(server, input) !== undefined,
+    (server: Server) => isAmphora(server, policy.classes),
     isFirstOfCluster,
     () => true,
   ])

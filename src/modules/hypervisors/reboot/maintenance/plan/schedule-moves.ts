@@ -4,7 +4,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../../common/time/duration.
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { type SiteWindow, windowAt } from '../../../../../common/time/window.ts';
 import { sum } from '../../../../../common/totals.ts';
-import type { OutageRequest, OutageTimes } from '../../../names/outage-plan.ts';
+import type { OutagePlan, OutageRequest, OutageTimes } from '../../../names/outage-plan.ts';
 
 const STOP_LEAD_MS = 30 * MINUTE_MS;
 /** A conditional notice needs time to be delivered. */
@@ -41,7 +41,10 @@ export function scheduleMoves(
   moves: readonly LaneMove[],
   { from, closedAt }: Pick<OutageRequest, 'from' | 'closedAt'>,
   { now, noticeHours, window }: Terms,
-): { readonly times: OutageTimes; readonly nights: readonly (EpochMs | undefined)[] } {
+): {
+  readonly times: OutageTimes & Pick<OutagePlan, 'arrivalsUntil'>;
+  readonly nights: readonly (EpochMs | undefined)[];
+} {
   const times = findFixedTimes(from, noticeHours);
   const lanes = Map.groupBy(moves, ({ lane }) => lane);
   const starts = lanes
@@ -59,7 +62,9 @@ export function scheduleMoves(
     if (night !== undefined) night.busyUntil += ms;
     return night?.at;
   });
-  return { times: { ...times, closeAt }, nights };
+  const lastNightAt = window === undefined ? times.lastCallAt : (all.at(-1)?.at ?? now);
+  const arrivalsUntil = nights.includes(undefined) ? now : Math.min(times.lastCallAt, lastNightAt);
+  return { times: { ...times, closeAt, arrivalsUntil }, nights };
 }
 
 /** The latest start from which the moves should be over by `end`. */

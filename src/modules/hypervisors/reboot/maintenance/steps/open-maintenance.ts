@@ -42,7 +42,7 @@ export async function openMaintenance(
   const stage = from === undefined ? 'draining' : 'planned';
   const row: Maintenance = {
     run,
-    name: from === undefined ? hosts[0]! : options.hypervisor,
+    name: from === undefined ? hosts[0]! : listWords(options.hypervisor).join(),
     aggregates: request.aggregates,
     by: trigger.by ?? trigger.kind,
     reason,
@@ -146,5 +146,6 @@ async function resolveHosts({ cloud, options }: JobContext): Promise<HostSet> {
     if (typeof found !== 'string') typedAggregates[word] = members;
     for (const name of members) hosts.add(name);
   }
+  if (hosts.size === 0) throw new PermanentError('name at least one hypervisor or aggregate');
   return { hosts: [...hosts], aggregates: typedAggregates };
 }

@@ -10,6 +10,7 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { Occupancy } from '../../../../openstack/fleet/cloud.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
+import { findStartTime } from '../../../drain/stop-and-start/acted-since-stop.ts';
 import { startEach } from '../../../drain/stop-and-start/steps/start-again.ts';
 import { parseBootTime } from '../../../machine/probes/host-boot.ts';
 import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
@@ -89,7 +90,12 @@ export async function startServers(
   const label = `Record which servers run on ${name}`;
   const ends = await ctx.step(`servers started on ${name}`, { effect: 'read', label }, async ({ now }) => {
     const all: Record<string, ServerEnd> = {};
-    for (const [id, result] of results) all[id] = await judgeStart(ctx, id, result, now().getTime());
+    for (const [id, { off }] of servers) {
+      const result = results.get(id);
+      if (result === undefined) continue;
+      const end = await judgeStart(ctx, id, result, now().getTime());
+      all[id] = end.kind === 'running' ? { ...end, at: await readStartTime(ctx, id, off!, end.at) } : end;
+    }
     return all;
   });
   const countFailures = (id: string): number => failuresOf(id) + Number(isOwnFailure(results.get(id)));
@@ -128,6 +134,18 @@ async function judgeStart(
   const server = await cloud.server(id);
   if (server === undefined) return { kind: 'deleted', at };
   return server.status === 'ACTIVE' ? { kind: 'running', at } : { kind: 'left', at, why: result };
+}
+
+/** A downtime ends with Nova's record of the start, whoever has asked for it. */
+async function readStartTime(
+  { cloud }: Ctx,
+  id: string,
+  off: NonNullable<MaintainedServer['off']>,
+  now: EpochMs,
+): Promise<EpochMs> {
+  const startedAt = findStartTime(await cloud.actions(id).catch(() => []), off.action) ?? now;
+  // Nova's clock may differ from ours.
+  return Math.min(now, Math.max(startedAt, off.at));
 }
 
 /** The row may be a day old, so Nova says which servers the host has. */

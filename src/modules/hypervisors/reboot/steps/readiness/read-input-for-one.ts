@@ -3,6 +3,7 @@
 import type { Clients, Context, StepScope } from '../../../../../core/context.ts';
 import { withCandidates } from '../../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../../openstack/fleet/cloud.ts';
+import type { TargetSettings } from '../../../drain/migrate-settings.ts';
 import { findAboveCapacity } from '../../../drain/steps/find-undrainable.ts';
 import { readDevicesIfNeeded } from '../../../drain/targets/steps/cold-targets.ts';
 import { readAvoidedTargets } from '../../../drain/targets/steps/record-arrivals.ts';
@@ -29,12 +30,12 @@ interface SingleReboot
   readonly exclusions: Exclusions;
   readonly armed: Clients['armed'];
   readonly agreed?: Agreements;
-  readonly mayUseStoppedImage?: boolean;
+  readonly drain?: Pick<TargetSettings, 'mayUseStoppedImage' | 'backAt'>;
 }
 
 export async function readInputForOne(
   ctx: Context<RebootSettings>,
-  { name, need, fleet, exclusions, armed, agreed, mayUseStoppedImage, makeRoom = 0, ...rest }: SingleReboot,
+  { name, need, fleet, exclusions, armed, agreed, drain, makeRoom = 0, ...rest }: SingleReboot,
   scope: StepScope,
 ): Promise<DrainCheckInput> {
   const policy = { ...ctx.options, agreed };
@@ -52,7 +53,7 @@ export async function readInputForOne(
     lifetimes: {},
     fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
     needs: { [name]: need },
-    avoided: await readAvoidedTargets(scope, rest.avoid ?? [], { mayUseStoppedImage }),
+    avoided: await readAvoidedTargets(scope, rest.avoid ?? [], drain),
     armed,
     measured,
     ownDisableReason: rebootReason(ctx.runId),

@@ -26,7 +26,8 @@ export function findOutageEntry(
     if (end?.kind === 'moved') return { kind: 'running-again', ...down };
     if (end?.kind === 'left') return { kind: 'left-down', ...down };
     if (end?.kind === 'failed' || isLate(row, host, now)) return { kind: 'still-down', ...down };
-    return { kind: 'down', ...down, until: row.until ?? undefined };
+    if (!isReturningEarly(row, host, now)) return { kind: 'down', ...down, until: row.until ?? undefined };
+    return told?.kind === 'still-down' ? { kind: 'still-down', ...down } : { kind: 'down', ...down };
   }
   if (row.outage === undefined || (told === undefined && !needsNotice(row, server, now))) return undefined;
   const { from } = row.outage;
@@ -40,6 +41,12 @@ export function findOutageEntry(
 /** Whether the server has been started again because the outage has got a later date. */
 export function isPutOff({ hosts }: Maintenance, { off, end, host }: MaintainedServer): boolean {
   return off !== undefined && end?.kind === 'running' && hosts[host]?.stage === 'planned';
+}
+
+/** The outage has got a later date, so its end says nothing about the servers that are off now. */
+function isReturningEarly({ hosts, outage }: Maintenance, host: string, now: EpochMs): boolean {
+  const stage = hosts[host]?.stage;
+  return outage !== undefined && now < outage.stopAt && (stage === 'returning' || stage === 'late');
 }
 
 function needsNotice(row: Maintenance, server: MaintainedServer, now: EpochMs): boolean {
@@ -100,7 +107,7 @@ export function isNews(entry: OutageEntry, told: ListEntry | undefined): boolean
     );
   if (entry.kind !== 'down') return entry.kind !== told.kind;
   if (told.kind === 'stop') return isLongerThanAnnounced(entry, told);
-  if (told.kind === 'outage') return told.how === 'possible' || told.until !== entry.until;
+  if (told.kind === 'outage') return told.how === 'possible' || told.until !== (entry.until ?? told.until);
   return told.kind === 'down' ? told.until !== entry.until : entry.until !== undefined;
 }
 

@@ -112,6 +112,21 @@ it('tells everybody in time if new servers take the room, a migration fails, and
   expect(site.subjects().at(-1)).toBe('rack-a is ready to be switched off');
 });
 
+it('says that servers are running again when the outage is put off after their shutdown', async () => {
+  const site = await openRack();
+  await site.drain();
+  await site.passUntil(on(16, '05:10'));
+
+  await site.drain('rack-a', { from: '2027-01-23T05:00', until: '2027-01-23T18:00' });
+  await site.pass(20 * MINUTE_MS);
+
+  const [, ...news] = site.mailsToOwners();
+  expect(site.running(RACK)).toEqual(['db-1', 'db-2']);
+  expect(news.map(({ text }) => text)).toEqual([
+    expect.stringMatching(/^(?=.*Running again\s+db-1[^\n]*\s+db-2)(?=.*Off from Sat 23 Jan)/s),
+  ]);
+});
+
 it('stops no server whose notice has come back', async () => {
   const site = await openRack();
   await site.drain();

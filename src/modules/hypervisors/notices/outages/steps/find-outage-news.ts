@@ -80,9 +80,12 @@ export async function findOutageNews(
       isStarting(row, one, scope.now().getTime()) ? mailKey(one.owner ?? '') : [],
     ),
   );
-  return news.filter(
-    ({ entry, owner }) => !(owner && isLastEntry(entry) && awaited.has(mailKey(owner.email))),
+  const heldBack = new Set(
+    news.flatMap(({ entry, owner }) =>
+      owner && isLastEntry(entry) && awaited.has(mailKey(owner.email)) ? entry.server.id : [],
+    ),
   );
+  return news.filter(({ entry }) => !heldBack.has(entry.server.id));
 }
 
 async function findNewsOf(

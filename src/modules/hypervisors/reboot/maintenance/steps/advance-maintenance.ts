@@ -6,9 +6,11 @@
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { isCancelled } from '../../../../../core/steps/try-step.ts';
 import { failingInsteadOfWaiting } from '../../../drain/stop-and-start/steps/without-waiting.ts';
+import { isPutOff, isStarting } from '../../../notices/outages/outage-entry.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
   type HostUpdate,
+  listMaintainedServers,
   listOpenHosts,
   MAINTENANCE_CHANGES,
   MAINTENANCES,
@@ -125,10 +127,16 @@ async function prepareOutage(ctx: Ctx, stored: Maintenance, now: EpochMs): Promi
   const { stopAt, ignoreLimits } = stored.outage!;
   const plannedAt = stored.plannedAt ?? stored.advancedAt;
   const beginsShutdown = now >= stopAt && (plannedAt ?? 0) < stopAt;
-  // A server that is being moved or stopped would get the wrong fate.
-  const isCalm = Object.values(stored.hosts).every(({ advancingRun }) => advancingRun === undefined);
+  const servers = listMaintainedServers(stored);
+  const hasRestarted = servers.some((server) => isPutOff(stored, server));
+  // A server that is being moved, stopped or started would get the wrong fate.
+  const isCalm =
+    Object.values(stored.hosts).every(({ advancingRun }) => advancingRun === undefined) &&
+    !(hasRestarted && servers.some((server) => isStarting(stored, server, now)));
   const needsPlan =
     listUnprepared(stored, now).length > 0 && (isCalm || beginsShutdown || plannedAt === undefined);
+  // The new plan forgets that servers were off for the earlier date.
+  if (needsPlan && hasRestarted) await tellOwners(ctx, stored.run, 'tell the owners of the starts');
   const planned = needsPlan ? await planOutageAgain(ctx, stored, 'plan the outage again') : stored;
   // Without a notice period, this may be the first run.
   if (needsPlan && now >= stopAt && ignoreLimits)

@@ -163,17 +163,9 @@ interface Candidates {
 
 /** Stores tonight's drains in `roomOrder`. Of all the rules, only the rings apply to new waits. */
 function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, candidates: Candidates) {
-  const { limit, exclusions, startLimits } = input;
+  const { exclusions, startLimits } = input;
   const { waits } = candidates;
-  const queue = withRingsFirst(candidates.queue, createRulesFor(input, candidates).rings);
-  const rules = createRulesFor(input, { queue, waits });
-  const keptRoom = keepRoomDuringTrial(input, {
-    queue: candidates.queue,
-    roomOrder,
-    followsSoon: (reboot) =>
-      rules.rings.awaitsTrial(reboot.name) || rules.all.every((rule) => rule.whyNot(reboot) === undefined),
-  });
-  const reboots = applyStartRules(queue, [...rules.all, roomOrder.limitByRoom(limit), keptRoom], limit);
+  const { queue, rules, reboots } = chooseWithRoomKept(input, roomOrder, candidates);
   const newWaits = waits.filter((wait) => !isUnderWay(wait));
   const startingWaits = applyStartRules(newWaits, [rules.rings.forWaits], waits.length);
 
@@ -200,6 +192,39 @@ function applyStartLimits(input: RebootPlanInput, roomOrder: RoomOrder, candidat
     bringsFirstGuests: rules.rings.bringsFirstGuests(name) || undefined,
   }));
   return { tonight, later: reboots.later, allowedWaits, overLimits };
+}
+
+/** A hypervisor that has to leave its room to others cannot lead a ring, so the rings choose again without it. */
+function chooseWithRoomKept(input: RebootPlanInput, roomOrder: RoomOrder, candidates: Candidates) {
+  const choose = (yielding: ReadonlySet<string>, keepsRoomFor: 'any ring' | 'a trial') => {
+    const createRules = (order: readonly PlannedReboot[]) =>
+      createRulesFor(input, { ...candidates, queue: order.filter(({ name }) => !yielding.has(name)) });
+    const queue = withRingsFirst(candidates.queue, createRules(candidates.queue).rings);
+    const rules = createRules(queue);
+    const { rings, all } = rules;
+    const follows = (reboot: PlannedReboot): boolean => {
+      const isExcused = keepsRoomFor === 'any ring' && rings.pausedBy(reboot.name) === undefined;
+      const allows = (rule: (typeof all)[number]) =>
+        (rule === rings && isExcused) || rule.whyNot(reboot) === undefined;
+      return rings.awaitsTrial(reboot.name) || all.every(allows);
+    };
+    const keptRoom = keepRoomDuringTrial(input, { queue: candidates.queue, roomOrder, follows });
+    const reboots = applyStartRules(
+      queue,
+      [...all, roomOrder.limitByRoom(input.limit), keptRoom],
+      input.limit,
+    );
+    return { queue, rules, reboots, refused: keptRoom.refused };
+  };
+  for (let yielding: ReadonlySet<string> = new Set(); ;) {
+    const chosen = choose(yielding, 'any ring');
+    if (!chosen.refused.isSubsetOf(yielding)) yielding = yielding.union(chosen.refused);
+    // The others may be in a ring that never begins without those that wait for them.
+    else
+      return chosen.refused.size > 0 && chosen.reboots.order.length === 0
+        ? choose(yielding, 'a trial')
+        : chosen;
+  }
 }
 
 /** The last hypervisors without a date leave the night to those with one that follow later in it. */

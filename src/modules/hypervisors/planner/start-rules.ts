@@ -24,7 +24,7 @@ export interface StartDecisions<Candidate> {
   readonly later: readonly Candidate[];
 }
 
-/** Asks every rule about each candidate, in order. The first rule that objects gives the reason. */
+/** Asks the rules about each candidate, in order. The first rule that objects gives the reason. */
 export function applyStartRules<Candidate extends { readonly name: string }>(
   queue: readonly Candidate[],
   rules: readonly StartRule<NoInfer<Candidate>>[],
@@ -34,7 +34,7 @@ export function applyStartRules<Candidate extends { readonly name: string }>(
   const later: Candidate[] = [];
   const held: Refusal[] = [];
   for (const candidate of queue) {
-    const [refusal] = rules.flatMap((rule) => {
+    const [refusal] = rules.values().flatMap((rule) => {
       const why = rule.whyNot(candidate);
       return why === undefined ? [] : [{ name: candidate.name, code: rule.code, why }];
     });

@@ -46,6 +46,7 @@ import { ownerRulesOf } from '../../options/owner-options.ts';
 import { currentClaim } from '../../tables/claims.ts';
 import { listMigratingServers } from '../blocking-servers.ts';
 import type { DrainCheckInput } from '../reboot-plan.ts';
+import { allowsLastResort } from '../restarts/last-resort.ts';
 import { findSmallestSubset, listRestartCandidates } from '../restarts/restart-candidates.ts';
 import { findLostFeatures } from './lost-features.ts';
 import { listAwaitedOutages } from './room-after-outages.ts';
@@ -295,20 +296,36 @@ export class PlannedFleet {
     this.#failedSearches.delete(this.#draft.host(name).zone);
   }
 
-  /** Whether `other` would have to restart more servers for lack of room after this drain. */
-  takesRoomOf(other: string, { firstMoves, places }: PlannedDrain): boolean {
-    const mark = this.#draft.mark();
-    for (const { server, to } of firstMoves) this.#draft.move(server, to);
-    for (const [id, to] of places) this.#draft.move({ id }, to);
-    const afterwards = this.#countRestarts(other);
-    this.#draft.undo(mark);
-    return afterwards > 0 && afterwards > this.#countRestarts(other);
+  /** The first of `others`, drained in that order, that would lose its room or restart more servers after this drain. */
+  findLoserOfRoom(name: string, drain: PlannedDrain, others: readonly string[]): string | undefined {
+    const afterwards = this.#tryOut([name, ...others], () => {
+      this.reboot(name, drain);
+      return others.map((other) => this.#rebootAndCountRestarts(other));
+    });
+    if (sum(afterwards) === 0) return undefined;
+    const before = this.#tryOut(others, () => others.map((other) => this.#rebootAndCountRestarts(other)));
+    return sum(afterwards) > sum(before) ? others.find((_, i) => afterwards[i]! > before[i]!) : undefined;
   }
 
-  #countRestarts(name: string): number {
-    if (this.findDrain(name) !== undefined) return 0;
-    const drain = this.findDrainWithRestarts(name, listRestartCandidates(this.#input, name));
-    return drain?.restarts?.length ?? Infinity;
+  /** Takes back the reboots that `simulate` makes of these hypervisors. */
+  #tryOut<Result>(names: readonly string[], simulate: () => Result): Result {
+    const [mark, avoided] = [this.#draft.mark(), this.#avoided];
+    const awaiting = names.filter((name) => this.#awaitingReboot.has(name));
+    const result = simulate();
+    this.#draft.undo(mark);
+    this.#avoided = avoided;
+    for (const name of awaiting) this.#awaitingReboot.add(name);
+    return result;
+  }
+
+  /** A hypervisor that cannot be drained at all counts as much as restarting every server of the cloud. */
+  #rebootAndCountRestarts(name: string): number {
+    const candidates = () =>
+      allowsLastResort(this.#input, name) ? listRestartCandidates(this.#input, name) : [];
+    const drain = this.findDrain(name) ?? this.findDrainWithRestarts(name, candidates());
+    if (drain === undefined) return this.#input.fleet.servers.length;
+    this.reboot(name, drain);
+    return drain.restarts?.length ?? 0;
   }
 
   /** Reboots the hypervisor if `findDrainWithinTypes` finds a way, and returns that. */

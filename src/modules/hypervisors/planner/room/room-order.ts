@@ -37,7 +37,8 @@ export class RoomOrder {
   readonly #reopened: PlannedFleet | undefined;
   /** The hypervisors whose servers fit elsewhere as the fleet is. */
   readonly #withRoomNow: ReadonlySet<string>;
-  readonly #drains: Map<string, PlannedDrain>;
+  readonly #simulated: ReadonlyMap<string, PlannedDrain>;
+  #drains: Map<string, PlannedDrain>;
   /** Every hypervisor has room in the preferred order, so no simulated drains are kept. */
   readonly #hasAmpleRoom: boolean;
 
@@ -54,7 +55,8 @@ export class RoomOrder {
     const simulation = chooseOrder(input, queue, { someLackRoom, presentFleet: this.#present });
     this.#hasAmpleRoom = simulation === undefined;
     this.#afterwards = simulation?.afterwards ?? this.#present;
-    this.#drains = simulation?.drains ?? new Map();
+    this.#simulated = simulation?.drains ?? new Map();
+    this.#drains = new Map(this.#simulated);
     this.names = simulation === undefined ? names : [...simulation.drains.keys()];
   }
 
@@ -151,11 +153,13 @@ export class RoomOrder {
   /**
    * Returns a rule that leaves out hypervisors whose room depends on a reboot which another rule has put off. It stores
    * the drain of each hypervisor that it allows, so `movesFor` and `restartsFor` may answer differently afterwards.
+   * A further call starts the night anew.
    */
   limitByRoom(limit: number): StartRule<Candidate> {
     const { code, facts } = ROOM_LATER;
     if (this.#hasAmpleRoom) return { code, whyNot: () => undefined, take: () => {} };
     const tonight = new PlannedFleet(this.#input);
+    this.#drains = new Map(this.#simulated);
     let taken = 0;
     let hasDeviated = false;
     const findTonightsDrain = (name: string) => {

@@ -172,6 +172,8 @@ export interface SimulatedHypervisor {
   setup?: HostSetup;
   /** Further systemd services, which do nothing but start and stop. */
   readonly units?: Record<string, 'active' | 'inactive'>;
+  /** The contents of /var/tmp, by path. That of a folder ends with a slash. */
+  temporaryFiles?: Readonly<Record<string, string>>;
   packages?: SimulatedPackages;
   /** Ceph's flag that keeps its OSD in the cluster while it is down. */
   noout?: boolean;

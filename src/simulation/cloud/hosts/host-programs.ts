@@ -2,6 +2,7 @@
 
 import { lsinitramfs } from './boot-programs.ts';
 import { BOOT_RECORD_PROGRAMS } from './boot-records.ts';
+import { FILE_PROGRAMS } from './file-programs.ts';
 import { disableNestedKvm, selectSnapshot, stat } from './package-programs.ts';
 import { kernelVersion } from './packages.ts';
 import {
@@ -12,11 +13,13 @@ import {
   writeOut,
 } from './program.ts';
 import { STATUS_PROGRAMS } from './status-programs.ts';
+import { isTemporary } from './temporary-files.ts';
 import { TEXT_PROGRAMS, unlines } from './text-programs.ts';
 
 export const PROGRAMS: Readonly<Record<string, ShellProgram>> = {
   ...TEXT_PROGRAMS,
   ...STATUS_PROGRAMS,
+  ...FILE_PROGRAMS,
   ...BOOT_RECORD_PROGRAMS,
   ':': () => 0,
   '[': (session) => test(session, session.args.slice(0, -1)),
@@ -92,6 +95,8 @@ function test(session: ShellSession, args: readonly string[]): number {
       '-r': isThere,
       '-s': (files.get(operator) ?? '') !== '',
       '-d': isThere && !files.has(operator),
+      '-O': isThere && (session.user.id === 0 || isTemporary(operator)),
+      '-L': false,
       '-n': operator !== '',
       '-z': operator === '',
     };

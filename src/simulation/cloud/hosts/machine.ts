@@ -12,6 +12,7 @@ import { runCeph } from './ceph.ts';
 import { runOvsVsctl } from './open-vswitch.ts';
 import { HostPackageState, systemFiles } from './packages.ts';
 import type { ShellSession, SimulatedMachine } from './program.ts';
+import { TemporaryFiles } from './temporary-files.ts';
 import { capacityFiles, deploymentFiles, type Guest, processFiles } from './virtualisation-files.ts';
 
 const PACKAGE_LOCK = ['/proc/locks', '1: POSIX  ADVISORY  WRITE 20092 fe:00:402116 0 EOF\n'] as const;
@@ -81,6 +82,7 @@ export function machineOf(
     },
     boots: () => [...(hypervisor.earlierBoots ?? []), hypervisor.boot],
     packages,
+    temporary: new TemporaryFiles(hypervisor, () => world.changed()),
     files,
     domains,
     qemuLogs: () => hypervisor.qemuLogs ?? {},
@@ -166,6 +168,7 @@ function filesOf(
         .join(''),
     ],
     ...devicesOf(hypervisor),
+    ...Object.entries(hypervisor.temporaryFiles ?? {}),
     ['/sys/class/dmi/id/product_name', 'PowerEdge R640\n'],
     // The installation of a package writes these files. A pin in GRUB's settings does not.
     ...(next === boot.kernel ||

@@ -192,9 +192,12 @@ function dnf(session: ShellSession): number {
   if (verb === 'makecache')
     return packages.refresh() ? 0 : fail("Failed to download metadata for repo 'baseos'");
 
-  const updates = [...unlocked, ...(names.length === 0 ? [] : packages.superseded())].filter(
-    ({ name, to }) => names.length === 0 || names.includes(`${name}-${to}.x86_64`),
+  const named = [...unlocked, ...(names.length === 0 ? [] : packages.superseded())].filter(
+    (update) => names.length === 0 || names.includes(fullNameOf(update)),
   );
+  const files = names.filter((name) => name.endsWith('.rpm')).map((path) => machine.files().get(path));
+  if (!files.every((content) => content !== undefined)) return rejectArguments(streams, 'dnf', args);
+  const updates = [...named, ...packages.superseded(files)];
   if (args.includes('--assumeno')) {
     const rows = updates.map(({ name, to }) => ` ${name}  x86_64  ${to}  baseos  1.2 M`);
     writeOut(streams, unlines(['Upgrading:', ...rows, '', 'Transaction Summary']));
@@ -202,7 +205,15 @@ function dnf(session: ShellSession): number {
   }
   if (packages.state.fault === 'mirror down') return fail('Error downloading packages:');
   if (!args.includes('--downloadonly') && !packages.install(updates)) return fail('Transaction failed');
+  const folder = args.find((arg) => arg.startsWith('--destdir='))?.split('=')[1];
+  // Only kernels are simulated as files, each of which holds its release.
+  for (const image of folder === undefined ? [] : named.filter(({ name }) => name === 'kernel-core'))
+    machine.temporary.write(`${folder}/${fullNameOf(image)}.rpm`, `${image.to}.x86_64`);
   return writeOut(streams, 'Complete!\n');
+}
+
+function fullNameOf({ name, to }: SimulatedUpdate): string {
+  return `${name}-${to}.x86_64`;
 }
 
 function failWith({ streams }: ShellSession, line: string, exit: number): number {

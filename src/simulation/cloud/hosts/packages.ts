@@ -21,6 +21,8 @@ export interface SimulatedUpdate {
   readonly isHeld: boolean;
   readonly isPinned: boolean;
   readonly isSecurity: boolean;
+  /** For the image of a kernel that is not the newest on offer: its release. */
+  readonly olderKernel?: string;
 }
 
 const DEBIAN = {
@@ -231,12 +233,12 @@ export class HostPackageState {
   }
 
   /** The images of older kernels, which only their own names install. */
-  superseded(): SimulatedUpdate[] {
-    return (this.state.superseded ?? [])
+  superseded(releases = this.state.superseded ?? []): SimulatedUpdate[] {
+    return releases
       .filter((release) => !this.#hypervisor.kernels.includes(release))
       .map((release) => {
         const { name, version } = this.#kernel(release);
-        return { name, to: version, isHeld: false, isPinned: false, isSecurity: true };
+        return { name, to: version, isHeld: false, isPinned: false, isSecurity: true, olderKernel: release };
       });
   }
 
@@ -250,10 +252,7 @@ export class HostPackageState {
 
   /** Returns false if the installation has failed halfway. That leaves a package unfinished, and a kernel without a usable initramfs. */
   install(updates: readonly SimulatedUpdate[]): boolean {
-    const older = this.state.superseded?.find((release) => {
-      const image = this.#kernel(release);
-      return updates.some(({ name, to }) => name === image.name && to === image.version);
-    });
+    const older = updates.find(({ olderKernel }) => olderKernel !== undefined)?.olderKernel;
     const hasNewest = updates.some(({ name }) => name === this.#kernelPackage);
     const kernel = older ?? (hasNewest ? this.#listed.kernel : undefined);
     const others = updates.filter(({ name }) => name in SOURCES);

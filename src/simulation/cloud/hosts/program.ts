@@ -2,6 +2,7 @@
 import type { SimulatedDetached } from '../../job-testing/simulated-detached.ts';
 import type { HostSetup, SimulatedHypervisor } from '../state.ts';
 import type { HostPackageState } from './packages.ts';
+import type { TemporaryFiles } from './temporary-files.ts';
 
 export interface ShellStreams {
   readonly in: string;
@@ -45,6 +46,7 @@ export interface SimulatedMachine {
   readonly now: number;
   readonly setup?: HostSetup | undefined;
   readonly packages: HostPackageState;
+  readonly temporary: TemporaryFiles;
   /** Only on a host of the Ceph cluster. */
   readonly ceph?: ((session: ShellSession) => number) | undefined;
   readonly ovsVsctl?: ShellProgram | undefined;

@@ -28,6 +28,12 @@ interface ShellScope extends ShellSession {
     readonly variables: Map<string, string>;
     /** `$?` */
     status: number;
+    /** `$0`, `$1` … */
+    parameters: readonly string[];
+    /** Off after `set -f`. */
+    expandsWildcards: boolean;
+    /** The script of `trap SCRIPT EXIT`. */
+    atExit?: string;
   };
 }
 
@@ -46,7 +52,8 @@ class Exit extends Error {
 export async function runShell(session: ShellSession, text: string): Promise<number> {
   try {
     const script = parseCached(text);
-    return await runSubshell({ ...session, shell: { variables: new Map(), status: 0 } }, script);
+    const shell = { variables: new Map(), status: 0, parameters: session.args, expandsWildcards: true };
+    return await runSubshell({ ...session, shell }, script);
   } catch (error) {
     if (!(error instanceof SyntaxFault)) throw error;
     session.streams.lacks?.(`this shell syntax (${error.message})`);
@@ -70,16 +77,26 @@ function parseCached(text: string): ShellScript {
 
 /** Runs the script in a subshell, with its own variables and `exit`. */
 async function runSubshell(scope: ShellScope, script: ShellScript): Promise<number> {
-  try {
-    return await runScript({ ...scope, shell: copyOf(scope.shell) }, script);
-  } catch (error) {
-    if (error instanceof Exit) return error.status;
-    throw error;
-  }
+  const within = { ...scope, shell: copyOf(scope.shell) };
+  const status = await runScript(within, script).catch(statusOfExit);
+  const { atExit } = within.shell;
+  if (atExit === undefined) return status;
+  return runScript(within, parseCached(atExit)).then(() => status, statusOfExit);
 }
 
-function copyOf({ variables, status }: ShellScope['shell']): ShellScope['shell'] {
-  return { variables: new Map(variables), status };
+function statusOfExit(error: unknown): number {
+  if (error instanceof Exit) return error.status;
+  throw error;
+}
+
+/** A subshell inherits no trap. */
+function copyOf({
+  variables,
+  status,
+  parameters,
+  expandsWildcards,
+}: ShellScope['shell']): ShellScope['shell'] {
+  return { variables: new Map(variables), status, parameters, expandsWildcards };
 }
 
 async function runScript(scope: ShellScope, script: ShellScript): Promise<number> {
@@ -107,10 +124,7 @@ async function runPipeline(scope: ShellScope, { commands, negated }: Pipeline): 
     const isLast = index === commands.length - 1;
     const out = isLast ? scope.streams.out : (text: string) => void (output += text);
     const subshell = { ...scope, shell: copyOf(scope.shell), streams: { ...scope.streams, in: input, out } };
-    status = await runCommand(subshell, command).catch((error: unknown) => {
-      if (error instanceof Exit) return error.status;
-      throw error;
-    });
+    status = await runCommand(subshell, command).catch(statusOfExit);
     input = output;
   }
   return negated ? Number(status === 0) : status;
@@ -161,7 +175,19 @@ async function runSimple(
     if (args.length === 0) return 0;
     throw new Exit(await runProgram(scope, args));
   }
-  return runProgram(scope, [name, ...args]);
+  return changeShell(scope.shell, name, args) ? 0 : runProgram(scope, [name, ...args]);
+}
+
+/** Returns false unless this is one of the known uses of `set`, `shift` and `trap`. */
+function changeShell(shell: ShellScope['shell'], name: string, args: readonly string[]): boolean {
+  const [[first = '', ...rest], [script = '', ...parameters]] = [args, shell.parameters];
+  if (name === 'set' && first === '--') shell.parameters = [script, ...rest];
+  else if (name === 'set' && /^[-+]f$/.test(args.join(' '))) shell.expandsWildcards = first === '+f';
+  else if (name === 'shift' && args.length === 0 && parameters.length > 0)
+    shell.parameters = [script, ...parameters.slice(1)];
+  else if (name === 'trap' && rest.join(' ') === 'EXIT') shell.atExit = first;
+  else return false;
+  return true;
 }
 
 /** Includes `sudo`, `sh` and `command`, which run other programs. */
@@ -311,7 +337,7 @@ async function expand(scope: ShellScope, word: Word, { split }: { split: boolean
       continue;
     }
     if ('variable' in part && part.variable === '@') {
-      for (const [place, arg] of scope.args.slice(1).entries()) {
+      for (const [place, arg] of scope.shell.parameters.slice(1).entries()) {
         if (place > 0) isInField = false;
         add(arg, { quoted: true });
       }
@@ -328,7 +354,8 @@ async function expand(scope: ShellScope, word: Word, { split }: { split: boolean
       }
     }
   }
-  return fields.flatMap((field) => (split && field.isPattern ? matchFiles(scope, field) : [field.text]));
+  const matches = split && scope.shell.expandsWildcards;
+  return fields.flatMap((field) => (matches && field.isPattern ? matchFiles(scope, field) : [field.text]));
 }
 
 /** The scripts contain few patterns. */
@@ -338,11 +365,14 @@ const regExpOf = memoize((source: string) => new RegExp(source));
 function matchFiles({ machine }: ShellScope, { text, pieces }: ExpandedWord): string[] {
   const pattern = pieces.map((piece) => (piece.quoted ? literal(piece.text) : globOf(piece.text))).join('');
   const fits = regExpOf(`^${pattern}$`);
-  const found = [...machine.files().keys()].filter((file) => fits.test(file)).toSorted();
+  const found = [...machine.files().keys()]
+    .filter((file) => fits.test(file) && !file.endsWith('/'))
+    .toSorted();
   return found.length === 0 ? [text] : found;
 }
 
-function valueOf({ shell, args }: ShellScope, name: string): string {
+function valueOf({ shell }: ShellScope, name: string): string {
+  const { parameters: args } = shell;
   if (name === '?') return String(shell.status);
   if (name === '#') return String(Math.max(0, args.length - 1));
   if (/^\d$/.test(name)) return args[Number(name)] ?? '';

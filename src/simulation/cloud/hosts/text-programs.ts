@@ -5,6 +5,7 @@ import { basic, literal } from './patterns.ts';
 import { rejectArguments, type ShellProgram, type ShellSession, writeOut } from './program.ts';
 
 export const TEXT_PROGRAMS: Readonly<Record<string, ShellProgram>> = {
+  awk,
   cat,
   echo: ({ args, streams }) =>
     writeOut(streams, args[0] === '-n' ? args.slice(1).join(' ') : `${args.join(' ')}\n`),
@@ -35,6 +36,14 @@ function takeLines({ args, streams }: ShellSession, program: 'head' | 'tail'): n
   if (match === null) return rejectArguments(streams, program, args);
   const [rows, count] = [lines(streams.in), Number(match[1] ?? 10)];
   return writeOut(streams, unlines(program === 'head' ? rows.slice(0, count) : rows.slice(-count)));
+}
+
+/** Knows only how to print a field of the last line. */
+function awk({ args, streams }: ShellSession): number {
+  const [, field] = /^END \{ print \$([1-9]) \}$/.exec(args.join(' ')) ?? [];
+  if (field === undefined) return rejectArguments(streams, 'awk', args);
+  const fields = lines(streams.in).at(-1)?.trim().split(/\s+/);
+  return writeOut(streams, `${fields?.[Number(field) - 1] ?? ''}\n`);
 }
 
 function cat({ args, machine, streams }: ShellSession): number {

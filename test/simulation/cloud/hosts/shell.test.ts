@@ -32,6 +32,7 @@ const FILES = {
 function machine(more: Partial<SimulatedMachine> = {}): SimulatedMachine & { reboots: number } {
   const made = {
     packages: { usesRpm: false } as SimulatedMachine['packages'],
+    temporary: {} as SimulatedMachine['temporary'],
     name: 'hv01',
     kernel: '6.1.0-9-amd64',
     bootedAt: 0,
@@ -134,6 +135,10 @@ describe('the simulated shell', () => {
     'cat /no/such/file 2>/dev/null; echo $?',
     'cat </dev/null; echo $?',
     'echo a\\\nb',
+    'shift; echo "$0|$1|$#"; set -- a "b c"; (shift); for a in "$@"; do echo "<$a>"; done',
+    'set -f; echo /etc/hostnam?; set +f; echo /etc/hostnam?',
+    "trap 'echo last' EXIT; (echo inner); false || exit; echo never",
+    "printf 'a b\\n c  d e\\n' | awk 'END { print $2 }'",
     'echo semi\\;colon "a;b" \'c|d\'',
   ])('the simulated shell runs %j in the same way as /bin/sh', async (script) => {
     const args = ['first arg', 'second'];

@@ -64,6 +64,8 @@ export type PlannedReboot = Urgency & {
   readonly isAnnounced?: boolean;
   /** Owners have a date for its restarts, or for those that await its boot. */
   readonly keepsDate?: true | undefined;
+  /** It has a date, and needs neither the room nor the boot of another hypervisor, so it goes even before the empty ones. */
+  readonly leadsNight?: true;
   /** Its drain shuts servers down, for whatever reason. */
   readonly stopsServers?: true | undefined;
   /** It is emptied, and boots its update before any server is shut down for that. */

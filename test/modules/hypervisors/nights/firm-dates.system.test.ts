@@ -12,6 +12,8 @@ import { START } from '../../../suites/promises/site/start.ts';
 interface Story {
   readonly hypervisors?: number;
   readonly options?: object;
+  /** Each installation takes half an hour, and no hypervisor starts after this time. */
+  readonly startBy?: string;
   readonly days: number;
   /** What happens at noon, by the number of the day. Kernel 51 comes on day 0. */
   readonly noons: Readonly<Record<number, (site: Site) => unknown>>;
@@ -20,9 +22,11 @@ interface Story {
 const newKernel = (site: Site) => publish(site, 'a kernel');
 
 /** The last four hypervisors are GPU nodes. The checker of the promises looks at every morning. */
-async function play({ hypervisors = 8, options, days, noons }: Story): Promise<Site> {
+async function play({ hypervisors = 8, options, startBy, days, noons }: Story): Promise<Site> {
   const layout = { seed: 5, hypervisors, gpuNodes: 4, percentFull: 7, repairs: 'nothing' } as const;
-  const site = await openSite({ ...layout, hasAttentiveOperators: false }, () => {});
+  const installationMs = startBy === undefined ? 0 : HOUR_MS / 2;
+  const site = await openSite({ ...layout, installationMs, hasAttentiveOperators: false }, () => {});
+  if (startBy !== undefined) site.settings.windows.nightly.startBy = startBy;
   Object.assign(site.options, { pollMs: 120_000, limit: 100, monitor: false, canary: false, ...options });
   site.settings.jobs['reboot-hypervisors'].schedule = '30 22 * * *';
   await site.reload();
@@ -102,17 +106,21 @@ it('lets an older kernel that crashes GPU nodes reach only the ring of their kin
   expect(harmed.size).toBe(2);
 });
 
-it('lets a GPU node follow the last member of its ring, although hosts without a date would fill the night', async () => {
-  const claim = (site: Site) => site.ask('PUT', '/claims/hv10', { until: '2027-01-20', reason: 'a test' });
-  await using site = await play({ hypervisors: 13, options: { limit: 3 }, days: 4, noons: { 1: claim } });
+it.each<[string, Partial<Story>, boolean[]]>([
+  ['limit', { options: { limit: 3 } }, [true, true, false]],
+  ['window', { startBy: '00:05' }, [true, true]],
+])(
+  'lets a GPU node follow the last member of its ring, although hosts without a date would fill the %s',
+  async (_, night, haveGpus) => {
+    const claim = (site: Site) => site.ask('PUT', '/claims/hv10', { until: '2027-01-20', reason: 'a test' });
+    await using site = await play({ hypervisors: 13, ...night, days: 4, noons: { 1: claim } });
 
-  expect(bootsOfGpuNodes(site)).toEqual(['2:51', '3:51', '3:51']);
-  const ofClaimedHost = site.world.aboard(site.world.named('hv10').host);
-  expect(listPostponements(site)).toHaveLength(ofClaimedHost.length);
-  const lastNight = logged(site, 'booted').filter(({ at }) => at > START + 3 * DAY_MS);
-  expect(lastNight.map(({ hypervisor }) => site.world.named(hypervisor).stock.gpus > 0)).toEqual([
-    true,
-    true,
-    false,
-  ]);
-});
+    expect(bootsOfGpuNodes(site)).toEqual(['2:51', '3:51', '3:51']);
+    const ofClaimedHost = site.world.aboard(site.world.named('hv10').host);
+    expect(listPostponements(site)).toHaveLength(ofClaimedHost.length);
+    const lastNight = logged(site, 'booted').filter(({ at }) => at > START + 3 * DAY_MS);
+    expect(lastNight.map(({ hypervisor }) => site.world.named(hypervisor).stock.gpus > 0)).toEqual(haveGpus);
+    // Besides the claimed host, one without a date is still waiting.
+    expect(logged(site, 'booted').length).toBeLessThan(12);
+  },
+);

@@ -29,7 +29,7 @@ import {
   type RunTimes,
 } from './projected-downtime.ts';
 import { ProjectedLoad } from './projected-load.ts';
-import { groupByEndOfNotice, inRoomOrder } from './projected-order.ts';
+import { findTurnOfGroup, groupByEndOfNotice, inRoomOrder } from './projected-order.ts';
 import { projectRun } from './projected-run.ts';
 import { HORIZON_DAYS, type Scenario } from './scenario.ts';
 
@@ -151,11 +151,13 @@ class ProjectedCampaign {
 
     let { start } = times;
     let rebooted = 0;
-    for (const [from, hypervisors] of groupByEndOfNotice(allowed, times.start)) {
+    const groups = groupByEndOfNotice(allowed, times.start);
+    for (const [index, [from]] of groups.entries()) {
       start = Math.max(start, from);
+      const { hypervisors, startBy } = findTurnOfGroup(groups, index, (name) => this.#remaining.has(name));
       const notRebooted = new Set([...this.#remaining.keys(), ...this.#blocked.map(({ name }) => name)]);
       const run = { ...this.#conditions, ...times, start, load: this.#load, notRebooted, predictSeconds };
-      for (const downtime of projectRun(hypervisors, run)) {
+      for (const downtime of projectRun(hypervisors, { ...run, startBy: Math.min(startBy, times.startBy) })) {
         this.#recordReboot(downtime);
         this.#nights[downtime.planned.name] = night;
         rebooted += 1;
@@ -228,11 +230,13 @@ class ProjectedCampaign {
         if (planned.restarts && rings.whyNot(planned) !== undefined) this.#heldByRings.add(planned.name);
         continue;
       }
+      // The last member of a ring is ahead in the order, so the projection itself allows for its time.
+      const followsAt = rings.followsAt(planned, 0);
       rings.take(planned);
       budget.take(planned);
       allowed.set(planned.name, {
         ...planned,
-        notBefore: Math.max(planned.notBefore ?? LONG_AGO, rings.followsAt(planned) ?? LONG_AGO),
+        notBefore: Math.max(planned.notBefore ?? LONG_AGO, followsAt ?? LONG_AGO),
         bringsFirstGuests: rings.bringsFirstGuests(planned.name) || undefined,
       });
     }

@@ -36,3 +36,23 @@ export function groupByEndOfNotice(
   }
   return [...Map.groupBy(order, ({ name }) => earliestStarts.get(name)!)].toSorted(([a], [b]) => a - b);
 }
+
+/**
+ * A hypervisor with a date goes as soon as its time has come. So a group stops at the next such time, and those that it
+ * has not reached go behind that hypervisor.
+ */
+export function findTurnOfGroup(
+  groups: readonly (readonly [EpochMs, readonly PlannedReboot[]])[],
+  index: number,
+  isRemaining: (name: string) => boolean,
+): { readonly hypervisors: PlannedReboot[]; readonly startBy: EpochMs } {
+  const [startBy = Infinity] =
+    groups.slice(index + 1).find(([, group]) => group.some(({ keepsDate }) => keepsDate)) ?? [];
+  const remaining = groups
+    .slice(0, index + 1)
+    .flatMap(([, group]) => group.filter(({ name }) => isRemaining(name)));
+  const datedFirst = remaining.toSorted(
+    (a, b) => Number(b.keepsDate ?? false) - Number(a.keepsDate ?? false),
+  );
+  return { hypervisors: index === 0 ? remaining : inRoomOrder(datedFirst), startBy };
+}

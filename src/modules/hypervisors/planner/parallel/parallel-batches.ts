@@ -14,11 +14,12 @@ interface QueuedHypervisor {
   readonly domains: readonly FailureDomain[];
   /** Set if its drain has failed; it then keeps its place behind all others. */
   readonly givenBackAt?: string;
+  readonly leadsNight?: true;
 }
 
 /**
  * A batch starts when the previous batch has finished. Each takes empty hypervisors in order, within the limits. Those
- * that do not fit go into a later batch.
+ * that do not fit go into a later batch. They must not use up the night of a hypervisor that owners expect.
  */
 export function batchesOf<T extends QueuedHypervisor>(
   order: readonly T[],
@@ -32,10 +33,11 @@ export function batchesOf<T extends QueuedHypervisor>(
     batches.push(batch);
     remaining = remaining.filter((candidate) => !batch.includes(candidate));
   }
-  return [
-    ...batches,
-    ...order.filter((candidate) => !allEmpty.includes(candidate)).map((candidate) => [candidate]),
-  ];
+  const { leading = [], others = [] } = Object.groupBy(
+    order.filter((candidate) => !allEmpty.includes(candidate)),
+    (candidate) => (candidate.leadsNight && !hasFailedDrain(candidate) ? 'leading' : 'others'),
+  );
+  return [...leading.map((one) => [one]), ...batches, ...others.map((one) => [one])];
 }
 
 function fillBatch<T extends QueuedHypervisor>(

@@ -24,9 +24,11 @@ export function combineRollouts(one: RolloutRule, other: RolloutRule): RolloutRu
     forWaits: combineRings(one.forWaits, other.forWaits),
     isAwaited: (name) => rules.some((rule) => rule.isAwaited(name)),
     awaitsTrial: (name) => rules.some((rule) => rule.awaitsTrial(name)),
-    followsAt: (candidate) =>
+    followsAt: (candidate, lastMemberMs) =>
       findLatest(
-        rules.filter((rule) => rule.whyNot(candidate) !== undefined).map((rule) => rule.followsAt(candidate)),
+        rules
+          .filter((rule) => rule.whyNot(candidate) !== undefined)
+          .map((rule) => rule.followsAt(candidate, lastMemberMs)),
       ),
   };
 }

@@ -42,6 +42,7 @@ export function withRestarts(roomOrder: RoomOrder, planned: PlannedReboot): Plan
     restartsForRoom: forRoom.length > 0,
     stopsServers: true,
     keepsDate: true,
+    ...(planned.ramMb === 0 && planned.awaitsBootOf === undefined && { leadsNight: true }),
   };
 }
 

@@ -1,7 +1,7 @@
 /** The nights of the forecast, and the dates that owners get from it. A campaign runs every day, from day 0. */
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { DAY_MS } from '../../../../../src/common/time/duration.ts';
+import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { WEEKDAYS } from '../../../../../src/common/time/window.ts';
 import { startLimitsOf } from '../../../../../src/modules/hypervisors/campaign/planning/campaign-rules.ts';
 import { toForecastInput } from '../../../../../src/modules/hypervisors/campaign/planning/steps/compute-forecast.ts';
@@ -129,6 +129,49 @@ it.each<[string, RebootRecords, Record<string, number>, Record<string, number>]>
   const { announcements = [] } = withOwnersDates(planReboots(plannerInput), plannerInput, forecast);
 
   expect(Object.fromEntries(announcements.map(({ id, from }) => [id, from / DAY_MS]))).toEqual(days);
+});
+
+it.each<[string, number, number]>([
+  ['the last member of their ring', 0, 24],
+  ['the end of their trial', 1, 23],
+])('expects no hypervisor without a date in the window of those that wait for %s', (_, further, hours) => {
+  const times = { open: '00:00', startBy: '01:45', backBy: '08:00', days: WEEKDAYS, except: [] };
+  const window = { name: 'short', zone: 'UTC', times };
+  const options = z
+    .object(campaignSettings)
+    .parse({ limit: 100, rings: [{ perKind: 2 }, 'all'], ringDays: 1 });
+  const gpuNodes = ['gpu1', 'gpu2', 'gpu3'];
+  const [passed, dated] = [gpuNodes.slice(0, 1 + further), gpuNodes.slice(1 + further)];
+  const byName = <Value>(names: readonly string[], value: Value) =>
+    Object.fromEntries(names.map((name) => [name, value]));
+  const notice = {
+    kind: 'announced',
+    from: 0,
+    until: 3 * DAY_MS,
+    notifiedAt: '1969-12-29T00:00:00Z',
+  } as const;
+  const input = question(
+    { ...Object.fromEntries(gpuNodes.map((name) => [name, { [name]: 8 }])), hv1: {}, hv2: {}, hv3: {} },
+    {
+      hosts: byName(gpuNodes, { hardware: { model: 'gpu', cpuTraits: 0, ramGib: 128, devices: [] } }),
+      servers: byName(gpuNodes, { pinned: 'PCI device of class gpu' }),
+      urgencies: byName(dated, { dueAt: 7 * DAY_MS }),
+      exclusions: { ...NO_EXCLUSIONS, records: byName(passed, { ...RECORD, at: -hours * HOUR_MS }) },
+      startLimits: startLimitsOf({ options, window }),
+      lastResort: {
+        noticeHours: 48,
+        notifiesAt: 0,
+        nights: comingNights([], window, 0),
+        statuses: byName(dated, notice),
+      },
+    },
+  );
+  const plannerInput = { ...input, needs: { ...input.needs, ...byName(passed, needsNone()) } };
+  const forecast = toForecastInput(options, { plannerInput, dueDates: {}, runs: { starts: [0, DAY_MS] } });
+
+  const { nights } = expectNights({ ...forecast, pace: { bootSeconds: 2400 } });
+
+  expect(nights).toMatchObject({ ...byName(dated, 0), hv3: DAY_MS });
 });
 
 it('does not put off a full cloud night after night for a GPU node that goes ahead in the ring', () => {

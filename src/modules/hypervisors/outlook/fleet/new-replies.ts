@@ -1,4 +1,4 @@
-/** What the replies of owners mean for a plan or a forecast that was made before them. */
+/** What the replies of owners, and other news, mean for a plan or a forecast that was made before them. */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { asksForException, lastChangeOfReply, type OwnerReply } from '../../../openstack/owners/replies.ts';
@@ -9,12 +9,18 @@ import type { StoredFacts } from './stored-facts.ts';
 
 /**
  * The time from which the restarts may happen, with the nights that owners have chosen. The plan may count on a choice
- * that has been replaced since, so after a new one only the notices and the replies count.
+ * that has been replaced since, or on a delay that a newer forecast no longer expects. Then only the notices and the
+ * replies count.
  */
 export function findIntendedStart(planned: PlannedRestarts, facts: StoredFacts): EpochMs {
   const chosen = listReplies(planned, facts).filter(namesNight);
   const announced = planned.servers.flatMap(({ id }) => facts.notices?.get(id)?.restart?.from ?? []);
-  const isPlanOvertaken = announced.length > 0 && hasChoiceAfter(planned, facts, facts.plan?.checkedAt ?? 0);
+  const { expected, plan } = facts;
+  const plannedAt = plan?.checkedAt ?? 0;
+  const isExpectedEarlier =
+    expected !== undefined && expected.forecastAt > plannedAt && expected.backAt < startOfRestarts(planned);
+  const isPlanOvertaken =
+    announced.length > 0 && (isExpectedEarlier || hasChoiceAfter(planned, facts, plannedAt));
   return Math.max(
     ...(isPlanOvertaken ? announced : [startOfRestarts(planned)]),
     ...chosen.map(({ time }) => time!),

@@ -9,6 +9,7 @@ const FIRST_BOOTS = [`${TESTS}/jobs/first-boots.test.ts`];
 const FORECAST = [`${TESTS}/outlook/forecast/owners-dates.test.ts`];
 const WAITS = [`${TESTS}/nights/waits.system.test.ts`];
 const VERSIONS = [`${TESTS}/updates/firm-dates/choose-versions.test.ts`];
+const ROUNDS = [`${TESTS}/planner/room/rings-and-room.test.ts`];
 const NIGHTS = [`${TESTS}/nights/owners-dates.system.test.ts`];
 
 export const DATES = [
@@ -83,6 +84,18 @@ export const DATES = [
     [`${TESTS}/planner/restarts/last-resort.test.ts`],
     [['a later plan overfills a ring', ', ...(input.queued ?? [])', '']],
   ),
+  ...mutantsOf(`${SOURCE}/planner/reboot-order.ts`, ROUNDS, [
+    ['the first ring takes the room of other kinds', "keepsRoomFor === 'any ring' &&", 'false &&'],
+  ]),
+  ...mutantsOf(`${SOURCE}/planner/room/room-during-trial.ts`, ROUNDS, [
+    ['a site without restarts keeps no room during a trial', 'return () => true;', 'return () => false;'],
+    ['room is kept only for the next hypervisor of a kind', 'DRAINS_AHEAD = 4', 'DRAINS_AHEAD = 1'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/campaign/steps/find-newly-drainable.ts`,
+    [`${TESTS}/nights/firm-dates.system.test.ts`],
+    [['hosts without a date use up the window', ', ...dated.map(({ name }) => name)]', ']']],
+  ),
   ...mutantsOf(`${SOURCE}/campaign/planning/steps/await-first-boot.ts`, WAITS, [
     ['a hypervisor that has waited boots an update first', 'return Object.fromEntries(held);', 'return {};'],
   ]),
@@ -92,8 +105,21 @@ export const DATES = [
   ...mutantsOf(`${SOURCE}/outlook/forecast/owners-dates.ts`, FORECAST, [
     ['owners get a date from a guessed speed', ' && !guessed.has(hypervisor)', ''],
   ]),
+  ...mutantsOf(
+    `${SOURCE}/outlook/fleet/new-replies.ts`,
+    [`${TESTS}/outlook/fleet/new-replies.test.ts`],
+    [['views show a delay that is no longer expected', '(isExpectedEarlier || ', '(']],
+  ),
+  ...mutantsOf(`${SOURCE}/planner/parallel/parallel-batches.ts`, FORECAST, [
+    ['empty hypervisors use up a dated night', 'candidate.leadsNight &&', 'false &&'],
+  ]),
   ...mutantsOf(`${SOURCE}/outlook/forecast/campaign-projection.ts`, FORECAST, [
     ['the forecast counts the trial of an empty hypervisor', 'this.#noteEmptyHosts(guests, now);', ''],
+    [
+      'the forecast gives a dated night to hosts without a date',
+      'Math.min(startBy, times.startBy)',
+      'times.startBy',
+    ],
   ]),
   ...mutantsOf(
     `${SOURCE}/planner/restarts/restart-dates.ts`,

@@ -258,3 +258,14 @@ it('changes the dates of the hosts that are left, and takes back one that was ta
   await site.drain('rack-a', SUNDAY);
   expect(await site.stages()).toEqual(['planned', 'planned']);
 });
+
+it('calls no host ready to be switched off that was taken out of its outage', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  await site.undrain('hv4');
+
+  await site.passUntil(on(16, '05:05'));
+
+  expect([site.disabled(), site.subjects().at(-1)]).toEqual([['hv3'], 'hv3 is ready to be switched off']);
+  expect(site.mailsToOperators().at(-1)?.text).toContain('Do not switch off hv4');
+});

@@ -215,7 +215,11 @@ function describeReadiness(row: Maintenance, { from }: Outage, { now, zone }: Re
   // A host without a problem has yet to be looked at. And once the power has been off, "ready" would invite a second cut.
   if (unready.some((name) => row.hosts[name]!.problem === undefined)) return undefined;
   if (unready.length === 0 && hosts.some((name) => row.hosts[name]!.wasOff)) return undefined;
-  const subject = `${formatSetIs(row.name)} ${unready.length === 0 ? 'ready' : 'not ready'} to be switched off`;
+  // The name of the outage also covers the hosts that have left it, and those may be running servers.
+  const others = Object.keys(row.hosts).filter((name) => !hosts.includes(name));
+  const set = others.length === 0 ? row.name : hosts.map(shortName).join();
+  const subject = `${formatSetIs(set)} ${unready.length === 0 ? 'ready' : 'not ready'} to be switched off`;
+  const warning = `Do not switch off ${formatList(others)}, which ${others.length === 1 ? 'is' : 'are'} no longer part of the outage.`;
   const stopped = listMaintainedServers(row).filter(
     ({ off, end }) => off?.kind === 'stopped' && end === undefined,
   );
@@ -230,6 +234,7 @@ function describeReadiness(row: Maintenance, { from }: Outage, { now, zone }: Re
     report: {
       headline: `${subject}.`,
       sections: withoutEmptySections([
+        { key: 'others', text: others.length === 0 ? '' : warning },
         listProblems(row, unready),
         { key: 'end', text },
         describeKeptDisabled(hosts.map((name) => [name, row.hosts[name]!.disabledByOthers])),

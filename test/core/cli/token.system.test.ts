@@ -31,6 +31,15 @@ describe('nightshift token', () => {
     expect(findToken(`Bearer ${answer.token}`, [answer as never])?.name).toBe('prometheus');
   });
 
+  it("writes a team's permission", async () => {
+    const out = await nightshift('token', 'storage', '--may', 'operate:*-disks, backup');
+
+    expect(parse(out.split('\n').find((line) => line.includes('sha256')) ?? '')).toMatchObject([
+      { name: 'storage', may: { operate: ['*-disks', 'backup'] } },
+    ]);
+    await expect(nightshift('token', 'storage', '--may', 'backup')).rejects.toThrow('Must be read, operate');
+  });
+
   it.each([['a b'], ['"'], ['7'], ['ü']])('rejects %j as the name of an API token', async (name) => {
     await expect(nightshift('token', name)).rejects.toThrow('Must start with a letter');
   });

@@ -55,7 +55,7 @@ export const LIST_HYPERVISORS = defineRedisAction({
           state === undefined || [hypervisor.state, hypervisor.label, stateName(hypervisor)].includes(state),
       )
       .filter((hypervisor) => zone === undefined || hypervisor.zone === zone)
-      .map(hypervisorAsJson);
+      .map((hypervisor) => ({ ...hypervisorAsJson(hypervisor), shownAs: stateName(hypervisor) }));
   },
   description:
     'Lists hypervisors with their last known state and kernel. Hypervisors with problems come first. Every run of reboot-hypervisors or audit-cloud, even a dry run, refreshes the list.',

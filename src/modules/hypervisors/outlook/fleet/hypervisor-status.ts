@@ -37,7 +37,13 @@ export const HypervisorStatusSchema = z
   .object({
     name: z.string(),
     state: z.enum(HYPERVISOR_STATES),
-    label: z.enum(HYPERVISOR_LABELS).describe('The state of the hypervisor as it is displayed to operators'),
+    label: z
+      .enum(HYPERVISOR_LABELS)
+      .describe('The state of the hypervisor. `shownAs` has the words that operators read'),
+    shownAs: z
+      .string()
+      .optional()
+      .describe('The state as `nightshift hypervisors` displays it, such as planned'),
     why: z.string(),
     patched: z
       .boolean()

@@ -25,6 +25,7 @@ import {
   exemptSubjectFrom,
   isEnded,
   type Nameable,
+  whyContradictory,
 } from '../policy/exempting.ts';
 import type { Exemption } from '../policy/exemptions.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_SERVERS } from '../tables.ts';
@@ -106,6 +107,13 @@ export const EXEMPT = defineAction({
   async run({ until, reason, ...subject }, context) {
     const { control, by, now } = context;
     const end = parseUntil(until, context);
+    const server =
+      subject.server === undefined ? undefined : await control.row(PATCH_SERVERS, subject.server);
+    const contradiction = server && whyContradictory(subject, server);
+    if (contradiction)
+      throw new RefusedError(
+        `the exemption could never apply, because ${contradiction}; nothing was changed`,
+      );
     const note = (await whyWithoutEffect(control, subject)) ?? (await describeLonger(subject, end, context));
     const made = await exempt(control, { subject, until: end, reason, by }, now);
     return { ...withNames(made, await listNamedServers(control)), note };

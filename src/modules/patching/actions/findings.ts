@@ -56,6 +56,9 @@ const FindingSchema = z
       .describe(
         'Set until the period of its owner begins. `due` is then the date that a notice would give now',
       ),
+    missedDue: Timestamp.optional().describe(
+      'The due date that was missed before an exemption that has now ended',
+    ),
     exemptUntil: Timestamp.optional(),
     rule: z.string().describe('The rule of the patch policy that set the due date of the finding'),
     exploited: z.boolean().describe('Whether the vulnerability is known to be exploited'),
@@ -93,7 +96,7 @@ export const LIST_FINDINGS = defineAction({
     if (total === 0) return ['No findings to list.'];
     const rows = findings.map((one) => [
       nameOfState(one.state, one),
-      one.notNotified ? null : { at: one.due },
+      one.notNotified ? null : { at: one.missedDue ?? one.due },
       one.id,
       one.server.name,
       one.project.name,
@@ -184,7 +187,7 @@ function listed(
   finding: EvaluatedFinding,
   notices: NoticeLog,
 ): Omit<ListedFinding, 'state' | 'exploited'> {
-  const { id, kind, since, due, notNotified, exemptUntil, rule } = finding;
+  const { id, kind, since, due, missedDue, notNotified, exemptUntil, rule } = finding;
   const { owner, exposure = 'unknown', exposureDetail } = server;
   const log = owner && notices.get(ownerRow(owner));
   const notified = log && findNoticeTimes(log, server.id, finding);
@@ -194,6 +197,7 @@ function listed(
     since,
     due,
     ...(notNotified && { notNotified: true }),
+    ...(missedDue !== undefined && { missedDue }),
     ...(exemptUntil !== undefined && { exemptUntil }),
     rule: ruleName(rule),
     exposure,

@@ -119,6 +119,7 @@ export function withRowPerServer(report: PatchReport): PatchReport {
     const closedAt = closings.includes(undefined) ? undefined : latestTime(closings);
     return {
       ...first,
+      due: first.missedDue ?? first.due,
       daysOverdue: Math.max(...rows.map(({ daysOverdue }) => daysOverdue)),
       id: formatList(
         rows.map(({ id }) => id),

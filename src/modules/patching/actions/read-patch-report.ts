@@ -66,6 +66,7 @@ export const PatchReportSchema = z
           project: Named,
           since: Timestamp,
           due: Timestamp,
+          missedDue: Timestamp.optional().describe('An earlier due date that was missed before an exemption'),
           daysOverdue: z
             .number()
             .describe(
@@ -261,8 +262,10 @@ async function overdueAt(servers: readonly ServerSpans[], end: Date): Promise<Pa
       const { id, since, closedAt } = span;
       const due = missedDueAt(span, end);
       if (due === undefined) continue;
-      const daysOverdue = inDays(timeOverdue([span], { from: new Date(parseFindingTime(since)), to: end }));
-      const row = { id, server, project, since, due, daysOverdue };
+      const whole = { from: new Date(parseFindingTime(since)), to: end };
+      const missedDue = firstMissedDue(span, whole);
+      const daysOverdue = inDays(timeOverdue([span], whole));
+      const row = { id, server, project, since, due, ...(missedDue !== due && { missedDue }), daysOverdue };
       own.push(closedAt === undefined ? row : { ...row, closedAt });
     }
     return own;

@@ -23,7 +23,7 @@ import { OWNER_REPLIES, REPLY_INSTANTS } from '../../openstack/owners/tables.ts'
 import { findEndedRequests } from '../notices/open-requests.ts';
 import { exemptionKey } from '../policy/exempting.ts';
 import { isOvertaken } from '../policy/exemptions.ts';
-import { PATCH_CASES } from '../tables.ts';
+import { EXEMPTIONS, PATCH_CASES } from '../tables.ts';
 import { exempt, listExemptions } from './exemptions.ts';
 
 const ReplySchema = z
@@ -58,6 +58,10 @@ const ReplySchema = z
       .literal(true)
       .optional()
       .describe('Set if the request needs no decision because its findings are gone'),
+    isWithdrawn: z
+      .literal(true)
+      .optional()
+      .describe('Set if an operator has ended the time that was granted'),
     group: z
       .object({
         id: z
@@ -194,9 +198,27 @@ export const DECLINE_REPLY = defineAction({
 export async function listReplies(context: ActionContext): Promise<ShownReply[]> {
   const replies = [...(await context.control.rows(OWNER_REPLIES)).values()];
   const ended = await readEndedRequests(replies, context);
-  return toShownReplies(replies, context, ended).toSorted(
+  const withdrawn = await readWithdrawn(replies, context);
+  const shown = toShownReplies(replies, context, ended).map((reply) =>
+    withdrawn.has(reply.id) ? { ...reply, isWithdrawn: true as const } : reply,
+  );
+  return shown.toSorted(
     (a, b) => Number(b.needsDecision) - Number(a.needsDecision) || compareText(b.at, a.at),
   );
+}
+
+/** The IDs of the accepted requests whose exemptions were all ended early. */
+async function readWithdrawn(
+  replies: readonly OwnerReply[],
+  { control }: ActionContext,
+): Promise<Set<string>> {
+  const granted = Map.groupBy(
+    (await control.rows(EXEMPTIONS)).values(),
+    ({ exemption: { server, grantedAt } }) => `${server} ${Date.parse(grantedAt ?? '')}`,
+  );
+  const isWithdrawn = ({ server, decision }: OwnerReply): boolean =>
+    granted.get(`${server.id} ${decision?.at}`)?.every(({ ended }) => ended !== undefined) ?? false;
+  return new Set(replies.filter(isWithdrawn).map(({ id }) => id));
 }
 
 function readEndedRequests(
@@ -302,7 +324,8 @@ function toShownReplies(
 }
 
 /** What has become of a reply that needs no decision. */
-export function describeReplyOutcome({ decision, hasEnded }: ShownReply): string | undefined {
+export function describeReplyOutcome({ decision, hasEnded, isWithdrawn }: ShownReply): string | undefined {
+  if (decision && isWithdrawn) return `${describeDecision(decision)}, and ended early`;
   if (hasEnded) return 'not needed, the findings are gone';
   return decision && describeDecision(decision);
 }

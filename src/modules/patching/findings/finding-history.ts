@@ -210,6 +210,8 @@ export interface EvaluatedFinding {
   readonly exemptUntil?: string;
   /** When its latest exemption ended. */
   readonly exemptionEndedAt?: string;
+  /** The due date that it had missed before that exemption began. */
+  readonly missedDue?: string;
 }
 
 /** Only an urgent finding interrupts the pace of an owner's notices, or the time that she was granted. */

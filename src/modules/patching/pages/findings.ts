@@ -61,7 +61,7 @@ function rowOf(visit: Visit, finding: ListedFinding): HtmlContent[] {
       badge({ tone: FINDING_TONES[state], word: nameOfState(state, finding) }),
       state === 'exempt' && exemptUntil
         ? `until ${when(exemptUntil, visit)}`
-        : `${state === 'overdue' ? 'since' : 'due'} ${when(due, visit)}${finding.notNotified ? ' at the earliest' : ''}`,
+        : `${state === 'overdue' ? 'since' : 'due'} ${when(finding.missedDue ?? due, visit)}${finding.notNotified ? ' at the earliest' : ''}`,
     ),
     withDetail(id, risks.filter(Boolean).join(', ')),
     owner === undefined

@@ -28,9 +28,11 @@ function totalsOf(servers: readonly ServerWithFindings[], now: Date) {
     const open = findings.filter((finding) => findingStateAt(finding, now) !== 'exempt');
     totals.servers += Number(open.length > 0);
     totals.open += open.length;
-    for (const { due } of open.filter((finding) => findingStateAt(finding, now) === 'overdue')) {
+    for (const { due, missedDue = due } of open.filter(
+      (finding) => findingStateAt(finding, now) === 'overdue',
+    )) {
       totals.overdue += 1;
-      totals.overdueMs = Math.max(totals.overdueMs, now.getTime() - Date.parse(due));
+      totals.overdueMs = Math.max(totals.overdueMs, now.getTime() - Date.parse(missedDue));
     }
   }
   return totals;

@@ -112,11 +112,12 @@ export async function summarizeServers(
   };
 }
 
-/** One finding for each combination of a due date and the end of an exemption. */
+/** One finding for each combination of a due date, the end of an exemption, and whether its owner knows. */
 const listDeadlines = memoizeWeakly((servers: readonly ServerWithFindings[]) => {
   const byDates = new Map<string, { readonly due: string; readonly exemptUntil?: string }>();
   for (const { findings } of servers)
-    for (const one of findings) byDates.set(one.exemptUntil ? `${one.due} ${one.exemptUntil}` : one.due, one);
+    for (const one of findings)
+      byDates.set(`${one.due} ${one.exemptUntil} ${one.notNotified === undefined}`, one);
   return [...byDates.values()];
 });
 

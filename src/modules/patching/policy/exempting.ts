@@ -1,6 +1,7 @@
 /** Parses the arguments of `nightshift exempt`, and defines how these exemptions are stored. */
 
 import { formatList } from '../../../common/format.ts';
+import { plainName } from '../../../common/names.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { type Exemption, endingsOf } from './exemptions.ts';
 
@@ -62,6 +63,19 @@ export function exemptSubjectFrom(
  */
 export function exemptionKey(subject: ExemptSubject): string {
   return NOUNS.flatMap((noun) => (subject[noun] === undefined ? [] : [`${noun} ${subject[noun]}`])).join(' ');
+}
+
+/** Why the subject's other parts rule out the server that it names. */
+export function whyContradictory(
+  { project, image }: ExemptSubject,
+  server: Omit<Nameable, 'id'> & { readonly image?: string | undefined },
+): string | undefined {
+  const name = plainName(server.name);
+  if (project !== undefined && project !== server.projectId && project !== server.projectName)
+    return `${name} is in another project, ${plainName(server.projectName ?? server.projectId)}`;
+  return image === undefined || image === server.image
+    ? undefined
+    : `${name} was not created from that image`;
 }
 
 /** The exemption grants no more time; what it granted stays granted. */

@@ -5,7 +5,7 @@ import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { projectsCalled } from '../../openstack/fleet/projects.ts';
 import type { EvaluationInput } from '../findings/finding-history.ts';
-import { exemptionKey } from './exempting.ts';
+import { exemptionKey, whyContradictory } from './exempting.ts';
 import type { Exemption, ExemptNames } from './exemptions.ts';
 
 /** A name must be unique. Otherwise anybody could exempt a server by naming it after an exempt one. */
@@ -48,9 +48,10 @@ function serverLookup(servers: readonly Server[], projectNames: Readonly<Record<
   };
 }
 
-function faultOf({ server }: Exemption, found: readonly Server[]): string | undefined {
+function faultOf({ server, image }: Exemption, found: readonly Server[]): string | undefined {
   if (found.length === 0) return 'no server matches the exemption';
-  if (server !== undefined && found.length > 1)
+  if (server !== undefined && found.length === 1) return whyContradictory({ image }, found[0]!);
+  if (server !== undefined)
     return `${formatCount(found.length, 'server')} have this name; use the server ID, or add the project`;
   const { size } = new Set(found.map(({ projectId }) => projectId));
   return size > 1 ? `${formatCount(size, 'project')} have this name; use the project ID` : undefined;

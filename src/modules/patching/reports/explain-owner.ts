@@ -208,7 +208,9 @@ function buildRows({ id, findings }: KnownServer, notices: NoticeRow | undefined
         plainName(finding.id),
         nameOfState(finding.standing, finding),
         { at: finding.since },
-        finding.standing === 'resolved' || finding.notNotified ? null : { at: finding.due },
+        finding.standing === 'resolved' || finding.notNotified
+          ? null
+          : { at: finding.missedDue ?? finding.due },
         notified === undefined ? null : { at: notified.first },
         notified === undefined ? null : { at: notified.at },
       ];

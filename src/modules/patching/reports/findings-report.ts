@@ -80,7 +80,7 @@ function detailsOf(servers: readonly KnownServer[], { remarks }: Pick<Noted, 're
       plainName(name),
       plainName(finding.id),
       finding.standing === 'exempt' ? 'exempt' : nameOfState(findingStateAt(finding, now), finding),
-      finding.notNotified ? null : { at: finding.due },
+      finding.notNotified ? null : { at: finding.missedDue ?? finding.due },
     ]);
   const [hidden, resolved] = [unresolved.length - rows.length, all.length - unresolved.length];
   const omissions = [

@@ -10,6 +10,7 @@ import {
   type TrackedFinding,
 } from '../findings/finding-history.ts';
 import { type MatchedFinding, type PollContext, toIsoSeconds } from '../findings/finding-lifecycle.ts';
+import { overdueTimesOf } from '../findings/overdue-times.ts';
 import { type Exemption, type GrantLookup, grantsBy, withoutExpired } from '../policy/exemptions.ts';
 import {
   type ComplianceState,
@@ -62,6 +63,10 @@ function evaluatedFinding(
   const whileUnresolved = grant?.stands ? 'exempt' : 'open';
   const granted = grant === undefined ? '' : toIsoSeconds(grant.endsAt);
   const due = granted > known.due ? granted : known.due;
+  const missedDue =
+    grant?.stands === false
+      ? overdueTimesOf(known, { history: { cases: [] }, grantOf }).overdue[0]?.due
+      : undefined;
   const isWaiting = awaitsNotice(known) && resolvedAt === undefined;
   const dueIfNotified = isWaiting && compiledRule ? dueOf(toIsoSeconds(now), compiledRule) : due;
   return {
@@ -82,6 +87,7 @@ function evaluatedFinding(
     ...(shown?.compiledRule.isExploited(id) && { exploited: true }),
     ...(grant?.stands && { exempt: grant.exemption, exemptUntil: granted }),
     ...(grant?.stands === false && { exemptionEndedAt: granted }),
+    ...(missedDue !== undefined && missedDue < due && { missedDue }),
   };
 }
 
@@ -110,6 +116,7 @@ function isAlike(a: EvaluatedFinding, b: EvaluatedFinding): boolean {
     a.standing === b.standing &&
     a.exempt === b.exempt &&
     a.exemptUntil === b.exemptUntil &&
+    a.missedDue === b.missedDue &&
     a.exemptionEndedAt === b.exemptionEndedAt
   );
 }

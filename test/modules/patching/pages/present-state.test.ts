@@ -1,9 +1,17 @@
 /** The Servers pages keep what they have evaluated, but always show the present state, and reload only for a reason. */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
+import type { ActionContext } from '../../../../src/core/actions/action.ts';
 import type { Job, Json } from '../../../../src/core/engine/job.ts';
+import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
+import { EXEMPT, UNEXEMPT } from '../../../../src/modules/patching/actions/exemptions.ts';
 import { listFindings } from '../../../../src/modules/patching/actions/findings.ts';
 import { readOpenFindings } from '../../../../src/modules/patching/actions/open-findings.ts';
+import {
+  ACCEPT_REPLY,
+  describeReplyOutcome,
+  listReplies,
+} from '../../../../src/modules/patching/actions/replies.ts';
 import { ConsoleClient } from '../../../core/console/support/client.ts';
 import { CLI, KIM } from '../../../core/engine/support/jobs.ts';
 import { openEvents } from '../../../core/http/support/events.ts';
@@ -50,6 +58,47 @@ const contextAt = (time: string, config: typeof NO_POLICY = NO_POLICY) => ({
 async function stateOfWeb(time: string, config?: typeof NO_POLICY): Promise<string | undefined> {
   return (await listFindings({ search: 'web' }, contextAt(time, config))).findings[0]?.state;
 }
+
+it('shows the date that was missed before an exemption, once that has ended', async () => {
+  const grant = (from: string) => put('exemptions', 'one', { at: from, exemption: { ...EXEMPTION, from } });
+  const web = async () => (await listFindings({ search: 'web' }, contextAt('2026-12-11T00:00Z'))).findings[0];
+
+  await grant('2026-12-08T00:00:00Z');
+  expect(await web()).toMatchObject({ due: '2026-12-10T12:00:00Z', missedDue: '2026-12-04T17:00:00Z' });
+
+  await grant('2026-12-01T00:00:00Z');
+  expect(await web()).not.toHaveProperty('missedDue');
+});
+
+it.each([
+  [{ project: 'beta' }, 'web is in another project, alpha'],
+  [{ image: 'debian' }, 'web was not created from that image'],
+])('refuses to exempt a server together with %j', async (other, why) => {
+  const context = { ...contextAt('2026-12-01T00:00Z'), by: 'kim', zone: 'UTC' } as ActionContext;
+  const request = { server: 'id-of-web', until: '2w', reason: 'frozen' };
+
+  await expect(EXEMPT.run({ ...request, ...other }, context)).rejects.toThrow(why);
+  await expect(EXEMPT.run({ ...request, project: 'alpha' }, context)).resolves.toMatchObject({
+    serverName: 'web',
+  });
+});
+
+it('says of an accepted reply that its time was ended early', async () => {
+  const at = (time: string) =>
+    ({ ...contextAt(time), engine: server.engine, by: 'kim', zone: 'UTC' }) as ActionContext;
+  const [asked, time] = [Date.parse('2026-12-01T00:00Z'), Date.parse('2026-12-20T00:00Z')];
+  const web = { id: 'id-of-web', name: 'web', deadline: '2026-12-04T17:00:00Z', findings: ['CVE-2026-1'] };
+  const reply = { id: 'r', server: web, from: 'alice@alpha.example', at: asked, askedAt: asked, time };
+  const value = { ...reply, topic: 'patch', answer: 'more-time', comment: '' } as const;
+  await server.engine.control.setRow({ table: OWNER_REPLIES, key: 'r', value }, KIM);
+  const outcome = async () => describeReplyOutcome((await listReplies(at('2026-12-04T00:00Z')))[0]!);
+
+  await ACCEPT_REPLY.run({ id: 'r' }, at('2026-12-02T00:00Z'));
+  expect(await outcome()).toBe('accepted by kim');
+
+  await UNEXEMPT.run({ key: 'server id-of-web cve CVE-2026-1', why: 'urgent' }, at('2026-12-03T00:00Z'));
+  expect(await outcome()).toBe('accepted by kim, and ended early');
+});
 
 it('evaluates the findings only once while nothing changes but the time', async () => {
   const first = await readOpenFindings(contextAt('2026-12-01T00:00Z'));

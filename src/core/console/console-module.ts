@@ -3,6 +3,7 @@
 import type { Config } from '../config/read-config.ts';
 import type { JournalEntry } from '../engine/job.ts';
 import type { RunBrief, RunDetails } from '../engine/runs/runs.ts';
+import type { ConsoleAct } from './acts.ts';
 import type { ModuleOverview, Overview } from './overview.ts';
 import type { BadgeCount, ListItem } from './parts/blocks.ts';
 import type { Html, HtmlContent } from './parts/html.ts';
@@ -14,6 +15,8 @@ export interface ConsoleModule {
   readonly pages?: Readonly<Record<string, PageHandler>>;
   /** Its entries in the navigation, in the group "Cloud". */
   readonly sections?: readonly Section[];
+  /** By the last part of the path of their forms. */
+  readonly acts?: Readonly<Record<string, ConsoleAct>>;
   /** Shown below the product's name. */
   subtitle?(config: Config): string | undefined;
   /** Sentences that say what is being worked on, for the forms that stop work. With `run`, only by that run and its children. */

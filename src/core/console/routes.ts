@@ -61,6 +61,7 @@ export async function addConsole(server: App, serverContext: ServerContext): Pro
   const context = {
     ...serverContext,
     modules: MODULES,
+    pendingStarts: new Map(),
     readOverview: overviewReader(engine, config, await contributions('overview')),
     readInventory: inventoryReader(config, waitMs),
     readOutputIndex: outputIndexReader(engine.logs),

@@ -13,7 +13,7 @@ import type { Overview } from './overview.ts';
 import { type FormValues, formValuesOf } from './parts/form-values.ts';
 import type { HtmlContent } from './parts/html.ts';
 
-/** `console-module.ts` adds the list of modules. */
+/** `console-module.ts` adds the list of modules, and `confirmed-start.ts` the starts that are waiting. */
 export interface ConsoleContext extends ServerContext {
   readonly readOverview: () => Promise<Overview>;
   readonly readInventory: ReadInventory;
@@ -71,7 +71,11 @@ export async function visitOf(request: FastifyRequest, whole: ConsoleContext): P
 function ofOwnJobs(context: ConsoleContext): ConsoleContext {
   return {
     ...context,
-    modules: context.modules.map(({ describeWork, derivedOptions }) => ({ describeWork, derivedOptions })),
+    modules: context.modules.map(({ describeWork, derivedOptions, acts }) => ({
+      describeWork,
+      derivedOptions,
+      acts,
+    })),
     async readOverview() {
       const [overview, open] = await Promise.all([context.readOverview(), context.engine.runs.open()]);
       return {

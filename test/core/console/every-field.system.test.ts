@@ -53,6 +53,9 @@ afterAll(() => site.close());
 
 const runOf = (job: string, state: string) => async () => ({ run: await site.run(job, state) });
 
+const switches = (...names: readonly string[]): FormCase['fields'] =>
+  Object.fromEntries(names.map((name) => [name, ['true', `"${name}":true`]]));
+
 /** A case that needs what another has left behind comes after it. */
 const FORMS: readonly (readonly [form: string, FormCase])[] = [
   [
@@ -152,7 +155,19 @@ const FORMS: readonly (readonly [form: string, FormCase])[] = [
   ['check-connections', {}],
   ['test-mail', {}],
   ['end-session', { subject: () => ({ id: 'lee' }) }],
-  ['go-back', { subject: () => ({ kernel: KERNEL }) }],
+  ['go-back', { subject: () => ({ kernel: KERNEL }), fields: switches('outsideWindow') }],
+  ['reboot', { subject: () => ({ hosts: 'hv01' }), fields: switches('outsideWindow') }],
+  [
+    'drain',
+    {
+      subject: () => ({ hypervisor: 'hv01' }),
+      fields: {
+        until: UNTIL,
+        ...switches('stopServers', 'moveStopped', 'outsideWindow', 'takeOver', 'ignoreLimits'),
+      },
+      refuses: [{ until: 'soon' }, { reason: ' ' }],
+    },
+  ],
   ['claim', { subject: () => ({ hypervisor: 'hv01' }), fields: { until: UNTIL } }],
   ['unclaim', { subject: () => ({ hypervisor: 'hv01' }) }],
   [

@@ -1,10 +1,13 @@
 /** The console's pages and forms over HTTP: working links, escaped names, starting jobs and answering. */
 // @module-tag slow
+
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { PermanentError } from '../../../src/common/errors.ts';
+import { WEEKDAYS } from '../../../src/common/time/window.ts';
 import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
 import { allForms } from '../../../src/core/console/forms/all-forms.ts';
+import { hourAndMinute } from '../../../src/core/console/parts/times.ts';
 import { PAGES } from '../../../src/core/console/routes.ts';
 import type { Job, Json } from '../../../src/core/engine/job.ts';
 import { openServer } from '../../../src/core/http/server.ts';
@@ -299,24 +302,69 @@ describe('starting a job', () => {
     expect((await preview({}, 'fails')).text).toContain('jobs.fails.armed');
   });
 
-  it('requires a second click to start a job if repeating its dry run takes too long for one request', async () => {
-    const impatient = await openServer({
-      ...server,
-      log: { info() {}, warn() {}, error() {} },
-      limits: { recheckMs: 0 },
+  describe('if repeating the dry run takes too long for one request', () => {
+    /** Confirms a preview, and lets the repeated dry run end only after `meanwhile`. */
+    async function confirmSlowly(meanwhile: (client: ConsoleClient, waiting: FetchedPage) => unknown) {
+      const impatient = await openServer({
+        ...server,
+        log: { info() {}, warn() {}, error() {} },
+        limits: { recheckMs: 0, pollMs: 10 },
+      });
+      onTestFinished(() => impatient.close());
+      const client = await ConsoleClient.signedIn(impatient.url, OPERATE);
+      const [page, slow, before] = [await preview(), Promise.withResolvers<void>(), await realRuns()];
+      planning = slow.promise;
+      onTestFinished(() => slow.resolve());
+      const waiting = await (await (await client.open(page.path)).press('Start…')).press('Plan the night');
+      expect(waiting.text).toContain('the run starts by itself');
+      await meanwhile(client, waiting);
+      slow.resolve();
+      return {
+        countStarted: async () => (await realRuns()) - before,
+        async readOutcome(): Promise<string> {
+          await reaches(new URL(waiting.path, server.url).searchParams.get('recheck')!, 'succeeded');
+          return (await (await ConsoleClient.signedIn(impatient.url, OPERATE)).open(waiting.path)).text;
+        },
+      };
+    }
+
+    it('starts the job by itself, without another request', async () => {
+      const { countStarted, readOutcome } = await confirmSlowly(() => {});
+
+      await eventually('the start', async () => (await countStarted()) === 1);
+
+      expect(await readOutcome()).toContain('The run has started');
     });
-    onTestFinished(() => impatient.close());
-    const client = await ConsoleClient.signedIn(impatient.url, OPERATE);
-    const start = async ({ path }: FetchedPage) =>
-      (await (await client.open(path)).press('Start…')).press('Plan the night');
-    const [page, slow] = [await preview(), Promise.withResolvers<void>()];
-    planning = slow.promise;
 
-    const waiting = await start(page).finally(slow.resolve);
+    it('starts nothing if the result differs', async () => {
+      const { countStarted, readOutcome } = await confirmSlowly(() => (servers += 1));
 
-    expect(waiting.text).toContain('Nothing has started yet');
-    await reaches(previewOf(waiting), 'succeeded');
-    expect((await start(waiting)).text).toContain('The run has started');
+      expect(await readOutcome()).toContain('the plan has changed since the preview');
+      expect(await countStarted()).toBe(0);
+    });
+
+    it('starts nothing after she has signed out', { tags: 'quick' }, async () => {
+      const { countStarted, readOutcome } = await confirmSlowly((_, waiting) => waiting.press('Sign out'));
+
+      expect(await readOutcome()).toContain('the session of kim has ended');
+      expect(await countStarted()).toBe(0);
+    });
+
+    it('starts nothing if the maintenance window has closed meanwhile', { tags: 'quick' }, async () => {
+      const { jobs, windows } = server.config;
+      const { plans } = jobs;
+      onTestFinished(() => void Object.assign(jobs, { plans }));
+      const { countStarted, readOutcome } = await confirmSlowly(() => {
+        const [open, startBy, backBy] = [2, 3, 4].map((hours) =>
+          hourAndMinute(Date.now() + hours * 3_600_000, server.config.timezone),
+        );
+        Object.assign(windows, { later: { open, startBy, backBy, days: WEEKDAYS, except: [] } });
+        Object.assign(jobs, { plans: { ...plans, window: 'later' } });
+      });
+
+      expect(await readOutcome()).toMatch(/Nothing was started. The maintenance window "later" is closed/);
+      expect(await countStarted()).toBe(0);
+    });
   });
 });
 

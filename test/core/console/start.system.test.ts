@@ -34,8 +34,9 @@ it('reboots a hypervisor by day in four actions', async () => {
   expect(shown.text).not.toContain('Start…');
 
   const form = await shown.press(OUTSIDE);
-  expect(form.text).toMatch(/Options: hosts=hv1 outsideWindow=true.*hypervisors: hv1\./);
-  const started = await form.press('Patch hypervisors', { typed: 'reboot-hypervisors' });
+  expect(form.text).toMatch(/Reboot hv1\?.*When to reboot: At any time.*hypervisors: hv1\./);
+  const started = await form.press('Reboot', { typed: 'hv1' });
+  expect(started.text).toMatch(/Reboot hv1, .*When to reboot: At any time\./);
 
   await site.settled(decodeURIComponent(started.path.slice('/runs/'.length)));
   expect(site.cloud.hosts.get('hv1')!.reboots).toBe(1);
@@ -59,6 +60,45 @@ it('names the obstacle of a drain that would be refused outside the window too, 
 
   expect(refused.text).toMatch(/hv3 cannot be drained.*disk swap.*cannot be started/);
   expect(refused.html).not.toContain('name="start"');
+});
+
+it('shows a drain with the labels of its form and in local time, and names the field that lifts a refusal', async () => {
+  const until = `${new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10)} 11:47`;
+  const form = await (await kim.open('/hypervisors/hv3')).follow('Drain…');
+
+  const refused = await ended(await form.press('Preview', { reason: 'fan', until }));
+
+  expect(refused.text).toContain('choose "Take it over" under "If somebody has disabled it"');
+  expect(refused.text).not.toMatch(/--take-over|until=|\d\dZ|press Start/);
+  expect(refused.html).toContain(`value="${until}"`);
+
+  const allowed = await ended(
+    await refused.press('Preview again', { takeOver: 'true', outsideWindow: 'true' }),
+  );
+  expect((await allowed.press('Start…', { reason: 'disk' })).text).toContain('the options have changed');
+  const { text } = await allowed.press('Start…');
+  expect(text).toMatch(/Drain hv3\?.*Reason: fan.*Back in service at: .* 11:47.*Take it over.*Type hv3 to/);
+  expect(text).not.toContain('Options:');
+});
+
+it('confirms an option too that the form of an act has no field for', async () => {
+  const options = { hypervisor: 'hv2', reason: 'fan', until: '1d', remindMinutes: 5, outsideWindow: true };
+  const { id } = await site.run('drain-hypervisor', { options });
+
+  const { text } = await kim.open(`/do/start?job=drain-hypervisor&preview=${id}`);
+
+  expect(text).toMatch(/Drain hv2\?.*Options: remindMinutes=5/);
+});
+
+it('suggests hypervisors for an outage, and marks the field if a name is unknown', async () => {
+  const form = await kim.open('/do/outage');
+  expect(form.html).toMatch(/<datalist id="field-names-list">.*<option value="hv2" label="Hypervisor">/);
+
+  const failed = await ended(
+    await form.press('Preview', { names: 'hv22', from: '3d', until: '4d', reason: 'power' }),
+  );
+
+  expect(failed.html).toMatch(/name="names"[^>]* aria-invalid="true"[^>]* value="hv22"/);
 });
 
 it('keeps the options with a run, and offers to run it again, but not outside the window', async () => {

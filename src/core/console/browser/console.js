@@ -22,6 +22,8 @@ async function load({ origin, pathname, search }) {
     signal: AbortSignal.timeout(SILENCE_MS),
   });
   if (!response.ok) throw new Error(`status ${response.status}`);
+  // The page now leads elsewhere, as when a confirmed start has followed its dry run.
+  if (response.redirected && pathname === location.pathname) location.reload();
   return new DOMParser().parseFromString(await response.text(), 'text/html');
 }
 

@@ -1,5 +1,6 @@
 /** The forms of the core and of all modules, by the last part of their path. */
 import { contributions } from '../../module-api/contributions.ts';
+import { actForm } from './act-form.ts';
 import { ANSWER_FORMS } from './answer-forms.ts';
 import type { ConsoleForms } from './form.ts';
 import { INSTALLATION_FORMS } from './installation-forms.ts';
@@ -16,5 +17,9 @@ export async function allForms(): Promise<ConsoleForms> {
     SETTINGS_FORMS,
     ...(await contributions('forms')),
   ];
-  return Object.fromEntries(lists.flatMap((forms) => Object.entries(forms)));
+  const acts = (await contributions('pages')).flatMap((module) => Object.entries(module.acts ?? {}));
+  return Object.fromEntries([
+    ...lists.flatMap((forms) => Object.entries(forms)),
+    ...acts.map(([name, act]) => [name, actForm(act)] as const),
+  ]);
 }

@@ -75,6 +75,7 @@ export function addFormRoutes(app: App, context: ConsoleContext, forms: ConsoleF
     const opened = await visit.ask(async () => form.open(visit));
     const earlier = submissions.get(key);
     if (earlier !== undefined) return finish(await earlier);
+    if ('body' in opened) return sendPage(reply, visit, opened);
     if (!('submit' in opened)) return finish(opened);
     if (opened.typeToConfirm && visit.now.getTime() - Date.parse(session.createdAt) > RECENT_SIGN_IN_MS)
       return signIn(1);

@@ -34,7 +34,7 @@ export interface FormConfirmation {
   /** For what cannot be undone: the text that must be typed. It also requires a recent sign-in. */
   readonly typeToConfirm?: string | undefined;
   /** For a form that is part of a page: that page, which then takes the place of the confirmation. */
-  readonly page?: (rejected?: RejectedInput) => Promise<ConsolePage>;
+  readonly page?: ((rejected?: RejectedInput) => Promise<ConsolePage>) | undefined;
   submit(values: FormValues): Promise<FormOutcome>;
 }
 
@@ -43,9 +43,12 @@ export interface ConsoleForm {
   readonly scope?: 'run' | 'job';
   /** It shows more than its job or run, so it also needs a permission that reads everything. */
   readonly readsCloud?: true;
-  /** Reads the facts: once for the page, and again on submission. An outcome means that there is nothing left to do. */
-  open(visit: Visit): Promise<FormConfirmation | FormOutcome> | FormConfirmation | FormOutcome;
+  /** Reads the facts: once for the page, and again on submission. */
+  open(visit: Visit): Promise<OpenedForm> | OpenedForm;
 }
+
+/** An outcome means that there is nothing left to do, and a page that a submission is still being carried out. */
+type OpenedForm = FormConfirmation | FormOutcome | ConsolePage;
 
 /** Forms by the last part of their path. */
 export type ConsoleForms = Readonly<Record<string, ConsoleForm>>;

@@ -72,16 +72,6 @@ export function whoMay(visit: Visit, subject: FormValues = {}): HtmlContent {
   return html`<small class="wide">${names.length === 0 ? 'Nobody' : `Only ${formatList(names, 4)}`} can make changes here.</small>`;
 }
 
-/** Starts a dry run with these options, and leads to its result. */
-export function previewButton(visit: Visit, job: string, label: string, options: FormValues): HtmlContent {
-  const content = html`${hiddenFields(asOptionFields(options))}<button>${label}…</button>`;
-  return (
-    visit.engine.jobs.has(job) &&
-    mayChange(visit, { job }) &&
-    postForm(visit, formPath(visit, { form: 'preview', subject: { job } }), content)
-  );
-}
-
 function asOptionFields(options: FormValues): FormValues {
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [OPTION_PREFIX + name, value]));
 }

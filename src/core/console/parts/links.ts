@@ -10,6 +10,12 @@ export function withQuery(path: string, query: LinkQuery): string {
   return given.length === 0 ? path : `${path}?${new URLSearchParams(given).toString()}`;
 }
 
+/** An address that may have a query, with some of its parameters changed. */
+export function changeQuery(address: string, changes: LinkQuery): string {
+  const [path = '', query] = address.split(/\?(.*)/s);
+  return withQuery(path, { ...Object.fromEntries(new URLSearchParams(query)), ...changes });
+}
+
 export function pathTo(
   section: 'runs' | 'jobs' | 'hypervisors' | 'servers' | 'nights',
   name: string,

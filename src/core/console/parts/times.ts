@@ -1,6 +1,6 @@
 /** Times as the console shows them: in the site's time zone, and as short as their distance from now allows. */
 
-import { formatDuration } from '../../../common/format.ts';
+import { formatDuration, zoneName } from '../../../common/format.ts';
 import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
@@ -46,6 +46,16 @@ export function timeBetween(
   return seconds > 60 && seconds < 600 && seconds % 60 > 0
     ? `${Math.floor(seconds / 60)} min ${seconds % 60} s`
     : formatDuration(seconds * 1000);
+}
+
+/** `2027-01-16 05:00`, which a field for a time reads as the same instant. */
+export function asTypedTime(at: string | Date | EpochMs, zone: string): string {
+  return localDate(at, zone).toISOString().slice(0, 16).replace('T', ' ');
+}
+
+/** The name `Etc/GMT-4` has the opposite sign of its offset, which the pages show as `GMT+4`. */
+export function nameZone({ zone, now }: LocalNow): string {
+  return zone.startsWith('Etc/') ? zoneName(now, zone) : zone;
 }
 
 function localDate(at: string | Date | EpochMs, zone: string): Date {

@@ -6,9 +6,11 @@ import type { StartVerdict } from '../../actions/start-verdict.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { assertMayStart } from '../../http/option-permissions.ts';
 import { OUTSIDE_WINDOW } from '../../yaml-jobs/options.ts';
-import { findPreview, judgePreview, startedFrom } from '../forms/start-form.ts';
+import { withFieldLabels } from '../acts.ts';
+import { findPreview, judgePreview, startedFrom } from '../forms/dry-runs.ts';
 import { mayChange, whoMay } from '../parts/actions.ts';
 import { badge, buttons, card, link, linkButton, notice, shortened } from '../parts/blocks.ts';
+import type { FormField } from '../parts/fields.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { hereWith } from '../parts/lists.ts';
@@ -24,12 +26,18 @@ const CHANGES_SHOWN = 10;
 /** The id of the form with the options, to which the Start buttons belong. */
 export const OPTIONS_FORM = 'job-options';
 
-export async function previewCard(visit: Visit, preview: RunDetails): Promise<Html> {
+/** `fields`: those of the form beside it. */
+export async function previewCard(
+  visit: Visit,
+  dryRun: RunDetails,
+  fields: readonly FormField[],
+): Promise<Html> {
+  const preview = withFieldLabels(dryRun, fields);
   const { id, state, report, notes, createdAt } = preview;
   const verdict = judgePreview(visit, preview);
   const summary =
     state === 'succeeded'
-      ? html`<p class="total">${report?.headline ?? 'The dry run reported nothing.'}</p>${await changes(visit, preview)}`
+      ? html`<p class="total">${report?.headline ?? 'The dry run reported nothing.'}</p>${await changes(visit, preview, fields)}`
       : html`<p>${badge(runBadge(preview))} ${runLine(preview)}</p>`;
   const content = [
     html`<div class="body section" aria-live="polite">${summary}${optionsCode(preview)}${verdict.kind === 'closed-window' && notice('waits', verdict.why)}</div>`,
@@ -41,10 +49,17 @@ export async function previewCard(visit: Visit, preview: RunDetails): Promise<Ht
   return card('What it would do', content, html`<small>as of ${whenWithDistance(createdAt, visit)}</small>`);
 }
 
-async function changes(visit: Visit, preview: RunDetails): Promise<HtmlContent> {
+async function changes(
+  visit: Visit,
+  preview: RunDetails,
+  fields: readonly FormField[],
+): Promise<HtmlContent> {
   const { before } = visit.query;
   if (before === undefined) return undefined;
-  const found = changesBetween(await findPreview(visit, preview.job, before), preview);
+  const found = changesBetween(
+    withFieldLabels(await findPreview(visit, preview.job, before), fields),
+    preview,
+  );
   if (found === undefined) return html`<p>Nothing has changed since the earlier preview.</p>`;
   const firstOf = (lines: readonly string[]): string[] => [
     ...lines.slice(0, CHANGES_SHOWN).map((line) => shortened(line)),

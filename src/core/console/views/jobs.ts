@@ -13,8 +13,8 @@ import { permissionToStart } from '../../http/permissions.ts';
 import { modulesInUse } from '../../module-api/contributions.ts';
 import { OUTSIDE_WINDOW } from '../../yaml-jobs/options.ts';
 import { findScripts, findScriptsOfRun } from '../../yaml-jobs/shown-scripts.ts';
+import { findPreview } from '../forms/dry-runs.ts';
 import type { RejectedInput } from '../forms/form.ts';
-import { findPreview } from '../forms/start-form.ts';
 import { manualPath } from '../manual/places.ts';
 import { confirmButton, formPath, instantButton, mayChange, postForm, whoMay } from '../parts/actions.ts';
 import {
@@ -111,7 +111,9 @@ export async function jobPage(visit: Visit, rejected?: RejectedInput): Promise<C
     (need) => jobOfRun(need.run ?? '') === name || need.source?.[1] === visit.path,
   );
   const main = [
-    preview ? await previewCard(visit, preview) : lastResultCard(visit, await readResults(visit, name)),
+    preview
+      ? await previewCard(visit, preview, fieldsOfJob(visit, name))
+      : lastResultCard(visit, await readResults(visit, name)),
     await scriptsCard(
       visit,
       name,

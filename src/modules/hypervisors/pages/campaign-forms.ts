@@ -1,7 +1,5 @@
 /** Forms of a reboot campaign: stopping it, and recording the answer of a server's owner. */
 
-import { formatList } from '../../../common/format.ts';
-import { byName } from '../../../common/names.ts';
 import { giveAnswer } from '../../../core/console/forms/answer-forms.ts';
 import {
   type ConsoleForms,
@@ -11,14 +9,9 @@ import {
   subjectOf,
 } from '../../../core/console/forms/form.ts';
 import { runForm, stopRun } from '../../../core/console/forms/run-forms.ts';
-import { findPreview, START_FORM } from '../../../core/console/forms/start-form.ts';
 import { type FormField, WHY_FIELD } from '../../../core/console/parts/fields.ts';
-import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
-import type { Report } from '../../../core/reports/report.ts';
-import { formatText } from '../../../core/reports/text.ts';
 import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
 import { STOP_CAMPAIGN } from '../actions/campaigns.ts';
-import { GO_BACK_FROM_KERNEL } from '../actions/go-back.ts';
 import { restartQuestionKey } from '../actions/restart-questions.ts';
 import { findServers } from '../actions/servers.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
@@ -73,46 +66,6 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
       },
     };
   }),
-  // The way back is a run of the campaign, whose title would promise the opposite.
-  start: {
-    ...START_FORM,
-    async open(visit) {
-      const form = await START_FORM.open(visit);
-      if (subjectOf(visit, 'job') !== CAMPAIGN_JOB || !('submit' in form)) return form;
-      const { options, report } = await findPreview(visit, CAMPAIGN_JOB, subjectOf(visit, 'preview'));
-      const { goBack } = options as { readonly goBack?: { readonly kernel: string } };
-      if (goBack === undefined) return form;
-      const facts = [...(form.facts ?? []), ...describeWayBackStart(report, visit.zone)];
-      return { ...form, title: `Go back from kernel ${goBack.kernel}?`, facts, button: 'Go back' };
-    },
-  },
-  // The page of the job shows the preview, and starts the run only if a repetition of it has the same result.
-  'go-back': {
-    open(visit) {
-      const kernel = subjectOf(visit, 'kernel');
-      return {
-        title: `Go back from kernel ${kernel}?`,
-        facts: [
-          'Each machine that would boot this kernel is pinned to its previous one, and those that run it are rebooted.',
-        ],
-        details:
-          'Nothing changes yet. You first see which hosts would go back and when, and which fixes that reopens.',
-        fields: [{ ...WHY_FIELD, label: 'What is wrong with the kernel?' }],
-        button: 'Preview',
-        async submit({ why }) {
-          const { run } = await perform(visit, GO_BACK_FROM_KERNEL, {
-            params: { kernel },
-            body: { reason: why || undefined },
-          });
-          return {
-            text: 'Read the preview, and press Start to go back.',
-            next: withQuery(pathTo('jobs', CAMPAIGN_JOB), { preview: run }),
-          };
-        },
-      };
-    },
-  },
-
   consent: {
     scope: 'run',
     async open(visit) {
@@ -132,18 +85,3 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
     },
   },
 };
-
-/** What begins with the way back, from the report of its preview. */
-function describeWayBackStart(report: Report | undefined, zone: string): string[] {
-  const itemsOf = (key: string) => report?.sections?.find((section) => section.key === key)?.items ?? [];
-  const pinned = itemsOf('going-back').flatMap(({ facts }) => facts?.machines as string[]);
-  const reboots = itemsOf('this-run').flatMap(({ text, facts }) => [
-    formatText(text, zone),
-    ...(facts === undefined ? [] : [`The reboots concern ${formatList(facts.machines as string[])}.`]),
-  ]);
-  if (pinned.length === 0) return reboots;
-  return [
-    ...reboots,
-    `These machines are pinned to an earlier kernel, and count as unpatched until they run a corrected one: ${formatList(pinned.toSorted(byName))}.`,
-  ];
-}

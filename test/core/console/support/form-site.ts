@@ -44,7 +44,11 @@ function hang(ctx: EngineContext<unknown>, key: string, more: { readonly protect
 const JOBS: Record<string, Job> = {
   'reboot-hypervisors': {
     summary: 'Runs two commands that never end',
-    options: z.strictObject({ goBack: z.json().optional() }),
+    options: z.strictObject({
+      goBack: z.json().optional(),
+      hosts: z.string().optional(),
+      outsideWindow: z.boolean().optional(),
+    }),
     async run(ctx) {
       if (ctx.acting)
         await Promise.allSettled([hang(ctx, 'dump', {}), hang(ctx, 'migrate', { protected: true })]);

@@ -147,7 +147,10 @@ async function pressToTheEnd(site: DaySite, kim: ConsoleClient, button: Button):
     return expectNoRefusal(await page.press(label ?? 'Preview', entriesFor(page)));
   };
   let page = expectNoRefusal(await button.press());
-  if (page.path.startsWith('/do/') || /^\/jobs\/.*\?(again|options)/.test(page.path))
+  if (
+    (page.path.startsWith('/do/') && previewOf(page) === null) ||
+    /^\/jobs\/.*\?(again|options)/.test(page.path)
+  )
     page = await confirm(page);
   let name = withoutIds(button.name);
   let preview: RunRecord | undefined;

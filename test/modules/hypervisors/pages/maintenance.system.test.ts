@@ -178,7 +178,7 @@ it('an outage gets new dates through a new preview, and can be called off', {
   await site.start(site.preview);
 
   const dates = await (await site.open('/maintenances/rack-a')).follow('Change the dates…');
-  const later = { 'options.from': '2027-01-23 05:00', 'options.until': '2027-01-23 18:00' };
+  const later = { from: '2027-01-23 05:00', until: '2027-01-23 18:00' };
   await site.start(await site.whileWorking(dates.press('Preview', later)));
   expect(await site.rows()).toMatchObject([
     { reason: PLAN.reason, outage: { from: Date.parse('2027-01-23T05:00Z'), stopServers: true } },

@@ -93,15 +93,17 @@ export const PERMISSIONS = [
     [['a token for one job overrides the window', 'option !== OUTSIDE_WINDOW', 'true']],
   ),
   ...mutantsOf(
-    'src/core/console/forms/preview-form.ts',
+    'src/core/console/forms/confirmed-start.ts',
     ['test/core/console/pages.test.ts'],
     [
-      [
-        'Start runs a value that was corrected',
-        '!isDeepStrictEqual(options, optionsFrom(valuesOfRun(visit, shown), schema))',
-        'false',
-      ],
+      ['a confirmed start follows after she has signed out', 'session === undefined', 'false'],
+      ['a confirmed start follows after the window has closed', 'present.kind === verdict', 'true'],
     ],
+  ),
+  ...mutantsOf(
+    'src/core/console/forms/preview-form.ts',
+    ['test/core/console/pages.test.ts'],
+    [['Start runs a value that was corrected', '!isPreviewOf(shown)', 'false']],
   ),
   ...mutantsOf(
     'src/core/actions/start-verdict.ts',

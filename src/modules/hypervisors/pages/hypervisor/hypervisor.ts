@@ -5,7 +5,7 @@ import { didYouMean } from '../../../../common/text/did-you-mean.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Overview } from '../../../../core/console/overview.ts';
-import { confirmButton, jobButton, previewButton, whoMay } from '../../../../core/console/parts/actions.ts';
+import { confirmButton, instantButton, whoMay } from '../../../../core/console/parts/actions.ts';
 import {
   badge,
   buttons,
@@ -144,16 +144,21 @@ function actionButtons(
         })
       : confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } }),
     maintenance && maintenanceButtons(visit, maintenance, name),
-    // A drain without an end or commands is refused.
     !run &&
       !maintenance && [
-        jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name, until: '1d' }),
+        visit.engine.jobs.has(DRAIN_JOB) &&
+          confirmButton(visit, {
+            form: 'drain',
+            label: 'Drain',
+            subject: { hypervisor: name, job: DRAIN_JOB },
+          }),
         planOutageButton(visit, name),
       ],
     // A reboot goes through the campaign, whose configuration has the site's window and health checks.
     !run &&
       visit.overview.observed.get(name)?.maintenance === undefined &&
-      previewButton(visit, CAMPAIGN_JOB, 'Reboot', { hosts: name }),
+      visit.engine.jobs.has(CAMPAIGN_JOB) &&
+      instantButton(visit, { form: 'reboot', label: 'Reboot…', subject: { hosts: name, job: CAMPAIGN_JOB } }),
     whoMay(visit),
   );
 }

@@ -2,11 +2,11 @@
 
 import { capitalised } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { wallClockAt } from '../../../../common/time/local-time.ts';
 import { confirmButton, jobButton } from '../../../../core/console/parts/actions.ts';
 import { type Badge, card, itemList, link } from '../../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
 import { byTone, type Tone } from '../../../../core/console/parts/icons.ts';
+import { asTypedTime } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
@@ -93,16 +93,17 @@ function changeStartButton(
   now: EpochMs,
 ): HtmlContent {
   if (outage === undefined || until === null || now >= outage.stopAt) return undefined;
-  const asTyped = (at: EpochMs): string =>
-    new Date(wallClockAt(at, visit.zone)).toISOString().slice(0, 16).replace('T', ' ');
   const { from, stopServers, ignoreLimits, outsideWindow, commands } = outage;
   const switches = Object.entries({ stopServers, ignoreLimits, outsideWindow }).filter(([, isOn]) => isOn);
-  return jobButton(visit, DRAIN_JOB, 'Change the dates', {
-    hypervisor: name,
-    from: asTyped(from),
-    until: asTyped(until),
+  const label = 'Change the dates';
+  const entries = {
+    from: asTypedTime(from, visit.zone),
+    until: asTypedTime(until, visit.zone),
     reason,
-    commands: commands.length === 0 ? undefined : JSON.stringify(commands),
     ...Object.fromEntries(switches.map(([option]) => [option, 'true'])),
-  });
+  };
+  // The form of an outage has no field for commands, so it would drop them.
+  return commands.length > 0
+    ? jobButton(visit, DRAIN_JOB, label, { hypervisor: name, ...entries, commands: JSON.stringify(commands) })
+    : confirmButton(visit, { form: 'outage', label, subject: { names: name, ...entries, job: DRAIN_JOB } });
 }

@@ -4,6 +4,7 @@ import { formatInstant, formatList } from '../../../../common/format.ts';
 import { asTyped } from '../../../../common/text/shell-quote.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type StructuredReport, textItems } from '../../../../core/reports/report.ts';
+import { nameSwitch } from '../../../../core/reports/switches.ts';
 import { formatSet } from '../../names/maintenance-name.ts';
 import { isOpenIn } from '../../tables/maintenance-periods.ts';
 import { listOpenHosts, type Maintenance, type Outage } from '../../tables/maintenances.ts';
@@ -70,9 +71,9 @@ export function withReplaced(
   const before = earlier.outage!;
   const kept = new Set(outage.commands.map(({ run }) => asTyped(run)));
   const dropped = [
-    before.stopServers && !outage.stopServers && '--stop-servers',
-    before.ignoreLimits && !outage.ignoreLimits && '--ignore-limits',
-    before.outsideWindow && !outage.outsideWindow && '--outside-window',
+    before.stopServers && !outage.stopServers && nameSwitch('stopServers'),
+    before.ignoreLimits && !outage.ignoreLimits && nameSwitch('ignoreLimits'),
+    before.outsideWindow && !outage.outsideWindow && nameSwitch('outsideWindow'),
     ...before.commands.map(({ run }) => !kept.has(asTyped(run)) && `the command \`${asTyped(run)}\``),
   ].filter((one) => one !== false);
   const sentences = [

@@ -18,6 +18,7 @@ import {
   textItems,
   withoutEmptySections,
 } from '../../../../../core/reports/report.ts';
+import { addSwitch } from '../../../../../core/reports/switches.ts';
 import { formatHowToReset } from '../../../drain/targets/avoided-targets.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { formatSet, listWords } from '../../../names/maintenance-name.ts';
@@ -95,11 +96,11 @@ export function describeOutageRefusal(refusal: OutageRefusal): string {
     case 'in-maintenance':
       return describeOverlap(refusal);
     case 'no-window':
-      return `the maintenance window leaves no time to move ${formatCount(refusal.servers.length, 'server')}. Choose a later start, or add --outside-window (option outsideWindow)`;
+      return `the maintenance window leaves no time to move ${formatCount(refusal.servers.length, 'server')}. Choose a later start, or ${addSwitch('outsideWindow')}`;
     case 'no-permission':
-      return `${formatCount(refusal.servers.length, 'server')} would be off for the whole outage. To accept that, add --stop-servers (option stopServers)`;
+      return `${formatCount(refusal.servers.length, 'server')} would be off for the whole outage. To accept that, ${addSwitch('stopServers')}`;
     case 'no-notice':
-      return `the owners would hear of the shutdown only ${refusal.hoursLeft} h ahead, instead of ${refusal.noticeHours} h. Choose a later start, or add --ignore-limits (option ignoreLimits)`;
+      return `the owners would hear of the shutdown only ${refusal.hoursLeft} h ahead, instead of ${refusal.noticeHours} h. Choose a later start, or ${addSwitch('ignoreLimits')}`;
     case 'cannot-be-spared':
       return refusal.why;
   }
@@ -197,7 +198,7 @@ function describeSpeedUp({ parallel, outsideWindow }: SpeedUp): string {
   const limits = parallel && Object.entries(parallel).map(([name, limit]) => `${name}: ${limit}`);
   const changes = [
     limits && `set \`parallel: { ${limits.join(', ')} }\` in the options of ${CAMPAIGN_JOB}`,
-    outsideWindow && 'add --outside-window (option outsideWindow)',
+    outsideWindow && addSwitch('outsideWindow'),
   ];
   return `To give every migration time, ${changes.filter(Boolean).join(', and ')}.`;
 }

@@ -9,7 +9,7 @@ import type { StructuredReport } from '../reports/report.ts';
 import { describeVerdict } from '../reports/verdicts.ts';
 import { presentReport } from './why-report.ts';
 
-export type ExplainEngine = Pick<Engine, 'control' | 'runs'>;
+export type ExplainEngine = Pick<Engine, 'control' | 'runs' | 'audit'>;
 
 export interface ExplainContext {
   readonly config: {

@@ -1,4 +1,6 @@
 /** The answer to `nightshift why` as a report: the present state, the runs that work on the subject, and its history. */
+
+import { formatCount } from '../../common/format.ts';
 import { shortRunName } from '../../common/run-names.ts';
 import { capitalised } from '../../common/text/sentence.ts';
 import type { LeaseTurn, SubjectNote } from '../engine/runs/runs.ts';
@@ -6,15 +8,23 @@ import type { ReportItem, ReportSection, StructuredReport } from '../reports/rep
 import { reportText } from '../reports/text.ts';
 import { describeVerdict } from '../reports/verdicts.ts';
 
+const MOST_EVENTS = 20;
+
 export function whyReport(known: SubjectNote): StructuredReport {
   const { headline, sections } = presentReport(known);
-  const events = (known.history ?? []).map(({ at, text }) => [{ at }, text]);
+  const { history = [] } = known;
+  const events = history.slice(0, MOST_EVENTS).map(({ at, text }) => [{ at }, text]);
+  const earlier = history.length - events.length;
   return {
     headline,
     sections: [
       ...sections,
       { key: 'runs', items: describeTurns(known) },
       { key: 'history', title: 'History', sheet: { columns: ['', ''], keys: ['at', 'event'], rows: events } },
+      {
+        key: 'earlier',
+        text: earlier === 0 ? '' : `To see ${formatCount(earlier, 'earlier event')}, add --json.`,
+      },
     ],
   };
 }

@@ -1,5 +1,6 @@
 /** Reads the audit log, which the Lua scripts write together with each change. */
 import type { Redis } from 'ioredis';
+import type { ReportText } from '../reports/text.ts';
 
 export type FrontEnd = 'cli' | 'api' | 'console' | 'link';
 
@@ -13,6 +14,8 @@ export interface AuditEntry {
   readonly via: string;
   /** The end of a pause, a claim or an exemption. */
   readonly until?: string;
+  /** What the person did, as it continues their name. Without it, `act` says all that is known. */
+  readonly did?: ReportText;
 }
 
 interface AuditQuery {
@@ -23,6 +26,8 @@ interface AuditQuery {
   readonly cursor?: string | undefined;
   /** Only entries that are newer than this `position`. */
   readonly after?: string;
+  /** The search ends at its usual depth even if it has found nothing. */
+  readonly mayBeEmpty?: boolean;
 }
 
 const BATCH = 250;
@@ -46,12 +51,13 @@ export class AuditTrail {
 
   /** Newest first. `next` is the cursor of the following page; a short page need not be the last. */
   async page(query: AuditQuery): Promise<{ entries: AuditEntry[]; next?: string }> {
-    const { all, matches, limit, cursor, after } = query;
+    const { all, matches, limit, cursor, after, mayBeEmpty = false } = query;
     const end = after === undefined ? '-' : `(${after}`;
     const stream = `${this.#prefix}:${all ? 'audit' : 'activity'}`;
     const entries: AuditEntry[] = [];
     let next = cursor ?? '';
-    for (let reads = 0; reads < MAX_READS || entries.length === 0; reads += BATCH) {
+    const fewest = mayBeEmpty ? 0 : 1;
+    for (let reads = 0; reads < MAX_READS || entries.length < fewest; reads += BATCH) {
       const batch = await this.#redis.xrevrange(stream, next === '' ? '+' : `(${next}`, end, 'COUNT', BATCH);
       for (const [id, fields] of batch) {
         const entry = entryOf(id, fields);
@@ -70,7 +76,7 @@ export class AuditTrail {
 /** Names and values alternate, in the order of `audit` in prelude/basics.lua. */
 function entryOf(
   id: string,
-  [, run = '', , act = '', , by = '', , why = '', , via = '', , until]: readonly string[],
+  [, run = '', , act = '', , by = '', , why = '', , via = '', , until, , did]: readonly string[],
 ): AuditEntry {
   return {
     at: new Date(Number.parseInt(id, 10)).toISOString(),
@@ -80,5 +86,6 @@ function entryOf(
     why,
     via,
     ...(until && { until }),
+    ...(did && { did: JSON.parse(did) as ReportText }),
   };
 }

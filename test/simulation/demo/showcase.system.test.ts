@@ -229,7 +229,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
       .poll(() => onTerminal(`why ${blocked}`, 200), { interval: 1000 })
       .toContain(`${blocked} is patched`);
     expect(await onTerminal(`why ${server}`, 200)).toContain(
-      `Nightshift shut it down for work on ${blocked}.`,
+      `Nightshift shut it down for the reboot of ${blocked}.`,
     );
     expect(status).not.toMatch(/~\d{8}T|[\da-f]{8}-[\da-f]{4}/);
   });

@@ -313,7 +313,14 @@ export const WhySchema = z
         'Whether the latest note still describes the current state. This field is only set if the field `present` is also set',
       ),
     history: z
-      .array(z.object({ at: Timestamp, text: z.string(), run: z.string().optional() }))
+      .array(
+        z.object({
+          at: Timestamp,
+          code: z.string().optional().describe('The kind of event, for hypervisors and servers'),
+          text: z.string(),
+          run: z.string().optional(),
+        }),
+      )
       .optional()
       .describe('The history of the hypervisor, server, owner or release, newest first'),
   })

@@ -1,13 +1,21 @@
 /** What is planned for the servers of one owner, and what has happened to them. The link in the owner's mails shows it. */
 
+import { formatInstant } from '../../../common/format.ts';
 import type { Present } from '../../../common/time/instant.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
+import { formatText } from '../../../core/reports/text.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { type ListRequest, type OwnerList, serversBehindLink } from '../../openstack/owners/owner-list.ts';
+import type { ListEntry } from '../names/list-entry.ts';
 import { readLists } from '../notices/clients/read-lists.ts';
 import { describeList, describeRestartEffects } from '../notices/mails/describe-list.ts';
 import { mentionOtherWork, summarizeList } from '../notices/mails/summarize-list.ts';
 import { parseSite } from '../options/site.ts';
+import { readServerHistories } from '../outlook/history/clients/read-history.ts';
+import { describeEventForOwner } from '../outlook/history/describe-server-event.ts';
+import { sortEvents } from '../outlook/history/event.ts';
+
+const MOST_EVENTS = 30;
 
 export default async function readOwnerList(
   engine: Engine,
@@ -29,9 +37,28 @@ export default async function readOwnerList(
     summary: [...summarizeList(entries, zone), ...mentionOtherWork(others, zone)],
     sections: describeList(entries, zone),
     effects: describeRestartEffects(entries),
+    history: await readHistory(engine, entries, zone),
     openRestarts: new Map(openRestarts),
     outages: new Map(
       entries.flatMap((entry) => (entry.kind === 'outage' ? [[entry.server.id, entry.from]] : [])),
     ),
   };
+}
+
+/** Only the servers on her list, because that has established whose they are, and that her link may show them. */
+async function readHistory(
+  engine: Engine,
+  entries: readonly ListEntry[],
+  zone: string,
+): Promise<OwnerList['history']> {
+  const servers = [...new Map(entries.map(({ server }) => [server.id, server])).values()];
+  const events = (await readServerHistories(engine, servers)).flatMap((history, i) =>
+    history.toReversed().flatMap((event) => {
+      const text = describeEventForOwner(event);
+      return text === undefined ? [] : { at: event.at, server: servers[i]!.name, text };
+    }),
+  );
+  return sortEvents(events)
+    .slice(0, MOST_EVENTS)
+    .map(({ at, server, text }) => ({ when: formatInstant(at, zone), server, text: formatText(text, zone) }));
 }

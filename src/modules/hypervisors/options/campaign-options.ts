@@ -43,7 +43,9 @@ export const campaignSettings = {
     .int()
     .positive()
     .optional()
-    .describe('How many days the records of past nights are kept. By default, they are never deleted'),
+    .describe(
+      'How many days the records of past nights and maintenances are kept. By default, they are never deleted',
+    ),
   ...customerSettings,
   ...startLimitSettings,
   ...approvalSettings,

@@ -76,7 +76,7 @@ export const SHARED_LAYOUT = {
   },
   labels: {
     by: 'Deadline',
-    keepDays: 'Days to keep the records of nights',
+    keepDays: 'Days to keep the records of nights and maintenances',
     self: 'Servers that Nightshift runs on',
     gate: 'Health check before each hypervisor',
     maxFailed: 'Failures to tolerate',

@@ -1,11 +1,11 @@
 /** The page of one server, and servers in the results of a search. */
 
 import { formatCount } from '../../../common/format.ts';
-import { toIso } from '../../../common/time/instant.ts';
 import { searchFor } from '../../../core/actions/listing.ts';
 import type { SearchResults } from '../../../core/console/console-module.ts';
 import {
   buttons,
+  capitalised,
   card,
   columns,
   definitions,
@@ -14,11 +14,10 @@ import {
   linkButton,
   remark,
 } from '../../../core/console/parts/blocks.ts';
-import { eventList } from '../../../core/console/parts/events.ts';
 import { html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { subjectPath } from '../../../core/console/parts/run-lists.ts';
-import { timeBetween, when } from '../../../core/console/parts/times.ts';
+import { when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { formatText } from '../../../core/reports/text.ts';
@@ -29,12 +28,13 @@ import {
 } from '../../openstack/actions/server-subjects.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import { answerButtons } from '../../openstack/owners/pages/answer-for-owner.ts';
-import { describePlanFor, findServers, type KnownServer } from '../actions/servers.ts';
-import { describeMove } from '../tables/servers.ts';
+import { describePlanFor, findServers } from '../actions/servers.ts';
+import { readServerHistories } from '../outlook/history/clients/read-history.ts';
+import { describeServerEvent } from '../outlook/history/describe-server-event.ts';
+import type { ServerEvent } from '../outlook/history/server-events.ts';
+import { historyCard } from './history-card.ts';
 import { hypervisorLink } from './links.ts';
 import { formatMemoryInGib } from './moves-card.ts';
-
-const TONES = { live: 'done', cold: 'done', stop: 'held', failed: 'failed' } as const;
 
 export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect: string }> {
   const { id = '' } = visit.params;
@@ -46,14 +46,8 @@ export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect
       'not-found',
       `The server ${id} was not on any hypervisor when a job last read the cloud`,
     );
-  const { name, hypervisor, seenAt, moves, project = server.projectId } = server;
-  const briefs = await visit.engine.runs.briefs(moves.map(({ run }) => run));
-  const runsWithPage = new Set(briefs.map((run) => run.id));
-  const events = moves.map((move) => ({
-    at: toIso(move.endedAt),
-    tone: TONES[move.how],
-    text: html`${describeMove(move)} ${move.how !== 'failed' && `That took ${timeBetween(move.startedAt, move.endedAt)}.`} ${runsWithPage.has(move.run) && link(pathTo('runs', move.run), 'View run')}`,
-  }));
+  const { name, hypervisor, seenAt, project = server.projectId } = server;
+  const [events = []] = await readServerHistories(visit.engine, [server]);
   const facts = definitions('pairs', {
     Project: link(subjectPath(`project ${server.projectId}`), project),
     Owner: formatText(describeRecipient(listed ?? server), visit.zone),
@@ -68,19 +62,14 @@ export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect
   const body = [
     heading(name || id, {
       trail: [link('/hypervisors', 'Hypervisors'), ' / ', hypervisorLink(hypervisor)],
-      lead: html`<strong>This server was on ${hypervisor} when Nightshift last saw it.</strong> ${describeLastMove(visit, server)} ${formatText(describePlanFor(server, visit.overview)?.text ?? '', visit.zone)}`,
+      lead: html`<strong>This server was on ${hypervisor} when Nightshift last saw it.</strong> ${describeLatest(visit, events)} ${formatText(describePlanFor(server, visit.overview)?.text ?? '', visit.zone)}`,
       aside: buttons(
         ...(await answerButtons(visit, id)),
         hasPatchStatusPage && linkButton(subjectPath(`server ${id}`), 'View patch status'),
       ),
     }),
     columns(
-      card(
-        'History',
-        events.length === 0
-          ? remark('No migrations or shutdowns have been recorded.')
-          : eventList(visit, events),
-      ),
+      await historyCard(visit, events.map(describeServerEvent)),
       card('About this server', [facts, remark(html`<code class="copy">${id}</code>`)]),
     ),
   ];
@@ -88,11 +77,10 @@ export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect
   return { title: name || id, body, isStatic: true };
 }
 
-function describeLastMove(visit: Visit, { moves }: KnownServer): string {
-  const move = moves.at(-1);
-  return move === undefined
-    ? 'Nightshift has no record of moving or stopping it.'
-    : describeMove(move).replace(/\.$/, ` (${when(move.endedAt, visit)}).`);
+function describeLatest(visit: Visit, events: readonly ServerEvent[]): string {
+  const latest = events.find(({ code }) => code !== 'noted');
+  if (latest === undefined) return 'Nightshift has no record of moving or stopping it.';
+  return `${capitalised(when(latest.at, visit))}: ${formatText(describeServerEvent(latest).text, visit.zone)}`;
 }
 
 export async function searchProjects({ control }: Visit, text: string): Promise<SearchResults> {
@@ -123,11 +111,12 @@ export async function searchServers(visit: Visit, text: string, limit: number): 
       href: subjectPath(`server ${id}`),
       aside: `in project ${project}`,
     }));
-  const items = servers.map((server) => ({
+  const histories = await readServerHistories(visit.engine, servers);
+  const items = servers.map((server, i) => ({
     name: server.name,
     href: pathTo('servers', server.id),
     aside: `on ${server.hypervisor}, in project ${server.project ?? server.projectId}`,
-    detail: describeLastMove(visit, server),
+    detail: describeLatest(visit, histories[i]!),
   }));
   return { title: 'Servers', items: [...items, ...unplaced].slice(0, limit), total: total + unplaced.length };
 }

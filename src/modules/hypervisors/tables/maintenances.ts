@@ -149,7 +149,8 @@ export type MaintainedHost = {
   readonly commandFailure?: string | undefined;
   /** When one of its servers first failed to start. */
   readonly failedStartAt?: EpochMs | undefined;
-  /** Once it is back: how that came about, and whether it has passed its checks for that. */
+  /** Once it is back: when and how that came about, and whether it has passed its checks for that. */
+  readonly endedAt?: EpochMs | undefined;
   readonly outcome?: string | undefined;
   readonly wasChecked?: true | undefined;
 };

@@ -105,17 +105,6 @@ export function locateServer(listed: ServerPlace, moves: readonly ServerMove[]):
   return latest?.to === undefined ? listed : { hypervisor: latest.to, at: latest.endedAt };
 }
 
-/** Returns a sentence without a date. */
-export function describeMove({ how, isStopped, from, to }: ServerMove): string {
-  const effect = isStopped ? ' while it was stopped, and did not start it' : ', which restarted it';
-  return {
-    live: `Nightshift live-migrated it from ${from} to ${to}.`,
-    cold: `Nightshift cold-migrated it from ${from} to ${to}${effect}.`,
-    stop: `Nightshift shut it down for work on ${from}.`,
-    failed: `Nightshift tried to live-migrate it away from ${from}, but the migration did not succeed.`,
-  }[how];
-}
-
 /** The lifetime of each server by its id, from which the remaining lifetime of similar servers is estimated. */
 export const SERVER_LIFETIMES = defineConvertedTable<Life>('lives', {
   instants: { createdAt: true, seenAt: true },

@@ -77,6 +77,8 @@ export interface OwnerList {
   readonly sections: readonly ListSection[];
   /** What a restart or a shutdown means, if one is announced. */
   readonly effects?: string | undefined;
+  /** What has happened to the servers of `sections`, newest first. */
+  readonly history?: readonly Readonly<Record<'when' | 'server' | 'text', string>>[] | undefined;
   /** By server id. */
   readonly openRestarts: ReadonlyMap<string, OpenRestart>;
   /** By server id: when an outage begins, which no answer can put off. */

@@ -23,7 +23,7 @@ import { PATCH_OWNERS, PATCH_SERVERS } from '../tables.ts';
 import { withPatchPolicy } from './explain.ts';
 import { type OwnerRecords, readOwnerRecords } from './owner-records.ts';
 
-interface Sources extends ExplainEngine, OwnerRecords {
+interface Sources extends Pick<ExplainEngine, 'control' | 'runs'>, OwnerRecords {
   readonly now: Date;
   readonly zone: string;
 }
@@ -45,8 +45,9 @@ export default {
     return listServers(...(await Promise.all([control.rows(PATCH_SERVERS), control.rows(PATCH_OWNERS)])));
   },
 
-  async describe({ control, runs }, subject, context) {
-    const records = await readOwnerRecords({ control, runs }, withPatchPolicy(context));
+  async describe(engine, subject, context) {
+    const { control, runs } = engine;
+    const records = await readOwnerRecords(engine, withPatchPolicy(context));
     const sources = { control, runs, ...records, now: context.now, zone: context.config.timezone };
     if (subject.kind === 'server') return describeServer(subject.server, sources);
     return subject.kind === 'owner'

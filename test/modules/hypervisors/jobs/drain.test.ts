@@ -327,7 +327,7 @@ describe('a guest that prefers to be stopped', () => {
     const worked = await reboot(ALLOWED);
 
     expect(said(worked)).toMatch(/^done: /);
-    expect(said(worked, 'server a')).toBe('started again: it was stopped for the reboot of hv1');
+    expect(said(worked, 'server a')).toBe('started again: it was stopped for work on hv1');
     expect(cloud.calls).toEqual(['cordon hv1', 'stop a', 'reboot hv1', 'start a', 'uncordon hv1']);
     expect(cloud.state.servers).toEqual({ a: 'ACTIVE on hv1' });
     expect(waysBack).toEqual([['# a on hv1 was stopped for a reboot', 'openstack server start a']]);

@@ -168,7 +168,17 @@ it('every view shows the true state and end of an outage, until its last host is
   await site.whileWorking(end.press('Undrain'));
   await site.pass(30 * MINUTE_MS);
   expect([await site.stages(), site.disabled(), site.events('guest died')]).toEqual([[], [], []]);
-  expect((await site.open('/maintenances/rack-a')).text).toContain('rack-a has no open maintenance.');
+
+  const finished = await (await site.open('/maintenances')).follow('rack-a');
+  expect(finished.text).toMatch(/The outage ended on Tue 19 Jan.*hv3 and hv4 were returned to service\./);
+  expect(finished.text).toMatch(/db-1.*Started again.*It was off from .*16 Jan.* to /i);
+  expect((await site.open('/maintenances/rack-a')).text).toContain('The outage ended on');
+  expect((await site.open('/hypervisors/hv3')).text).toMatch(
+    /The outage of rack-a ended, at the request of kim.*closed to new servers.*kim planned an outage of rack-a/,
+  );
+  expect((await finished.follow('db-1')).text).toMatch(
+    /last saw it\.[^.]*It was started again\..*Nightshift shut it down for the outage of rack-a\./,
+  );
 });
 
 it('an outage gets new dates through a new preview, and can be called off', {
@@ -190,6 +200,9 @@ it('an outage gets new dates through a new preview, and can be called off', {
   await site.whileWorking(callOff.press('Call off'));
   await site.pass(10 * MINUTE_MS);
   expect(await site.rows()).toEqual([]);
+  expect((await site.open('/maintenances')).text).toMatch(
+    /Past maintenance.*rack-a.*The outage was called off/,
+  );
 });
 
 it('the shutdowns of an urgent outage begin when its hosts are disabled, and not before its request', async () => {

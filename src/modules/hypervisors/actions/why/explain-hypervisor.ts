@@ -19,6 +19,9 @@ import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { readIncidents } from '../../outlook/fleet/read-incidents.ts';
 import { explainWayBack } from '../../outlook/fleet/way-back.ts';
+import { readHostHistory } from '../../outlook/history/clients/read-history.ts';
+import { describeHostEvent } from '../../outlook/history/describe-host-event.ts';
+import { toHistory } from '../../outlook/history/event.ts';
 import {
   describeHostMaintenance,
   describeHostState,
@@ -43,6 +46,18 @@ export async function whyHypervisor(
   const typed = words.trim().replace(/^hypervisor\s+/, '');
   const found = findHypervisor(typed, [...view.observed.keys()]);
   const name = typeof found === 'string' ? found : typed;
+  const present = await explainPresent(engine, name, view);
+  if (present === undefined) return undefined;
+  const events = await readHostHistory(engine, name, view);
+  return { ...present, history: toHistory(events.map(describeHostEvent), view.zone) };
+}
+
+/** The answer without its history. */
+export async function explainPresent(
+  engine: ExplainEngine,
+  name: string,
+  view: FleetView,
+): Promise<SubjectNote | undefined> {
   const subject = `hypervisor ${name}`;
   const latestNote = await engine.runs.why(subject);
   const status = view.hypervisors.find((candidate) => candidate.name === name);
@@ -50,7 +65,7 @@ export async function whyHypervisor(
   // If no job has seen the hypervisor, a claim is all that is known.
   if (status === undefined) return claim && withRunNote(toClaimNote(claim), latestNote);
 
-  const { seen, reboot, failedMoves, wait } = view.observed.get(name)!;
+  const { seen, failedMoves, wait } = view.observed.get(name)!;
   const incidents = await readIncidents(engineSource(engine, new Date(view.now)), view);
   const detailed =
     latestNote &&
@@ -63,10 +78,8 @@ export async function whyHypervisor(
     ),
     status,
     seen,
-    reboot,
     failedMoves,
     latestNote: detailed && (await addAnswers(engine, status, detailed, view.zone)),
-    earlierNotes: await engine.runs.earlierNotes(subject),
     expectedBy: expectedBy(status, view.forecast && parseForecastTimes(view.forecast), view.now),
     wayBack: explainWayBack(status, view.observed.get(name)!),
     dateCondition: describeDateCondition(view),

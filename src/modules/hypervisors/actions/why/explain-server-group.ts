@@ -8,12 +8,14 @@ import { type ExplainEngine, noteOf, withReport } from '../../../../core/actions
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { firstItems } from '../../../../core/reports/summarize.ts';
-import { formatText } from '../../../../core/reports/text.ts';
+import { formatText, reportText } from '../../../../core/reports/text.ts';
 import { mailKey } from '../../../openstack/fleet/owners.ts';
 import { type CurrentEntry, readLists } from '../../notices/clients/read-lists.ts';
 import { describeList } from '../../notices/mails/describe-list.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
-import { describeMove } from '../../tables/servers.ts';
+import { readServerHistories } from '../../outlook/history/clients/read-history.ts';
+import { describeServerEvent } from '../../outlook/history/describe-server-event.ts';
+import { sortEvents, toHistory } from '../../outlook/history/event.ts';
 import { describePlanFor, type KnownServer } from '../servers.ts';
 
 const MAX_ITEMS = 10;
@@ -38,7 +40,7 @@ export async function whyProject(
   );
   return {
     ...withReport(note, { headline: why, sections }, view.zone),
-    history: listMoves(servers),
+    history: await readHistory(engine, servers, view.zone),
   };
 }
 
@@ -59,7 +61,10 @@ export async function whyOwner(
     { run: '', at: toIso(view.now) },
     { subject: `owner ${address}`, verdict: 'found', why },
   );
-  return { ...withReport(note, { headline: why, sections }, view.zone), history: listMoves(servers) };
+  return {
+    ...withReport(note, { headline: why, sections }, view.zone),
+    history: await readHistory(engine, servers, view.zone),
+  };
 }
 
 /** `subject` has the words with which `why` is asked about these servers. */
@@ -96,16 +101,25 @@ function describeWork(
   ];
 }
 
-function listMoves(servers: readonly KnownServer[]): SubjectNote['history'] {
-  return servers
-    .flatMap((server) => server.moves.map((move) => ({ server, move })))
-    .toSorted((a, b) => b.move.endedAt - a.move.endedAt)
+/** Notes are left out, because their subject is a name, which servers of several projects can share. */
+async function readHistory(
+  engine: ExplainEngine,
+  servers: readonly KnownServer[],
+  zone: string,
+): Promise<SubjectNote['history']> {
+  const events = (await readServerHistories(engine, servers)).flatMap((history, i) =>
+    history
+      .filter(({ code }) => code !== 'noted')
+      .toReversed()
+      .map((event) => ({ ...event, server: servers[i]!.name })),
+  );
+  const latest = sortEvents(events)
     .slice(0, MAX_ITEMS)
-    .map(({ server, move }) => ({
-      at: toIso(move.endedAt),
-      text: `${plainName(server.name)}: ${describeMove(move)}`,
-      run: move.run,
-    }));
+    .map((event) => {
+      const described = describeServerEvent(event);
+      return { ...described, text: reportText`${plainName(event.server)}: ${described.text}` };
+    });
+  return toHistory(latest, zone);
 }
 
 /** The earliest comes first. Servers with the same plan share an item. */

@@ -1,13 +1,11 @@
 /** Answers `why` for a server: where it is, what is in its way, and what Nightshift has done to it. */
 
 import { plainName } from '../../../../common/names.ts';
-import { compareText } from '../../../../common/text/compare-text.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import { type ExplainEngine, noteOf, withReport } from '../../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
-import { describeVerdict } from '../../../../core/reports/verdicts.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
 import { formatReply } from '../../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
@@ -19,8 +17,11 @@ import { describePatchDelay } from '../../outlook/deadlines/describe-delays.ts';
 import { isPending } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
+import { readServerHistories } from '../../outlook/history/clients/read-history.ts';
+import { describeServerEvent } from '../../outlook/history/describe-server-event.ts';
+import { toHistory } from '../../outlook/history/event.ts';
 import { describeServerInMaintenance } from '../../outlook/maintenances/describe-maintenance.ts';
-import { describeMove, SERVER_LISTS, SERVER_MOVES, SHELVED } from '../../tables/servers.ts';
+import { SERVER_LISTS, SERVER_MOVES, SHELVED, type StoredServer } from '../../tables/servers.ts';
 import { isSuspect, LOST_SERVERS, WATCHED_SERVERS } from '../../tables/watched-servers.ts';
 import { describePlanFor, type KnownServer } from '../servers.ts';
 import { findLatestReply } from './owner-answers.ts';
@@ -66,16 +67,17 @@ export async function whyServer(
     latestNote ?? noteOf(sourceOfNote(server), { subject: `server ${name}`, verdict: 'found', why });
   return {
     ...withReport(baseNote, { headline: why, sections }, view.zone),
-    history: listHistory(server, latestNote),
+    history: await readHistory(engine, server, view.zone),
   };
 }
 
 /** A shelved server is on no hypervisor, so no reboot concerns it. */
 export async function whyShelvedServer(
-  { control, runs }: ExplainEngine,
+  engine: ExplainEngine,
   serverId: string,
   { zone }: FleetView,
 ): Promise<SubjectNote | undefined> {
+  const { control, runs } = engine;
   const server = (await control.row(SERVER_LISTS, SHELVED))?.find(({ id }) => id === serverId);
   if (server === undefined) return undefined;
   const name = plainName(server.name);
@@ -86,7 +88,7 @@ export async function whyShelvedServer(
   const baseNote = latestNote ?? noteOf(source, { subject: `server ${name}`, verdict: 'found', why });
   return {
     ...withReport(baseNote, { headline: why, sections: [] }, zone),
-    history: listHistory({ moves }, latestNote),
+    history: await readHistory(engine, server, zone),
   };
 }
 
@@ -121,15 +123,13 @@ function listRemarks(
   ];
 }
 
-/** The newest event comes first. */
-function listHistory(
-  { moves }: Pick<KnownServer, 'moves'>,
-  latest: SubjectNote | undefined,
-): SubjectNote['history'] {
-  const events = moves.map((move) => ({ at: toIso(move.endedAt), text: describeMove(move), run: move.run }));
-  if (latest !== undefined)
-    events.push({ at: latest.at, text: describeVerdict(latest.note), run: latest.run });
-  return events.toSorted((a, b) => compareText(b.at, a.at));
+async function readHistory(
+  engine: ExplainEngine,
+  server: StoredServer,
+  zone: string,
+): Promise<SubjectNote['history']> {
+  const [events = []] = await readServerHistories(engine, [server]);
+  return toHistory(events.map(describeServerEvent), zone);
 }
 
 /** What the page behind its owner's links says about the server. */

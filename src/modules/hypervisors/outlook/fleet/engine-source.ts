@@ -4,7 +4,10 @@ import { readActivity } from '../../../../core/engine/runs/read-activity.ts';
 import { canResume, isOver } from '../../../../core/engine/runs/runs.ts';
 import type { FactSource } from './stored-facts.ts';
 
-export function engineSource({ control, runs }: ExplainEngine, now: Date): FactSource {
+export function engineSource(
+  { control, runs }: Pick<ExplainEngine, 'control' | 'runs'>,
+  now: Date,
+): FactSource {
   return {
     activityOf: (job) => readActivity({ control, runs }, job, now),
     rows: (table) => control.rows(table),

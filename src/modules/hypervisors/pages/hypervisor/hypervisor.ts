@@ -27,11 +27,13 @@ import type { RunBrief, SubjectNote } from '../../../../core/engine/runs/runs.ts
 import { Problem } from '../../../../core/http/problem.ts';
 import { listClaims, type ShownClaim } from '../../actions/claims.ts';
 import { type KnownServer, serversListedOn } from '../../actions/servers.ts';
-import { whyHypervisor } from '../../actions/why/explain-hypervisor.ts';
+import { explainPresent } from '../../actions/why/explain-hypervisor.ts';
 import { obstacleSections } from '../../actions/why/present-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { namesInItem } from '../../outlook/fleet/obstructed.ts';
+import { readHostHistory } from '../../outlook/history/clients/read-history.ts';
+import { describeHostEvent } from '../../outlook/history/describe-host-event.ts';
 import {
   isOff,
   listHostsInTrouble,
@@ -43,11 +45,11 @@ import { presentLoad } from '../../tables/present-load.ts';
 import { hasMissedUpdate } from '../../tables/reboots.ts';
 import { HYPERVISOR_LOADS } from '../../tables/servers.ts';
 import { type FleetTile, fleetTiles } from '../fleet-tiles.ts';
+import { historyCard } from '../history-card.ts';
 import { maintenanceButtons, maintenancesCard, planOutageButton } from '../maintenances/maintenance-cards.ts';
 import { withReadMore } from '../obstacle-manual.ts';
 import { askedOwnersCard } from './asked-owners-card.ts';
 import { feedFindingsCard, hypervisorFixesCard } from './hypervisor-findings.ts';
-import { historyCard } from './hypervisor-history.ts';
 import { capacityCard, serverCards } from './hypervisor-servers.ts';
 import { doObstaclesGiveNextStep, readNextSteps } from './next-step.ts';
 import { rolesCard } from './roles-card.ts';
@@ -56,7 +58,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const { engine, overview, control, now } = visit;
   const { name = '' } = visit.params;
   const tile = findTile(visit, name);
-  const explanation = await whyHypervisor(engine, `hypervisor ${name}`, overview);
+  const explanation = await explainPresent(engine, name, overview);
   const seen = overview.observed.get(name)?.seen;
   const load = await control.row(HYPERVISOR_LOADS, name);
   const maintenances = listMaintenancesOf(name, overview);
@@ -85,7 +87,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     ) && (await nextStepCard(visit, tile)),
     isNoteShown && (await noteCard(visit, explanation)),
     load && serverCards(visit, name, servers),
-    await historyCard(visit, name, explanation),
+    await historyCard(visit, (await readHostHistory(engine, name, overview)).map(describeHostEvent)),
   ];
   const body = [
     heading(name, {

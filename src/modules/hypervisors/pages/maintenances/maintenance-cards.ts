@@ -25,6 +25,11 @@ export function maintenancePath(row: Maintenance, all: readonly Maintenance[]): 
   return `${MAINTENANCES_PATH}/${encodeURIComponent(subject.toWellFormed())}`;
 }
 
+/** It stays valid once the maintenance is over, and its name has been used again. */
+export function pathOfMaintenanceRun(run: string): string {
+  return `${MAINTENANCES_PATH}/${encodeURIComponent(run)}`;
+}
+
 const TONES: Readonly<Record<HostStage, Tone>> = {
   planned: 'waits',
   draining: 'running',

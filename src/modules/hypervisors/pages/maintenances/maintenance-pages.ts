@@ -35,6 +35,7 @@ import {
   describeServerState,
   describeServers,
 } from '../../outlook/maintenances/describe-maintenance.ts';
+import { describeResult } from '../../outlook/maintenances/maintenance-result.ts';
 import {
   findFirstStop,
   isOff,
@@ -46,6 +47,7 @@ import {
 } from '../../outlook/maintenances/maintenance-state.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { hypervisorLink, serverLink } from '../links.ts';
+import { finishedCards, finishedListCard, readFinished } from './finished-pages.ts';
 import {
   MAINTENANCES_PATH,
   maintenanceButtons,
@@ -60,6 +62,7 @@ export async function maintenancesPage(visit: Visit): Promise<ConsolePage> {
   const body = [
     heading(TITLE, { aside: buttons(planOutageButton(visit), whoMay(visit)) }),
     maintenancesCard(visit) ?? empty('No hypervisor is in maintenance, and no outage is planned.'),
+    finishedListCard(visit, await readFinished(visit)),
   ];
   return { title: TITLE, body };
 }
@@ -71,11 +74,9 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
     maintenances.find((candidate) => candidate.run === name || candidate.name === name) ??
     listMaintenancesOf(name, visit.overview)[0] ??
     maintenances.find(({ hosts }) => Object.hasOwn(hosts, name));
-  const title = `Maintenance of ${shortened(row?.name ?? name, 60)}`;
+  if (row === undefined) return finishedPage(visit, name);
+  const title = titleOf(row.name);
   const trail = link(MAINTENANCES_PATH, TITLE);
-  // An open page outlasts its maintenance.
-  if (row === undefined)
-    return { title, body: [heading(title, { trail }), empty(`${name} has no open maintenance.`)] };
   const servers = await readServersOf(visit.control, row);
   const { left = [], others = [] } = Object.groupBy(servers, (server) =>
     mayStillRun(server) || isOff(server) ? 'left' : 'others',
@@ -96,6 +97,23 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
     serversCard(visit, row, { key: 'others', title: 'Other servers', servers: others }),
   ];
   return { title, body };
+}
+
+function titleOf(name: string): string {
+  return `Maintenance of ${shortened(name, 60)}`;
+}
+
+/** A name or a hypervisor stands for its latest maintenance. */
+async function finishedPage(visit: Visit, name: string): Promise<ConsolePage> {
+  const row = (await readFinished(visit)).find(
+    (one) => one.run === name || one.name === name || Object.hasOwn(one.hosts, name),
+  );
+  const title = titleOf(row?.name ?? name);
+  const trail = link(MAINTENANCES_PATH, TITLE);
+  if (row === undefined)
+    return { title, body: [heading(title, { trail }), empty(`No maintenance of ${name} is recorded.`)] };
+  const lead = formatText(describeResult(row), visit.zone);
+  return { title, body: [heading(title, { trail, lead }), await finishedCards(visit, row)] };
 }
 
 function datesCard(visit: Visit, { outage, until, by, reason, run }: Maintenance): Html {

@@ -13,6 +13,7 @@ import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
+import { addHostRecord } from '../../tables/steps/host-records.ts';
 import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
 import { writeExpectedState } from '../boot-checks/steps/verify-host.ts';
 import { unreadableRecords, whyNotEmpty } from './readiness/confirm-empty.ts';
@@ -50,6 +51,14 @@ export function guardHypervisorReboot(ctx: Ctx, reboot: HypervisorReboot): Reboo
 
     // If this run is lost during the reboot, `nightshift orphan return` reads from a file what it has to verify.
     beforeRequest: () => writeExpectedState(ctx, name, expected),
+
+    afterRequest: (scope, kernel) =>
+      addHostRecord(scope, name, {
+        kind: 'reboot-request',
+        at: scope.now().getTime(),
+        run: ctx.runId,
+        kernel,
+      }),
 
     async onRefusal({ why, code }, scope) {
       // A resumed run repeats a failed step, but not a skipped one.

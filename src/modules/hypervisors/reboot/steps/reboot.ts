@@ -36,6 +36,7 @@ export interface RebootGuard {
   /** The last checks before the request. */
   readonly findObstacle: (scope: StepScope) => Promise<Reason<ObstacleCode> | undefined>;
   readonly beforeRequest?: () => Promise<void>;
+  readonly afterRequest?: (scope: StepScope, kernel: string) => void;
   /** A check or the machine has refused. Returns the result of the step, or throws to fail it. */
   readonly onRefusal: (refusal: StoredReason, scope: StepScope) => Promise<RebootRequestResult>;
 }
@@ -93,6 +94,7 @@ export async function rebootMachine(
     const request = await requestReboot(ctx, boot, scope);
     if (!request.asked) return guard.onRefusal(request, scope);
     await endWatch(scope, name);
+    guard.afterRequest?.(scope, kernel);
     return request;
   });
   // The step has no value if a person has confirmed that it took effect.

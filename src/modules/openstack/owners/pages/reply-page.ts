@@ -60,6 +60,7 @@ export async function replyPage(
     summary: list.summary.join(' '),
     sections: list.sections,
     effects: list.effects,
+    history: list.history,
     hasOtherRestarts: list.openRestarts
       .keys()
       .some((id) => !slots.some(({ server, nights }) => server.id === id && nights)),
@@ -112,6 +113,7 @@ async function readList(
     outages: new Map(lists.flatMap(({ outages }) => [...outages])),
     findings: lists.find(({ findings }) => findings)?.findings,
     sections: lists.flatMap(({ sections }) => sections),
+    history: lists.flatMap(({ history = [] }) => history),
     openRestarts: new Map(lists.flatMap(({ openRestarts }) => [...openRestarts])),
   };
 }

@@ -6,6 +6,9 @@ import type { Note } from '../../../../../src/core/engine/job.ts';
 import { renderReport } from '../../../../../src/core/reports/render-text.ts';
 import { explainHypervisor } from '../../../../../src/modules/hypervisors/actions/why/explain-state.ts';
 import { withRoles } from '../../../../../src/modules/hypervisors/machine/roles/host-roles.ts';
+import { describeHostEvent } from '../../../../../src/modules/hypervisors/outlook/history/describe-host-event.ts';
+import { toHistory } from '../../../../../src/modules/hypervisors/outlook/history/event.ts';
+import { listHostEvents } from '../../../../../src/modules/hypervisors/outlook/history/host-events.ts';
 import { describeWait } from '../../../../../src/modules/hypervisors/reboot/waits/wait-report.ts';
 import { type Rows, statusFromRows } from '../../support/stored-facts.ts';
 import { waitRow } from '../../support/wait-row.ts';
@@ -28,13 +31,14 @@ const noteBy = (run: string, time: string, note: Omit<Note, 'subject'>) => ({
 });
 
 function why(facts: Rows, latestNote?: ReturnType<typeof noteBy>) {
-  const known = explainHypervisor({
-    ...facts,
-    status: statusFromRows('hv02', facts),
-    latestNote,
-    now: new Date(at('23:00')).getTime(),
-    zone: 'UTC',
-  });
+  const status = statusFromRows('hv02', facts);
+  const now = Date.parse(at('23:00'));
+  const note = latestNote && { ...latestNote.note, run: latestNote.run, at: latestNote.at };
+  const events = listHostEvents({ ...facts, status, latestNote: note }).map(describeHostEvent);
+  const known = {
+    ...explainHypervisor({ ...facts, status, latestNote, now, zone: 'UTC' }),
+    history: toHistory(events, 'UTC'),
+  };
   return { known, lines: renderReport(whyReport(known), { zone: 'UTC' }).filter(Boolean) };
 }
 

@@ -30,7 +30,7 @@ async function openSite(settings: string) {
     to: 'hv0',
     startedAt: 1,
     endedAt: 2,
-    run: 'r',
+    run: 'defragment-hypervisors~1',
   } as const;
   await control.setRow({ table: SERVER_MOVES, key: 'a', value: [move] }, KIM);
   return opened;
@@ -97,7 +97,14 @@ it.each(['alpha', 'project p1'])('says what is planned and what has happened in 
 
   expect(answer?.present?.join(' ')).toMatch(/2 servers on 2 hypervisors.*db-241/);
   expect(answer?.present?.join(' ')).toMatch(MIGRATION);
-  expect(answer?.history).toMatchObject([{ text: 'web-1: Nightshift live-migrated it from hv1 to hv0.' }]);
+  expect(answer?.history).toMatchObject([
+    {
+      code: 'live-migrated',
+      text: expect.stringContaining(
+        'web-1: Nightshift live-migrated it from hv1 to hv0 for a defragmentation.',
+      ),
+    },
+  ]);
 });
 
 it('finds a server in the console by its address or its project', async () => {

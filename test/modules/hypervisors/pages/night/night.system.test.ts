@@ -123,8 +123,8 @@ describe('a server', () => {
   });
 
   it.each([
-    ['web-298', 'Nightshift live-migrated it from hv1 to hv3.'],
-    ['server a', 'Nightshift live-migrated it from hv1 to hv3.'],
+    ['web-298', 'Nightshift live-migrated it from hv1 to hv3 for the reboot of hv1.'],
+    ['server a', 'Nightshift live-migrated it from hv1 to hv3 for the reboot of hv1.'],
     ['gpu-308', 'Nightshift has no record of moving or stopping this server.'],
     ['twin', '2 servers are called twin'],
   ])('explains a server with the command "why %s"', async (words, answer) => {

@@ -1,4 +1,4 @@
-/** Saves what a campaign did for the page of its night, and deletes the nights that have expired. */
+/** Saves what a campaign did for the page of its night and for its hypervisors, and deletes the records that have expired. */
 
 import { isInTree } from '../../../../../common/run-names.ts';
 import { DAY_MS } from '../../../../../common/time/duration.ts';
@@ -11,6 +11,7 @@ import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { countNight } from '../../../outlook/fleet/steps/count-night.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
+import { FINISHED_MAINTENANCES } from '../../../tables/finished-maintenances.ts';
 import { FORECASTS } from '../../../tables/forecasts.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import {
@@ -23,6 +24,7 @@ import {
   splitByDay,
 } from '../../../tables/nights.ts';
 import { addNightEntry, beganByDay, NIGHT_RECORD_STEP } from '../../../tables/steps/add-night-entry.ts';
+import { addHostRecord, deleteHostRecords } from '../../../tables/steps/host-records.ts';
 import { refreshServers } from '../../../tables/steps/record-servers.ts';
 import type { CampaignResult } from '../../campaign-result.ts';
 import { type NightSummary, summariseNight } from '../night-summary.ts';
@@ -78,9 +80,10 @@ async function saveNight(
     notRebooted,
     forecast: forecast?.run === ctx.runId ? forecast : undefined,
   });
+  if (!isByDay) recordLeftOut(scope, { run: ctx.runId, night: date }, notRebooted);
   const entries = await readEntries();
   if (!isByDay) await countNight(scope, date, ctx.zone);
-  await deleteOldNights(ctx, scope);
+  await deleteExpired(ctx, scope);
   if (result.outcomes.length > 0) {
     await refreshServers(ctx, scope);
     // The night may have replaced a stopped update on its last host, and the next check of the fleet may be days away.
@@ -92,19 +95,46 @@ async function saveNight(
   return { date, isByDay, ...summariseNight(entries), otherMoves: summariseNight(ofOthers).moves };
 }
 
-async function deleteOldNights(
+/** A host that has failed or was given back has its outcome, and one that waits for its turn was not left out. */
+function recordLeftOut(
+  scope: StepScope,
+  campaign: { readonly run: string; readonly night: string },
+  notRebooted: readonly NotRebooted[],
+): void {
+  const at = scope.now().getTime();
+  for (const { names, state, awaitsRing, why } of notRebooted) {
+    if (awaitsRing || state === 'postponed' || state === 'failed' || state === 'returned') continue;
+    for (const name of names) addHostRecord(scope, name, { kind: 'left-out', at, ...campaign, why });
+  }
+}
+
+async function deleteExpired(
   { options: { keepDays }, zone }: CampaignContext,
-  { table, now }: StepScope,
+  scope: StepScope,
 ): Promise<void> {
   if (keepDays === undefined) return;
-  const oldestKept = nightOf(now().getTime() - keepDays * DAY_MS, zone);
+  const { table, now } = scope;
+  const keptFrom = now().getTime() - keepDays * DAY_MS;
+  const oldestKept = nightOf(keptFrom, zone);
   const expired = [...(await table(NIGHTS).all()).keys()].filter((date) => date < oldestKept);
+  const hosts = new Set<string>();
   // A site that sets the option after years catches up over several nights, so that no single write is huge.
   for (const date of expired.toSorted().slice(0, MAX_NIGHTS_DELETED_AT_ONCE)) {
     const entries = table(nightTable(date));
-    for (const run of (await entries.all(() => null)).keys()) entries.delete(run);
+    for (const [key, names] of await entries.all(listHostsOf)) {
+      entries.delete(key);
+      for (const name of names) hosts.add(name);
+    }
     table(NIGHTS).delete(date);
   }
+  for (const name of hosts) await deleteHostRecords(scope, name, keptFrom);
+  for (const [run, endedAt] of await table(FINISHED_MAINTENANCES).all((row) => row.endedAt))
+    if (endedAt < keptFrom) table(FINISHED_MAINTENANCES).delete(run);
+}
+
+function listHostsOf(entry: NightEntry): string[] {
+  if (entry.kind === 'reboot') return [entry.name];
+  return entry.kind === 'campaign' ? entry.notRebooted.flatMap(({ names }) => names) : [];
 }
 
 function findOpenWindow({ window }: Context<unknown>, at: Date): CampaignEntry['window'] {

@@ -28,7 +28,7 @@ import { planOutageAgain } from './move-servers.ts';
 import { renewPrecautions } from './renew-precautions.ts';
 import { returnHost } from './return-host.ts';
 import { reviewHosts, takeBackDarkHosts } from './review-hosts.ts';
-import { changeRow, deleteRow, inNameOf } from './stored-row.ts';
+import { changeRow, finishRow, inNameOf } from './stored-row.ts';
 import { tellOperators } from './tell-operators.ts';
 import { tellOwners } from './tell-owners.ts';
 
@@ -56,9 +56,9 @@ export async function advanceMaintenance(ownCtx: Ctx, run: string): Promise<Main
     row = await tellOperators(ownCtx, run, 'tell the operators');
   }
 
-  await ctx.step('finish the work on the maintenance', { effect: 'idempotent' }, async ({ table }) => {
-    if (isOver) return deleteRow(table, run);
-    await table(MAINTENANCES).update(run, (last) => {
+  await ctx.step('finish the work on the maintenance', { effect: 'idempotent' }, async (scope) => {
+    if (isOver) return finishRow(scope, run);
+    await scope.table(MAINTENANCES).update(run, (last) => {
       const isReported = last?.unreported?.run === opened.row.unreported?.run;
       // What has been left out is due as soon as the clocks agree.
       const advancedAt = dispute ? (last?.advancedAt ?? 0) : now;

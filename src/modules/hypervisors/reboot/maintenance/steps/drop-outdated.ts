@@ -19,7 +19,7 @@ import {
   withChanges,
 } from '../../../tables/maintenances.ts';
 import { holdSource, readMaintenances } from '../../../tables/read-holds.ts';
-import { deleteRow } from './stored-row.ts';
+import { finishRow } from './stored-row.ts';
 
 /** Fails the run if operators may be counting on the outage, so that `status` shows it. */
 export async function dropIfOutdated(ctx: Ctx, run: string): Promise<void> {
@@ -32,7 +32,7 @@ export async function dropIfOutdated(ctx: Ctx, run: string): Promise<void> {
     const plannedAgain = (await readMaintenances(holdSource(scope)))
       .filter((other) => other.reason === row?.reason || other.outage?.from === row?.outage?.from)
       .flatMap(listOpenHosts);
-    deleteRow(table, run);
+    await finishRow(scope, run, 'Redis has lost data, so it may have been out of date');
     if (row?.outage === undefined || listOpenHosts(row).every((name) => plannedAgain.includes(name)))
       return null;
 

@@ -52,7 +52,7 @@ import {
   refuse,
 } from './plan-maintenance.ts';
 import { toPrecautions } from './precautions.ts';
-import { changeRow, deleteRow, inNameOf, storeRow } from './stored-row.ts';
+import { changeRow, finishRow, inNameOf, storeRow } from './stored-row.ts';
 import { noteHost } from './tell-operators.ts';
 
 type DrainEnd =
@@ -115,10 +115,11 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
     await notifyOfPlan(ctx, { ...plan.campaign, order: [] }, { work: 'maintenance', until: row.until });
     return refused(plan.held);
   }
-  await ctx.step('begin the maintenance', { effect: 'idempotent' }, async ({ table }) => {
+  await ctx.step('begin the maintenance', { effect: 'idempotent' }, async (scope) => {
+    const { table } = scope;
     // This run has the lease, so the run of such a row was killed.
     for (const [run, other] of await table(MAINTENANCES).all())
-      if (other.name === name && needsOpenRun(other)) deleteRow(table, run);
+      if (other.name === name && needsOpenRun(other)) await finishRow(scope, run, 'its run was killed');
     storeRow(table, row);
     noteHost(ctx, row);
   });
@@ -128,8 +129,8 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
     : await drainAndMaintain(ctx, maintenance, plan);
   if (ended.kind === 'drained') return ended;
   await sendOutcomesOn(ctx, name);
-  await ctx.step('end the maintenance', { effect: 'idempotent' }, async ({ table }) =>
-    deleteRow(table, row.run),
+  await ctx.step('end the maintenance', { effect: 'idempotent' }, (scope) =>
+    finishRow(scope, row.run, ended.result.why),
   );
   return ended;
 }

@@ -252,6 +252,7 @@ async function enable(
   const isPlannedAgain = isOutagePutOff(row, now) && askedBack === undefined && finding.kind !== 'removed';
   return {
     stage: isPlannedAgain ? 'planned' : 'back',
+    endedAt: isPlannedAgain ? undefined : ctx.now().getTime(),
     outcome,
     wasChecked: verdict.kind === 'check' || undefined,
     disabledByOthers: isOurs ? undefined : disabled,

@@ -5,6 +5,7 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { STANDING_RUNS } from '../../../../../core/engine/runs/standing-runs.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { maintenanceReason } from '../../../tables/disable-reason.ts';
+import { FINISHED_MAINTENANCES, toFinished } from '../../../tables/finished-maintenances.ts';
 import {
   MAINTENANCES,
   type MaintainedHost,
@@ -36,7 +37,14 @@ export function storeRow(table: StepScope['table'], row: Maintenance): void {
   table(STANDING_RUNS).set(row.run, 'in force');
 }
 
-export function deleteRow(table: StepScope['table'], run: string): void {
+/** Moves the row to the finished ones. `givenUp` says why its hypervisors are not back. */
+export async function finishRow(
+  { table, now }: Pick<StepScope, 'table' | 'now'>,
+  run: string,
+  givenUp?: string,
+): Promise<void> {
+  const row = await table(MAINTENANCES).get(run);
+  if (row !== undefined) table(FINISHED_MAINTENANCES).set(run, toFinished(row, now().getTime(), givenUp));
   table(MAINTENANCES).delete(run);
   table(STANDING_RUNS).delete(run);
 }

@@ -1,0 +1,64 @@
+/** The maintenances that are over. They have a table of their own, so that nothing can take one of them for an open one. */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineTable } from '../../../core/engine/table-name.ts';
+import type { MaintainedHost, MaintainedServer, Maintenance, Outage } from './maintenances.ts';
+
+/** By `run`. The campaign's option `keepDays` removes them. */
+export const FINISHED_MAINTENANCES = defineTable<FinishedMaintenance>('finished-maintenances');
+
+/** What the history needs of a maintenance. An open one has all of this too. */
+export type MaintenanceFacts = Pick<Maintenance, 'run' | 'name' | 'by' | 'reason' | 'since' | 'until'> & {
+  readonly outage?: Pick<Outage, 'from' | 'stopAt'> | undefined;
+  readonly hosts: Readonly<Record<string, HostResult>>;
+  readonly servers: Readonly<Record<string, ServerResult>>;
+};
+
+export type HostResult = Pick<
+  MaintainedHost,
+  'stage' | 'closedAt' | 'endedAt' | 'askedBack' | 'outcome' | 'wasChecked' | 'disabledByOthers'
+>;
+export type ServerResult = Pick<MaintainedServer, 'name' | 'host' | 'off' | 'end'>;
+
+export type FinishedMaintenance = MaintenanceFacts & {
+  readonly endedAt: EpochMs;
+  /** Why it has ended before its hypervisors were back. */
+  readonly givenUp?: string | undefined;
+};
+
+/** Leaves out the plan, and the servers to which nothing has happened. */
+export function toFinished(row: Maintenance, endedAt: EpochMs, givenUp?: string): FinishedMaintenance {
+  const { run, name, by, reason, since, until, outage } = row;
+  const hosts = Object.entries(row.hosts).map(([hypervisor, host]): [string, HostResult] => {
+    const { stage, closedAt, askedBack, outcome, wasChecked, disabledByOthers } = host;
+    const end = { endedAt: host.endedAt ?? endedAt, askedBack, outcome, wasChecked, disabledByOthers };
+    return [hypervisor, { stage, closedAt, ...end }];
+  });
+  const servers = Object.entries(row.servers)
+    .filter(([, { off, end }]) => off !== undefined || (end !== undefined && end.kind !== 'running'))
+    .map(([id, { name: server, host, off, end }]): [string, ServerResult] => [
+      id,
+      { name: server, host, off, end },
+    ]);
+  return {
+    run,
+    name,
+    by,
+    reason,
+    since,
+    until,
+    outage: outage && { from: outage.from, stopAt: outage.stopAt },
+    hosts: Object.fromEntries(hosts),
+    servers: Object.fromEntries(servers),
+    endedAt,
+    givenUp,
+  };
+}
+
+/** Whether the host has left an outage before anything was shut down for it. */
+export function wasCalledOff(
+  { outage }: MaintenanceFacts,
+  { stage, endedAt, wasChecked }: HostResult,
+): boolean {
+  return outage !== undefined && stage === 'back' && !wasChecked && (endedAt ?? Infinity) < outage.stopAt;
+}

@@ -1,0 +1,29 @@
+/**
+ * What has been observed in the work on each hypervisor, for its history. `REBOOTS` has only the latest outcome, and the
+ * records of the nights are too large to be searched for one host.
+ */
+
+import type { EpochMs } from '../../../common/time/instant.ts';
+import { defineTable, type TableName } from '../../../core/engine/table-name.ts';
+import type { NotRebooted } from './nights.ts';
+import type { RebootRecord } from './reboots.ts';
+
+/** Each host has a table of its own, so that a record is added without reading the others. */
+export function hostRecordTable(hypervisor: string): TableName<HostRecord> {
+  return defineTable<HostRecord>(`host-records-${hypervisor}`);
+}
+
+export type HostRecord = {
+  readonly at: EpochMs;
+  readonly run: string;
+} /** The host has received the request to reboot into this kernel. */ & (
+  | { readonly kind: 'reboot-request'; readonly kernel: string }
+  | ({ readonly kind: 'outcome' } & Pick<RebootRecord, 'verdict' | 'why' | 'reason'>)
+  /** An obstacle has kept a campaign from it. A host that only waits for its turn gets no record. */
+  | ({ readonly kind: 'left-out'; readonly night: string } & Pick<NotRebooted, 'why'>)
+);
+
+/** A second look at a failure, or a second campaign in a night, replaces the first record. */
+export function hostRecordKey(record: HostRecord): string {
+  return record.kind === 'left-out' ? `night ${record.night}` : `${record.kind} ${record.at}`;
+}

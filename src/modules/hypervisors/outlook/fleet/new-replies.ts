@@ -5,12 +5,13 @@ import { asksForException, lastChangeOfReply, type OwnerReply } from '../../../o
 import type { BlockingServer, Reason } from '../../names/reason.ts';
 import { startOfRestarts } from '../../names/reason-times.ts';
 import type { PlannedRestarts } from '../../obstacles/servers/describe-restarts.ts';
+import { SAME_RUN_MS } from '../../options/timetable.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
 /**
  * The time from which the restarts may happen, with the nights that owners have chosen. The plan may count on a choice
- * that has been replaced since, or on a delay that a newer forecast no longer expects. Then only the notices and the
- * replies count.
+ * that has been replaced since, or on a delay that the forecast of the same or a later run does not expect, such as for room
+ * that a maintenance gives back. Then only the notices and the replies count.
  */
 export function findIntendedStart(planned: PlannedRestarts, facts: StoredFacts): EpochMs {
   const chosen = listReplies(planned, facts).filter(namesNight);
@@ -18,7 +19,9 @@ export function findIntendedStart(planned: PlannedRestarts, facts: StoredFacts):
   const { expected, plan } = facts;
   const plannedAt = plan?.checkedAt ?? 0;
   const isExpectedEarlier =
-    expected !== undefined && expected.forecastAt > plannedAt && expected.backAt < startOfRestarts(planned);
+    expected !== undefined &&
+    expected.forecastAt > plannedAt - SAME_RUN_MS &&
+    expected.backAt < startOfRestarts(planned);
   const isPlanOvertaken =
     announced.length > 0 && (isExpectedEarlier || hasChoiceAfter(planned, facts, plannedAt));
   return Math.max(

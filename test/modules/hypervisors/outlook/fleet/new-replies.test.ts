@@ -1,4 +1,4 @@
-/** The plan at the start of a night has expected a restart on day 4, and its owner has a date for day 2. */
+/** The plan expects a restart on day 4, and its owner has a date for day 2. */
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { toIso } from '../../../../../src/common/time/instant.ts';
@@ -7,6 +7,7 @@ import type { StoredFacts } from '../../../../../src/modules/hypervisors/outlook
 
 it.each([
   ['the notice, if a newer forecast expects the hypervisor earlier', HOUR_MS, 2, 2],
+  ['the notice, if the forecast of the same run expects it earlier', -1000, 2, 2],
   ['the plan, if a newer forecast agrees with it', HOUR_MS, 4, 4],
   ['the plan, if the forecast is older', -HOUR_MS, 2, 4],
 ])('shows the date of %s', (_, forecastAt, expectedDay, shownDay) => {

@@ -1,6 +1,7 @@
 /**
- * Records and reports the lost servers and crashed machines of runs that have ended, and tells owners the outcomes that
- * no campaign has told them. The daemon starts it when it sees any of these, and for test servers that a run has left behind.
+ * Records and reports dead hypervisors, and the lost servers and crashed machines of runs that have ended, and tells owners
+ * the outcomes that no campaign has told them. The daemon starts it when it sees any of these, and for test servers that a
+ * run has left behind.
  */
 
 import { PermanentError } from '../src/common/errors.ts';
@@ -17,7 +18,7 @@ import { findOutcomes } from '../src/modules/hypervisors/notices/outcomes/steps/
 import { sendOwnerNews } from '../src/modules/hypervisors/notices/outcomes/steps/send-outcomes.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
 import { deleteLeftTestServers } from '../src/modules/hypervisors/reboot/boot-checks/steps/start-test-server.ts';
-import { listEntitlingJobs } from '../src/modules/openstack/fleet/may-drain.ts';
+import { DRAINING_JOBS, listEntitlingJobs } from '../src/modules/openstack/fleet/may-drain.ts';
 import declaration from './declarations/check-moved-servers.ts';
 
 export default defineJob({
@@ -37,6 +38,7 @@ export default defineJob({
     const checking = {
       ...ctx,
       mayOnlyReport,
+      coversEveryHost: isAnyArmed(ctx, DRAINING_JOBS),
       options: { ...rules, owners: mayOnlyReport ? false : rules.owners },
     };
     // Nova may have failed together with a controller, so they are reported first.
@@ -72,8 +74,12 @@ async function deleteTestServers(ctx: Context<unknown>, ids: readonly string[]):
 }
 
 /** If the daemon has started this run, its trigger names the run that did the work. */
-function isWorkDisarmed({ trigger: { kind, by = '' }, scheduleOf }: Context<unknown>): boolean {
-  if (kind !== 'run' || scheduleOf === undefined) return false;
-  const schedules = listEntitlingJobs(by).map((job) => scheduleOf(job));
-  return !schedules.some(({ armed, isDryRun }) => armed && !isDryRun);
+function isWorkDisarmed(ctx: Context<unknown>): boolean {
+  const { kind, by = '' } = ctx.trigger;
+  return kind === 'run' && !isAnyArmed(ctx, listEntitlingJobs(by));
+}
+
+function isAnyArmed({ scheduleOf }: Context<unknown>, jobs: readonly string[]): boolean {
+  if (scheduleOf === undefined) return true;
+  return jobs.map((job) => scheduleOf(job)).some(({ armed, isDryRun }) => armed && !isDryRun);
 }

@@ -5,9 +5,8 @@ import { DRAINING_JOBS } from '../../src/modules/openstack/fleet/may-drain.ts';
 
 export default declareJob({
   title: 'Check the moved servers',
-  summary:
-    'Report servers that went down after a migration and machines that crashed after a reboot, and stop the rollout',
-  version: 6,
+  summary: 'Report dead hypervisors and servers that went down, and stop an update that has caused this',
+  version: 7,
   followsUp: DRAINING_JOBS,
   options: z.strictObject({
     testServers: z

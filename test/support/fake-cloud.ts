@@ -250,9 +250,12 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return this.#host(name).asService();
   }
 
-  async serviceStates(names: readonly string[]) {
+  async serviceStates(names: readonly string[], { withDown = false } = {}) {
+    const down = [...this.hosts.keys()].filter((name) => withDown && !this.#host(name).asService().up);
     return new Map(
-      names.flatMap((name) => (this.hosts.has(name) ? [[name, this.#host(name).asService()] as const] : [])),
+      [...names, ...down].flatMap((name) =>
+        this.hosts.has(name) ? [[name, this.#host(name).asService()] as const] : [],
+      ),
     );
   }
 

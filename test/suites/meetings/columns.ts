@@ -8,6 +8,8 @@ export interface Column {
   readonly hours?: number;
   /** The meeting has also happened if Nightshift has refused it. */
   readonly mayBeRefused?: true;
+  /** A mail must name the hypervisor to operators while the event lasts. If it is in use, the checker allows minutes. */
+  readonly mustBeReported?: true;
 }
 
 export const COLUMNS = {
@@ -29,7 +31,7 @@ export const COLUMNS = {
     events: ['kernel stopped', 'host updated', 'host rebooted'],
     hours: 0.5,
   },
-  'its death': { events: ['host dies'] },
+  'its death': { events: ['host dies'], mustBeReported: true },
 } satisfies Record<string, Column>;
 
 export type ColumnName = keyof typeof COLUMNS;

@@ -3,7 +3,7 @@ import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
 import { type FleetFile, parseFleet } from '../../../src/modules/openstack/fleet/fleet-file.ts';
 import type { SimulatedHypervisor } from '../../../src/simulation/cloud/state.ts';
 import { Agenda } from '../promises/agenda.ts';
-import { stamp } from '../promises/checker/check.ts';
+import { operatorMails, stamp } from '../promises/checker/check.ts';
 import { Checker } from '../promises/checker/index.ts';
 import { listUnfinished } from '../promises/checker/it-finishes.ts';
 import { EVENTS, type EventName } from '../promises/events/index.ts';
@@ -12,6 +12,7 @@ import { followOwnersMails } from '../promises/people/owners.ts';
 import { FIRST_KERNEL, GPU_SERVER, kernelRelease, type Layout } from '../promises/site/layout.ts';
 import { openSite, type Site } from '../promises/site/site.ts';
 import { FIRST_MORNING, START } from '../promises/site/start.ts';
+import { flatText, mentions } from '../promises/wording.ts';
 import { COLUMNS, type Column } from './columns.ts';
 import type { Pair } from './pairs.ts';
 import { ROWS, type Row } from './rows.ts';
@@ -63,7 +64,17 @@ export async function playPair(pair: Pair, trace: (text: string, at?: number) =>
     await followOwnersMails(site, unread('owners'));
   }
   if (faults?.length === 0 && checker.breaches.length === 0) await checker.look({ isEnd: true });
-  return [...faults!, ...checker.breaches.map(({ fault }) => fault)];
+  const found = [...faults!, ...checker.breaches.map(({ fault }) => fault)];
+  return found.length > 0 ? found : listUnreported(site, COLUMNS[pair.column]);
+}
+
+function listUnreported(site: Site, { events, mustBeReported }: Column): string[] {
+  return (mustBeReported ? site.history.during(events, 0, Infinity).slice(0, 1) : []).flatMap(
+    ({ what, subject = '', from, until }) =>
+      operatorMails(site, from, until).some((mail) => mentions(flatText(mail), subject))
+        ? []
+        : `no mail has named ${subject} to operators after "${what}" on ${stamp(from)}`,
+  );
 }
 
 /** Returns why the meeting has not happened, if it has not. */

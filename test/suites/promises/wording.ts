@@ -80,6 +80,7 @@ export interface News {
   readonly times: readonly number[];
   /** The restart is only called possible. */
   readonly isPossible?: boolean;
+  readonly blamesOurWork?: boolean;
 }
 
 const HEADINGS = [
@@ -92,7 +93,7 @@ const HEADINGS = [
   ['down', /^(?:Still down|Not running|Down for)/],
   ['silent', /^We cannot reach its machine/],
   ['reachable', /^We can reach its machine again/],
-  ['harmed', /^Failed after/],
+  ['harmed', /^(?:Failed after|Went down with)/],
 ] as const;
 
 /** The names of all patterns for what Nightshift claims, or tells owners. */
@@ -127,7 +128,8 @@ function readHeading(heading: string): Omit<News, 'at' | 'server'> {
   const kind = HEADINGS.find(([, pattern]) => pattern.test(heading))?.[0] ?? 'other';
   const times = heading.match(/\d+ \w{3} \d{4} \d\d:\d\d/g) ?? [];
   const isPossible = heading.startsWith('Possible');
-  return { kind, isPossible, times: times.map((time) => Date.parse(`${time} UTC`)) };
+  const blamesOurWork = heading.includes('after our maintenance');
+  return { kind, isPossible, blamesOurWork, times: times.map((time) => Date.parse(`${time} UTC`)) };
 }
 
 /** The path of the owner's page, if the mail has a link to it. */

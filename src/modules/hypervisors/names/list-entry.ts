@@ -141,6 +141,8 @@ export type OutcomeEntry =
       readonly noticedAt: EpochMs;
       readonly stillRuns?: true | undefined;
       readonly isRecurring?: true | undefined;
+      /** It has died with a hypervisor on which Nightshift had not worked. */
+      readonly isUntouched?: true | undefined;
     }
   /** Its hypervisor has been silent since `noticedAt`, or has answered again without a crash. */
   | {
@@ -201,6 +203,12 @@ export function isPlannedEntry(entry: ListEntry): entry is EntryOf<PlannedEntry[
 /** The entry asks for something, or announces work. Any other tells what has become of earlier work. */
 export function isAboutFuture(entry: ListEntry): boolean {
   return isPlannedEntry(entry) || ['request', 'live-move', 'outage'].includes(entry.kind);
+}
+
+/** Whether it tells of a machine that has failed or fallen silent, which says nothing about a maintenance. */
+export function isAboutFault(entry: ListEntry): boolean {
+  if (entry.kind === 'harmed') return entry.isUntouched === true;
+  return entry.kind === 'unreachable' || entry.kind === 'reachable';
 }
 
 /** The server stays off until a maintenance ends, so this is more than a restart. */

@@ -10,7 +10,7 @@ import { LOSS_INSTANTS, type NoticedLoss } from './watched-servers.ts';
 
 /**
  * The hypervisors and controllers that have passed their checks after a reboot or a maintenance, and the hypervisors that
- * have fallen silent under a moved server or have sent one to a new image, by name.
+ * have fallen silent or have sent one to a new image, by name.
  */
 export const WATCHED_MACHINES = defineConvertedTable<WatchedMachine>('untried-hosts', {
   storedAs: { hasKeptFirstGuest: 'isTried' },
@@ -40,7 +40,7 @@ export type WatchedMachine = {
   readonly hasKeptFirstGuest?: true;
   /** Absent unless Nightshift has rebooted it. */
   readonly boot?: WatchedBoot;
-  /** Its latest silence, unless that has turned out to be a crash. */
+  /** Its latest silence, unless that has turned out to be a crash of which `boot` or the lost servers tell. */
   readonly silence?: Silence;
   readonly imageDrain?: ImageDrain | undefined;
 };
@@ -123,7 +123,7 @@ export type Crash = Outage & {
 export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared' | 'witnesses'> & {
   /** The machine has stalled before during the trial of its update, which therefore stays stopped. */
   readonly isRepeated?: true | undefined;
-  /** The run that has rebooted the machine, or has moved a server to it. */
+  /** The run that has rebooted the machine or has moved a server to it, or else the one that has noticed the silence. */
   readonly run: string;
   /** Absent if Nightshift has not rebooted the machine. */
   readonly bootId?: string | undefined;
@@ -131,7 +131,9 @@ export type Silence = Pick<Crash, 'at' | 'noticedAt' | 'isBlamed' | 'isShared' |
   readonly guests: readonly NoticedLoss[];
   /** How far the mails have got. Owners hear of a silence only if it lasts. */
   readonly told: 'nobody' | 'operators' | 'owners' | 'end';
-  /** When it was found answering again, without a crash. */
+  /** It has crashed, but Nightshift had not rebooted it. Its guests have been recorded as lost. */
+  readonly hasCrashed?: true | undefined;
+  /** When it was found answering again. */
   readonly endedAt?: EpochMs;
   /** It was silent because somebody had rebooted it. */
   readonly wasRebooted?: true | undefined;

@@ -75,8 +75,10 @@ export type Symptom =
   | { readonly kind: 'silent'; readonly address: string };
 
 export type LostServer = Omit<WatchedServer, 'work'> & {
-  /** `hosted`: Nightshift has not touched the server, but has rebooted its hypervisor. */
+  /** `hosted`: Nightshift has not touched the server. */
   readonly work: WatchedServer['work'] | 'hosted';
+  /** Nor has it recently rebooted its hypervisor, so its work cannot be the cause. */
+  readonly isUntouched?: true | undefined;
   readonly symptom: Symptom;
   readonly noticedAt: EpochMs;
   /** Whether the loss is put down to Nightshift's work. Otherwise it may be a coincidence. */
@@ -111,6 +113,11 @@ export type NoticedLoss = Omit<LostServer, 'isBlamed'>;
 /** The server has died with its hypervisor. The verdict on that machine then decides what stops. */
 export function isHostFailure({ symptom }: NoticedLoss): boolean {
   return symptom.kind === 'host-crashed' || symptom.kind === 'evacuated';
+}
+
+/** The ids of the lost servers that may say something about Nightshift's work. */
+export function listLostAfterWork(lost: ReadonlyMap<string, LostServer>): string[] {
+  return [...lost].flatMap(([id, { isUntouched }]) => (isUntouched ? [] : id));
 }
 
 /** Other losses may be the owner's own doing, such as `poweroff` in the guest. */

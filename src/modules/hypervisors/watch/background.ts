@@ -18,7 +18,7 @@ import { testServerWatch } from './watch-test-servers.ts';
 import { ticketWatch } from './watch-tickets.ts';
 import { waitWatch } from './watch-waits.ts';
 
-/** A watch asks the cloud only if stored work calls for it, because an installation may have no cloud at all. */
+/** A watch asks the cloud only if stored work or an armed job calls for it, because an installation may have no cloud at all. */
 const WATCHES = [
   harmWatch,
   retiredRunWatch,

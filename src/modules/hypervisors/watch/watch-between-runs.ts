@@ -1,13 +1,15 @@
 /**
- * Keeps watching the moved servers and the rebooted machines after their run has ended. The daemon itself changes
- * nothing. If it finds harm or a recovery, it starts a run, which records that, opens the breakers and mails the
- * operators.
+ * Keeps watching the moved servers and the rebooted machines after their run has ended. Where Nightshift may drain, it
+ * also looks for dead hypervisors. The daemon itself changes nothing. If it finds harm or a recovery, it starts a run,
+ * which records that, opens the breakers and mails the operators.
  */
 
 import { HOUR_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
+import { mayDrain } from '../../openstack/fleet/may-drain.ts';
 import { listCrashes, listUntoldSilences, stateOfMachine } from '../harm/crashed-machines/crashes.ts';
+import { isFollowedAfterDeath } from '../harm/crashed-machines/dead-hosts.ts';
 import { judgeLosses } from '../harm/lost-servers/blame-losses.ts';
 import { WATCHED_FOR_MS } from '../harm/lost-servers/judge-servers.ts';
 import { isStillDown } from '../harm/lost-servers/still-down.ts';
@@ -15,9 +17,11 @@ import { changesSuspicion } from '../harm/signs/steps/record-signs.ts';
 import { listUntoldSuspects } from '../harm/signs/suspects.ts';
 import {
   type Findings,
+  type Inspection,
   InspectionCache,
   type InspectionDepth,
   inspectForHarm,
+  isAnyHostDown,
 } from '../harm/steps/inspect.ts';
 import { listHourlyGuests } from '../harm/trial/guests-to-read.ts';
 import { isOnTrial } from '../harm/trial/stage.ts';
@@ -38,6 +42,9 @@ const EVERY_MS = 5 * MINUTE_MS;
 const QUIET_AFTER_LOSS_MS = HOUR_MS;
 /** If a run has failed to record the change of a machine, the next one starts after this time. */
 const QUIET_AFTER_CHANGE_MS = 15 * MINUTE_MS;
+
+/** Stands for the run of a finding that no run has caused or recorded. */
+const NO_RUN = '';
 
 /** Something that a run has to record. */
 interface Finding {
@@ -80,9 +87,11 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     ]);
     const isAnythingWatched =
       Object.values(machines).some((machine) => stateOfMachine(machine, now) !== 'unwatched') ||
-      (await control.rows(LOST_SERVERS)).values().some(isStillDown) ||
+      (await control.rows(LOST_SERVERS))
+        .values()
+        .some((loss) => isStillDown(loss) || isFollowedAfterDeath(loss, machines, now)) ||
       servers.some((server) => now - server.since < WATCHED_FOR_MS || isSuspect(server));
-    if (!isAnythingWatched) return;
+    if (!isAnythingWatched && !(await mayHaveDeadHost(now))) return;
     // The controllers come first, because Nova may have failed with one of them.
     yield* inspect(now, 'controllers');
     const { listed, trialChanges } = yield* inspect(now, 'routine');
@@ -97,19 +106,28 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     yield* checkFor(silent.map(({ id, run }) => ({ key: `silent ${id}`, run })));
   }
 
-  async function* inspect(now: EpochMs, depth: InspectionDepth): AsyncGenerator<Due, Findings> {
-    const { control } = engine();
-    const clients = clientsOf(CHECK_JOB);
-    const findings = await inspectForHarm(clients, {
-      rows: (table) => control.rows(table),
+  async function mayHaveDeadHost(now: EpochMs): Promise<boolean> {
+    return mayDrain(config) && isAnyHostDown(clientsOf(CHECK_JOB), prepareInspection(now, 'routine'));
+  }
+
+  function prepareInspection(now: EpochMs, depth: InspectionDepth): Inspection {
+    return {
+      rows: (table) => engine().control.rows(table),
       signal: new AbortController().signal,
       // The run asks again.
       pause: async () => {},
-      settings: readSiteRules(clients),
+      settings: readSiteRules(clientsOf(CHECK_JOB)),
       memory,
       now,
       depth,
-    });
+      run: NO_RUN,
+      coversEveryHost: mayDrain(config),
+    };
+  }
+
+  async function* inspect(now: EpochMs, depth: InspectionDepth): AsyncGenerator<Due, Findings> {
+    const { control } = engine();
+    const findings = await inspectForHarm(clientsOf(CHECK_JOB), prepareInspection(now, depth));
     const { changes, losses, updatedLosses, checked, watchedCount } = findings;
     yield* checkFor([
       ...changes.map(({ kind, name, boot, run }) => ({
@@ -155,13 +173,12 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
     const key = [...new Set(findings.map((finding) => finding.key))].toSorted().join();
     // The trigger decides whether the check may do more than tell the operators.
     const { run: by } = findings.find(({ run }) => mayFollowUp(config, run)) ?? findings[0];
-    return [
-      { kind: 'new-run', job: CHECK_JOB, key, repeatAfterMs, options: {}, trigger: { kind: 'run', by } },
-    ];
+    const trigger = by === NO_RUN ? ({ kind: 'cron' } as const) : ({ kind: 'run', by } as const);
+    return [{ kind: 'new-run', job: CHECK_JOB, key, repeatAfterMs, options: {}, trigger }];
   }
 
   return {
-    what: 'check the servers that were moved and the machines that were rebooted',
+    what: 'check the hypervisors, the servers that were moved and the machines that were rebooted',
     everyMs: EVERY_MS,
     findDue,
   };

@@ -115,7 +115,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     },
 
     service: async (hypervisor) => toComputeService(await needService(session, hypervisor)),
-    serviceStates: (hypervisors) => readServiceStates(session, hypervisors),
+    serviceStates: (hypervisors, options) => readServiceStates(session, hypervisors, options),
     address: async (hypervisor) => (await needNode(session, hypervisor)).address,
     network: () => readNetwork(session),
     agents: (hypervisor) => readAgents(session, hypervisor),

@@ -274,17 +274,38 @@ const MOST_SEARCHES = 5;
 export async function readServiceStates(
   session: Session,
   names: readonly string[],
+  { withDown = false }: { readonly withDown?: boolean } = {},
 ): Promise<Map<string, ServiceState>> {
   const services = new Map((await needServices(session)).map((service) => [service.host, service]));
   const unknown = names.filter((name) => knownHostOf(session, name) === undefined);
   if (unknown.length > MOST_SEARCHES) await listNodes(session, [...services.keys()]);
   else for (const name of unknown) await searchNodes(session, name);
+  const down = withDown ? await nameDownHypervisors(session, [...services.values()]) : [];
   return new Map(
-    names.flatMap((name) => {
+    [...names, ...down].flatMap((name) => {
       const service = services.get(knownHostOf(session, name) ?? '');
       return service === undefined ? [] : [[name, toServiceState(service)]];
     }),
   );
+}
+
+/** For each session, the ids of the services that were down when their hypervisors were looked up. */
+const lookedUpServices = new WeakMap<Session, Set<string>>();
+
+/** A service without a hypervisor, such as that of Ironic, is looked up only once. */
+async function nameDownHypervisors(session: Session, services: readonly KnownService[]): Promise<string[]> {
+  const down = services.filter(({ state }) => state === 'down');
+  const lookedUp = lookedUpServices.getOrInsertComputed(session, () => new Set());
+  const knownHosts = new Set(serviceHosts.get(session)?.values());
+  const unnamed = down.filter(({ id, host }) => !knownHosts.has(host) && !lookedUp.has(id));
+  if (unnamed.length > 0)
+    await listNodes(
+      session,
+      unnamed.map(({ host }) => host),
+    );
+  for (const { id } of unnamed) lookedUp.add(id);
+  const downHosts = new Set(down.map(({ host }) => host));
+  return [...(serviceHosts.get(session) ?? [])].flatMap(([name, host]) => (downHosts.has(host) ? name : []));
 }
 
 /** Hosts in cells that do not respond to Nova. */

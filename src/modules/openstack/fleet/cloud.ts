@@ -383,8 +383,14 @@ export interface Cloud extends HostServices {
   serverGroups(): Promise<readonly ServerGroup[]>;
   /** The hypervisor's compute service, never cached. Permanent error if there is no such hypervisor. */
   service(hypervisor: string): Promise<ComputeService>;
-  /** The compute services of these hypervisors from one list, without those that no longer exist. Errors as for `fleet`. */
-  serviceStates(hypervisors: readonly string[]): Promise<ReadonlyMap<string, ServiceState>>;
+  /**
+   * The compute services of these hypervisors from one list, without those that no longer exist. `withDown` adds all other
+   * hypervisors that are down. Errors as for `fleet`.
+   */
+  serviceStates(
+    hypervisors: readonly string[],
+    options?: { readonly withDown?: boolean },
+  ): Promise<ReadonlyMap<string, ServiceState>>;
   /** The features in its `cpu_info` and its `HW_CPU_*` traits, as its compute service last reported them. Never cached. */
   cpuFeatures(hypervisor: string): Promise<readonly string[]>;
   /** The IP address that the hypervisor reports to Nova, if any. Errors as for `service`. */

@@ -2,8 +2,12 @@
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
+import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
 import type { FaultRule } from '../../../../src/simulation/cloud/failures.ts';
 import { openHarmSite } from '../../../support/campaigns/harm-site.ts';
+
+const SERVERS = expect.stringMatching(/\/servers\/detail$/);
+const SERVICES = expect.stringMatching(/\/os-services$/);
 
 /** Two hypervisors have been rebooted, and the campaign has ended without a loss. */
 async function openAfterCampaign(faults: readonly FaultRule[], limit = 2, options = {}) {
@@ -62,19 +66,38 @@ it('leaves a single shutdown after the trial to the next report, and asks Nova a
   expect(site.requests.filter((path) => path.endsWith('/os-instance-actions'))).toHaveLength(2);
 });
 
-it('asks Nova only until a week after the last reboot', async () => {
+it('asks Nova about servers only until a week after the last reboot', async () => {
   const site = await openAfterCampaign([], 1);
   await site.pass(4 * DAY_MS);
   await site.campaign({ limit: 1 });
 
   await site.pass(6 * DAY_MS);
   await site.watchFor(MINUTE_MS);
-  expect(site.requests.splice(0)).not.toEqual([]);
+  expect(site.requests.splice(0)).toContainEqual(SERVERS);
 
   await site.pass(DAY_MS);
   await site.watchFor(MINUTE_MS);
-  expect(site.requests).toEqual([]);
+  expect(site.requests).not.toContainEqual(SERVERS);
 });
+
+it.for([3, 300])(
+  'takes one list of services for a look at %i hypervisors, of which one is in repair',
+  async (hosts) => {
+    const site = await openHarmSite({ hosts, serversPerHost: 1 });
+    const broken = site.world.named('hv2');
+    site.actAsOwner('web-hv2-0', 'stop');
+    await site.pass(5 * MINUTE_MS);
+    Object.assign(broken, { disabled: true, disabledReason: 'new main board' });
+    crashHost(site.world, broken, 'freezes');
+    await site.pass(5 * MINUTE_MS);
+    await site.watchFor(MINUTE_MS);
+    site.requests.length = 0;
+
+    await site.watchFor(15 * MINUTE_MS);
+
+    expect([site.requests, await site.runs()]).toEqual([[SERVICES, SERVICES, SERVICES], []]);
+  },
+);
 
 it('reads each moved guest once an hour without a run, on any host and for five days', async () => {
   const site = await openAfterCampaign([], 2, { rings: [{ hypervisors: 2 }, 'all'] });

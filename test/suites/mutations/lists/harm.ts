@@ -17,7 +17,35 @@ const SECOND_LOOK = ['outage', 'second-look'].map(
 const TWO_OUTAGES = ['test/modules/hypervisors/nights/two-outages.system.test.ts'];
 const SILENCE = ['test/modules/hypervisors/nights/silence.system.test.ts'];
 
+const DEAD_HOSTS = ['test/modules/hypervisors/nights/dead-hosts.system.test.ts'];
+
 export const HARM_GUARDS = [
+  ...mutantsOf(`${SOURCE}/campaign/faults/steps/find-fault.ts`, DEAD_HOSTS, [
+    ['the campaign repeats the alarm about a dead host', ' && !reported.includes(name)', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/dead-hosts.ts`, ONE_LOOK, [
+    ['a host in maintenance is called dead', ' || inMaintenance.has(name)', ''],
+    ['a claimed host is called dead', ' || currentClaim(claims, name, now) !== undefined', ''],
+    ['a host that was retired long ago is called dead', 'isRetired || isKnownIdle', 'isKnownIdle'],
+    [
+      'a dead host stays excused after it is enabled',
+      'isDisabledOnPurpose(service) && idleSince',
+      'idleSince',
+    ],
+    ['a disabled host with running servers may be dead', ' && isRunning(server)', ' && false'],
+    ['a fenced host counts as switched off on purpose', ' && !isFenced(disabled)', ''],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/dead-hosts.ts`, DEAD_HOSTS, [
+    ['the servers of a dead host are forgotten while they are off', 'isStillDown(loss) || ', ''],
+    [
+      'the servers of a dead host are forgotten before its repair',
+      "stateOfMachine(machine, now) === 'silent' || ",
+      '',
+    ],
+  ]),
+  ...mutantsOf(`${SOURCE}/harm/crashed-machines/steps/shared-outages.ts`, DEAD_HOSTS, [
+    ['owners hear of a short cut between unchecked hosts', ', ...changes.map(({ name }) => name)]', ']'],
+  ]),
   ...mutantsOf(
     `${SOURCE}/harm/incidents/incidents.ts`,
     ['test/modules/hypervisors/harm/incidents/incidents.test.ts'],

@@ -5,6 +5,7 @@ import { flatText, matchingPatterns, readNews } from '../wording.ts';
 import { A_BAD_UPDATE_STOPS } from './a-bad-update-stops.ts';
 import { type Checks, operatorMails, type PastStatus } from './check.ts';
 import { DATES_ARE_TRUE } from './dates-are-true.ts';
+import { DEAD_HOSTS_ARE_NOTICED } from './dead-hosts.ts';
 import { HELD_HOSTS_STAY_SAFE } from './held-hosts-stay-safe.ts';
 import { IT_FINISHES } from './it-finishes.ts';
 import { NO_DEADLINE_PASSES_UNANNOUNCED } from './no-deadline-passes-unannounced.ts';
@@ -18,7 +19,7 @@ import { YOUR_RULES_HOLD } from './your-rules-hold.ts';
 export const PROMISES: readonly { readonly title: string; readonly checks: Checks }[] = [
   {
     title: 'What it says is true',
-    checks: { ...WHAT_IT_SAYS_IS_TRUE, ...DATES_ARE_TRUE, ...THE_PAST_STAYS },
+    checks: { ...WHAT_IT_SAYS_IS_TRUE, ...DATES_ARE_TRUE, ...THE_PAST_STAYS, ...DEAD_HOSTS_ARE_NOTICED },
   },
   { title: 'No deadline passes unannounced', checks: NO_DEADLINE_PASSES_UNANNOUNCED },
   {

@@ -19,8 +19,10 @@ import { judgeBoot, listPasses } from '../trial/watched-boots.ts';
 const LONG_SILENCE_MS = 30 * MINUTE_MS;
 /** While the network is suspected, their servers are probably running, so they hear of it only after this time. */
 const LONG_NETWORK_OUTAGE_MS = 3 * HOUR_MS;
+/** The daemon notices a silence within this time. */
+const NOTICED_WITHIN_MS = 10 * MINUTE_MS;
 /** A machine that has been silent for this long has been retired, and is no longer asked. */
-const LONGEST_SILENCE_MS = 30 * DAY_MS;
+export const LONGEST_SILENCE_MS = 30 * DAY_MS;
 /** Hundreds of hosts may run a tried update before 20 have had it for a whole day. For crashes, this time proves it too. */
 const PROVING_HOST_DAYS = 100;
 /** For so many hosts that run a tried update, one more crash in a day is put down to hardware. */
@@ -77,12 +79,17 @@ export function listUntoldSilences(machines: WatchedMachines, now: EpochMs): Mac
     .filter((silence) => silence.told !== whoShouldKnow(silence, now) && !canWait(silence));
 }
 
+/** Whether Nightshift has recently worked neither on the silent machine nor on its servers. */
+export function isUnrelatedToWork({ bootId, guests }: Silence): boolean {
+  return bootId === undefined && guests.every((guest) => guest.isUntouched);
+}
+
 /** A guest that is known to be down makes its host's silence a crash, of which the owners hear at once. */
-export function whoShouldKnow(
-  { at, endedAt, guests, witnesses, told }: Silence,
-  now: EpochMs,
-): Silence['told'] {
+export function whoShouldKnow(silence: Silence, now: EpochMs): Silence['told'] {
+  const { noticedAt, endedAt, guests, witnesses, told } = silence;
   if (endedAt !== undefined) return 'end';
+  // Its compute service may have failed long before SSH did, or somebody may have had a claim on it until now.
+  const at = isUnrelatedToWork(silence) ? Math.max(silence.at, noticedAt - NOTICED_WITHIN_MS) : silence.at;
   // Once a witness answers, the network is back or was never the cause.
   const isNetworkSuspected = witnesses !== undefined;
   const isLong = now - at >= (isNetworkSuspected ? LONG_NETWORK_OUTAGE_MS : LONG_SILENCE_MS);

@@ -1,8 +1,10 @@
 /** Puts silent machines into words: for a breaker, a report, and the mails about the start and the end of a silence. */
 
 import { formatCount, formatDuration, formatList } from '../../../../common/format.ts';
+import { plainName } from '../../../../common/names.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { toIso } from '../../../../common/time/instant.ts';
+import { sum } from '../../../../common/totals.ts';
 import type { Mail } from '../../../../core/engine/job.ts';
 import { type MailSite, operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
@@ -61,11 +63,38 @@ export function silenceSection(silences: readonly MachineSilence[]): ReportSecti
   return { key: 'silent', title: 'Machines that do not answer', state: NEEDS_ATTENTION, items };
 }
 
-/** `known` are the open silences that operators have already heard of. */
+/** A server on a silent hypervisor. `owner` is an address. */
+export interface SilentGuest {
+  readonly name: string;
+  readonly project: string;
+  readonly owner: string | undefined;
+}
+
+interface SilenceAlarm {
+  readonly incidents: ReportSection;
+  /** The open silences that operators have already heard of. */
+  readonly known: readonly MachineSilence[];
+  /** Some or all of the servers of the new silences. */
+  readonly guests?: readonly SilentGuest[];
+}
+
+function guestSection(silences: readonly MachineSilence[], guests: readonly SilentGuest[]): ReportSection {
+  const groups = Map.groupBy(guests, ({ project, owner }) => JSON.stringify([project, owner]));
+  const items = Array.from(groups.values(), (alike): ReportItem => {
+    const { project, owner = 'no known owner' } = alike[0]!;
+    const names = alike.map(({ name }) => plainName(name));
+    return { subject: project, text: `${formatList(names, names.length)} (${owner})` };
+  });
+  const unlisted = sum(silences.map((silence) => silence.guests.length)) - guests.length;
+  if (guests.length > 0 && unlisted > 0)
+    items.push({ text: `${formatCount(unlisted, 'more server is', 'more servers are')} not listed.` });
+  return { key: 'servers', title: 'Servers that may be down, by project', items };
+}
+
 export function silenceMail(
   site: MailSite,
   silences: readonly MachineSilence[],
-  { incidents, known }: { readonly incidents: ReportSection; readonly known: readonly MachineSilence[] },
+  { incidents, known, guests = [] }: SilenceAlarm,
 ): Mail {
   const blamed = silences.filter(hasUpdate).filter(({ isBlamed }) => isBlamed);
   const cause = describeSilences(silences);
@@ -90,7 +119,7 @@ export function silenceMail(
   ]);
   return operatorMail(site, subject, {
     headline: `Action needed. ${subject}. Nightshift will write again when it knows more.`,
-    sections: [{ key: 'remarks', text: remarks }, incidents],
+    sections: [{ key: 'remarks', text: remarks }, incidents, guestSection(silences, guests)],
   });
 }
 
@@ -112,11 +141,14 @@ export function endOfSilenceMail(
   const longestMs = Math.max(...ended.map(({ at, endedAt = at }) => endedAt - at));
   const stalls = describeStalls(ended);
   const rebooted = ended.filter(({ wasRebooted }) => wasRebooted);
-  const cause =
-    rebooted.length === 0
-      ? `${they} not rebooted`
-      : `Somebody has rebooted ${nameMachines(rebooted)} with an orderly shutdown`;
-  const isAllWell = stalls === undefined && rebooted.every(({ guests }) => guests.length === 0);
+  const crashed = ended.filter(({ hasCrashed, wasRebooted }) => hasCrashed && !wasRebooted);
+  const causes = [
+    crashed.length > 0 && `${nameMachines(crashed)} went down and booted again`,
+    rebooted.length > 0 && `Somebody has rebooted ${nameMachines(rebooted)} with an orderly shutdown`,
+  ];
+  const cause = causes.filter(Boolean).join('. ') || `${they} not rebooted`;
+  const isAllWell =
+    stalls === undefined && crashed.length === 0 && rebooted.every(({ guests }) => guests.length === 0);
   const sentences = [
     ...(isAllWell && withoutService.length === 0 ? ['There is nothing to do.'] : []),
     `${subject}, after at most ${formatDuration(longestMs)}.`,
@@ -126,6 +158,7 @@ export function endOfSilenceMail(
     ...(rebooted.some(({ guests }) => guests.length > 0)
       ? ['Check that the servers there are running again.']
       : []),
+    ...(crashed.length > 0 ? ['`nightshift status` names any servers that are still off.'] : []),
     ...(stalls === undefined ? [] : [stalls]),
     ...closed.map((name) => asSentence(describeStop(name, 'no longer stopped'))),
   ];

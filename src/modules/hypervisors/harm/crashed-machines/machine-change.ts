@@ -6,7 +6,7 @@ type Sharing = Pick<Silence, 'isShared' | 'witnesses'>;
 
 export type MachineChange = {
   readonly name: string;
-  /** The run that has rebooted the machine, or has moved a server to it. */
+  /** The run that has rebooted the machine, has moved a server to it, or has noticed its silence. */
   readonly run: string;
   /** What was recorded about the machine. `boot` is absent if Nightshift has not rebooted it. */
   readonly boot: WatchedBoot | undefined;

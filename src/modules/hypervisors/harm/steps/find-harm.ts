@@ -48,7 +48,8 @@ import {
 } from './inspect.ts';
 import { recordFindings } from './record-harm.ts';
 
-type Ctx = Context<unknown>;
+/** The daemon's check sets `coversEveryHost` at a site where Nightshift may drain. */
+type Ctx = Context<unknown> & Pick<Inspection, 'coversEveryHost'>;
 type Scope = Pick<StepScope, 'table' | 'now' | 'log' | 'journal' | 'signal' | 'timers'>;
 
 /** All drains of a process share one check of the servers for this long. */
@@ -166,11 +167,20 @@ export async function recordLoss(
 }
 
 function prepareInspection(
-  { cloud }: Ctx,
+  { cloud, runId: run, coversEveryHost }: Ctx,
   { table, now, signal, timers }: Scope,
   how: Pick<Inspection, 'settings' | 'depth'>,
 ): Inspection {
   const memory = memories.getOrInsertComputed(cloud, () => new InspectionCache());
   const pause = (ms: number) => timers.pause(ms, signal);
-  return { ...how, rows: (name) => table(name).all(), memory, now: now().getTime(), signal, pause };
+  return {
+    ...how,
+    run,
+    coversEveryHost,
+    rows: (name) => table(name).all(),
+    memory,
+    now: now().getTime(),
+    signal,
+    pause,
+  };
 }

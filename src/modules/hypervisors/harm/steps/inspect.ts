@@ -20,6 +20,7 @@ import {
   WATCHED_SERVERS,
 } from '../../tables/watched-servers.ts';
 import { listSilences } from '../crashed-machines/crashes.ts';
+import { listUnexpectedlyDown } from '../crashed-machines/dead-hosts.ts';
 import type { MachineAskOptions } from '../crashed-machines/steps/ask-controllers.ts';
 import {
   inspectControllers,
@@ -68,6 +69,7 @@ export class InspectionCache {
   readonly histories: KnownHistories = new Map();
   readonly checks: KnownChecks = new Map();
   readonly askedAt = new Map<string, EpochMs>();
+  readonly idleSince = new Map<string, string>();
 }
 
 export interface Inspection extends MachineAskOptions {
@@ -76,6 +78,10 @@ export interface Inspection extends MachineAskOptions {
   readonly now: EpochMs;
   readonly settings: WatchSettings;
   readonly depth: InspectionDepth;
+  /** The run that is looking. */
+  readonly run: string;
+  /** A routine or thorough inspection also finds the dead hypervisors that Nightshift has not touched. */
+  readonly coversEveryHost?: boolean | undefined;
 }
 
 export interface Findings extends ServerFindings, MachineFindings {
@@ -114,6 +120,14 @@ export async function inspectForHarm(clients: Clients, inspection: Inspection): 
   return { ...found, changes: [...controllerChanges, ...found.changes] };
 }
 
+/** Whether an inspection may find a dead hypervisor. This takes one list of the compute services. */
+export async function isAnyHostDown({ cloud }: Clients, inspection: Inspection): Promise<boolean> {
+  const services = await cloud.serviceStates([], { withDown: true });
+  return (
+    services.size > 0 && listUnexpectedlyDown(services, await readWatchedMachines(inspection)).length > 0
+  );
+}
+
 /** Inspects servers and hypervisors. Without `machines`, it turns to hypervisors only if a server was lost. */
 async function inspectCloud(
   clients: Clients,
@@ -123,7 +137,8 @@ async function inspectCloud(
   const { rows, memory, now, settings, depth, signal } = inspection;
   const watchList = await rows(WATCHED_SERVERS);
   const lost = DEPTHS[depth].rechecksLostServers ? await rows(LOST_SERVERS) : new Map<string, LostServer>();
-  const isAnyHypervisorWatched = machines !== undefined && listInspectedHypervisors(machines).length > 0;
+  const isAnyHypervisorWatched =
+    machines !== undefined && (machines.coversEveryHost || listInspectedHypervisors(machines).length > 0);
   if (watchList.size === 0 && lost.size === 0 && !isAnyHypervisorWatched) return NO_FINDINGS;
 
   const servers = await readServersToInspect(clients.cloud);
@@ -195,6 +210,8 @@ async function readWatchedMachines({
   depth,
   signal,
   pause,
+  run,
+  coversEveryHost = false,
 }: Inspection): Promise<MachineInspection> {
   const boots = new Map<string, WatchedBoot>();
   const machines = await rows(WATCHED_MACHINES);
@@ -208,6 +225,9 @@ async function readWatchedMachines({
     now,
     signal,
     pause,
+    run,
+    coversEveryHost: coversEveryHost && (depth === 'routine' || depth === 'thorough'),
+    idleSince: memory.idleSince,
     boots,
     silences,
     readKernels: async () =>

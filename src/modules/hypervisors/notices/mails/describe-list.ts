@@ -237,6 +237,13 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
           ],
           textForAll: 'Our operators will correct the status. You do not need to restart anything.',
         };
+      if (entry.isUntouched)
+        return {
+          heading: 'Went down with its machine',
+          sentences: [`We confirmed this on ${at(entry.noticedAt)}.`],
+          textForAll:
+            'The machine has failed, which is like a power cut for its servers. Please start each server that is not running, and check its data and services. Contact us if you cannot start it.',
+        };
       return {
         heading: 'Failed after our maintenance',
         sentences: [

@@ -26,6 +26,7 @@ export function describeSubject(entries: readonly ListEntry[], zone: string): st
 function topicOf(entry: ListEntry): string {
   if (entry.kind === 'outage-over') return `outage ${entry.how}`;
   if (entry.kind === 'called-off' && entry.announced !== undefined) return 'shut down instead';
+  if (entry.kind === 'harmed' && entry.isUntouched) return 'machine failed';
   if (entry.kind === 'down' && entry.until !== undefined) return 'down until';
   return SAME_TOPIC_AS[entry.kind] ?? entry.kind;
 }
@@ -93,6 +94,7 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
     case 'left-down':
       return `${servers} ${are} not running after our maintenance`;
     case 'harmed':
+      if (first.isUntouched) return `${servers} went down, because a machine has failed`;
       return alike.every((entry) => entry.kind === 'harmed' && entry.stillRuns)
         ? `${servers} ${are} still running, but shown in ERROR`
         : `${servers} failed after our maintenance`;

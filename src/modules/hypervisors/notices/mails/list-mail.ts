@@ -5,7 +5,7 @@ import {
   type ServiceNoticeData,
   toParagraphs,
 } from '../../../openstack/owners/service-notice.ts';
-import { isAboutFuture, type ListEntry } from '../../names/list-entry.ts';
+import { isAboutFault, isAboutFuture, type ListEntry } from '../../names/list-entry.ts';
 import { describeList, describeRestartEffects } from './describe-list.ts';
 import { describeSubject } from './describe-subject.ts';
 
@@ -36,6 +36,7 @@ function introduce(entries: readonly ListEntry[]): string {
     return `We will not restart ${servers} on the announced date.`;
   const yours =
     entries.length === 1 ? 'the machine that runs your server' : 'the machines that run your servers';
+  if (entries.every(isAboutFault)) return `We have news about ${yours}.`;
   return entries.some(isAboutFuture)
     ? `We have to do maintenance on ${yours}.`
     : `We have news about our maintenance of ${yours}.`;

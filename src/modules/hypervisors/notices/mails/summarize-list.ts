@@ -1,7 +1,7 @@
 /** The first line of an owner's page, which counts what she has to do and to expect. */
 
 import { formatCount, formatDay } from '../../../../common/format.ts';
-import { isLongStop, type ListEntry } from '../../names/list-entry.ts';
+import { isAboutFault, isLongStop, type ListEntry } from '../../names/list-entry.ts';
 
 interface Topic {
   readonly covers: (entry: ListEntry) => boolean;
@@ -61,11 +61,9 @@ export function summarizeList(entries: readonly ListEntry[], zone: string): stri
 /** For the servers that a link may not show. It gives neither their names nor their number. */
 export function mentionOtherWork(hidden: readonly ListEntry[], zone: string): string[] {
   const open = hidden.filter((entry) => TOPICS.some(({ covers }) => covers(entry)));
-  return open.length === 0
-    ? []
-    : [
-        `Our maintenance also affects other servers of yours${describeStart(open, zone)}. Please see our mails about it.`,
-      ];
+  if (open.length === 0) return [];
+  const cause = open.every(isAboutFault) ? 'A fault may also affect' : 'Our maintenance also affects';
+  return [`${cause} other servers of yours${describeStart(open, zone)}. Please see our mails about it.`];
 }
 
 function isOpenQuestion(entry: ListEntry): boolean {

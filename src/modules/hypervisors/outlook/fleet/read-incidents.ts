@@ -48,7 +48,8 @@ export async function readIncidents(source: FactSource, view: FleetView): Promis
     source.rows(WATCHED_MACHINES),
   ]);
   // Whoever has drained a host for maintenance may switch it off.
-  const machines = Object.fromEntries([...machineRows].filter(([name]) => !observed.get(name)?.maintenance));
+  const mayBeOff = (name: string) => (observed.get(name)?.maintenance?.stage ?? 'draining') !== 'draining';
+  const machines = Object.fromEntries([...machineRows].filter(([name]) => !mayBeOff(name)));
   const incidents = listIncidents({
     breakers,
     failures:

@@ -7,6 +7,7 @@ import { BREAKERS } from '../../../../../src/core/breakers/breakers.ts';
 import type { Context, StepScope } from '../../../../../src/core/context.ts';
 import type { Json } from '../../../../../src/core/engine/job.ts';
 import { asConverted, type DeclaredTable } from '../../../../../src/core/engine/table-name.ts';
+import { whoShouldKnow } from '../../../../../src/modules/hypervisors/harm/crashed-machines/crashes.ts';
 import {
   endWatch,
   resumeWatch,
@@ -26,6 +27,7 @@ import {
 } from '../../../../../src/modules/hypervisors/tables/watched-machines.ts';
 import {
   LOST_SERVERS,
+  listLostAfterWork,
   WATCHED_SERVERS,
 } from '../../../../../src/modules/hypervisors/tables/watched-servers.ts';
 import type {
@@ -76,6 +78,7 @@ interface Case {
   readonly actions?: readonly (readonly [by: string, action: string, hours: number])[];
   /** The server that Masakari has heard of. */
   readonly failed?: string;
+  readonly coversEveryHost?: true;
   readonly rows?: Readonly<Record<string, Readonly<Record<string, object>>>>;
 }
 
@@ -129,8 +132,9 @@ function openSite(given: Case) {
     trackedServers: async () => (calls.push('servers'), servers),
     actions: async () => (calls.push('actions'), history.toReversed()),
     failedGuests: async () => (failed ? [{ serverId: failed, at: isoHoursAgo(1) }] : []),
-    serviceStates: async (names: string[]) => {
+    serviceStates: async (asked: string[], { withDown = false } = {}) => {
       calls.push('services');
+      const names = withDown && !stateOf('hv1').up ? [...asked, 'hv1'] : asked;
       return new Map(
         names.filter((name) => service !== null || name !== 'hv1').map((name) => [name, stateOf(name)]),
       );
@@ -160,7 +164,13 @@ function openSite(given: Case) {
     },
   });
   const optionsOf = () => ({ clusters: { db: { members: ['hv1', 'ctl2'] } } });
-  const ctx = { cloud, host, optionsOf, runId: 'r' } as unknown as Context<unknown>;
+  const ctx = {
+    cloud,
+    host,
+    optionsOf,
+    runId: 'r',
+    coversEveryHost: given.coversEveryHost,
+  } as unknown as Context<unknown>;
 
   async function look(depth: InspectionDepth = 'thorough') {
     await findAndRecordHarm(ctx, scope, SETTINGS, depth);
@@ -482,6 +492,71 @@ describe('the second look at a silent hypervisor', () => {
     site.clock.now += MINUTE_MS;
 
     expect(await site.look()).toMatchObject(expected);
+  });
+});
+
+describe('the look at a hypervisor that Nightshift has not touched', () => {
+  const UNTOUCHED = { ...DOWN, boot: null, coversEveryHost: true } as const;
+  const DISABLED = { service: { up: false, disabled: 'disk' } };
+
+  it.for<[string, Case, string[] | undefined]>([
+    ['is down and silent', {}, ['web']],
+    ['is empty, but enabled', { web: null }, []],
+    ['is disabled, but has a running server', DISABLED, ['web']],
+    ['was emptied by Masakari', { ...FENCED, web: null }, []],
+    ['is still down after a claim', { rows: { [CLAIMS.name]: { hv1: claimUntil(0.5) } } }, ['web']],
+    ['is disabled, and has only a stopped server', { ...DISABLED, web: { status: 'SHUTOFF' } }, undefined],
+    ['is claimed', { rows: { [CLAIMS.name]: { hv1: claimUntil(-1) } } }, undefined],
+    ['is in maintenance', { rows: { [MAINTENANCES]: { m: maintenanceRow('hv1') } } }, undefined],
+    ['answers over SSH', { answer: { bootId: 'old', hoursAgo: 900 } }, undefined],
+    ['is up in Nova', { service: { up: true }, moved: 30 }, undefined],
+    ['was last heard two months ago', { service: { up: false, heardAt: isoHoursAgo(1440) } }, undefined],
+  ])('accuses nothing, and decides whether to raise the alarm if it %s', async ([, given, silence]) => {
+    expect(await openSite({ ...UNTOUCHED, ...given }).look()).toMatchObject({ ...NOTHING, silence });
+  });
+
+  it('notices that somebody has enabled a host that was in repair, although it is still down', async () => {
+    const service: { up: boolean; disabled?: string } = { ...DISABLED.service };
+    const site = openSite({ ...UNTOUCHED, service, web: null });
+    await site.look();
+    delete service.disabled;
+
+    expect(await site.look()).toMatchObject({ silence: [] });
+  });
+
+  it('shares its list of services with the look at the watched hosts', async () => {
+    const site = openSite({ coversEveryHost: true });
+
+    await site.look('routine');
+
+    expect(site.calls.filter((call) => call === 'services')).toHaveLength(1);
+  });
+
+  it('is not made before a reboot, which must not wait for a dead host', async () => {
+    const site = openSite(UNTOUCHED);
+
+    expect([(await site.look('quick')).silence, site.calls]).toEqual([undefined, []]);
+  });
+
+  it('gives operators time before the owners hear, even if its compute service has long been down', async () => {
+    const site = openSite(UNTOUCHED);
+    await site.look();
+    const { silence } = (await site.scope.table(WATCHED_MACHINES).get('hv1'))!;
+
+    expect([0, 30].map((minutes) => whoShouldKnow(silence!, NOW + minutes * MINUTE_MS))).toEqual([
+      'operators',
+      'owners',
+    ]);
+  });
+
+  it('lists every server of a host to which one was moved, and does not count the others against our work', async () => {
+    const site = openSite({ ...UNTOUCHED, ...FENCED, moved: 30 });
+    site.servers.push({ ...site.servers[0]!, id: 'db', name: 'db' });
+
+    for (const _ of [1, 2]) await site.look();
+
+    const lost = await site.scope.table(LOST_SERVERS).all();
+    expect([[...lost.keys()], listLostAfterWork(lost)]).toEqual([['web', 'db'], ['web']]);
   });
 });
 

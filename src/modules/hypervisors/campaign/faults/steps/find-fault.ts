@@ -7,7 +7,7 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { silenceCause, withoutCause } from '../../../harm/breakers/causes.ts';
 import { isHealthyAgain, readHealthResults } from '../../../harm/cloud-health/steps/wait-until-healthy.ts';
-import { listSilences } from '../../../harm/crashed-machines/crashes.ts';
+import { isUnrelatedToWork, listSilences } from '../../../harm/crashed-machines/crashes.ts';
 import { readMachines } from '../../../harm/crashed-machines/steps/watch-machine.ts';
 import { readWatchedServers } from '../../../harm/signs/steps/record-signs.ts';
 import { missingSignsCause, suspectCause } from '../../../harm/signs/suspects.ts';
@@ -85,17 +85,17 @@ export async function findFault(
   if (!hasSign && !fault.signStops && !fault.isCloudAway && !fault.isUnhealthy) return null;
   const check = nextHealthCheck(night);
   // One outage gets one alarm. A host that we have rebooted may have a fault of its own.
+  const reported = listSilences(await readMachines(scope), scope.now().getTime()).map(({ name }) => name);
+  const unreported = fault.silent.filter((name) => silentNow?.includes(name) && !reported.includes(name));
   const hasAlarm =
-    (await isAnyStillSilent(scope, watched)) &&
+    watched.some((name) => reported.includes(name)) &&
     pending.every(([, { requestedAt }]) => requestedAt === undefined);
   return {
     ...fault,
     health: check === undefined ? [] : await readHealthResults(ctx, scope, check),
     noticedAt: scope.now().getTime(),
     until: Math.max(mayGoOn ? goesOnUntil : 0, ...pending.map(([, { at }]) => at + SLOWEST_BOOT_MS)),
-    isUrgent:
-      (!hasAlarm && fault.silent.some((name) => silentNow?.includes(name))) ||
-      failed.some(({ hasServersOff }) => hasServersOff),
+    isUrgent: (!hasAlarm && unreported.length > 0) || failed.some(({ hasServersOff }) => hasServersOff),
   };
 }
 
@@ -157,20 +157,18 @@ async function listMissedByPlan({ table }: StepScope, { plan }: FinishedCampaign
   return missed.length > inService.length / 2 ? missed.map(([name]) => name) : [];
 }
 
-/** The machines that were silent at some time during this run, and have held a kernel back. */
+/** The machines that were silent at some time during this run, and may have held it up. One unrelated death has not. */
 async function listWatchedSilences(scope: StepScope): Promise<string[]> {
   const startedAt = readRunStart(scope);
   const isOfTonight = (at: EpochMs) => at > startedAt - SLOWEST_BOOT_MS;
   return [...(await scope.table(WATCHED_MACHINES).all())].flatMap(([name, { silence }]) =>
-    silence !== undefined && isOfTonight(silence.at) && (silence.endedAt ?? Infinity) > startedAt
+    silence !== undefined &&
+    isOfTonight(silence.at) &&
+    (silence.endedAt ?? Infinity) > startedAt &&
+    (silence.isShared || !isUnrelatedToWork(silence))
       ? [name]
       : [],
   );
-}
-
-async function isAnyStillSilent(scope: StepScope, names: readonly string[]): Promise<boolean> {
-  const silences = listSilences(await readMachines(scope), scope.now().getTime());
-  return silences.some(({ name }) => names.includes(name));
 }
 
 /** Undefined unless missing signs have cut this night short. Empty if they have already returned. */

@@ -23,7 +23,7 @@ import { nightOf } from '../../../tables/nights.ts';
 import { OWNER_NOTICES } from '../../../tables/owner-notices.ts';
 import { PASSED_VERSIONS, type PassedVersion } from '../../../tables/passed-versions.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
-import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import { LOST_SERVERS, listLostAfterWork } from '../../../tables/watched-servers.ts';
 import type { FirmDate } from '../../../updates/firm-dates/choose-versions.ts';
 
 /** No date is that far away from the trial of its kernel. */
@@ -65,7 +65,7 @@ export async function readFirmDates(
     settings,
     fleet: await withRememberedKinds(scope, seen),
     exclusions: await readExclusions(ctx, scope),
-    lost: [...(await scope.table(LOST_SERVERS).all()).keys()],
+    lost: listLostAfterWork(await scope.table(LOST_SERVERS).all()),
     reach: roomRules(settings).reach,
     window: ctx.window,
   };

@@ -27,7 +27,7 @@ import { failedDrainSinceBoot } from '../../../tables/reboots.ts';
 import { SERVER_LIFETIMES } from '../../../tables/servers.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readPlannedOutages } from '../../../tables/steps/read-planned-outages.ts';
-import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import { LOST_SERVERS, listLostAfterWork } from '../../../tables/watched-servers.ts';
 import { findHarmedGuests } from '../../go-back/steps/find-harmed-guests.ts';
 import { findAwaitingFirstBoot } from './await-first-boot.ts';
 import { readStartLimits } from './read-start-limits.ts';
@@ -104,7 +104,7 @@ export async function readPlannerInput(
       ...(await findAwaitingFirstBoot(ctx, scope, site, { fleet, needs, waiting, exclusions })),
       ...undrainable,
     },
-    lost: [...(await table(LOST_SERVERS).all()).keys()],
+    lost: listLostAfterWork(await table(LOST_SERVERS).all()),
     notice: await readNoticesSoFar(site.options, scope),
     lacksMail: ctx.lacksMail,
     unsentQuestions: await readUnsentQuestions(scope),

@@ -1,6 +1,6 @@
 /**
- * Finds the watched machines that have crashed or fallen silent, and the servers that have died with any hypervisor. It
- * changes nothing. It takes one list of the compute services, and asks a limited number of machines for their boot id.
+ * Finds the machines that have crashed or fallen silent, and the servers that have died with any hypervisor. It changes
+ * nothing. It takes one list of the compute services, and asks a limited number of machines for their boot id.
  */
 
 import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
@@ -9,10 +9,11 @@ import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
 import { judgeReach, type MachineReading } from '../../../machine/probes/reach.ts';
 import { probeMachines } from '../../../machine/probes/steps/probe-machines.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
-import { type Claims, claimOn } from '../../../tables/claims.ts';
+import { claimOn } from '../../../tables/claims.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
 import type { Outage, Silence, WatchedBoot } from '../../../tables/watched-machines.ts';
 import type { NoticedLoss } from '../../../tables/watched-servers.ts';
+import { type DownFacts, isOutOfUse, listUnexpectedlyDown } from '../dead-hosts.ts';
 import {
   findNewOutage,
   findOutage,
@@ -50,16 +51,18 @@ interface Sample {
   readonly askedAt: Map<string, EpochMs>;
 }
 
-export interface MachineInspection extends MachineAskOptions {
-  readonly now: EpochMs;
+export interface MachineInspection extends MachineAskOptions, DownFacts {
+  /** The run that is looking. */
+  readonly run: string;
+  /** Every hypervisor that is down in Nova is asked, and not only the watched ones. */
+  readonly coversEveryHost: boolean;
+  readonly idleSince: Map<string, string>;
   /** The machines that are being watched, by name. */
   readonly boots: ReadonlyMap<string, WatchedBoot>;
   /** The machines that are silent, whether or not Nightshift has rebooted them. */
   readonly silences: ReadonlyMap<string, Silence>;
   /** Reads the kernel that each hypervisor was last seen running. */
   readonly readKernels: () => Promise<ReadonlyMap<string, string | undefined>>;
-  readonly claims: Claims;
-  readonly inMaintenance: ReadonlySet<string>;
   readonly sample: Sample;
 }
 
@@ -93,15 +96,19 @@ export async function inspectHypervisors(
   inspection: MachineInspection,
   serverState: InspectedServers,
 ): Promise<HypervisorFindings> {
-  const { boots, silences } = inspection;
+  const { boots, silences, coversEveryHost } = inspection;
   const watched = listInspectedHypervisors(inspection);
   const withLosses = serverState.losses.map(({ hypervisor }) => hypervisor);
   const names = [...new Set([...watched, ...withLosses, ...listHostsOfWatchedServers(serverState)])];
   const interrupted = new Set<string>();
-  if (names.length === 0) return { changes: [], losses: [], interrupted };
+  if (names.length === 0 && !coversEveryHost) return { changes: [], losses: [], interrupted };
 
-  const services = await clients.cloud.serviceStates(names);
-  const toAsk = chooseHypervisorsToAsk({ names, withLosses, services }, inspection);
+  const services = await clients.cloud.serviceStates(names, { withDown: coversEveryHost });
+  const unwatchedDown = coversEveryHost ? chooseUnwatchedDown(services, serverState, inspection) : [];
+  const toAsk = chooseHypervisorsToAsk(
+    { names: [...names, ...unwatchedDown], withLosses, services },
+    inspection,
+  );
   const readings = await probeMachines(clients, toAsk, { services, signal: inspection.signal });
 
   const changes = watched
@@ -119,7 +126,10 @@ export async function inspectHypervisors(
     const reading = { answer, service: parseInstants(service, { heardAt: true }) };
     const ofNova = await gatherEvidence(clients, { name, reading, serverState }, inspection);
     const evidence = await withShutdown(clients, name, ofNova, inspection);
-    const change = judgeMachine(name, evidence, inspection);
+    const change =
+      unwatchedDown.includes(name) && evidence.outage?.kind === 'down'
+        ? beginSilence(name, { ...evidence, outage: evidence.outage }, inspection)
+        : judgeMachine(name, evidence, inspection);
     if (change !== undefined) changes.push(change);
     // Nightshift answers for every server of a machine that has crashed, and otherwise for those that it has moved.
     const isOurs = ({ work }: NoticedLoss) => change?.kind === 'crashed' || work !== 'hosted';
@@ -134,6 +144,33 @@ export async function inspectHypervisors(
     losses: [...losses.values()],
     interrupted,
   };
+}
+
+/** The hypervisors that are down in Nova while they are in use, and of which nothing is on record. */
+function chooseUnwatchedDown(
+  services: ReadonlyMap<string, ServiceState>,
+  { servers }: InspectedServers,
+  inspection: MachineInspection,
+): string[] {
+  const { boots, silences, idleSince } = inspection;
+  const down = listUnexpectedlyDown(services, inspection);
+  const idle = down.filter((name) => isOutOfUse(name, services.get(name)!, servers));
+  for (const name of idle) idleSince.set(name, services.get(name)!.heardAt);
+  return down.filter((name) => !idle.includes(name) && !boots.has(name) && !silences.has(name));
+}
+
+/** Even a host that is known to be dead is recorded as silent, because Nightshift has no boot of it to hold a crash. */
+function beginSilence(
+  name: string,
+  { outage, victims }: Evidence & { readonly outage: Outage },
+  inspection: MachineInspection,
+): MachineChange {
+  const run = findMovedServer(victims)?.run ?? inspection.run;
+  return { kind: 'fell-silent', name, run, boot: undefined, silence: undefined, outage, guests: victims };
+}
+
+function findMovedServer(victims: readonly NoticedLoss[]): NoticedLoss | undefined {
+  return victims.find(({ work }) => work !== 'hosted');
 }
 
 /** What is known about a machine that may have gone down. */
@@ -174,14 +211,14 @@ async function gatherEvidence(
   { name, reading, serverState }: { name: string; reading: MachineReading; serverState: InspectedServers },
   inspection: MachineInspection,
 ): Promise<Evidence> {
-  const { boots, silences, now } = inspection;
+  const { boots, silences, run, now } = inspection;
   const outage = findUnexplainedOutage(name, reading, inspection);
   if (outage === undefined) return { reading, outage, victims: [] };
-  const host = { name, outage, boot: boots.get(name), now };
+  const host = { name, outage, boot: boots.get(name), run, now };
   const silence = silences.get(name);
   // The guests of a silent hypervisor were listed when it fell silent.
   const found = await listVictims(clients, host, silence ? { ...serverState, servers: [] } : serverState);
-  const mayBePrepared = silence === undefined && (host.boot !== undefined || found.length > 0);
+  const mayBePrepared = silence === undefined && (host.boot ?? findMovedServer(found)) !== undefined;
   if (mayBePrepared && (await wereGuestsShutDown(clients, host, serverState)))
     return { reading, outage, victims: [], wereGuestsShutDown: true };
 
@@ -203,11 +240,11 @@ async function withShutdown(
   clients: Clients,
   name: string,
   evidence: Evidence,
-  { boots, signal }: MachineInspection,
+  { boots, silences, signal }: MachineInspection,
 ): Promise<Evidence> {
   const { reading, outage, victims } = evidence;
   const boot = boots.get(name);
-  const runningAt = boot ? (boot.bootIdSince ?? boot.since) : victims[0]?.since;
+  const runningAt = boot ? (boot.bootIdSince ?? boot.since) : (victims[0]?.since ?? silences.get(name)?.at);
   if (outage === undefined || runningAt === undefined || reading.answer.kind !== 'answered') return evidence;
   const end = await askShutdown(clients, { name, bootId: boot?.bootId, runningAt }, signal);
   return {
@@ -269,7 +306,7 @@ function judgeMachine(
   const { boots, silences, claims, inMaintenance, sample, now } = inspection;
   const { reading, outage, victims, isUncertain } = evidence;
   const [boot, silence] = [boots.get(name), silences.get(name)];
-  const run = (boot ?? silence ?? victims[0])?.run;
+  const run = (boot ?? silence ?? findMovedServer(victims))?.run;
   if (run === undefined) return undefined;
   const presentBoot = reading.answer.kind === 'answered' ? reading.answer.boot : undefined;
   const machine = { name, run, boot, silence, presentBoot };
@@ -277,6 +314,7 @@ function judgeMachine(
     if (evidence.wasShutDown) return { ...machine, kind: 'rebooted-on-purpose' };
     const isServiceDown = judgeReach(reading) === 'only-ssh' || undefined;
     if (outage === undefined) return { ...machine, kind: 'stayed-up', isServiceDown };
+    if (silence.hasCrashed && presentBoot === undefined) return undefined;
     return hasGoneDown(evidence)
       ? {
           ...machine,

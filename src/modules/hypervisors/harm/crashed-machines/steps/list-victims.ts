@@ -20,8 +20,10 @@ export interface InspectedServers {
 interface FailedHost {
   readonly name: string;
   readonly outage: Outage;
-  /** Absent if it is not watched. Only its watched servers count then. */
+  /** Absent if it is not watched. */
   readonly boot: WatchedBoot | undefined;
+  /** The run that is looking. */
+  readonly run: string;
   readonly now: EpochMs;
 }
 
@@ -91,9 +93,11 @@ function explainByOutage(loss: NoticedLoss, outage: Outage): NoticedLoss[] {
   return [{ ...loss, symptom: { kind: 'host-crashed', at: outage.at } }];
 }
 
-/** A server that Nightshift has not touched counts only on a machine that it is watching. */
-function asHostedServer({ id, name }: InspectedServer, { name: hypervisor, outage, boot }: FailedHost) {
-  return boot && ({ id, name, work: 'hosted', hypervisor, since: outage.at, run: boot.run } as const);
+/** A server that Nightshift has not touched counts only on a machine that it is watching, or that is down. */
+function asHostedServer({ id, name }: InspectedServer, { name: hypervisor, outage, boot, run }: FailedHost) {
+  const hosted = { id, name, work: 'hosted', hypervisor, since: outage.at } as const;
+  if (boot !== undefined) return { ...hosted, run: boot.run };
+  return outage.kind === 'down' ? ({ ...hosted, run, isUntouched: true } as const) : undefined;
 }
 
 /** Nova stops the servers of a hypervisor when that is back, unless it resumes them. Returns the time of such a stop. */

@@ -23,13 +23,14 @@ const MOST_WITNESSES = 3;
 export async function markSharedOutages(
   { cloud }: Clients,
   changes: readonly MachineChange[],
-  { boots, readKernels }: Watched,
+  { boots, silences, readKernels }: Watched,
 ): Promise<readonly MachineChange[]> {
   const isNewOutage = (change: MachineChange): change is MachineChange & { outage: Outage } =>
     'outage' in change && change.outage.kind === 'down' && !change.silence;
   if (!changes.some(isNewOutage)) return changes;
   const kernels = await readKernels();
-  const others = [...(await cloud.serviceStates([...kernels.keys()]))].map(([name, service]) => ({
+  const names = new Set([...kernels.keys(), ...silences.keys(), ...changes.map(({ name }) => name)]);
+  const others = [...(await cloud.serviceStates([...names]))].map(([name, service]) => ({
     ...parseInstants(service, { heardAt: true }),
     name,
     kernel: boots.get(name)?.kernel ?? kernels.get(name),

@@ -172,7 +172,11 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
         { ...verdict, isReported: change.isShared && crash.isReported },
       );
   } else if (change.kind === 'stayed-up') {
-    await changeSilence(scope, name, { endedAt: noticedAt, isServiceDown: change.isServiceDown });
+    await changeSilence(scope, name, {
+      endedAt: noticedAt,
+      isServiceDown: change.isServiceDown,
+      hasCrashed: undefined,
+    });
     if (change.isServiceDown) await recordHypervisorChange(scope, name, { up: false });
     if (boot !== undefined && silence?.isRepeated) await stopAfterSecondStall(scope, { name, boot, silence });
   } else if (change.kind === 'rebooted-on-purpose') {
@@ -188,9 +192,20 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
     write(scope, name, {
       ...row,
       boot: boot ? afterChange(boot, change, noticedAt) : row.boot,
-      silence: undefined,
+      silence:
+        change.kind === 'crashed' && !boot ? afterUnwatchedCrash(silence, change, noticedAt) : undefined,
     });
   return true;
+}
+
+/** The silence lasts until the host is back. Operators hear of its end, unless they hear of its lost servers just then. */
+function afterUnwatchedCrash(
+  silence: Silence | undefined,
+  { presentBoot }: MachineChange,
+  noticedAt: EpochMs,
+): Silence | undefined {
+  if (silence === undefined || (presentBoot !== undefined && silence.guests.length > 0)) return undefined;
+  return { ...silence, guests: [], hasCrashed: true, endedAt: presentBoot && noticedAt };
 }
 
 /** One silence may be the network's fault. The second of a machine whose neighbours answer stops an update on trial. */

@@ -91,7 +91,7 @@ async function findEndedSilences({ table }: StepScope): Promise<EntryToMail[]> {
   for (const [key, { entry, email, hypervisor }] of await table(OWNER_NEWS).all()) {
     if (entry.kind !== 'unreachable') continue;
     const silence = (await table(WATCHED_MACHINES).get(hypervisor))?.silence;
-    if (silence === undefined) table(OWNER_NEWS).delete(key);
+    if (silence === undefined || silence.hasCrashed) table(OWNER_NEWS).delete(key);
     else if (silence.endedAt !== undefined) {
       const owner = email === null ? undefined : ({ email, by: 'user' } as const);
       const { wasRebooted } = silence;
@@ -123,13 +123,14 @@ async function findLosses(ctx: Context<unknown>, scope: StepScope): Promise<Entr
     scope,
     unmailed.map(({ server }) => server),
   );
-  return unmailed.map(({ loss: { noticedAt, hypervisor, isRecurring, stillRuns }, server }) => ({
+  return unmailed.map(({ loss: { noticedAt, hypervisor, isRecurring, stillRuns, isUntouched }, server }) => ({
     entry: {
       kind: 'harmed',
       server: listServer(server),
       noticedAt,
       isRecurring,
       stillRuns: stillRuns && true,
+      isUntouched,
     },
     owner: owners[server.id],
     work: { kind: 'reboot', hypervisor },

@@ -12,7 +12,7 @@ import { limitByAllRings } from '../../../planner/rings/image-rings.ts';
 import { listUnderWay, type RingRule } from '../../../planner/rings/rings.ts';
 import { holdSource, readHolds } from '../../../tables/read-holds.ts';
 import type { KnownNeed } from '../../../tables/reboot-need.ts';
-import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
+import { LOST_SERVERS, listLostAfterWork } from '../../../tables/watched-servers.ts';
 import type { RebootWork } from '../reboot-work.ts';
 
 interface Examination {
@@ -47,7 +47,7 @@ export async function readRings(
     ...exclusions,
     fleet,
     needs: { ...(await readOpenNeeds(scope, [])), ...needs },
-    lost: [...(await scope.table(LOST_SERVERS).all()).keys()],
+    lost: listLostAfterWork(await scope.table(LOST_SERVERS).all()),
     ready: Object.keys(needs),
     underWay: underWay.filter((other) => !(other in needs)),
     sources: [],

@@ -296,7 +296,10 @@ it('a power cut that also hits hosts on the old kernel is reported, but does not
   await site.pass(20 * MINUTE_MS);
 
   expect(site.toOperators()).toContain(`${site.busy.name} crashed`);
-  expect([site.toOwners(), await site.openBreakers()]).toEqual([['X failed after our maintenance'], []]);
+  expect([site.toOwners(), await site.openBreakers()]).toEqual([
+    ['X failed after our maintenance; your server web-hv4-0 went down, because a machine has failed'],
+    [],
+  ]);
 });
 
 it.for([
@@ -464,7 +467,9 @@ describe('while the network is suspected', () => {
 
     await site.pass(80 * MINUTE_MS);
 
-    expect(site.mailsToOperators().at(-1)?.subject).toContain(site.events('moved')[0]!.to);
+    const [alarm, allClear] = site.mailsToOperators().slice(-2);
+    expect(alarm?.text).toContain(site.events('moved')[0]!.to);
+    expect([alarm?.subject, allClear?.subject].join()).toMatch(/4 machines do not.*4 machines are answering/);
     expect(site.toOwners()).toEqual([]);
   });
 

@@ -9,7 +9,12 @@ import type { RunQuestion } from '../engine/runs/records.ts';
 import { whyRetriesForbidResume } from '../engine/runs/retries.ts';
 import { isOver, type RunDetails, type RunRecord, type StepView } from '../engine/runs/runs.ts';
 import type { ReportAction, ReportItem } from '../reports/report.ts';
-import { targetsLeft, targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
+import {
+  targetsLeft,
+  targetsOfRun,
+  targetsToRetry,
+  unreachedTargets,
+} from '../yaml-jobs/targets/target-results.ts';
 import { formatCommands, howToStop, ownCommands } from './running-commands.ts';
 import { type StartSettings, whyNoChanges } from './start-verdict.ts';
 import type { LabelOf } from './step-labels.ts';
@@ -31,7 +36,8 @@ export function answerActions(
   ];
 }
 
-export function retryAction(id: string): ReportAction {
+export function retryAction(id: string, { held = false } = {}): ReportAction {
+  if (held) return { label: 'To run the job there', command: `nightshift job retry ${id} --held --go` };
   return { label: 'To retry', command: `nightshift job retry ${id} --go` };
 }
 
@@ -47,9 +53,16 @@ function leftoversOf(run: RunRecord): ReportItem[] {
     text: `The run ${outcome} on ${formatList(hosts, MAX_HOSTS)}.`,
     actions: [retryAction(run.id)],
   };
+  const unreached = unreachedTargets(run);
+  const catchUp = {
+    text: `The run has skipped ${formatList(unreached, MAX_HOSTS)}.`,
+    actions: [retryAction(run.id, { held: true })],
+  };
+  const mayRetry = run.acting && run.parent === undefined;
   return [
     ...(commands.length > 0 ? [stop] : []),
-    ...(hosts.length > 0 && run.acting && run.parent === undefined ? [retry] : []),
+    ...(mayRetry && hosts.length > 0 ? [retry] : []),
+    ...(mayRetry && hosts.length === 0 && unreached.length > 0 ? [catchUp] : []),
   ];
 }
 

@@ -1,6 +1,6 @@
 /** Everything that waits for a person: what it is, since when, what happens if nobody acts, and the ways to continue. */
 
-import { formatList } from '../../common/format.ts';
+import { formatCount, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
 import { isInTree, shortRunName } from '../../common/run-names.ts';
 import { compareText } from '../../common/text/compare-text.ts';
@@ -23,7 +23,12 @@ import { recordedOrphans } from '../orphans/find-orphans.ts';
 import type { ReportAction, ReportItem } from '../reports/report.ts';
 import { showAction } from '../reports/run-actions.ts';
 import { type ReportText, toSentences } from '../reports/text.ts';
-import { formatHostsToRetry, targetsOfRun, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
+import {
+  formatHostsToRetry,
+  targetsOfRun,
+  targetsToRetry,
+  unreachedTargets,
+} from '../yaml-jobs/targets/target-results.ts';
 import { DISMISSED_NEEDS, type Dismissal, dismissible, withoutDismissed } from './dismissals.ts';
 import type { ManualPlace } from './manual/places.ts';
 import type { FormLink } from './parts/form-values.ts';
@@ -162,33 +167,35 @@ function runNeeds(engine: Engine, run: RunBrief, openRuns: readonly RunBrief[]):
     ];
   }
   const origin = describeOrigin(run, openRuns);
-  return questions.map(({ key, question, headline = question, details, about, until, otherwise, value }) => ({
-    ...shared,
-    headline,
-    lines: about,
-    origin,
-    cause: `${headline} ${origin}`,
-    item: {
-      subject,
-      text: headline,
-      // A list of what the answer affects is too long for the status, and nobody should agree without it.
-      ...(key === undefined || details !== undefined || about.length > 1
-        ? { actions: [showAction(id, 'To see the question')] }
-        : {
-            text: [question, ...about].join(' '),
-            actions: answerActions(id, { key, ...(value && { value }) }),
-          }),
-    },
-    until,
-    otherwise:
-      until === undefined
-        ? 'The run will keep waiting.'
-        : `The run will continue with ${otherwise === undefined ? 'its default answer' : `the answer "${otherwise}"`}.`,
-    forms: [
-      { form: 'answer', label: 'Yes', subject: { run: id, key, answer: 'yes' } },
-      { form: 'answer', label: 'No', subject: { run: id, key, answer: 'no' } },
-    ],
-  }));
+  return questions.map(
+    ({ key, question, headline = question, details, about, until, otherwise, value, notBy }) => ({
+      ...shared,
+      headline,
+      lines: notBy === undefined ? about : [...about, `Somebody other than ${notBy} has to answer yes.`],
+      origin,
+      cause: `${headline} ${origin}`,
+      item: {
+        subject,
+        text: headline,
+        // A list of what the answer affects is too long for the status, and nobody should agree without it.
+        ...(key === undefined || details !== undefined || about.length > 1
+          ? { actions: [showAction(id, 'To see the question')] }
+          : {
+              text: [question, ...about].join(' '),
+              actions: answerActions(id, { key, ...(value && { value }) }),
+            }),
+      },
+      until,
+      otherwise:
+        until === undefined
+          ? 'The run will keep waiting.'
+          : `The run will continue with ${otherwise === undefined ? 'its default answer' : `the answer "${otherwise}"`}.`,
+      forms: [
+        { form: 'answer', label: 'Yes', subject: { run: id, key, answer: 'yes' }, notBy },
+        { form: 'answer', label: 'No', subject: { run: id, key, answer: 'no' } },
+      ],
+    }),
+  );
 }
 
 function outageNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
@@ -284,20 +291,26 @@ const HOW_TO_DISMISS = 'If it needs no retry, dismiss it in the web console';
 function failureNeed(
   site: Site,
   { job, health }: JobFailures,
-  { targets, error }: OpenFailure,
+  { targets: open, error }: OpenFailure,
   run: RunDetails,
 ): OperatorNeed {
   const { engine } = site;
+  const skipped = new Set(targetsOfRun(run, 'held'));
+  const { targets = [], unreached = [] } = Object.groupBy(open.toSorted(byName), (name) =>
+    skipped.has(name) ? 'unreached' : 'targets',
+  );
+  if (targets.length === 0 && unreached.length > 0) return unreachedNeed(site, run, unreached);
   const retries = retryLinks(site, run);
   const title = jobTitle(engine, job);
   const isScheduled = engine.cron.has(job);
   const hasFailed = needsAttention(run) || targetsOfRun(run, 'failed').some((name) => targets.includes(name));
-  const where = targets.length === 0 ? '' : ` on ${formatList(targets.toSorted(byName), 3)}`;
+  const where = targets.length === 0 ? '' : ` on ${formatList(targets, 3)}`;
   const outcome = `${hasFailed ? 'failed' : 'was interrupted'}${where}`;
   const failureStreak = health.state === 'failing' && health.run === run.id ? health : undefined;
   const count =
     failureStreak && failureStreak.failures > 1 ? `${failureStreak.failures} runs have failed so far` : '';
-  const lines = [error, count].filter((line) => line !== '');
+  const left = unreached.length === 0 ? '' : `It has skipped ${formatList(unreached, 3)}`;
+  const lines = [error, left, count].filter((line) => line !== '');
   // A run that failed without a failed step has kept going after failures, and its error already names the targets.
   const mustNameTargets = targets.length > 0 && (run.state !== 'failed' || run.failedStep !== undefined);
   return {
@@ -320,6 +333,25 @@ function failureNeed(
     run: run.id,
     source: [title, pathTo('runs', run.id)],
     forms: [...retries, ...resumeLinks(run), { form: 'dismiss', label: 'Dismiss', subject: { run: run.id } }],
+  };
+}
+
+/** The failed hosts are repaired, or belong to a later run by now. */
+function unreachedNeed(site: Site, run: RunDetails, hosts: readonly string[]): OperatorNeed {
+  const { id, job } = run;
+  const title = jobTitle(site.engine, job);
+  const retries = retryLinks(site, run);
+  const text = `The run stopped after a failure, so it has changed nothing on ${formatList(hosts, 8)}.`;
+  return {
+    tone: 'needs',
+    headline: `${title} has skipped ${formatList(hosts, 3)}`,
+    lines: [text],
+    item: { subject: job, text, actions: nextSteps(run, retries) },
+    otherwise: describeNextTry(run, site.engine.cron.has(job)),
+    since: run.endedAt,
+    run: id,
+    source: [title, pathTo('runs', id)],
+    forms: [...retries, { form: 'dismiss', label: 'Dismiss', subject: { run: id } }],
   };
 }
 
@@ -359,16 +391,20 @@ function scheduleNeeds(engine: Engine): OperatorNeed[] {
 
 function nextSteps(run: RunDetails, retries: readonly FormLink[]): ReportAction[] {
   const { id } = run;
-  if (retries.length > 0) return [showAction(id), retryAction(id)];
+  if (retries.length > 0)
+    return [showAction(id), retryAction(id, { held: targetsToRetry(run).length === 0 })];
   const resume = { label: 'After fixing it, run', command: `nightshift resume ${id}` };
   return [showAction(id), ...(resumeLinks(run).length > 0 ? [resume] : [])];
 }
 
 function retryLinks(site: Site, run: RunDetails): FormLink[] {
   if (!run.acting || whyNoRealRetry(site, run) !== undefined) return [];
-  const { length } = targetsToRetry(run);
-  const label = `Retry ${formatHostsToRetry(run)}`;
-  return length === 0 ? [] : [{ form: 'retry', label, subject: { run: run.id } }];
+  const [failed, unreached] = [targetsToRetry(run), unreachedTargets(run)];
+  const label =
+    failed.length > 0
+      ? `Retry ${formatHostsToRetry(run)}`
+      : `Run on ${formatCount(unreached.length, 'skipped host')}`;
+  return failed.length + unreached.length === 0 ? [] : [{ form: 'retry', label, subject: { run: run.id } }];
 }
 
 function resumeLinks(run: RunBrief | undefined): FormLink[] {

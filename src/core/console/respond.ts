@@ -36,6 +36,7 @@ export const MAX_WATCHED_LOGS = 20;
 const MESSAGE_LENGTH = 600;
 
 export function sendPage(reply: FastifyReply, visit: Visit, page: ConsolePage): FastifyReply {
+  if (page.isRefusal) reply.code(422);
   const count = visit.overview.needs.length;
   const title = count === 0 ? page.title : `(${count}) ${page.title}`;
   return sendDocument(reply, visit.config, {

@@ -33,6 +33,8 @@ export interface Visit extends ConsoleContext, ActionContext {
 export interface ConsolePage {
   readonly title: string;
   readonly body: HtmlContent;
+  /** What was entered into a form of the page cannot be used, so the status is 422. */
+  readonly isRefusal?: boolean;
   /** The content is not updated live, because it is being confirmed or is the response to a form. */
   readonly isStatic?: boolean;
   /** The content comes only from tables and the configuration, so the steps of a run do not update it. */

@@ -5,7 +5,7 @@ import { defineTable } from './table-name.ts';
 /** The ids of the runs whose failures an operator has dismissed, by id. */
 export const DISMISSED_FAILURES = defineTable<string>('dismissed-failures');
 
-/** What one run has left failed or interrupted, as far as the same work has not succeeded since. */
+/** What one run has left failed, interrupted or unreached, as far as the same work has not succeeded since. */
 export interface OpenFailure {
   readonly run: string;
   /** Empty if only the run as a whole has failed. */

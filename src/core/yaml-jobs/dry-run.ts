@@ -228,6 +228,13 @@ function stepsInOrder(definition: Definition, chosen: TargetSelection): Record<s
   };
 }
 
+const EFFECT_NAMES: Readonly<Record<NonNullable<YamlStep['action']['effect']>, string>> = {
+  read: 'only reads',
+  idempotent: 'safe to repeat',
+  verify: 'checked before it is repeated',
+  once: 'never repeated automatically',
+};
+
 /** A section for the steps, and one for the handler of each step that has one. */
 function stepSections(title: string, steps: readonly YamlStep[], values: Values): ReportSection[] {
   const items = steps.map(({ label, action, each, on, when, forEach }) => {
@@ -236,8 +243,9 @@ function stepSections(title: string, steps: readonly YamlStep[], values: Values)
     const onHost = host === undefined ? '' : ` (on ${host})`;
     const loop = forEach === undefined ? '' : `, for each item of ${forEach.join(', ')}`;
     const condition = when === undefined ? '' : `, if ${formatCondition(when)}`;
-    const effect = action.effect === undefined ? '' : `, effect ${action.effect}`;
-    const description = fillKnown(action.says + onHost + loop + condition, values);
+    const effect = action.effect === undefined ? '' : ` (${EFFECT_NAMES[action.effect]})`;
+    const what = typeof action.says === 'string' ? fillKnown(action.says, values) : action.says(values);
+    const description = what + fillKnown(onHost + loop + condition, values);
     return { subject: label, text: `${where}${effect}: ${description}` };
   });
   return [

@@ -99,6 +99,14 @@ export function fillKnown(text: string, values: Values): string {
   return text.replaceAll(TEMPLATE, (written, name: string) => asString(known(name, values) ?? written));
 }
 
+/** Like `fillKnown` for the words of a command, where the template of a list becomes one word for each item. */
+export function fillKnownWords(words: readonly string[], values: Values): string[] {
+  return words.flatMap((word) => {
+    const value = known(soleNameIn(word) ?? '', values);
+    return Array.isArray(value) ? value.map(asString) : fillKnown(word, values);
+  });
+}
+
 function fillText(text: string, values: Values): Json {
   const sole = soleNameIn(text);
   if (sole !== undefined) return valueOf(sole, values);

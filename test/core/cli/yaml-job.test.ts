@@ -75,7 +75,7 @@ it('a YAML job only shows what it would do in a dry run, and makes the changes i
     'Steps',
   ]);
   expect(dry.out).toContain(
-    `Once, effect once: sh -c 'echo "$1" >> "$2"' sh 9.10 ${join(site.dir, 'pings')} (on here)`,
+    `Once (never repeated automatically): sh -c 'echo "$1" >> "$2"' sh 9.10 ${join(site.dir, 'pings')} (on here)`,
   );
   expect(real.out).toContain('All steps succeeded.');
   expect([dry.exit, real.exit]).toEqual([0, 0]);

@@ -448,7 +448,10 @@ it('downloads the evidence of the typed period, and refuses one that runs backwa
   expect(headers.get('content-disposition')).toContain('2020-01-01-to-2020-03-31.csv');
   for (const button of ['Show', 'Download as CSV', 'JSON'])
     for (const to of ['2020-01-01', ''])
-      expect((await page.press(button, { from: '2099-01-01', to })).status, `${button} ${to}`).toBe(422);
+      expect(await page.press(button, { from: '2099-01-01', to }), `${button} ${to}`).toMatchObject({
+        status: 422,
+        html: expect.stringContaining('name="from" value="2099-01-01"'),
+      });
 });
 
 it('has a case for each form that makes a change', async () => {

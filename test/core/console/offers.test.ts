@@ -27,33 +27,55 @@ steps:
   - { ssh: [test, -e, "${folder}/{{ options.pool }}"], effect: idempotent }
 `;
 
+const rollIn = (folder: string): string => `
+summary: Roll out
+options:
+  flags: { type: list, default: [a, b c] }
+  note: { type: string, default: none }
+targets: { from: hosts }
+steps:
+  - { ssh: [sh, -c, 'test -e "$0"', "${folder}/rolls", "{{ options.flags }}"], effect: idempotent }
+`;
+
 let folder: string;
 let site: TestServer;
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ns-offers-'));
-  const yaml = readYamlJob('check', jobIn(folder));
-  if ('faults' in yaml) throw new Error(JSON.stringify(yaml.faults));
+  const read = (name: string, text: string) => {
+    const yaml = readYamlJob(name, text);
+    if ('faults' in yaml) throw new Error(JSON.stringify(yaml.faults));
+    return yaml.job;
+  };
+  const names = ['st1', 'st2', 'st3'];
   const sshd = await startQuickSshd();
   const hosts = sshHosts({
     user: sshd.user,
     key: sshd.userKey,
     knownHosts: [sshd.knownHosts()],
     port: sshd.port,
-    addresses: { st1: `127.0.0.1:${sshd.port}` },
+    addresses: Object.fromEntries(names.map((name) => [name, `127.0.0.1:${sshd.port}`])),
   });
   const sha256 = createHash('sha256').update(TEAM).digest('hex');
-  const inventory = [{ name: 'st1', inventories: [], groups: [], tags: [], vars: {}, access: {} }];
+  const inventory = names.map((name) => ({
+    name,
+    inventories: [],
+    groups: [],
+    tags: [],
+    vars: {},
+    access: {},
+  }));
   site = await openTestServer({
-    jobs: { check: yaml.job },
+    jobs: { check: read('check', jobIn(folder)), roll: read('roll', rollIn(folder)) },
     http: TOKENS.replace('[', `[{ name: sam, may: { operate: [check] }, sha256: "${sha256}" }, `),
-    settings: 'dryRun: false\njobs: { check: { armed: true, options: { pool: a, disks: [sda, sdb] } } }',
+    settings:
+      'dryRun: false\njobs: { roll: { armed: true }, check: { armed: true, options: { pool: a, disks: [sda, sdb] } } }',
     engine: {
-      clientsFor: async () =>
+      clientsFor: async ({ job }) =>
         clientsOver({
           cloud: new FakeCloud([], []),
           host: (name) => hosts.host(name),
-          inventory: async () => inventory,
+          inventory: async () => (job === 'roll' ? inventory : inventory.slice(0, 1)),
           armed: true,
         }),
     },
@@ -87,6 +109,37 @@ it('the list of runs offers to resume a run only until a retry has repaired its 
   await runToEnd(`runs/${id}/retry`);
 
   expect((await open(OPERATE, '/runs')).html).not.toContain(resume);
+});
+
+it('hosts that a run has skipped need attention after its retry, until the job has run there', async () => {
+  const id = await runToEnd('jobs/roll/runs');
+  expect((await open(OPERATE, `/runs/${id}`)).text).toMatch(
+    /Retry failed hosts starts a new run.*Resume continues.*Run again lets.*Roll failed on st1.*skipped st2 and st3/,
+  );
+  writeFileSync(join(folder, 'rolls'), '');
+  await runToEnd(`runs/${id}/retry`);
+
+  const start = await open(OPERATE, '/');
+
+  expect(start.text).toContain('Roll has skipped st2 and st3');
+  expect((await site.ask('/api/v1/status')).text).toContain(`job retry ${id} --held --go`);
+  const { path } = await (await start.follow('Run on 2 skipped hosts…')).press('Run on skipped hosts');
+  const last = decodeURIComponent(path.slice('/runs/'.length));
+  await eventually('its end', async () => (await site.engine.runs.state(last)) === 'succeeded');
+  expect((await site.engine.runs.get(last))?.options).toMatchObject({ onlyHosts: ['st2', 'st3'] });
+  expect((await open(OPERATE, '/')).text).not.toContain('Roll has skipped');
+});
+
+it('previews each item of a list as an argument, and lets a text with a default be emptied', async () => {
+  const { path } = await (await open(OPERATE, '/jobs/roll')).press('Preview', { 'options.note': '""' });
+  const id = new URL(path, site.url).searchParams.get('preview')!;
+  await eventually('the preview', async () => (await site.engine.runs.state(id)) === 'succeeded');
+
+  const preview = await open(OPERATE, path);
+
+  expect(preview.text).toContain("/rolls a 'b c'");
+  expect((await site.engine.runs.get(id))?.options).toEqual({ note: '' });
+  expect((await preview.press('Start…')).text).toContain("Options: note=''");
 });
 
 it('the form of a job has no field for a value that the scope fixes', async () => {

@@ -154,7 +154,7 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('in Chromium', () => {
   });
   afterAll(() => browser?.close());
 
-  it('the output stays on its host and can be saved, and the run shows its retry', async () => {
+  it('the output moves to a failure, stays on a chosen host and can be saved, and the run shows its retry', async () => {
     const user = await openUser(browser, { device: 'desktop', scheme: 'light', script: true }, site.url);
     const { page } = user;
     const title = () => page.locator('#output h2').textContent();
@@ -164,8 +164,9 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('in Chromium', () => {
     await page.locator('#output').getByText('on web01').waitFor();
 
     site.write('end-web02', 'broken');
-    await page.locator('.matrix .result.is-failed').waitFor();
-    expect(await title()).toBe('Output from web01');
+    await page.locator('#output').getByText('Output from web02', { exact: true }).waitFor();
+    await page.locator('.matrix').getByRole('link', { name: 'web01' }).click();
+    await page.waitForURL((url) => url.searchParams.has('host'));
     site.write('end-web01', 'ok');
     await page.getByRole('link', { name: 'Retry failed hosts' }).waitFor();
     for (const [label, parameter] of [

@@ -10,6 +10,7 @@ import { allForms } from '../../../src/core/console/forms/all-forms.ts';
 import { hourAndMinute } from '../../../src/core/console/parts/times.ts';
 import { PAGES } from '../../../src/core/console/routes.ts';
 import type { Job, Json } from '../../../src/core/engine/job.ts';
+import { PAUSED_SCHEDULES } from '../../../src/core/engine/schedule-pauses.ts';
 import { openServer } from '../../../src/core/http/server.ts';
 import { LAST_SEEN } from '../../../src/modules/hypervisors/tables/last-seen.ts';
 import { MAINTENANCES } from '../../../src/modules/hypervisors/tables/maintenances.ts';
@@ -383,6 +384,23 @@ describe('the forms', () => {
     expect((await server.engine.control.mode()).mode).toBe('');
   });
 
+  it('offers no Yes to the person who has started a run that needs a second person', async () => {
+    const { text } = await kim.open(`/runs/${await run('asks', 'waiting', 'kim')}`);
+
+    expect(text).toMatch(/Somebody other than kim has to answer yes.*No…/);
+    expect(text).not.toContain('Yes…');
+  });
+
+  it("shows a colleague's pause before it ends it", async () => {
+    const pause = { job: 'plans', by: 'lee', why: 'ticket 9', since: AT };
+    await server.engine.control.setRow({ table: PAUSED_SCHEDULES, key: 'plans', value: pause }, KIM);
+
+    const form = await (await kim.open('/jobs/plans')).follow('Unpause the schedule…');
+
+    expect(form.text).toContain('lee has paused it');
+    expect((await form.press('Unpause the schedule')).text).toContain('The schedule has been resumed');
+  });
+
   it('if a user answers a question too late, the web console says whose answer was recorded', async () => {
     const id = await run('asks', 'waiting');
     const form = await (await kim.open(`/runs/${id}`)).follow('Yes…');
@@ -393,9 +411,10 @@ describe('the forms', () => {
   });
 
   it('validates the value of an answer, and requires a second person to approve', async () => {
-    expect(
-      (await (await kim.open(`/runs/${await run('asks', 'waiting', 'kim')}`)).follow('Yes…')).text,
-    ).toContain('somebody else has to answer');
+    const own = await run('asks', 'waiting', 'kim');
+    expect((await kim.open(`/do/answer?run=${own}&answer=yes`)).text).toContain(
+      'somebody else has to answer',
+    );
     const id = await run('asks', 'waiting');
     const refused = await confirm(`/runs/${id}`, 'Yes…', 'Answer yes', { value: '6' });
     expect(refused.status).toBe(409);

@@ -16,7 +16,7 @@ interface Played {
   readonly options?: Json;
   readonly schedule?: string;
   readonly acting?: boolean;
-  readonly hosts?: Readonly<Record<string, 'done' | 'failed' | 'held'>>;
+  readonly hosts?: Readonly<Record<string, 'done' | 'failed' | 'held' | 'unreached'>>;
   readonly code?: 'step-failed' | 'held-back';
 }
 
@@ -34,8 +34,10 @@ const backup: Job = {
   }),
   async run(ctx) {
     const { hosts = {}, code } = played;
-    for (const [name, verdict] of Object.entries(hosts))
-      ctx.note(noteOfTarget({ name, verdict, why: `${name} is full` }, 'host', 'backup'));
+    for (const [name, verdict] of Object.entries(hosts)) {
+      const end = verdict === 'unreached' ? ({ verdict: 'held', unreached: true } as const) : { verdict };
+      ctx.note(noteOfTarget({ name, ...end, why: `${name} is full` }, 'host', 'backup'));
+    }
     ctx.report({ headline: 'Done.', code, sections: [] });
     if (code === 'step-failed' || Object.values(hosts).includes('failed')) throw new Error('no space');
   },
@@ -126,6 +128,25 @@ it.each<[Played, string]>([
   for (const run of [BAD, worse, worse, BAD, worse, GOOD]) alerts.push(await play(run));
 
   expect(alerts).toEqual(['failing', alert, '(failing)', '(failing)', alert, 'recovered']);
+});
+
+const STOPPED: Played = { hosts: { a: 'failed', b: 'unreached', c: 'held' } };
+const only = (hosts: Played['hosts']): Played => ({ hosts, options: { version: 'a retry' } });
+
+it.each<[string, Played[], string[]]>([
+  [
+    'stays open until it has succeeded',
+    [only({ a: 'done' }), only({ b: 'done' })],
+    ['(failing)', 'recovered'],
+  ],
+  ['is no news when it is skipped again', [STOPPED, GOOD], ['(failing)', 'recovered']],
+  ['is news when it fails', [only({ b: 'failed' }), STOPPED, GOOD], ['new host b', '(failing)', 'recovered']],
+])('a host that was skipped after a failure %s', async (_, later, expected) => {
+  expect(await play(STOPPED)).toBe('failing');
+  const alerts = [];
+  for (const run of later) alerts.push(await play(run));
+
+  expect(alerts).toEqual(expected);
 });
 
 it.each<[Played, string]>([

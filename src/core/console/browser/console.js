@@ -31,7 +31,7 @@ async function load({ origin, pathname, search }) {
 function addressWithHost() {
   const url = new URL(location.href);
   const host = document.getElementById('output')?.dataset.host;
-  if (host !== undefined) url.searchParams.set('host', host);
+  if (host !== undefined) url.searchParams.set('shown', host);
   return url;
 }
 

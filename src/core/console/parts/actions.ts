@@ -33,6 +33,7 @@ export function formPath({ path, query }: Visit, { form, subject }: Omit<FormLin
 export function confirmButton(visit: Visit, target: FormLink): HtmlContent {
   return (
     mayChange(visit, target.subject) &&
+    target.notBy?.toLowerCase() !== visit.by.toLowerCase() &&
     html`<a class="button" href="${formPath(visit, target)}" data-ask>${target.label}…</a>`
   );
 }

@@ -7,6 +7,8 @@ export interface FormLink {
   readonly form: string;
   readonly label: string;
   readonly subject?: FormValues;
+  /** The form would refuse this person. */
+  readonly notBy?: string | undefined;
 }
 
 /** The fields of a parsed query string or form that have exactly one value, which is not blank. */

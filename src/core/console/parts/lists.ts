@@ -50,12 +50,13 @@ export function chips(
   here: Location,
   name: string,
   choices: readonly (readonly [value: string, label: HtmlContent])[],
+  purpose = 'Filter',
 ): Html {
   const links = choices.map(([value, label]) => {
     const href = hereWith(here, { [name]: value, from: '', cursor: '' });
     return html`<a href="${href}"${value === (here.query[name] ?? '') && html` aria-current="true"`}>${label}</a>`;
   });
-  return html`<nav class="chips" aria-label="Filter">${links}</nav>`;
+  return html`<nav class="chips" aria-label="${purpose}">${links}</nav>`;
 }
 
 /** `downloads` come last, because Enter in a field presses the first button. */

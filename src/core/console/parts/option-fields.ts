@@ -22,6 +22,9 @@ export const OPTION_PREFIX = 'options.';
 /** Values are parsed as YAML, which is slow. */
 const MAX_TYPED = 16_000;
 
+/** An empty field keeps the configured value, so an empty text is typed like this. */
+const EMPTY_TEXT = '""';
+
 /** What a person who starts a job decides first. */
 const FIRST_OPTIONS = ['hosts', 'limit', OUTSIDE_WINDOW];
 
@@ -57,15 +60,20 @@ function optionFields(
       type,
       default: fallback,
       enum: allowed,
+      minLength = 0,
     } = typeof property === 'object' ? property : {};
     const usual = typedAs(configured[name] ?? fallback ?? '', property);
     const items = allowedItems(property);
-    const itemHelp = `Choose from ${items.map((item) => `\`${item}\``).join(', ')}.`;
+    const mayBeEmptied = type === 'string' && allowed === undefined && minLength === 0 && usual !== '';
+    const hint =
+      items.length > 0
+        ? `Choose from ${items.map((item) => `\`${item}\``).join(', ')}.`
+        : mayBeEmptied && `For an empty text, enter \`${EMPTY_TEXT}\`.`;
     const choices = (type === 'boolean' ? [true, false] : allowed)?.map(optionText);
     return {
       name: OPTION_PREFIX + name,
       label: labels[name] ?? title ?? labelOf(name).replace(/ (seconds|minutes|hours|days)$/, ' ($1)'),
-      help: items.length === 0 ? description : `${description ? asSentence(description) : ''} ${itemHelp}`,
+      help: hint ? `${description ? asSentence(description) : ''} ${hint}` : description,
       required: required.includes(name) && !(name in configured),
       placeholder: usual === '[]' || usual === '{}' ? '' : usual,
       ...(choices && {
@@ -109,7 +117,9 @@ export async function settableFields(visit: Visit, job: string): Promise<FormFie
 
 export function optionsFrom(values: FormValues, schema: z.ZodType): Record<string, Json> {
   const typed = Object.entries(values).flatMap(([field, text = '']) =>
-    field.startsWith(OPTION_PREFIX) ? [[field.slice(OPTION_PREFIX.length), [text.trim()]] as const] : [],
+    field.startsWith(OPTION_PREFIX)
+      ? [[field.slice(OPTION_PREFIX.length), [text.trim() === EMPTY_TEXT ? '' : text.trim()]] as const]
+      : [],
   );
   if (typed.reduce((sum, [, [text]]) => sum + text.length, 0) > MAX_TYPED)
     throw new Problem(
@@ -127,7 +137,7 @@ export function valuesOfRun(
   const schema = engine.jobs.get(job)?.job.options;
   const usual = optionTexts(config.jobs[job]?.options, schema);
   const own = Object.entries(optionTexts(options, schema)).filter(([name, text]) => text !== usual[name]);
-  return Object.fromEntries(own.map(([name, text]) => [OPTION_PREFIX + name, text]));
+  return Object.fromEntries(own.map(([name, text]) => [OPTION_PREFIX + name, text || EMPTY_TEXT]));
 }
 
 /** The options of a run as they would be typed, by name. */

@@ -170,7 +170,12 @@ async function readSchedules(
           badge({ tone: 'held', word: 'paused' }),
           quoteReason(`by ${pause.by}${pause.until ? ` until ${when(pause.until, visit)}` : ''}`, pause.why),
         ),
-        button: instantButton(visit, { form: 'unpause', label: 'Unpause the schedule', subject: { job } }),
+        // The form shows a colleague's reason first.
+        button: (pause.by === visit.by ? instantButton : confirmButton)(visit, {
+          form: 'unpause',
+          label: 'Unpause the schedule',
+          subject: { job },
+        }),
       };
     const next = ahead.find((one) => one.job === job);
     return {

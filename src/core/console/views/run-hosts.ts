@@ -13,10 +13,19 @@ import { hostOutputCard, keepHost, type RunOutput } from './run-output.ts';
 /** With more steps than this, cells show only their icons. */
 const MAX_WORDED_STEPS = 6;
 
-/** The host whose output is shown: the one in the address, or else the most urgent one that matches the filter. */
+/**
+ * The host whose output is shown: the one that she has chosen, or else the most urgent one that matches the filter. A live
+ * update names the host that is `shown`, and leaves that one only for a failure.
+ */
 export function selectedHost({ query }: Visit, { hosts }: HostGrid): HostRow | undefined {
   const matches = searchFor(query.filter ?? '');
-  return hosts.find(({ name }) => name === query.host) ?? hosts.find(({ name }) => matches(name)) ?? hosts[0];
+  const [chosen, shown] = [query.host, query.shown].map((wanted) =>
+    hosts.find(({ name }) => name === wanted),
+  );
+  const urgent = hosts.find(({ name }) => matches(name)) ?? hosts[0];
+  const isTroubled = (host: HostRow | undefined): boolean =>
+    host?.tone === 'failed' || host?.tone === 'needs';
+  return chosen ?? (isTroubled(urgent) && !isTroubled(shown) ? urgent : (shown ?? urgent));
 }
 
 export async function hostsSection(

@@ -181,6 +181,10 @@ const NoteSchema = z
       ),
     why: z.string(),
     evidence: z.string().optional(),
+    unreached: z
+      .literal(true)
+      .optional()
+      .describe('Set if the run has skipped this target only because too many others had failed'),
     since: Timestamp.optional().describe('When the situation that the note describes began'),
     until: Timestamp.optional().describe('The time after which the note no longer applies'),
     sheet: SheetSchema.optional().describe('A table with further details'),

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import type { Json } from '../../engine/job.ts';
 import type { CommandResult } from '../../hosts/host.ts';
 import type { Upload, UploadArgument } from '../command-input.ts';
-import { formatCommand } from '../run-command.ts';
 import { Argument } from '../schemas.ts';
 import { fill, fillString } from '../template.ts';
 import { CommandStepKeys, checkCommandStep, commandAction, On } from './command-step.ts';
@@ -86,7 +85,6 @@ export const ansible = stepType({
       ...(check ? ['--check'] : []),
     ];
     const action = commandAction(step, {
-      says: formatCommand(words),
       words,
       isLocal: step.on === undefined,
       templates: vars,

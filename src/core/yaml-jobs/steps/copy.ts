@@ -54,7 +54,8 @@ export const copy = stepType({
   read(step) {
     const { from = 'inline text', text, to, mode = '' } = step.copy;
     return commandAction(step, {
-      says: `copy ${from} to ${to}`,
+      prefix: `copy ${from} to ${to}`,
+      hidesWords: true,
       words: ['copy', to, mode],
       upload: async () => ({
         files: { content: text },

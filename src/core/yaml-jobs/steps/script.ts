@@ -47,7 +47,7 @@ export const script = stepType({
     const { text, file, local, interpreter = interpreterOf(text) } = step.script;
     const name = file ?? `<script of ${formatCount(text.trimEnd().split('\n').length, 'line')}>`;
     const action = commandAction(step, {
-      says: `${formatCommand(interpreter)} ${name} ${formatCommand(step.args)}`.trim(),
+      prefix: `${formatCommand(interpreter)} ${name}`,
       words: step.args,
       isLocal: local,
       upload: async () => ({ files: { script: text }, before: [...interpreter, { file: 'script' }] }),

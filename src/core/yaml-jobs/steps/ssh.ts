@@ -1,6 +1,5 @@
 /** Step types `ssh` and `local`: a command on a host, or on the daemon's machine. */
 import { z } from 'zod';
-import { formatCommand } from '../run-command.ts';
 import { Command } from '../schemas.ts';
 import { CommandStepKeys, checkCommandStep, commandAction, On } from './command-step.ts';
 import { stepType } from './step-type.ts';
@@ -15,7 +14,7 @@ export const ssh = stepType({
       ...CommandStepKeys,
     })
     .superRefine(checkCommandStep),
-  read: (step) => commandAction(step, { says: formatCommand(step.ssh), words: step.ssh }),
+  read: (step) => commandAction(step, { words: step.ssh }),
 });
 
 export const local = stepType({
@@ -27,5 +26,5 @@ export const local = stepType({
       ...CommandStepKeys,
     })
     .superRefine(checkCommandStep),
-  read: (step) => commandAction(step, { says: formatCommand(step.local), words: step.local, isLocal: true }),
+  read: (step) => commandAction(step, { words: step.local, isLocal: true }),
 });

@@ -17,6 +17,8 @@ import { type FailureText } from '../failure-texts.ts';
 export interface TargetEnd extends FailureText {
   readonly name: string;
   readonly verdict: 'done' | 'skipped' | 'held' | 'interrupted' | 'failed' | 'undecided';
+  /** It is held only because too many others have failed. */
+  readonly unreached?: true;
 }
 
 export interface TargetResults {
@@ -74,6 +76,11 @@ export function targetsLeft(run: RetriedRun, ...verdicts: TargetEnd['verdict'][]
   return targetsOfRun(run, ...verdicts).filter((name) => !retried.has(name));
 }
 
+/** The targets that the run has skipped after its failures, and that no retry has taken since. */
+export function unreachedTargets({ notes, retriedHosts }: RetriedRun): string[] {
+  return targetsLeft({ notes: notes.filter(({ unreached }) => unreached), retriedHosts }, 'held');
+}
+
 /** The targets that a retry includes. */
 export function targetsToRetry(run: RetriedRun): string[] {
   return targetsLeft(run, 'failed', 'interrupted');
@@ -98,11 +105,12 @@ const OUTCOMES: Readonly<Record<TargetEnd['verdict'], string>> = {
   undecided: 'is waiting for a decision',
 };
 
-export function noteOfTarget({ name, verdict, why }: TargetEnd, noun: string, job: string): Note {
+export function noteOfTarget({ name, verdict, why, unreached }: TargetEnd, noun: string, job: string): Note {
   return {
     subject: `${noun} ${name}`,
     verdict: NEED_ATTENTION.includes(verdict) ? 'needs you' : verdict,
     code: codeOfTarget(verdict),
+    ...(unreached && { unreached }),
     why:
       why === NO_REMARKS ? `All steps of ${job} succeeded` : joinClauses(`${job} ${OUTCOMES[verdict]}`, why),
   };

@@ -9,6 +9,7 @@ import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunRecord } from '../../../core/engine/runs/records.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { ComingNightSchema, comingNightsSection, listComingNights } from '../outlook/fleet/coming-nights.ts';
 import { ForecastSchema } from '../tables/forecasts.ts';
 import { formatStopRequest, STOP_REQUESTS, type StopRequest } from '../tables/stop-requests.ts';
 import { readView } from './read-view.ts';
@@ -29,20 +30,25 @@ export const STOP_CAMPAIGN = {
 export const SHOW_FORECAST = defineAction({
   id: 'forecast',
   route: ['GET', '/forecast', 'Show the latest forecast for the reboot campaign'],
-  result: z.object({ forecast: ForecastSchema.nullable() }),
-  run: async (_, context) => ({ forecast: (await readView(context.engine, context)).forecast ?? null }),
+  result: z.object({ forecast: ForecastSchema.nullable(), nights: z.array(ComingNightSchema) }),
+  async run(_, context) {
+    const view = await readView(context.engine, context);
+    return { forecast: view.forecast ?? null, nights: listComingNights(view) };
+  },
   description:
-    'Shows the latest forecast of when all hypervisors will be rebooted. Nightshift updates the forecast after each campaign and each dry run with the configured options.',
-  print: ({ forecast }, { zone }) =>
-    forecast === null
-      ? [
-          `There is no forecast yet. To compute a forecast without changing anything, run: nightshift run ${CAMPAIGN_JOB}`,
-        ]
-      : [
-          { headline: forecast.headline, sections: forecast.sections },
-          '',
-          `As of ${formatInstant(new Date(forecast.at), zone)}.`,
-        ],
+    'Shows the latest forecast of when all hypervisors will be rebooted, and the reboots, restarts and outages of each night. Nightshift updates the forecast after each campaign and each dry run with the configured options.',
+  print({ forecast, nights }, { zone, now }) {
+    const plan = comingNightsSection(nights, now.getTime());
+    if (forecast === null) {
+      const headline = `There is no forecast yet. To compute a forecast without changing anything, run: nightshift run ${CAMPAIGN_JOB}`;
+      return [nights.length === 0 ? headline : { headline, sections: [plan] }];
+    }
+    return [
+      { headline: forecast.headline, sections: [plan, ...forecast.sections] },
+      '',
+      `As of ${formatInstant(new Date(forecast.at), zone)}.`,
+    ];
+  },
 });
 
 async function requestStop(

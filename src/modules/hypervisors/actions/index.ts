@@ -103,7 +103,7 @@ const actions: ActionList = {
     },
     {
       usage: 'forecast',
-      summary: 'show when the reboot campaign will be finished',
+      summary: 'show the plan for the coming nights, and when it ends',
       load: async () => (await import('./campaigns.ts')).SHOW_FORECAST,
     },
   ],

@@ -2,24 +2,36 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { byName, shortName } from '../../../common/names.ts';
-import { badge, capitalised, card } from '../../../core/console/parts/blocks.ts';
+import { badge, capitalised, card, link } from '../../../core/console/parts/blocks.ts';
 import { percent } from '../../../core/console/parts/charts.ts';
 import { type Html, html } from '../../../core/console/parts/html.ts';
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { HypervisorStatus } from '../outlook/fleet/hypervisor-status.ts';
+import {
+  isOff,
+  listMaintenancesOf,
+  listServerStates,
+  mayStillRun,
+} from '../outlook/maintenances/maintenance-state.ts';
+import { type Maintenance, narrowTo } from '../tables/maintenances.ts';
 import { presentLoad } from '../tables/present-load.ts';
 import { HYPERVISOR_LOADS, type HypervisorLoad } from '../tables/servers.ts';
 import { type FleetTile, MAX_TILES } from './fleet-tiles.ts';
 
 /** Smaller aggregates get no group of their own. */
 const MIN_GROUP_SIZE = 3;
+const UNKNOWN_USAGE = 'Usage unknown';
 const CELLS_PER_LINE = 25;
 /** The size of a cell in pixels, and the distances from one cell to the next. */
 const CELL = { width: 16, height: 24, stepX: 19, stepY: 27 };
 
 /** `load` is absent if it is not known, or if the hypervisor may have been drained since it was read. */
-type LoadedTile = FleetTile & { readonly load?: HypervisorLoad };
+type LoadedTile = FleetTile & {
+  readonly load?: HypervisorLoad;
+  /** Takes the place of the load during a maintenance. */
+  readonly usage?: string;
+};
 
 export async function withLoads(
   { control, overview }: Visit,
@@ -28,14 +40,26 @@ export async function withLoads(
   const loads = await control.rows(HYPERVISOR_LOADS);
   return tiles.map((tile) => {
     const stored = loads.get(tile.name);
-    if (stored === undefined) return tile;
+    const [maintenance] = tile.label === 'in-maintenance' ? listMaintenancesOf(tile.name, overview) : [];
+    const unloaded = maintenance ? { ...tile, usage: describeUsage(maintenance, tile.name) } : tile;
+    if (stored === undefined) return unloaded;
     const load = presentLoad(stored);
     const reboot = overview.observed.get(tile.name)?.reboot;
     const wasRebootedSince = reboot !== undefined && reboot.at > load.at;
     const isBeingDrained =
       (tile.label === 'in-progress' || tile.label === 'in-maintenance') && load.servers > 0;
-    return wasRebootedSince || isBeingDrained ? tile : { ...tile, load, servers: load.servers };
+    return wasRebootedSince || isBeingDrained ? unloaded : { ...tile, load, servers: load.servers };
   });
+}
+
+function describeUsage(row: Maintenance, name: string): string {
+  const { stage } = row.hosts[name]!;
+  const servers = listServerStates(narrowTo(row, [name]));
+  const [running, off] = [servers.filter(mayStillRun).length, servers.filter(isOff).length];
+  if (running > 0) return `${formatCount(running, 'server is', 'servers are')} still running`;
+  if (off > 0) return `${formatCount(off, 'server is', 'servers are')} off`;
+  if (stage === 'ready' || stage === 'running-commands') return 'No running servers';
+  return stage === 'draining' ? 'Being drained' : UNKNOWN_USAGE;
 }
 
 /** The share of their memory that is in use, as in `55%`. Undefined unless the load of each is known. */
@@ -57,14 +81,43 @@ export function fleetMap(tiles: readonly LoadedTile[], fleet: readonly FleetTile
   const sorted = tiles.toSorted((a, b) => byName(a.name, b.name));
   const zones = groupTiles(sorted, ({ zone }) => zone ?? '').map(([zone, members]) => {
     const groups = groupTiles(members, findAggregate);
-    const memory = memoryUse(members);
     return card(
       zone === '' ? 'No zone' : `Zone ${zone}`,
       tiles.length > MAX_TILES ? drawStrips(zone, groups) : drawCabinets(groups),
-      html`<small>${countPatchedTiles(members)} of ${members.length} are patched${memory && `, and ${memory} of the memory is in use`}.</small>`,
+      summarize(members),
     );
   });
   return html`<div class="zones">${zones}</div>`;
+}
+
+/** A hypervisor appears in each of its aggregates. */
+export function aggregateMap({ query }: Visit, tiles: readonly LoadedTile[]): Html {
+  const sorted = tiles.toSorted((a, b) => byName(a.name, b.name));
+  const memberships = sorted.flatMap((tile) =>
+    (tile.aggregates.length === 0 ? [''] : tile.aggregates).map((aggregate) => ({ aggregate, tile })),
+  );
+  const groups = [...Map.groupBy(memberships, ({ aggregate }) => aggregate)]
+    .map(([name, members]): TileGroup => [name, members.map(({ tile }) => tile)])
+    .toSorted(([a], [b]) => Number(a === '') - Number(b === '') || byName(a, b));
+  if (tiles.length > MAX_TILES)
+    return card('Aggregates', drawStrips(query.zone ?? '', groups), summarize(tiles));
+  const cards = groups.map(([name, members]) =>
+    card(
+      name === '' ? 'No aggregate' : aggregateLink(name),
+      drawCabinets([[name, members]]),
+      summarize(members),
+    ),
+  );
+  return html`<div class="zones">${cards}</div>`;
+}
+
+function aggregateLink(aggregate: string): Html {
+  return link(withQuery('/hypervisors', { aggregate }), aggregate);
+}
+
+function summarize(tiles: readonly LoadedTile[]): Html {
+  const memory = memoryUse(tiles);
+  return html`<small>${countPatchedTiles(tiles)} of ${tiles.length} are patched${memory && `, and ${memory} of the memory is in use`}.</small>`;
 }
 
 type TileGroup = readonly [name: string, tiles: readonly LoadedTile[]];
@@ -76,7 +129,8 @@ function groupTiles(tiles: readonly LoadedTile[], findGroup: (tile: LoadedTile) 
 /** A small fleet gets a column for each aggregate, with a box for each hypervisor. */
 function drawCabinets(groups: readonly TileGroup[]): Html {
   const cabinets = groups.map(([aggregate, tiles]) => {
-    const title = groups.length > 1 && html`<h3>${aggregate || 'Others'}</h3>`;
+    const title =
+      groups.length > 1 && html`<h3>${aggregate === '' ? 'Others' : aggregateLink(aggregate)}</h3>`;
     return html`<div>${title}<ul>${tiles.map(drawBox)}</ul></div>`;
   });
   return html`<div class="cabinets">${cabinets}</div>`;
@@ -108,7 +162,7 @@ function drawBox(tile: LoadedTile): Html {
     ? html`<small>${capitalised(formatCount(load.servers, 'server'))}</small>
       <svg class="meter" aria-hidden="true"><rect width="${percent(load.used.ramMb, load.capacity.ramMb)}" height="100%"/></svg>
       <small>${memoryUse([tile])}<span class="unseen"> of the memory is in use</span></small>`
-    : html`<small class="wide">Usage unknown</small>`;
+    : html`<small class="wide">${tile.usage ?? UNKNOWN_USAGE}</small>`;
   return html`<li><a class="unit is-${tone}" href="${pathTo('hypervisors', name)}"><b>${shortName(name)}</b>${badge(tile)}${usage}</a></li>`;
 }
 

@@ -9,7 +9,7 @@ import { runBadge, runLine } from '../../../core/console/parts/run-labels.ts';
 import {
   displayedLabel,
   type HypervisorStatus,
-  isPlanned,
+  isShownAsPlanned,
   stateName,
 } from '../outlook/fleet/hypervisor-status.ts';
 
@@ -42,7 +42,7 @@ export function fleetTiles({
 }
 
 function toTile(hypervisor: HypervisorStatus, openRuns: Overview['open']): FleetTile {
-  const tone = isPlanned(hypervisor) ? 'waits' : TONES[displayedLabel(hypervisor)];
+  const tone = isShownAsPlanned(hypervisor) ? 'waits' : TONES[displayedLabel(hypervisor)];
   const stateBadge: Badge = { tone, word: stateName(hypervisor) };
   const run = openRuns.get(hypervisor.run ?? '');
   if (hypervisor.label !== 'in-progress' || !run?.waiting) return { ...hypervisor, ...stateBadge };

@@ -35,7 +35,7 @@ import { compareReleases } from '../names/kernel-releases.ts';
 import { labelStoredKind } from '../outlook/fleet/kind-labels.ts';
 import { describeRepositoryDates } from './deadlines/repository-dates.ts';
 import { defragmentationCard } from './defragmentation.ts';
-import { countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
+import { aggregateMap, countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
 import { type FleetTile, fleetTiles, MAX_TILES } from './fleet-tiles.ts';
 import { maintenancesCard, planOutageButton } from './maintenances/maintenance-cards.ts';
 
@@ -114,10 +114,10 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
       visit,
       visit.overview.maintenances?.filter(({ hosts }) => tilesInGroup.some(({ name }) => name in hosts)),
     ),
-    stateChips(visit, tilesInGroup),
+    html`<div class="tools apart">${stateChips(visit, tilesInGroup)}${groupChips(visit, fleet)}</div>`,
     shown.length > MAX_TILES &&
       html`<p class="quiet">Each cell is a hypervisor, filled to show its memory use. Select a row to list its hypervisors.</p>`,
-    shown.length === 0 ? empty('No hypervisors match the filter.') : fleetMap(shown, fleet),
+    shown.length === 0 ? empty('No hypervisors match the filter.') : drawMap(visit, shown, fleet),
     shown.length > 0 && listCard(visit, shown),
     html`<div class="zones">${forecastCard(visit)}${kernelsCard(visit, tilesInGroup)}</div>`,
     defragmentation && defragmentationCard(visit, defragmentation.entry),
@@ -145,6 +145,18 @@ function stateChips(visit: Visit, tiles: readonly FleetTile[]): HtmlContent {
   return chips(visit, 'state', [['', html`All <b>${tiles.length}</b>`], ...states]);
 }
 
+function groupChips(visit: Visit, fleet: readonly FleetTile[]): HtmlContent {
+  const groupings = [
+    ['', 'By zone'],
+    ['aggregate', 'By aggregate'],
+  ] as const;
+  return fleet.some(({ aggregates }) => aggregates.length > 0) && chips(visit, 'by', groupings, 'Grouping');
+}
+
+function drawMap(visit: Visit, tiles: readonly FleetTile[], fleet: readonly FleetTile[]): Html {
+  return visit.query.by === 'aggregate' ? aggregateMap(visit, tiles) : fleetMap(tiles, fleet);
+}
+
 /** Returns undefined unless the count of every hypervisor is known. */
 function countServers(tiles: readonly FleetTile[]): string | undefined {
   if (tiles.some(({ servers }) => servers === undefined)) return undefined;
@@ -160,7 +172,7 @@ function forecastCard(visit: Visit): Html {
     );
   const { headline, sections } = forecast;
   const content = [
-    html`<p class="body"><strong>${headline}</strong></p>`,
+    html`<p class="body"><strong>${headline}</strong> ${link('/nights', 'View the plan for each night')}</p>`,
     reportDetails(visit, { sections: sections.slice(0, MAX_FORECAST_SECTIONS) }),
     sections.length > MAX_FORECAST_SECTIONS &&
       remark(html`To see the whole forecast, run <code>nightshift forecast</code>.`),
@@ -201,7 +213,7 @@ function listCard(visit: Visit, tiles: readonly FleetTile[]): Html {
   const orders = [...ORDERS.keys()].map((key) =>
     key === sort ? html`<b>${key}</b>` : link(`${hereWith(visit, { sort: key, from: '' })}#list`, key),
   );
-  const isOpen = Object.keys(visit.query).length > 0;
+  const isOpen = Object.keys(visit.query).some((name) => name !== 'by');
   return html`<details class="card" id="list"${isOpen && ' open'}><summary>Show the map as a table</summary>
     <p class="body tools">Sort by ${orders}</p>${list}</details>`;
 }

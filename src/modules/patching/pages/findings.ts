@@ -40,7 +40,7 @@ export async function findingsPage(visit: Visit): Promise<ConsolePage> {
     findings.map((finding) => rowOf(visit, finding)),
   );
   const content = total === 0 ? remark('There are no matching findings.') : [list, pager(visit, total)];
-  const { project } = visit.query;
+  const project = visit.query.project && (findings[0]?.project.name || visit.query.project);
   const title = html`Findings${project && ` in project ${project}`} <small>${total}</small>${project && html` <small>${link(visit.path, 'All projects')}</small>`}`;
   return complianceTab(visit, 'Findings', card(title, content, filters));
 }

@@ -29,9 +29,17 @@ export async function patchReportPage(visit: Visit): Promise<ConsolePage> {
   return { ...page, isStatic: true };
 }
 
-export async function patchReportCsv(visit: Visit): Promise<ConsoleDownload> {
+export async function patchReportCsv(visit: Visit): Promise<ConsoleDownload | ConsolePage> {
   const table = REPORT_TABLES.find((known) => known === visit.query.table) ?? 'projects';
-  return reportDownload(await readPatchReport(queryOf(visit), visit), table);
+  try {
+    return await reportDownload(await readPatchReport(queryOf(visit), visit), table);
+  } catch (error) {
+    if (!(error instanceof InvalidField)) throw error;
+    return {
+      ...(await patchReportPage({ ...visit, path: visit.path.replace(/\.csv$/, '') })),
+      isRefusal: true,
+    };
+  }
 }
 
 function queryOf({ query: { period = DEFAULT_PERIOD, project } }: Visit) {

@@ -25,5 +25,5 @@ it('records only the first request to stop a running campaign, and refuses to st
   expect([...(await server.engine.control.rows(STOP_REQUESTS))]).toMatchObject([
     [campaign, { by: 'kim', why: 'first' }],
   ]);
-  expect((await server.ask('/api/v1/forecast')).json).toEqual({ forecast: null });
+  expect((await server.ask('/api/v1/forecast')).json).toEqual({ forecast: null, nights: [] });
 });

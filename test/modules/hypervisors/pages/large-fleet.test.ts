@@ -30,6 +30,15 @@ it('the timeline shows failures first, then groups hypervisors by rack, and expa
   expect(rack.text).not.toContain('hv0053');
 });
 
+it('groups the map by aggregate, from where a rack can be chosen', async () => {
+  const { html } = await (await kim.open('/hypervisors')).follow('By aggregate');
+  expect(html.match(/(?<=href="\/hypervisors\?aggregate=)rack-\d+/g)).toHaveLength(8);
+
+  const small = await kim.open('/hypervisors?by=aggregate&aggregate=rack-2');
+
+  expect((await small.follow('rack-2')).text).toContain('of 25 hypervisors in rack-2');
+});
+
 it('shows the roles of a hypervisor, and says that no campaign is scheduled for it', async () => {
   expect((await kim.open('/hypervisors/hv0006')).text).toMatch(
     /What happens next ?No campaign is scheduled.*Also on this hypervisor ?Ceph OSDs/,

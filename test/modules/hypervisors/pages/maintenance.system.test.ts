@@ -197,7 +197,11 @@ it('an outage gets new dates through a new preview, and can be called off', {
   await site.reach(13, '09:00');
   const callOff = await (await site.open('/maintenances/rack-a')).follow('Call off…');
   expect(callOff.text).toContain('hv3 and hv4 will not be taken out.');
-  await site.whileWorking(callOff.press('Call off'));
+  expect((await site.open('/nights')).text).toMatch(
+    /Coming nights.*Fri 22 Jan.*An outage of rack-a lasts.*db-1/,
+  );
+  expect((await callOff.press('Call off')).text).not.toMatch(/will be (moved|shut down)|Call off…/);
+  await site.skip(MINUTE_MS);
   await site.pass(10 * MINUTE_MS);
   expect(await site.rows()).toEqual([]);
   expect((await site.open('/maintenances')).text).toMatch(

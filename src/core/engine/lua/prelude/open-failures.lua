@@ -2,7 +2,9 @@
 
 -- The hash `alert` of a job lists its open failures, one for each work and subject. The subject is a target, or
 -- WHOLE_RUN. The field is `target SUBJECT`, a tab and the first run that failed. The value is the digest of that run's
--- options, and the latest run that failed. open-failures.ts reads the list.
+-- options, and the latest run that failed. open-failures.ts reads the list. A target that a run has skipped after
+-- its failures is listed too, with UNREACHED at the end of its field, but raises no alert.
+local UNREACHED = '\tunreached'
 local WHOLE_RUN = ''
 -- Maps the verdict of a target to its outcome. The verdict 'skipped' means that the target needed no change.
 local target_outcome = { failed = 'failed', interrupted = 'failed', done = 'succeeded', skipped = 'succeeded' }
@@ -18,7 +20,8 @@ local function list_failures(job)
     local subject = string.match(fields[i], '^target ([^\t]*)')
     if subject then
       local digest, run = string.match(fields[i + 1], '(%S+) (.*)')
-      table.insert(failures, { field = fields[i], subject = subject, digest = digest, run = run })
+      local is_unreached = string.sub(fields[i], -#UNREACHED) == UNREACHED
+      table.insert(failures, { field = fields[i], subject = subject, digest = digest, run = run, is_unreached = is_unreached })
     end
   end
   return failures
@@ -56,15 +59,16 @@ local function observed_at(run, subject)
   return tonumber(resumes and ended_at or started_at or '0')
 end
 
--- Returns 'failed', 'succeeded' or 'untouched' for each subject, and whether a target has failed. `code` is the code
--- of the run's report.
+-- Returns 'failed', 'succeeded', 'unreached' or 'untouched' for each subject, and whether a target has failed. `code`
+-- is the code of the run's report.
 local function read_outcomes(run, state, code)
   local outcomes, has_outcome = {}, {}
   local notes = redis.call('HGET', run_key(run), 'acting') == '1' and redis.call('HGETALL', run_key(run) .. ':notes') or {}
   for i = 1, #notes, 2 do
     local verdict = string.match(notes[i + 1], '"code":"target%-(%a+)"')
     if verdict then
-      local outcome = target_outcome[verdict] or 'untouched'
+      local is_unreached = string.find(notes[i + 1], '"unreached":true', 1, true)
+      local outcome = target_outcome[verdict] or (is_unreached and 'unreached' or 'untouched')
       outcomes[notes[i]], has_outcome[outcome] = outcome, true
     end
   end
@@ -95,7 +99,8 @@ local function update_failures(job, run, state, outcomes)
     local has_same_selection = failure.digest == work.digest or (work.schedule and failed.schedule)
     local is_gone = is_same_work and has_same_selection and state == 'succeeded' and not outcome
     has_repaired = has_repaired or is_repaired
-    if is_repaired or is_gone or is_dismissed(failure.run) then
+    local is_replaced = failure.is_unreached and (outcome == 'failed' or outcome == 'unreached')
+    if is_repaired or is_gone or is_replaced or is_dismissed(failure.run) then
       redis.call('HDEL', list, failure.field)
     else
       if outcome == 'failed' then
@@ -104,13 +109,15 @@ local function update_failures(job, run, state, outcomes)
         is_known[subject] = redis.call('HGET', run_key(failure.run), 'state') ~= 'cancelled'
         failure.run = run
       end
+      if outcome == 'unreached' then is_listed[subject] = true end
       redis.call('HSET', list, failure.field, failure.digest .. ' ' .. failure.run)
       open_count = open_count + 1
     end
   end
   for subject, outcome in pairs(outcomes) do
-    if outcome == 'failed' and not is_listed[subject] then
-      redis.call('HSET', list, 'target ' .. subject .. '\t' .. run, work.digest .. ' ' .. run)
+    if (outcome == 'failed' or outcome == 'unreached') and not is_listed[subject] then
+      local field = 'target ' .. subject .. '\t' .. run .. (outcome == 'unreached' and UNREACHED or '')
+      redis.call('HSET', list, field, work.digest .. ' ' .. run)
       open_count = open_count + 1
     end
     if outcome == 'failed' and not is_known[subject] then table.insert(news, subject) end

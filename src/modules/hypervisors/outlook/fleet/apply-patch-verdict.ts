@@ -10,10 +10,14 @@ import { type MachineStatus, needsNoWork } from './hypervisor-status.ts';
 export function withPatchVerdict<Status extends Omit<MachineStatus, 'patched'>>(
   status: Status,
   verdict: PatchVerdict,
-  { isCheckedSinceReboot = false } = {},
+  { isCheckedSinceReboot = false, hasGoneBack = false } = {},
 ): Status & { readonly patched: boolean } {
   const judged = { ...status, patched: isPatched(verdict) };
   if (judged.patched || !needsNoWork(status)) return judged;
+  if (hasGoneBack) {
+    const why = addSentence(status.why, 'It counts as unpatched until it runs a corrected kernel');
+    return { ...judged, label: 'needs-update', otherUpdates: undefined, why };
+  }
   const [update] = verdict.openUpdates;
   // A reboot may have put the open updates into effect, which only the next check can show.
   if (update === undefined || (status.label === 'rebooted' && !isCheckedSinceReboot))

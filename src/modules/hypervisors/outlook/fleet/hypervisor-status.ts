@@ -113,7 +113,7 @@ export type MachineStatus = Pick<
 >;
 
 type LabelledStatus = Pick<HypervisorStatus, 'label'> &
-  Partial<Pick<HypervisorStatus, 'patched' | 'otherUpdates' | 'plannedFor' | 'obstacles'>>;
+  Partial<Pick<HypervisorStatus, 'state' | 'patched' | 'otherUpdates' | 'plannedFor' | 'obstacles'>>;
 
 /** The label as the verdict of a note, such as `needs reboot`. */
 export function stateAsNoteVerdict({ label }: LabelledStatus): string {
@@ -122,7 +122,7 @@ export function stateAsNoteVerdict({ label }: LabelledStatus): string {
 
 /** The state as people read it, such as `patched` or `needs reboot`. */
 export function stateName(status: LabelledStatus): string {
-  if (isPlanned(status)) return 'planned';
+  if (isShownAsPlanned(status)) return 'planned';
   const label = displayedLabel(status);
   return label === 'up-to-date' || label === 'rebooted' ? 'patched' : stateAsNoteVerdict({ label });
 }
@@ -130,6 +130,11 @@ export function stateName(status: LabelledStatus): string {
 /** A hypervisor that the latest run has skipped is planned all the same if a later run has a date for it. */
 export function isPlanned({ label, plannedFor }: LabelledStatus): boolean {
   return plannedFor !== undefined && (label === 'needs-reboot' || label === 'skipped');
+}
+
+/** A claimed hypervisor may have a date after its claim, but its claim is what people must see. */
+export function isShownAsPlanned(status: LabelledStatus): boolean {
+  return isPlanned(status) && status.state !== 'claimed';
 }
 
 /** JSON calls these skipped, but nothing is wrong with them. */

@@ -88,7 +88,10 @@ export function hypervisorStatus(
     seenAt: seen.at,
   };
   const isCheckedSinceReboot = (facts.evidence.answer?.at ?? 0) > (facts.reboot?.at ?? 0);
-  return withPatchVerdict(status, facts.patchVerdict, { isCheckedSinceReboot });
+  const { answer } = seen;
+  const hasGoneBack =
+    label === 'rebooted' && answer?.need === 'yes' && answer.goesBack === 'rejected' && !isCheckedSinceReboot;
+  return withPatchVerdict(status, facts.patchVerdict, { isCheckedSinceReboot, hasGoneBack });
 }
 
 /**

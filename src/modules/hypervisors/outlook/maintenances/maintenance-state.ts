@@ -89,13 +89,15 @@ export function listServerStates(row: Maintenance): ServerInMaintenance[] {
 }
 
 function stateOfServer({ fate, off, end }: MaintainedServer, host: MaintainedHost | undefined): ServerState {
-  const { stage, refusal } = host ?? {};
+  const { stage, refusal, askedBack } = host ?? {};
   if (end?.kind === 'running') return off === undefined ? 'kept-running' : 'started';
   if (end !== undefined) return end.kind === 'left' ? 'left-off' : end.kind;
   if (off?.kind === 'crashed') return 'crashed';
   // A stop is recorded before it is requested. It has succeeded once its host has no refusal left.
   if (off !== undefined)
     return (stage === 'shutting-down' && refusal !== undefined) || stage === 'not-ready' ? 'stopping' : 'off';
+  if (askedBack && (stage === 'planned' || stage === 'draining') && fate.kind !== 'was-off')
+    return 'kept-running';
   return stage === 'ready' || stage === 'running-commands' ? 'was-off' : fate.kind;
 }
 

@@ -5,7 +5,15 @@ import { capitalised } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { localDay } from '../../../../common/time/local-time.ts';
 import { jobButton } from '../../../../core/console/parts/actions.ts';
-import { buttons, captioned, card, empty, heading, table } from '../../../../core/console/parts/blocks.ts';
+import {
+  buttons,
+  captioned,
+  card,
+  empty,
+  heading,
+  notice,
+  table,
+} from '../../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
 import { downloadButton, paged } from '../../../../core/console/parts/lists.ts';
 import { reportDetails } from '../../../../core/console/parts/report.ts';
@@ -58,10 +66,28 @@ export function findEvidence(
   return readRuleEvidence(source, view, period);
 }
 
-export const rulePage: PageHandler = async (visit) => {
-  const { overview: view, control, query } = visit;
+/** A period that cannot be used leads back to its form. */
+function withEvidence(
+  handler: (visit: Visit, evidence: RuleEvidence) => ReturnType<PageHandler>,
+): PageHandler {
+  return async (visit) => {
+    try {
+      return await handler(visit, await findEvidence(visit.control, visit.overview, visit.query));
+    } catch (error) {
+      if (!(error instanceof Problem && error.kind === 'faulty-request')) throw error;
+      const body = [
+        heading(TITLE),
+        notice('needs', error.message),
+        card('Evidence', periodForm(visit.query)),
+      ];
+      return { title: TITLE, body, isStatic: true, isRefusal: true };
+    }
+  };
+}
+
+export const rulePage: PageHandler = withEvidence(async (visit, evidence) => {
+  const { overview: view, control } = visit;
   const { rule } = view;
-  const evidence = await findEvidence(control, view, query);
   if (rule === undefined) {
     const hint =
       'To have security updates running within two weeks, add "patchWithin: 14d" to the configuration.';
@@ -92,7 +118,7 @@ export const rulePage: PageHandler = async (visit) => {
       evidenceCard(visit, evidence),
     ],
   };
-};
+});
 
 /** The machines that the headline calls due or overdue are the ones that are unpatched now. */
 function listUnpatchedPeriods(
@@ -112,8 +138,7 @@ function listUnpatchedPeriods(
 }
 
 export function ruleDownload(format: 'csv' | 'json'): PageHandler {
-  return async ({ control, overview, query }) =>
-    ruleEvidenceFile(await findEvidence(control, overview, query), format);
+  return withEvidence((_, evidence) => ruleEvidenceFile(evidence, format));
 }
 
 function evidenceCard(visit: Visit, { from, to, note, ...evidence }: RuleEvidence): HtmlContent {
@@ -140,16 +165,20 @@ function evidenceCard(visit: Visit, { from, to, note, ...evidence }: RuleEvidenc
     ...(hasEnds ? ['Ended'] : []),
   ];
   return card(captioned('Evidence', 'Each machine and update, as of the end of the period'), [
-    html`<form class="body tools" action="${RULE_PATH}">
-      <label>From <input type="date" name="from" value="${from}"></label>
-      <label>To <input type="date" name="to" value="${to}"></label>
-      <button class="button">Show</button>
-      ${downloadButton(`${RULE_PATH}/evidence.csv`, 'Download as CSV')}
-      ${downloadButton(`${RULE_PATH}/evidence.json`, 'JSON')}
-    </form>`,
+    periodForm({ from, to }),
     note && html`<p class="body">${note}</p>`,
     updates.length === 0
       ? empty('No update was recorded in this period')
       : paged(visit, 'row', updates, (page) => table(titles, page.map(row))),
   ]);
+}
+
+function periodForm({ from, to }: { readonly from?: string; readonly to?: string }): HtmlContent {
+  return html`<form class="body tools" action="${RULE_PATH}">
+      <label>From <input type="date" name="from" value="${from}"></label>
+      <label>To <input type="date" name="to" value="${to}"></label>
+      <button class="button">Show</button>
+      ${downloadButton(`${RULE_PATH}/evidence.csv`, 'Download as CSV')}
+      ${downloadButton(`${RULE_PATH}/evidence.json`, 'JSON')}
+    </form>`;
 }

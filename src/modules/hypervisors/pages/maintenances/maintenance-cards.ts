@@ -74,7 +74,11 @@ export function planOutageButton(visit: Visit, names?: string): HtmlContent {
 export function maintenanceButtons(visit: Visit, row: Maintenance, hypervisor?: string): HtmlContent {
   const now = visit.now.getTime();
   const hosts = hypervisor === undefined ? listOpenHosts(row) : [hypervisor];
-  if (hosts.length === 0) return undefined;
+  const isCalledOff = (name: string): boolean => {
+    const { askedBack, claimedUntil } = row.hosts[name]!;
+    return askedBack !== undefined && claimedUntil === undefined && canBeCalledOff(row, [name], now);
+  };
+  if (hosts.every(isCalledOff)) return undefined;
   // A drain without a date takes no new end while its first run is at work.
   const takesNewEnd = !isWithFirstRun(row);
   const subjectFor = (host?: string) => ({

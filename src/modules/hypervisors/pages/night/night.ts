@@ -32,6 +32,7 @@ import { nightOf } from '../../tables/nights.ts';
 import { burnDownCard, nightsOfRound } from '../deadlines/burn-down.ts';
 import { defragmentationCard } from '../defragmentation.ts';
 import { nightLink } from '../links.ts';
+import { comingNightsCard } from './coming-nights-card.ts';
 import { nightTimeline } from './night-timeline.ts';
 import { notRebootedCard } from './not-rebooted-card.ts';
 import { type Night, readNight, readNights } from './read-night.ts';
@@ -126,6 +127,7 @@ export async function nightsPage(visit: Visit): Promise<ConsolePage> {
       title,
       body: [
         heading(title),
+        comingNightsCard(visit),
         empty(
           'No nights have been recorded yet.',
           'A night appears here as soon as Nightshift has worked on a hypervisor.',
@@ -139,9 +141,10 @@ export async function nightsPage(visit: Visit): Promise<ConsolePage> {
     ),
   );
   const body = [
-    heading(title, { lead: 'What Nightshift did to the hypervisors, night by night.' }),
+    heading(title, { lead: 'What Nightshift plans and what it did, night by night.' }),
+    comingNightsCard(visit),
     burnDownCard(nightsOfRound(nights, latestDate), visit.overview.forecast, visit.zone),
-    card(captioned('All nights', nights.size), list),
+    card(captioned('Past nights', nights.size), list),
   ];
   return { title, body };
 }

@@ -60,6 +60,21 @@ it.each([
   expect([state, kernel, servers]).toEqual(expected);
 });
 
+it.each([
+  ['is claimed, although it has a date', { seen, claim: CLAIM }, 'skipped'],
+  [
+    'has just gone back from a kernel',
+    {
+      seen: { ...seen, answer: { ...answer, goesBack: 'rejected' } },
+      reboot: reboot('done', AFTER),
+      patchVerdict: { openUpdates: [], doubt: 'not-checked' },
+    },
+    'needs update',
+  ],
+] as const)('names the state of a hypervisor that %s', (_, facts, expected) => {
+  expect(stateName({ ...statusFromRows('hv01', facts), plannedFor: AFTER })).toBe(expected);
+});
+
 const blocked = {
   label: 'blocked',
   why: 'two GPU servers',

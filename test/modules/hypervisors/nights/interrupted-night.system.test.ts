@@ -176,8 +176,8 @@ it('sends no second alarm for an outage that has already silenced a rebooted hyp
   await site.pass(3 * HOUR_MS);
 
   expect(site.mailsToOperators().map(({ subject }) => subject)).toEqual([
-    expect.stringMatching(/hv[12] and hv[12] do not answer/),
-    expect.stringMatching(/hv[12] and hv[12] are answering again/),
+    expect.stringMatching(/hv\d, hv\d and hv\d do not answer/),
+    expect.stringMatching(/hv\d, hv\d and hv\d are answering again/),
     expect.stringContaining('(night of 12 January)'),
   ]);
 });

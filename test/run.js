@@ -406,7 +406,15 @@ async function vitest(name, args, env, wrapper = []) {
   const report = join(RESULTS, `${name}.json`);
   mkdirSync(RESULTS, { recursive: true });
   rmSync(report, { force: true });
-  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
+  // The quick tests have hundreds of files, and a line for each would hide the failures.
+  const forPeople = args.includes(ONLY_QUICK)
+    ? ['minimal', './test/support/progress-reporter.ts']
+    : ['default'];
+  const reporters = [
+    ...forPeople.map((reporter) => `--reporter=${reporter}`),
+    '--reporter=json',
+    `--outputFile.json=${report}`,
+  ];
   const [program = '', ...words] = [...wrapper, 'vitest', 'run', '-c', config, ...reporters, ...args];
   const exit = await run(program, words, env);
   const reported = readReport(report);

@@ -14,6 +14,7 @@ import { openSite, type Site } from '../promises/site/site.ts';
 import { FIRST_MORNING, START } from '../promises/site/start.ts';
 import { flatText, mentions } from '../promises/wording.ts';
 import { COLUMNS, type Column } from './columns.ts';
+import { compareHistories } from './history.ts';
 import type { Pair } from './pairs.ts';
 import { ROWS, type Row } from './rows.ts';
 
@@ -65,7 +66,8 @@ export async function playPair(pair: Pair, trace: (text: string, at?: number) =>
   }
   if (faults?.length === 0 && checker.breaches.length === 0) await checker.look({ isEnd: true });
   const found = [...faults!, ...checker.breaches.map(({ fault }) => fault)];
-  return found.length > 0 ? found : listUnreported(site, COLUMNS[pair.column]);
+  if (found.length > 0) return found;
+  return [...listUnreported(site, COLUMNS[pair.column]), ...(await compareHistories(site))];
 }
 
 function listUnreported(site: Site, { events, mustBeReported }: Column): string[] {

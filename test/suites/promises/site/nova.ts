@@ -12,6 +12,8 @@ export interface NovaAction {
   readonly action: string;
   readonly server: string;
   readonly hypervisor: string;
+  /** Of that hypervisor. */
+  readonly disabledReason?: string | undefined;
   readonly projectId: string;
   readonly wasLocked: boolean;
   readonly wasRunning: boolean;
@@ -56,6 +58,9 @@ export function openNova({ world, inProcess, env }: InProcessSimulator, home: st
         action: Object.keys(JSON.parse(body))[0]!,
         server: server.id,
         hypervisor: server.host ?? '',
+        disabledReason:
+          Object.values(world.state.hypervisors).find(({ host }) => host === server.host)?.disabledReason ??
+          undefined,
         projectId: server.projectId,
         wasLocked: server.locked,
         wasRunning: server.domain?.running === true,

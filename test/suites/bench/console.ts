@@ -5,7 +5,8 @@
  * The time is that of Redis plus this process, which is both server and client. Before each request, one run and the
  * record of one hypervisor change, as they do during a campaign.
  *
- * It then measures the output of commands. `--only output` leaves the pages out.
+ * It then measures the output of commands. `--only output` leaves the pages out, and `--only history` measures only
+ * the page of a hypervisor.
  */
 
 import '../../../src/use-modules.ts';
@@ -22,6 +23,7 @@ import { CLI, KIM } from '../../core/engine/support/jobs.ts';
 import { OPERATE, openTestServer } from '../../core/http/support/server.ts';
 import { releaseRows } from '../../modules/ai-factory/support/release-rows.ts';
 import { ALICES_ROWS } from '../../modules/patching/support/patch-rows.ts';
+import { storeHistory } from './console-history.ts';
 import { measureOutput } from './console-output.ts';
 import { type Figure, machineWith, median, renderMeasured, spread } from './figures.ts';
 import { exitCodeOf, sized } from './size.ts';
@@ -105,6 +107,7 @@ async function fill(): Promise<Record<string, string>> {
   }
   for (const [table, rows] of Object.entries({ ...ALICES_ROWS, ...(await releaseRows()) }))
     for (const [key, row] of Object.entries(rows)) await put(table, key, row as Json);
+  await storeHistory(redis, engine, NAMES);
   const preview = await engine.create({ ...CLI, job: 'reboot-hypervisors', acting: false });
   const id = await engine.create({ ...CLI, job: 'reboot-hypervisors' });
   for (const run of [preview, id, ...NAMES.map((name) => `${id}~${name}`)]) await engine.work(run);
@@ -126,7 +129,7 @@ async function fill(): Promise<Record<string, string>> {
     'one of its runs': `/runs/${id}~${NAMES[1]}`,
     'its preview': `/jobs/reboot-hypervisors?preview=${preview}`,
     'a zone of 400 hypervisors': '/hypervisors?zone=a',
-    'one hypervisor': `/hypervisors/${NAMES[1]}`,
+    'one hypervisor, with two years of history': `/hypervisors/${NAMES[1]}`,
     'a stop form': `/do/stop?run=${id}~${NAMES[1]}`,
     'the freeze form': '/do/freeze',
   };
@@ -170,19 +173,22 @@ async function measure(what: string, path: string, cookie: string): Promise<Figu
   };
 }
 
-async function measurePages(): Promise<Figure[]> {
+async function measurePages(wanted = ''): Promise<Figure[]> {
   console.error(`Creating ${HYPERVISORS} hypervisors and as many waiting runs.`);
-  const paths = await fill();
+  const paths = Object.entries(await fill()).filter(([what]) => what.includes(wanted));
   const { cookie } = await ConsoleClient.signedIn(server.url, OPERATE);
-  console.error(`Measuring ${Object.keys(paths).length} pages.`);
+  console.error(`Measuring ${paths.length} pages.`);
   const figures: Figure[] = [];
-  for (const [what, path] of Object.entries(paths)) figures.push(await measure(what, path, cookie));
+  for (const [what, path] of paths) figures.push(await measure(what, path, cookie));
   return figures;
 }
 
 try {
   const { only } = parseArgs({ options: { only: { type: 'string' } } }).values;
-  const figures = [...(only === 'output' ? [] : await measurePages()), ...(await measureOutput())];
+  const figures = [
+    ...(only === 'output' ? [] : await measurePages(only)),
+    ...(only === 'history' ? [] : await measureOutput()),
+  ];
   const [, version = ''] = /redis_version:(\S+)/.exec(await redis.info('server')) ?? [];
   console.log(renderMeasured({ machine: machineWith(version), figures }));
   process.exitCode = exitCodeOf({ missed: figures.some(({ met }) => !met) });

@@ -3,11 +3,17 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import {
+  FINISHED_MAINTENANCES,
+  toFinished,
+} from '../../../../src/modules/hypervisors/tables/finished-maintenances.ts';
+import { hostRecordTable } from '../../../../src/modules/hypervisors/tables/host-records.ts';
 import { NIGHTS, nightTable } from '../../../../src/modules/hypervisors/tables/nights.ts';
 import { group, hypervisor, server, size } from '../../../support/builders.ts';
 import { openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { FakeCloud, type MigrationFault } from '../../../support/fake-cloud.ts';
 import type { HostFault } from '../../../support/fake-host.ts';
+import { maintenanceRow } from '../../../support/maintenance-row.ts';
 import { openAround } from '../../../support/open-window.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
 import { openProcess, type Worked, type World, work } from '../../../support/run-job.ts';
@@ -731,18 +737,33 @@ describe('reboot-hypervisors', () => {
   it.each([
     [{}, 1],
     [{ keepDays: 30 }, 0],
-  ])('with the options %j, keeps %i records of a night long ago', async (options, kept) => {
-    const { control } = (await open()).engine;
-    const [date, kim] = ['2020-01-01', { by: 'kim', why: 'a test' }];
-    const value = { kind: 'campaign', run: 'old', endedAt: Date.parse(date), notRebooted: [] } as const;
-    await control.setRow({ table: NIGHTS, key: date, value: {} }, kim);
-    await control.setRow({ table: nightTable(date), key: 'old', value }, kim);
+  ])(
+    'with the options %j, keeps %i records of a night, a host and a maintenance long ago',
+    async (options, kept) => {
+      const { control } = (await open()).engine;
+      const [date, kim] = ['2020-01-01', { by: 'kim', why: 'a test' }];
+      const [at, why] = [Date.parse(date), 'It is claimed.'];
+      const notRebooted = [{ names: ['hv1'], state: 'skipped', why }] as const;
+      const value = { kind: 'campaign', run: 'old', endedAt: at, notRebooted } as const;
+      const leftOut = { kind: 'left-out', at, run: 'old', night: date, why } as const;
+      await control.setRow({ table: hostRecordTable('hv1'), key: 'old', value: leftOut }, kim);
+      for (const [key, endedAt] of Object.entries({ old: at, recent: Date.now() }))
+        await control.setRow(
+          { table: FINISHED_MAINTENANCES, key, value: toFinished(maintenanceRow('hv1'), endedAt) },
+          kim,
+        );
+      await control.setRow({ table: NIGHTS, key: date, value: {} }, kim);
+      await control.setRow({ table: nightTable(date), key: 'old', value }, kim);
 
-    await night(options);
+      await night(options);
 
-    expect((await control.rows(nightTable(date))).size).toBe(kept);
-    expect((await control.rows(NIGHTS)).size).toBe(kept + 1);
-  });
+      expect((await control.rows(nightTable(date))).size).toBe(kept);
+      expect((await control.rows(NIGHTS)).size).toBe(kept + 1);
+      expect((await control.rows(FINISHED_MAINTENANCES)).size).toBe(kept + 1);
+      // Tonight's request to reboot and its outcome stay.
+      expect((await control.rows(hostRecordTable('hv1'))).size).toBe(kept + 2);
+    },
+  );
 
   it('accepts the short name of a hypervisor that Nova knows by its full name', async () => {
     cloud = new FakeCloud(['hv1.example.org', 'hv2.example.org'].map((name) => hypervisor(name)));

@@ -55,4 +55,15 @@ export const OWNERS = [
   ...mutantsOf('src/modules/hypervisors/clients/owner-list.ts', PAGES, [
     ['a link shows restarts beyond its mail', 'mayShow(entry.server.id)', 'true'],
   ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/clients/owner-list.ts',
+    ['test/modules/hypervisors/outlook/history/read-history.test.ts'],
+    [
+      [
+        'a link shows the history of servers beyond its mail',
+        'readHistory(engine, entries, zone)',
+        'readHistory(engine, [...entries, ...others], zone)',
+      ],
+    ],
+  ),
 ];

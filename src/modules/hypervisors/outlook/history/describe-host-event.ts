@@ -56,7 +56,7 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
   }),
   'called-off': ({ by = 'An operator', ...named }) => ({
     tone: 'fine',
-    text: `${by} called off its part in ${formatNamed(named)}.`,
+    text: `${by} called off ${formatNamed(named)} for this hypervisor.`,
   }),
   'maintenance-ended': ({ by, outcome, ...named }) => {
     const work = named.isOutage ? capitalised(formatNamed(named)) : 'Its maintenance';

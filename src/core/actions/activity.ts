@@ -11,6 +11,7 @@ import { DISMISSED_FAILURES } from '../engine/open-failures.ts';
 import type { Answered } from '../engine/runs/records.ts';
 import { PAUSED_SCHEDULES } from '../engine/schedule-pauses.ts';
 import { contributions } from '../module-api/contributions.ts';
+import { formatText } from '../reports/text.ts';
 import { defineRedisAction, integerUpTo, QueryFlag, type RedisActionContext } from './action.ts';
 
 const ActivitySchema = z
@@ -116,7 +117,7 @@ function runOf({ run, act }: AuditEntry): string {
   return act.startsWith(DISMISSAL) ? act.slice(DISMISSAL.length) : run;
 }
 
-/** Stored acts, or their first words, and how they read. The first match counts. */
+/** Stored acts, or their first words, and how they read if the entry has no sentence of its own. The first match counts. */
 export type AuditPhrases = Readonly<Record<string, string>>;
 
 const PHRASES: AuditPhrases = {
@@ -160,7 +161,8 @@ export async function describeEntries(entries: readonly AuditEntry[], zone: stri
 
 /** The stored audit trail has the question and the answer of an approval in one text, so that form cannot change. */
 function describeEntry(audited: AuditEntry, phrases: readonly [string, string][], zone: string): Activity {
-  const { act, why, until, ...entry } = { ...audited, run: runOf(audited) };
+  const { act, why, until, did, ...entry } = { ...audited, run: runOf(audited) };
+  if (did !== undefined) return { ...entry, what: formatText(did, zone), why: reasonIn(why, entry.by) };
   const [, question, json] = (act === 'approve' && /^(.*): (\{"answer":.*\})$/s.exec(why)) || [];
   if (json !== undefined) {
     const storedAnswer = JSON.parse(json) as Answered;

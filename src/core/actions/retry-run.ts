@@ -85,7 +85,8 @@ export const RETRY_RUN = defineAction({
       trigger: { kind: via === 'cli' ? 'cli' : 'http', by },
       go,
       via,
-      why: `retry of ${id}: ${why}`,
+      why,
+      did: `retried ${run.job} on ${formatList(hosts, 12)}`,
       retry: { of: run.id, seen: seeFamily(family) },
     });
     const { acting } = started;

@@ -18,10 +18,12 @@ import {
   type RedisActionContext,
 } from './action.ts';
 import { awaitReception } from './format-reception.ts';
+import { nameRun } from './name-work.ts';
 import { parseValue } from './parse-value.ts';
 import { getRun } from './resolve-name.ts';
 import { cancelWork, findRun, type RunUse } from './run-names.ts';
 import { commandsOfTree, formatCommands, formatLeftRunning, ownCommands } from './running-commands.ts';
+import { stepLabeller } from './step-labels.ts';
 
 /** `said`: what was done, in one or more lines. */
 const ChangedRun = RunSchema.extend({ said: z.string() });
@@ -87,6 +89,8 @@ const OUTCOMES = {
   failed: 'did not take effect; it counts as failed',
 };
 
+const DECISIONS = { yes: 'took effect', no: 'must run again', failed: 'has failed' };
+
 export const DECIDE_RUN = runAction({
   name: 'decide',
   use: 'decide',
@@ -96,8 +100,11 @@ export const DECIDE_RUN = runAction({
     '`nightshift show` prints the key of the step and what is known about it.',
   body: DecisionBody,
   flags: { step: { placeholder: 'key' }, happened: { placeholder: 'what' }, value: { parse: parseValue } },
-  async change({ id }, { step, happened, value, why }, { control, by }) {
-    await control.decide(id, { step, happened, by, why, ...(value !== undefined && { value }) });
+  async change(run, { step, happened, value, why }, { control, engine, by }) {
+    const { id } = run;
+    const label = stepLabeller(await engine.runs.journal(id))(step);
+    const did = `decided that "${label}" in ${await nameRun(run)} ${DECISIONS[happened]}`;
+    await control.decide(id, { step, happened, by, why, did, ...(value !== undefined && { value }) });
     return `${id}: "${step}" ${OUTCOMES[happened]}.`;
   },
 });
@@ -111,8 +118,9 @@ export const RESUME_RUN = runAction({
     'The run is executed by a daemon if one is running, otherwise by this command. ' +
     'If Redis has lost data since the run began, or an upgrade has retired it, a new run starts the job again from the first step.',
   body: ReasonBody,
-  async change({ id, parent, retired }, { why }, { control, by }) {
-    const next = await control.resume(id, { by, why });
+  async change(run, { why }, { control, by }) {
+    const { id, parent, retired } = run;
+    const next = await control.resume(id, { by, why, did: `resumed ${await nameRun(run)}` });
     if (next === id) return `${id} resumed.`;
     const ended = `${id} cannot continue, because ${whyRunIsOutdated({ retired })}. ${NO_CLEANUP}`;
     if (next === undefined) return `${ended}. It was started by ${parent}, so start that job again.`;
@@ -159,7 +167,8 @@ export const CANCEL_RUN = runAction({
       now && (force || !command.protected) ? 'stopped' : 'left',
     );
     const confirmed = stopped.filter((command) => command.protected);
-    const state = await control.cancel(id, { by, why, now, confirmed });
+    const did = `cancelled ${await nameRun(run)}${stopped.length === 0 ? '' : ', and stopped its commands'}`;
+    const state = await control.cancel(id, { by, why, did, now, confirmed });
     if (run.outdated) {
       const running = commands.length === 0 ? '' : ` ${formatCommands(commands)} may still be running.`;
       return `${id} is cancelled. ${NO_CLEANUP}.${running}`;
@@ -196,7 +205,7 @@ export const KILL_RUN = runAction({
       await engine.runs.journal(id),
       withReason(`killed by ${by}`, why),
     );
-    const steps = await control.kill(id, { by, why }, notes);
+    const steps = await control.kill(id, { by, why, did: `killed ${await nameRun(run)}` }, notes);
     const commands = ownCommands(await getRun(engine, id));
     const lockedOut =
       owner === undefined ? '' : ` ${owner} was executing the run and can no longer update it.`;

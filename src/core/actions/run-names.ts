@@ -11,6 +11,7 @@ import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
+import type { Json } from '../engine/job.ts';
 import { canResume, isOver, type RunBrief, type RunRecord } from '../engine/runs/runs.ts';
 import { contributions } from '../module-api/contributions.ts';
 import type { RedisActionContext } from './action.ts';
@@ -21,10 +22,23 @@ export type RunFinder = Pick<Engine, 'runs' | 'control' | 'describeMissingRun' |
 /** What a command does with a run. */
 export type RunUse = 'read' | 'resume' | 'cancel' | 'decide' | 'answer' | 'retry';
 
+/** How the activity speaks of a run. */
+export interface NamedWork {
+  /** Such as `the drain of hv07`. */
+  readonly name: string;
+  /** For its start. Default: `started`. */
+  readonly verb?: string;
+  /** The options that hold its times, as they were typed. */
+  readonly from?: string | undefined;
+  readonly until?: string | undefined;
+}
+
 /** What a module knows about the names of its runs and of their questions. */
 export interface RunNames {
   /** By job, the option that names what a run works on. A child run is also known by its key. */
   readonly subjectOptions: Readonly<Record<string, string>>;
+  /** Undefined unless the module knows a better name than that of the job. */
+  nameWork(job: string, options: Json): NamedWork | undefined;
   /** The runs that have left a subject of this name failed. They may belong to any job. */
   failedRuns(engine: Pick<Engine, 'control'>, name: string): Promise<string[]>;
   /** The runs whose questions can still be answered, even if they have ended. */

@@ -3,7 +3,6 @@
 import { z } from 'zod';
 import { formatCount } from '../../common/format.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
-import { withReason } from '../../common/text/no-reason.ts';
 import { RefusedError } from '../engine/errors.ts';
 import type { ConsoleSession } from '../engine/sessions.ts';
 import { defineRedisAction, ReasonBody } from './action.ts';
@@ -54,7 +53,7 @@ export const END_SESSIONS = defineRedisAction({
         `no session has the name or id ${JSON.stringify(who)}; see: nightshift sessions`,
       );
     for (const { id, name } of ended)
-      await engine.sessions.end(id, { by, via, why: withReason(`session of ${name}`, why) });
+      await engine.sessions.end(id, { by, via, why, did: `ended a session of ${name}` });
     return { ended: ended.map(withoutCredential) };
   },
   description:

@@ -24,6 +24,7 @@ import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
 import { InvalidField } from './action.ts';
 import { findJob } from './find-job.ts';
 import { findRetriedRun } from './find-retried-run.ts';
+import { describeStart } from './name-work.ts';
 import { findOwnOptions } from './own-options.ts';
 
 const MAX_AUDITED = 2000;
@@ -40,6 +41,8 @@ export interface RunRequest {
   /** For the audit trail. Default: the command line or the API, according to the trigger. */
   readonly via?: FrontEnd;
   readonly why?: string;
+  /** For the activity, if the request is more than a start. */
+  readonly did?: string;
   /** Idempotency key: the same request within a day returns the same run. */
   readonly request?: IdempotentRequest;
   /** See `NewRun`. */
@@ -76,6 +79,10 @@ export async function startRun<Clients extends object>(
   );
   const retried =
     request.retry || !acting.acting ? undefined : await findRetriedRun(engine, request.job, options);
+  const start = { job: request.job, options, acting: acting.acting, startsAt: request.startsAt };
+  const did =
+    (acting.acting && request.did) ||
+    (await describeStart(start, { now: Date.now(), zone: config.timezone }));
   const id = await engine.create({
     job: request.job,
     options,
@@ -85,7 +92,7 @@ export async function startRun<Clients extends object>(
     queues: request.queues,
     startsAt: request.startsAt,
     retry: retried === undefined ? request.retry : { of: retried },
-    audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why },
+    audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why, did },
     ...(request.request === undefined ? {} : { request: request.request }),
   });
   return { id, acting };

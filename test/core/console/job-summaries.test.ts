@@ -127,7 +127,7 @@ it('has one item for escalated servers, which stays dismissed until another serv
   await form.press('Dismiss this item');
   await escalate('web');
   expect(await headlines()).not.toContain('escalated');
-  expect((await kim.open('/activity')).text).toContain('kim dismissed the item about escalated servers');
+  expect((await kim.open('/activity')).text).toMatch(/kim dismissed the item "[^"]*servers?\b/);
 
   await escalate('web', 'db');
   expect(await headlines()).toContain('2 unpatched servers were escalated to you');

@@ -39,7 +39,7 @@ describe('the audit trail', () => {
     expect((await read('')).entries).toMatchObject([
       { by: 'kim', via: 'api', what: 'froze all jobs', why: 'storage', run: '' },
       { by: 'kim', via: 'api', what: 'answered no to "go: on"', why: 'too late', run: id },
-      { by: 'kim', via: 'api', what: 'started a dry run', run: id },
+      { by: 'kim', via: 'api', what: expect.stringMatching(/^started a dry run of \w/), run: id },
     ]);
   });
 
@@ -57,7 +57,7 @@ describe('the audit trail', () => {
     const first = await read('limit=2');
 
     expect(await read(`limit=2&cursor=${String(first.next)}`)).toEqual({
-      entries: [expect.objectContaining({ what: 'started a dry run' })],
+      entries: [expect.objectContaining({ what: expect.stringMatching(/^started a dry run of \w/) })],
     });
   });
 });

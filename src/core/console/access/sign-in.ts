@@ -82,7 +82,9 @@ async function endSession(
 ): Promise<void> {
   const session = request.visitor?.session;
   if (session !== undefined)
-    await ask(() => engine.sessions.end(session.id, { by: session.name, why, via: 'console' }));
+    await ask(() =>
+      engine.sessions.end(session.id, { by: session.name, why, did: 'signed out', via: 'console' }),
+    );
 }
 
 export function sendSignIn(

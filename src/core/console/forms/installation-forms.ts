@@ -49,7 +49,13 @@ export const INSTALLATION_FORMS: ConsoleForms = {
         fields: [WHY_FIELD],
         button: 'Dismiss this item',
         async submit({ why = '' }) {
-          await visit.ask(() => visit.control.setRow(row, { by: visit.by, why: why.slice(0, 1000) }));
+          await visit.ask(() =>
+            visit.control.setRow(row, {
+              by: visit.by,
+              why: why.slice(0, 1000),
+              did: `dismissed the item "${need.headline}"`,
+            }),
+          );
           return { text: 'The item was dismissed.' };
         },
       };

@@ -22,7 +22,7 @@ for _, field in ipairs({ 'job', 'options', 'acting', 'definition', 'timeoutMs', 
   args[field] = redis.call('HGET', hash, field)
 end
 args.timeoutMs = tonumber(args.timeoutMs)
-args.run, args.why = args.successor, 'in place of ' .. old
+args.run, args.why, args.did = args.successor, 'in place of ' .. old, nil
 create_run()
 if redis.call('HEXISTS', hash, 'family') == 1 then join_family(args.run, old) end
 -- A run whose start time has not come yet cannot have done anything.

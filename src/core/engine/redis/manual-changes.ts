@@ -5,6 +5,7 @@
 import { appendFile, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { ReportTextSchema } from '../../reports/text.ts';
 import type { AuditEntry } from '../audit-trail.ts';
 
 const ChangeSchema = z.object({
@@ -18,6 +19,7 @@ const ChangeSchema = z.object({
     why: z.string(),
     via: z.string(),
     until: z.iso.datetime().exactOptional(),
+    did: ReportTextSchema.exactOptional(),
   }),
 });
 type Change = z.output<typeof ChangeSchema>;

@@ -4,6 +4,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { childKeyOrId, formatRunId } from '../../../common/run-names.ts';
 import type { OwnOptions } from '../../reports/options-line.ts';
+import type { ReportText } from '../../reports/text.ts';
 import type { FrontEnd } from '../audit-trail.ts';
 import type { Clock } from '../clock.ts';
 import { Cancelled, RefusedError } from '../errors.ts';
@@ -27,7 +28,7 @@ export const RELEASE = version();
 
 export interface NewRun {
   /** For the audit trail, if a person starts it. */
-  readonly audit?: { readonly via: FrontEnd; readonly why: string };
+  readonly audit?: { readonly via: FrontEnd; readonly why: string; readonly did?: ReportText };
   readonly job: string;
   readonly options: Json;
   /** What people are shown of the options. */

@@ -8,6 +8,7 @@ import type { Redis } from 'ioredis';
 import { topRunOf } from '../../../common/run-names.ts';
 import { NO_REASON, withReason } from '../../../common/text/no-reason.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
+import type { ReportText } from '../../reports/text.ts';
 import type { AuditEntry, FrontEnd } from '../audit-trail.ts';
 import { type Clock, redisNow } from '../clock.ts';
 import { RefusedError, type StepConflict } from '../errors.ts';
@@ -42,6 +43,8 @@ export type { Mode } from './records.ts';
 export interface Actor {
   readonly by: string;
   readonly why: string;
+  /** For the activity. It continues the person's name, and has names and the new value, but no IDs. */
+  readonly did?: ReportText | undefined;
 }
 
 export interface Cancellation extends Actor {
@@ -116,12 +119,13 @@ export class RunControl {
    * Asks a run to clean up and stop. Returns its current state. Safe to repeat. With `now`, it also accepts a run that
    * has ended and left commands running; only these are then stopped.
    */
-  async cancel(id: string, { by, why, now = false, confirmed = [] }: Cancellation): Promise<string> {
+  async cancel(id: string, { by, why, did, now = false, confirmed = [] }: Cancellation): Promise<string> {
     await this.#get(id);
     const { verdict, rest } = await this.#options.call('cancel', {
       run: id,
       by,
       why,
+      did,
       nonce: randomUUID(),
       ...(now && { interrupt: JSON.stringify(confirmed.map(({ run, step }) => `${run}/${step}`)) }),
     });
@@ -134,7 +138,7 @@ export class RunControl {
    * run holds stays as it is. Returns the steps that were running. `notes` are those that the run can no longer
    * write itself.
    */
-  async kill(id: string, { by, why }: Actor, notes: readonly Note[] = []): Promise<string[]> {
+  async kill(id: string, { by, why, did }: Actor, notes: readonly Note[] = []): Promise<string[]> {
     await this.#assertOpen(id);
     const error = withReason(`killed by ${by}`, why);
     const { verdict, rest } = await this.#options.call('kill', {
@@ -143,6 +147,7 @@ export class RunControl {
       state: 'cancelled',
       error,
       why,
+      did,
       notes: Object.fromEntries(notes.map((note) => [note.subject, JSON.stringify(note)])),
       nonce: randomUUID(),
     });
@@ -154,7 +159,7 @@ export class RunControl {
    * Records a person's decision on a step whose outcome is unknown; the run continues. It overrules a `retry` that is
    * verifying the step, and ends the restrictions of any retry.
    */
-  async decide(id: string, { step, happened, value, by, why }: Decision): Promise<void> {
+  async decide(id: string, { step, happened, value, by, why, did }: Decision): Promise<void> {
     const { state, steps, outdated, retired } = await this.#get(id);
     if (outdated)
       throw new RefusedError(
@@ -170,7 +175,7 @@ export class RunControl {
         at: new Date().toISOString(),
       };
       const records = serialized(Object.entries(settleConflict(journal, conflict, decision)));
-      return this.#amend(id, fence, { act: 'decide', by, why, records, jobChanged: true });
+      return this.#amend(id, fence, { act: 'decide', by, why, did, records, jobChanged: true });
     }
     const record = journal.get(step);
     const undecidedKeys = steps
@@ -200,6 +205,7 @@ export class RunControl {
       act: 'decide',
       by,
       why,
+      did,
       records: { [step]: JSON.stringify(decided[happened]) },
       overrules: record.isRechecked && step,
     });
@@ -227,15 +233,15 @@ export class RunControl {
    * tried again), was killed, or was parked for a person. One with an undecided step needs `decide`. A run with
    * an outdated journal ends instead. Returns the id of the run that continues the work, if there is one.
    */
-  async resume(id: string, { by, why }: Actor): Promise<string | undefined> {
+  async resume(id: string, { by, why, did }: Actor): Promise<string | undefined> {
     const run = await this.#get(id);
     const { journal, fence, killed } = await this.#journal(id);
-    if (run.outdated) return this.#replace(run, journal, { by, why });
+    if (run.outdated) return this.#replace(run, journal, { by, why, did });
     const undecided = [...journal].find(([, record]) => record.state === 'unknown')?.[0];
     const refusal = whyNotResumable(run, { killed, undecided });
     if (refusal !== undefined) throw new RefusedError(joinClauses(`${id} cannot be resumed`, refusal));
     const at = this.#options.clock.now().toISOString();
-    await this.#amend(id, fence, { act: 'resume', by, why, at, ...rewind(journal, run.failedStep) });
+    await this.#amend(id, fence, { act: 'resume', by, why, did, at, ...rewind(journal, run.failedStep) });
     return id;
   }
 
@@ -433,14 +439,14 @@ export class RunControl {
   /** Returns whether the row has changed. */
   async #writeRow<Row extends Json>(
     { table, key, value }: TableRow<Row>,
-    { by, why, until }: RowChange,
+    { by, why, did, until }: RowChange,
     { ifAbsent, mails }: { readonly ifAbsent: boolean; readonly mails?: readonly OutboxItem[] },
   ): Promise<boolean> {
     const { call, via, trust, manualChanges } = this.#options;
     const { name, toStored } = asConverted<Row>(table);
     const text = value === undefined ? undefined : JSON.stringify(toStored(value));
     const row = { table: name, row: key, value: text, ifAbsent };
-    if ((await call('set-row', { ...row, by, why, until, mails })).verdict !== 'OK') return false;
+    if ((await call('set-row', { ...row, by, why, did, until, mails })).verdict !== 'OK') return false;
     if (via !== undefined) {
       const act = `${value === undefined ? 'delete' : 'set'} ${name} ${key}`;
       await manualChanges.record(trust, {
@@ -451,6 +457,7 @@ export class RunControl {
         why,
         via,
         ...(until && { until }),
+        ...(did && { did }),
       });
     }
     return true;

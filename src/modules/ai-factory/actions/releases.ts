@@ -86,7 +86,10 @@ async function confirmRelease(
     throw new RefusedError(
       joinClauses(`the checksum of ${releaseKey(release)} cannot be confirmed`, confirmed.refused),
     );
-  await control.setRow({ table: RELEASES, key: releaseKey(release), value: confirmed.case }, { by, why });
+  await control.setRow(
+    { table: RELEASES, key: releaseKey(release), value: confirmed.case },
+    { by, why, did: `confirmed the checksum ${sha256.slice(0, 12)}… of release ${releaseKey(release)}` },
+  );
   const [shown] = releaseViews([confirmed.case]);
   return shown!;
 }

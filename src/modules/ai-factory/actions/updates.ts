@@ -104,7 +104,13 @@ async function correctRelease(
   const corrected = changesPlan
     ? mergeCorrection(usable, { added: add, removed: remove, by, why, at })
     : usable;
-  await control.setRow({ table: RELEASES, key: releaseKey(release), value: corrected }, { by, why });
+  const changes = [
+    ...(reinstate ? ['reinstated it'] : []),
+    ...(add.length > 0 ? [`added ${formatList(add)}`] : []),
+    ...(remove.length > 0 ? [`removed ${formatList(remove)}`] : []),
+  ];
+  const did = `corrected release ${releaseKey(release)}: ${changes.join('; ')}`;
+  await control.setRow({ table: RELEASES, key: releaseKey(release), value: corrected }, { by, why, did });
   return releaseViews([corrected])[0]!;
 }
 
@@ -129,11 +135,12 @@ async function confirmSteps(
     );
   const at = now.toISOString();
   const progress = withDone({ ...update, required }, names.flatMap(itemsNamed), { at, by, why });
-  await control.setRow({ table: RELEASE_UPDATES, key, value: progress }, { by, why });
+  const did = `marked ${formatList(names, 10)} as done in the update to release ${key}`;
+  await control.setRow({ table: RELEASE_UPDATES, key, value: progress }, { by, why, did });
   if (progress.endedAt !== undefined)
     await control.setRow(
       { table: RELEASES, key, value: mergeInstalled(release, release.version, at) },
-      { by, why },
+      { by, why, did: `completed the update to release ${key}` },
     );
   return { release: key, open: openItems(progress).map(({ name }) => name) };
 }

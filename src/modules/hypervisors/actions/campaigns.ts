@@ -65,7 +65,10 @@ async function requestStop(
   const earlier = (await control.rows(STOP_REQUESTS)).get(id);
   if (earlier !== undefined) return `${id} is already being ${formatStopRequest(earlier)}.`;
   const value: StopRequest = { by, why, at: now.toISOString() };
-  await control.setRow({ table: STOP_REQUESTS, key: id, value }, { by, why });
+  await control.setRow(
+    { table: STOP_REQUESTS, key: id, value },
+    { by, why, did: 'asked the campaign to stop after its current hypervisors' },
+  );
   // The campaign would otherwise wait for an approval that no longer matters.
   for (const key of questionsOf(run))
     await control.approve(id, { key, answer: 'no', by, why: `the campaign was stopped (${why})` });

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
-import { NO_REASON, quoteReason } from '../../../common/text/no-reason.ts';
+import { NO_REASON } from '../../../common/text/no-reason.ts';
 import { type ActionContext, defineAction, Why } from '../../../core/actions/action.ts';
 import { listBreakers } from '../../../core/actions/breakers.ts';
 import { startRun } from '../../../core/actions/start-run.ts';
@@ -49,7 +49,7 @@ export const GO_BACK_FROM_KERNEL = defineAction({
       go,
       trigger: { kind: context.via === 'cli' ? 'cli' : 'http', by: context.by },
       via: context.via,
-      why: quoteReason(`to go back from kernel ${kernel}`, reason),
+      why: reason,
     });
     return {
       run: id,

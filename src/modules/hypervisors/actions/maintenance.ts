@@ -18,14 +18,17 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunRecord } from '../../../core/engine/runs/runs.ts';
 import { followAction } from '../../../core/reports/run-actions.ts';
+import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { formatSet, formatSetIs, listWords } from '../names/maintenance-name.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
+import { formatNamed, nameMaintenance } from '../outlook/history/event.ts';
 import {
   chooseMaintenance,
   type NamedMaintenance,
   nameExactly,
 } from '../outlook/maintenances/choose-maintenance.ts';
+import { canBeCalledOff } from '../outlook/maintenances/maintenance-state.ts';
 import { describeNextRun } from '../reboot/maintenance/due.ts';
 import { formatMaintenance } from '../reboot/maintenance/outage-change.ts';
 import { byStart, findOverlapping, periodOf } from '../tables/maintenance-periods.ts';
@@ -46,6 +49,8 @@ type Reader = Parameters<typeof formatMaintenance>[1];
 type ChangeContext = Pick<RedisActionContext, 'control' | 'by' | 'now' | 'zone'> & {
   readonly engine: Store & Pick<Engine, 'create' | 'jobs'>;
 };
+
+type EndChange = Extract<MaintenanceChange, { readonly kind: 'new-end' | 'return' }>;
 
 const params = z.object({ hypervisor: z.string().min(1) });
 
@@ -129,7 +134,7 @@ export async function undrain(
       throw new RefusedError(
         `the maintenance of ${name} cannot be changed in its current state (${record.state}); try again later. To follow the run: nightshift log -f ${run}`,
       );
-    await control.cancel(run, { by, why });
+    await control.cancel(run, { by, why, did: `cancelled the drain of ${name}` });
     return record;
   }
   if (end !== undefined && hosts.length < listOpenHosts(row).length)
@@ -146,7 +151,7 @@ export async function undrain(
       `must be before ${formatInstant(periodOf(next).closeAt, zone)}, when ${formatMaintenance(next, reader)} begins to move servers. To keep a hypervisor disabled for longer, claim it`,
     );
   const base = { run, at: context.now.getTime() };
-  const change: MaintenanceChange =
+  const change: EndChange =
     end === undefined
       ? { ...base, kind: 'return', hosts, by, acceptChanges }
       : { ...base, kind: 'new-end', until: end.getTime() };
@@ -173,12 +178,24 @@ export async function cancelMaintenance(
 async function requestChange(
   { control, engine, by }: ChangeContext,
   row: Maintenance,
-  value: MaintenanceChange,
+  value: EndChange,
   why: string,
 ): Promise<string> {
   const key = `${row.name} ${randomUUID().slice(0, 8)}`;
-  await control.setRow({ table: MAINTENANCE_CHANGES, key, value }, { by, why });
+  await control.setRow(
+    { table: MAINTENANCE_CHANGES, key, value },
+    { by, why, did: describeChange(row, value) },
+  );
   return engine.jobs.has(DRAIN_JOB) ? engine.create({ ...describeNextRun(row), acting: true }) : row.run;
+}
+
+function describeChange(row: Maintenance, change: EndChange): ReportText {
+  const work = formatNamed(nameMaintenance(row));
+  if (change.kind === 'new-end') return reportText`changed the end of ${work} to ${{ at: change.until }}`;
+  const { hosts, at, acceptChanges } = change;
+  const verb = canBeCalledOff(row, hosts, at) ? 'called off' : 'ended';
+  const part = hosts.length < Object.keys(row.hosts).length ? ` for ${formatList(hosts, 20)}` : '';
+  return `${verb} ${work}${part}${acceptChanges ? ', and accepted all changes' : ''}`;
 }
 
 function findMaintenance(typed: string, rows: readonly Maintenance[], reader: Reader): NamedMaintenance {

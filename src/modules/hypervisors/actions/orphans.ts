@@ -37,7 +37,7 @@ export const RETURN_ORPHAN = defineAction({
       options: { hypervisor },
       trigger,
       acting,
-      audit: { via, why },
+      audit: { via, why, did: `${acting ? 'started' : 'previewed'} the return to service of ${hypervisor}` },
     });
     return { hypervisor, run, acting };
   },

@@ -84,7 +84,8 @@ export const REQUEST_REBOOT = defineAction({
       // A request for many hypervisors must not allow the reset of one that has firmware staged.
       const keepsFirmware = (aggregate === true || names.length > 1) && earlier.get(key)?.firmware === true;
       const row = { ...value, firmware: firmware || keepsFirmware };
-      await control.setRow({ table: REBOOT_REQUESTS, key, value: row }, { by, why: reason });
+      const did = `requested a reboot of ${key}${row.firmware ? ' for new firmware' : ''}`;
+      await control.setRow({ table: REBOOT_REQUESTS, key, value: row }, { by, why: reason, did });
     }
     return { ...showRequest(hypervisors[0]!, value), hypervisors, warning };
   },
@@ -208,7 +209,10 @@ export const ACCEPT_DIFFERENCES = defineAction({
     const accept = async (key: string, added: readonly string[]): Promise<Acceptance> => {
       const accepted = new Set([...(earlier.get(key)?.differences ?? []), ...added]);
       const value = { differences: [...accepted], by, since: now.toISOString() };
-      await control.setRow({ table: ACCEPTED_DIFFERENCES, key, value }, { by, why });
+      const where =
+        key === hypervisor ? `after the reboot of ${key}` : `for all hypervisors like ${hypervisor}`;
+      const did = `accepted ${formatList(added, 10)} ${where}`;
+      await control.setRow({ table: ACCEPTED_DIFFERENCES, key, value }, { by, why, did });
       return value;
     };
     if (!wholeKind) return { hypervisor, ...(await accept(hypervisor, differences)) };

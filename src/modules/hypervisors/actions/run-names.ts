@@ -4,6 +4,7 @@ import type { RunNames } from '../../../core/actions/run-names.ts';
 import { DRAIN_JOB, REBOOT_JOB, RESET_JOB, RETURN_JOB } from '../names/jobs.ts';
 import { readFailedRuns } from '../reboot/repair/failed-runs.ts';
 import { WAITING_HYPERVISORS } from '../tables/waiting-hypervisors.ts';
+import { nameWork } from './name-work.ts';
 import { findRestartQuestion, isAskingAbout, listRestartQuestions } from './restart-questions.ts';
 
 /** People can name a run of these jobs by the value of its option `hypervisor`. */
@@ -11,6 +12,7 @@ const JOBS_OF_ONE_HYPERVISOR = [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, RESET_JOB];
 
 const runNames: RunNames = {
   subjectOptions: Object.fromEntries(JOBS_OF_ONE_HYPERVISOR.map((job) => [job, 'hypervisor'])),
+  nameWork,
   failedRuns: ({ control }, name) => readFailedRuns(control, name),
   askingRuns: async ({ control }) =>
     [...(await control.rows(WAITING_HYPERVISORS)).values()].map(({ run }) => run),

@@ -71,7 +71,7 @@ async function clearAddress(
   const marked = (await listAddresses(control, now)).map((one) => one.address);
   if (!marked.includes(key)) throw new RefusedError(notMarkedMessage(key, marked));
   const value: DeliveryProblem = { state: 'clear', since: now.toISOString(), why, source: 'person', by };
-  await control.setRow({ table: ADDRESSES, key, value }, { by, why });
+  await control.setRow({ table: ADDRESSES, key, value }, { by, why, did: `resumed mail to ${key}` });
   return { address: key, ...value };
 }
 

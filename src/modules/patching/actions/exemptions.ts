@@ -17,6 +17,7 @@ import {
 } from '../../../core/actions/action.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
+import { reportText } from '../../../core/reports/text.ts';
 import {
   type ExemptionRow,
   type ExemptSubject,
@@ -223,7 +224,8 @@ export async function exempt(
     until: request.until.toISOString(),
   };
   const value: ExemptionRow = { exemption, at: now.toISOString() };
-  const actor = { by, why: reason, until: exemption.until };
+  const did = reportText`exempted ${await nameSubject(control, value)} until ${{ at: exemption.until }}`;
+  const actor = { by, why: reason, did, until: exemption.until };
   for (let n = 1; ; n += 1) {
     const key = n === 1 ? exemptionKey(subject) : `${exemptionKey(subject)} (${n})`;
     if (await control.addRow({ table: EXEMPTIONS, key, value }, actor)) return showExemption(value);
@@ -248,9 +250,13 @@ async function unexempt(
   for (const [rowKey, row] of rows)
     await control.setRow(
       { table: EXEMPTIONS, key: rowKey, value: { ...row, ended } },
-      { by, why, until: ended.at },
+      { by, why, did: `ended the exemption of ${await nameSubject(control, row)}`, until: ended.at },
     );
   return showExemption({ ...rows[0]![1], ended });
+}
+
+async function nameSubject(control: RunControl, row: ExemptionRow): Promise<string> {
+  return formatSubject(withNames(showExemption(row), await listNamedServers(control)));
 }
 
 /** Points out a finding that the server does not have, or that no server has. That is usually a typing mistake. */

@@ -104,8 +104,9 @@ async function findRows(control: RunControl, typed: string): Promise<Person> {
  * Erases an address from every table, with an audit entry per row, and returns her part of the old rows. The next run of
  * `patch-compliance` stores owners of servers with findings again.
  */
-export async function erasePerson(control: RunControl, typed: string, actor: Actor): Promise<Person> {
+export async function erasePerson(control: RunControl, typed: string, eraser: Actor): Promise<Person> {
   const person = await findRows(control, typed);
+  const actor = { ...eraser, did: `erased ${person.address} from a record` };
   const personal = await listPersonalTables();
   for (const [table, rows] of Object.entries(person.tables))
     for (const [key, row] of Object.entries(rows)) {

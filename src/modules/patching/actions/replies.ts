@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { formatInstant } from '../../../common/format.ts';
-import { serverName } from '../../../common/names.ts';
+import { plainName, serverName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
@@ -291,13 +291,15 @@ async function decide(
   { verdict, why }: Pick<NonNullable<OwnerReply['decision']>, 'verdict' | 'why'>,
   context: ActionContext,
 ): Promise<ShownReply> {
-  const { control, by, now } = context;
+  const { control, by, now, zone } = context;
   const decided = replies.map(
     (reply): OwnerReply => ({ ...reply, decision: { verdict, by, why, at: now.getTime() } }),
   );
-  const actor = { by, why: why === '' ? verdict : `${verdict}: ${why}` };
   await Promise.all(
-    decided.map((value) => control.setRow({ table: OWNER_REPLIES, key: value.id, value }, actor)),
+    decided.map((value) => {
+      const did = `${verdict} the reply "${formatReply(value, zone)}" about ${plainName(value.server.name)}`;
+      return control.setRow({ table: OWNER_REPLIES, key: value.id, value }, { by, why, did });
+    }),
   );
   return toShownReplies(decided, context)[0]!;
 }

@@ -48,7 +48,10 @@ end
 -- What people did is also kept apart, for a year, so that the events of busy runs cannot displace it.
 local function audit(run, act, by, why, ends)
   local entry = { 'run', run, 'act', act, 'by', by or '', 'why', why or '', 'via', args.via or '' }
-  if ends then entry[11], entry[12] = 'until', ends end
+  -- Fields are read by their position. The person's sentence is about one run, and not about those that follow it.
+  local did = run == (args.run or '') and args.did
+  if ends or did then entry[11], entry[12] = 'until', ends or '' end
+  if did then entry[13], entry[14] = 'did', cjson.encode(did) end
   redis.call('XADD', key('audit'), 'MAXLEN', '~', 100000, '*', unpack(entry))
   if args.via then redis.call('XADD', key('activity'), 'MINID', text(now_ms - 365 * 86400000), '*', unpack(entry)) end
 end

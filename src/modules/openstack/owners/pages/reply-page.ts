@@ -1,12 +1,20 @@
 /** The page behind a reply link: the owner's list as it stands now, her answers, and a form for the servers of the mail. */
 
+import { plainName } from '../../../../common/names.ts';
 import type { LocalNow } from '../../../../common/time/parse-deadline.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
 import type { IdentifiedMail, RunControl } from '../../../../core/engine/runs/run-control.ts';
 import { contributions } from '../../../../core/module-api/contributions.ts';
 import type { AskedServer } from '../linked-mail.ts';
 import type { OwnerList } from '../owner-list.ts';
-import { byServerName, needsDecision, nextReplyId, type OwnerReply, repeatsFixed } from '../replies.ts';
+import {
+  byServerName,
+  formatReply,
+  needsDecision,
+  nextReplyId,
+  type OwnerReply,
+  repeatsFixed,
+} from '../replies.ts';
 import {
   MAX_COMMENT_LENGTH,
   type QuestionMail,
@@ -152,6 +160,7 @@ export async function submitReply(
   const stored = await Promise.all(
     replies.map((reply) =>
       storeReply(site.operator ?? { control: engine.control }, reply, {
+        zone: site.zone,
         mail: mailToOperators,
         replaces: open.find(({ server }) => server.id === reply.server.id)?.reply,
       }),
@@ -208,11 +217,19 @@ function writeExceptionRequest(replies: readonly OwnerReply[], site: ReplySite):
 async function storeReply(
   { by, control }: { readonly by?: string; readonly control: RunControl },
   reply: OwnerReply,
-  { mail, replaces }: { readonly mail?: IdentifiedMail; readonly replaces?: OwnerReply },
+  {
+    mail,
+    replaces,
+    zone,
+  }: { readonly zone: string; readonly mail?: IdentifiedMail; readonly replaces?: OwnerReply },
 ): Promise<boolean> {
-  const { id, answer, server } = reply;
-  const why = `${answer}: server ${server.id}`;
-  const actor = by === undefined ? { by: 'reply link', why } : { by, why: `on behalf of the owner, ${why}` };
+  const { id, server } = reply;
+  const answered = `answered "${formatReply(reply, zone)}" about ${plainName(server.name)}`;
+  const actor = {
+    by: by ?? 'reply link',
+    why: '',
+    did: by === undefined ? answered : `${answered}, on behalf of its owner`,
+  };
   if (id === replaces?.id) {
     await control.setRow({ table: OWNER_REPLIES, key: id, value: reply }, actor);
     return true;
@@ -221,7 +238,10 @@ async function storeReply(
   const isStored = await control.addRow({ table: OWNER_REPLIES, key: id, value: reply }, actor, mail);
   // A declined answer has no effect, and stays as the record of that decision.
   if (isStored && replaces !== undefined && !isDeclined(replaces))
-    await control.setRow({ table: OWNER_REPLIES, key: replaces.id }, actor);
+    await control.setRow(
+      { table: OWNER_REPLIES, key: replaces.id },
+      { ...actor, did: `replaced the earlier answer about ${plainName(server.name)}` },
+    );
   return isStored;
 }
 

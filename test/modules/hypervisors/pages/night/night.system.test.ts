@@ -164,7 +164,9 @@ describe('a run on many hosts', () => {
 
     expect(after.text).toContain('The failure was dismissed.');
     expect(after.text).not.toContain('Check certificates failed on web2');
-    expect((await kim.open('/activity')).text).toContain('dismissed the failure of check-certificates');
+    expect((await kim.open('/activity')).text).toContain(
+      'dismissed the failure of a run of check-certificates',
+    );
   });
 
   it('retries a run on its failed host in two clicks', async () => {

@@ -283,7 +283,7 @@ describe("an operator's answer to a patch notice on the owner's behalf", () => {
 
     expect(await replies()).toMatchObject([{ from: ALICE, answer: 'not-mine' }]);
     expect((await kim.open('/activity')).text).toMatch(
-      /kim saved the reply.*on behalf of the owner, not-mine: server web/,
+      /kim answered "This is not my server" about web\S*, on behalf of its owner/,
     );
     const mails = await patchRunOn(2);
     expect([textTo(ALICE, mails) === '', textTo(BOB, mails) === '']).toEqual([true, false]);
@@ -559,7 +559,9 @@ describe('the reply to a request to stop a server', () => {
     expect(await replies()).toMatchObject([
       { from: BOB, answer: 'may-stop', time: timeOn(12).toISOString() },
     ]);
-    expect((await kim.open('/activity')).text).toContain('on behalf of the owner, may-stop: server db');
+    expect((await kim.open('/activity')).text).toMatch(
+      /answered "You may stop[^"]*" about db, on behalf of its owner/,
+    );
     expect((await (await ConsoleClient.signedIn(api.url, READ)).open('/servers/db')).text).not.toContain(
       label,
     );

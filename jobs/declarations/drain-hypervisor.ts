@@ -14,7 +14,7 @@ export default declareJob({
   selectsArmedTargets: true,
   options: MaintenanceOptions,
   layout: {
-    common: ['from', 'until', 'stopServers', 'moveStopped'],
+    common: ['from', 'until', 'by', 'stopServers', 'moveStopped'],
     subjects: {
       'During the maintenance': ['commands', 'erases', 'remindMinutes'],
       Overrides: ['takeOver', 'ignoreLimits', 'outsideWindow'],
@@ -23,5 +23,5 @@ export default declareJob({
   },
   windowFrom: CAMPAIGN_JOB,
   windowNeededMs: ({ maintenance }) => (maintenance === undefined ? 0 : undefined),
-  needsNoWindow: ({ from }) => from !== undefined,
+  needsNoWindow: ({ from, by }) => (from ?? by) !== undefined,
 });

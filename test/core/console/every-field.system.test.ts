@@ -195,6 +195,19 @@ const FORMS: readonly (readonly [form: string, FormCase])[] = [
     },
   ],
   [
+    'retirement',
+    {
+      fields: {
+        names: ['rack7, hv01', '"hypervisor":"rack7,hv01"'],
+        by: [`${DAY} 05:13`, `"by":"${DAY}T05:13Z"`],
+        stopServers: ['true', '"stopServers":true'],
+        ignoreLimits: ['true', '"ignoreLimits":true'],
+        outsideWindow: ['true', '"outsideWindow":true'],
+      },
+      refuses: [{ by: ' ' }],
+    },
+  ],
+  [
     'maintenance-end',
     {
       async subject() {

@@ -16,6 +16,7 @@ const LONGEST = [
   'silent-host',
   'hung-host',
   'outage',
+  'retire',
   'cloud-contract',
   'reboot-hypervisors',
   'reboot-hypervisors-crash',

@@ -24,6 +24,7 @@ export const COLUMNS = {
   'a maintenance': { events: ['drain'], hours: 4, mayBeRefused: true },
   // It begins two and a half days later.
   'an outage': { events: ['planned outage'], hours: 80, mayBeRefused: true },
+  'a retirement': { events: ['retirement'], hours: 80, mayBeRefused: true },
   'a resume': { events: ['host resumed'] },
   'somebody enables it': { events: ['host enabled'] },
   'somebody reboots it': { events: ['host rebooted'], hours: 0.5 },

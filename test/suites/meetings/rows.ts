@@ -165,6 +165,14 @@ export const ROWS = {
     findHost: disabled('hv01', /planned reboot/),
     decidedAt: on(FRIDAY, 7),
   },
+  'a retirement': {
+    fleet: PLAIN,
+    events: [{ what: 'retirement', hosts: ['hv01'], until: on(FRIDAY, 8) }],
+    findHost: after('os-migrateLive'),
+    stage: 'draining',
+    decidedAt: on(WEDNESDAY, 11),
+    accepts: ['a maintenance', 'an outage'],
+  },
 } satisfies Record<string, Row>;
 
 export type RowName = keyof typeof ROWS;

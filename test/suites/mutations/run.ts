@@ -49,6 +49,7 @@ import { STOPS } from './lists/stops.ts';
 import { VIEWS } from './lists/views.ts';
 import { WINDOWS } from './lists/windows.ts';
 import { applyMutant, type Mutant } from './mutant.ts';
+import { RETIREMENT_GUARDS } from './lists/retirements.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const LISTS = {
@@ -62,6 +63,7 @@ const LISTS = {
   repairs: REPAIR_GUARDS,
   returns: RETURN_GUARDS,
   maintenances: MAINTENANCE_GUARDS,
+  retirements: RETIREMENT_GUARDS,
   packages: PACKAGES,
   reboots: REBOOTS,
   pins: PINS,

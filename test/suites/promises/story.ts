@@ -70,7 +70,7 @@ export function drawStory(seed: number): Story {
 function drawMeetings(dice: RandomState, events: readonly StoryEvent[]): StoryEvent[] {
   if (draw(dice) < 0.5) return [];
   const work = events.filter(
-    ({ what }) => EVENTS[what].beginsRound || ['drain', 'planned outage'].includes(what),
+    ({ what }) => EVENTS[what].beginsRound || ['drain', 'planned outage', 'retirement'].includes(what),
   );
   const meeting = eventAt(dice, pick(dice, MEETINGS), chooseFrom(dice, work)!.at);
   return [{ ...meeting, hours: Math.min(meeting.hours, LONGEST_MEETING_HOURS), isMeeting: true }];

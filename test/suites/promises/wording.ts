@@ -86,7 +86,7 @@ export interface News {
 const HEADINGS = [
   ['restart', /^(?:Possible r|R)estart (?:after|on|postponed until)/],
   ['question', /^Please tell us/],
-  ['withdrawn', /^Restart (?:postponed|called off)/],
+  ['withdrawn', /^Restart (?:postponed|called off)|^Moved, and no restart/],
   ['outage', /^(?:Off|Possibly off|Please shut down yourself: off) from/],
   ['spared', /^(?:Moved, and no longer affected|Maintenance called off|Maintenance over)/],
   ['running', /^(?:Running|Started) again|^Started, but seems not to have booted/],

@@ -36,14 +36,14 @@ export const LIST_DRAINS = defineRedisAction({
     return (await Promise.all(drains)).flat().toSorted((a, b) => byName(a.hypervisor, b.hypervisor));
   },
   description:
-    'Lists the hypervisors that are in maintenance or have a planned outage, with their state, the dates and the servers that are left.',
+    'Lists the hypervisors that are in maintenance, are being retired or have a planned outage, with their state, the dates and the servers that are left.',
   print(drains) {
     if (drains.length === 0) return ['No hypervisor is in maintenance.'];
     const hasDates = drains.some(({ from }) => from !== null);
     const rows = drains.map(
-      ({ hypervisor, state, stage, by, from, until, reason, problem, staying, servers }) => [
+      ({ hypervisor, state, stage, by, from, until, reason, problem, staying, servers, isRetirement }) => [
         hypervisor,
-        from === null ? state : STAGE_NAMES[stage],
+        from === null ? state : `${STAGE_NAMES[stage]}${isRetirement ? ' (retirement)' : ''}`,
         by,
         ...(hasDates ? [from === null ? null : { at: from }] : []),
         until === null ? null : { at: until },

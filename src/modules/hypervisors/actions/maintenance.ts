@@ -33,6 +33,7 @@ import { describeNextRun } from '../reboot/maintenance/due.ts';
 import { formatMaintenance } from '../reboot/maintenance/outage-change.ts';
 import { byStart, findOverlapping, periodOf } from '../tables/maintenance-periods.ts';
 import {
+  isRetirement,
   listCancelledHosts,
   listOpenHosts,
   MAINTENANCE_CHANGES,
@@ -80,11 +81,16 @@ export const UNDRAIN_HYPERVISOR = defineAction({
   resolve: async (words, options) => ({ ...options, hypervisor: words.join() }),
   run: ({ hypervisor, ...request }, context) => undrain(hypervisor, request, context),
   description:
-    'Checks a drained hypervisor, or all those of an outage, starts their servers and enables them. If a check fails, the hypervisor stays disabled and operators get an email. A drain that is still moving servers is cancelled, and an outage that has not begun is called off. Of several maintenances, it ends the one that has begun. To choose another, give the ID of its run.',
-  print({ state, stage, from, until, name, run, hypervisors, remaining }, { zone }) {
+    'Checks a drained hypervisor, or all those of an outage, starts their servers and enables them. If a check fails, the hypervisor stays disabled and operators get an email. A drain that is still moving servers is cancelled, and an outage that has not begun, or a retirement, is called off. Of several maintenances, it ends the one that has begun. To choose another, give the ID of its run.',
+  print({ state, stage, from, until, name, run, hypervisors, remaining, ...drain }, { zone }) {
     const typed =
       remaining.length === 0 && stage !== 'late' && stage !== 'returning' ? name : hypervisors.join();
     const follow = followAction(run);
+    if (drain.isRetirement)
+      return [
+        `${formatSetIs(typed)} no longer being retired, and will return to service. Servers that have moved stay where they are.`,
+        follow,
+      ];
     if (until !== null)
       return [`The maintenance of ${formatSet(name)} now ends on ${formatInstant(new Date(until), zone)}.`];
     if (from === null && state === 'draining') return [`The drain of ${name} is being cancelled.`, follow];
@@ -137,6 +143,11 @@ export async function undrain(
     await control.cancel(run, { by, why, did: `cancelled the drain of ${name}` });
     return record;
   }
+  if (end !== undefined && isRetirement(row))
+    throw new InvalidField(
+      'at',
+      `does not apply to the retirement of ${formatSet(name)}, which has no end. To change its date, repeat your command with another --by`,
+    );
   if (end !== undefined && hosts.length < listOpenHosts(row).length)
     throw new RefusedError(
       `all hypervisors of ${name} have the same end. To change it, run: nightshift undrain ${nameExactly(row, rows)} --at TIME`,
@@ -165,7 +176,8 @@ export async function cancelMaintenance(
   why: string,
 ): Promise<string | undefined> {
   const row = (await readRows(context.engine)).find(({ run }) => run === id || run === trigger.by);
-  if (row === undefined || !acting || isWithFirstRun(row)) return undefined;
+  // Only `undrain` ends a retirement.
+  if (row === undefined || !acting || isWithFirstRun(row) || isRetirement(row)) return undefined;
   const hosts = listCancelledHosts(row);
   if (hosts.length === 0)
     return `${row.name} needs attention and stays disabled. Once it is repaired, run: nightshift undrain ${row.name}`;

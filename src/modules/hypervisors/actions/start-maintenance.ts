@@ -34,6 +34,10 @@ const DrainBody = z.strictObject({
     FROM_FORMATS,
   ).optional(),
   until: timeField('When to enable the hypervisor again').optional(),
+  by: timeField(
+    'Retire the hypervisors, so that they are empty for good by this time',
+    FROM_FORMATS,
+  ).optional(),
   exec: z
     .array(z.string().min(1))
     .optional()
@@ -67,9 +71,9 @@ export const DRAIN_HYPERVISOR = defineAction({
   result: StartedDrain,
   job: DRAIN_JOB,
   run: ({ hypervisor, ...request }, context) => startDrain(hypervisor, request, context, 'http'),
-  description: `Moves the servers off a hypervisor, using the settings of reboot-hypervisors, and keeps it disabled. Operators get a reminder before the maintenance ends. The hypervisor is then checked and enabled. With --from, it plans an outage of several hypervisors or aggregates, and repeating the command changes the dates. This is only a preview unless dryRun is false, the job ${DRAIN_JOB} is armed, and you pass --go.`,
+  description: `Moves the servers off a hypervisor, using the settings of reboot-hypervisors, and keeps it disabled. Operators get a reminder before the maintenance ends. The hypervisor is then checked and enabled. With --from, it plans an outage of several hypervisors or aggregates, and with --by it retires them. Repeating the command changes the dates. This is only a preview unless dryRun is false, the job ${DRAIN_JOB} is armed, and you pass --go.`,
   epilog:
-    'Examples:\n  nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go\n  nightshift drain rack-a --from "Sat 05:00" --until "Sat 18:00" --reason "The power is cut" --stop-servers --go',
+    'Examples:\n  nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go\n  nightshift drain rack-a --from "Sat 05:00" --until "Sat 18:00" --reason "The power is cut" --stop-servers --go\n  nightshift drain gen2018 --by 2027-03-31 --reason "These machines are retired" --stop-servers --go',
   flags: { exec: { placeholder: 'command' } },
   print: (started) => [formatStarted(started)],
 });
@@ -82,13 +86,15 @@ export function formatStarted({ run, dryRunBecause }: z.output<typeof StartedDra
 
 export async function startDrain(
   hypervisor: string,
-  { from, until, exec = [], go = false, reason, ...switches }: DrainRequest,
+  { from, until, by, exec = [], go = false, reason, ...switches }: DrainRequest,
   context: ActionContext,
   kind: 'cli' | 'http',
 ) {
+  if (by !== undefined && ((from ?? until) !== undefined || exec.length > 0))
+    throw new InvalidField('by', 'retires the hypervisors for good, so it takes no start, end or commands');
   if (until === undefined && from !== undefined)
     throw new InvalidField('until', 'is required with a start time');
-  if (until === undefined && exec.length === 0)
+  if ((until ?? by) === undefined && exec.length === 0)
     throw new InvalidField('until', 'is required unless there are commands to run');
   if (from !== undefined && parseUntil(until!, context) <= parseFrom(from, context))
     throw new InvalidField('until', 'must be later than the start. A duration counts from now');
@@ -98,6 +104,7 @@ export async function startDrain(
     // The end is passed as an exact time, so that a run that starts late does not take "Thu 12:00" for next week.
     ...(until !== undefined && { until: `${parseUntil(until, context).toISOString().slice(0, 16)}Z` }),
     ...(from !== undefined && { from: `${parseFrom(from, context).toISOString().slice(0, 16)}Z` }),
+    ...(by !== undefined && { by: `${parseFrom(by, context, 'by').toISOString().slice(0, 16)}Z` }),
     ...(exec.length > 0 && { commands: exec.map((line) => ({ run: ['sh', '-c', line] })) }),
     ...withoutFalse(switches),
   };
@@ -116,9 +123,9 @@ export async function startDrain(
   };
 }
 
-function parseFrom(text: string, context: ActionContext): Date {
+function parseFrom(text: string, context: ActionContext, field = 'from'): Date {
   const from = deadlineFrom(text, context, 'from');
-  if ('fault' in from) throw new InvalidField('from', from.fault);
+  if ('fault' in from) throw new InvalidField(field, from.fault);
   return from;
 }
 

@@ -6,7 +6,7 @@ import type { Engine } from '../../../core/engine/engine.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { type ListRequest, type OwnerList, serversBehindLink } from '../../openstack/owners/owner-list.ts';
-import type { ListEntry } from '../names/list-entry.ts';
+import { isOffForOutage, type ListEntry } from '../names/list-entry.ts';
 import { readLists } from '../notices/clients/read-lists.ts';
 import { describeList, describeRestartEffects } from '../notices/mails/describe-list.ts';
 import { mentionOtherWork, summarizeList } from '../notices/mails/summarize-list.ts';
@@ -40,7 +40,7 @@ export default async function readOwnerList(
     history: await readHistory(engine, entries, zone),
     openRestarts: new Map(openRestarts),
     outages: new Map(
-      entries.flatMap((entry) => (entry.kind === 'outage' ? [[entry.server.id, entry.from]] : [])),
+      entries.flatMap((entry) => (isOffForOutage(entry) ? [[entry.server.id, entry.from]] : [])),
     ),
   };
 }

@@ -36,7 +36,7 @@ async function drain(
   );
   terminal.print(formatStarted(started));
   const exit = await runInForeground(context, started.run, { follow: false });
-  const needsDaemon = exit === EXIT.done && started.acting && request.until !== undefined;
+  const needsDaemon = exit === EXIT.done && started.acting && (request.until ?? request.by) !== undefined;
   const warning = needsDaemon ? await unlessDaemonLives(engine, NO_DAEMON) : undefined;
   if (warning !== undefined) terminal.warn(warning);
   // A script must not go on to work on a hypervisor that was only previewed.

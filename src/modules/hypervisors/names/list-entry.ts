@@ -3,7 +3,7 @@
  * `notices/mails/describe-list.ts` puts them into words. Kinds and facts are stored, so never rename them.
  */
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { StopBan } from './outage-plan.ts';
+import type { MoveBan } from './outage-plan.ts';
 import type { ServerCause } from './server-cause.ts';
 
 export type ListedServer = {
@@ -29,10 +29,13 @@ type OutageNotice = {
   readonly kind: 'outage';
   /**
    * `possible`: the server is shut down only if its move fails. `left`: Nightshift does not shut it down. `host-down`:
-   * nobody can shut it down or move it.
+   * nobody can shut it down or move it. `move`: the hypervisor is retired, so the server is restarted on another one, in a
+   * night between `from` and `until`.
    */
-  readonly how: 'stop' | 'possible' | 'left' | 'host-down';
-  readonly ban?: StopBan | undefined;
+  readonly how: 'stop' | 'possible' | 'left' | 'host-down' | 'move';
+  readonly ban?: MoveBan | undefined;
+  /** The vendor of its new CPU, if that is another. */
+  readonly cpu?: string | undefined;
   readonly from: EpochMs;
   readonly until: EpochMs;
   /** In the operator's words. */
@@ -133,7 +136,8 @@ export type OutcomeEntry =
   /** An announced outage no longer affects a server that Nightshift has not shut down. */
   | {
       readonly kind: 'outage-over';
-      readonly how: 'moved' | 'called-off' | 'ended';
+      /** The last two end the notice of a `move`. */
+      readonly how: 'moved' | 'called-off' | 'ended' | 'moved-without-restart' | 'stays';
       readonly announced?: Announced | undefined;
     }
   | {
@@ -214,4 +218,11 @@ export function isAboutFault(entry: ListEntry): boolean {
 /** The server stays off until a maintenance ends, so this is more than a restart. */
 export function isLongStop(entry: ListEntry): boolean {
   return entry.kind === 'stop' && (entry.until ?? entry.offForMs) !== undefined;
+}
+
+/** The server will be off from `from` to `until`, or may be. */
+export function isOffForOutage(
+  entry: ListEntry,
+): entry is EntryOf<'outage'> & { readonly how: Exclude<OutageNotice['how'], 'move'> } {
+  return entry.kind === 'outage' && entry.how !== 'move';
 }

@@ -4,12 +4,17 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { ReasonFacts } from './reason.ts';
 import type { ServerCause } from './server-cause.ts';
 
+/** The `until` of a retirement, and the time of its shutdown. Neither ever comes, and nobody is shown it. */
+export const NEVER: EpochMs = Date.parse('2999-01-01T00:00Z');
+
 export type OutageRequest = {
   /** The hosts and aggregates as the operator has typed them, such as `rack-a`. */
   readonly name: string;
   readonly hosts: readonly string[];
   readonly from: EpochMs;
   readonly until: EpochMs;
+  /** See `Outage`. */
+  readonly isFinal?: true | undefined;
   readonly stopServers: boolean;
   readonly ignoreLimits: boolean;
   readonly outsideWindow: boolean;
@@ -19,6 +24,10 @@ export type OutageRequest = {
   readonly toldAt?: Readonly<Record<string, EpochMs>> | undefined;
   /** The ids of the servers that this maintenance has given up moving. */
   readonly givenUp?: readonly string[] | undefined;
+  /** The ids of the servers that a retirement has given up migrating cold too. */
+  readonly givenUpCold?: readonly string[] | undefined;
+  /** The first night that a retirement has chosen for the restart of a server, by its id. */
+  readonly restartAt?: Readonly<Record<string, EpochMs>> | undefined;
 };
 
 /** From the closing of its hosts to their return. */
@@ -33,7 +42,8 @@ export type OtherOutage = {
   readonly until: EpochMs | null;
   readonly reason: string;
   readonly period: Period;
-  /** The ids of the servers that it still means to move. */
+  readonly isFinal?: true | undefined;
+  /** The ids of the servers that it still means to migrate live. */
   readonly moving: readonly string[];
 };
 
@@ -62,11 +72,25 @@ export type StopBan =
   | 'no-permission'
   | 'no-notice';
 
+/** Why a retirement does not migrate a server cold. */
+export type MoveBan = StopBan | 'no-target' | 'no-night' | 'cold-refused' | 'cold-failed';
+
+type Move = {
+  readonly kind: 'moves';
+  readonly to: string;
+  /** When the moves of its night begin. */
+  readonly at: EpochMs;
+  /** Only a retirement migrates cold, which restarts a server unless it is `stopped`. Absent for a live migration. */
+  readonly way?: 'restart' | 'stopped' | undefined;
+  /** For a restart: why it cannot move live, and the vendor of its new CPU if that is another. */
+  readonly cause?: WhyStays | undefined;
+  readonly cpu?: string | undefined;
+};
+
 export type ServerFate =
-  /** It is live-migrated. `at` is when the moves of its night begin. */
-  | { readonly kind: 'moves'; readonly to: string; readonly at: EpochMs }
+  | Move
   | { readonly kind: 'goes-off'; readonly cause: WhyStays }
-  | { readonly kind: 'left-to-you'; readonly cause: WhyStays; readonly ban: StopBan }
+  | { readonly kind: 'left-to-you'; readonly cause: WhyStays; readonly ban: MoveBan }
   | { readonly kind: 'was-off' };
 
 export type PlannedServer = {

@@ -26,7 +26,7 @@ export const MaintenanceOptions = z.strictObject({
     .string()
     .min(1)
     .describe(
-      'Full or short hostname of the hypervisor. With `from`, several hypervisors or aggregates, separated by commas',
+      'Full or short hostname of the hypervisor. With `from` or `by`, several hypervisors or aggregates, separated by commas',
     ),
   reason: z
     .string()
@@ -34,7 +34,7 @@ export const MaintenanceOptions = z.strictObject({
     .min(1)
     .max(1000)
     .describe(
-      'Why you are draining the hypervisor. Nova and reports show this reason, and owners read it in the notice of an outage',
+      'Why you are draining the hypervisor. Nova and reports show this reason, and owners read it in their notice',
     ),
   from: z
     .string()
@@ -50,6 +50,11 @@ export const MaintenanceOptions = z.strictObject({
     .describe(
       `When to enable the hypervisor again: ${DEADLINE_FORMATS}. By default, it is enabled when the commands have finished`,
     ),
+  by: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(`Retire the hypervisors, so that they are empty for good by this time: ${FROM_FORMATS}`),
   commands: z
     .array(Command)
     .default([])
@@ -67,7 +72,7 @@ export const MaintenanceOptions = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Allow servers that must be stopped instead of migrated to stay down until the maintenance ends. In an outage, that needs a notice but no consent',
+      'Allow servers that must be stopped instead of migrated to stay down until the maintenance ends. In an outage, that needs a notice but no consent. In a retirement, it allows cold migrations after a notice',
     ),
   moveStopped: z
     .boolean()

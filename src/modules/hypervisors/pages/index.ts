@@ -17,7 +17,7 @@ import { fleetTiles } from './fleet-tiles.ts';
 import { hypervisorPage } from './hypervisor/hypervisor.ts';
 import { hypervisorsPage } from './hypervisors.ts';
 import { DRAIN_VIEW } from './maintenances/drain-run.ts';
-import { DRAIN_ACT, OUTAGE_ACT } from './maintenances/maintenance-acts.ts';
+import { DRAIN_ACT, OUTAGE_ACT, RETIREMENT_ACT } from './maintenances/maintenance-acts.ts';
 import { MAINTENANCES_PATH, maintenancesCard } from './maintenances/maintenance-cards.ts';
 import { maintenancePage, maintenancesPage } from './maintenances/maintenance-pages.ts';
 import { movesCsv } from './moves-card.ts';
@@ -32,7 +32,7 @@ import { describeWorkOnHypervisors } from './work-in-progress.ts';
 export default {
   describeWork: describeWorkOnHypervisors,
   derivedOptions,
-  acts: { drain: DRAIN_ACT, outage: OUTAGE_ACT, reboot: REBOOT_ACT, 'go-back': GO_BACK_ACT },
+  acts: { drain: DRAIN_ACT, outage: OUTAGE_ACT, retirement: RETIREMENT_ACT, reboot: REBOOT_ACT, 'go-back': GO_BACK_ACT },
   pages: {
     '/hypervisors': hypervisorsPage,
     '/hypervisors/:name': hypervisorPage,

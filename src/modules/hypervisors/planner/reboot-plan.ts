@@ -294,6 +294,8 @@ export interface DrainCheckInput {
   readonly ownDisableReason?: string;
   /** Hypervisors emptied for a campaign and kept disabled for it. They are not left out, and go before all others. */
   readonly reserved: Reservations;
+  /** Hypervisors that only their retirement keeps disabled, and that may be drained all the same. They take no servers. */
+  readonly retiring?: readonly string[];
   /** Throughput measured in past drains, by hypervisor name. */
   readonly measured: Readonly<Record<string, Measured>>;
   /** Claims, breakers and past results. */

@@ -41,6 +41,7 @@ export function whyLeftOut(
   const isDisabledForUs =
     isSameReason(disabled, ownDisableReason) ||
     isReserved(reserved, hypervisor) ||
+    input.retiring?.includes(name) ||
     findWait(input, hypervisor) !== undefined;
   const [hostReason] = findHostReasons({
     rules,

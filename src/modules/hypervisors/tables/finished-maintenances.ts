@@ -9,7 +9,7 @@ export const FINISHED_MAINTENANCES = defineTable<FinishedMaintenance>('finished-
 
 /** What the history needs of a maintenance. An open one has all of this too. */
 export type MaintenanceFacts = Pick<Maintenance, 'run' | 'name' | 'by' | 'reason' | 'since' | 'until'> & {
-  readonly outage?: Pick<Outage, 'from' | 'stopAt'> | undefined;
+  readonly outage?: Pick<Outage, 'from' | 'stopAt' | 'isFinal'> | undefined;
   readonly hosts: Readonly<Record<string, HostResult>>;
   readonly servers: Readonly<Record<string, ServerResult>>;
 };
@@ -47,7 +47,7 @@ export function toFinished(row: Maintenance, endedAt: EpochMs, givenUp?: string)
     reason,
     since,
     until,
-    outage: outage && { from: outage.from, stopAt: outage.stopAt },
+    outage: outage && { from: outage.from, stopAt: outage.stopAt, isFinal: outage.isFinal },
     hosts: Object.fromEntries(hosts),
     servers: Object.fromEntries(servers),
     endedAt,
@@ -55,10 +55,11 @@ export function toFinished(row: Maintenance, endedAt: EpochMs, givenUp?: string)
   };
 }
 
-/** Whether the host has left an outage before anything was shut down for it. */
+/** Whether the host has left an outage before anything was shut down for it, or a retirement by `undrain`. */
 export function wasCalledOff(
   { outage }: MaintenanceFacts,
-  { stage, endedAt, wasChecked }: HostResult,
+  { stage, endedAt, wasChecked, askedBack }: HostResult,
 ): boolean {
+  if (outage?.isFinal) return stage === 'back' && askedBack !== undefined;
   return outage !== undefined && stage === 'back' && !wasChecked && (endedAt ?? Infinity) < outage.stopAt;
 }

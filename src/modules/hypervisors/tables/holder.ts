@@ -14,6 +14,8 @@ export interface Holds {
   readonly waiting: Readonly<Record<string, WaitingHypervisor>>;
   readonly reserved: Reservations;
   readonly maintenances?: Readonly<Record<string, HostMaintenance>>;
+  /** Each is also in `maintenances`, unless another maintenance has its hypervisor for now. */
+  readonly retirements?: Readonly<Record<string, HostMaintenance>>;
 }
 
 /** `run` has disabled the hypervisor. `nobody` means that this run has ended, and nothing will enable the host again. */
@@ -35,17 +37,18 @@ export interface HeldHost {
 /** Undefined for a hypervisor that is in service and not claimed. A row counts only while Nova's reason names its run. */
 export function holderOf(
   host: HeldHost,
-  { ended, waiting, reserved, maintenances }: Holds,
+  { ended, waiting, reserved, maintenances, retirements }: Holds,
 ): Holder | undefined {
   const { name, disabled, claim } = host;
   const ours = parseReason(disabled);
   if (ours !== undefined) {
-    const [wait, maintenance] = [waiting[name], maintenances?.[name]];
+    const wait = waiting[name];
+    const maintenance = [maintenances?.[name], retirements?.[name]].find((one) => one?.run === ours.run);
     if (isReserved(reserved, host)) {
       const { run, until, forRestarts } = reserved[name]!;
       return { kind: forRestarts ? 'restart' : 'reservation', run, until };
     }
-    if (maintenance?.run === ours.run) return { kind: 'maintenance', ...maintenance };
+    if (maintenance !== undefined) return { kind: 'maintenance', ...maintenance };
     if (wait?.run === ours.run) return { kind: 'wait', run: wait.run, until: wait.until };
     if (!ended.includes(ours.run)) return { kind: 'run', ...ours };
   }
@@ -57,6 +60,11 @@ export function holderOf(
 /** Whether a run is draining or rebooting the hypervisor now. */
 export function isRebooting(holder: Holder | undefined): holder is Holder & { readonly kind: 'run' } {
   return holder?.kind === 'run' && holder.purpose === 'reboot';
+}
+
+/** Whether only its retirement keeps the hypervisor disabled, so that other work may take it over. */
+export function isRetiring(holder: Holder | undefined): boolean {
+  return holder?.kind === 'maintenance' && holder.isRetirement === true;
 }
 
 /** Whether the hypervisor is kept disabled for a later campaign, with or without announced restarts. */

@@ -1,20 +1,28 @@
-/** A maintenance holds a host from its closing to its return. So a host can have several, if those periods do not overlap. */
+/**
+ * A maintenance holds a host from its closing to its return. So a host can have several, if those periods do not overlap.
+ * A retirement overlaps nothing. It lends its hosts to any other work, and gets them back afterwards.
+ */
 
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { Period } from '../names/outage-plan.ts';
-import type { Maintenance } from './maintenances.ts';
+import { NEVER, type Period } from '../names/outage-plan.ts';
+import { isRetirement, type Maintenance } from './maintenances.ts';
 
 export function isHolding({ hosts }: Maintenance, name: string): boolean {
   return Object.hasOwn(hosts, name) && !['planned', 'back'].includes(hosts[name]!.stage);
 }
 
-/** Drains without a date come first, because they have begun. */
+/** Drains without a date come first, because they have begun. Retirements come last. */
 export function byStart(a: Maintenance, b: Maintenance): number {
-  return (a.outage?.from ?? 0) - (b.outage?.from ?? 0) || a.since - b.since;
+  return startOf(a) - startOf(b) || a.since - b.since;
+}
+
+export function startOf(row: Maintenance): EpochMs {
+  return isRetirement(row) ? NEVER : (row.outage?.from ?? 0);
 }
 
 /** One that is overdue, or that lasts as long as its commands, may end at any moment. It then hands its hosts to the next. */
 export function periodOf({ outage, since, until }: Maintenance): Period {
+  if (outage?.isFinal) return { closeAt: 0, until: 0 };
   return { closeAt: outage?.closeAt ?? since, until: until ?? since };
 }
 

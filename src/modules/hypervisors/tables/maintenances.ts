@@ -37,7 +37,7 @@ export type Maintenance = {
   readonly changedAt: EpochMs;
   /** Absent if the drain began at once. */
   readonly outage?: Outage | undefined;
-  /** Null if it lasts until its commands have finished. */
+  /** Null if it lasts until its commands have finished. `NEVER` for a retirement. */
   readonly until: EpochMs | null;
   /** When operators are reminded of the end. */
   readonly remindAt?: EpochMs | undefined;
@@ -62,6 +62,8 @@ export type Maintenance = {
 export type Outage = OutageTimes & {
   /** When the hosts must be ready to be switched off. */
   readonly from: EpochMs;
+  /** It is a retirement: every server has to leave, none is shut down, and only an operator enables a host again. */
+  readonly isFinal?: true | undefined;
   readonly stopServers: boolean;
   readonly ignoreLimits: boolean;
   readonly outsideWindow: boolean;
@@ -142,7 +144,7 @@ export type MaintainedHost = {
   readonly precautions?: Precautions | undefined;
   /** The names of the stopped servers that a drain without a date has left on it. */
   readonly staying?: readonly string[] | undefined;
-  /** What a drain that has moved the stopped servers could not rule out. */
+  /** What a retirement, or a drain that has moved the stopped servers, could not rule out. */
   readonly dataLeft?: readonly DataFinding[] | undefined;
   /** Set once the maintenance commands have been started on it. */
   readonly commandsAt?: EpochMs | undefined;
@@ -192,6 +194,11 @@ export type MaintainedServer = Omit<PlannedServer, 'id'> & {
   /** Its owner's address, which Nova cannot give while it is away. */
   readonly owner?: string | undefined;
   readonly failedMoves?: number | undefined;
+  /** In a retirement: the night that its owner is told of, which never gets earlier, and when its restart began. */
+  readonly restartAt?: EpochMs | undefined;
+  readonly restartedAt?: EpochMs | undefined;
+  /** Why each of its cold migrations has failed. */
+  readonly coldFailures?: readonly string[] | undefined;
   readonly failedStarts?: number | undefined;
   /** Its status in Nova when the shutdown of its host began. */
   readonly statusAtShutdown?: string | undefined;
@@ -280,7 +287,24 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
     until,
     remindAt: findReminderTime(until, at, row.remindMinutes),
   };
-  return change.kind === 'new-end' ? moved : withAdded({ ...moved, outage: change.outage }, change.added);
+  if (change.kind === 'new-end') return moved;
+  const servers = isRetirement(row) ? withFreshStart(row, change.outage) : row.servers;
+  return withAdded({ ...moved, servers, outage: change.outage }, change.added);
+}
+
+/** Repeating a retirement tries its failed migrations again. A new date needs new nights. */
+function withFreshStart({ servers, outage }: Maintenance, { from }: Outage): Maintenance['servers'] {
+  const afresh = { coldFailures: undefined, ...(from !== outage?.from && { restartAt: undefined }) };
+  return Object.fromEntries(Object.entries(servers).map(([id, server]) => [id, { ...server, ...afresh }]));
+}
+
+export function isRetirement({ outage }: { readonly outage?: Pick<Outage, 'from' | 'isFinal'> | undefined }): boolean {
+  return outage?.isFinal === true;
+}
+
+/** What people call a maintenance with a date. */
+export function nameKind(row: Parameters<typeof isRetirement>[0]): string {
+  return isRetirement(row) ? 'retirement' : 'outage';
 }
 
 function withAdded(row: Maintenance, added: AddedHosts | undefined): Maintenance {
@@ -307,6 +331,7 @@ export function findHoldingClaim(
 
 /** The names of the servers that are off, or will be, until the host returns. */
 export function listServersKeptOff(row: Maintenance, name: string): string[] {
+  if (isRetirement(row)) return [];
   return Object.values(row.servers)
     .filter(({ host, end }) => host === name && (end === undefined || end.kind === 'failed'))
     .filter(({ off, fate }) => off !== undefined || fate.kind === 'goes-off' || fate.kind === 'left-to-you')
@@ -375,8 +400,9 @@ export function listMaintainedServers({
 }
 
 /** The hosts with a server that is to go off, whoever stops it. */
-export function listHostsWithStops({ servers }: Maintenance): string[] {
-  const stopping = Object.values(servers).filter(
+export function listHostsWithStops(row: Maintenance): string[] {
+  if (isRetirement(row)) return [];
+  const stopping = Object.values(row.servers).filter(
     ({ fate, end }) => end === undefined && (fate.kind === 'goes-off' || fate.kind === 'left-to-you'),
   );
   return [...new Set(stopping.map(({ host }) => host))];
@@ -405,6 +431,10 @@ export const MaintenanceSchema = z.object({
   from: Timestamp.nullable().describe(
     'When the hypervisor must be ready to be switched off. Null if its drain began at once',
   ),
+  isRetirement: z
+    .literal(true)
+    .optional()
+    .describe('The hypervisor is to be empty for good at `from`, and the maintenance has no end'),
   until: Timestamp.nullable().describe(
     'When the maintenance of the hypervisor ends. Null if it lasts until its commands finish or an operator ends it',
   ),
@@ -448,7 +478,8 @@ export function toHostMaintenance(row: Maintenance, hypervisor: string): HostMai
     state: problem !== null && stage !== 'returning' ? NEEDS_ATTENTION : STATES[stage],
     stage,
     from: row.outage?.from ?? null,
-    until: waitsForOperator || askedBack ? null : end,
+    isRetirement: row.outage?.isFinal,
+    until: waitsForOperator || askedBack || isRetirement(row) ? null : end,
     problem: stage === 'returning' ? null : problem,
     staying,
     dataLeft: dataLeft?.map(describeData),

@@ -8,6 +8,8 @@ import { parseReason } from './disable-reason.ts';
 import type { HeldHost, Holds } from './holder.ts';
 import { byStart } from './maintenance-periods.ts';
 import {
+  type HostMaintenance,
+  isRetirement,
   listOpenHosts,
   MAINTENANCE_CHANGES,
   MAINTENANCES,
@@ -34,26 +36,32 @@ export async function readHolds(
 ): Promise<Required<Holds>> {
   const runs = hosts.flatMap(({ disabled }) => parseReason(disabled)?.run ?? []);
   const areOpen = await Promise.all(runs.map((run) => source.isOpen(run)));
+  const maintenances = await readMaintenances(source);
   return {
     ended: runs.filter((_, i) => !areOpen[i]),
     waiting: Object.fromEntries(await source.rows(WAITING_HYPERVISORS)),
     reserved: Object.fromEntries(await source.rows(RESERVATIONS)),
-    maintenances: Object.fromEntries(
-      // A maintenance that is late keeps its host until it hands it to the next.
-      (await readMaintenances(source)).toReversed().flatMap((row) =>
-        listOpenHosts(row)
-          .filter((name) => row.hosts[name]!.stage !== 'planned')
-          .map((name) => [name, toHostMaintenance(row, name)]),
-      ),
-    ),
+    maintenances: byClosedHost(maintenances),
+    retirements: byClosedHost(maintenances.filter(isRetirement)),
   };
+}
+
+/** A maintenance that is late keeps its host until it hands it to the next. */
+function byClosedHost(rows: readonly Maintenance[]): Record<string, HostMaintenance> {
+  return Object.fromEntries(
+    rows.toReversed().flatMap((row) =>
+      listOpenHosts(row)
+        .filter((name) => row.hosts[name]!.stage !== 'planned')
+        .map((name) => [name, toHostMaintenance(row, name)]),
+    ),
+  );
 }
 
 /** Whether what `run` has done to a hypervisor is still looked after, by that run or by a row that it has written. */
 export async function isStillHeld(source: HoldSource, name: string, run: string): Promise<boolean> {
   if (await source.isOpen(run)) return true;
-  const { waiting, reserved, maintenances } = await readHolds(source);
-  return [waiting, reserved, maintenances].some((rows) => rows[name]?.run === run);
+  const { waiting, reserved, maintenances, retirements } = await readHolds(source);
+  return [waiting, reserved, maintenances, retirements].some((rows) => rows[name]?.run === run);
 }
 
 /** The maintenances that are in force, with the changes that operators have requested. The first begins first. */

@@ -40,7 +40,7 @@ export function describe(act: Disruption | undefined): string {
 
 export function isDrained({ history }: Site, hypervisor: string, at: number): boolean {
   if (history.outageOf(hypervisor, at) !== undefined) return true;
-  return history.during(['drain'], at).some(({ subject }) => subject === hypervisor);
+  return history.during(['drain', 'retirement'], at).some(({ subject }) => subject === hypervisor);
 }
 
 /** At a person's word, an empty hypervisor whose update had failed is updated and rebooted at once. */

@@ -67,6 +67,17 @@ export const HELD_HOSTS_STAY_SAFE: Checks = {
     }
   },
 
+  *'Nightshift does not enable a hypervisor that is being retired'(look) {
+    for (const { from, until, subject } of look.site.history.during(['retirement'], look.since, look.now)) {
+      // The daemon needs a turn to close it.
+      const enabling = enablingsOf(look, subject!).find(({ at }) => from + IN_HAND_MS < at && at < until);
+      yield {
+        isKept: enabling === undefined,
+        fault: `${subject} was enabled on ${stamp(enabling?.at ?? 0)}, although it is being retired`,
+      };
+    }
+  },
+
   'nothing is moved, installed or rebooted after a stop of everything': (look) =>
     judge(look, 'after the stop of everything', ({ at, action, hypervisor }) => {
       const { site } = look;

@@ -34,6 +34,7 @@ const INTERRUPTIONS: readonly EventName[] = [
   'cancel',
   'drain',
   'planned outage',
+  'retirement',
   'host retired',
   'host enabled',
   'host rebooted',

@@ -1,10 +1,13 @@
-/** Operators plan a power cut for one or two hypervisors. The power then goes at its date, whatever still runs. */
+/**
+ * Operators plan a power cut for one or two hypervisors. The power then goes at its date, whatever still runs.
+ * Or they retire a hypervisor.
+ */
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { drawInt, pick } from '../../../../src/simulation/cloud/random.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
 import type { Site } from '../site/site.ts';
-import { type Begun, type EventKind, type Turn, typedTime } from './event-kind.ts';
+import { type Begun, chooseHost, type EventKind, type Turn, typedTime } from './event-kind.ts';
 
 /** The manual says that servers are shut down half an hour before the start. */
 export const STOP_LEAD_MS = 30 * MINUTE_MS;
@@ -13,6 +16,7 @@ const CALM_TURN_MS = 2 * HOUR_MS;
 
 export const OUTAGE_EVENTS = {
   'planned outage': { hours: [100, 200], needsDaemon: true, begin: planOutage },
+  retirement: { hours: [100, 200], needsDaemon: true, begin: retire },
 } satisfies Record<string, EventKind>;
 
 async function planOutage(site: Site, turn: Turn): Promise<Begun | undefined> {
@@ -59,15 +63,33 @@ async function planOutage(site: Site, turn: Turn): Promise<Begun | undefined> {
   };
 }
 
+/** At the end, the operators remove the host if it is ready and can be spared. Otherwise they change their mind. */
+async function retire(site: Site, turn: Turn): Promise<Begun | undefined> {
+  const { world } = site;
+  const host = chooseHost(turn, site.hosts());
+  const from = Math.floor(turn.until / CALM_TURN_MS) * CALM_TURN_MS - 6 * HOUR_MS;
+  if (from < world.now + 60 * HOUR_MS || !(await isAccepted(site, [host.name], { from }))) return undefined;
+  async function end(): Promise<void> {
+    if (!site.hosts().includes(host)) return;
+    const isEmpty = world.bookings(host.host).length === 0;
+    if (isEmpty && site.hosts().length > 4) world.retireHypervisor(host);
+    else await site.type(['undrain', host.name]);
+  }
+  return { subject: host.name, end };
+}
+
+/** Without `until`, it is a retirement. */
 async function isAccepted(
   site: Site,
   names: readonly string[],
-  { from, until }: { readonly from: number; readonly until: number },
+  { from, until }: { readonly from: number; readonly until?: number },
 ): Promise<boolean> {
   site.settings.jobs['drain-hypervisor'] = { armed: true };
   await site.reload();
-  const dates = { from: typedTime(from), until: typedTime(until) };
-  const options = { hypervisor: names.join(), ...dates, reason: 'The power is cut', stopServers: true };
+  const dates =
+    until === undefined ? { by: typedTime(from) } : { from: typedTime(from), until: typedTime(until) };
+  const reason = until === undefined ? 'The machine is too old' : 'The power is cut';
+  const options = { hypervisor: names.join(), ...dates, reason, stopServers: true };
   if (!(await site.ask('POST', '/jobs/drain-hypervisor/runs', { options, go: true }))) return false;
   await site.passUntil(site.world.now + 5 * MINUTE_MS);
   const { drains } = await site.readJson<{ drains: { hypervisor: string; from: string | null }[] }>(

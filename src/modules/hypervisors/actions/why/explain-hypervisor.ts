@@ -27,6 +27,7 @@ import {
   describeHostState,
   describeServers,
 } from '../../outlook/maintenances/describe-maintenance.ts';
+import { describeAllStaying, describeRetirement } from '../../outlook/maintenances/describe-retirement.ts';
 import { hostMaintenanceAt, listMaintenancesOf } from '../../outlook/maintenances/maintenance-state.ts';
 import { describeClaim } from '../../tables/claims.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
@@ -139,10 +140,14 @@ async function withMaintenance(
   // The obstacle gives the end and the reason, but not the start.
   const maintenance = hostMaintenanceAt(row, name, view.now);
   const isInObstacle =
-    obstacles.some(({ code }) => code === 'in-maintenance') && view.now >= (maintenance.from ?? 0);
+    obstacles.some(({ code }) => code === 'in-maintenance') && (maintenance.isRetirement || view.now >= (maintenance.from ?? 0));
+  const servers = (await readServersOf(control, row)).filter(({ host }) => host === name);
+  const staying = servers.filter(({ state }) => maintenance.isRetirement && state === 'left-to-you');
   const text = joinSentences([
     isInHeadline ? '' : (isInObstacle ? describeHostState : describeHostMaintenance)(maintenance),
-    describeServers((await readServersOf(control, row)).filter(({ host }) => host === name)),
+    maintenance.isRetirement && isInObstacle ? describeRetirement(row, view.now) : '',
+    describeServers(servers.filter((server) => !staying.includes(server))),
+    ...describeAllStaying(staying.map(({ id }) => row.servers[id]!)),
     ...later.map((next) => describeHostMaintenance(hostMaintenanceAt(next, name, view.now))),
   ]);
   return text === '' ? explanation : withSection(explanation, { key: 'maintenance', text }, view.zone);

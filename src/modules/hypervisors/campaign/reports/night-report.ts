@@ -135,7 +135,7 @@ function rebootedItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
   const state =
     disabled.length === 0
       ? 'back in service'
-      : `done. An outage or a claim keeps ${formatList(disabled, SHOWN)} disabled`;
+      : `done. An outage, a retirement or a claim keeps ${formatList(disabled, SHOWN)} disabled`;
   return [
     {
       facts: { hypervisors },

@@ -22,7 +22,7 @@ import type { AssignedDrain, ParallelRules } from '../../planner/parallel/parall
 import { type PlannedReboot, whyDrainedAlone } from '../../planner/reboot-plan.ts';
 import { budgetStart, type StartLimits } from '../../planner/start-limits.ts';
 import { readExclusions } from '../../planner/steps/read-exclusions.ts';
-import { holderOf, isRebooting } from '../../tables/holder.ts';
+import { holderOf, isRebooting, isRetiring } from '../../tables/holder.ts';
 import { holdSource, readHolds } from '../../tables/read-holds.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { withRememberedKinds } from '../../tables/steps/read-kinds.ts';
@@ -225,8 +225,9 @@ async function findOtherDrain(
     if (holder?.run === undefined || holder.kind === 'wait') continue;
     if (isInTree(holder.run, ctx.runId) || holds.ended.includes(holder.run)) continue;
     const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
-    const isMoving =
-      listMigratingServers(servers, ctx.options).length > 0 || servers.some(({ task }) => task !== undefined);
+    // The servers of a retiring hypervisor may wait there for months.
+    const hasMovesLeft = !isRetiring(holder) && listMigratingServers(servers, ctx.options).length > 0;
+    const isMoving = hasMovesLeft || servers.some(({ task }) => task !== undefined);
     if (isMoving || isRebooting(holder)) return name;
   }
   return undefined;

@@ -1,6 +1,7 @@
 /** Asks Nova, Placement and the host itself which data a hypervisor holds. For use inside a step. */
 
-import type { Context, StepScope } from '../../../../core/context.ts';
+import type { Clients } from '../../../../core/context.ts';
+import type { KnownRows } from '../../../openstack/fleet/stale-records.ts';
 import { type DataQuestion, findData } from '../../machine/holds-data.ts';
 import { askDefinedDomains, type DomainCommands } from '../../machine/probes/defined-domains.ts';
 import { parseServiceFiles, SERVICE_FILES_PROBE } from '../../machine/probes/service-files.ts';
@@ -10,10 +11,16 @@ import { askServices } from '../../machine/roles/steps/ask-services.ts';
 import type { DataFinding } from '../../names/data-finding.ts';
 import { STALE_RECORDS } from '../../tables/stale-records.ts';
 
+/** The daemon's watches can offer this too. */
+interface DataScope {
+  readonly signal: AbortSignal;
+  readonly table: (table: typeof STALE_RECORDS) => { get(name: string): Promise<KnownRows | undefined> };
+}
+
 /** Ask right before the disks are erased: an earlier answer proves nothing. */
 export async function readData(
-  ctx: Context<DomainCommands>,
-  { signal, table }: Pick<StepScope, 'signal' | 'table'>,
+  ctx: Clients & { readonly options: DomainCommands },
+  { signal, table }: DataScope,
   name: string,
   question: DataQuestion,
 ): Promise<DataFinding[]> {

@@ -15,8 +15,8 @@ import { BARRED, placeGuests, type TargetPreferences } from './target-ranks.ts';
 export interface ColdQuestion {
   readonly fleet: Fleet;
   readonly devices: readonly DeviceStock[];
-  /** Their current hypervisor. */
-  readonly from: Hypervisor;
+  /** Their current hypervisor. Default: that of each in `fleet`. */
+  readonly from?: Hypervisor;
   readonly reach: MigrationRules;
   readonly preferences: TargetPreferences;
 }
@@ -47,7 +47,11 @@ export function findColdTargets(question: ColdQuestion, servers: readonly Server
 }
 
 function placeFor(question: ColdQuestion, left: Remaining, server: Server): ColdTargets[string] {
-  const { from, preferences } = question;
+  const {
+    fleet,
+    from = fleet.hypervisors.find(({ name }) => name === server.hypervisor)!,
+    preferences,
+  } = question;
   const reach = whenCold(question.reach);
   const needs = needsOf(question.devices, server);
   if (needs.length === 0)

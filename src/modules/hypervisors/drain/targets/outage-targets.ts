@@ -28,7 +28,8 @@ export interface OutageTerms extends MigrationRules {
 export function listOutagesAhead(rows: readonly Maintenance[], now: EpochMs, backAt = now): OutageAhead[] {
   return rows.flatMap((row) => {
     const { name, outage, until, servers } = row;
-    if (outage === undefined || until === null || until <= now) return [];
+    // The hosts of a retirement are disabled, and never have room again.
+    if (outage === undefined || outage.isFinal || until === null || until <= now) return [];
     const sources = new Set(
       Object.values(servers).flatMap(({ host, fate, end }) => (fate.kind === 'moves' && !end ? host : [])),
     );

@@ -11,7 +11,7 @@ import type { OpenRestart } from '../../../openstack/owners/owner-list.ts';
 import { indexReplies } from '../../../openstack/owners/replies.ts';
 import { OWNER_REPLIES } from '../../../openstack/owners/tables.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
-import type { ListEntry } from '../../names/list-entry.ts';
+import { isOffForOutage, type ListEntry } from '../../names/list-entry.ts';
 import type { SiteSettings } from '../../options/site.ts';
 import { CLAIMS, currentClaim } from '../../tables/claims.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
@@ -104,7 +104,7 @@ export async function readLists(
     if (isHarmedSince) continue;
     const { entry, isUnmailed } = present;
     const outages = ofMaintenances.flatMap(({ entry: other }) =>
-      other.kind === 'outage' && other.server.id === id ? other : [],
+      isOffForOutage(other) && other.server.id === id ? other : [],
     );
     const closed = [{ from: now, until: Math.max(claim?.until ?? now, pausedUntil) }, ...outages];
     const nightFacts = terms && {

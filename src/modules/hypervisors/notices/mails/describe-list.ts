@@ -8,6 +8,7 @@ import {
   type DelayReason,
   type EntryOf,
   isLongStop,
+  isOffForOutage,
   type ListEntry,
   type ListedServer,
 } from '../../names/list-entry.ts';
@@ -74,7 +75,7 @@ export function sortList(entries: readonly ListEntry[]): ListEntry[] {
 
 export function describeList(entries: readonly ListEntry[], zone: string): ListSection[] {
   const outages = new Map(
-    entries.flatMap((entry) => (entry.kind === 'outage' ? [[entry.server.id, entry.from]] : [])),
+    entries.flatMap((entry) => (isOffForOutage(entry) ? [[entry.server.id, entry.from]] : [])),
   );
   const worded = sortList(entries).map((entry) => {
     const words = describeEntry(entry, zone);
@@ -402,8 +403,12 @@ function preparation(status: string | undefined, verb: 'will' | 'would'): string
 
 /** What a restart means, once for the whole list. Empty if the list announces none. */
 export function describeRestartEffects(entries: readonly ListEntry[]): string {
-  if (entries.some((entry) => entry.kind === 'outage' || isLongStop(entry))) return OUTAGE_EFFECTS;
-  if (!entries.some(({ kind }) => ['restart', 'stop', 'cold-move', 'question', 'delayed'].includes(kind)))
+  if (entries.some((entry) => isOffForOutage(entry) || isLongStop(entry))) return OUTAGE_EFFECTS;
+  if (
+    !entries.some(({ kind }) =>
+      ['restart', 'stop', 'cold-move', 'question', 'delayed', 'outage'].includes(kind),
+    )
+  )
     return '';
   const minutes = Math.max(...entries.map((entry) => (entry.kind === 'restart' && entry.minutes) || 0));
   const duration = minutes === 0 ? '' : ` takes about ${formatCount(minutes, 'minute')}, and`;

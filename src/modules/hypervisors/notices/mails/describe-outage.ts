@@ -3,7 +3,7 @@
 import { formatDay, formatInstant } from '../../../../common/format.ts';
 import { endSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { EntryOf } from '../../names/list-entry.ts';
-import type { StopBan } from '../../names/outage-plan.ts';
+import type { MoveBan } from '../../names/outage-plan.ts';
 
 export const OUTAGE_EFFECTS =
   'A shutdown ends all running programs. Disks and addresses stay the same. Servers start in no particular order, so please make sure that your services start by themselves. We will write if this changes, and when your servers run again.';
@@ -24,7 +24,7 @@ const OUTAGES = {
   },
 } as const;
 
-const WHY_LEFT: Readonly<Partial<Record<StopBan, string>>> = {
+const WHY_LEFT: Readonly<Partial<Record<MoveBan, string>>> = {
   'policy-never': 'Its settings forbid us to shut it down.',
   locked: 'It is locked.',
   'not-active':
@@ -35,13 +35,20 @@ const WHY_LEFT: Readonly<Partial<Record<StopBan, string>>> = {
 };
 
 export function describeOutage(
-  { how, ban, from, until, reason, isRenewed }: EntryOf<'outage'>,
+  { how, ban, cpu, from, until, reason, isRenewed }: EntryOf<'outage'>,
   zone: string,
 ) {
-  const { state, text } = OUTAGES[how];
+  const start = formatInstant(from, zone);
+  const [heading, text] =
+    how === 'move'
+      ? [
+          `Restart on another machine after ${start}`,
+          `We will move each server to another machine, in that night or a later one before ${formatInstant(until, zone)}.`,
+        ]
+      : [`${OUTAGES[how].state} from ${start} until about ${formatInstant(until, zone)}`, OUTAGES[how].text];
   return {
-    heading: `${state} from ${formatInstant(from, zone)} until about ${formatInstant(until, zone)}`,
-    sentences: [ban && WHY_LEFT[ban]],
+    heading,
+    sentences: [ban && WHY_LEFT[ban], cpu && `Its new processor will be from ${cpu}.`],
     textForAll: endSentence(
       joinClauses(
         isRenewed ? 'These dates replace the earlier ones' : undefined,
@@ -61,6 +68,15 @@ const OUTAGE_OVER = {
     heading: 'Maintenance called off',
     textForAll:
       'We will not shut anything down for it. If you have shut a server down, you can start it again.',
+  },
+  'moved-without-restart': {
+    heading: 'Moved, and no restart is needed',
+    textForAll: 'Each server is on another machine now, so we will not restart it for this maintenance.',
+  },
+  stays: {
+    heading: 'Restart called off',
+    textForAll:
+      'Each server stays on its machine for now. We will write again before we move it with a restart.',
   },
   ended: {
     heading: 'Maintenance over',

@@ -25,6 +25,7 @@ export function describeSubject(entries: readonly ListEntry[], zone: string): st
 
 function topicOf(entry: ListEntry): string {
   if (entry.kind === 'outage-over') return `outage ${entry.how}`;
+  if (entry.kind === 'outage' && entry.how === 'move') return 'restart elsewhere';
   if (entry.kind === 'called-off' && entry.announced !== undefined) return 'shut down instead';
   if (entry.kind === 'harmed' && entry.isUntouched) return 'machine failed';
   if (entry.kind === 'down' && entry.until !== undefined) return 'down until';
@@ -48,6 +49,9 @@ function summarise(alike: readonly ListEntry[], zone: string): string {
       );
     case 'outage-over': {
       const date = first.announced ? ` on ${day(first.announced.from)}` : '';
+      if (first.how === 'stays') return `the restart of ${servers} is called off`;
+      if (first.how === 'moved-without-restart')
+        return `${servers} ${alike.length === 1 ? 'was' : 'were'} moved, and will not be restarted`;
       return first.how === 'moved'
         ? `${servers} ${alike.length === 1 ? 'was' : 'were'} moved, and will not be off${date}`
         : `the maintenance for ${servers}${date} is ${first.how === 'ended' ? 'over' : 'called off'}`;
@@ -123,10 +127,14 @@ function summariseRestarts(restarts: readonly ListEntry[], firstDay: string, zon
 }
 
 function summariseOutages(outages: readonly EntryOf<'outage'>[], zone: string): string {
-  const { from, until, isRenewed } = outages[0]!;
+  const { how, from, until, isRenewed } = outages[0]!;
   const [first, last] = [formatDay(from, zone), formatDay(until, zone)];
+  if (how === 'move') {
+    const isOneDay = outages.every((one) => formatDay(one.from, zone) === first);
+    return `${isRenewed ? 'new date: ' : ''}${nameServers(outages)} will be restarted${isOneDay ? '' : ', the first'} on ${first}`;
+  }
   const days = first === last ? `on ${first}` : `from ${first} to ${last}`;
-  const certain = outages.filter(({ how }) => how !== 'possible');
+  const certain = outages.filter((one) => one.how !== 'possible');
   const possibleCount = outages.length - certain.length;
   const more = possibleCount > 0 ? `, and ${possibleCount} more may be` : '';
   const clause =

@@ -1,7 +1,7 @@
 /** The first line of an owner's page, which counts what she has to do and to expect. */
 
 import { formatCount, formatDay } from '../../../../common/format.ts';
-import { isAboutFault, isLongStop, type ListEntry } from '../../names/list-entry.ts';
+import { isAboutFault, isLongStop, isOffForOutage, type ListEntry } from '../../names/list-entry.ts';
 
 interface Topic {
   readonly covers: (entry: ListEntry) => boolean;
@@ -27,14 +27,14 @@ const TOPICS: readonly Topic[] = [
   { covers: isOpenQuestion, describe: (servers) => `We have asked whether we may restart ${servers}` },
   { covers: ofKinds('request'), describe: (servers) => `We need your help with ${servers}` },
   {
-    covers: (entry) => entry.kind === 'outage' || isLongStop(entry),
+    covers: (entry) => isOffForOutage(entry) || isLongStop(entry),
     describe: (servers) => `An outage will affect ${servers}`,
   },
   {
     covers: (entry) =>
       entry.kind === 'question'
         ? entry.answer === 'yes'
-        : ofKinds('restart', 'delayed', 'stop', 'cold-move')(entry),
+        : ofKinds('restart', 'delayed', 'stop', 'cold-move', 'outage')(entry),
     describe: (servers) => `A restart is planned for ${servers}`,
   },
   {

@@ -15,6 +15,7 @@ export function findOutageEntry(
   now: EpochMs,
 ): OutageEntry | undefined {
   const server = row.servers[id];
+  if (row.outage?.isFinal) return server && findRetirementEntry(row, server, told, now);
   if (server === undefined) return told && { kind: 'outage-over', how: 'moved' };
   const { off, end, host } = server;
   if (end?.kind === 'deleted') return undefined;
@@ -36,6 +37,33 @@ export function findOutageEntry(
     return { kind: 'outage-over', how: (end?.at ?? now) < from ? 'called-off' : 'ended' };
   if (isLate(row, host, now)) return { kind: 'still-down', downFrom: from, wentOff: 'unknown' };
   return announce(row, server, told, now);
+}
+
+/** Only a restart concerns her. Its notice stands while room comes and goes, until the server has moved or the date is over. */
+function findRetirementEntry(
+  row: Maintenance,
+  server: MaintainedServer,
+  told: ListEntry | undefined,
+  now: EpochMs,
+): OutageEntry | undefined {
+  const { fate, end, restartAt, restartedAt } = server;
+  const [date, earlier] = [row.outage!.from, told?.kind === 'outage' ? told : undefined];
+  if (end?.kind === 'deleted') return undefined;
+  if (end !== undefined && restartedAt !== undefined) return { kind: 'running-again', downFrom: restartedAt };
+  if (end !== undefined) return earlier && { kind: 'outage-over', how: 'moved-without-restart' };
+  if (isOver(row, server) || now >= date) return earlier && { kind: 'outage-over', how: 'stays' };
+  if (fate.kind !== 'moves' || fate.way !== 'restart' || restartAt === undefined)
+    return earlier && { ...earlier, isRenewed: false };
+  const isRenewed = earlier !== undefined && (earlier.until !== date || earlier.from !== restartAt);
+  return {
+    kind: 'outage',
+    how: 'move',
+    from: restartAt,
+    until: date,
+    reason: row.reason,
+    cpu: fate.cpu,
+    isRenewed,
+  };
 }
 
 /** Whether the server has been started again because the outage has got a later date. */
@@ -130,8 +158,14 @@ export function withStopLength(entry: ListEntry, until: EpochMs | null | undefin
 }
 
 /** Whether the server should run again within minutes, or has been started and is still being watched. */
-export function isStarting(row: Maintenance, { off, end, host }: MaintainedServer, now: EpochMs): boolean {
-  const { stage, advancingRun } = row.hosts[host] ?? {};
+export function isStarting(
+  row: Maintenance,
+  { off, end, host, fate }: MaintainedServer,
+  now: EpochMs,
+): boolean {
+  const { stage, advancingRun, stalledAt, refusal } = row.hosts[host] ?? {};
+  if (fate.kind === 'moves' && fate.way === 'restart' && stage === 'draining')
+    return end === undefined && fate.at <= now && (stalledAt ?? refusal) === undefined;
   if (off === undefined || (stage !== 'returning' && stage !== 'late')) return false;
   return (
     advancingRun !== undefined || (end === undefined && stage === 'returning' && !isLate(row, host, now))

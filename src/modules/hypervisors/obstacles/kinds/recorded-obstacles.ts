@@ -43,8 +43,10 @@ export const RECORDED_OBSTACLES = {
   },
   'in-maintenance': {
     label: 'blocked',
-    describe: ({ by, reason }) => quoteReason(`${by} has put it into maintenance`, reason),
-    advise({ until, isOverdue }, hypervisor) {
+    describe: ({ by, reason, isRetirement }) =>
+      quoteReason(`${by} ${isRetirement ? 'is retiring it' : 'has put it into maintenance'}`, reason),
+    advise({ until, isOverdue, isRetirement }, hypervisor) {
+      if (isRetirement) return byItself('It is patched only if servers will still run on it at a deadline.');
       if (until !== undefined)
         return byItself(
           reportText`The maintenance ${isOverdue ? 'was to end' : 'ends'} on ${{ at: until }}.`,

@@ -73,6 +73,8 @@ type Agreement = {
   readonly by: 'owner' | 'operator' | 'link' | 'notice';
   /** For a notice: the restart is a cold migration to this hypervisor with an older CPU, unless Nova refuses that. */
   readonly coldTo?: string | undefined;
+  /** For a notice: its hypervisor is retired, so the restart is a cold migration, whatever its CPU, devices and policy. */
+  readonly isForGood?: true | undefined;
   /** The state of the server when its owner was asked. Default: running and unlocked. */
   readonly askedIn?: Pick<Server, 'status' | 'locked'> | undefined;
 };
@@ -392,10 +394,10 @@ export function allowsWay(
   policy: DrainPolicy,
   way: 'live' | 'cold' | 'stop',
 ): boolean {
-  return (
-    decideDrain(server, policy).does === way ||
-    (way === 'cold' && findOlderTarget(server, policy) !== undefined)
-  );
+  const { does } = decideDrain(server, policy);
+  if (does === way) return true;
+  const leavesForGood = does === 'stop' && policy.agreed?.[server.id ?? '']?.isForGood === true;
+  return way === 'cold' && (leavesForGood || findOlderTarget(server, policy) !== undefined);
 }
 
 /** Whether a notice alone can never allow a restart of the server. */

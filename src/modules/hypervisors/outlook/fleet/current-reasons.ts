@@ -69,10 +69,13 @@ function findObservedReasons({
   // is disabled or down, because that run may be the cause.
   const host = { rules: site.rules, need, aggregates, armed: IGNORE_ARMING };
   if (maintenance !== undefined) {
-    const { by, reason, until, stage } = maintenance;
+    const { by, reason, until, stage, isRetirement } = maintenance;
     const isOverdue = stage === 'returning' || stage === 'late' || undefined;
     return [
-      { code: 'in-maintenance', facts: { by, reason, until: toIso(until ?? undefined), isOverdue } },
+      {
+        code: 'in-maintenance',
+        facts: { by, reason, until: toIso(until ?? undefined), isOverdue, isRetirement },
+      },
       // It may be switched off on purpose, and the maintenance itself reports a host that does not return.
       ...(need !== undefined && isUnchecked(need) ? [] : findHostReasons(host)),
     ];

@@ -16,6 +16,7 @@ import type { Timetable } from '../../options/timetable.ts';
 import { CLAIMS, type Claims } from '../../tables/claims.ts';
 import { DEADLINES, isLongOverdue, type WatchedDeadline } from '../../tables/deadlines.ts';
 import { FORECASTS, type ForecastRecord } from '../../tables/forecasts.ts';
+import { startOf } from '../../tables/maintenance-periods.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { readMaintenances } from '../../tables/read-holds.ts';
 import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
@@ -135,7 +136,7 @@ export async function readFleetView(
     restarts: listComingRestarts(names, facts),
     claims: Object.fromEntries(await source.rows(CLAIMS)),
     maintenances: (await readMaintenances(source)).toSorted(
-      (a, b) => (a.outage?.from ?? 0) - (b.outage?.from ?? 0) || byName(a.name, b.name),
+      (a, b) => startOf(a) - startOf(b) || byName(a.name, b.name),
     ),
     isFrozen: isHeldByFreeze(activity),
     rollouts,

@@ -43,11 +43,12 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     tone: 'maintenance',
     text: `${quoteReason(`${by} began to drain it for maintenance`, reason)}.`,
   }),
-  'outage-planned': ({ name, by, reason, from, until }) => {
+  'outage-planned': ({ name, by, reason, from, until, isRetirement }) => {
+    const work = isRetirement ? `the retirement of ${formatSet(name)} by` : `an outage of ${formatSet(name)} from`;
     const end = until === null ? '' : reportText` to ${{ at: until }}`;
     return {
       tone: 'maintenance',
-      text: reportText`${by} planned an outage of ${formatSet(name)} from ${{ at: from }}${end}${quoteReason('', reason)}.`,
+      text: reportText`${by} planned ${work} ${{ at: from }}${end}${quoteReason('', reason)}.`,
     };
   },
   closed: (named) => ({
@@ -59,7 +60,7 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     text: `${by} called off ${formatNamed(named)} for this hypervisor.`,
   }),
   'maintenance-ended': ({ by, outcome, ...named }) => {
-    const work = named.isOutage ? capitalised(formatNamed(named)) : 'Its maintenance';
+    const work = named.isOutage || named.isRetirement ? capitalised(formatNamed(named)) : 'Its maintenance';
     const end = `${work} ended${by === undefined ? '' : `, at the request of ${by}`}.`;
     return { tone: 'done', text: withDetails(end, outcome) };
   },

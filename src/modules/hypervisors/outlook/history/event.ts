@@ -54,13 +54,15 @@ export function toHistory(events: readonly DescribedEvent[], zone: string): Subj
 export interface NamedMaintenance {
   readonly name: string;
   readonly isOutage: boolean;
+  readonly isRetirement?: true | undefined;
 }
 
 export function nameMaintenance({ name, outage }: MaintenanceFacts): NamedMaintenance {
-  return { name, isOutage: outage !== undefined };
+  return { name, isOutage: outage !== undefined && !outage.isFinal, isRetirement: outage?.isFinal };
 }
 
 /** `the outage of rack-a`. */
-export function formatNamed({ name, isOutage }: NamedMaintenance): string {
+export function formatNamed({ name, isOutage, isRetirement }: NamedMaintenance): string {
+  if (isRetirement) return `the retirement of ${formatSet(name)}`;
   return `the ${isOutage ? 'outage' : 'maintenance'} of ${formatSet(name)}`;
 }

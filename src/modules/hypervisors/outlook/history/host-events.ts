@@ -155,7 +155,7 @@ function listMaintenanceEvents(
           ...origin,
           at: since,
           code: 'outage-planned',
-          facts: { ...named, by, reason, from: outage.from, until },
+          facts: { ...named, by, reason, from: outage.from, until: outage.isFinal ? null : until },
         },
   ];
   if (closedAt !== undefined) events.push({ ...origin, at: closedAt, code: 'closed', facts: named });

@@ -3,7 +3,7 @@
 import { findHypervisor } from '../../names/find-hypervisor.ts';
 import { listWords } from '../../names/maintenance-name.ts';
 import { isHolding } from '../../tables/maintenance-periods.ts';
-import { listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
+import { isRetirement, listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
 
 /** A maintenance, with those of its open hosts that were named. */
 export interface NamedMaintenance {
@@ -39,6 +39,7 @@ export function chooseMaintenance(typed: string, all: readonly Maintenance[]): M
     row.name === words.join() || wanted.symmetricDifference(new Set(Object.keys(row.hosts))).size === 0;
   const present = matches.find(
     (match) =>
+      !isRetirement(match.row) &&
       match.hosts.some((name) => isHolding(match.row, name)) &&
       (hasName(match) || wanted.isSubsetOf(new Set(Object.keys(match.row.hosts)))),
   );

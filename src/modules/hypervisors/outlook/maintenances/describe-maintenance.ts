@@ -10,9 +10,11 @@ import { formatSet, formatSetIs, listWords } from '../../names/maintenance-name.
 import {
   type HostMaintenance,
   type HostStage,
+  isRetirement,
   listOpenHosts,
   type Maintenance,
 } from '../../tables/maintenances.ts';
+import { describeAllStaying, describeRetirement } from './describe-retirement.ts';
 import { describeLeftServers } from './left-to-you.ts';
 import {
   findFirstStop,
@@ -39,6 +41,8 @@ export const STAGE_NAMES: Readonly<Record<HostStage, string>> = {
 
 /** The state of the whole maintenance, its dates, and what is left to do for its servers. */
 export function describeMaintenanceState(row: Maintenance, now: EpochMs): ReportText {
+  if (isRetirement(row))
+    return joinSentences([describeRetirement(row, now), describeServers(listServerStates(row))]);
   const stages = Map.groupBy(Object.keys(row.hosts), (name) => stageAt(row, name, now));
   const isPlanned =
     stages.has('planned') && [...stages.keys()].every((one) => one === 'planned' || one === 'back');
@@ -79,6 +83,7 @@ export function describeDates(row: Maintenance, now: EpochMs): ReportText {
   const { name, outage, until, hosts } = row;
   const open = listOpenHosts(row).map((host) => hosts[host]!);
   if (open.length === 0) return '';
+  if (isRetirement(row)) return describeRetirement(row, now);
   if (open.every(({ askedBack }) => askedBack)) return `${open[0]!.askedBack!.by} has ended the maintenance.`;
   if (until !== null && until <= now) return reportText`The maintenance was to end on ${{ at: until }}.`;
   if (open.every(({ waitsForOperator }) => waitsForOperator))
@@ -96,6 +101,7 @@ const SERVER_PHRASES: Partial<Record<ServerState, readonly [one: string, many: s
   failed: ['did not start', 'did not start'],
   'left-to-you': ['is left to you', 'are left to you'],
   'goes-off': ['will be shut down', 'will be shut down'],
+  restarts: ['will be moved with a restart', 'will be moved with a restart'],
   moves: ['will be moved', 'will be moved'],
   'not-moved': ['has not been moved yet', 'have not been moved yet'],
   stopping: ['has been told to shut down', 'have been told to shut down'],
@@ -123,6 +129,12 @@ export function describeServerState(
   const { state, fate, end } = server;
   if (end !== undefined && 'why' in end)
     return `${state === 'failed' ? 'It did not start' : 'Nightshift has not started it'}. ${asSentence(end.why)}`;
+  if (state === 'left-to-you' && fate !== undefined && outage?.isFinal)
+    return describeAllStaying([{ ...server, fate, name: 'It' }]).join('');
+  if (state === 'restarts' && fate?.kind === 'moves')
+    return reportText`It will be restarted on another hypervisor, on ${{ at: fate.at }} at the earliest.`;
+  if (state === 'moves' && fate?.kind === 'moves' && fate.way === 'stopped')
+    return reportText`It will be moved while it is stopped, on ${{ at: fate.at }} at the earliest.`;
   if (state === 'moves' && fate?.kind === 'moves' && fate.at <= now)
     return 'It is waiting for its live migration.';
   if (state === 'goes-off' && outage !== undefined && findFirstStop(outage) <= now)
@@ -147,7 +159,10 @@ export function describeServerInMaintenance(
     const text = server === undefined ? '' : describeServerState(server, row, now);
     if (server === undefined || text === '') return [];
     const state = isOff(server) ? 'off for' : 'affected by';
-    return [`It is ${state} the maintenance of ${formatSet(row.name)}.`, text];
+    return [
+      `It is ${state} the ${isRetirement(row) ? 'retirement' : 'maintenance'} of ${formatSet(row.name)}.`,
+      text,
+    ];
   });
   return joinSentences(texts);
 }
@@ -171,15 +186,24 @@ export function describeHostMaintenance(maintenance: HostMaintenance): ReportTex
   return joinSentences([
     describeHostState(maintenance),
     describeDatesOfHost(maintenance),
-    `${quoteReason(`The maintenance was requested by ${by}`, reason)}.`,
+    `${quoteReason(`The ${maintenance.isRetirement ? 'retirement' : 'maintenance'} was requested by ${by}`, reason)}.`,
   ]);
 }
 
-export function describeHostState({ stage, problem }: HostMaintenance): string {
-  return problem === null ? HOST_PHRASES[stage] : asSentence(problem);
+export function describeHostState({
+  stage,
+  problem,
+  dataLeft = [],
+  ...maintenance
+}: HostMaintenance): string {
+  if (problem !== null) return asSentence(problem);
+  if (!maintenance.isRetirement || stage !== 'ready') return HOST_PHRASES[stage];
+  return ['It is retired, and no server is left on it.', ...dataLeft.map(asSentence)].join(' ');
 }
 
-function describeDatesOfHost({ stage, from, until }: HostMaintenance): ReportText {
+function describeDatesOfHost({ stage, from, until, ...maintenance }: HostMaintenance): ReportText {
+  if (maintenance.isRetirement && (stage === 'planned' || stage === 'draining'))
+    return reportText`It is to be retired by ${{ at: from! }}.`;
   if (until === null) return '';
   if (stage === 'returning' || stage === 'late')
     return reportText`The maintenance was to end on ${{ at: until }}.`;

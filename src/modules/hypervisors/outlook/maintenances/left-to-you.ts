@@ -1,9 +1,9 @@
 /** What operators can do about the servers that an outage may not shut down. Previews, mails and pages share these words. */
 
-import type { StopBan } from '../../names/outage-plan.ts';
+import type { MoveBan } from '../../names/outage-plan.ts';
 
 /** Nova refuses to stop a server that is paused or being rescued, and cannot stop one whose hypervisor is down. */
-function adviseOnLeft(ban: StopBan, count: number): string {
+function adviseOnLeft(ban: MoveBan, count: number): string {
   const [it, them, crashes] = count === 1 ? ['it', 'it', 'crashes'] : ['they', 'them', 'crash'];
   if (ban === 'host-down') return `If the hypervisor is dead, power it off and evacuate ${them}.`;
   if (ban === 'not-active') return `Unless somebody returns ${them} to the status ACTIVE, ${it} ${crashes}.`;
@@ -11,18 +11,16 @@ function adviseOnLeft(ban: StopBan, count: number): string {
 }
 
 /** Continues the names of the servers. */
-export function describeLeftServers(ban: StopBan, count: number): string {
-  const state = STATES[ban] ?? ['may not be shut down by Nightshift', 'may not be shut down by Nightshift'];
+export function describeLeftServers(ban: MoveBan, count: number): string {
+  const state = BAN_STATES[ban] ?? [
+    'may not be shut down by Nightshift',
+    'may not be shut down by Nightshift',
+  ];
   return `${state[count === 1 ? 0 : 1]}. ${adviseOnLeft(ban, count)}`;
 }
 
-/** Whether an operator can lift the ban with a flag. */
-export function isLiftable(ban: StopBan): boolean {
-  return !(ban in STATES);
-}
-
 /** Each continues the name of one server, and the names of several. */
-const STATES: Partial<Record<StopBan, readonly [string, string]>> = {
+export const BAN_STATES: Partial<Record<MoveBan, readonly [string, string]>> = {
   'policy-never': ['has the drain policy never', 'have the drain policy never'],
   locked: ['is locked', 'are locked'],
   'not-active': [

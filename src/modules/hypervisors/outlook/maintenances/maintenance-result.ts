@@ -10,13 +10,15 @@ import {
   type ServerResult,
   wasCalledOff,
 } from '../../tables/finished-maintenances.ts';
+import { nameKind } from '../../tables/maintenances.ts';
 
-export type HostEnd = 'back' | 'left-disabled' | 'called-off' | 'given-up';
+export type HostEnd = 'back' | 'removed' | 'left-disabled' | 'called-off' | 'given-up';
 export type ServerFate = 'failed' | 'left-off' | 'started' | 'moved' | 'deleted';
 
 export function judgeHostEnd(row: FinishedMaintenance, host: HostResult): HostEnd {
   if (host.stage !== 'back') return 'given-up';
   if (wasCalledOff(row, host)) return 'called-off';
+  if (row.outage?.isFinal) return 'removed';
   return host.disabledByOthers === undefined ? 'back' : 'left-disabled';
 }
 
@@ -30,6 +32,7 @@ const NAMED = 3;
 /** Each continues the names or the number of its subjects. `@` stands for "was" or "were". */
 const HOST_PHRASES = [
   ['back', '@ returned to service'],
+  ['removed', '@ removed from Nova'],
   ['left-disabled', '@ left disabled'],
 ] as const;
 const SERVER_PHRASES = [
@@ -46,7 +49,7 @@ export function describeResult(row: FinishedMaintenance): ReportText {
   const asPlanned = isCalledOff ? 'was called off' : 'ended';
   const how = row.givenUp === undefined ? asPlanned : 'was given up';
   return joinSentences([
-    reportText`The ${row.outage ? 'outage' : 'maintenance'} ${how} on ${{ at: row.endedAt }}.`,
+    reportText`The ${row.outage ? nameKind(row) : 'maintenance'} ${how} on ${{ at: row.endedAt }}.`,
     row.givenUp === undefined ? '' : asSentence(row.givenUp),
     ...HOST_PHRASES.map(([end, phrase]) => describeGroup(hosts[end], 'hypervisor', phrase)),
     ...SERVER_PHRASES.map(([fate, phrase]) =>

@@ -23,6 +23,7 @@ export const SERVER_STATES = [
   'failed',
   'left-to-you',
   'goes-off',
+  'restarts',
   'moves',
   'not-moved',
   'stopping',
@@ -38,7 +39,10 @@ export const SERVER_STATES = [
 export type ServerState = (typeof SERVER_STATES)[number];
 
 export type ServerInMaintenance = Pick<MaintainedServer, 'name' | 'host'> &
-  Partial<Pick<MaintainedServer, 'fate' | 'end'>> & { readonly id: string; readonly state: ServerState };
+  Partial<Pick<MaintainedServer, 'fate' | 'end' | 'coldFailures'>> & {
+    readonly id: string;
+    readonly state: ServerState;
+  };
 
 /** The one that holds it comes first, and those that are only planned follow in the order of their starts. */
 export function listMaintenancesOf(
@@ -98,7 +102,8 @@ function stateOfServer({ fate, off, end }: MaintainedServer, host: MaintainedHos
     return (stage === 'shutting-down' && refusal !== undefined) || stage === 'not-ready' ? 'stopping' : 'off';
   if (askedBack && (stage === 'planned' || stage === 'draining') && fate.kind !== 'was-off')
     return 'kept-running';
-  return stage === 'ready' || stage === 'running-commands' ? 'was-off' : fate.kind;
+  if (stage === 'ready' || stage === 'running-commands') return 'was-off';
+  return fate.kind === 'moves' && fate.way === 'restart' ? 'restarts' : fate.kind;
 }
 
 /** Whether it is down because of the maintenance. */
@@ -107,5 +112,5 @@ export function isOff({ state }: ServerInMaintenance): boolean {
 }
 
 export function mayStillRun({ state }: ServerInMaintenance): boolean {
-  return ['left-to-you', 'goes-off', 'moves', 'not-moved', 'stopping'].includes(state);
+  return ['left-to-you', 'goes-off', 'restarts', 'moves', 'not-moved', 'stopping'].includes(state);
 }

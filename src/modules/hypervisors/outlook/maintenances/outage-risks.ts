@@ -4,11 +4,12 @@ import { type Armed, whyNotArmed } from '../../../../common/dry-run.ts';
 import { formatInstant, formatList } from '../../../../common/format.ts';
 import { rootJobOf } from '../../../../common/run-names.ts';
 import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
+import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { formatSet } from '../../names/maintenance-name.ts';
 import type { OutageFault } from '../../names/outage-plan.ts';
-import { listHostsIn, type Maintenance } from '../../tables/maintenances.ts';
+import { listHostsIn, type MaintainedServer, type Maintenance, nameKind } from '../../tables/maintenances.ts';
 import type { FleetView } from '../fleet/fleet-view.ts';
 
 const NAMED = 5;
@@ -33,6 +34,10 @@ export function listOutageRisks(row: Maintenance, permission: Permission, now: E
   const { outage } = row;
   const hosts = listHostsIn(row, 'planned', 'draining').filter((name) => !row.hosts[name]!.askedBack);
   if (outage === undefined || now >= outage.from || hosts.length === 0) return [];
+  // A retirement may have nothing to do for months.
+  const isMoveNear = ({ fate, end }: MaintainedServer) =>
+    fate.kind === 'moves' && !end && fate.at < now + DAY_MS;
+  if (outage.isFinal && !Object.values(row.servers).some(isMoveNear)) return [];
   // The job that has planned an outage lends it its arming.
   const armed = permission.armedOf(DRAIN_JOB) || permission.armedOf(rootJobOf(row.run));
   const unarmed = hosts.filter((name) => {
@@ -83,11 +88,9 @@ export function describeRisk(risk: OutageRisk): string {
   }
 }
 
-export function summarizeRisk(
-  { name, outage }: Maintenance,
-  { now, zone }: Pick<FleetView, 'now' | 'zone'>,
-): string {
-  return `The outage of ${formatSet(name)} on ${formatInstant(outage!.from, zone, now)} is at risk`;
+export function summarizeRisk(row: Maintenance, { now, zone }: Pick<FleetView, 'now' | 'zone'>): string {
+  const { name, outage } = row;
+  return `The ${nameKind(row)} of ${formatSet(name)} ${outage!.isFinal ? 'by' : 'on'} ${formatInstant(outage!.from, zone, now)} is at risk`;
 }
 
 /** For the command that has just frozen work or changed the arming. Undefined if it holds no outage. */

@@ -51,6 +51,8 @@ function stepByState(
     case 'in-progress':
       return html`Wait for ${link(pathTo('runs', runId), 'the current run')} to finish.`;
     case 'in-maintenance':
+      if (isBeingRetired(visit, name))
+        return 'Once it is ready, switch it off and delete its compute service.';
       return html`${endMaintenanceLink(visit, name, 'End the maintenance')} when the work is done.`;
     case 'disabled':
       return 'Enable it in Nova when it is ready for service.';
@@ -70,6 +72,7 @@ function stepByState(
 
 function stepAfterFailure(visit: Visit, name: string, runId: string): HtmlContent {
   const { observed, needs } = visit.overview;
+  if (isBeingRetired(visit, name)) return 'Fix the cause. The retirement then goes on by itself.';
   if (observed.get(name)?.maintenance !== undefined)
     return html`Fix the cause, then ${endMaintenanceLink(visit, name, 'end the maintenance')}.`;
   const canResume = eachNeed(needs).some(
@@ -77,6 +80,10 @@ function stepAfterFailure(visit: Visit, name: string, runId: string): HtmlConten
   );
   if (!canResume) return 'Fix the cause, then enable the hypervisor in Nova.';
   return html`Fix the cause, then ${formLink(visit, { form: 'resume', label: 'resume the run', subject: { run: runId } })}.`;
+}
+
+function isBeingRetired({ overview }: Visit, name: string): boolean {
+  return overview.observed.get(name)?.maintenance?.isRetirement === true;
 }
 
 function endMaintenanceLink(visit: Visit, hypervisor: string, label: string): HtmlContent {

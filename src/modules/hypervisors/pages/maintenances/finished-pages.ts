@@ -58,8 +58,9 @@ export async function finishedCards(visit: Visit, row: FinishedMaintenance): Pro
   const timeOf = (at: EpochMs | null | undefined) => at && capitalised(when(at, visit));
   const facts = definitions('pairs', {
     Requested: `${timeOf(since)}, ${quoteReason(`by ${by}`, reason)}`,
-    'Planned start': timeOf(outage?.from),
-    'Planned end': timeOf(until),
+    ...(outage?.isFinal
+      ? { 'To be empty by': timeOf(outage.from) }
+      : { 'Planned start': timeOf(outage?.from), 'Planned end': timeOf(until) }),
     Ended: timeOf(endedAt),
   });
   const hasRun = (await visit.engine.runs.state(run)) !== undefined;
@@ -72,6 +73,7 @@ export async function finishedCards(visit: Visit, row: FinishedMaintenance): Pro
 
 const HOST_BADGES: Readonly<Record<HostEnd, Badge>> = {
   back: { tone: 'done', word: 'returned to service' },
+  removed: { tone: 'done', word: 'removed' },
   'left-disabled': { tone: 'held', word: 'left disabled' },
   'called-off': { tone: 'skipped', word: 'called off' },
   'given-up': { tone: 'held', word: 'given up' },

@@ -1,4 +1,4 @@
-/** Draining a hypervisor and planning an outage, in the console's words. */
+/** Draining a hypervisor and planning an outage or a retirement, in the console's words. */
 
 import { byName } from '../../../../common/names.ts';
 import { endSentence } from '../../../../common/text/sentence.ts';
@@ -48,6 +48,18 @@ const OUTAGE_SWITCHES: readonly FormField[] = [
   },
 ];
 
+const RETIREMENT_SWITCHES: readonly FormField[] = [
+  {
+    name: 'stopServers',
+    ...switchField('Servers that cannot move live', 'Refuse the retirement', 'Move them with a restart, after a notice'),
+  },
+  SERVERS_MOVE,
+  {
+    name: 'ignoreLimits',
+    ...switchField('If it is too late for the usual notice', 'Refuse the retirement', 'Tell owners at once'),
+  },
+];
+
 export const DRAIN_ACT: ConsoleAct = {
   job: DRAIN_JOB,
   subject: 'hypervisor',
@@ -62,7 +74,7 @@ export const DRAIN_ACT: ConsoleAct = {
   preview: (visit, { hypervisor, reason, until, ...values }) =>
     previewDrain(visit, hypervisor!, { reason, until, ...readSwitches(DRAIN_SWITCHES, values) }),
   valuesOf: (options, visit) =>
-    options.from === undefined ? valuesOfDrain(options, DRAIN_SWITCHES, visit) : undefined,
+    (options.from ?? options.by) === undefined ? valuesOfDrain(options, DRAIN_SWITCHES, visit) : undefined,
 };
 
 export const OUTAGE_ACT: ConsoleAct = {
@@ -73,13 +85,7 @@ export const OUTAGE_ACT: ConsoleAct = {
   explanation:
     'Nothing changes yet. You first see which servers would move, which would go off, and which are left to you.',
   fields: (visit) => [
-    {
-      name: 'names',
-      label: 'Hypervisors or aggregates',
-      help: 'Separate several names with commas.',
-      required: true,
-      suggestions: suggestNames(visit),
-    },
+    namesField(visit),
     timeField(visit, 'from', 'Ready to be switched off at', 'Sat 05:00'),
     timeField(visit, 'until', 'Switched on again at', 'Sat 18:00'),
     { name: 'reason', label: 'Reason', help: 'The owners of the servers will read it.', required: true },
@@ -87,7 +93,7 @@ export const OUTAGE_ACT: ConsoleAct = {
   ],
   otherOptions: ['hypervisor'],
   preview: (visit, { names, from, until, reason, ...values }) =>
-    previewDrain(visit, names!.trim().replaceAll(/\s*,\s*/g, ','), {
+    previewDrain(visit, listWords(names!).join(), {
       from,
       until,
       reason,
@@ -96,7 +102,7 @@ export const OUTAGE_ACT: ConsoleAct = {
   valuesOf(options, visit) {
     const values = valuesOfDrain(options, OUTAGE_SWITCHES, visit);
     if (values === undefined || options.from === undefined) return undefined;
-    return { ...values, names: values.hypervisor, from: inSiteTime(options.from, visit) };
+    return { ...values, names: values.hypervisor, from: inSiteTime(options.from, visit, 'from') };
   },
   faultsOf({ options, error }, visit) {
     const known = new Set(suggestNames(visit).map(([name]) => name));
@@ -111,13 +117,44 @@ export const OUTAGE_ACT: ConsoleAct = {
     }),
 };
 
+export const RETIREMENT_ACT: ConsoleAct = {
+  ...OUTAGE_ACT,
+  title: (names) => `Retire ${names ?? 'hypervisors'}`,
+  button: 'Retire',
+  explanation:
+    'Nothing changes yet. You first see which servers would move, which would be restarted, and which are left to you.',
+  fields: (visit) => [
+    namesField(visit),
+    timeField(visit, 'by', 'Empty for good by', '31 March or 8w'),
+    { name: 'reason', label: 'Reason', help: 'The owners of restarted servers will read it.', required: true },
+    ...RETIREMENT_SWITCHES,
+  ],
+  preview: (visit, { names, by, reason, ...values }) =>
+    previewDrain(visit, listWords(names!).join(), { by, reason, ...readSwitches(RETIREMENT_SWITCHES, values) }),
+  valuesOf(options, visit) {
+    const values = valuesOfDrain(options, RETIREMENT_SWITCHES, visit);
+    if (values === undefined || options.by === undefined) return undefined;
+    return { ...values, names: values.hypervisor, by: inSiteTime(options.by, visit, 'from') };
+  },
+};
+
+function namesField(visit: Visit): FormField {
+  return {
+      name: 'names',
+      label: 'Hypervisors or aggregates',
+      help: 'Separate several names with commas.',
+      required: true,
+      suggestions: suggestNames(visit),
+    };
+}
+
 function timeField(visit: Visit, name: string, label: string, example: string): FormField {
   return {
     name,
     label,
     help: `For example ${example}, in the time zone ${nameZone(visit)}.`,
     required: true,
-    shown: (text) => inSiteTime(text, visit, (at) => when(at, visit)),
+    shown: (text) => inSiteTime(text, visit, name === 'until' ? name : 'from', (at) => when(at, visit)),
   };
 }
 
@@ -154,14 +191,14 @@ function valuesOfDrain(
   return {
     hypervisor: hypervisor as string,
     reason: reason as string,
-    until: until === undefined ? undefined : inSiteTime(until, visit),
+    until: until === undefined ? undefined : inSiteTime(until, visit, 'until'),
     ...Object.fromEntries(switches.flatMap(({ name }) => (options[name] === true ? [[name, 'true']] : []))),
   };
 }
 
 /** A time such as `4h` stays as it is, because it counts from the start of its run. */
-function inSiteTime(time: Json, { zone, now }: Visit, format = (at: Date) => asTypedTime(at, zone)): string {
+function inSiteTime(time: Json, { zone, now }: Visit, edge: 'from' | 'until', format = (at: Date) => asTypedTime(at, zone)): string {
   const text = time as string;
-  const at = /^\d{4}-/.test(text) ? parseDeadline(text, zone, now) : undefined;
+  const at = /^\d{4}-/.test(text) ? parseDeadline(text, zone, now, edge) : undefined;
   return at === undefined ? text : format(at);
 }

@@ -13,7 +13,7 @@ import { DRAIN_JOB } from '../../names/jobs.ts';
 import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeMaintenanceState, STAGE_NAMES } from '../../outlook/maintenances/describe-maintenance.ts';
 import { canBeCalledOff, stageAt } from '../../outlook/maintenances/maintenance-state.ts';
-import { type HostStage, listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
+import { type HostStage, isRetirement, listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
 import { isWithFirstRun } from '../../tables/read-holds.ts';
 
 export const MAINTENANCES_PATH = '/maintenances';
@@ -70,6 +70,13 @@ export function planOutageButton(visit: Visit, names?: string): HtmlContent {
   );
 }
 
+export function retireButton(visit: Visit): HtmlContent {
+  return (
+    visit.engine.jobs.has(DRAIN_JOB) &&
+    confirmButton(visit, { form: 'retirement', label: 'Retire hypervisors', subject: {} })
+  );
+}
+
 /** With `hypervisor`, the last button ends the maintenance only for that one. */
 export function maintenanceButtons(visit: Visit, row: Maintenance, hypervisor?: string): HtmlContent {
   const now = visit.now.getTime();
@@ -80,7 +87,7 @@ export function maintenanceButtons(visit: Visit, row: Maintenance, hypervisor?: 
   };
   if (hosts.every(isCalledOff)) return undefined;
   // A drain without a date takes no new end while its first run is at work.
-  const takesNewEnd = !isWithFirstRun(row);
+  const takesNewEnd = !isWithFirstRun(row) && !isRetirement(row);
   const subjectFor = (host?: string) => ({
     hypervisor: nameExactly(row, visit.overview.maintenances ?? [], host),
     job: DRAIN_JOB,
@@ -90,7 +97,7 @@ export function maintenanceButtons(visit: Visit, row: Maintenance, hypervisor?: 
     confirmButton(visit, { form: 'maintenance-end', label: 'Change the end', subject: subjectFor() })
   }${confirmButton(visit, {
     form: 'undrain',
-    label: canBeCalledOff(row, hosts, now) ? 'Call off' : 'Undrain',
+    label: isRetirement(row) || canBeCalledOff(row, hosts, now) ? 'Call off' : 'Undrain',
     subject: subjectFor(hypervisor),
   })}`;
 }
@@ -102,17 +109,17 @@ function changeStartButton(
   now: EpochMs,
 ): HtmlContent {
   if (outage === undefined || until === null || now >= outage.stopAt) return undefined;
-  const { from, stopServers, ignoreLimits, outsideWindow, commands } = outage;
+  const { from, stopServers, ignoreLimits, outsideWindow, commands, isFinal } = outage;
   const switches = Object.entries({ stopServers, ignoreLimits, outsideWindow }).filter(([, isOn]) => isOn);
-  const label = 'Change the dates';
+  const [form, label] = isFinal ? ['retirement', 'Change the date'] : ['outage', 'Change the dates'];
+  const [start, end] = [asTypedTime(from, visit.zone), asTypedTime(until, visit.zone)];
   const entries = {
-    from: asTypedTime(from, visit.zone),
-    until: asTypedTime(until, visit.zone),
+    ...(isFinal ? { by: start } : { from: start, until: end }),
     reason,
     ...Object.fromEntries(switches.map(([option]) => [option, 'true'])),
   };
   // The form of an outage has no field for commands, so it would drop them.
   return commands.length > 0
     ? jobButton(visit, DRAIN_JOB, label, { hypervisor: name, ...entries, commands: JSON.stringify(commands) })
-    : confirmButton(visit, { form: 'outage', label, subject: { names: name, ...entries, job: DRAIN_JOB } });
+    : confirmButton(visit, { form, label, subject: { names: name, ...entries, job: DRAIN_JOB } });
 }

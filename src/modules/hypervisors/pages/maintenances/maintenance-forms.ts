@@ -24,7 +24,7 @@ import {
 } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeDates } from '../../outlook/maintenances/describe-maintenance.ts';
 import { canBeCalledOff, isOff, listServerStates } from '../../outlook/maintenances/maintenance-state.ts';
-import { listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
+import { listOpenHosts, type Maintenance, isRetirement, nameKind } from '../../tables/maintenances.ts';
 
 const NAMED = 20;
 
@@ -37,6 +37,7 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
       const subject = findSubject(visit, typed);
       if (subject.kind !== 'one') return nothingChanged(describeNoChoice(typed, subject));
       const { row } = subject;
+      if (isRetirement(row)) return nothingChanged(`The retirement of ${row.name} has no end.`);
       return {
         title: `Change the end of the maintenance of ${row.name}?`,
         facts: [
@@ -80,10 +81,10 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
         listWords(typed)
           .filter((word) => word !== row.run)
           .join() || row.name;
-      const isCalledOff = canBeCalledOff(row, hosts, visit.now.getTime());
+      const isCalledOff = isRetirement(row) || canBeCalledOff(row, hosts, visit.now.getTime());
       return {
         title: isCalledOff
-          ? `Call off the outage of ${hypervisor}?`
+          ? `Call off the ${nameKind(row)} of ${hypervisor}?`
           : `End the maintenance of ${hypervisor} now?`,
         facts: [
           describeOrder(row),
@@ -102,7 +103,7 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
           await perform(visit, UNDRAIN_HYPERVISOR, { params: { hypervisor: typed }, body });
           return {
             text: isCalledOff
-              ? `The outage of ${hypervisor} is being called off.`
+              ? `The ${nameKind(row)} of ${hypervisor} is being called off.`
               : `The maintenance of ${hypervisor} is ending.`,
           };
         },
@@ -147,6 +148,8 @@ function describeEnding(row: Maintenance, hosts: readonly string[], now: number)
         NAMED,
       )}.`,
     isAhead &&
-      'Owners who were told of the outage hear that it is called off. If the power is cut anyway, running servers crash.',
+      (isRetirement(row)
+        ? 'Owners who were told of a restart hear that it is called off.'
+        : 'Owners who were told of the outage hear that it is called off. If the power is cut anyway, running servers crash.'),
   ].filter((fact) => typeof fact === 'string');
 }

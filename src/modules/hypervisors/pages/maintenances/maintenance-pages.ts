@@ -2,7 +2,7 @@
 
 import { byName } from '../../../../common/names.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
-import { asSentence } from '../../../../common/text/sentence.ts';
+import { asSentence, joinClauses } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { whoMay } from '../../../../core/console/parts/actions.ts';
 import {
@@ -29,6 +29,7 @@ import { when } from '../../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import { readServersOf } from '../../actions/maintenance-servers.ts';
+import { describeData } from '../../names/data-finding.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import {
   describeMaintenanceState,
@@ -45,6 +46,7 @@ import {
   type ServerState,
   stageAt,
 } from '../../outlook/maintenances/maintenance-state.ts';
+import type { MaintenanceFacts } from '../../tables/finished-maintenances.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { hypervisorLink, serverLink } from '../links.ts';
 import { finishedCards, finishedListCard, readFinished } from './finished-pages.ts';
@@ -53,6 +55,7 @@ import {
   maintenanceButtons,
   maintenancesCard,
   planOutageButton,
+  retireButton,
   stageBadge,
 } from './maintenance-cards.ts';
 
@@ -60,7 +63,7 @@ const TITLE = 'Maintenance';
 
 export async function maintenancesPage(visit: Visit): Promise<ConsolePage> {
   const body = [
-    heading(TITLE, { aside: buttons(planOutageButton(visit), whoMay(visit)) }),
+    heading(TITLE, { aside: buttons(planOutageButton(visit), retireButton(visit), whoMay(visit)) }),
     maintenancesCard(visit) ?? empty('No hypervisor is in maintenance, and no outage is planned.'),
     finishedListCard(visit, await readFinished(visit)),
   ];
@@ -75,7 +78,7 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
     listMaintenancesOf(name, visit.overview)[0] ??
     maintenances.find(({ hosts }) => Object.hasOwn(hosts, name));
   if (row === undefined) return finishedPage(visit, name);
-  const title = titleOf(row.name);
+  const title = titleOf(row);
   const trail = link(MAINTENANCES_PATH, TITLE);
   const servers = await readServersOf(visit.control, row);
   const { left = [], others = [] } = Object.groupBy(servers, (server) =>
@@ -99,8 +102,8 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
   return { title, body };
 }
 
-function titleOf(name: string): string {
-  return `Maintenance of ${shortened(name, 60)}`;
+function titleOf({ name, outage }: Pick<MaintenanceFacts, 'name' | 'outage'>): string {
+  return `${outage?.isFinal ? 'Retirement' : TITLE} of ${shortened(name, 60)}`;
 }
 
 /** A name or a hypervisor stands for its latest maintenance. */
@@ -108,7 +111,7 @@ async function finishedPage(visit: Visit, name: string): Promise<ConsolePage> {
   const row = (await readFinished(visit)).find(
     (one) => one.run === name || one.name === name || Object.hasOwn(one.hosts, name),
   );
-  const title = titleOf(row?.name ?? name);
+  const title = titleOf(row ?? { name });
   const trail = link(MAINTENANCES_PATH, TITLE);
   if (row === undefined)
     return { title, body: [heading(title, { trail }), empty(`No maintenance of ${name} is recorded.`)] };
@@ -120,9 +123,9 @@ function datesCard(visit: Visit, { outage, until, by, reason, run }: Maintenance
   const timeOf = (at: EpochMs | null | undefined) => at && capitalised(when(at, visit));
   const facts = definitions('pairs', {
     'No new servers from': timeOf(outage?.closeAt),
-    'Shutdowns begin': timeOf(outage && findFirstStop(outage)),
+    'Shutdowns begin': timeOf(outage?.isFinal ? null : outage && findFirstStop(outage)),
     'Ready to be switched off': timeOf(outage?.from),
-    End: timeOf(until),
+    End: timeOf(outage?.isFinal ? null : until),
     Requested: quoteReason(`by ${by}`, reason),
   });
   return card('Dates', facts, html`<small>${link(pathTo('runs', run), 'View the first run')}</small>`);
@@ -137,7 +140,8 @@ function hostsCard(visit: Visit, row: Maintenance, servers: readonly ServerInMai
     hypervisorLink(host.name),
     badge(host),
     describeServers(byHost.get(host.name) ?? []),
-    host.problem && richText(asSentence(host.problem)),
+    (host.problem ?? host.dataLeft) &&
+      richText(asSentence(joinClauses(host.problem, ...(host.dataLeft ?? []).map(describeData)))),
   ];
   const list = paged(visit, 'hosts', hosts, (page) =>
     table(['Hypervisor', 'State', 'Servers', 'Problem'], page.map(cells)),
@@ -149,6 +153,7 @@ const SERVER_BADGES: Readonly<Record<ServerState, Badge>> = {
   failed: { tone: 'failed', word: 'did not start' },
   'left-to-you': { tone: 'needs', word: 'left to you' },
   'goes-off': { tone: 'waits', word: 'will go off' },
+  restarts: { tone: 'waits', word: 'will move with a restart' },
   moves: { tone: 'next', word: 'will move' },
   'not-moved': { tone: 'next', word: 'not moved yet' },
   stopping: { tone: 'running', word: 'told to shut down' },

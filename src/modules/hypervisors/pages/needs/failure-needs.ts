@@ -5,12 +5,13 @@ import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { asTyped } from '../../../../common/text/shell-quote.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import { type OperatorNeed } from '../../../../core/console/needs.ts';
+import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
 import { DRAIN_JOB, RETURN_JOB } from '../../names/jobs.ts';
 import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeServers } from '../../outlook/maintenances/describe-maintenance.ts';
+import { describeAllStaying } from '../../outlook/maintenances/describe-retirement.ts';
 import {
   isOff,
   listHostsInTrouble,
@@ -19,7 +20,7 @@ import {
   stageAt,
 } from '../../outlook/maintenances/maintenance-state.ts';
 import type { listOrphanedChanges } from '../../tables/hand-back.ts';
-import type { Maintenance } from '../../tables/maintenances.ts';
+import { isRetirement, type Maintenance } from '../../tables/maintenances.ts';
 import { maintenancePath } from '../maintenances/maintenance-cards.ts';
 
 const NAMED = 3;
@@ -42,7 +43,12 @@ export function maintenanceNeed(
   const problems = Array.from(byProblem, ([problem, alike]) =>
     one ? asSentence(problem) : `${formatList(alike, NAMED)}: ${asSentence(problem)}`,
   );
-  const lines = [describeServers(servers), `${quoteReason(`Requested by ${by}`, reason)}.`].filter(Boolean);
+  const staying = servers.filter(({ state }) => isRetirement(row) && state === 'left-to-you');
+  const lines = [
+    describeServers(servers.filter((server) => !staying.includes(server))),
+    ...describeAllStaying(staying.map(({ id }) => row.servers[id]!)),
+    `${quoteReason(`Requested by ${by}`, reason)}.`,
+  ].filter(Boolean);
   // Ending an outage is no remedy for a server that is still running before its power is cut.
   const isBeforeCut = row.outage !== undefined && hosts.some((host) => stageAt(row, host, now) !== 'late');
   const hypervisor = one ? hosts[0]! : name;
@@ -52,11 +58,11 @@ export function maintenanceNeed(
     : { label: 'To end the maintenance', command: `nightshift undrain ${asTyped([exact])}` };
   return {
     tone: 'needs',
-    headline: `The maintenance of ${names} needs attention`,
+    headline: `The ${isRetirement(row) ? 'retirement' : 'maintenance'} of ${names} needs attention`,
     lines: [...problems.slice(0, 2), ...lines],
     item: { subject: hypervisor, text: [...problems.slice(0, NAMED), ...lines].join(' '), actions: [action] },
     otherwise:
-      isBeforeCut && servers.some(mayStillRun)
+      isBeforeCut && !isRetirement(row) && servers.some(mayStillRun)
         ? 'Servers that are still running when the power is cut will crash.'
         : `${names} will stay disabled, and ${servers.some(isOff) ? `${one ? 'its' : 'their'} servers will stay off` : `no new servers will be placed on ${one ? 'it' : 'them'}`}.`,
     run,

@@ -11,6 +11,7 @@ import {
   permissionIn,
   summarizeRisk,
 } from '../../outlook/maintenances/outage-risks.ts';
+import { isRetirement } from '../../tables/maintenances.ts';
 import { maintenancePath } from '../maintenances/maintenance-cards.ts';
 
 export function outageRiskNeeds(view: FleetView): OperatorNeed[] {
@@ -24,9 +25,10 @@ export function outageRiskNeeds(view: FleetView): OperatorNeed[] {
         : [{ tone: 'needs', headline, lines, item, otherwise, source, forms: [] }];
     };
     const risks = listOutageRisks(row, permissionIn(view), now);
-    const consequence = risks.some(holdsServers)
+    const ofOutage = risks.some(holdsServers)
       ? 'Servers that are still running when the power is cut will crash.'
       : 'Nightshift will shut the servers down, but will not call the hypervisors ready.';
+    const consequence = isRetirement(row) ? 'Its servers will stay where they are.' : ofOutage;
     return [
       ...(risks.length === 0 ? [] : need(summarizeRisk(row, view), risks.map(describeRisk), consequence)),
       ...need(

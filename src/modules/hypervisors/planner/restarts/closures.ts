@@ -35,7 +35,7 @@ export function chooseClosures(input: RebootPlanInput, latest: EpochMs): { names
     .filter((host) => isReserved(reserved, host))
     .map(({ name }) => name);
   const candidates = listAnnouncedRestarts(input, plan).filter(
-    ({ name, from }) => !alreadyReserved.includes(name) && from < latest,
+    ({ name, from }) => !alreadyReserved.includes(name) && !input.retiring?.includes(name) && from < latest,
   );
 
   // A closed hypervisor is out of service like one that waits for its servers, so both count against `maxWaiting`.

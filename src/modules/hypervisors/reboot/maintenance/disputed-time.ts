@@ -20,7 +20,8 @@ export function findDispute(row: Maintenance, now: EpochMs, other: EpochMs | und
   if (outage === undefined || other === undefined) return undefined;
   // Both clocks may have fallen behind the last run.
   const [earlier, later] = [Math.min(now, other), Math.max(now, other, row.advancedAt ?? 0)];
-  const dates = [outage.closeAt, outage.lastCallAt, outage.stopAt, until ?? Infinity];
+  const restarts = Object.values(row.servers).flatMap(({ restartAt, end }) => (end ? [] : (restartAt ?? [])));
+  const dates = [outage.closeAt, outage.lastCallAt, outage.stopAt, until ?? Infinity, ...restarts];
   const isSplit =
     dates.some((at) => earlier < at && at <= later) ||
     isOutagePutOff(row, earlier) !== isOutagePutOff(row, later);

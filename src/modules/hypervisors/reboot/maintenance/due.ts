@@ -61,7 +61,7 @@ export function whoReturns({ hosts, outage }: Maintenance, name: string): Who {
 }
 
 export function isOutagePutOff({ outage }: Maintenance, now: EpochMs): boolean {
-  return outage !== undefined && now < outage.stopAt - WORTH_STARTING_MS;
+  return outage !== undefined && !outage.isFinal && now < outage.stopAt - WORTH_STARTING_MS;
 }
 
 /** The hosts that are going out, or are out and not due back. */

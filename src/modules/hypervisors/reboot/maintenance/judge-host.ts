@@ -6,9 +6,11 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findNextStartTry } from '../../drain/stop-and-start/start-tries.ts';
+import { type DataFinding, describeData } from '../../names/data-finding.ts';
 import type { Claim } from '../../tables/claims.ts';
 import { describeDisabled, isDisabledBy } from '../../tables/disable-reason.ts';
 import {
+  isRetirement,
   listMaintainedServers,
   listServersKeptOff,
   type MaintainedHost,
@@ -16,6 +18,7 @@ import {
 } from '../../tables/maintenances.ts';
 import { findLateTime, findReturnTime, isUntouched } from './due.ts';
 import { describeRecovery } from './maintenance-report.ts';
+import { isSame } from './merge-rows.ts';
 
 /** A host that boots later than this may be under repair. */
 const RETURNS_BY_ITSELF_MS = 2 * HOUR_MS;
@@ -27,6 +30,9 @@ export type HostFinding = {
   readonly claim?: Claim | undefined;
 } & (
   | { readonly kind: 'unknown' | 'removed' }
+  /** Of a retiring host: Nova still has a use for it, or lists no server on it any more. */
+  | { readonly kind: 'in-use' }
+  | { readonly kind: 'vacated'; readonly data: readonly DataFinding[] }
   | { readonly kind: 'empty'; readonly wasOff?: true | undefined }
   | { readonly kind: 'occupied' | 'away'; readonly why: string }
   /** `failsSince` is its boot, if it reports to Nova and its own checks fail. */
@@ -56,7 +62,7 @@ export function judgeHost(
   const verdict = withClaim(row, name, finding, now);
   if (verdict?.kind !== 'update') return verdict;
   const before: Readonly<Record<string, unknown>> = row.hosts[name]!;
-  return Object.entries(verdict.update).some(([field, value]) => before[field] !== value)
+  return Object.entries(verdict.update).some(([field, value]) => !isSame(before[field], value))
     ? verdict
     : undefined;
 }
@@ -101,6 +107,7 @@ function decide(row: Maintenance, name: string, finding: HostFinding, now: Epoch
   if (outage === undefined && disabled !== undefined && !isDisabledBy(row.run, disabled ?? undefined))
     return judgeTakenOver(row, name, disabled, now);
   const since = findReturnTime(row, name, now);
+  if (since === undefined && isRetirement(row)) return judgeRetiring(host, finding);
   if (since === undefined) return host.waitsForOperator ? undefined : judgeReadiness(row, host, finding);
   if (outage !== undefined && isUntouched(host) && now < outage.stopAt && disabled !== undefined)
     return { kind: 'release', why: 'the maintenance was called off' };
@@ -181,6 +188,17 @@ function judgeReadiness(
     needsLook: undefined,
     wasOff,
   });
+}
+
+/** The data of Ceph or a database is reported, but is not for a retirement to move. No answer means that it is not ready. */
+function judgeRetiring({ refusal }: MaintainedHost, finding: HostFinding): HostVerdict | undefined {
+  if (finding.kind === 'in-use') return update({ stage: 'draining', problem: refusal, dataLeft: undefined });
+  if (finding.kind !== 'vacated') return undefined;
+  const { ofServices, ofServers } = Object.groupBy(finding.data, ({ kind }) =>
+    kind === 'services' || kind === 'files' ? 'ofServices' : 'ofServers',
+  );
+  const problem = ofServers && joinClauses(...ofServers.map(describeData));
+  return update({ stage: problem ? 'draining' : 'ready', problem, refusal: undefined, dataLeft: ofServices });
 }
 
 /** Somebody may still be working on the host, so even a sound one waits for a person. */

@@ -34,6 +34,7 @@ import {
   summarizeReminder,
 } from './maintenance-report.ts';
 import type { News, Reader } from './news.ts';
+import { describeRetirementProgress, listNewsOfRetirement } from './retirement-news.ts';
 import { describeAgenda, describeEnabledHosts, describeRisks, describeUnprotected } from './warnings.ts';
 
 const NAMED = 10;
@@ -43,6 +44,7 @@ export function listNews(row: Maintenance, reader: Reader): News[] {
   const { outage } = row;
   if (outage === undefined)
     return [...listNewsOfDrain(row, reader), describeUnprotected(row)].filter((news) => news !== undefined);
+  if (outage.isFinal) return listNewsOfRetirement(row, outage, reader);
   return [
     describeRefusals(row, outage, reader),
     describeFurtherStops(row, outage, reader),
@@ -60,6 +62,7 @@ export function listNews(row: Maintenance, reader: Reader): News[] {
 export function describeProgress(row: Maintenance, reader: Reader): StructuredReport {
   const { outage, name, until } = row;
   if (outage === undefined) return describeDrain(row, reader.zone).report;
+  if (outage.isFinal) return describeRetirementProgress(row, reader);
   const latest =
     describeReturn(row, reader) ??
     describeReadiness(row, outage, reader) ??
@@ -160,7 +163,7 @@ export function listPreviewedKeys(row: Maintenance, now: EpochMs): string[] {
 
 export function isLastDayDue(row: Maintenance, now: EpochMs): boolean {
   const { outage, reported = [] } = row;
-  if (outage === undefined || reported.includes(lastDayKey(outage))) return false;
+  if (outage === undefined || outage.isFinal || reported.includes(lastDayKey(outage))) return false;
   return now >= outage.from - DAY_MS && now < outage.stopAt && listOutgoing(row, now).length > 0;
 }
 
@@ -325,11 +328,12 @@ function describeServers(servers: readonly MaintainedServer[]): string[] {
 /** Takes each host with the reason under which somebody else has disabled it, if any. */
 export function describeKeptDisabled(
   hosts: readonly (readonly [string, string | undefined])[],
+  noun = 'outage',
 ): ReportSection {
   const sentences = hosts.flatMap(([name, reason]) =>
     reason === undefined || isHandOverReason(reason)
       ? []
-      : `${describeEarlierDisabling(name, reason)}. It will stay disabled after the outage.`,
+      : `${describeEarlierDisabling(name, reason)}. It will stay disabled after the ${noun}.`,
   );
   return { key: 'disabled', items: textItems(sentences) };
 }

@@ -16,7 +16,7 @@ const TRIES_TO_MOVE = 2;
 const NOT_SHUT_DOWN = { statusAtShutdown: undefined, failedStarts: undefined };
 
 export function toRequest(row: Maintenance, outage: Outage, now: EpochMs): OutageRequest {
-  const { from, stopServers, ignoreLimits, outsideWindow } = outage;
+  const { from, stopServers, ignoreLimits, outsideWindow, isFinal } = outage;
   const servers = listMaintainedServers(row);
   const hosts = listOutgoing(row, now);
   return {
@@ -24,11 +24,18 @@ export function toRequest(row: Maintenance, outage: Outage, now: EpochMs): Outag
     hosts,
     from,
     until: row.until ?? from,
+    isFinal,
     stopServers,
     ignoreLimits,
     outsideWindow,
     closedAt: hosts.some((name) => row.hosts[name]!.stage !== 'planned') ? outage.closeAt : undefined,
     givenUp: servers.flatMap(({ id, failedMoves = 0 }) => (failedMoves >= TRIES_TO_MOVE ? id : [])),
+    givenUpCold: servers.flatMap(({ id, coldFailures = [] }) =>
+      coldFailures.length >= TRIES_TO_MOVE ? id : [],
+    ),
+    restartAt: Object.fromEntries(
+      servers.flatMap(({ id, restartAt }) => (restartAt ? [[id, restartAt]] : [])),
+    ),
   };
 }
 
@@ -42,8 +49,9 @@ export function listOthers(rows: readonly Maintenance[], ownRun: string): OtherO
       until: row.until,
       reason: row.reason,
       period: periodOf(row),
+      isFinal: row.outage?.isFinal,
       moving: listMaintainedServers(row).flatMap(({ id, fate, end }) =>
-        fate.kind === 'moves' && !end ? id : [],
+        fate.kind === 'moves' && !fate.way && !end ? id : [],
       ),
     }));
 }
@@ -59,10 +67,13 @@ export function withPlan(row: Maintenance, outage: Outage, plan: OutagePlan, now
     const isAfresh = before?.end !== undefined && isAhead;
     const isOff = before?.off !== undefined && !isAfresh;
     const isCutOff = now >= stopAt && planned.fate.kind === 'left-to-you' && planned.fate.ban === 'host-down';
+    const { fate } = planned;
+    const restartAt =
+      before?.restartAt ?? (fate.kind === 'moves' && fate.way === 'restart' ? fate.at : undefined);
     servers[id] =
       before !== undefined && (isOff || isCutOff)
         ? before
-        : { ...before, ...planned, off: undefined, end: undefined, ...(isAhead && NOT_SHUT_DOWN) };
+        : { ...before, ...planned, restartAt, off: undefined, end: undefined, ...(isAhead && NOT_SHUT_DOWN) };
   }
   for (const [id, server] of Object.entries(row.servers)) servers[id] ??= server;
   return {

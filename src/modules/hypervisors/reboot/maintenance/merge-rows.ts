@@ -24,7 +24,7 @@ export function mergeRows(rows: Versions<Maintenance>, prevails: boolean): Maint
   };
 }
 
-function isSame(a: unknown, b: unknown): boolean {
+export function isSame(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 

@@ -6,8 +6,9 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { type StructuredReport, textItems } from '../../../../core/reports/report.ts';
 import { nameSwitch } from '../../../../core/reports/switches.ts';
 import { formatSet } from '../../names/maintenance-name.ts';
+import { NEVER } from '../../names/outage-plan.ts';
 import { isOpenIn } from '../../tables/maintenance-periods.ts';
-import { listOpenHosts, type Maintenance, type Outage } from '../../tables/maintenances.ts';
+import { isRetirement, listOpenHosts, type Maintenance, type Outage } from '../../tables/maintenances.ts';
 
 const NAMED = 10;
 
@@ -28,6 +29,7 @@ export function findRepeated(rows: readonly Maintenance[], request: Request): Ma
   const repeated = rows.filter((row) => {
     const open = listOpenHosts(row);
     if (row.outage === undefined || open.length === 0) return false;
+    if (isRetirement(row) !== (request.until === NEVER)) return false;
     const namesAll = row.name === request.name || open.every((name) => Object.hasOwn(request.hosts, name));
     const keepsDates = row.outage.from === request.from && row.until === request.until;
     const isPast = row.until! <= request.since && listAdded(row, request).length > 0;
@@ -46,6 +48,8 @@ export function listAdded(earlier: Maintenance, { hosts }: Pick<Maintenance, 'ho
 
 /** Such as "the outage of rack-a from Sat 16 Jan 05:00 UTC to Sat 16 Jan 18:00 UTC". */
 export function formatMaintenance({ name, outage, until }: Maintenance, { now, zone }: Reader): string {
+  if (outage?.isFinal)
+    return `the retirement of ${formatSet(name)} by ${formatInstant(outage.from, zone, now)}`;
   const end = until === null ? undefined : formatInstant(until, zone, now);
   if (outage !== undefined)
     return `the outage of ${formatSet(name)} from ${formatInstant(outage.from, zone, now)} to ${end}`;

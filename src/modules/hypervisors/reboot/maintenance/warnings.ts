@@ -11,26 +11,31 @@ import {
   listMissingPrecautions,
 } from '../../outlook/maintenances/missing-precautions.ts';
 import { describeRisk, holdsServers, summarizeRisk } from '../../outlook/maintenances/outage-risks.ts';
-import { type MaintainedServer, type Maintenance, type Outage } from '../../tables/maintenances.ts';
+import { type MaintainedServer, type Maintenance, nameKind, type Outage } from '../../tables/maintenances.ts';
 import { listClosedHosts } from './due.ts';
 import type { News, Reader } from './news.ts';
 
 const NAMED = 10;
 
 /** Each risk is news once more on the last day. */
-export function describeRisks(row: Maintenance, { from, stopAt }: Outage, reader: Reader): News | undefined {
+export function describeRisks(
+  row: Maintenance,
+  { from, stopAt, isFinal }: Outage,
+  reader: Reader,
+): News | undefined {
   const { now, zone, risks = [] } = reader;
   if (risks.length === 0 || now >= stopAt) return undefined;
   const subject = risks.every(({ code }) => code === 'role')
     ? `${formatSet(row.name)} can no longer be spared for the outage on ${formatInstant(from, zone, now)}`
     : summarizeRisk(row, reader);
   const when = now >= from - DAY_MS ? 'on the last day before' : 'before';
-  const crash = risks.some(holdsServers) ? ' Servers that are still running then will crash.' : '';
+  const crash =
+    !isFinal && risks.some(holdsServers) ? ' Servers that are still running then will crash.' : '';
   return {
     keys: risks.map(({ code }) => `${code === 'role' ? 'roles' : code} ${when} ${from}`),
     subject,
     report: {
-      headline: `${subject}. The outage is still planned.${crash}`,
+      headline: `${subject}. The ${nameKind(row)} is still planned.${crash}`,
       sections: [{ key: 'risks', state: NEEDS_ATTENTION, items: textItems(risks.map(describeRisk)) }],
     },
   };
@@ -76,19 +81,20 @@ export function describeUnprotected(row: Maintenance): News | undefined {
 
 export function describeEnabledHosts(
   row: Maintenance,
-  { from }: Outage,
+  { from, isFinal }: Outage,
   { now, zone }: Reader,
 ): News | undefined {
   const hosts = listClosedHosts(row, now).filter((name) => row.hosts[name]!.wasEnabled);
   if (hosts.length === 0) return undefined;
   const [names, them] = [formatList(hosts.map(shortName), 2), hosts.length === 1 ? 'it' : 'them'];
-  const text = `To keep ${them} in service, take ${them} out of the outage.`;
+  const text = `To keep ${them} in service, take ${them} out of the ${nameKind(row)}.`;
+  const outage = `outage ${now < from ? 'on' : 'that began on'} ${formatInstant(from, zone, now)}`;
   const actions = [{ label: 'To do that', command: `nightshift undrain ${hosts.join(' ')}` }];
   return {
     keys: hosts.map((name) => `enabled ${name} ${from}`),
-    subject: `Nightshift has disabled ${names} again for the outage of ${formatSet(row.name)}`,
+    subject: `Nightshift has disabled ${names} again for the ${nameKind(row)} of ${formatSet(row.name)}`,
     report: {
-      headline: `Somebody enabled ${names}. Nightshift has disabled ${them} again for the outage ${now < from ? 'on' : 'that began on'} ${formatInstant(from, zone, now)}.`,
+      headline: `Somebody enabled ${names}. Nightshift has disabled ${them} again for the ${isFinal ? 'retirement' : outage}.`,
       sections: [{ key: 'next', items: [{ text, actions }] }],
     },
   };

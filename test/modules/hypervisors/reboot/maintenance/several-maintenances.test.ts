@@ -24,6 +24,13 @@ function outage(run: string, from: number, hv3: HostStage = 'planned', hv4 = hv3
 const repair = maintenanceRow('hv3', {}, { run: 'repair', until: 20 });
 const cut = outage('cut', 100);
 const switches = outage('switches', 200);
+const draining = outage('retirement', 50, 'draining');
+const retirement: Maintenance = {
+  ...draining,
+  name: 'old',
+  aggregates: {},
+  outage: { ...draining.outage!, isFinal: true },
+};
 
 describe('undrain', () => {
   it.for<[string, string, Maintenance[], string]>([
@@ -36,6 +43,9 @@ describe('undrain', () => {
     ['ends a late repair before the outage', 'hv3', [repair, outage('cut', 100, 'draining')], 'repair hv3'],
     ['does not choose between two outages of one name', 'rack-a', [cut, switches], 'several'],
     ['does not choose between two outages of a host', 'hv3', [cut, switches], 'several'],
+    ['ends the repair of a retiring host', 'hv3', [repair, retirement], 'repair hv3'],
+    ['does not choose between an outage and a retirement', 'hv3', [cut, retirement], 'several'],
+    ['takes a host out of its retirement', 'hv4', [repair, retirement], 'retirement hv4'],
     ['takes a run', 'switches', [cut, switches], 'switches hv3 hv4'],
     ['takes a run and a host', 'switches,hv4', [cut, switches], 'switches hv4'],
     ['ends nothing else if that run is over', 'repair,hv3', [cut], 'none'],

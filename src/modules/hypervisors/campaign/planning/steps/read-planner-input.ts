@@ -17,12 +17,13 @@ import type { CampaignSite } from '../../../options/campaign-options.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
 import { readUrgencies } from '../../../outlook/deadlines/steps/read-urgencies.ts';
 import { readPendingReboots } from '../../../outlook/fleet/steps/read-needs.ts';
+import { listDueBeforeRetirement } from '../../../planner/due-before-retirement.ts';
 import { withOutageClaims } from '../../../planner/outage-claims.ts';
 import type { RebootPlanInput } from '../../../planner/reboot-plan.ts';
 import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
 import { readLastResort } from '../../../reboot/steps/readiness/read-last-resort.ts';
 import { BANDWIDTH } from '../../../tables/bandwidth.ts';
-import { holdSource, readHolds } from '../../../tables/read-holds.ts';
+import { holdSource, readHolds, readMaintenances } from '../../../tables/read-holds.ts';
 import { failedDrainSinceBoot } from '../../../tables/reboots.ts';
 import { SERVER_LIFETIMES } from '../../../tables/servers.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
@@ -94,6 +95,7 @@ export async function readPlannerInput(
     limit,
     measured: measuredSpeeds,
     ...holds,
+    retiring: listDueBeforeRetirement(await readMaintenances(holdSource(scope)), fleet, urgencies),
     consents: await readConsentsInForce(ctx, scope, fleet.servers, waiting),
     maxWaiting,
     lifetimes,

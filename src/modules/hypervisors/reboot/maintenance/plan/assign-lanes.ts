@@ -1,8 +1,13 @@
 /** Sorts the hosts of an outage into lanes. One host of each lane is drained at a time, which never exceeds `parallel`. */
 
+import { SECOND_MS } from '../../../../../common/time/duration.ts';
+import { sum } from '../../../../../common/totals.ts';
+import type { Fleet, Server } from '../../../../openstack/fleet/cloud.ts';
 import type { FailureDomain } from '../../../../openstack/fleet/failure-domains.ts';
-import { isOfKind } from '../../../../openstack/fleet/failure-domains.ts';
+import { domainsOf, isOfKind } from '../../../../openstack/fleet/failure-domains.ts';
 import { narrowestLink, type ParallelLimits } from '../../../drain/parallel-limits.ts';
+import { estimateDrain } from '../../../planner/estimate-reboot.ts';
+import type { LaneMove } from './schedule-moves.ts';
 
 export interface HostToDrain {
   readonly name: string;
@@ -13,6 +18,36 @@ export interface HostToDrain {
 interface Lane {
   readonly hosts: HostToDrain[];
   busyMs: number;
+}
+
+export interface LaneTerms {
+  readonly fleet: Fleet;
+  readonly speeds: Parameters<typeof estimateDrain>[0];
+  readonly parallel: ParallelLimits;
+  readonly rackPrefixes: readonly string[];
+}
+
+/** `moves` has the lane and the duration for each of the servers. */
+export function sortIntoLanes(
+  moving: readonly Server[],
+  { fleet, speeds, parallel, rackPrefixes }: LaneTerms,
+): { lanes: string[][]; moves: LaneMove[] } {
+  const msOf = (server: Server) =>
+    estimateDrain(speeds, server.hypervisor, [server]).drainSeconds * SECOND_MS;
+  const byHost = Map.groupBy(moving, ({ hypervisor }) => hypervisor);
+  const hosts = fleet.hypervisors
+    .filter(({ name }) => byHost.has(name))
+    .map((host) => ({
+      name: host.name,
+      domains: domainsOf(host, rackPrefixes),
+      drainMs: sum(byHost.get(host.name)!.map(msOf)),
+    }));
+  const lanes = assignLanes(hosts, parallel);
+  const moves = moving.map((server) => ({
+    lane: lanes.findIndex((lane) => lane.includes(server.hypervisor)),
+    ms: msOf(server),
+  }));
+  return { lanes, moves };
 }
 
 /** The longest drains are placed first, each in the shortest lane that its zone and its racks may use. */

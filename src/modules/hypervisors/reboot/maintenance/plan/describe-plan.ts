@@ -20,9 +20,11 @@ import {
 } from '../../../../../core/reports/report.ts';
 import { addSwitch } from '../../../../../core/reports/switches.ts';
 import { formatHowToReset } from '../../../drain/targets/avoided-targets.ts';
+import type { DataFinding } from '../../../names/data-finding.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { formatSet, listWords } from '../../../names/maintenance-name.ts';
 import type {
+  MoveBan,
   OutagePlan,
   OutageRefusal,
   OutageRequest,
@@ -32,11 +34,16 @@ import type {
 } from '../../../names/outage-plan.ts';
 import { describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
 import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
-import { describeLeftServers, isLiftable } from '../../../outlook/maintenances/left-to-you.ts';
+import {
+  describeDataOfHosts,
+  describeStayingServers,
+} from '../../../outlook/maintenances/describe-retirement.ts';
+import { describeLeftServers } from '../../../outlook/maintenances/left-to-you.ts';
 import { nightOf } from '../../../tables/nights.ts';
 import { describeNextBoots, type NextBoot } from '../updates/next-boots.ts';
 
 const NAMED = 10;
+const LIFTED_BY_FLAGS: readonly MoveBan[] = ['no-permission', 'no-notice', 'no-night'];
 
 interface Reader {
   /** The run whose report this is. */
@@ -76,6 +83,84 @@ export function describeOutagePlan(
     headline: `${describeSet(request)} ${verb} ${describePeriod(request, reader)}.`,
     sections: withoutEmptySections(sections),
   };
+}
+
+export function describeRetirementPlan(
+  request: OutageRequest,
+  plan: OutagePlan & { readonly data: readonly (readonly [host: string, readonly DataFinding[]])[] },
+  reader: Reader,
+): StructuredReport {
+  const { servers, refusals } = plan;
+  const isRefused = refusals.length > 0;
+  const byWay = Object.groupBy(servers, ({ fate }) => {
+    if (fate.kind === 'left-to-you') return LIFTED_BY_FLAGS.includes(fate.ban) ? 'restart' : 'left';
+    return (fate.kind === 'moves' && fate.way) || 'live';
+  });
+  const closing = `From now on, the ${request.hosts.length === 1 ? 'hypervisor takes' : 'hypervisors take'} no new servers.`;
+  const sections: ReportSection[] = [
+    { key: 'refusals', items: textItems(refusals.map((one) => asSentence(describeRetirementRefusal(one)))) },
+    { key: 'closing', text: isRefused ? '' : closing },
+    { ...describeMoves(byWay.live ?? [], reader), title: 'Move live' },
+    { ...describeMoves(byWay.stopped ?? [], reader), key: 'stopped', title: 'Move while stopped' },
+    describeRestarts(byWay.restart ?? [], reader),
+    { key: 'bars', text: plan.bars && describeBars(plan.bars) },
+    {
+      key: 'left',
+      title: 'Left to you',
+      ...withEveryName(describeLeft(byWay.left ?? [], describeStayingServers), reader),
+    },
+    describeDataOfHosts(plan.data),
+    { key: 'losses', title: 'Other outages', items: textItems(plan.losses.map(describeLoss)) },
+  ];
+  const date = formatInstant(request.from, reader.zone, reader.now);
+  return {
+    headline: `${describeSet(request)} ${isRefused ? 'cannot' : 'will'} be retired by ${date}.`,
+    sections: withoutEmptySections(sections),
+  };
+}
+
+/** A refused preview shows here what the flag that it asks for would allow. */
+function describeRestarts(servers: readonly PlannedServer[], reader: Reader): ReportSection {
+  if (servers.length === 0) return { key: 'restarts' };
+  const first = Math.min(...servers.flatMap(({ fate }) => (fate.kind === 'moves' ? fate.at : [])));
+  const when = Number.isFinite(first)
+    ? `, from ${formatInstant(first, reader.zone, reader.now)}. Owners get their notice now.`
+    : '.';
+  const byLabel = Map.groupBy(servers, ({ fate }) => {
+    if (fate.kind === 'moves' && fate.cpu !== undefined && fate.cause?.code === 'no-room')
+      return `room only on CPUs of ${fate.cpu}`;
+    const cause = 'cause' in fate ? fate.cause : undefined;
+    return cause === undefined || cause.code === 'no-room' ? 'no room for a live migration' : labelOf(cause);
+  });
+  const groups = Array.from(byLabel, ([label, alike]) => ({
+    servers: alike,
+    describe: (names: string) => `${names} (${label})`,
+    each: asSentence(label),
+  }));
+  return {
+    key: 'restarts',
+    title: 'Move with a restart',
+    text: `${formatCount(servers.length, 'server')}${when}`,
+    ...withEveryName(groups, reader),
+  };
+}
+
+export function describeRetirementRefusal(refusal: OutageRefusal): string {
+  switch (refusal.code) {
+    case 'in-maintenance':
+      return joinClauses(
+        `the retirement of ${formatSet(refusal.other)} already includes ${formatList(refusal.hosts, NAMED)}`,
+        `To change that one, name all its hypervisors, and use --reason ${shellQuote(refusal.reason ?? '')}`,
+      );
+    case 'no-window':
+      return `the maintenance window leaves no time to move ${formatCount(refusal.servers.length, 'server')}. Choose a later date, or add --outside-window (option outsideWindow)`;
+    case 'no-permission':
+      return `${formatCount(refusal.servers.length, 'server')} can move only with a restart. To accept that, add --stop-servers (option stopServers)`;
+    case 'no-notice':
+      return `owners must hear of a restart ${refusal.noticeHours} h ahead, which leaves too little time before the date. Choose a later date, or add --ignore-limits (option ignoreLimits)`;
+    case 'cannot-be-spared':
+      return refusal.why;
+  }
 }
 
 function describeSet({ name, hosts }: OutageRequest): string {
@@ -155,7 +240,8 @@ function describeStops({ servers, stopAt, noticeBy }: OutagePlan, reader: Reader
   const { zone, now } = reader;
   const stops = servers.flatMap((server) => {
     const { fate } = server;
-    const goesOff = fate.kind === 'goes-off' || (fate.kind === 'left-to-you' && isLiftable(fate.ban));
+    const goesOff =
+      fate.kind === 'goes-off' || (fate.kind === 'left-to-you' && LIFTED_BY_FLAGS.includes(fate.ban));
     return goesOff ? { server, label: labelOf(fate.cause) } : [];
   });
   if (stops.length === 0) return { key: 'stops' };
@@ -211,15 +297,15 @@ function labelOf(cause: WhyStays): string {
   return cause.code === 'host-down' ? 'hypervisor down' : describeServerCause(cause).label;
 }
 
-function describeLeft(servers: readonly PlannedServer[]): Group[] {
+function describeLeft(servers: readonly PlannedServer[], describe = describeLeftServers): Group[] {
   const byBan = Map.groupBy(servers, ({ fate }) => (fate.kind === 'left-to-you' ? fate.ban : undefined));
   return [...byBan].flatMap(([ban, alike]) =>
-    ban === undefined || isLiftable(ban)
+    ban === undefined || LIFTED_BY_FLAGS.includes(ban)
       ? []
       : {
           servers: alike,
-          describe: (names: string) => `${names} ${describeLeftServers(ban, alike.length)}`,
-          each: `It ${describeLeftServers(ban, 1)}`,
+          describe: (names: string) => `${names} ${describe(ban, alike.length)}`,
+          each: `It ${describe(ban, 1)}`,
         },
   );
 }

@@ -1,20 +1,15 @@
 /** Decides for all servers of an outage together which of them move, which go off, and which are left to the operator. */
 
 import { compareText } from '../../../../../common/text/compare-text.ts';
-import { HOUR_MS, SECOND_MS } from '../../../../../common/time/duration.ts';
+import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
-import type { SiteWindow } from '../../../../../common/time/window.ts';
-import { sum } from '../../../../../common/totals.ts';
-import type { Fleet, Server } from '../../../../openstack/fleet/cloud.ts';
-import { domainsOf } from '../../../../openstack/fleet/failure-domains.ts';
+import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { findGroupTies } from '../../../../openstack/fleet/group-ties.ts';
-import type { ParallelLimits } from '../../../drain/parallel-limits.ts';
 import { listBarredTargets, NO_BARS, noSafeTarget } from '../../../drain/targets/avoided-targets.ts';
 import type {
   OtherOutage,
   OutagePlan,
   OutageRefusal,
-  OutageRequest,
   PlannedServer,
   ServerFate,
   SpeedUp,
@@ -30,25 +25,17 @@ import {
   whyMightStayOff,
 } from '../../../obstacles/servers/drain-policy.ts';
 import { interpretStatus } from '../../../obstacles/servers/server-status.ts';
-import { estimateDrain } from '../../../planner/estimate-reboot.ts';
 import { doOverlap } from '../../../tables/maintenance-periods.ts';
-import { assignLanes } from './assign-lanes.ts';
+import { sortIntoLanes } from './assign-lanes.ts';
+import { type FinalTerms, planFinalMoves, withFate } from './final-moves.ts';
 import { findFixedTimes, scheduleMoves } from './schedule-moves.ts';
 import { type RoomTerms, SharedRoom } from './share-room.ts';
 
-export interface OutageInput extends RoomTerms {
-  readonly request: OutageRequest;
+export interface OutageInput extends RoomTerms, FinalTerms {
   readonly others: readonly OtherOutage[];
-  readonly fleet: Fleet;
   readonly policy: DrainPolicy;
-  readonly speeds: Parameters<typeof estimateDrain>[0];
   /** The ids of the servers that have an encrypted volume, or one that cannot be checked. */
   readonly encrypted: readonly string[];
-  readonly now: EpochMs;
-  readonly noticeHours: number;
-  readonly parallel: ParallelLimits;
-  readonly rackPrefixes: readonly string[];
-  readonly window: SiteWindow | undefined;
 }
 
 export function planOutage(rawInput: OutageInput): OutagePlan {
@@ -61,13 +48,7 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
   const movable = running.filter(({ id }) => ties.get(id) === undefined);
 
   const { room, admitted, losses } = shareWithOthers(input, movable);
-  const { times, nights, lanes } = schedule(admitted, input);
   const { places } = room;
-  const moves = admitted
-    .flatMap((server, i) => (nights[i] === undefined ? [] : { server, at: nights[i] }))
-    .toSorted((a, b) => a.at - b.at)
-    .map(({ server, at }) => withFate(server, { kind: 'moves', to: places.get(server.id)!, at }));
-
   // Which member of a group gets the last place is decided with the room, so these ties only explain.
   const groupTies = findGroupTies(fleet, input.preferences);
   const barred = listBarredFromRoom(input, movable, places);
@@ -77,6 +58,25 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
     if (room.keptByHeadroom.has(id)) return { code: 'no-headroom' };
     return ties.get(id) ?? (groupTies[id] ? { code: 'group', ...groupTies[id] } : { code: 'no-room' });
   };
+  const bars = barred[0] && noSafeTarget(input.preferences, barred[0].hypervisor, fleet.hypervisors).facts;
+  if (request.isFinal) {
+    const rest = servers
+      .filter(({ id }) => !places.has(id))
+      .map((server) => ({
+        server,
+        cause: whyStays(server),
+        // Whatever forbids a restart also forbids the move of a stopped server.
+        ban: findBan(server.status === 'SHUTOFF' ? { ...server, status: 'ACTIVE' } : server, input),
+      }));
+    const plan = planFinalMoves(input, room, admitted, rest);
+    return { ...plan, bars, losses, refusals: [...listOverlaps(plan.closeAt, input), ...plan.refusals] };
+  }
+
+  const { times, nights, lanes } = schedule(admitted, input);
+  const moves = admitted
+    .flatMap((server, i) => (nights[i] === undefined ? [] : { server, at: nights[i] }))
+    .toSorted((a, b) => a.at - b.at)
+    .map(({ server, at }) => withFate(server, { kind: 'moves', to: places.get(server.id)!, at }));
   const moving = new Set(moves.map(({ id }) => id));
   const staying = servers
     .filter(({ id }) => !moving.has(id))
@@ -91,7 +91,7 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
     ...times,
     lanes,
     speedUp,
-    bars: barred[0] && noSafeTarget(input.preferences, barred[0].hypervisor, fleet.hypervisors).facts,
+    bars,
     servers: [...moves, ...staying],
     losses,
     refusals: [...listOverlaps(times.closeAt, input), ...listRefusals(staying, input)],
@@ -115,22 +115,8 @@ function listBarredFromRoom(
 }
 
 function schedule(moving: readonly Server[], input: OutageInput) {
-  const { request, fleet, speeds, parallel, rackPrefixes } = input;
-  const msOf = (server: Server) =>
-    estimateDrain(speeds, server.hypervisor, [server]).drainSeconds * SECOND_MS;
-  const byHost = Map.groupBy(moving, ({ hypervisor }) => hypervisor);
-  const hosts = fleet.hypervisors
-    .filter(({ name }) => byHost.has(name))
-    .map((host) => ({
-      name: host.name,
-      domains: domainsOf(host, rackPrefixes),
-      drainMs: sum(byHost.get(host.name)!.map(msOf)),
-    }));
-  const lanes = assignLanes(hosts, parallel);
-  const moves = moving.map((server) => ({
-    lane: lanes.findIndex((lane) => lane.includes(server.hypervisor)),
-    ms: msOf(server),
-  }));
+  const { request } = input;
+  const { lanes, moves } = sortIntoLanes(moving, input);
   const window = request.outsideWindow ? undefined : input.window;
   return { ...scheduleMoves(moves, request, { ...input, window }), lanes };
 }
@@ -179,10 +165,6 @@ function prepareInput(input: OutageInput): PreparedInput {
     encryptedIds: new Set(input.encrypted),
     downHosts: new Set(fleet.hypervisors.flatMap(({ name, up }) => (up ? [] : name))),
   };
-}
-
-function withFate({ id, name, hypervisor, size }: Server, fate: ServerFate): PlannedServer {
-  return { id, name, host: hypervisor, ramMb: size.ramMb, fate };
 }
 
 /** Undefined if the server can be live-migrated wherever there is room. */
@@ -301,9 +283,10 @@ function admitByPriority(
 }
 
 function listOverlaps(closeAt: EpochMs, { request, others }: OutageInput): OutageRefusal[] {
-  return others.flatMap(({ name, hosts, from, reason, period }) => {
+  return others.flatMap(({ name, hosts, from, reason, period, isFinal }) => {
     const shared = hosts.filter((host) => request.hosts.includes(host));
-    if (shared.length === 0 || !doOverlap(period, { closeAt, until: request.until })) return [];
+    const overlaps = request.isFinal ? isFinal : doOverlap(period, { closeAt, until: request.until });
+    if (shared.length === 0 || !overlaps) return [];
     return { code: 'in-maintenance', hosts: shared, other: name, reason: from === null ? undefined : reason };
   });
 }
@@ -311,7 +294,7 @@ function listOverlaps(closeAt: EpochMs, { request, others }: OutageInput): Outag
 function listRefusals(staying: readonly PlannedServer[], input: OutageInput): OutageRefusal[] {
   const { request, noticeHours, now } = input;
   const named = (fits: (fate: Extract<ServerFate, { cause: unknown }>) => boolean): string[] =>
-    staying.flatMap(({ name, fate }) => ('cause' in fate && fits(fate) ? name : []));
+    staying.flatMap(({ name, fate }) => (fate.kind !== 'moves' && 'cause' in fate && fits(fate) ? name : []));
   const bannedBy = (ban: StopBan): string[] =>
     named((fate) => fate.kind === 'left-to-you' && fate.ban === ban);
   const refusals: OutageRefusal[] = [];

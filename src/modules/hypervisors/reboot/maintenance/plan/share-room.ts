@@ -1,10 +1,11 @@
 /** Gives the room on the other hypervisors to the servers of an outage, by the one rule for targets. */
 
-import type { Fleet, Hypervisor, Server } from '../../../../openstack/fleet/cloud.ts';
+import type { DeviceStock, Fleet, Hypervisor, Server } from '../../../../openstack/fleet/cloud.ts';
 import { FleetDraft } from '../../../../openstack/fleet/fleet-draft.ts';
 import { type Headroom, whyNoHeadroom } from '../../../../openstack/fleet/headroom.ts';
 import type { MigrationRules } from '../../../../openstack/fleet/migration-compatibility.ts';
 import { fits, plus } from '../../../../openstack/fleet/resources.ts';
+import { findColdTargets } from '../../../drain/targets/free-devices.ts';
 import { BARRED, placeGuests, type TargetPreferences } from '../../../drain/targets/target-ranks.ts';
 
 export interface RoomTerms {
@@ -71,6 +72,20 @@ export class SharedRoom {
     return this.#admit(server, (spared) => this.#place([server], spared));
   }
 
+  /** As `admitIntoGap`, for cold migrations, after which any CPU and QEMU will do. Those that need a device go first. */
+  admitCold(servers: readonly Server[], devices: readonly DeviceStock[]): void {
+    const { preferences } = this.#terms;
+    const fleet = { ...this.#fleet, hypervisors: [...this.#draft.hosts] };
+    const withDevices = servers.filter(needsDevice);
+    const targets = findColdTargets({ fleet, devices, reach: preferences, preferences }, withDevices);
+    for (const server of withDevices) {
+      const target = targets[server.id]!;
+      if ('to' in target) this.#draft.move(server, target.to);
+    }
+    for (const server of servers.filter((one) => !needsDevice(one)))
+      this.#admit(server, (spared) => this.#place([server], spared, [server]));
+  }
+
   #admit(server: Server, place: (spared: ReadonlySet<string>) => boolean): boolean {
     const mark = this.#draft.mark();
     const isTooLarge = ([, { size }]: [string, Server]): boolean => fits(size, server.size);
@@ -90,7 +105,11 @@ export class SharedRoom {
   }
 
   /** The guests are on one hypervisor. */
-  #place(guests: readonly Server[], spared: ReadonlySet<string> = new Set()): boolean {
+  #place(
+    guests: readonly Server[],
+    spared: ReadonlySet<string> = new Set(),
+    cold?: readonly Server[],
+  ): boolean {
     const draft = this.#draft;
     if (!guests.every(({ size }) => this.#targets.some((name) => fits(size, draft.freeOn(name)))))
       return false;
@@ -100,7 +119,7 @@ export class SharedRoom {
       spared.size > 0 && spared.has(this.#poolOf(to)) ? BARRED : 0;
     // A drain would rather exceed a target's memory than use a last choice. Here the other way is a shutdown.
     const lateChoices = [...preferences.lateChoices, ...preferences.lastChoices];
-    const question = { ...preferences, rankFurther, hasAnotherWay: true };
+    const question = { ...preferences, rankFurther, hasAnotherWay: true, cold };
     const places =
       placeGuests(draft, from, guests, question) ??
       (preferences.lastChoices.length > 0
@@ -159,4 +178,8 @@ export class SharedRoom {
   #poolOf({ aggregates, zone }: Hypervisor): string {
     return this.#terms.headroom.pools.filter((pool) => aggregates.includes(pool)).join() || `zone ${zone}`;
   }
+}
+
+export function needsDevice({ pinned, coldMigration }: Server): boolean {
+  return pinned !== undefined && coldMigration === undefined;
 }

@@ -6,9 +6,11 @@ import { failingInsteadOfWaiting } from '../../../drain/stop-and-start/steps/wit
 import { formatSet } from '../../../names/maintenance-name.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
+  isRetirement,
   listOpenHosts,
   MAINTENANCES,
   type Maintenance,
+  nameKind,
   narrowTo,
   withHostUpdates,
 } from '../../../tables/maintenances.ts';
@@ -35,10 +37,10 @@ export async function advanceHost(ownCtx: Ctx, run: string): Promise<Maintenance
   if (opened === null) return undefined;
   const ctx = inNameOf(ownCtx, opened.row);
   const isDueBack = findReturnTime(opened.row, name, opened.now) !== undefined;
+  // A retirement lets go of a host whose service has been deleted.
+  let row = isDueBack || isRetirement(opened.row) ? await bringBack(ctx, opened, ownCtx.runId) : opened.row;
   // A run that waited for a person or for the end of a freeze would keep the host from its dates.
-  const row = isDueBack
-    ? await bringBack(ctx, opened, ownCtx.runId)
-    : await takeOut({ ...ctx, ...failingInsteadOfWaiting(ctx) }, name, opened);
+  if (!isDueBack) row = await takeOut({ ...ctx, ...failingInsteadOfWaiting(ctx) }, name, { ...opened, row });
 
   await ctx.step(`finish the work on ${name}`, { effect: 'idempotent' }, async ({ table, now }) => {
     const unreported = { run: ownCtx.runId, at: now().getTime() };
@@ -49,7 +51,7 @@ export async function advanceHost(ownCtx: Ctx, run: string): Promise<Maintenance
   });
   const { stage, problem } = row.hosts[name]!;
   ctx.report({
-    headline: `${name} is ${stage.replace('-', ' ')} in the outage of ${formatSet(row.name)}.`,
+    headline: `${name} is ${stage.replace('-', ' ')} in the ${nameKind(row)} of ${formatSet(row.name)}.`,
     sections: problem === undefined ? [] : [{ key: 'problem', text: asSentence(problem) }],
   });
   return row;

@@ -20,6 +20,7 @@ import {
   MAINTENANCES,
   type Maintenance,
   type MaintenanceChange,
+  nameKind,
   type Outage,
   withChanges,
 } from '../../../tables/maintenances.ts';
@@ -30,6 +31,7 @@ import { listOthers, toRequest, withPlan } from '../merge-plan.ts';
 import { describeUnchanged, findRepeated, listAdded, withReplaced } from '../outage-change.ts';
 import { findFixedTimes } from '../plan/schedule-moves.ts';
 import { previewOutage } from '../plan/steps/preview-outage.ts';
+import { listPreviewedOfRetirement } from '../retirement-news.ts';
 import { storeRow } from './stored-row.ts';
 
 /** Returns why the outage is refused, or null. `wanted` is its row without a plan. */
@@ -48,7 +50,7 @@ export async function beginOutage(ctx: Ctx, wanted: Maintenance, from: EpochMs):
     const whyUnarmed = ctx.acting ? await findUnarmed(ctx, wanted) : undefined;
     if (whyUnarmed === undefined) return planAndStore(ctx, scope, wanted, { from, reworded });
     ctx.report({
-      headline: `${formatSet(wanted.name)} cannot be taken out. ${asSentence(whyUnarmed)}`,
+      headline: `${formatSet(wanted.name)} cannot be ${ctx.options.by === undefined ? 'taken out' : 'retired'}. ${asSentence(whyUnarmed)}`,
       code: REFUSED,
     });
     return whyUnarmed;
@@ -103,13 +105,14 @@ async function planAndStore(
   const why = earlier && whyUnchangeable(earlier, wanted, !ctx.acting || reworded === earlier.run);
   if (why !== undefined) {
     ctx.report({
-      headline: `The outage of ${formatSet(earlier!.name)} stays as it is. ${asSentence(why)}`,
+      headline: `The ${nameKind(earlier!)} of ${formatSet(earlier!.name)} stays as it is. ${asSentence(why)}`,
       code: REFUSED,
     });
     return why;
   }
   const times = { ...findFixedTimes(from, 0), closeAt: now };
-  const asked: Outage = { ...times, from, stopServers, ignoreLimits, outsideWindow, commands };
+  const isFinal = ctx.options.by !== undefined || undefined;
+  const asked: Outage = { ...times, from, isFinal, stopServers, ignoreLimits, outsideWindow, commands };
   const change = (outage: Outage, reported?: readonly string[]): MaintenanceChange => {
     const hosts = Object.fromEntries(listAdded(earlier!, wanted).map((name) => [name, wanted.hosts[name]!]));
     const { name, aggregates, until } = wanted;
@@ -127,6 +130,7 @@ async function planAndStore(
   const reasons = await ctx.cloud.disableReasons();
   const disabled = describeKeptDisabled(
     request.hosts.map((name) => [name, isOwnReason(reasons.get(name) ?? '') ? undefined : reasons.get(name)]),
+    nameKind({ outage: asked }),
   );
   const reader = { now, zone: ctx.zone };
   const others = refusal === undefined ? rows.filter(({ run }) => run !== row.run) : [];
@@ -137,7 +141,7 @@ async function planAndStore(
   if (refusal !== undefined || !ctx.acting) return refusal ?? null;
 
   const planned = withPlan(row, asked, plan, now);
-  const reported = listPreviewedKeys(planned, now);
+  const reported = (isFinal ? listPreviewedOfRetirement : listPreviewedKeys)(planned, now);
   if (earlier === undefined) storeRow(scope.table, { ...planned, reported });
   else scope.table(MAINTENANCE_CHANGES).set(`${row.name} ${ctx.runId}`, change(planned.outage!, reported));
   if (reworded === row.run) {

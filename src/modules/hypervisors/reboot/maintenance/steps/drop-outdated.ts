@@ -15,6 +15,7 @@ import {
   MAINTENANCE_CHANGES,
   MAINTENANCES,
   type Maintenance,
+  nameKind,
   type Outage,
   withChanges,
 } from '../../../tables/maintenances.ts';
@@ -36,7 +37,7 @@ export async function dropIfOutdated(ctx: Ctx, run: string): Promise<void> {
     if (row?.outage === undefined || listOpenHosts(row).every((name) => plannedAgain.includes(name)))
       return null;
 
-    const subject = `The outage of ${formatSet(row.name)} is no longer planned`;
+    const subject = `The ${nameKind(row)} of ${formatSet(row.name)} is no longer planned`;
     const headline = `${subject}, because Redis has lost data`;
     const { report, command } = describeDrop(row, row.outage, scope.now().getTime());
     ctx.report({ headline: `${headline}.`, ...report });
@@ -49,11 +50,10 @@ export async function dropIfOutdated(ctx: Ctx, run: string): Promise<void> {
 
 function describeDrop(row: Maintenance, outage: Outage, now: EpochMs) {
   const command = now < outage.from ? formatCommand(row, outage) : undefined;
-  const why =
-    'The outage may have been changed or called off since the backup, so Nightshift will neither stop nor start any server for it.';
+  const why = `The ${nameKind(row)} may have been changed or called off since the backup, so Nightshift will neither stop nor start any server for it.`;
   const orphans = {
     text:
-      command === undefined
+      command === undefined && !outage.isFinal
         ? 'Return its hypervisors to service once they are back. Servers that have lost power must be started by hand.'
         : 'Return any hypervisors that it has already disabled to service.',
     actions: [{ label: 'To list them', command: 'nightshift orphan list' }],
@@ -76,7 +76,9 @@ function describeDrop(row: Maintenance, outage: Outage, now: EpochMs) {
 
 function formatCommand({ name, until, reason }: Maintenance, outage: Outage): string {
   const formatTime = (at: EpochMs): string => `${toIso(at).slice(0, 16)}Z`;
-  const period = ['--from', formatTime(outage.from), '--until', formatTime(until!)];
+  const period = outage.isFinal
+    ? ['--by', formatTime(outage.from)]
+    : ['--from', formatTime(outage.from), '--until', formatTime(until!)];
   return asTyped([
     'nightshift',
     'drain',

@@ -9,13 +9,14 @@ import type { CheckingClients } from '../../boot-checks/steps/verify-host.ts';
 import { isUntouched } from '../due.ts';
 import { HOSTS_AT_ONCE } from './inspect-hosts.ts';
 
-/** Hosts that are returning already, or that wait for an operator, are left out. */
+/** Hosts that are returning already, that wait for an operator, or that are retired, are left out. */
 export async function findBootedHosts(
   clients: CheckingClients,
   row: Maintenance,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const { stopAt, from } = row.outage!;
+  const { stopAt, from, isFinal } = row.outage!;
+  if (isFinal) return [];
   const found = await mapWithLimit(listOpenHosts(row), HOSTS_AT_ONCE, async (name) => {
     const host = row.hosts[name]!;
     if (host.askedBack !== undefined || host.waitsForOperator) return [];

@@ -5,12 +5,15 @@ import { formatCount, formatList } from '../../../../../common/format.ts';
 import { plainName, serverName } from '../../../../../common/names.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { ServiceState } from '../../../../openstack/fleet/cloud.ts';
+import { readData } from '../../../drain/steps/read-data.ts';
 import { parseBootTime } from '../../../machine/probes/host-boot.ts';
 import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { probeMachines, unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
 import { CLAIMS, currentClaim } from '../../../tables/claims.ts';
+import { isOfAnotherRun, maintenanceReason } from '../../../tables/disable-reason.ts';
 import {
   findHoldingClaim,
+  isRetirement,
   listMaintainedServers,
   listOpenHosts,
   type MaintainedHost,
@@ -35,8 +38,11 @@ interface Look {
 /** Hosts from which nothing is expected yet are left out, and cost no request. */
 export async function inspectHosts(look: Look): Promise<Record<string, HostFinding>> {
   const { clients, scope, row, now } = look;
-  const isOut = (host: MaintainedHost): boolean =>
-    row.outage === undefined ? !isUntouched(host) : now >= findReadinessTime(row.outage, host);
+  const isOut = (host: MaintainedHost): boolean => {
+    if (row.outage === undefined) return !isUntouched(host);
+    return row.outage.isFinal ? host.stage !== 'planned' : now >= findReadinessTime(row.outage, host);
+  };
+  const inspectOutgoing = isRetirement(row) ? inspectData : inspectGuests;
   const names = listOpenHosts(row).filter(
     (name) => findReturnTime(row, name, now) !== undefined || isOut(row.hosts[name]!),
   );
@@ -52,7 +58,7 @@ export async function inspectHosts(look: Look): Promise<Record<string, HostFindi
     const found: HostFinding =
       isReturning && claim !== undefined && !row.hosts[name]!.waitsForOperator
         ? { kind: 'unknown' }
-        : await (isReturning ? inspectReturn : inspectGuests)(look, name, service);
+        : await (isReturning ? inspectReturn : inspectOutgoing)(look, name, service);
     return [name, { ...found, claim, disabled: service && (service.disabled ?? null) }];
   });
   return Object.fromEntries(findings);
@@ -121,6 +127,26 @@ async function inspectGuests(
     ? `it still runs ${formatCount(count, 'guest')}: ${names}`
     : `it has gone down with ${formatCount(count, 'running server')}: ${names}`;
   return { kind: 'occupied', why };
+}
+
+/** A retiring host is asked only once Nova lists no server on it. Once it is ready, it may be switched off. */
+async function inspectData(
+  { clients, scope, row }: Look,
+  name: string,
+  service: ServiceState | undefined,
+): Promise<HostFinding> {
+  const { stage, advancingRun } = row.hosts[name]!;
+  const isLent = isOfAnotherRun(service?.disabled ?? '', maintenanceReason(row.run, row.reason));
+  const hasMoves = Object.values(row.servers).some(
+    ({ host, fate, end }) => host === name && fate.kind === 'moves' && !end,
+  );
+  const mayBeAsked = service !== undefined && !isLent && !hasMoves && advancingRun === undefined;
+  const occupancy = mayBeAsked ? await unlessCloudIsAway(() => clients.cloud.occupancy(name)) : undefined;
+  if (occupancy === undefined) return { kind: 'unknown' };
+  // A host that somebody has enabled can get a server at any moment.
+  if (occupancy.servers.length > 0 || service!.disabled === undefined) return { kind: 'in-use' };
+  if (stage === 'ready') return { kind: 'unknown' };
+  return { kind: 'vacated', data: await readData(clients, scope, name, { keeps: [] }) };
 }
 
 async function hasBeenOff({ clients, scope, row }: Look, name: string): Promise<true | undefined> {

@@ -9,6 +9,7 @@ import type { Context } from '../../../../../core/context.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import { listWords } from '../../../names/maintenance-name.ts';
+import { NEVER } from '../../../names/outage-plan.ts';
 import type { MaintenanceContext, MaintenanceOrder } from '../../../options/maintenance-options.ts';
 import { cloudForRules } from '../../../options/rule-references.ts';
 import { configuredRules, parseStoredRules } from '../../../options/site-rules.ts';
@@ -93,33 +94,39 @@ function withRules(jobCtx: JobContext, rules: string): MaintenanceContext {
 
 async function readRequest(ctx: JobContext, now: Date): Promise<StoredRequest | Fault> {
   const { options, zone = 'UTC' } = ctx;
+  const isFinal = options.by !== undefined;
+  if (isFinal && ((options.from ?? options.until) !== undefined || options.commands.length > 0))
+    return { fault: 'by: works only without `from`, `until` and `commands`' };
   if (options.until === undefined && options.from !== undefined)
     return { fault: 'until: is required together with `from`' };
-  if (options.until === undefined && options.commands.length === 0)
+  if (!isFinal && options.until === undefined && options.commands.length === 0)
     throw new PermanentError(
       'set `until`, `commands` or both; otherwise the hypervisor would be enabled again immediately',
     );
-  const times: Partial<Record<'from' | 'until', EpochMs>> = {};
-  for (const field of ['from', 'until'] as const) {
+  const times: Partial<Record<'by' | 'from' | 'until', EpochMs>> = {};
+  for (const field of ['by', 'from', 'until'] as const) {
+    const edge = field === 'by' ? 'from' : field;
     const text = options[field];
-    const time = text === undefined ? undefined : deadlineFrom(text, { now, zone }, field);
+    const time = text === undefined ? undefined : deadlineFrom(text, { now, zone }, edge);
     if (time !== undefined && 'fault' in time) return { fault: `${field}: ${time.fault}` };
     times[field] = time?.getTime();
   }
-  const { from, until = null } = times;
-  if (from !== undefined && until! <= from) return { fault: 'until: must be later than `from`' };
-  if (from !== undefined && options.moveStopped) return { fault: 'moveStopped: works only without `from`' };
+  const { from = times.by, until = isFinal ? NEVER : null } = times;
+  if (from !== undefined && until! <= from)
+    return { fault: isFinal ? 'by: is too far ahead' : 'until: must be later than `from`' };
+  if (options.from !== undefined && options.moveStopped)
+    return { fault: 'moveStopped: works only without `from`' };
   if (options.erases !== undefined && !options.moveStopped)
     return { fault: 'erases: works only together with `moveStopped`' };
   if (from !== undefined && options.takeOver)
     return {
       fault:
-        'takeOver: works only without `from`. An outage includes a hypervisor that somebody else has disabled, and leaves it disabled',
+        'takeOver: works only without `from` and `by`. An outage or a retirement includes a hypervisor that somebody else has disabled, and leaves it disabled',
     };
   const { hosts, aggregates } = await resolveHosts(ctx);
   if (from === undefined && hosts.length > 1)
     return {
-      fault: `several hypervisors can be drained together only for an outage with a start time. To plan one, add --from TIME (option from), such as --from "Sat 05:00". To begin now, drain one hypervisor at a time: ${formatList(hosts, 5)}`,
+      fault: `several hypervisors can be drained together only for an outage with a start time. To plan one, add --from TIME (option from), such as --from "Sat 05:00". To retire them, use --by DATE (option by). To begin now, drain one hypervisor at a time: ${formatList(hosts, 5)}`,
     };
   const disabled =
     options.takeOver && from === undefined ? (await ctx.cloud.service(hosts[0]!)).disabled : undefined;

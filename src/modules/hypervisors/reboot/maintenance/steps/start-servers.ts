@@ -18,6 +18,7 @@ import { whyMightStayOff } from '../../../obstacles/servers/drain-policy.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
   findHoldingClaim,
+  isRetirement,
   listMaintainedServers,
   type MaintainedServer,
   type Maintenance,
@@ -52,6 +53,7 @@ export async function startServers(
   name: string,
   atOnce: number,
 ): Promise<Starts> {
+  if (isRetirement(row)) return { servers: [] };
   const options = { effect: 'read', label: `List the servers to start on ${name}` } as const;
   const found = await tryStep(() =>
     ctx.step<Found>(`servers to start on ${name}`, options, (scope) => findServers(ctx, scope, row, name)),

@@ -16,7 +16,8 @@ import type { Exclusions } from '../../../planner/exclusions.ts';
 import type { DrainCheckInput } from '../../../planner/reboot-plan.ts';
 import { NO_START_LIMITS } from '../../../planner/start-limits.ts';
 import { BANDWIDTH } from '../../../tables/bandwidth.ts';
-import { rebootReason } from '../../../tables/disable-reason.ts';
+import { isDisabledBy, rebootReason } from '../../../tables/disable-reason.ts';
+import { readHost } from '../../../tables/read-host.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import type { Reservations } from '../../../tables/reservations.ts';
 
@@ -41,6 +42,8 @@ export async function readInputForOne(
   const policy = { ...ctx.options, agreed };
   const measured = Object.fromEntries(await scope.table(BANDWIDTH).all());
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
+  const { retirement } = await readHost(scope, name);
+  const { disabled } = fleet.hypervisors.find((host) => host.name === name) ?? {};
   return {
     rules: { ...ctx.options, makeRoom },
     urgencies: {},
@@ -59,6 +62,7 @@ export async function readInputForOne(
     ownDisableReason: rebootReason(ctx.runId),
     // Other reserved hypervisors cannot take guests yet.
     reserved: keepOwnReservation(await readReservations(scope), name),
+    retiring: isDisabledBy(retirement?.run, disabled) ? [name] : [],
     exclusions,
     policy,
     undrainable: await findAboveCapacity(ctx, scope, { fleet, policy, isWanted: (host) => host === name }),

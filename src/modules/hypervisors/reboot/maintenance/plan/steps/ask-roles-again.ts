@@ -23,7 +23,7 @@ export async function askRolesAgain(
 ): Promise<Maintenance> {
   const outage = row.outage!;
   const now = scope.now().getTime();
-  if (now >= outage.stopAt) return row;
+  if (now >= outage.stopAt || outage.isFinal) return row;
   const ofAlertmanager = await findAlertmanagerFault(ctx, scope);
   const ofHosts = (outage.faults ?? []).filter(({ code }) => code !== 'alertmanager');
   const afterMs = hasFaults({ ...outage, faults: ofHosts }) ? ASK_AFTER_FAULT_MS : ASK_AFTER_MS;

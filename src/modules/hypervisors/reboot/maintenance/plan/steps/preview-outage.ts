@@ -5,11 +5,17 @@ import { joinClauses } from '../../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../../core/context.ts';
 import { withOneLogin } from '../../../../../../core/engine/one-login.ts';
 import type { StructuredReport } from '../../../../../../core/reports/report.ts';
+import { readData } from '../../../../drain/steps/read-data.ts';
 import { askHostOfSet, whySetCannotBeSpared } from '../../../../machine/roles/steps/assess-roles.ts';
 import type { OtherOutage, OutagePlan, OutageRequest } from '../../../../names/outage-plan.ts';
 import type { MaintenanceContext } from '../../../../options/maintenance-options.ts';
 import { openNextBoots } from '../../updates/steps/read-next-boots.ts';
-import { describeOutagePlan, describeOutageRefusal } from '../describe-plan.ts';
+import {
+  describeOutagePlan,
+  describeOutageRefusal,
+  describeRetirementPlan,
+  describeRetirementRefusal,
+} from '../describe-plan.ts';
 import { readOutagePlan } from './read-outage-plan.ts';
 
 export const HOSTS_AT_ONCE = 16;
@@ -28,6 +34,7 @@ export async function previewOutage(
   others: readonly OtherOutage[],
 ): Promise<OutagePreview> {
   const forServers = await readOutagePlan(ctx, scope, request, others);
+  if (request.isFinal) return previewRetirement(ctx, scope, request, forServers);
   const asked = await listHostsUp(ctx, request);
   const readNextBoot = await openNextBoots(ctx, scope);
   const answers = await mapWithLimit(asked, HOSTS_AT_ONCE, (name) =>
@@ -53,6 +60,26 @@ export async function previewOutage(
       { run: ctx.runId, now: scope.now().getTime(), zone: ctx.zone },
     ),
     refusal: refusals.length === 0 ? undefined : joinClauses(...refusals.map(describeOutageRefusal)),
+  };
+}
+
+/** Nightshift switches no retiring host off, so no role has to spare it. Operators hear of the data that would be lost. */
+async function previewRetirement(
+  ctx: MaintenanceContext,
+  scope: StepScope,
+  request: OutageRequest,
+  plan: OutagePlan,
+): Promise<OutagePreview> {
+  const data = await mapWithLimit(await listHostsUp(ctx, request), HOSTS_AT_ONCE, async (name) => {
+    const leaving = plan.servers.flatMap(({ id, host }) => (host === name ? id : []));
+    return [name, await withOneLogin(() => readData(ctx, scope, name, { keeps: [], leaving }))] as const;
+  });
+  const reader = { run: ctx.runId, now: scope.now().getTime(), zone: ctx.zone };
+  const refusals = plan.refusals.map(describeRetirementRefusal);
+  return {
+    plan,
+    report: describeRetirementPlan(request, { ...plan, data }, reader),
+    refusal: joinClauses(...refusals) || undefined,
   };
 }
 

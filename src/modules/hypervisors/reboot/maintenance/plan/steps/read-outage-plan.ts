@@ -14,6 +14,7 @@ import { BANDWIDTH } from '../../../../tables/bandwidth.ts';
 import { withRememberedKinds } from '../../../../tables/steps/read-kinds.ts';
 import { recordKinds } from '../../../../tables/steps/record-seen.ts';
 import { type OutageInput, planOutage } from '../plan-outage.ts';
+import { needsDevice } from '../share-room.ts';
 
 const PLANNER = import.meta.resolve('../plan-outage.ts');
 
@@ -43,6 +44,7 @@ async function readInput(
     others,
     fleet,
     encrypted: await findEncrypted(cloud, leaving),
+    devices: request.isFinal && leaving.some(needsDevice) ? await cloud.devices() : undefined,
     policy: {
       ...options,
       failures,

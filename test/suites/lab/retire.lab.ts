@@ -20,7 +20,9 @@ it.runIf(HAS_NAMESPACES)('empties a set of hypervisors for good, and moves each 
   await site.nightshift('drain', 'rack-b', '--by', '1h', '--reason', 'These machines are retired', ...flags);
   await until(async () => expect(await site.stages()).toEqual({ [FIRST]: 'ready', [SECOND]: 'ready' }));
 
-  const kinds = await Promise.all([web, db, idle].map(async (id) => (await cloud.migrations(id)).map(({ kind }) => kind)));
+  const kinds = await Promise.all(
+    [web, db, idle].map(async (id) => (await cloud.migrations(id)).map(({ kind }) => kind)),
+  );
   expect(kinds).toEqual([['live-migration'], ['migration'], ['migration']]);
   expect(await standing()).toEqual({
     web: expect.stringMatching(/^ACTIVE /),

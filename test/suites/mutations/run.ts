@@ -42,6 +42,7 @@ import { PERMISSIONS } from './lists/permissions.ts';
 import { PINS } from './lists/pins.ts';
 import { REBOOTS } from './lists/reboots.ts';
 import { REPAIR_GUARDS } from './lists/repairs.ts';
+import { RETIREMENT_GUARDS } from './lists/retirements.ts';
 import { RETURN_GUARDS } from './lists/returns.ts';
 import { ROLES } from './lists/roles.ts';
 import { SIGN_GUARDS } from './lists/signs.ts';
@@ -49,7 +50,6 @@ import { STOPS } from './lists/stops.ts';
 import { VIEWS } from './lists/views.ts';
 import { WINDOWS } from './lists/windows.ts';
 import { applyMutant, type Mutant } from './mutant.ts';
-import { RETIREMENT_GUARDS } from './lists/retirements.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const LISTS = {

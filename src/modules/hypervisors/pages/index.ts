@@ -32,7 +32,13 @@ import { describeWorkOnHypervisors } from './work-in-progress.ts';
 export default {
   describeWork: describeWorkOnHypervisors,
   derivedOptions,
-  acts: { drain: DRAIN_ACT, outage: OUTAGE_ACT, retirement: RETIREMENT_ACT, reboot: REBOOT_ACT, 'go-back': GO_BACK_ACT },
+  acts: {
+    drain: DRAIN_ACT,
+    outage: OUTAGE_ACT,
+    retirement: RETIREMENT_ACT,
+    reboot: REBOOT_ACT,
+    'go-back': GO_BACK_ACT,
+  },
   pages: {
     '/hypervisors': hypervisorsPage,
     '/hypervisors/:name': hypervisorPage,

@@ -298,7 +298,11 @@ function withFreshStart({ servers, outage }: Maintenance, { from }: Outage): Mai
   return Object.fromEntries(Object.entries(servers).map(([id, server]) => [id, { ...server, ...afresh }]));
 }
 
-export function isRetirement({ outage }: { readonly outage?: Pick<Outage, 'from' | 'isFinal'> | undefined }): boolean {
+export function isRetirement({
+  outage,
+}: {
+  readonly outage?: Pick<Outage, 'from' | 'isFinal'> | undefined;
+}): boolean {
   return outage?.isFinal === true;
 }
 

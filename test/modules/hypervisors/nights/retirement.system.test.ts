@@ -1,11 +1,11 @@
 /** Hypervisors are retired with `drain --by`, on the real daemon in simulated time. */
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { cancelMaintenance } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 import { reboot } from '../../../../src/simulation/cloud/power.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { on, RACK } from '../../../support/campaigns/rack-site.ts';
 import { openRetirementSite } from '../../../support/campaigns/retirement-site.ts';
-import { cancelMaintenance } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 
 type Site = Awaited<ReturnType<typeof openRetirementSite>>;
 
@@ -128,7 +128,9 @@ it('lends its hosts to a repair and to an outage, and gets them back disabled', 
   expect([(await site.rows()).map(({ name }) => name), await site.needs()]).toEqual([['gen2018'], []]);
 });
 
-it('does not move a server that a repair has stopped, and takes the host over afterwards', { tags: 'quick' }, async () => {
+it('does not move a server that a repair has stopped, and takes the host over afterwards', {
+  tags: 'quick',
+}, async () => {
   const site = await openRetirementSite({ rules: { owners: false } });
   site.server('db-2').metadata['nightshift:drain'] = 'stop';
   await site.drain('hv4', { from: undefined, until: '40m', reason: 'disk swap' });

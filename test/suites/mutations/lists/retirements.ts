@@ -15,7 +15,11 @@ export const RETIREMENT_GUARDS = [
     ['a cold migration is tried for ever', 'givenUpCold?.includes(id)', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/obstacles/servers/drain-policy.ts`, RULES, [
-    ['a server that has been locked since its notice is restarted', "leavesForGood = does === 'stop' &&", 'leavesForGood ='],
+    [
+      'a server that has been locked since its notice is restarted',
+      "leavesForGood = does === 'stop' &&",
+      'leavesForGood =',
+    ],
   ]),
   ...mutantsOf(`${OUTAGE}/judge-host.ts`, RULES, [
     ['a host with a domain is called ready', "problem ? 'draining' : 'ready'", "'ready'"],
@@ -27,11 +31,15 @@ export const RETIREMENT_GUARDS = [
   ...mutantsOf(`${SOURCE}/machine/compute-service/steps/release-host.ts`, STORIES, [
     ['a repair enables a retiring host', '[other, retirement]', '[other]'],
   ]),
-  ...mutantsOf(`${OUTAGE}/steps/find-booted.ts`, RULES, [['a wrong clock returns a retired host', 'if (isFinal) return [];', '']]),
+  ...mutantsOf(`${OUTAGE}/steps/find-booted.ts`, RULES, [
+    ['a wrong clock returns a retired host', 'if (isFinal) return [];', ''],
+  ]),
   ...mutantsOf(`${OUTAGE}/steps/move-servers.ts`, STORIES, [
     ['a server that a repair has stopped is moved', '(await isLent(ctx, name))', 'false'],
   ]),
-  ...mutantsOf(`${SOURCE}/actions/maintenance.ts`, STORIES, [['cancelling a run ends a retirement', '|| isRetirement(row)) return', ') return']]),
+  ...mutantsOf(`${SOURCE}/actions/maintenance.ts`, STORIES, [
+    ['cancelling a run ends a retirement', '|| isRetirement(row)) return', ') return'],
+  ]),
   ...mutantsOf(`${OUTAGE}/steps/inspect-hosts.ts`, STORIES, [
     ['Nova alone says that a host is ready', 'await readData(clients, scope, name, { keeps: [] })', '[]'],
   ]),

@@ -140,7 +140,8 @@ async function withMaintenance(
   // The obstacle gives the end and the reason, but not the start.
   const maintenance = hostMaintenanceAt(row, name, view.now);
   const isInObstacle =
-    obstacles.some(({ code }) => code === 'in-maintenance') && (maintenance.isRetirement || view.now >= (maintenance.from ?? 0));
+    obstacles.some(({ code }) => code === 'in-maintenance') &&
+    (maintenance.isRetirement || view.now >= (maintenance.from ?? 0));
   const servers = (await readServersOf(control, row)).filter(({ host }) => host === name);
   const staying = servers.filter(({ state }) => maintenance.isRetirement && state === 'left-to-you');
   const text = joinSentences([

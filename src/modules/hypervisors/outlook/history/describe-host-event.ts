@@ -44,7 +44,9 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     text: `${quoteReason(`${by} began to drain it for maintenance`, reason)}.`,
   }),
   'outage-planned': ({ name, by, reason, from, until, isRetirement }) => {
-    const work = isRetirement ? `the retirement of ${formatSet(name)} by` : `an outage of ${formatSet(name)} from`;
+    const work = isRetirement
+      ? `the retirement of ${formatSet(name)} by`
+      : `an outage of ${formatSet(name)} from`;
     const end = until === null ? '' : reportText` to ${{ at: until }}`;
     return {
       tone: 'maintenance',

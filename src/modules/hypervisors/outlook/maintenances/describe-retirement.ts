@@ -30,8 +30,10 @@ export function describeRetirement(row: Maintenance, now: EpochMs): ReportText {
   const servers = Object.values(row.servers).filter(({ end }) => end?.kind !== 'deleted');
   const moved = servers.filter(({ end }) => end !== undefined);
   const progress = [
-    moved.length > 0 && `${moved.length} of ${formatCount(servers.length, 'server')} ${moved.length === 1 ? 'has' : 'have'} moved`,
-    ready.length > 0 && `${ready.length} of ${open.length} hypervisors ${ready.length === 1 ? 'is' : 'are'} ready`,
+    moved.length > 0 &&
+      `${moved.length} of ${formatCount(servers.length, 'server')} ${moved.length === 1 ? 'has' : 'have'} moved`,
+    ready.length > 0 &&
+      `${ready.length} of ${open.length} hypervisors ${ready.length === 1 ? 'is' : 'are'} ready`,
   ].filter((part) => part !== false);
   const date = { at: outage!.from };
   return joinSentences([

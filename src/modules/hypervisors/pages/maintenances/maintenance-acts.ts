@@ -51,7 +51,11 @@ const OUTAGE_SWITCHES: readonly FormField[] = [
 const RETIREMENT_SWITCHES: readonly FormField[] = [
   {
     name: 'stopServers',
-    ...switchField('Servers that cannot move live', 'Refuse the retirement', 'Move them with a restart, after a notice'),
+    ...switchField(
+      'Servers that cannot move live',
+      'Refuse the retirement',
+      'Move them with a restart, after a notice',
+    ),
   },
   SERVERS_MOVE,
   {
@@ -126,11 +130,20 @@ export const RETIREMENT_ACT: ConsoleAct = {
   fields: (visit) => [
     namesField(visit),
     timeField(visit, 'by', 'Empty for good by', '31 March or 8w'),
-    { name: 'reason', label: 'Reason', help: 'The owners of restarted servers will read it.', required: true },
+    {
+      name: 'reason',
+      label: 'Reason',
+      help: 'The owners of restarted servers will read it.',
+      required: true,
+    },
     ...RETIREMENT_SWITCHES,
   ],
   preview: (visit, { names, by, reason, ...values }) =>
-    previewDrain(visit, listWords(names!).join(), { by, reason, ...readSwitches(RETIREMENT_SWITCHES, values) }),
+    previewDrain(visit, listWords(names!).join(), {
+      by,
+      reason,
+      ...readSwitches(RETIREMENT_SWITCHES, values),
+    }),
   valuesOf(options, visit) {
     const values = valuesOfDrain(options, RETIREMENT_SWITCHES, visit);
     if (values === undefined || options.by === undefined) return undefined;
@@ -140,12 +153,12 @@ export const RETIREMENT_ACT: ConsoleAct = {
 
 function namesField(visit: Visit): FormField {
   return {
-      name: 'names',
-      label: 'Hypervisors or aggregates',
-      help: 'Separate several names with commas.',
-      required: true,
-      suggestions: suggestNames(visit),
-    };
+    name: 'names',
+    label: 'Hypervisors or aggregates',
+    help: 'Separate several names with commas.',
+    required: true,
+    suggestions: suggestNames(visit),
+  };
 }
 
 function timeField(visit: Visit, name: string, label: string, example: string): FormField {
@@ -197,7 +210,12 @@ function valuesOfDrain(
 }
 
 /** A time such as `4h` stays as it is, because it counts from the start of its run. */
-function inSiteTime(time: Json, { zone, now }: Visit, edge: 'from' | 'until', format = (at: Date) => asTypedTime(at, zone)): string {
+function inSiteTime(
+  time: Json,
+  { zone, now }: Visit,
+  edge: 'from' | 'until',
+  format = (at: Date) => asTypedTime(at, zone),
+): string {
   const text = time as string;
   const at = /^\d{4}-/.test(text) ? parseDeadline(text, zone, now, edge) : undefined;
   return at === undefined ? text : format(at);

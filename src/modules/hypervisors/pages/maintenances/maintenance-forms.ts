@@ -24,7 +24,7 @@ import {
 } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeDates } from '../../outlook/maintenances/describe-maintenance.ts';
 import { canBeCalledOff, isOff, listServerStates } from '../../outlook/maintenances/maintenance-state.ts';
-import { listOpenHosts, type Maintenance, isRetirement, nameKind } from '../../tables/maintenances.ts';
+import { isRetirement, listOpenHosts, type Maintenance, nameKind } from '../../tables/maintenances.ts';
 
 const NAMED = 20;
 

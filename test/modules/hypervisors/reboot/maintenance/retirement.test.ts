@@ -15,6 +15,7 @@ import {
   LIVE_ONLY,
 } from '../../../../../src/modules/hypervisors/obstacles/servers/drain-policy.ts';
 import { listDueBeforeRetirement } from '../../../../../src/modules/hypervisors/planner/due-before-retirement.ts';
+import type { CheckingClients } from '../../../../../src/modules/hypervisors/reboot/boot-checks/steps/verify-host.ts';
 import { findReturnTime } from '../../../../../src/modules/hypervisors/reboot/maintenance/due.ts';
 import { judgeHost } from '../../../../../src/modules/hypervisors/reboot/maintenance/judge-host.ts';
 import {
@@ -22,6 +23,7 @@ import {
   planOutage,
 } from '../../../../../src/modules/hypervisors/reboot/maintenance/plan/plan-outage.ts';
 import { findFinalTimes } from '../../../../../src/modules/hypervisors/reboot/maintenance/plan/schedule-moves.ts';
+import { findBootedHosts } from '../../../../../src/modules/hypervisors/reboot/maintenance/steps/find-booted.ts';
 import { maintenanceReason } from '../../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import type {
   MaintainedHost,
@@ -33,8 +35,6 @@ import { hypervisor, server } from '../../../../support/builders.ts';
 import { maintenanceRow } from '../../../../support/maintenance-row.ts';
 import { NONE_AVOIDED, rulesWith } from '../../../../support/plan-input.ts';
 import { upTo } from '../../../../support/property-runs.ts';
-import { findBootedHosts } from '../../../../../src/modules/hypervisors/reboot/maintenance/steps/find-booted.ts';
-import type { CheckingClients } from '../../../../../src/modules/hypervisors/reboot/boot-checks/steps/verify-host.ts';
 
 const at = (day: number, time: string) => Date.parse(`2027-01-${day}T${time}Z`);
 const [NOW, DATE] = [at(11, '12:00'), at(29, '00:00')];

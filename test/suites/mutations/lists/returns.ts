@@ -15,7 +15,7 @@ export const RETURN_GUARDS = [
     ['a name that cannot be checked is refused', 'if (whyUnread !== undefined) {', 'if (false) {'],
   ]),
   ...mutantsOf(`${SOURCE}/machine/compute-service/steps/release-host.ts`, ACTS, [
-    ['a host that is closed for an outage is enabled', 'own ? undefined : maintenance,', 'undefined,'],
+    ['a host that is closed for an outage is enabled', 'row !== own && row.outage !== undefined', 'false'],
     ['a claimed host is enabled', 'findHoldingClaim(own, name, claim) : claim', 'undefined : undefined'],
     ['a new boot is enabled unchecked', '(parseBootTime(boot) ?? Infinity) > sound.soundAt', 'false'],
     ['a silent host is enabled', '!service.up || sound.kernel !== undefined', '!service.up'],

@@ -91,6 +91,7 @@ function formatEvent(line: ParsedLogLine): string {
     ...Object.entries(line)
       .filter(([name, value]) => !STANDARD_FIELDS.has(name) && !isNamedIn(line.message, value))
       .filter(([name, value]) => name !== 'stream' || value !== 'stderr')
+      .filter(([name]) => name !== 'position' || line.stream === undefined)
       .map(formatField),
   ]
     .map(toSingleLine)

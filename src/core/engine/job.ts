@@ -335,6 +335,8 @@ export interface StepScope {
    * are kept even if the step fails. A later call replaces them.
    */
   describe(details: Json): void;
+  /** Finds a global pattern in the lines of JSON that the run has logged so far, under any owner. */
+  readonly searchLog: (pattern: RegExp) => AsyncIterable<RegExpExecArray>;
   /** In `verify` and `stop`: whether the try in question, under any owner, has called `markUntraced`. */
   readonly untraced: boolean;
   /**

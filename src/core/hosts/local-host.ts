@@ -7,7 +7,7 @@ import { assertMayAct } from '../../common/step-guard.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { timeoutSignal } from '../engine/timer.ts';
 import type { Host } from './host.ts';
-import { Output } from './ssh/ssh-output.ts';
+import { Output, readInTurns } from './ssh/ssh-output.ts';
 
 export function localHost(place: { readonly cwd: string; readonly env: NodeJS.ProcessEnv }): Host {
   return {
@@ -20,7 +20,7 @@ export function localHost(place: { readonly cwd: string; readonly env: NodeJS.Pr
       });
       const collect = (stream: 'stdout' | 'stderr'): Output => {
         const output = new Output((line) => onLine?.(stream, line));
-        child[stream].setEncoding('utf8').on('data', (text: string) => output.push(text));
+        readInTurns(child[stream], (text) => output.push(text));
         return output;
       };
       const [stdout, stderr] = [collect('stdout'), collect('stderr')];

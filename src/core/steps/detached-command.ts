@@ -82,6 +82,7 @@ const ANSWERS: Readonly<Record<ScriptRequest, readonly string[]>> = {
   stop: ['unable', 'none', 'runs', 'ended'],
 };
 
+const FOLLOWS = `${HELLO}follows `;
 const REQUEST_TIMEOUT_MS = 60_000;
 const READ_TIMEOUT_MS = 30_000;
 const STOP_WITHIN_MS = 2 * 60_000;
@@ -107,16 +108,9 @@ export class Detached {
   readonly #scope: StepScope;
   /** Identifies this try, so that a repeated request starts it only once. */
   readonly #tryId: string;
-  readonly #output: FollowedOutput;
+  readonly #output = new FollowedOutput();
 
-  /** @param output what this process has already passed on of the command's output */
-  constructor(
-    ctx: Context<unknown>,
-    command: DetachedCommand,
-    scope: StepScope,
-    output = new FollowedOutput(),
-  ) {
-    this.#output = output;
+  constructor(ctx: Context<unknown>, command: DetachedCommand, scope: StepScope) {
     this.#ctx = ctx;
     this.#command = command;
     this.#scope = scope;
@@ -202,7 +196,13 @@ export class Detached {
     for (;;) {
       const leftMs = untilMs - now().getTime();
       const onLine = withoutMarkers(this.#output.readAgain(followOptions), (answer) => {
-        if (act === 'begin' && answer === `${HELLO}follows ${this.#tryId}`) this.#output.markAsNew();
+        if (!answer.startsWith(FOLLOWS)) return;
+        const begun = answer.slice(FOLLOWS.length);
+        // A try that joins a running command keeps the time of its start, and replaces the other words.
+        const id = fingerprint(
+          `${host} ${recordName(this.#command, this.#scope)} ${begun.split(' ').at(-1)}`,
+        );
+        followOptions.onCommand?.({ id, isNew: act === 'begin' && begun === this.#tryId });
       });
       try {
         if (leftMs <= 0 && act === 'follow' && (await this.look()).state === 'runs') return { state: 'late' };

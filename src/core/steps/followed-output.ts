@@ -1,16 +1,23 @@
 /**
  * Passes on each line of a detached command once, although its host sends all of the output with every request. It also
- * says where the output may repeat what another daemon has logged, and where the host has not kept all of it.
+ * numbers the lines, and says where the host has not kept all of them.
  */
-import type { CommandOptions } from '../hosts/host.ts';
 import { DISK_FULL, OMITTED } from './detached-script.ts';
 
+export type Stream = 'stdout' | 'stderr';
+
+/** A line of a command's output. Each stream is counted from 1. */
+export interface OutputPosition {
+  readonly stream: Stream;
+  readonly line: number;
+}
+
 export interface OutputReceiver {
-  readonly onLine: NonNullable<CommandOptions['onLine']>;
+  /** Called before the lines of each request. `id` is the same for every process that follows this start of the command. */
+  readonly onCommand?: (command: { readonly id: string; readonly isNew: boolean }) => void;
+  readonly onLine: (stream: Stream, text: string, line?: number) => void;
   /** Called between the lines, with a sentence that says why some are missing there. */
-  readonly onGap?: (why: string) => void;
-  /** Called before the first line, with a sentence that says so, if lines may have been logged before. */
-  readonly onRepeat?: (remark: string) => void;
+  readonly onGap?: (why: string, position: OutputPosition) => void;
 }
 
 /** What the host writes at a gap, and what that means. */
@@ -24,28 +31,19 @@ const GAPS = [
 
 export class FollowedOutput {
   readonly #passedOn = { stdout: 0, stderr: 0 };
-  #mayRepeat = true;
-
-  /** The command has only just been started, so none of its output can be in the log. */
-  markAsNew(): void {
-    this.#mayRepeat = false;
-  }
 
   /** Returns the function that takes the lines of one request. */
-  readAgain({ onLine, onGap, onRepeat }: OutputReceiver): OutputReceiver['onLine'] {
+  readAgain({ onLine, onGap }: OutputReceiver): (stream: Stream, text: string) => void {
     const received = { stdout: 0, stderr: 0 };
-    return (stream, line) => {
-      received[stream] += 1;
-      if (received[stream] <= this.#passedOn[stream]) return;
-      this.#passedOn[stream] = received[stream];
-      if (this.#mayRepeat)
-        onRepeat?.('The output starts again from its first line, so lines may be repeated.');
-      this.#mayRepeat = false;
-      const gap = GAPS.find(({ marker }) => line.endsWith(marker));
-      if (gap === undefined) return onLine(stream, line);
+    return (stream, text) => {
+      const line = (received[stream] += 1);
+      if (line <= this.#passedOn[stream]) return;
+      this.#passedOn[stream] = line;
+      const gap = GAPS.find(({ marker }) => text.endsWith(marker));
+      if (gap === undefined) return onLine(stream, text, line);
       // The output may have ended in the middle of a line.
-      if (line !== gap.marker) onLine(stream, line.slice(0, -gap.marker.length));
-      onGap?.(gap.why);
+      if (text !== gap.marker) onLine(stream, text.slice(0, -gap.marker.length), line);
+      onGap?.(gap.why, { stream, line });
     };
   }
 }

@@ -5,16 +5,17 @@ import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context, StepScope, Verdict } from '../context.ts';
 import type { StepCommand, StoppedCommand } from '../engine/job.ts';
 import { type StepDisplay } from '../engine/job.ts';
-import { AMONG_OUTPUT } from '../engine/shared-log.ts';
 import {
   commandText,
   Detached,
+  type FollowOptions,
   formatCommandOn,
   howToFind,
   howToLook,
   NotStarted,
   recordName,
 } from './detached-command.ts';
+import { OutputLog } from './output-log.ts';
 import { tailOf } from './output-tail.ts';
 import { poll } from './pause.ts';
 import { settleRecord } from './settled-records.ts';
@@ -264,25 +265,20 @@ async function follow(
   { scope, begin = false }: { readonly scope: StepScope; readonly begin?: boolean },
 ): Promise<CommandOutcome> {
   const { host, withinMinutes } = command;
-  const { signal, log, since, now } = scope;
+  const { signal, since, now } = scope;
   const untilMs = since.getTime() + withinMinutes * MINUTE_MS;
   const lastLines: string[] = [];
-  const onLine = (stream: string, line: string): void => {
-    log.info(line, { host, stream });
-    if (line.trim() !== '') lastLines.push(line);
+  await using output = new OutputLog(scope, ctx.outputBytes, { host });
+  const onLine: FollowOptions['onLine'] = (stream, text, line) => {
+    output.onLine(stream, text, line);
+    if (text.trim() !== '') lastLines.push(text);
     if (lastLines.length > 2 * MAX_LINES) lastLines.splice(0, MAX_LINES);
   };
-  const onGap = (why: string): void => {
-    log.warn(why, { host, ...AMONG_OUTPUT });
+  const onGap: FollowOptions['onGap'] = (why, position) => {
+    output.onGap(why, position);
     lastLines.push(why);
   };
-  const options = {
-    untilMs,
-    signal,
-    onLine,
-    onGap,
-    onRepeat: (remark: string) => log.warn(remark, { host, ...AMONG_OUTPUT }),
-  };
+  const options = { untilMs, signal, onCommand: output.onCommand, onLine, onGap };
   const detached = new Detached(ctx, { ...command, streamsApart: false }, scope);
   const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(
     async (error: unknown) => {

@@ -22,7 +22,6 @@ import {
   NotStarted,
   recordName,
 } from '../steps/detached-command.ts';
-import { FollowedOutput } from '../steps/followed-output.ts';
 import { OutputLog } from '../steps/output-log.ts';
 import { OutputTail, tailOf } from '../steps/output-tail.ts';
 import { poll } from '../steps/pause.ts';
@@ -61,8 +60,6 @@ export class ActingCommand {
   /** Outcome of the latest attempt, if this process has seen it. */
   #outcome: CommandOutcome | undefined;
   #attemptEnded: Promise<unknown> | undefined;
-  /** What this process has logged of the latest attempt. */
-  #logged = new FollowedOutput();
   /** The output of the latest attempt, as far as it was followed. */
   #tail = new OutputTail();
   /** The result of the latest attempt, if it ran over the connection. */
@@ -114,10 +111,9 @@ export class ActingCommand {
     const detached = this.#detached(scope);
     const state = await detached.stop();
     if (state !== 'ended') return { state };
-    // The lines so far are in the log already, unless another daemon was following the command.
-    await using output = new OutputLog(scope.log, this.#ctx.outputBytes);
-    const { onLine, onGap, onRepeat } = output;
-    const end = await detached.follow({ untilMs: 0, signal: scope.signal, onLine, onGap, onRepeat });
+    await using output = new OutputLog(scope, this.#ctx.outputBytes);
+    const { onCommand, onLine, onGap } = output;
+    const end = await detached.follow({ untilMs: 0, signal: scope.signal, onCommand, onLine, onGap });
     return end.state === 'ended' || end.state === 'lost' || end.state === 'none' ? end : { state: 'stopped' };
   }
 
@@ -201,16 +197,15 @@ export class ActingCommand {
     { untilMs, begin = false, input }: FollowRequest,
   ): Promise<CommandOutcome | Extract<CommandEnd, { state: 'unable' }>> {
     const { signal, revoked, log } = scope;
-    this.#logged = new FollowedOutput();
     const detached = this.#detached(scope, input);
-    await using output = new OutputLog(log, this.#ctx.outputBytes);
+    await using output = new OutputLog(scope, this.#ctx.outputBytes);
     const tail = (this.#tail = new OutputTail());
-    const onLine: FollowOptions['onLine'] = (stream, line) => {
-      tail.onLine(stream, line);
-      output.onLine(stream, line);
+    const onLine: FollowOptions['onLine'] = (stream, text, line) => {
+      tail.onLine(stream, text);
+      output.onLine(stream, text, line);
     };
-    const { onGap, onRepeat } = output;
-    const options = { untilMs, signal: AbortSignal.any([signal, revoked]), onLine, onGap, onRepeat };
+    const { onCommand, onGap } = output;
+    const options = { untilMs, signal: AbortSignal.any([signal, revoked]), onCommand, onLine, onGap };
     const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(
       (error: unknown): CommandEnd => {
         // A revoked command is treated like one that has timed out, so that it is stopped below.
@@ -238,7 +233,6 @@ export class ActingCommand {
       this.#ctx,
       { ...this.#request, input, tag: this.#tag, streamsApart: true, pollMs: PAUSE_MS },
       scope,
-      this.#logged,
     );
   }
 

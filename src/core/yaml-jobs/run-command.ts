@@ -39,7 +39,7 @@ export async function runCommand(
 ): Promise<CommandResult> {
   const signal = AbortSignal.any([scope.signal, scope.revoked]);
   for (const pauseMs of [...REACH_PAUSES_MS, undefined]) {
-    await using output = new OutputLog(scope.log, ctx.outputBytes);
+    await using output = new OutputLog(scope, ctx.outputBytes);
     try {
       return await ctx.host(host).run(argv, { timeoutMs, signal, onLine: output.onLine, input });
     } catch (error) {

@@ -59,8 +59,8 @@ const jobs = {
     );
   }),
   floods: jobOf(async (ctx) => {
-    await ctx.step('flood', { effect: 'read' }, async ({ log }) => {
-      await using output = new OutputLog(log, 600);
+    await ctx.step('flood', { effect: 'read' }, async (scope) => {
+      await using output = new OutputLog(scope, 600);
       for (const line of 'abcdef') output.onLine('stdout', line);
     });
   }),

@@ -6,7 +6,10 @@ import { OutputLog } from '../../../src/core/steps/output-log.ts';
 async function logged(count: number, maxBytes?: number, lines: string[] = []): Promise<string[]> {
   const write = (line: string) => void lines.push(line);
   {
-    await using output = new OutputLog({ info: write, warn: write, error: write }, maxBytes);
+    await using output = new OutputLog(
+      { log: { info: write, warn: write, error: write }, async *searchLog() {} },
+      maxBytes,
+    );
     for (let n = 1; n <= count; n += 1) output.onLine('stdout', `${n}`);
   }
   return lines;
@@ -28,13 +31,20 @@ it('logs the beginning and end of output that exceeds the limit, and says how mu
   ]);
 });
 
-it('lets other work run while it writes the lines that it has held back', async () => {
+it.for([
+  ['five hosts print 20,000 lines each', 5, 20_000],
+  ['a hundred hosts print 200 lines each', 100, 200],
+  ['the lines that were held back are written', 1, 100_000],
+] as const)('lets other work run after a few hundred lines when %s', async ([, hosts, count]) => {
   const lines: string[] = [];
+  let most = 0;
 
-  const all = logged(100_000, undefined, lines);
-  const before = lines.length;
-  await nextTurn();
+  const all = Promise.all(Array.from({ length: hosts }, () => logged(count, undefined, lines)));
+  for (let before = 0; lines.length < hosts * count; before = lines.length) {
+    await nextTurn();
+    most = Math.max(most, lines.length - before);
+  }
+  await all;
 
-  expect(lines.length - before).toBeLessThanOrEqual(1000);
-  expect((await all).length - before).toBeGreaterThan(40_000);
+  expect(most).toBeLessThanOrEqual(500);
 });

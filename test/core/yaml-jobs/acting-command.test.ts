@@ -71,25 +71,28 @@ describe('a command that is running when its daemon dies', () => {
       expect(world.lines(`${effect}.begun`)).toEqual(['x']);
       expect(world.lines(`${effect}.done`)).toEqual(['x']);
       const log = run.engine.logs.read(run.id, 0, 100_000).text.toString('utf8');
-      for (const word of ['out', 'err', 'done']) expect(log).toContain(`"message":"${word}"`);
-      expect(log.match(/The output starts again/g)).toHaveLength(1);
+      for (const word of ['out', 'err', 'done'])
+        expect(log.match(new RegExp(`"message":"${word}","stream"`, 'g'))).toHaveLength(1);
     },
   );
 
   it('after a daemon dies, the next daemon waits for a read-only command that is still running', async () => {
-    const { engine, id, ended } = await takenOver('read', jobOf(SLOW, 'read', '    effect: read\n'));
+    const script = SLOW.replace('until', 'until [ -e $1.more ]; do sleep 0.05; done; echo more; until');
+    const { engine, id, ended } = await takenOver('read', jobOf(script, 'read', '    effect: read\n'));
+    writeFileSync(file('read.more'), '');
     await eventually('the second owner to follow it', async () =>
       engine.logs
         .read(id, 0, 100_000)
         .text.toString('utf8')
         .split('\n')
-        .some((line) => line.includes('"message":"out"') && /"(try|attempt)":2/.test(line)),
+        .some((line) => line.includes('"message":"more"') && /"(try|attempt)":2/.test(line)),
     );
     writeFileSync(file('read.go'), '');
 
     expect(await ended).toMatchObject({ state: 'succeeded' });
     expect(world.lines('read.begun')).toEqual(['x']);
-    expect(engine.logs.read(id, 0, 100_000).text.toString()).toContain('The output starts again');
+    const log = engine.logs.read(id, 0, 100_000).text.toString();
+    expect(log.match(/"message":"out"/g)).toHaveLength(1);
   });
 
   /** Sends each request as version 0.9.0 did, with the program of that version. */

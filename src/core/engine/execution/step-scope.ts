@@ -113,6 +113,7 @@ export function scopeOf(
     whyDisarmed: deps.disarming?.why,
     now: () => clock.now(),
     log: runLog.forStep(key, tries, attempt.options),
+    searchLog: runLog.search,
     compute: openComputeThread(given.signal, clock),
     table: ((table: string) => tableIn(redis, prefix, table, writes)) as OpenTable,
     answer: (question, run) => deps.answerTo(question, run),

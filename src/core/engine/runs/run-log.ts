@@ -6,9 +6,10 @@
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readSync, writeSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { messageOf } from '../../../common/errors.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
-import type { Log, StepDisplay } from '../job.ts';
+import type { Log, StepDisplay, StepScope } from '../job.ts';
 import type { LogChunk, LogFile, SharedLogs } from '../shared-log.ts';
 
 export interface RunLog {
@@ -18,6 +19,8 @@ export interface RunLog {
    */
   forStep(step: string, attempt: number, options?: StepDisplay & { readonly soon?: boolean }): Log;
   readonly log: Log;
+  /** See `StepScope.searchLog`. */
+  readonly search: StepScope['searchLog'];
   /** Why the log cannot be written; undefined if it can. */
   readonly lost?: string;
   close(): void;
@@ -43,6 +46,7 @@ const SHARE_AFTER_MS = 100;
 const SHARE_WITHIN_MS = 1000;
 /** Age up to which the logs of ended runs are shared at startup. Older ones are shared when they are read. */
 const BACKLOG_MS = DAY_MS;
+const SEARCHED_BYTES = 256 * 1024;
 
 export class RunLogs {
   readonly #dir: string;
@@ -72,7 +76,8 @@ export class RunLogs {
       return this.#logTo(openSync(this.#path(run), 'a', 0o600), job, run);
     } catch (error) {
       const none: Log = { info() {}, warn() {}, error() {} };
-      return { log: none, forStep: () => none, lost: messageOf(error), close() {} };
+      const search = (pattern: RegExp) => this.#search(run, pattern);
+      return { log: none, search, forStep: () => none, lost: messageOf(error), close() {} };
     }
   }
 
@@ -123,6 +128,7 @@ export class RunLogs {
     };
     return {
       log: logWith({}),
+      search: (pattern) => this.#search(run, pattern),
       forStep: (step, attempt, { label, phase, target, soon = false } = {}) =>
         logWith({ step, stepLabel: label, stepPhase: phase, stepTarget: target, try: attempt }, { soon }),
       close: () => {
@@ -156,6 +162,14 @@ export class RunLogs {
   async readMerged(run: string, start: number, maxBytes: number): Promise<LogChunk> {
     await this.share(run);
     return this.#options.shared?.read(this.#file(run), start, maxBytes) ?? this.read(run, start, maxBytes);
+  }
+
+  async *#search(run: string, pattern: RegExp): AsyncGenerator<RegExpExecArray> {
+    const { shared } = this.#options;
+    yield* searchChunks(async (start) => this.read(run, start, SEARCHED_BYTES), pattern);
+    // The copy in Redis may be cut short, so it only adds to the file of this machine.
+    if (await shared?.hasOtherSources(this.#file(run)))
+      yield* searchChunks((start) => this.readMerged(run, start, SEARCHED_BYTES), pattern);
   }
 
   /** Reads many parts of what `readMerged` has returned before. */
@@ -239,6 +253,21 @@ export class RunLogs {
 
   #path(run: string): string {
     return join(this.#dir, `${run}${SUFFIX}`);
+  }
+}
+
+/** Searches the complete lines that the log has at the start of the search. */
+async function* searchChunks(
+  read: (start: number) => Promise<LogChunk>,
+  pattern: RegExp,
+): AsyncGenerator<RegExpExecArray> {
+  let unfinished = '';
+  for (let start = 0, end = Infinity; start < end; await nextTurn()) {
+    const chunk = await read(start);
+    const text = unfinished + chunk.text.toString('latin1');
+    const complete = text.lastIndexOf('\n') + 1;
+    yield* text.slice(0, complete).matchAll(pattern);
+    [unfinished, start, end] = [text.slice(complete), chunk.next, Math.min(end, chunk.size)];
   }
 }
 

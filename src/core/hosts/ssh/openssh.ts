@@ -30,6 +30,7 @@ import {
 import type { SshHosts } from './ssh.ts';
 import { type CommandTry, SshCommand } from './ssh-command.ts';
 import { type SshEndpoint, SshError, unlessAborted } from './ssh-connection.ts';
+import { readInTurns } from './ssh-output.ts';
 import { type RouteSettings, routeTo } from './ssh-route.ts';
 
 /**
@@ -168,12 +169,12 @@ class Session {
     this.loggedIn = Promise.race([ready.promise, this.#closed.catch(() => {})]);
     // A command may end without reading its input.
     this.#ssh.stdin.on('error', () => {});
-    this.#ssh.stdout.setEncoding('utf8').on('data', (text: string) => {
+    readInTurns(this.#ssh.stdout, (text) => {
       stdout.push(text);
       this.#isReady ||= stdout.loginText.includes(`<${mark} ready>`);
       if (this.#isReady) ready.resolve();
     });
-    this.#ssh.stderr.setEncoding('utf8').on('data', (text: string) => {
+    readInTurns(this.#ssh.stderr, (text) => {
       this.#ownMessages += text;
       if (this.#isSent && LOST_CONNECTION.test(text) && text.endsWith('\r\n')) return;
       stderr.push(this.#ownMessages);

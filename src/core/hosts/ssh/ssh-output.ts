@@ -3,13 +3,27 @@
  * out if it is long. Removes terminal colours, since the text is parsed and appears in errors, mails and logs. Of a
  * progress bar, only the last state is passed on.
  */
+import type { Readable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { withoutOverwritten } from '../../../common/text/strip-control-chars.ts';
+import { waitForOwnTurn } from '../../engine/own-turn.ts';
 
 /** Number of characters to keep at each end. */
 const KEPT = 512 * 1024;
 /** Longer lines are passed on in pieces to save memory. */
 const LONGEST_LINE = 64 * 1024;
+/** After a piece of this length, the stream waits for its turn. */
+const LONG_PIECE = 4096;
+
+/** Node would deliver megabytes from each host in one turn of the event loop. This leaves them with the sender meanwhile. */
+export function readInTurns(stream: Readable, onText: (text: string) => void): void {
+  stream.setEncoding('utf8').on('data', (text: string) => {
+    onText(text);
+    if (text.length < LONG_PIECE) return;
+    stream.pause();
+    void waitForOwnTurn().then(() => stream.resume());
+  });
+}
 
 export class Output {
   readonly #onLine: (line: string) => void;

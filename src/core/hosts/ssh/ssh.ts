@@ -18,6 +18,7 @@ import {
   unlessAborted,
 } from './ssh-connection.ts';
 import { parsePrivateKey, readInventoryKey } from './ssh-key.ts';
+import { readInTurns } from './ssh-output.ts';
 import { jumpsOf, type RouteSettings, routeTo } from './ssh-route.ts';
 
 export { SshError } from './ssh-connection.ts';
@@ -142,8 +143,8 @@ async function execute(
   const { stop, input } = command;
   const channel = await begin(connection, command, line);
   if (input !== undefined) channel.end(input);
-  channel.setEncoding('utf8').on('data', (text: string) => stdout.push(text));
-  channel.stderr.setEncoding('utf8').on('data', (text: string) => stderr.push(text));
+  readInTurns(channel, (text) => stdout.push(text));
+  readInTurns(channel.stderr, (text) => stderr.push(text));
   try {
     // `exit` comes before the end of the output, so wait until both streams have closed.
     const [[sessionExit]] = await Promise.all([

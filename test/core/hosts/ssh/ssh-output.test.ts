@@ -1,7 +1,11 @@
 /** Command output is collected the same way however it is chunked, with bounded size and no colour codes. */
+
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Output } from '../../../../src/core/hosts/ssh/ssh-output.ts';
+import { Output, readInTurns } from '../../../../src/core/hosts/ssh/ssh-output.ts';
 
 function read(chunks: readonly string[]): { text: string; lines: string[] } {
   const lines: string[] = [];
@@ -77,4 +81,22 @@ it.each([1000, 65_537, 1_000_000])('logs only the last state of a progress bar, 
   );
 
   expect(read(chunks).lines).toEqual(['Downloading 9000 of 9000', 'Done']);
+});
+
+it('reads the output of many hosts one piece at a time, and loses none of it', async () => {
+  let pieces = 0;
+  const hosts = Array.from({ length: 5 }, () => new PassThrough({ highWaterMark: 2 ** 20 }));
+  const ended = Promise.all(hosts.map((host) => once(host, 'end')));
+  for (const host of hosts) {
+    readInTurns(host, () => (pieces += 1));
+    await nextTurn();
+  }
+
+  for (const host of hosts) for (let n = 0; n < 10; n += 1) host.write('line\n'.repeat(2000));
+  for (const host of hosts) host.end();
+  await nextTurn();
+
+  expect(pieces).toBeLessThanOrEqual(6);
+  await ended;
+  expect(pieces).toBe(50);
 });

@@ -176,9 +176,12 @@ export const COMMANDS = [
     [['a timeout of a month expires at once', 'leftMs > LONGEST_DELAY_MS', 'false']],
   ),
   ...mutantsOf(
-    'src/core/steps/followed-output.ts',
-    ['test/core/steps/followed-output.test.ts'],
-    [['output is repeated without a remark', 'if (this.#mayRepeat)', 'if (false)']],
+    'src/core/steps/output-writer.ts',
+    ['test/core/steps/followed-output.test.ts', 'test/core/steps/output-log.test.ts'],
+    [
+      ['a takeover repeats the output', 'entry.line <= logged[entry.stream]', 'false'],
+      ['a burst of output blocks the daemon', 'room -= sizeOf(entry.text);', ''],
+    ],
   ),
   ...mutantsOf(
     'src/core/yaml-jobs/command-input.ts',

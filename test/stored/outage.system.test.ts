@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ownJobs } from '../../src/core/installation/jobs.ts';
 import { CAMPAIGN_JOB } from '../../src/modules/hypervisors/names/jobs.ts';
-import { readRuleEvidence } from '../../src/modules/hypervisors/outlook/standing-rule/rule-evidence.ts';
 import { BATCHES } from '../../src/modules/hypervisors/tables/batches.ts';
 import { MAIL_RECEIPTS } from '../../src/modules/openstack/owners/tables.ts';
 import { listExemptions } from '../../src/modules/patching/actions/exemptions.ts';
 import { powerOn } from '../../src/simulation/cloud/power.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { listMaintenances } from '../support/list-maintenances.ts';
+import { readWholeEvidence } from '../support/whole-evidence.ts';
 import { type Installation, OPERATORS, openInstallation } from './installation.ts';
 import { expectMailsOnce, type Loaded, load, releasesWith, unfinished } from './next-release.ts';
 import { inNovember, OPTIONS, openOutageSite, tendMaintenances } from './play-outage.ts';
@@ -74,7 +74,7 @@ describe.each(releasesWith('outage'))('the outages and records that %s has store
     const view = { now: site.world.now, zone: 'UTC', rule: undefined };
     const days = { from: '2026-11-23', to: '2026-11-27' };
 
-    const { updates, note } = await readRuleEvidence(installation.engine.control, view, days);
+    const { updates, note } = await readWholeEvidence(installation.engine.control, view, days);
 
     expect(note).toBeUndefined();
     expect(updates.filter(({ machine }) => machine === 'hv02')).toMatchObject([

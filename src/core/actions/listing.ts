@@ -30,21 +30,22 @@ export function formatPage(noun: string, total: number, { limit = DEFAULT_LIMIT,
   return `${formatCount(total, noun)}${position}.${page < pages ? ` For more, add --page ${page + 1}` : ''}`;
 }
 
-/** A large cloud takes seconds, and the daemon has to renew the leases of its runs meanwhile. */
-export async function mapBatches<T, U>(items: readonly T[], map: (batch: readonly T[]) => U): Promise<U[]> {
-  const results: U[] = [];
-  for (let start = 0; start < items.length; start += BATCH_SIZE) {
-    results.push(map(items.slice(start, start + BATCH_SIZE)));
+/**
+ * A large cloud takes seconds, and the daemon has to renew the leases of its runs meanwhile. An empty list gives one
+ * empty batch.
+ */
+export async function* sliceInTurns<T>(items: readonly T[]): AsyncGenerator<T[]> {
+  for (let start = 0; start === 0 || start < items.length; start += BATCH_SIZE) {
+    yield items.slice(start, start + BATCH_SIZE);
     await setImmediate();
   }
-  return results;
 }
 
 export async function flatMapInBatches<T, U>(
   items: readonly T[],
   map: (item: T) => readonly U[],
 ): Promise<U[]> {
-  return (await mapBatches(items, (batch) => batch.flatMap(map))).flat();
+  return (await Array.fromAsync(sliceInTurns(items), (batch) => batch.flatMap(map))).flat();
 }
 
 /** A stable sort that is fast if many items share a key, as due dates do. */

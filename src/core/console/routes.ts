@@ -3,6 +3,7 @@
 import formBody from '@fastify/formbody';
 import { outputIndexReader } from '../actions/output-index.ts';
 import type { App, ServerContext } from '../http/context.ts';
+import { Problem } from '../http/problem.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
 import { writeCookie } from './access/cookies.ts';
@@ -108,8 +109,10 @@ export function answerUnknownPages(server: App, { config }: ServerContext): void
 function addPageRoutes(app: App, context: ConsoleContext): void {
   for (const [path, handler] of Object.entries(PAGES))
     app.get(path, pageFilters(path) ? FILTERING_PAGE : PAGE, async (request, reply) => {
+      const ended = new AbortController();
+      reply.raw.once('close', () => ended.abort(new Problem('faulty-request', 'The request has ended')));
       const visit = await visitOf(request, context);
-      const result = await context.ask(() => handler(visit));
+      const result = await context.ask(() => handler(visit, ended.signal));
       if ('body' in result) return sendPage(reply, visit, result);
       if ('redirect' in result) return redirect(reply, context.config, result.redirect);
       return sendDownload(reply, result);

@@ -50,8 +50,10 @@ export interface ConsoleDownload {
   readonly content: string | Buffer | NodeJS.ReadableStream;
 }
 
+/** `ended` aborts when nobody is waiting for the page any more. */
 export type PageHandler = (
   visit: Visit,
+  ended: AbortSignal,
 ) => Promise<ConsolePage | ConsoleDownload | { readonly redirect: string }>;
 
 export async function visitOf(request: FastifyRequest, whole: ConsoleContext): Promise<Visit> {
@@ -92,5 +94,5 @@ function ofOwnJobs(context: ConsoleContext): ConsoleContext {
 
 /** Findings have the times of the clock that jobs see, which may be simulated. */
 export function onJobClock(handler: PageHandler): PageHandler {
-  return (visit) => handler({ ...visit, now: visit.engine.clock.now() });
+  return (visit, ended) => handler({ ...visit, now: visit.engine.clock.now() }, ended);
 }

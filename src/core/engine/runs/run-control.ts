@@ -20,7 +20,7 @@ import { type OutboxItem, toOutboxItems } from '../outbox.ts';
 import type { ManualChanges } from '../redis/manual-changes.ts';
 import type { RedisTrust } from '../redis/redis-trust.ts';
 import type { CallScript } from '../redis/scripts.ts';
-import { asConverted, type DeclaredTable, type PlainTableName } from '../table-name.ts';
+import { asConverted, type ConvertedTable, type DeclaredTable, type PlainTableName } from '../table-name.ts';
 import { tableIn } from '../tables.ts';
 import { checkAnswer } from './answers.ts';
 import { newRunId, RELEASE } from './create-run.ts';
@@ -485,6 +485,17 @@ export class RunControl {
   ): Promise<ReadonlyMap<string, Row>> {
     const { redis, prefix } = this.#options;
     return readKeptTable<Row>(redis, prefix, table);
+  }
+
+  /** Reads a large table in small parts, and keeps none of it. A row may come twice. */
+  async *scanRows<Row extends Json>({ name, fromStored }: ConvertedTable<Row>): AsyncGenerator<Row[]> {
+    const { redis, prefix } = this.#options;
+    let cursor = '0';
+    do {
+      const [next, keysAndRows] = await redis.hscan(`${prefix}:table:${name}`, cursor, 'COUNT', 500);
+      yield keysAndRows.filter((_, i) => i % 2 === 1).map((text) => fromStored(JSON.parse(text) as Json));
+      cursor = next;
+    } while (cursor !== '0');
   }
 
   /** Makes a waiting run check again now; does nothing to other runs. */

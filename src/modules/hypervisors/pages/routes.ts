@@ -1,16 +1,14 @@
 /** The evidence for required fixes and for the standing rule in the API, as JSON and as CSV. */
 import type { FastifyReply } from 'fastify';
 import { z } from 'zod';
+import type { ConsoleDownload } from '../../../core/console/visit.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from '../../../core/http/context.ts';
 import { readView } from '../actions/read-view.ts';
 import { evidenceFiles, FixEvidenceSchema, fixEvidence } from '../outlook/required-fixes/evidence-files.ts';
-import {
-  PeriodSchema,
-  RuleEvidenceSchema,
-  ruleEvidenceFile,
-} from '../outlook/standing-rule/rule-evidence.ts';
+import { PeriodSchema, RuleEvidenceSchema } from '../outlook/standing-rule/rule-evidence.ts';
 import { findFix } from './deadlines/fix.ts';
 import { findEvidence } from './deadlines/rule.ts';
+import { ruleEvidenceFile } from './deadlines/rule-evidence-file.ts';
 
 const params = z.object({
   id: z.string().describe('The name of the fix in the configuration, such as CVE-2026-1234'),
@@ -26,10 +24,7 @@ export default function addRoutes(app: App, context: ServerContext): void {
   addRuleRoutes(app, context);
 }
 
-function sendFile(
-  reply: FastifyReply,
-  { fileName, type, content }: Record<'fileName' | 'type' | 'content', string>,
-) {
+function sendFile(reply: FastifyReply, { fileName, type, content }: Required<ConsoleDownload>) {
   return reply.type(type).header('content-disposition', `attachment; filename="${fileName}"`).send(content);
 }
 
@@ -44,7 +39,10 @@ function addRuleRoutes(app: App, { engine, config, ask }: ServerContext): void {
     querystring: PeriodSchema,
     response: { 200: RuleEvidenceSchema, ...ERROR_RESPONSES },
   };
-  app.get('/api/v1/security-updates/evidence', { schema: json }, (request) => read(request.query));
+  app.get('/api/v1/security-updates/evidence', { schema: json }, async (request, reply: FastifyReply) => {
+    const { content } = ruleEvidenceFile(await read(request.query), 'json');
+    return reply.type('application/json; charset=utf-8').send(content);
+  });
 
   const csv = {
     operationId: 'patchEvidenceCsv',
@@ -53,7 +51,7 @@ function addRuleRoutes(app: App, { engine, config, ask }: ServerContext): void {
     response: { 200: CSV_TABLE, ...ERROR_RESPONSES },
   };
   app.get('/api/v1/security-updates/evidence.csv', { schema: csv }, async (request, reply) =>
-    sendFile(reply, await ruleEvidenceFile(await read(request.query), 'csv')),
+    sendFile(reply, ruleEvidenceFile(await read(request.query), 'csv')),
   );
 }
 

@@ -5,11 +5,11 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
 import { moduleMetrics } from '../../../../src/core/http/module-metrics.ts';
-import { findEvidence } from '../../../../src/modules/hypervisors/pages/deadlines/rule.ts';
 import { rebootReason } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { type Edit, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
+import { readWholeEvidence } from '../../../support/whole-evidence.ts';
 
 async function openWithUpdate(edit: Edit, hypervisors = 2) {
   const site = await openConfiguredSite(edit, smallFleet({ hypervisors, each: 0 }));
@@ -40,7 +40,7 @@ it('patches in time, mails only on the mornings after work, and keeps the eviden
     '1 hypervisor patched, nothing to do (night of 12 January)',
   ]);
   const rowsOf = async (from: string, to: string) =>
-    (await findEvidence(site.engine.control, await site.view(), { from, to })).updates;
+    (await readWholeEvidence(site.engine.control, await site.view(), { from, to })).updates;
   const row = {
     state: 'on-time',
     package: 'kernel',

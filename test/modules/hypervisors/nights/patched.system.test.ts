@@ -6,11 +6,11 @@ import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { SHOW_STATUS } from '../../../../src/core/actions/status.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { stateName } from '../../../../src/modules/hypervisors/outlook/fleet/hypervisor-status.ts';
-import { findEvidence } from '../../../../src/modules/hypervisors/pages/deadlines/rule.ts';
 import { deleteServer, purgeServer } from '../../../../src/simulation/cloud/servers.ts';
 import { type ConfiguredSite, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
+import { readWholeEvidence } from '../../../support/whole-evidence.ts';
 
 const top = { patchWithin: '7d' };
 const RESTARTS = { install: 'needed', owners: { otherwise: 'restart' } };
@@ -26,7 +26,7 @@ async function playNights(site: ConfiguredSite, count: number): Promise<void> {
 }
 
 async function listEvidence(site: ConfiguredSite): Promise<string[]> {
-  const { updates } = await findEvidence(site.engine.control, await site.view(), {});
+  const { updates } = await readWholeEvidence(site.engine.control, await site.view(), {});
   return updates.map((row) => `${row.package} ${row.firstSeen?.slice(5, 10)} ${row.state}`).toSorted();
 }
 

@@ -2,12 +2,12 @@
 
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
-import { findEvidence } from '../../../../src/modules/hypervisors/pages/deadlines/rule.ts';
 import { deadlineWatch } from '../../../../src/modules/hypervisors/watch/watch-deadlines.ts';
 import { cordon, uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { type ConfiguredSite, openConfiguredSite } from '../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL, OLD_KERNEL } from '../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../support/campaigns/patch-site.ts';
+import { readWholeEvidence } from '../../../support/whole-evidence.ts';
 import { BAD, GOOD, openBadKernelSite } from '../support/bad-kernel-site.ts';
 
 const fixDue = (by: string) => ({ 'CVE-1': { by, fixedIn: { 'debian 12': { kernel: '6.1.177-1' } } } });
@@ -32,7 +32,7 @@ async function openOverdueSite(): Promise<ConfiguredSite> {
 }
 
 async function read(site: ConfiguredSite, to: string) {
-  return findEvidence(site.engine.control, await site.view(), { from: '2027-01-11', to });
+  return readWholeEvidence(site.engine.control, await site.view(), { from: '2027-01-11', to });
 }
 
 const ON_TIME = 'hv1 on-time';
@@ -95,7 +95,7 @@ it('has a due row for each machine that the headline calls due after a go-back',
 
   await site.goBack();
 
-  const { updates } = await findEvidence(site.engine.control, await site.view(), {});
+  const { updates } = await readWholeEvidence(site.engine.control, await site.view(), {});
   expect((await site.view()).rule?.machines).toMatchObject([{ state: 'due' }, { state: 'due' }]);
   expect(updates.map(({ state }) => state)).toEqual(['due', 'rolled-back', 'due', 'rolled-back']);
 });

@@ -3,12 +3,12 @@ import { expect } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
 import { CAMPAIGN_JOB } from '../../../../src/modules/hypervisors/names/jobs.ts';
-import { readRuleEvidence } from '../../../../src/modules/hypervisors/outlook/standing-rule/rule-evidence.ts';
 import type { FindingsContext } from '../../../../src/modules/patching/actions/open-findings.ts';
 import { readPatchReport } from '../../../../src/modules/patching/actions/read-patch-report.ts';
 import { hypervisor } from '../../../support/builders.ts';
 import { FakeHost } from '../../../support/fake-host.ts';
 import { SavedReports } from '../../../support/saved-reports.ts';
+import { readWholeEvidence } from '../../../support/whole-evidence.ts';
 import type { PatchedSite } from './patching.ts';
 
 type Engine = Awaited<ReturnType<PatchedSite['process']>>['engine'];
@@ -34,7 +34,7 @@ export function openWeeklyReports(site: PatchedSite, engine: Engine, context: ()
     async readEvidence(period) {
       const config = { timezone: 'UTC', jobs: {}, patchWithin: site.patchWithin };
       const view = await readView(engine, { config, now: site.now });
-      return readRuleEvidence(engine.control, view, period);
+      return readWholeEvidence(engine.control, view, period);
     },
   });
   let checkedWeek = 0;

@@ -3,30 +3,19 @@
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../../../common/record-type.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
-import { type EpochMs, formatInstants, type Present, toIso } from '../../../../common/time/instant.ts';
+import { formatInstants, type Present } from '../../../../common/time/instant.ts';
 import { endOfDay, instantOf, localDay } from '../../../../common/time/local-time.ts';
 import { withIsoDate } from '../../../../common/time/spellings.ts';
-import { flatMapInBatches, mapBatches } from '../../../../core/actions/listing.ts';
+import { sliceInTurns } from '../../../../core/actions/listing.ts';
 import { describeReconstruction, RECONSTRUCTED } from '../../../../core/installation/reconstructed.ts';
-import { FIX_EVIDENCE } from '../../tables/fix-evidence.ts';
 import {
   END_REASONS,
-  endedRecordsTable,
   RECORD_INSTANTS,
-  recordKey,
   recordStart,
   type UpdateRecord,
 } from '../../tables/security-updates.ts';
-import type { FactSource } from '../fleet/stored-facts.ts';
-import { csvFile, jsonFile, toCsvLines } from '../required-fixes/evidence-files.ts';
-import {
-  CLOSED_STATES,
-  isOpenRecord,
-  type JudgedRecord,
-  judgeAmong,
-  type Period,
-  recordsOfPeriod,
-} from './judge-records.ts';
+import { CLOSED_STATES, isOpenRecord, type JudgedRecord, type Period } from './judge-records.ts';
+import { type RecordSource, readRecords } from './read-records.ts';
 import { describeScope, LIMIT_OF_PROOF } from './rule-report.ts';
 import { type MachineUnderRule, RULE_STATES, type RuleStatus } from './rule-status.ts';
 
@@ -84,6 +73,12 @@ export const RuleEvidenceSchema = z
   .object({
     from: z.string(),
     to: z.string(),
+    periodTimeZone: z.string().describe('The time zone of the days `from` and `to`. All times are in UTC'),
+    covers: z
+      .enum(['all-machines', 'machines-with-open-updates'])
+      .describe(
+        'Machines without an open update have a row only under patchWithin, and if the period includes the present',
+      ),
     scope: z.string().describe('What the rule covers, and what it cannot prove'),
     note: z.string().optional().describe('Says so if the period includes records that were reconstructed'),
     updates: z.array(RowSchema).describe('The updates that were open at any time in the period'),
@@ -92,79 +87,79 @@ export const RuleEvidenceSchema = z
   .meta({ id: 'PatchEvidence' });
 export type RuleEvidence = RecordOf<typeof RuleEvidenceSchema>;
 
-type Source = Pick<FactSource, 'rows'>;
+export const EVIDENCE_COLUMNS = Object.keys(RowSchema.shape);
+export type EvidenceRow = RuleEvidence['updates'][number];
+
+interface EvidenceBatch {
+  readonly list: 'updates' | 'fixes';
+  readonly rows: readonly EvidenceRow[];
+}
+
+/** The rows are read only as they are asked for. Each list has at least one batch, and the updates come first. */
+export interface EvidenceReading {
+  readonly about: Omit<RuleEvidence, 'updates' | 'fixes'>;
+  readonly batches: AsyncIterable<EvidenceBatch>;
+}
+
 type Days = z.output<typeof PeriodSchema>;
 
 export async function readRuleEvidence(
-  source: Source,
+  source: RecordSource,
   view: Present & { readonly rule: RuleStatus | undefined },
   days: Days,
-): Promise<RuleEvidence> {
-  const { from, to, start, end, records } = await readPeriod(source, view, days);
+): Promise<EvidenceReading> {
+  const { now, zone } = view;
+  const { from, to, start, end } = resolvePeriod(view, days);
   // The present rule and the present state of a machine say nothing about a period that has ended.
-  const rule = start <= view.now && view.now < end ? view.rule : undefined;
-  const { updates = [], fixes = [] } = Object.groupBy(records, ({ fix }) => (fix ? 'fixes' : 'updates'));
-  const machines = new Map(rule?.machines.map((machine) => [machine.name, machine]));
-  const toRow = (judged: JudgedRecord) => {
-    const { isOutOfService: _, ...record } = judged;
-    return {
-      ...record,
-      since: recordStart(record),
-      ...(isOpenRecord(record) && datesOfLists(machines.get(record.machine))),
-    };
-  };
-  const rows = [
-    ...(await flatMapInBatches(updates, (one) => [toRow(one)])),
-    ...listMachineRows(rule?.machines ?? [], updates),
-  ];
+  const rule = start <= now && now < end ? view.rule : undefined;
   return {
-    from,
-    to,
-    scope: rule === undefined ? `${SCOPE_OF_RECORDS} ${LIMIT_OF_PROOF}` : describeScope(rule, view),
-    note: describeReconstruction((await source.rows(RECONSTRUCTED)).get('updates'), start, view.zone),
-    updates: await flatMapInBatches(rows, (row) => formatInstants([row], RECORD_INSTANTS)),
-    fixes: formatInstants(fixes.map(toRow), RECORD_INSTANTS),
+    about: {
+      from,
+      to,
+      periodTimeZone: zone,
+      covers: rule === undefined ? 'machines-with-open-updates' : 'all-machines',
+      scope: rule === undefined ? `${SCOPE_OF_RECORDS} ${LIMIT_OF_PROOF}` : describeScope(rule, view),
+      note: describeReconstruction((await source.rows(RECONSTRUCTED)).get('updates'), start, zone),
+    },
+    batches: toBatches(readRecords(source, { start, end }, now), rule?.machines ?? []),
   };
 }
 
-export async function readPeriod(
-  source: Source,
-  { now, zone }: Present,
-  days: Days,
-): Promise<Period & Required<Days> & { readonly records: readonly JudgedRecord[] }> {
+export function resolvePeriod({ now, zone }: Present, days: Days): Period & Required<Days> {
   const to = days.to ?? localDay(now, zone);
   const from = days.from ?? localDay(Date.parse(to) - DEFAULT_DAYS * DAY_MS, 'UTC');
-  const period = { start: instantOf(Date.parse(from), zone), end: endOfDay(to, zone) };
-  const known = recordsOfPeriod(await readRecords(source, period.start, now), period, now);
-  const judge = judgeAmong(known, Math.min(period.end, now));
-  return { ...period, from, to, records: await flatMapInBatches(known, (record) => [judge(record)]) };
+  return { from, to, start: instantOf(Date.parse(from), zone), end: endOfDay(to, zone) };
 }
 
-/** Reads the open records, and those that have ended in the month of `start` or later. */
-async function readRecords(source: Source, start: EpochMs, now: EpochMs): Promise<UpdateRecord[]> {
-  // These come first, so that a record that ends meanwhile is read twice, and never missed.
-  const open = [...(await source.rows(FIX_EVIDENCE))].flatMap(([machine, { records = [] }]) =>
-    records.map((record) => ({ ...record, machine })),
-  );
-  const months: EpochMs[] = [];
-  const month = new Date(toIso(start).slice(0, 7));
-  while (month.getTime() <= now) {
-    months.push(month.getTime());
-    month.setUTCMonth(month.getUTCMonth() + 1);
+async function* toBatches(
+  judged: AsyncIterable<readonly JudgedRecord[]>,
+  machines: readonly MachineUnderRule[],
+): AsyncGenerator<EvidenceBatch> {
+  const byName = new Map(machines.map((machine) => [machine.name, machine]));
+  const toRow = (one: JudgedRecord): EvidenceRow => {
+    const { isOutOfService: _, ...record } = one;
+    const dates = isOpenRecord(record) && datesOfLists(byName.get(record.machine));
+    return formatInstants({ ...record, since: recordStart(record), ...dates }, RECORD_INSTANTS);
+  };
+  const hasOpenUpdate = new Map<string, boolean>();
+  const allFixes: JudgedRecord[] = [];
+  for await (const records of judged) {
+    const { updates = [], fixes = [] } = Object.groupBy(records, ({ fix }) => (fix ? 'fixes' : 'updates'));
+    for (const one of updates)
+      hasOpenUpdate.set(one.machine, hasOpenUpdate.get(one.machine) || isOpenRecord(one));
+    allFixes.push(...fixes);
+    yield { list: 'updates', rows: updates.map(toRow) };
   }
-  const tables = await Promise.all(months.map((monthStart) => source.rows(endedRecordsTable(monthStart))));
-  const records = [...open, ...tables.flatMap((rows) => [...rows.values()])];
-  const keyed = await flatMapInBatches(records, (record) => [[recordKey(record), record] as const]);
-  return [...new Map(keyed).values()];
+  yield { list: 'updates', rows: formatInstants(listMachineRows(machines, hasOpenUpdate), RECORD_INSTANTS) };
+  for await (const fixes of sliceInTurns(allFixes)) yield { list: 'fixes', rows: fixes.map(toRow) };
 }
 
-/** Rows for the machines whose present state no record shows. */
-function listMachineRows(machines: readonly MachineUnderRule[], records: readonly JudgedRecord[]) {
-  const byMachine = Map.groupBy(records, ({ machine }) => machine);
+/** Rows for the machines whose present state no record shows. `hasOpenUpdate` has the machines that have a record. */
+function listMachineRows(machines: readonly MachineUnderRule[], hasOpenUpdate: ReadonlyMap<string, boolean>) {
   const isShown = ({ name, state }: MachineUnderRule): boolean =>
     state === 'up-to-date'
-      ? byMachine.has(name)
-      : state !== 'unknown' && Boolean(byMachine.get(name)?.some(isOpenRecord));
+      ? hasOpenUpdate.has(name)
+      : state !== 'unknown' && hasOpenUpdate.get(name) === true;
   return machines
     .filter((machine) => !isShown(machine))
     .map((machine) => ({ machine: machine.name, state: machine.state, ...datesOfLists(machine) }));
@@ -173,14 +168,4 @@ function listMachineRows(machines: readonly MachineUnderRule[], records: readonl
 function datesOfLists(machine: MachineUnderRule | undefined): Pick<UpdateRecord, 'listsAt' | 'contentAt'> {
   const { listsAt, contentAt } = machine?.evidence.answer?.updates ?? {};
   return { listsAt, contentAt };
-}
-
-export async function ruleEvidenceFile(evidence: RuleEvidence, format: 'csv' | 'json') {
-  const name = `security-updates-${evidence.from}-to-${evidence.to}`;
-  if (format === 'json') return jsonFile(name, evidence);
-  const columns = Object.keys(RowSchema.shape);
-  const parts = await mapBatches([...evidence.updates, ...evidence.fixes], (rows) =>
-    toCsvLines(rows, columns),
-  );
-  return csvFile(name, columns, parts.join(''));
 }

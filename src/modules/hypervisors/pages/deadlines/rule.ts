@@ -15,7 +15,7 @@ import {
   table,
 } from '../../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
-import { downloadButton, paged } from '../../../../core/console/parts/lists.ts';
+import { downloadButton, offsetOf, PAGE_SIZE, pager } from '../../../../core/console/parts/lists.ts';
 import { reportDetails } from '../../../../core/console/parts/report.ts';
 import type { PageHandler, Visit } from '../../../../core/console/visit.ts';
 import { Problem } from '../../../../core/http/problem.ts';
@@ -24,20 +24,21 @@ import { withShortHeadline } from '../../../../core/reports/short-headline.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import { adviceSections } from '../../outlook/advice/deadline-advice.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
-import type { FactSource } from '../../outlook/fleet/stored-facts.ts';
 import { isOpenRecord, type JudgedRecord } from '../../outlook/standing-rule/judge-records.ts';
+import { type RecordSource, readRecords } from '../../outlook/standing-rule/read-records.ts';
 import {
+  type EvidenceReading,
+  type EvidenceRow,
   PeriodSchema,
-  type RuleEvidence,
-  readPeriod,
   readRuleEvidence,
-  ruleEvidenceFile,
+  resolvePeriod,
 } from '../../outlook/standing-rule/rule-evidence.ts';
 import { describeRule, RULE_PATH } from '../../outlook/standing-rule/rule-report.ts';
 import type { RuleStatus } from '../../outlook/standing-rule/rule-status.ts';
 import { type EndReason, recordEnd, recordStart } from '../../tables/security-updates.ts';
 import { rolloutCard } from '../rollout-card.ts';
 import { deadlineChart, type UnpatchedPeriod } from './deadline-chart.ts';
+import { ruleEvidenceFile } from './rule-evidence-file.ts';
 
 const TITLE = 'Security updates';
 
@@ -52,10 +53,10 @@ const END_LABELS: Readonly<Record<EndReason, string>> = {
 
 /** Validates the period, which comes from a form or a client. Throws `Problem`. */
 export function findEvidence(
-  source: Pick<FactSource, 'rows'>,
+  source: RecordSource,
   view: FleetView,
   { from, to }: { from?: string; to?: string },
-): Promise<RuleEvidence> {
+): Promise<EvidenceReading> {
   const { data: period } = PeriodSchema.safeParse({ from: from || undefined, to: to || undefined });
   const beginsAfterToday = !period?.to && (period?.from ?? '') > localDay(view.now, view.zone);
   if (period === undefined || beginsAfterToday)
@@ -68,11 +69,11 @@ export function findEvidence(
 
 /** A period that cannot be used leads back to its form. */
 function withEvidence(
-  handler: (visit: Visit, evidence: RuleEvidence) => ReturnType<PageHandler>,
+  handler: (visit: Visit, evidence: EvidenceReading, ended: AbortSignal) => ReturnType<PageHandler>,
 ): PageHandler {
-  return async (visit) => {
+  return async (visit, ended) => {
     try {
-      return await handler(visit, await findEvidence(visit.control, visit.overview, visit.query));
+      return await handler(visit, await findEvidence(visit.control, visit.overview, visit.query), ended);
     } catch (error) {
       if (!(error instanceof Problem && error.kind === 'faulty-request')) throw error;
       const body = [
@@ -85,29 +86,26 @@ function withEvidence(
   };
 }
 
-export const rulePage: PageHandler = withEvidence(async (visit, evidence) => {
+export const rulePage: PageHandler = withEvidence(async (visit, reading, ended) => {
   const { overview: view, control } = visit;
   const { rule } = view;
+  const evidence = await evidenceCard(visit, reading, ended);
   if (rule === undefined) {
     const hint =
       'To have security updates running within two weeks, add "patchWithin: 14d" to the configuration.';
     return {
       title: TITLE,
-      body: [heading(TITLE), empty('No standing rule is set', hint), evidenceCard(visit, evidence)],
+      body: [heading(TITLE), empty('No standing rule is set', hint), evidence],
     };
   }
-  const recent = await readPeriod(control, view, {});
+  const recent = resolvePeriod(view, {});
+  const records = (await Array.fromAsync(readRecords(control, recent, view.now))).flat();
   const { headline, sections } = withShortHeadline(describeRule(rule, view));
   return {
     title: TITLE,
     body: [
       heading(TITLE, { lead: headline, aside: buttons(jobButton(visit, CAMPAIGN_JOB, 'Check now')) }),
-      deadlineChart(
-        view,
-        listUnpatchedPeriods(recent.records, rule, view.now),
-        rule.dueMachines,
-        recent.from,
-      ),
+      deadlineChart(view, listUnpatchedPeriods(records, rule, view.now), rule.dueMachines, recent.from),
       rolloutCard(visit),
       card(
         'Machines',
@@ -115,7 +113,7 @@ export const rulePage: PageHandler = withEvidence(async (visit, evidence) => {
           sections: withoutEmptySections([...adviceSections(rule.dueMachines, view), ...sections]),
         }),
       ),
-      evidenceCard(visit, evidence),
+      evidence,
     ],
   };
 });
@@ -138,15 +136,38 @@ function listUnpatchedPeriods(
 }
 
 export function ruleDownload(format: 'csv' | 'json'): PageHandler {
-  return withEvidence((_, evidence) => ruleEvidenceFile(evidence, format));
+  return withEvidence(async (_, evidence) => ruleEvidenceFile(evidence, format));
 }
 
-function evidenceCard(visit: Visit, { from, to, note, ...evidence }: RuleEvidence): HtmlContent {
-  const updates = [...evidence.updates, ...evidence.fixes];
+/** Counts all rows, but keeps only those of the page. */
+async function readPage(
+  { batches }: EvidenceReading,
+  offset: number,
+  ended: AbortSignal,
+): Promise<{ page: EvidenceRow[]; total: number }> {
+  const page: EvidenceRow[] = [];
+  let total = 0;
+  for await (const { rows } of batches) {
+    ended.throwIfAborted();
+    page.push(...rows.slice(Math.max(0, offset - total), Math.max(0, offset + PAGE_SIZE - total)));
+    total += rows.length;
+  }
+  return { page, total };
+}
+
+async function evidenceCard(
+  visit: Visit,
+  evidence: EvidenceReading,
+  ended: AbortSignal,
+): Promise<HtmlContent> {
+  const { from, to, note, covers } = evidence.about;
+  const { page, total } = await readPage(evidence, offsetOf(visit, 'row'), ended);
+  const subject =
+    covers === 'all-machines' ? 'Each machine and update' : 'Each machine that had an open update';
   const { now, zone } = visit.overview;
   const day = (at: string | undefined) => at && formatDay(new Date(at), zone, now);
-  const hasEnds = updates.some(({ endReason }) => endReason !== undefined);
-  const row = (update: RuleEvidence['updates'][number]): HtmlContent[] => [
+  const hasEnds = page.some(({ endReason }) => endReason !== undefined);
+  const row = (update: EvidenceRow): HtmlContent[] => [
     update.machine,
     update.fix ?? [update.package, update.version].join(' '),
     capitalised(update.state.replaceAll('-', ' ')),
@@ -164,12 +185,12 @@ function evidenceCard(visit: Visit, { from, to, note, ...evidence }: RuleEvidenc
     'Running since',
     ...(hasEnds ? ['Ended'] : []),
   ];
-  return card(captioned('Evidence', 'Each machine and update, as of the end of the period'), [
+  return card(captioned('Evidence', `${subject}, as of the end of the period (${zone})`), [
     periodForm({ from, to }),
     note && html`<p class="body">${note}</p>`,
-    updates.length === 0
+    total === 0
       ? empty('No update was recorded in this period')
-      : paged(visit, 'row', updates, (page) => table(titles, page.map(row))),
+      : [table(titles, page.map(row)), pager(visit, total, 'row')],
   ]);
 }
 

@@ -7,10 +7,10 @@ import {
   NEEDS_SOMEBODY,
   NO_FORECAST,
 } from '../../../../../src/modules/hypervisors/outlook/forecast/patch-estimate.ts';
-import { findEvidence } from '../../../../../src/modules/hypervisors/pages/deadlines/rule.ts';
 import { openConfiguredSite } from '../../../../support/campaigns/configured-site.ts';
 import { FIXED_KERNEL, OLD_KERNEL } from '../../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../../support/campaigns/patch-site.ts';
+import { readWholeEvidence } from '../../../../support/whole-evidence.ts';
 
 it('reopens a rolled-back update with its first date, and names the pin as the obstacle', async () => {
   await using site = await openConfiguredSite(
@@ -26,7 +26,7 @@ it('reopens a rolled-back update with its first date, and names the pin as the o
       boot: { ...host.boot, id: `boot-${site.world.now}`, kernel },
     });
     await site.dryRun();
-    const { updates } = await findEvidence(site.engine.control, await site.view(), {});
+    const { updates } = await readWholeEvidence(site.engine.control, await site.view(), {});
     return updates.map(({ state, firstSeen }) => `${state} ${firstSeen?.slice(0, 10)}`);
   }
 

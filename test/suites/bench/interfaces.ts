@@ -25,6 +25,8 @@ const parts: Readonly<Record<string, Part>> = {
   queue: async (hosts, rounds) => (await import('./interfaces-runs.ts')).measureQueues(hosts, rounds),
   triggers: async (_, rounds) => (await import('./interfaces-runs.ts')).measureTriggers(rounds),
   servers: async (hosts, rounds) => (await import('./interfaces-servers.ts')).measureServers(hosts, rounds),
+  burst: async () => (await import('./interfaces-bulk.ts')).measureBurst(),
+  evidence: async (hosts) => (await import('./interfaces-bulk.ts')).measureEvidence(hosts),
 };
 
 const { values } = parseArgs({

@@ -23,9 +23,10 @@ export interface OutputSite extends Site {
 export async function openOutputSite(
   hosts: readonly string[],
   jobs: (dir: string) => Readonly<Record<string, object>>,
+  env: Readonly<Record<string, string>> = {},
 ): Promise<OutputSite> {
   const sshd = await startQuickSshd(['MaxStartups 200']);
-  const site = await openSite({ env: { SECRET } });
+  const site = await openSite({ env: { SECRET, ...env } });
   const url = `http://127.0.0.1:${await freePort()}`;
   const files = Object.entries(jobs(site.dir));
   const names = files.map(([name]) => name);

@@ -1,27 +1,9 @@
-/**
- * Converts between instants and the local time of a time zone, including clock changes.
- *
- * Built on Intl's offsets. Temporal refuses names of zones that Intl accepts, such as `IST`, and Node can be built
- * without it. Luxon puts a skipped 02:30 after 03:00, and its choice between the two occurrences of a repeated time
- * depends on the season in which it is asked.
- */
+/** Converts between instants and the local time of a time zone, including clock changes. */
 
-import { formatPerZone } from './date-formats.ts';
-import { DAY_MS, MINUTE_MS } from './duration.ts';
+import { DAY_MS } from './duration.ts';
 
 /** A local time, as the milliseconds at which a clock in UTC would show the same. */
 export type WallClock = number;
-
-const formatOf = formatPerZone('en-u-ca-iso8601-hc-h23', {
-  year: 'numeric',
-  month: 'numeric',
-  day: 'numeric',
-  hour: 'numeric',
-  minute: 'numeric',
-  second: 'numeric',
-});
-const cachedOffsets = new Map<string, number>();
-const MAX_CACHED_OFFSETS = 10_000;
 
 /** The local time in `zone` at `instant` (ms). Throws a RangeError for an unknown zone. */
 export function wallClockAt(instant: number, zone: string): WallClock {
@@ -47,14 +29,8 @@ export interface Offsets {
 /** The offsets of `zone` between two instants that are a few days apart, with at most one change between them. */
 export function offsetsIn(zone: string, from: number, to: number): Offsets {
   const [before, after] = [offsetAt(from, zone), offsetAt(to, zone)];
-  let [early, late] = [Math.floor(from / MINUTE_MS), Math.ceil(to / MINUTE_MS)];
-  if (before === after) return { before, after, changesAt: from };
-  while (late - early > 1) {
-    const middle = Math.floor((early + late) / 2);
-    if (offsetAt(middle * MINUTE_MS, zone) === before) early = middle;
-    else late = middle;
-  }
-  return { before, after, changesAt: late * MINUTE_MS };
+  const change = before === after ? null : inZone(from, zone).getTimeZoneTransition('next');
+  return { before, after, changesAt: change?.epochMilliseconds ?? from };
 }
 
 /** Every instant (ms) at which clocks show `wall`, in order: none if it is skipped, two if it is repeated. */
@@ -63,33 +39,33 @@ export function instantsOf(wall: WallClock, { before, after, changesAt }: Offset
   return [...(early < changesAt ? [early] : []), ...(late >= changesAt ? [late] : [])];
 }
 
-/** Whether Intl knows the time zone. */
+/** Whether it is an offset, or a name in the IANA database. */
 export function isZone(zone: string): boolean {
   try {
-    return formatOf(zone) !== undefined;
+    // `inZone` would also accept a whole timestamp.
+    return new Temporal.ZonedDateTime(0n, zone).timeZoneId !== '';
   } catch {
     return false;
   }
 }
 
-/** Cached, because Intl is slow and the times of a list lie close together. Offsets change only at full minutes. */
-function offsetAt(instant: number, zone: string): number {
-  const key = `${zone} ${Math.floor(instant / MINUTE_MS)}`;
-  const offset = cachedOffsets.get(key) ?? askOffsetAt(instant, zone);
-  if (cachedOffsets.size >= MAX_CACHED_OFFSETS) cachedOffsets.clear();
-  cachedOffsets.set(key, offset);
-  return offset;
+/** Like `isZone`, for names that other programs wrote. Those in Java also know `PST`, which becomes its IANA name. */
+export function toIanaZone(name: string): string | undefined {
+  if (isZone(name)) return name;
+  try {
+    const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions();
+    return isZone(timeZone) ? timeZone : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
-function askOffsetAt(instant: number, zone: string): number {
-  const parts = Object.fromEntries(
-    formatOf(zone)
-      .formatToParts(instant)
-      .map(({ type, value }) => [type, Number(value)]),
-  );
-  const { year = 0, month = 1, day, hour, minute, second } = parts;
-  const wall = Date.UTC(year, month - 1, day, hour, minute, second);
-  return wall - Math.floor(instant / 1000) * 1000;
+function offsetAt(instant: number, zone: string): number {
+  return inZone(instant, zone).offsetNanoseconds / 1e6;
+}
+
+function inZone(instant: number, zone: string): Temporal.ZonedDateTime {
+  return Temporal.Instant.fromEpochMilliseconds(Math.floor(instant)).toZonedDateTimeISO(zone);
 }
 
 export function midnightBefore(wall: WallClock): WallClock {

@@ -5,16 +5,13 @@
 
 import { didYouMean } from '../text/did-you-mean.ts';
 import { quoteValue } from '../validation-messages.ts';
-import { isZone } from './local-time.ts';
+import { isZone, toIanaZone } from './local-time.ts';
 import { becauseAmbiguous, withIsoDate, withPaddedHour } from './spellings.ts';
 import type { DayRange } from './window.ts';
 
-/**
- * Abbreviations that Intl interprets as people expect. Others are ambiguous: it takes BST for Bangladesh, and
- * EST without summer time.
- */
-const UNAMBIGUOUS = new Set('UTC UCT GMT CET MET EET WET HST JST PST AET CAT EAT PRC ROC ROK'.split(' '));
-/** The likely meaning of ambiguous abbreviations. */
+/** Abbreviations that mean what people expect. Others are ambiguous: EST, for example, has no summer time. */
+const UNAMBIGUOUS = new Set('UTC UCT GMT CET MET EET WET HST PRC ROC ROK'.split(' '));
+/** The likely meaning of the other abbreviations. */
 const SUGGESTED_ZONES: Readonly<Record<string, string>> = {
   BST: 'Europe/London',
   EST: 'America/New_York',
@@ -22,16 +19,24 @@ const SUGGESTED_ZONES: Readonly<Record<string, string>> = {
   CDT: 'America/Chicago',
   MST: 'America/Denver',
   MDT: 'America/Denver',
+  PST: 'America/Los_Angeles',
   PDT: 'America/Los_Angeles',
+  JST: 'Asia/Tokyo',
+  AET: 'Australia/Sydney',
+  CAT: 'Africa/Maputo',
+  EAT: 'Africa/Nairobi',
 };
 
 export function zoneFault(zone: string): string | undefined {
   const short = zone.toUpperCase();
   const isShort = /^[A-Z]{3}$/.test(short);
-  const isKnown = isZone(zone);
-  if (isKnown && (!isShort || UNAMBIGUOUS.has(short))) return undefined;
-  const meant = isShort ? SUGGESTED_ZONES[short] : didYouMean(zone, Intl.supportedValuesOf('timeZone'));
-  const problem = isKnown ? 'is an ambiguous time zone name' : 'is not a known time zone';
+  const ianaName = toIanaZone(zone);
+  if (isZone(zone) && (!isShort || UNAMBIGUOUS.has(short))) return undefined;
+  const meant = isShort
+    ? SUGGESTED_ZONES[short]
+    : (ianaName ?? didYouMean(zone, Intl.supportedValuesOf('timeZone')));
+  const problem =
+    isShort && ianaName !== undefined ? 'is an ambiguous time zone name' : 'is not a known time zone';
   if (meant !== undefined) return `${quoteValue(zone)} ${problem}, did you mean \`${meant}\`?`;
   return `${quoteValue(zone)} ${problem}; use a name such as Europe/London`;
 }

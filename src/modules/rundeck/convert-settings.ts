@@ -1,6 +1,6 @@
 /** Converts the settings that belong in nightshift.yaml instead of the job file: schedules and notifications. */
 import { cronFault } from '../../common/time/cron.ts';
-import { isZone } from '../../common/time/local-time.ts';
+import { toIanaZone } from '../../common/time/local-time.ts';
 import { addressFault } from '../../core/config/forms.ts';
 import type { Fields } from './fields.ts';
 import type { ImportNotes } from './notes.ts';
@@ -49,7 +49,7 @@ export function convertSchedule(
 /** The time zone of the job's schedule, if it has one that is known here. */
 export function zoneOf(job: Fields): string | undefined {
   const zone = job.text('timeZone');
-  return zone !== undefined && isZone(zone) ? zone : undefined;
+  return zone === undefined ? undefined : toIanaZone(zone);
 }
 
 function quartzOf(schedule: Fields): string {

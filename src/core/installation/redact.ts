@@ -96,7 +96,7 @@ function spellingsOf(text: string): string {
     const encoded = `%${Buffer.from(sign).toString('hex').match(/../g)!.join('%')}`;
     // Each spelling appears once, or a near miss would take exponential time.
     const spellings = new Set([sign, JSON.stringify(sign).slice(1, -1), encoded, encoded.toUpperCase()]);
-    return `(?:${[...spellings, ...(sign === ' ' ? ['+'] : [])].map(escape).join('|')})`;
+    return `(?:${[...spellings, ...(sign === ' ' ? ['+'] : [])].map(RegExp.escape).join('|')})`;
   }).join('');
 }
 
@@ -110,8 +110,4 @@ function inBase64(text: string): string[] {
     const [first, end] = [Math.ceil((shift * 8) / 6), Math.floor((bytes.length * 8) / 6)];
     return bytes.toString('base64').slice(first, end).replaceAll('+', '[+-]').replaceAll('/', '[/_]');
   });
-}
-
-function escape(text: string): string {
-  return text.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');
 }

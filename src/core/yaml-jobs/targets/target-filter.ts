@@ -176,6 +176,5 @@ function conditionsOf(
 }
 
 function globOf(pattern: string): RegExp {
-  const literal = pattern.replaceAll(/[.+?^${}()|[\]\\]/g, String.raw`\$&`);
-  return RegExp(`^${literal.replaceAll(/\*+/g, '.*')}$`, 'u');
+  return RegExp(`^${pattern.split(/\*+/).map(RegExp.escape).join('.*')}$`, 'u');
 }

@@ -25,7 +25,7 @@ export function namesProduct(text: string, { products }: Pick<Channel, 'products
 
 /** A pattern for the names of the product. */
 export function productPattern({ products }: Pick<Channel, 'products'>): string {
-  return products.map((name) => name.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')).join('|');
+  return products.map((name) => RegExp.escape(name)).join('|');
 }
 
 /** `4.1`, if the product has only such a series after its name, and no whole version: `AI Factory 4.1.x`. */

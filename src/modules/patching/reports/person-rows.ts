@@ -43,5 +43,5 @@ export function withoutAddress<T>(row: T, address: string): T {
 function buildPattern(address: string, flags = ''): RegExp {
   const start = String.raw`(?:(?<![\w.+\\-])|(?<=\\[nrt]))`;
   const end = String.raw`(?![\w-]|\.\w)`;
-  return new RegExp(start + address.replaceAll(/[^\w@]/g, String.raw`\$&`) + end, `i${flags}`);
+  return new RegExp(start + RegExp.escape(address) + end, `i${flags}`);
 }

@@ -1,10 +1,5 @@
 /** Converts patterns of the shell and its programs to JavaScript regular expressions. */
 
-/** Matches exactly this text. */
-export function literal(text: string): string {
-  return text.replaceAll(/[\\^$.*+?()[\]{}|/-]/g, String.raw`\$&`);
-}
-
 /** For file names: `*` and `?` do not match slashes. */
 export function glob(text: string): string {
   return text
@@ -12,7 +7,7 @@ export function glob(text: string): string {
     .map((piece) => {
       if (piece === '*') return '[^/]*';
       if (piece === '?') return '[^/]';
-      return /^\[.*\]$/.test(piece) ? piece.replace(/^\[!/, '[^') : literal(piece);
+      return /^\[.*\]$/.test(piece) ? piece.replace(/^\[!/, '[^') : RegExp.escape(piece);
     })
     .join('');
 }

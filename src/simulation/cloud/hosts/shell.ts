@@ -10,7 +10,7 @@ import type { SimulatedDetached } from '../../job-testing/simulated-detached.ts'
 import { PROGRAMS } from './host-programs.ts';
 import { isKolla, libvirtPrograms } from './libvirt-programs.ts';
 import { APT_PROGRAMS, DNF_PROGRAMS } from './package-programs.ts';
-import { glob, literal } from './patterns.ts';
+import { glob } from './patterns.ts';
 import type { ShellProgram, ShellSession, ShellStreams } from './program.ts';
 import {
   type Pipeline,
@@ -363,7 +363,9 @@ const globOf = memoize(glob);
 const regExpOf = memoize((source: string) => new RegExp(source));
 
 function matchFiles({ machine }: ShellScope, { text, pieces }: ExpandedWord): string[] {
-  const pattern = pieces.map((piece) => (piece.quoted ? literal(piece.text) : globOf(piece.text))).join('');
+  const pattern = pieces
+    .map((piece) => (piece.quoted ? RegExp.escape(piece.text) : globOf(piece.text)))
+    .join('');
   const fits = regExpOf(`^${pattern}$`);
   const found = [...machine.files().keys()]
     .filter((file) => fits.test(file) && !file.endsWith('/'))

@@ -1,7 +1,7 @@
 /** Text-processing programs of the simulated hypervisors. */
 import { memoize } from '../../../common/memoize.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
-import { basic, literal } from './patterns.ts';
+import { basic } from './patterns.ts';
 import { rejectArguments, type ShellProgram, type ShellSession, writeOut } from './program.ts';
 
 export const TEXT_PROGRAMS: Readonly<Record<string, ShellProgram>> = {
@@ -128,7 +128,7 @@ function grep(session: ShellSession): number {
   if (paths.length > 0 || /[sHzm]/.test(flags) || pattern.startsWith('-'))
     return rejectArguments(streams, 'grep', args);
   const expression = flags.includes('E') ? pattern : basic(pattern);
-  const source = flags.includes('F') ? literal(pattern) : expression;
+  const source = flags.includes('F') ? RegExp.escape(pattern) : expression;
   const regExp = new RegExp(source, flags.includes('i') ? 'i' : '');
   const found = lines(streams.in).filter((line) => regExp.test(line) !== flags.includes('v'));
   if (flags.includes('c')) writeOut(streams, `${found.length}\n`);

@@ -159,8 +159,5 @@ function extractClusterName(name: string, glob = '*'): string | undefined {
 
 /** The result is case-sensitive. */
 function globToRegExp(glob: string): string {
-  return glob
-    .replaceAll(/[\\^$.|+()[\]{}]/g, '\\$&')
-    .replaceAll('*', '.*')
-    .replaceAll('?', '.');
+  return RegExp.escape(glob).replaceAll('\\*', '.*').replaceAll('\\?', '.');
 }

@@ -28,12 +28,9 @@ const MAX_PAGES = 50;
 type Ctx = Pick<Context<unknown>, 'step'>;
 
 /** Marks addresses that the relay refused, and removes the refusals from the outbox's table. Idempotent. */
-export async function processRefusals(
-  ctx: Ctx,
-  { added }: { readonly added?: boolean } = {},
-): Promise<MarkingResult> {
+export async function processRefusals(ctx: Ctx): Promise<MarkingResult> {
   const label = 'Process addresses that the mail relay rejected';
-  return ctx.step('take refusals', { effect: 'read', label, added }, async (scope) => {
+  return ctx.step('take refusals', { effect: 'read', label }, async (scope) => {
     const refusals = await scope.table(REFUSALS).all();
     const marked = await mark(scope, problemsFromRefusals(refusals.values()));
     for (const address of refusals.keys()) scope.table(REFUSALS).delete(address);

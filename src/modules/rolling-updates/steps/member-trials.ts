@@ -63,7 +63,7 @@ export async function recordChange(
 /** `plan` is what the run leaves undone. A follower for which the window was too short keeps its place. */
 export async function recordFollowers(ctx: Ctx, plan: RollingPlan): Promise<void> {
   const { followers = [], order, waits } = plan;
-  const options = { effect: 'read', added: true, label: 'Record which machines follow later' } as const;
+  const options = { effect: 'read', label: 'Record which machines follow later' } as const;
   await ctx.step('record the followers', options, async (scope) => {
     const rows = scope.table(MEMBER_TRIALS);
     const own = findOwnOptions(ctx);

@@ -127,7 +127,7 @@ async function readRecentUpdate(
 ): Promise<UpdateOnHost | undefined> {
   const boot = (await table(WATCHED_MACHINES).get(hypervisor))?.boot;
   if (work !== 'stayed' && isWatched(boot, now().getTime())) return boot;
-  // The watch may have ended early, and the first releases kept none.
+  // The watch may have ended early.
   const reboot = await table(REBOOTS).get(hypervisor);
   const isLostInFailedMigration = work === 'stayed';
   if (isLostInFailedMigration || reboot?.verdict !== Verdict.rebooted) return undefined;

@@ -61,7 +61,7 @@ export async function beginOutage(ctx: Ctx, wanted: Maintenance, from: EpochMs):
 
 /** The run that names the outage which is to get another reason, or null. */
 function findReworded(ctx: Ctx, wanted: Maintenance, from: EpochMs): Promise<string | null> {
-  return ctx.step('find the outage', { effect: 'read', added: true }, async (scope) => {
+  return ctx.step('find the outage', { effect: 'read' }, async (scope) => {
     const earlier = findRepeated(await readMaintenances(holdSource(scope)), { ...wanted, from });
     return earlier !== undefined && earlier.reason !== wanted.reason && isRewordable(earlier)
       ? earlier.run

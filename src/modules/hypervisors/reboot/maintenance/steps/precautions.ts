@@ -43,7 +43,7 @@ export async function recallPrecautions(
   const recorded = row.hosts[name]!.precautions;
   if (row.outage === undefined) return recorded;
   const { roles, prepared } = recorded ?? NO_PRECAUTIONS;
-  const options = { effect: 'read', added: true, label: `Find the prepared roles of ${name}` } as const;
+  const options = { effect: 'read', label: `Find the prepared roles of ${name}` } as const;
   const found = await ctx.step(`prepared roles of ${name}`, options, async () => {
     const states: [RoleName, Json][] = [];
     for (const role of new Set(Object.keys(ROLES) as RoleName[]).difference(new Map(prepared))) {

@@ -22,6 +22,7 @@ import {
   environment,
   installPackages,
   installPrograms,
+  isMissing,
   Missing,
   ROOT,
 } from '../src/setup/install-prerequisites.js';
@@ -29,12 +30,9 @@ import { describeResults, runRemaining } from './support/all-suites.js';
 import { COMPILE_CACHE_FOLDER } from './support/compile-cache-folder.js';
 import { CI_PARTS, IN_CI, MEETINGS_IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
 import {
-  BENCH_PROGRAMS,
-  CHROMIUM,
-  CLUSTER_PROGRAMS,
   LAB_PROGRAMS,
-  MAIL_PROGRAMS,
-  MONITORING_PROGRAMS,
+  OPTIONAL_PEERS,
+  PEERS,
   RPM_PROGRAMS,
   SYSTEM_PROGRAMS,
   TEST_PROGRAMS,
@@ -46,6 +44,7 @@ import { endChildrenOnSignals, endStrays, interruption, run, runAnyway } from '.
 import { ONLY_QUICK, withoutSlowTests } from './support/quick-tests.js';
 import { sourceFingerprint } from './support/source-fingerprint.js';
 import { addUp, describeFailures, oneFailure, sentence, tally, tallyProgram } from './support/tally.js';
+import { usedBy } from './support/used-programs.js';
 
 /** @typedef {import('./support/tally.js').Tally} Tally */
 
@@ -127,7 +126,7 @@ async function test(args) {
  */
 async function system(args) {
   await installPackages(TEST_RUN);
-  await installSystemPrograms();
+  await installFor(['--project=system', ...args]);
   return await vitest('system', ['--project=system', ...args], environment());
 }
 
@@ -138,7 +137,7 @@ async function system(args) {
  */
 async function crash(args) {
   await installPackages(TEST_RUN);
-  await installSystemPrograms();
+  await installFor(['--project=crash', ...args]);
   // Each of these files runs many nights or daemons at once.
   return await vitest('crash', ['--project=crash', '--maxWorkers=3', ...args], environment());
 }
@@ -150,8 +149,7 @@ async function crash(args) {
  */
 async function platforms(args) {
   await installPackages(TEST_RUN);
-  await installPrograms(SYSTEM_PROGRAMS, TEST_RUN);
-  await provideIfPossible(RPM_PROGRAMS);
+  await installFor(['--project=platforms', ...args], RPM_PROGRAMS);
   return await vitest('platforms', ['--project=platforms', '--maxWorkers=1', ...args], environment());
 }
 
@@ -165,9 +163,29 @@ async function containers(args) {
   return await vitest('containers', ['--project=containers', '--maxWorkers=1', ...args], environment());
 }
 
-async function installSystemPrograms() {
+/**
+ * Installs the programs of the tests that vitest selects with these arguments.
+ *
+ * @param {readonly string[]} args
+ * @param {typeof OPTIONAL_PEERS} optional
+ */
+async function installFor(args, optional = OPTIONAL_PEERS) {
   await installPrograms(SYSTEM_PROGRAMS, TEST_RUN);
-  await provideIfPossible([...MONITORING_PROGRAMS, ...MAIL_PROGRAMS, ...CLUSTER_PROGRAMS, CHROMIUM]);
+  if (![...PEERS, ...optional].some(isMissing)) return;
+  const files = listTestFiles(args);
+  await installPrograms(usedBy(PEERS, files), TEST_RUN);
+  await provideIfPossible(usedBy(optional, files));
+}
+
+/**
+ * Empty if vitest refuses the arguments, which the test run then reports.
+ *
+ * @param {readonly string[]} args
+ */
+function listTestFiles(args) {
+  const list = ['list', '-c', 'test/vitest.config.ts', '--filesOnly', ...args];
+  const { stdout } = spawnSync('vitest', list, { encoding: 'utf8', env: environment() });
+  return stdout.match(/\btest\/\S+\.ts$/gm) ?? [];
 }
 
 /**
@@ -180,7 +198,7 @@ async function search(args) {
   const files = rest.some((arg) => arg.includes('.test.ts')) ? [] : propertyTests();
   console.log(`Property tests with the seed ${seed}.`);
   await installPackages(TEST_RUN);
-  await installPrograms(SYSTEM_PROGRAMS, TEST_RUN);
+  await installFor([...WHOLE_FILES, ...files, ...rest], []);
   const result = await vitest('test', [...WHOLE_FILES, ...files, ...rest], {
     ...environment(),
     PROPERTY_SEED: `${seed}`,
@@ -231,7 +249,7 @@ async function bench([name = '', ...args], env = {}) {
   const script = join('test', 'suites', 'bench', `${name}.ts`);
   if (!existsSync(script)) throw new Missing(`There is no ${script} to run.`);
   await installPackages(TEST_RUN);
-  await installPrograms(BENCH_PROGRAMS, TEST_RUN);
+  await installPrograms([...TEST_PROGRAMS, ...usedBy(PEERS, [script])], TEST_RUN);
   const exit = await run('node', [script, ...args], { ...environment(), ...env });
   return tallyProgram(`bench:${name}`, exit);
 }
@@ -560,7 +578,7 @@ async function all(words) {
 /** If something cannot be installed, the part that needs it tries again and reports it. */
 async function installForLaterParts() {
   try {
-    await installSystemPrograms();
+    await installFor([...WHOLE_FILES, ...IN_CI.compatibility, ...IN_CI.system, ...IN_CI.crash]);
     if (whyNoLab() === undefined) await run(LAB, ['install'], environment());
   } catch (error) {
     if (!(error instanceof Missing)) throw error;

@@ -103,6 +103,11 @@ export function chooseInstallation({ isCurrent, hasTools, needsTools }) {
   return `${isDone} || npm ci --loglevel=error ${tools} --include=optional`;
 }
 
+/** @param {Program} program */
+export function isMissing({ any }) {
+  return !any.some(isHere);
+}
+
 /**
  * Installs missing programs on Debian as root. Otherwise throws an error that says how to install them.
  *
@@ -110,7 +115,7 @@ export function chooseInstallation({ isCurrent, hasTools, needsTools }) {
  * @param {Needer} needer
  */
 export async function installPrograms(programs, { name, run }) {
-  const missing = programs.filter(({ any }) => !any.some(isHere)).map(({ debian }) => debian);
+  const missing = programs.filter(isMissing).map(({ debian }) => debian);
   if (missing.length === 0) return;
   if (!isDebian() || process.getuid?.() !== 0)
     throw new Missing(

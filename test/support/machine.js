@@ -15,75 +15,58 @@ export const TEST_PROGRAMS = [
   { any: ['openssl'], debian: 'openssl' },
 ];
 
-/** What the other suites need. @type {readonly Program[]} */
+/** The small tools that the scripts of all other suites take for granted. @type {readonly Program[]} */
 export const SYSTEM_PROGRAMS = [
   ...TEST_PROGRAMS,
-  { any: ['ansible-playbook'], debian: 'ansible-core' },
-  { any: ['ansible-community'], debian: 'ansible' },
-  { any: ['fish'], debian: 'fish' },
-  { any: ['tcsh'], debian: 'tcsh' },
-  { any: ['dropbear'], debian: 'dropbear-bin' },
-  { any: ['busybox'], debian: 'busybox' },
   { any: ['sudo'], debian: 'sudo' },
   { any: ['pgrep'], debian: 'procps' },
   { any: ['curl'], debian: 'curl' },
   { any: ['ip'], debian: 'iproute2' },
   { any: ['python3'], debian: 'python3' },
-  { any: ['/usr/lib/python3/dist-packages/pyrundeck'], debian: 'python3-pyrundeck' },
 ];
 
-/**
- * Real peers of tests that are skipped, and named, where these cannot be had.
- *
- * @type {readonly Program[]}
- */
-export const MONITORING_PROGRAMS = [
-  { any: ['prometheus-alertmanager'], debian: 'prometheus-alertmanager' },
-  { any: ['prometheus'], debian: 'prometheus' },
-  { any: ['prometheus-node-exporter'], debian: 'prometheus-node-exporter' },
+/** @typedef {Program & { readonly word: RegExp }} Peer A program that is installed only for the files that have its word. */
+
+/** @type {readonly Peer[]} */
+export const PEERS = [
+  { any: ['ansible-playbook'], debian: 'ansible-core', word: /ansible/i },
+  { any: ['ansible-community'], debian: 'ansible', word: /ansible/i },
+  { any: ['clush'], debian: 'clustershell', word: /\bclush\b/ },
+  { any: ['fish'], debian: 'fish', word: /\bfish\b/ },
+  { any: ['tcsh'], debian: 'tcsh', word: /\btcsh\b/ },
+  { any: ['dropbear'], debian: 'dropbear-bin', word: /dropbear/i },
+  { any: ['busybox'], debian: 'busybox', word: /busybox/i },
+  { any: ['/usr/lib/python3/dist-packages/pyrundeck'], debian: 'python3-pyrundeck', word: /pyrundeck/ },
 ];
 
-/**
- * As those before.
- *
- * @type {readonly Program[]}
- */
-export const MAIL_PROGRAMS = [
-  { any: ['postfix'], debian: 'postfix' },
-  { any: ['dovecot'], debian: 'dovecot-imapd' },
-  { any: ['/usr/lib/dovecot/lmtp'], debian: 'dovecot-lmtpd' },
-];
-
-/**
- * As those before.
- *
- * @type {readonly Program[]}
- */
+/** @type {readonly Peer[]} */
 export const CLUSTER_PROGRAMS = [
-  { any: ['etcd'], debian: 'etcd-server' },
-  { any: ['etcdctl'], debian: 'etcd-client' },
+  { any: ['etcd'], debian: 'etcd-server', word: /etcd/i },
+  { any: ['etcdctl'], debian: 'etcd-client', word: /etcd/i },
 ];
 
-/**
- * As those before.
- *
- * @type {readonly Program[]}
- */
+/** Their tests are skipped, and named, where they cannot be had. @type {readonly Peer[]} */
+export const OPTIONAL_PEERS = [
+  { any: ['prometheus-alertmanager'], debian: 'prometheus-alertmanager', word: /prometheus-alertmanager/ },
+  { any: ['prometheus'], debian: 'prometheus', word: /'prometheus'|promtool/ },
+  { any: ['prometheus-node-exporter'], debian: 'prometheus-node-exporter', word: /prometheus-node-exporter/ },
+  { any: ['postfix'], debian: 'postfix', word: /postfix/i },
+  { any: ['dovecot'], debian: 'dovecot-imapd', word: /dovecot/i },
+  { any: ['/usr/lib/dovecot/lmtp'], debian: 'dovecot-lmtpd', word: /dovecot/i },
+  ...CLUSTER_PROGRAMS,
+  { any: ['/usr/bin/chromium'], debian: 'chromium', word: /chromium/i },
+];
+
+/** As those before, for the tests on real platforms. @type {readonly Peer[]} */
 export const RPM_PROGRAMS = [
   { any: ['dnf'], debian: 'dnf' },
   { any: ['/usr/lib/python3/dist-packages/dnfpluginscore'], debian: 'dnf-plugins-core' },
   { any: ['rpmbuild'], debian: 'rpm' },
   { any: ['createrepo_c'], debian: 'createrepo-c' },
-];
-
-/** What the benchmarks need. @type {readonly Program[]} */
-export const BENCH_PROGRAMS = [...SYSTEM_PROGRAMS, { any: ['clush'], debian: 'clustershell' }];
+].map((program) => ({ ...program, word: /\bdnf\b|rpmbuild|createrepo/ }));
 
 /** The lab installs what else it needs by itself. @type {readonly Program[]} */
 export const LAB_PROGRAMS = [...SYSTEM_PROGRAMS, { any: ['/usr/bin/python3'], debian: 'python3' }];
-
-/** Without it, the browser tests of the console are skipped. */
-export const CHROMIUM = { any: ['/usr/bin/chromium'], debian: 'chromium' };
 
 /** Why a real OpenStack cannot be brought up here; undefined if it can. */
 export function whyNoLab() {

@@ -347,8 +347,12 @@ function explainFailure(
           ? `the SSH agent at ${login.agent}, which failed with "${agentError.message}"`
           : `the keys of the SSH agent at ${login.agent}`),
     ];
+    const keyTypes = [login.key?.type, to.inventoryKey?.kind === 'usable' && to.inventoryKey.key.type];
+    const otherType = keyTypes.includes('ssh-ed25519')
+      ? ' Hosts in FIPS mode refuse Ed25519 keys such as this one, and need an ECDSA or RSA key (ssh-keygen -t ecdsa).'
+      : '';
     return failed(
-      `refused the login of ${to.user} with ${offeredKeys.filter(Boolean).join(' or ')} ("${why}"). Check that the public key is in that user's authorized_keys file on the host. User certificates need ssh.config.${unusedKey}`,
+      `refused the login of ${to.user} with ${offeredKeys.filter(Boolean).join(' or ')} ("${why}"). Check that the public key is in that user's authorized_keys file on the host.${otherType} User certificates need ssh.config.${unusedKey}`,
       false,
     );
   }

@@ -593,6 +593,17 @@ describe('logging in over SSH', () => {
     expect(error.message).toContain('authorized_keys');
   });
 
+  it('names the type of the key as a possible cause if a host allows only the algorithms of FIPS', async () => {
+    const fips = await startSshd({ config: ['PubkeyAcceptedAlgorithms ecdsa-sha2-nistp256,rsa-sha2-512'] });
+    onTestFinished(() => fips.stop());
+    const file = join(fips.dir, 'other-type');
+    generateKey(file, 'ecdsa');
+    const errorWith = (key: string | Buffer) => refused(connected({ key }, fips));
+
+    expect((await errorWith(fips.userKey)).message).toContain('FIPS mode refuse Ed25519 keys');
+    expect((await errorWith(readFileSync(file))).message).not.toContain('FIPS');
+  });
+
   it('logs in with an encrypted key and its passphrase', async () => {
     const server = await startSshd();
     onTestFinished(() => server.stop());

@@ -6,8 +6,12 @@ import { isMapping } from '../../common/is-mapping.ts';
 import { withUnixLineEnds } from '../../common/text/decode-text.ts';
 import { parseYamlDocuments, YamlLimitError } from '../../common/yaml-documents.ts';
 import { Fields } from './fields.ts';
+import { indentFirstQuote } from './unindented-quotes.ts';
 
 type Mapping = Record<string, unknown>;
+
+/** Each one needs another reading of the whole file. */
+const MAX_REPAIRS = 50;
 
 /** The format is recognized by the content. Throws `DataFileError`. */
 export function readExport(file: string, content: string): Fields[] {
@@ -33,18 +37,20 @@ export function readExport(file: string, content: string): Fields[] {
 }
 
 /** Numbers stay text, so that the version 1.10 does not become 1.1. */
-function fromYaml(text: string): unknown[] {
+function fromYaml(text: string, repairs = 0): unknown[] {
   const { documents, lines } = parseYamlDocuments(text, {
     schema: 'failsafe',
     customTags: ['null'],
     merge: true,
   });
-  return documents.flatMap((document) => {
-    const [error] = document.errors;
-    if (error === undefined) return listOf(document.toJS());
-    const { line, col } = lines.linePos(error.pos[0]);
-    throw new Error(`not valid YAML or JSON: ${error.message} at line ${line}, column ${col}`);
-  });
+  const faulty = documents.find(({ errors }) => errors.length > 0);
+  if (faulty === undefined) return documents.flatMap((document) => listOf(document.toJS()));
+  const indented = indentFirstQuote(text, faulty);
+  if (indented !== undefined && repairs < MAX_REPAIRS) return fromYaml(indented, repairs + 1);
+  const error = faulty.errors[0]!;
+  const { line, col } = lines.linePos(error.pos[0]);
+  const advice = indented === undefined ? '' : '; indent the lines on which a quoted text continues';
+  throw new Error(`not valid YAML or JSON: ${error.message} at line ${line}, column ${col}${advice}`);
 }
 
 function fromXml(text: string): unknown[] {

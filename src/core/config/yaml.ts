@@ -8,6 +8,7 @@ import {
   type YamlDocuments,
   YamlLimitError,
 } from '../../common/yaml-documents.ts';
+import { explainYamlError } from '../../common/yaml-faults.ts';
 
 export interface YamlFile {
   /** The content as plain data; undefined if it is empty or has a syntax error. */
@@ -105,7 +106,7 @@ function describeFile(text: string, { documents, lines }: YamlDocuments): YamlFi
     .map((error) => ({
       ...placeAt(error.pos[0]),
       path: [],
-      message: syntaxFault(error, /^[^\s:]*/.exec(text.slice(error.pos[0]))?.[0] ?? ''),
+      message: syntaxFault(error, text),
     }));
   const faults = [...unquoted, ...errors];
   // One mistake often causes several errors on its line; the first is the most helpful.
@@ -178,18 +179,8 @@ function rangeOf(node: unknown): number | undefined {
 
 const UNQUOTED = 'a value that starts with {{ needs quotes around it';
 
-/** Messages for the most common mistakes; the parser's own messages serve for the rest. */
-const SYNTAX_FAULTS: Readonly<Partial<Record<YAMLError['code'], string>>> = {
-  TAB_AS_INDENT: 'this line is indented with a tab; YAML allows only spaces',
-  BAD_INDENT: 'the indentation is wrong, or a bracket before it is not closed',
-  BLOCK_AS_IMPLICIT_KEY:
-    'there are two keys in one entry; check the indentation and colons, and put quotes around a value that contains ": "',
-  MULTILINE_IMPLICIT_KEY: 'a key has no colon; check the indentation and colons',
-  MISSING_CHAR: 'a quote or bracket that was opened is not closed',
-  MULTIPLE_DOCS: 'a second document begins here (---); the file may contain only one',
-};
-
-function syntaxFault({ code, message }: YAMLError, word: string): string {
-  if (code === 'DUPLICATE_KEY') return `the key \`${word}\` is repeated here`;
-  return SYNTAX_FAULTS[code] ?? `invalid YAML: ${message}`;
+function syntaxFault(error: YAMLError, text: string): string {
+  const word = /^[^\s:]*/.exec(text.slice(error.pos[0]))?.[0];
+  if (error.code === 'DUPLICATE_KEY') return `the key \`${word}\` is repeated here`;
+  return explainYamlError(error, text) ?? `invalid YAML: ${error.message}`;
 }

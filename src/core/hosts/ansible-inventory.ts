@@ -21,6 +21,8 @@ const Tags = z
   .catch([]);
 
 const IMPLICIT_GROUPS = new Set(['all', 'ungrouped']);
+/** Ansible takes it for the start of a host's name, or for a host, if an INI file begins with it. */
+const BYTE_ORDER_MARK = '\uFEFF';
 
 /**
  * Only Ansible can evaluate Jinja expressions, so a host whose connection variables contain one is unusable. The hosts in
@@ -40,10 +42,10 @@ export function hostsOfAnsible(
     return [...reached].flatMap((groupName) => groups[groupName]?.hosts ?? []);
   };
   const memberships = Object.keys(groups).flatMap((group) =>
-    [...new Set(listMembers(group))].map((name) => ({ name, group })),
+    [...new Set(listMembers(group).map(withoutMark))].filter(Boolean).map((name) => ({ name, group })),
   );
   return [...Map.groupBy(memberships, ({ name }) => name)].map(([name, membershipsOfHost]) => {
-    const raw = _meta?.hostvars[name] ?? {};
+    const raw = { ..._meta?.hostvars[BYTE_ORDER_MARK + name], ..._meta?.hostvars[name] };
     const vars = Object.fromEntries(
       Object.entries(raw).flatMap(([key, value]) => {
         const { data } = Text.safeParse(value);
@@ -62,10 +64,14 @@ export function hostsOfAnsible(
   });
 }
 
+function withoutMark(name: string): string {
+  return name.replace(BYTE_ORDER_MARK, '');
+}
+
 function readAccess(name: string, vars: InventoryHost['vars']): Pick<InventoryHost, 'access' | 'unusable'> {
   const unusable = (why: string) => ({ access: {}, unusable: why });
   const [address, user, port] = ['host', 'user', 'port'].map(
-    (key) => vars[`ansible_ssh_${key}`] ?? vars[`ansible_${key}`],
+    (key) => vars[`ansible_ssh_${key}`] || vars[`ansible_${key}`] || undefined,
   );
   const flags = `${vars.ansible_ssh_common_args ?? ''} ${vars.ansible_ssh_extra_args ?? ''}`;
   const connection = vars.ansible_connection ?? 'ssh';
@@ -74,6 +80,11 @@ function readAccess(name: string, vars: InventoryHost['vars']): Pick<InventoryHo
   if ([address, user, port, flags].some(isJinja))
     return unusable(
       "the host's connection variables contain Jinja expressions, which only Ansible can evaluate; add its address to ssh.addresses",
+    );
+  const commented = [address, user, port].find((value) => /\s[#;]/.test(value ?? ''));
+  if (commented !== undefined)
+    return unusable(
+      `Ansible takes the comment in "${commented}" for part of the value; move it to a line of its own`,
     );
   if (/ProxyCommand/i.test(flags)) return unusable('ProxyCommand is not supported; use ProxyJump');
   if (!HOST_NAME.test(name)) return unusable('the name in the inventory is not a valid host name');

@@ -1,10 +1,12 @@
 /** Reads Ansible inventories with `ansible-inventory`, and writes an inventory and SSH configuration for playbooks. */
 
 import { execFile } from 'node:child_process';
+import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { codeOf, PermanentError } from '../../common/errors.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
+import { findCauseOfRefusal, findEncodingFault } from './ansible-file-faults.ts';
 import { hostsOfAnsible } from './ansible-inventory.ts';
 import type { InventoryHost } from './host-inventory.ts';
 import { aroundSiteConfig, isPortLeftToOpenSsh } from './ssh/openssh-options.ts';
@@ -34,19 +36,22 @@ export async function readAnsibleInventory(
   source: string,
   { cwd, env, addresses = {} }: InventoryContext,
 ): Promise<InventoryHost[]> {
+  const unreadable = (why: string) =>
+    new PermanentError(joinClauses(`the inventory ${name} (${source}) cannot be read`, why));
+  const path = resolve(cwd, source);
+  const encodingFault = await findEncodingFault(path);
+  if (encodingFault !== undefined) throw unreadable(encodingFault);
   try {
     const options = { cwd, env: { ...env, ...STRICT }, timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES };
     const { stdout } = await promisify(execFile)('ansible-inventory', ['--list', '-i', source], options);
     return hostsOfAnsible(name, JSON.parse(stdout), new Set(Object.keys(addresses)));
   } catch (error) {
-    throw new PermanentError(
-      joinClauses(`the inventory ${name} (${source}) cannot be read`, whyFailed(error, source)),
-    );
+    throw unreadable(whyFailed(error, source, await findCauseOfRefusal(path)));
   }
 }
 
 /** Never repeats Ansible's message, which quotes lines of the inventory with their passwords. */
-function whyFailed(error: unknown, source: string): string {
+function whyFailed(error: unknown, source: string, cause: string | undefined): string {
   if (codeOf(error) === 'ENOENT') return 'ansible-inventory was not found; install ansible-core';
   const { killed, stderr } = error as { killed?: boolean; stderr?: string };
   if (killed) return `ansible-inventory did not finish within ${TIMEOUT_MS / 1000} s`;
@@ -54,7 +59,7 @@ function whyFailed(error: unknown, source: string): string {
   const fault = place
     ? `Ansible found an error in line ${place[2]} of ${place[1]}`
     : 'ansible-inventory failed';
-  return `${fault}; to see the details, run \`${asTyped(['ansible-inventory', '--list', '-i', source])}\``;
+  return `${cause ?? fault}; to see the details, run \`${asTyped(['ansible-inventory', '--list', '-i', source])}\``;
 }
 
 export function formatAnsibleInventory(hosts: readonly NamedHost[], settings: SshSettings): string {

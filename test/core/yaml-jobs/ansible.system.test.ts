@@ -1,5 +1,5 @@
 /** Playbooks and inventories, with a real Ansible and a real sshd. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
@@ -49,6 +49,38 @@ steps: [{ ansible: { playbook: ../play.yml, vars: { word: "{{ options.word }}", 
 
     expect([state, error]).toEqual(['succeeded', undefined]);
     expect(readFileSync(join(site.dir, 'played'), 'utf8')).toBe('web1 {{ 6 * 7 }} 12\n');
+  });
+
+  it.for([
+    ['a byte order mark before a comment', Buffer.from('\uFEFF# ours\r\nweb1 room=Büro\r\n')],
+    ['a byte order mark before a host', Buffer.from('\uFEFFweb1 room=Büro\r\n')],
+    [
+      'a comment in Latin-1',
+      Buffer.concat([Buffer.from('# Büro\n', 'latin1'), Buffer.from('web1 room=Büro')]),
+    ],
+  ] as const)('reads an inventory with %s like a clean one', async ([, bytes]) => {
+    writeFileSync(join(site.dir, 'windows.ini'), bytes);
+
+    expect(await readInventory('windows.ini')).toMatchObject([{ name: 'web1', vars: { room: 'Büro' } }]);
+  });
+
+  it.for([
+    ['starts with a byte order mark', Buffer.from('\uFEFF[web]\r\nweb1\r\n')],
+    ['file is not UTF-8', Buffer.from('\uFEFF[web]\r\nweb1\r\n', 'utf16le')],
+    ['2 of the file is not UTF-8', Buffer.from('[web]\nweb1 room=Büro\n', 'latin1')],
+  ] as const)('names the encoding if Ansible cannot read an inventory: %s', async ([cause, bytes]) => {
+    writeFileSync(join(site.dir, 'windows.ini'), bytes);
+
+    await expect(readInventory('windows.ini')).rejects.toThrow(cause);
+  });
+
+  it('names a comment that Ansible takes for part of a user name, and ignores an empty one', async () => {
+    site.write('hosts.ini', 'db1 ansible_user=\n[web]\nweb1\n[web:vars]\nansible_user=deploy # ours\n');
+
+    expect(await readInventory('hosts.ini')).toMatchObject([
+      { name: 'db1', access: { user: undefined } },
+      { name: 'web1', unusable: expect.stringContaining('the comment in "deploy # ours"') },
+    ]);
   });
 
   it('reads Ansible inventories with ranges, nested groups and connection variables', async () => {

@@ -281,6 +281,19 @@ describe('invalid cloud settings', () => {
     expect(message).not.toContain('hunter2');
   });
 
+  it.for([
+    ['clouds:\n\tprod:\n\t\tauth: {}\n', 'line 2: not valid YAML (this line is indented with a tab'],
+    ['```yaml\nclouds:\n  prod: {}\n```\n', 'line 1: not valid YAML (this line is the fence of a Markdown'],
+    ['// ours\nclouds:\n  prod: {}\n', 'line 1: not valid YAML (a comment cannot start with //'],
+  ] as const)('names the first mistake of %j in plain words', ([text, fault]) => {
+    file('clouds.yaml', text);
+
+    const message = faultsOf('prod');
+
+    expect(message).toContain(fault);
+    expect(message.match(/not valid YAML/g)).toHaveLength(1);
+  });
+
   it('reports a missing file that OS_CLIENT_CONFIG_FILE points to', () => {
     file('clouds.yaml', prod);
 

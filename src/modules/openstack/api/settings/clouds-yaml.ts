@@ -7,6 +7,7 @@ import { codeOf, readingFault } from '../../../../common/errors.ts';
 import { isMapping } from '../../../../common/is-mapping.ts';
 import { decodeText, withUnixLineEnds } from '../../../../common/text/decode-text.ts';
 import { withOrdinarySpaces } from '../../../../common/yaml-documents.ts';
+import { explainYamlError } from '../../../../common/yaml-faults.ts';
 import type { SettingFaults } from '../faults.ts';
 
 export interface ProcessEnvironment {
@@ -99,9 +100,13 @@ function parse(path: string, text: string, faults: SettingFaults): Entry {
     uniqueKeys: false,
     logLevel: 'error',
   });
-  for (const { linePos, code } of document.errors)
-    faults.add(`${path} line ${linePos?.[0].line}`, `not valid YAML (${code})`);
-  if (document.errors.length > 0) return {};
+  // The later errors mostly follow from the first.
+  const [error] = document.errors.toSorted((a, b) => a.pos[0] - b.pos[0]);
+  if (error !== undefined) {
+    const cause = explainYamlError(error, text) ?? error.code;
+    faults.add(`${path} line ${error.linePos?.[0].line}`, `not valid YAML (${cause})`);
+    return {};
+  }
   try {
     const content: unknown = document.toJS({ maxAliasCount: 10_000 }) ?? {};
     if (isMapping(content)) return content;

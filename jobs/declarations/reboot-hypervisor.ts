@@ -27,6 +27,12 @@ const Options = z.strictObject({
   chosenVersions: ChosenVersionsSchema.optional().describe(
     'The older versions to install, so that the announced date of a restart holds. A reboot campaign sets this option',
   ),
+  grant: z
+    .string()
+    .optional()
+    .describe(
+      'A reboot campaign sets this option if its plan reinstalls the hypervisor. It grants nothing to a run that anybody else has started',
+    ),
   stubborn: z
     .array(z.string())
     .optional()

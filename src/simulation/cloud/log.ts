@@ -42,6 +42,8 @@ export type LoggedEvent = { readonly at: number } & (
   | { readonly what: 'reboot asked' | 'reboot refused'; readonly hypervisor: string }
   /** `guests`: servers that were running on it. */
   | { readonly what: 'went down'; readonly hypervisor: string; readonly guests: readonly string[] }
+  /** `servers`: those whose disks were on it, in any state. */
+  | { readonly what: 'erased'; readonly hypervisor: string; readonly servers: readonly string[] }
   /** `qemu`: the version of its package, if that has ever been updated. */
   | { readonly what: 'booted'; readonly hypervisor: string; readonly kernel: string; readonly qemu?: string }
   | { readonly what: 'service up'; readonly hypervisor: string; readonly id: string }

@@ -17,6 +17,8 @@ const POWER_RUNNING = 1;
 /** The `monitoring_interval` of Masakari's host monitor, which may miss a shorter absence. */
 const HOST_MONITOR_MS = 60_000;
 const REMEMBERED_BOOTS = 10;
+/** Nova's number for the QEMU of the next release of a system. */
+const NEXT_QEMU = 10_000_002;
 
 /** Time of the latest heartbeat. The first one comes one interval after the service has started. */
 export function heardAt(world: World, { agent }: SimulatedHypervisor): number {
@@ -132,8 +134,19 @@ export function cutPower(world: World, hypervisor: SimulatedHypervisor): void {
   if (world.state.masakari !== undefined) world.plan(HOST_MONITOR_MS, 'masakari look', host);
 }
 
+/** Erases the disks of a machine that is off, with all that is on them, and installs the next release of its system. */
+export function installSystem(world: World, hypervisor: SimulatedHypervisor): void {
+  const servers = world.aboard(hypervisor.host).map(({ id }) => id);
+  world.record({ what: 'erased', hypervisor: hypervisor.name, servers });
+  hypervisor.installations = (hypervisor.installations ?? 0) + 1;
+  hypervisor.qemu = NEXT_QEMU;
+  hypervisor.qemuLogs = {};
+  world.changed();
+}
+
 function boot(world: World, { of: host }: Event): void {
   const hypervisor = world.hypervisor(host);
+  if (hypervisor.installsAtBoot) installSystem(world, hypervisor);
   const fault = faultOf(world, hypervisor);
   const kernel = fault === 'old kernel' ? hypervisor.boot.kernel : nextKernelOf(hypervisor);
   hypervisor.power = 'on';

@@ -158,6 +158,12 @@ export interface SimulatedHypervisor {
   rebootFault?: RebootFault | undefined;
   /** Nova's `hypervisor_version`. Default: `USUAL_QEMU`. */
   qemu?: number;
+  /** How often it has been erased and has got the next release of its system. */
+  installations?: number;
+  /** It is still set to boot its installer from the network. */
+  installsAtBoot?: boolean;
+  /** What goes wrong when it is reinstalled. */
+  reinstallFault?: 'fails' | 'does nothing' | 'loses compute_id' | 'stays armed' | 'enables' | undefined;
   /** Number of boots since the simulation started. */
   boots: number;
   /** Installed kernels, oldest first; the last one boots next unless another is pinned. */

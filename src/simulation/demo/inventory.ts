@@ -1,4 +1,4 @@
-/** The demo's hosts besides its hypervisors: four web servers, and whatever the visitor's jobs select. */
+/** The demo's hosts besides its hypervisors: four web servers, the host that reinstalls others, and whatever the visitor's jobs select. */
 import type { InventoryHost } from '../../core/hosts/host-inventory.ts';
 import { restoreDefinition } from '../../core/yaml-jobs/yaml-job.ts';
 import { sampleHosts } from '../job-testing/sample-hosts.ts';
@@ -10,9 +10,11 @@ const WEB_SERVERS = NUMBERS.map(
   (number): DemoHost => ({ name: `web${number}.example.org`, groups: ['web'], tags: [], vars: {} }),
 );
 
+const SEED: DemoHost = { name: 'seed', groups: ['deployment'], tags: [], vars: {} };
+
 /** `sources` are the stored definitions of YAML jobs. */
 export function inventHosts(sources: readonly string[]): DemoHost[] {
-  const byName = Map.groupBy([...WEB_SERVERS, ...sources.flatMap(inventTargets)], ({ name }) => name);
+  const byName = Map.groupBy([...WEB_SERVERS, SEED, ...sources.flatMap(inventTargets)], ({ name }) => name);
   return Array.from(byName, ([name, entries]) => ({
     name,
     groups: [...new Set(entries.flatMap(({ groups }) => groups))],

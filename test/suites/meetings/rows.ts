@@ -49,6 +49,7 @@ const WITH_GPU_NODE: Row['fleet'] = [
   [0, 1],
 ];
 const KERNEL: RowEvent = { what: 'kernel' };
+const REINSTALLATION: RowEvent = { what: 'reinstallation', until: on(WEDNESDAY, 8) };
 
 /** hv02 and hv03 lose their power on Thursday from 02:30 to 14:00. */
 const OUTAGE = {
@@ -108,6 +109,18 @@ export const ROWS = {
     at: on(TUESDAY, 9),
     findHost: disabled('hv01', /planned reboot/),
     decidedAt: on(WEDNESDAY, 11),
+  },
+  'the drain for a reinstallation': {
+    fleet: PLAIN,
+    events: [REINSTALLATION],
+    findHost: after('os-migrateLive'),
+    decidedAt: on(TUESDAY, 11),
+  },
+  'a reinstallation': {
+    fleet: PLAIN,
+    events: [REINSTALLATION],
+    findHost: ({ hosts }) => hosts().find(({ installations }) => installations !== undefined),
+    decidedAt: on(TUESDAY, 11),
   },
   'a maintenance': {
     fleet: PLAIN,

@@ -41,6 +41,7 @@ import { PACKAGES } from './lists/packages.ts';
 import { PERMISSIONS } from './lists/permissions.ts';
 import { PINS } from './lists/pins.ts';
 import { REBOOTS } from './lists/reboots.ts';
+import { REINSTALLING } from './lists/reinstalling.ts';
 import { REPAIR_GUARDS } from './lists/repairs.ts';
 import { RETIREMENT_GUARDS } from './lists/retirements.ts';
 import { RETURN_GUARDS } from './lists/returns.ts';
@@ -78,6 +79,7 @@ const LISTS = {
   owners: OWNERS,
   fencing: FENCING,
   erasing: ERASING,
+  reinstalling: REINSTALLING,
 };
 const NOT_COPIED = new Set(['.git', 'node_modules', 'var']);
 

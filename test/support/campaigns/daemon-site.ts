@@ -66,7 +66,7 @@ interface Layout {
 /** The write to the journal at which a process dies. */
 export interface KillPoint {
   readonly when: 'before' | 'after';
-  readonly script: 'begin-step' | 'finish-step';
+  readonly script: 'begin-step' | 'pass-point' | 'finish-step';
 }
 
 export const NEW_KERNEL = '6.1.0-28-amd64';
@@ -114,6 +114,7 @@ export async function openDaemonSite(layout: Layout) {
   let killedAt: Set<string> | undefined;
 
   let killPoint: KillPoint & { readonly spared: RegExp | undefined };
+  const killedWithinStep = new Set<string>();
   let beforeStep = (_key: string): void => {};
 
   function around(call: CallScript): CallScript {
@@ -121,8 +122,12 @@ export async function openDaemonSite(layout: Layout) {
       if (script === 'begin-step' && 'key' in args) beforeStep(String(args.key));
       if (killedAt === undefined) return call(script, args, blob);
       const step = JSON.stringify(['run' in args && args.run, 'key' in args && args.key]);
+      const owner = JSON.stringify(['run' in args && args.run, 'fence' in args && args.fence]);
+      if (script === 'finish-step' && killedWithinStep.has(owner)) throw new FenceLost('the process is dead');
       if (script === killPoint.script && !killedAt.has(step) && !killPoint.spared?.test(step)) {
         killedAt.add(step);
+        // Otherwise the step would journal this error as its own.
+        if (script === 'pass-point') killedWithinStep.add(owner);
         if (killPoint.when === 'after') await call(script, args, blob);
         throw new FenceLost('the process is dead');
       }

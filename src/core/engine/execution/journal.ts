@@ -80,6 +80,7 @@ export type JournalEntry = { readonly key: string } & Pick<
   | 'why'
   | 'code'
   | 'isUnanswered'
+  | 'isBeforePoint'
   | 'running'
   | 'output'
 > &

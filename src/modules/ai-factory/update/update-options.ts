@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { RecordOf } from '../../../common/record-type.ts';
-import { KeptServices } from '../../hypervisors/options/maintenance-options.ts';
+import { KeptServices } from '../../hypervisors/options/kept-services.ts';
 
 const Command = z.array(z.string().min(1)).min(1);
 

@@ -20,6 +20,7 @@ export default {
       patchWithin: HARMLESS,
       concurrency: HARMLESS,
       hostRoles: HARMLESS,
+      ownBootId: HARMLESS,
     },
   }),
 } satisfies ModuleArming;

@@ -10,10 +10,11 @@ const COMMAND_MS = 30_000;
 /** Never rejects. The commands of `gate` are left to the readiness check, which runs them. */
 export function checkCommandHosts(
   clients: Pick<Clients, 'host'>,
-  { monitor, holdOff, before, setKernel = [] }: SiteRules,
+  { monitor, holdOff, before, setKernel = [], reinstall }: SiteRules,
 ): Promise<Connection[]> {
   const uses = [
     ...(monitor ? [{ option: 'monitor', host: monitor.on }] : []),
+    ...(reinstall ? [{ option: 'reinstall', host: reinstall.on }] : []),
     ...holdOff.map(({ on }) => ({ option: 'holdOff', host: on })),
     ...before.map(({ on }) => ({ option: 'before', host: on })),
     ...setKernel.map(({ on }) => ({ option: 'setKernel', host: on })),

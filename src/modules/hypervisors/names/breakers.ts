@@ -54,6 +54,7 @@ function nameStopped(name: string): string {
   if (name === LIVE_MIGRATION) return 'drains are';
   if (name.startsWith(TARGET_PREFIX)) return `${name} are`;
   const sort = sortOfStandIn(name.replace(/^update /, ''));
+  if (sort === 'system') return 'the reinstallation is';
   if (sort !== undefined) return `the ${sort === 'changes' ? 'change' : sort} is`;
   const weightiest = /^update (?:container\/)?(\S+)/.exec(name)?.[1];
   return weightiest === undefined ? `${describeVersion(name)} is` : `the ${weightiest} update is`;

@@ -44,6 +44,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly isHealed?: true | undefined;
     /** A person has enabled it since. */
     readonly isEnabled?: true | undefined;
+    /** Its reinstallation has begun, so its next boot may erase it again. */
+    readonly isErased?: true | undefined;
   };
   readonly 'in-maintenance': {
     readonly by: string;
@@ -218,6 +220,8 @@ type Failure = {
 type OutcomeFacts = {
   readonly rebooted: {
     readonly kernel: string;
+    /** The system with which it was reinstalled, if it was. */
+    readonly system?: string | undefined;
     readonly bootMs: number;
     /** How many checks it has passed. */
     readonly checks: number;

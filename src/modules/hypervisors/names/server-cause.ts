@@ -41,6 +41,8 @@ export type ServerCause =
   | { readonly code: 'policy-needs-notice'; readonly says: string }
   | { readonly code: 'policy-never'; readonly says: string; readonly isSiteRule?: boolean }
   | { readonly code: 'policy-invalid'; readonly says: string; readonly valid: readonly string[] }
+  /** Its hypervisor is to be reinstalled. `why` continues the name of the server. */
+  | { readonly code: 'would-be-erased'; readonly why: string }
   | { readonly code: 'cell-down' }
   /** Only its cell's database has it. */
   | { readonly code: 'orphaned' }

@@ -1,16 +1,29 @@
 /**
- * A change without a version gets a stand-in, which is tried and stopped like one: `snapshot NAME`, `firmware of NIGHT` or
- * `changes of NIGHT`. The hosts that became due in one night are a batch. Stand-ins are stored, so never change their form.
+ * A change without a version gets a stand-in, which is tried and stopped like one: `system PATTERN`, `snapshot NAME`,
+ * `firmware of NIGHT` or `changes of NIGHT`. The hosts that became due in one night are a batch. Stand-ins are stored, so
+ * never change their form.
  */
 
 import { formatDay } from '../../../common/format.ts';
 
-export const STAND_IN_SORTS = ['snapshot', 'firmware', 'changes'] as const;
+export const STAND_IN_SORTS = ['system', 'snapshot', 'firmware', 'changes'] as const;
 
 export type StandInSort = (typeof STAND_IN_SORTS)[number];
-export type BatchSort = Exclude<StandInSort, 'snapshot'>;
+export type BatchSort = Exclude<StandInSort, 'system' | 'snapshot'>;
 
 const BATCH_NOUNS: Readonly<Record<BatchSort, string>> = { firmware: 'firmware update', changes: 'change' };
+
+const SYSTEM_PREFIX = 'system ';
+
+/** `to` is that of the option `reinstall`. */
+export function asSystemVersion(to: string): string {
+  return SYSTEM_PREFIX + to;
+}
+
+/** `rocky 10*`. Undefined for any other version than that of a system. */
+export function systemOfVersion(version: string): string | undefined {
+  return version.startsWith(SYSTEM_PREFIX) ? version.slice(SYSTEM_PREFIX.length) : undefined;
+}
 
 export function asSnapshotVersion(snapshot: string): string {
   return `snapshot ${snapshot}`;
@@ -32,13 +45,17 @@ export function isStandIn(version: string): boolean {
 
 /** Its name says only when its hosts became due, so a later one is not known to differ. */
 export function isBatch(version: string): boolean {
-  return isStandIn(version) && sortOfStandIn(version) !== 'snapshot';
+  return isBatchSort(sortOfStandIn(version));
+}
+
+function isBatchSort(sort: StandInSort | undefined): sort is BatchSort {
+  return sort !== undefined && sort in BATCH_NOUNS;
 }
 
 /** `the firmware update of Tue 12 Jan`. Undefined for any other version than that of a batch. */
 export function describeBatch(version: string): string | undefined {
   const sort = sortOfStandIn(version);
-  if (sort === undefined || sort === 'snapshot') return undefined;
+  if (!isBatchSort(sort)) return undefined;
   const night = Date.parse(version.slice(nameBatch(sort, '').length));
   return Number.isNaN(night) ? undefined : `the ${BATCH_NOUNS[sort]} of ${formatDay(night, 'UTC', night)}`;
 }

@@ -42,3 +42,18 @@ export function unitsKey(hypervisor: string): string {
 
 /** Once this step has ended, `go-back` has pinned what it can. */
 export const WAY_BACK_STEP = 'plan the way back';
+
+/** The step that runs the command of the option `reinstall`. */
+export function reinstallKey(hypervisor: string): string {
+  return `reinstall ${hypervisor}`;
+}
+
+/** The step that waits for the system which that command has installed. */
+export function newSystemKey(hypervisor: string): string {
+  return `new system of ${hypervisor}`;
+}
+
+/** Begins the keys of the steps that look at a hypervisor whose reinstallation has failed, one for each resume. */
+export function afterReinstallKey(hypervisor: string): string {
+  return `state of ${hypervisor} after its command`;
+}

@@ -5,7 +5,7 @@
  */
 
 import { formatList } from '../../../common/format.ts';
-import { describeBatch, isStandIn, STAND_IN_SORTS, sortOfStandIn } from './stand-ins.ts';
+import { describeBatch, isStandIn, STAND_IN_SORTS, sortOfStandIn, systemOfVersion } from './stand-ins.ts';
 
 export type Update = {
   /** The kernel that the machine runs afterwards. */
@@ -39,10 +39,12 @@ export type Image = {
 
 export const CONTAINER_QEMU = 'container/qemu';
 
+const QEMU = /^(container\/)?qemu/;
+
 /** Every kind of host has these, so they pass the first ring. The weightiest comes first. */
 const SHARED_PACKAGES = [
   /^kernel /,
-  /^(container\/)?qemu/,
+  QEMU,
   /^libvirt/,
   ...STAND_IN_SORTS.map((sort) => new RegExp(`^${sort} `)),
 ];
@@ -69,9 +71,20 @@ export function sortByWeight(versions: readonly string[]): string[] {
   return [...new Set([...shared, ...sorted])];
 }
 
-/** A reboot that brings nothing else goes by the name of its kernel. */
+/** The system with which the machine is reinstalled, such as `rocky 10*`. Undefined for any other update. */
+export function findNewSystem({ brings }: Pick<Update, 'brings'>): string | undefined {
+  return brings?.added.map(systemOfVersion).find((system) => system !== undefined);
+}
+
+/** A reboot that brings nothing else goes by the name of its kernel. The kernel of a new system is part of that system. */
 export function hasNewKernel({ kernel, brings }: Update): boolean {
+  if (findNewSystem({ brings }) !== undefined) return false;
   return brings?.previousKernel !== kernel || brings.isKernelRebuilt === true || brings.added.length === 0;
+}
+
+/** Nobody knows what a stand-in brings. */
+export function mayBringQemu({ brings }: Update): boolean {
+  return brings?.added.some((version) => isStandIn(version) || QEMU.test(version)) ?? true;
 }
 
 /** The machine was rebooted for something else, so harm on it accuses no update. */
@@ -149,7 +162,8 @@ export function shortRelease(kernel: string): string {
 
 /** `kernel 6.1.0-51`, `qemu 1:7.2+dfsg-7`, or `the firmware update of Tue 12 Jan`. */
 export function describeVersion(version: string): string {
-  return packageNameIn(version) === 'kernel' ? shortRelease(version) : (describeBatch(version) ?? version);
+  if (packageNameIn(version) === 'kernel') return shortRelease(version);
+  return systemOfVersion(version) ?? describeBatch(version) ?? version;
 }
 
 /** `kernel 6.1.0-51`, or `qemu 1:7.2+dfsg-7 and libvirt 9.0.0-4`. */

@@ -13,11 +13,11 @@ export const REPAIR_SERVERS = 'Repair or delete those servers, and Nightshift en
 
 export function describeOutcomeReason({ code, facts, remarks = [] }: Reason<OutcomeCode>): string {
   if (code !== 'rebooted') return joinClauses(facts.before, facts.finding, ...remarks);
-  const { kernel, bootMs, wasReset, lostArguments, checks, updated } = facts;
+  const { kernel, system, bootMs, wasReset, lostArguments, checks, updated } = facts;
   const reset = wasReset ? ' after a reset through its BMC' : '';
   // In a resumed run, the time includes the repair.
   return joinClauses(
-    `it rebooted into kernel ${kernel}${reset}, and passed all ${checks} checks within ${formatDuration(bootMs)}`,
+    `it ${system === undefined ? '' : `was reinstalled with ${system}, `}rebooted into kernel ${kernel}${reset}, and passed all ${checks} checks within ${formatDuration(bootMs)}`,
     lostArguments && `it has booted ${describeLostArguments(lostArguments)}`,
     updated.length > 0 ? `Nightshift updated ${formatChanges(updated, CHANGES_SHOWN)}` : undefined,
     ...remarks,

@@ -10,6 +10,7 @@ import { approvalSettings } from './approval-options.ts';
 import { DeadlineOption } from './deadline-option.ts';
 import { TextList } from './need-options.ts';
 import { rebootSettings } from './reboot-options.ts';
+import { ReinstallOption } from './reinstall-option.ts';
 import { startLimitSettings } from './start-limit-options.ts';
 
 export const campaignSettings = {
@@ -18,6 +19,7 @@ export const campaignSettings = {
     'Limit the campaign to the hypervisors with these hostnames. When going back from a kernel, it limits only the reboots of this run',
   ),
   by: DeadlineOption.optional(),
+  reinstall: ReinstallOption.optional(),
   maxFailed: z
     .int()
     .nonnegative()

@@ -73,6 +73,7 @@ const OPTION_KINDS = {
   update: 'permission',
   updateProbe: 'permission',
   before: 'permission',
+  reinstall: 'permission',
   snapshot: 'permission',
   snapshotProbe: 'permission',
   allowOlderSnapshot: 'permission',

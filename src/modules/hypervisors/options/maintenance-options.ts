@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { DEADLINE_FORMATS, FROM_FORMATS } from '../../../common/time/parse-deadline.ts';
 import type { Context } from '../../../core/context.ts';
-import { DATA_SERVICES } from '../names/service-processes.ts';
+import { KeptServices } from './kept-services.ts';
 import { Template } from './option-schemas.ts';
 import { rebootSettings } from './reboot-options.ts';
 import { longSiteCommand } from './site-command.ts';
@@ -13,13 +13,6 @@ import type { HypervisorRules } from './site-rules.ts';
 const Command = longSiteCommand(z.string()).extend({
   on: Template.default('{{ hypervisor }}').describe('The host on which the command runs'),
 });
-
-export const KeptServices = z
-  .array(z.enum(DATA_SERVICES))
-  .default([])
-  .describe(
-    'Services whose data the command leaves intact, such as [ceph-osd]. A host that has any other of these services, even a stopped one, is not erased',
-  );
 
 export const MaintenanceOptions = z.strictObject({
   hypervisor: z

@@ -25,6 +25,7 @@ export const SHARED_LAYOUT = {
       'bootFreeMb',
       'removeOldKernels',
       'update',
+      'reinstall',
       'updateProbe',
       'updateWithinMinutes',
       'maxUptimeDays',

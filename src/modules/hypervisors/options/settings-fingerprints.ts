@@ -31,7 +31,7 @@ const FORECAST_OPTIONS = Object.keys(campaignSettings).filter((name) => !WITHOUT
 
 /** The options of the campaign on which each conclusion depends. */
 const RELEVANT_OPTIONS: Readonly<Record<Conclusion, readonly string[]>> = {
-  need: [...Object.keys(needSettings), 'reboot', 'listDomains', 'holdOff', 'gate'],
+  need: [...Object.keys(needSettings), 'reinstall', 'reboot', 'listDomains', 'holdOff', 'gate'],
   plan: FORECAST_OPTIONS.filter((name) => name !== 'limit' && name !== 'hosts'),
   forecast: FORECAST_OPTIONS,
 };
@@ -72,8 +72,10 @@ function serializeOptions(options: object, conclusion: Conclusion): string {
 /** Whether a run's options differ from the site's, so that its conclusion belongs only in its own report. */
 export function overridesSiteOptions(source: SiteSource, options: object, conclusion: Conclusion): boolean {
   if (source.optionsOf === undefined) return false;
-  const withDefaults = { ...readSiteRules({}), ...options };
-  return serializeOptions(withDefaults, conclusion) !== serializeOptions(readSiteRules(source), conclusion);
+  const site = readSiteRules(source);
+  // Only a campaign has the option `reinstall`, so another job does not override it by lacking it.
+  const withDefaults = { ...readSiteRules({}), reinstall: site.reinstall, ...options };
+  return serializeOptions(withDefaults, conclusion) !== serializeOptions(site, conclusion);
 }
 
 export function isDeadlineConfigured(ctx: CampaignContext): boolean {

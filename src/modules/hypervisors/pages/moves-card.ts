@@ -32,6 +32,7 @@ const BADGES: Readonly<Record<MoveOutcome, Badge>> = {
   migrated: { tone: 'done', word: 'migrated' },
   retried: { tone: 'done', word: 'migrated on retry' },
   cold: { tone: 'done', word: 'cold-migrated' },
+  'moved-stopped': { tone: 'done', word: 'moved while stopped' },
   stopped: { tone: 'held', word: 'shut down' },
   gone: { tone: 'skipped', word: 'no longer running here' },
   stayed: { tone: 'skipped', word: 'not migrated' },

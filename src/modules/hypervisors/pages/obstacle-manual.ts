@@ -61,6 +61,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/guides/troubleshoot.md#live-migrations-that-fail': ['keeps-failing', 'drain-failed', 'no-departures'],
   'docs/guides/health-checks.md#which-kernel-boots-next': ['kernel-pinned'],
   'docs/guides/bad-kernel.md': ['awaits-kernel', 'kernel-cleared', 'harmed-guests'],
+  'docs/guides/hypervisor-life.md#reinstall-hypervisors': ['would-be-erased', 'not-erasable'],
   'docs/reference/stops.md': ['disabled-after-loss'],
   'docs/guides/host-roles.md': ['host-role'],
   'docs/guides/host-roles.md#patch-controllers': ['not-scheduled', 'unverified'],

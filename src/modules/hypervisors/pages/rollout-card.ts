@@ -20,6 +20,7 @@ import type { Tone } from '../../../core/reports/verdicts.ts';
 import { kernelOfBreaker } from '../names/breakers.ts';
 import { describeVersion } from '../names/update.ts';
 import { labelStoredKind } from '../outlook/fleet/kind-labels.ts';
+import { describeReinstallation } from '../outlook/fleet/reinstallation.ts';
 import { type KindProgress, STATE_LABELS } from '../outlook/fleet/rollouts.ts';
 import { describeWayBack } from '../outlook/fleet/way-back.ts';
 import { listRejectedKernels } from '../tables/bad-kernels.ts';
@@ -36,6 +37,7 @@ const TONES: Readonly<Record<KindProgress['state'], Tone>> = {
 export function activeRolloutCard(visit: Visit): HtmlContent {
   const { rollouts = [], hypervisors } = visit.overview;
   const hasWorkLeft = hypervisors.some(({ state, patched }) => !patched && state !== 'failed');
+  if (hypervisors.some(({ newSystem }) => newSystem !== undefined)) return rolloutCard(visit);
   const isUnderWay = hasWorkLeft && rollouts.some(({ state }) => state !== 'waiting');
   return (isUnderWay || describeWayBack(visit.overview) !== undefined) && rolloutCard(visit);
 }
@@ -43,7 +45,8 @@ export function activeRolloutCard(visit: Visit): HtmlContent {
 export function rolloutCard(visit: Visit): HtmlContent {
   const { rollouts = [], observed } = visit.overview;
   const wayBack = describeWayBack(visit.overview);
-  if (rollouts.length === 0 && wayBack === undefined) return undefined;
+  const system = describeReinstallation(visit.overview);
+  if (rollouts.length === 0 && wayBack === undefined && system === undefined) return undefined;
   const rows = rollouts.map((row) => {
     const { kind, update, hosts, running, state, stop } = row;
     const word = stop?.rejected ? 'rejected' : STATE_LABELS[state];
@@ -64,6 +67,7 @@ export function rolloutCard(visit: Visit): HtmlContent {
   return card(rows.length > 0 ? captioned('Rollout', 'One row for each kind of hypervisor') : 'Rollout', [
     wayBack &&
       html`<div class="body section"><p>${wayBack}</p>${buttons(listRejected(visit).map((kernel) => undoButton(visit, kernel)))}</div>`,
+    system && html`<div class="body section"><p><strong>${system.to}</strong>: ${system.text}</p></div>`,
     rows.length > 0 && table(['Kind', 'State', 'Updated', 'Next', 'Actions'], rows),
   ]);
 }

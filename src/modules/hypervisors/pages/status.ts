@@ -28,6 +28,7 @@ import {
   waitingItem,
 } from '../outlook/fleet/obstructed.ts';
 import { isClaimed, listClaimItems } from '../outlook/fleet/read-incidents.ts';
+import { describeReinstallation } from '../outlook/fleet/reinstallation.ts';
 import { summarizeRollout } from '../outlook/fleet/rollouts.ts';
 import { describeWayBack } from '../outlook/fleet/way-back.ts';
 import { describeMaintenanceState } from '../outlook/maintenances/describe-maintenance.ts';
@@ -48,8 +49,10 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   const isDryRun = hasOnlyDryRuns(view.campaignTimetable);
   const isAnnounced = areRestartsOfRunAnnounced(view);
   const lacksDaemon = view.campaignTimetable.isRunning && !(await context.engine.daemonLives());
+  const reinstallation = describeReinstallation(view);
   const lines: Line[] = [
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
+    ['Reinstallation', reinstallation?.text, reinstallation?.to],
     ['Last night', describeLastNight(atNight, view), hasTouchedAnything(atNight) && 'Last night'],
     ['By day', describeDayWork(byDay)],
     [

@@ -13,6 +13,7 @@ import {
   isAwaited,
 } from '../obstacles/servers/drain-policy.ts';
 import { ownerRulesOf } from '../options/owner-options.ts';
+import { isErased, movesWhileStopped, whyCannotEscape } from './erased-hosts.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
 import { findRestartProhibition, listUnmovable, mayPlanLastResort } from './restarts/last-resort.ts';
 
@@ -32,6 +33,8 @@ function findIfBlocking(
   neighbours: readonly Server[],
 ): BlockingServer | undefined {
   const { policy } = input;
+  const trapped = isErased(policy, server.hypervisor) ? whyCannotEscape(server, policy) : undefined;
+  if (trapped !== undefined) return asBlocking(input, server, trapped);
   const decision = decideDrain(server, policy);
   if (decision.does === 'live' || decision.does === 'stays') return undefined;
   if (decision.does === 'stop' || decision.does === 'cold')
@@ -122,5 +125,7 @@ const MOVES = new Set<DrainDecision['does']>(['live', 'cold']);
 
 /** Servers that need a place on another hypervisor. */
 export function listMigratingServers(servers: readonly Server[], policy: DrainPolicy): readonly Server[] {
-  return servers.filter((server) => MOVES.has(decideDrain(server, policy).does));
+  return servers.filter(
+    (server) => MOVES.has(decideDrain(server, policy).does) || movesWhileStopped(server, policy),
+  );
 }

@@ -9,6 +9,7 @@ import { cpuOf } from '../../openstack/fleet/migration-compatibility.ts';
 import { mayRestartNow } from '../notices/restart-dates/restart-notices.ts';
 import { withWhy } from '../obstacles/describe-reason.ts';
 import { canMoveOnlyOnce, decideDrain } from '../obstacles/servers/drain-policy.ts';
+import { secondsToReinstall } from '../tables/reboot-need.ts';
 import { failedDrainSinceBoot, hasFailedOnSeveralNights } from '../tables/reboots.ts';
 import { listMigratingServers } from './blocking-servers.ts';
 import { predictSeconds } from './prediction.ts';
@@ -40,9 +41,11 @@ export function estimateReboot(
   const { name } = hypervisor;
   const guests = listMigratingServers(servers, policy);
   const { ramMb, diskGb, drainSeconds } = estimateDrain(input, name, guests);
+  const reinstallSeconds = secondsToReinstall(needs[name]);
   const needSeconds = predictSeconds(exclusions.records, {
     name,
     drainSeconds,
+    reinstallSeconds,
     backSeconds: startLimits.backSeconds,
   });
   const domains = domainsOf(hypervisor, startLimits.rackPrefixes);
@@ -71,6 +74,7 @@ export function estimateReboot(
     why: joinClauses(why, failedDrain && withWhy([drainFailedReason(failedDrain)], exclusions.zone).why),
     drainSeconds,
     needSeconds,
+    reinstallSeconds,
     domains,
     stopsServers: stopped > 0 || undefined,
     restarts: restarts.length > 0 ? restarts : undefined,

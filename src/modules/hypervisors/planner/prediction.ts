@@ -20,6 +20,8 @@ interface SizeEstimate {
   readonly drainSeconds: number;
   /** The longest that a reboot may take. */
   readonly backSeconds: number;
+  /** The longest that its reinstallation may take, which comes before the reboot. */
+  readonly reinstallSeconds?: number | undefined;
 }
 
 export function predictSeconds(records: RebootRecords, estimate: SizeEstimate): number {
@@ -37,13 +39,13 @@ export function predictorFor(records: RebootRecords): (estimate: SizeEstimate) =
     fleetMeasurements.length >= ENOUGH_OF_FLEET
       ? percentile90(fleetMeasurements.map(({ bootSeconds }) => bootSeconds))
       : undefined;
-  return ({ name, drainSeconds, backSeconds }) => {
+  return ({ name, drainSeconds, backSeconds, reinstallSeconds = 0 }) => {
     const ownBootSeconds = listPlausibleDurations(records[name], backSeconds).map(
       ({ bootSeconds }) => bootSeconds,
     );
     const boot =
       ownBootSeconds.length >= ENOUGH_OF_ONE_HOST ? percentile90(ownBootSeconds) : (usualBoot ?? backSeconds);
-    return Math.ceil(drainSeconds * factor + boot);
+    return Math.ceil(drainSeconds * factor + reinstallSeconds + boot);
   };
 }
 

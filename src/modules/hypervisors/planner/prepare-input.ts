@@ -6,6 +6,7 @@ import { type ColdTargets, needsDeviceElsewhere, withGroupTies } from '../obstac
 import { findOwnHypervisors } from '../options/own-servers.ts';
 import { failedDrainSinceBoot } from '../tables/reboots.ts';
 import { isReserved, type Reservations, withoutReservations } from '../tables/reservations.ts';
+import { withErasedHosts } from './erased-hosts.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
 import type { SortFacts } from './reboot-sort-order.ts';
 import { withBlockingServersRestarted, withPausedServersMovable } from './restarts/last-resort.ts';
@@ -17,7 +18,7 @@ export function prepareInput<Input extends DrainCheckInput>(rawInput: Input) {
   // Reserved hypervisors are rebooted first, so the servers of later ones find room on them.
   const fleet = withoutReservations(rawInput.fleet, reserved);
   const serversByHost = Map.groupBy(fleet.servers, (server) => server.hypervisor);
-  const policy = withGroupTies(rawInput.policy, fleet, rawInput.rules);
+  const policy = withGroupTies(withErasedHosts(rawInput.policy, rawInput.needs), fleet, rawInput.rules);
   const withTargets = withColdTargets(
     withPausedServersMovable({ ...rawInput, fleet, policy }),
     serversByHost,

@@ -36,7 +36,7 @@ import {
   type RebootPlan,
   type RebootPlanInput,
 } from './reboot-plan.ts';
-import { type SortFacts, sortForReboot } from './reboot-sort-order.ts';
+import { patchesFirst, type SortFacts, sortForReboot } from './reboot-sort-order.ts';
 import { chooseFirstBoots, onlyAddsRestarts } from './restarts/first-boots.ts';
 import { allowsLastResort } from './restarts/last-resort.ts';
 import { type Postponement, postponeForRestarts } from './restarts/restart-dates.ts';
@@ -199,7 +199,9 @@ function chooseWithRoomKept(input: RebootPlanInput, roomOrder: RoomOrder, candid
   const choose = (yielding: ReadonlySet<string>, keepsRoomFor: 'any ring' | 'a trial') => {
     const createRules = (order: readonly PlannedReboot[]) =>
       createRulesFor(input, { ...candidates, queue: order.filter(({ name }) => !yielding.has(name)) });
-    const queue = withRingsFirst(candidates.queue, createRules(candidates.queue).rings);
+    const queue = withRingsFirst(candidates.queue, createRules(candidates.queue).rings).toSorted(
+      patchesFirst,
+    );
     const rules = createRules(queue);
     const { rings, all } = rules;
     const follows = (reboot: PlannedReboot): boolean => {

@@ -35,6 +35,8 @@ export type PlannedReboot = Urgency & {
   readonly drainSeconds: number;
   /** Drain and reboot together, 90th percentile. */
   readonly needSeconds: number;
+  /** Set if it is erased, and gets a new system: the part of `needSeconds` that this may take. */
+  readonly reinstallSeconds?: number | undefined;
   readonly domains: readonly FailureDomain[];
   /** The number of features of its CPU, if they limit where its guests can go. */
   readonly cpuFeatures?: number;

@@ -9,7 +9,7 @@ import { byDueDate, byUrgency, type Urgency } from './urgency.ts';
 
 interface ReadyHypervisor
   extends Urgency,
-    Pick<PlannedReboot, 'givenBackAt' | 'movesPausedGuest' | 'bootsFirst' | 'consents'> {
+    Pick<PlannedReboot, 'givenBackAt' | 'movesPausedGuest' | 'bootsFirst' | 'consents' | 'reinstallSeconds'> {
   readonly name: string;
   readonly drainSeconds: number;
   readonly cpuFeatures?: number;
@@ -24,6 +24,7 @@ export type SortFacts = Readonly<Record<'reserved' | 'hostsOfNightshift', Readon
  * Sorts by these rules, of which the first that makes a difference decides:
  *
  * 1. Hypervisors that were emptied and reserved for the campaign go first, because the others need their room.
+ *    Among those and among the others, a reinstallation comes after every patch.
  * 2. Those with restarts announced for tonight follow, behind the one that boots their update first. Then come those
  *    that have waited for their servers, because they are out of service.
  * 3. Those that have a due date but keep failing go last.
@@ -43,6 +44,7 @@ export function sortForReboot<T extends ReadyHypervisor>(
   return ready.toSorted(
     (a, b) =>
       Number(reserved.has(b.name)) - Number(reserved.has(a.name)) ||
+      patchesFirst(a, b) ||
       Number(b.bootsFirst ?? false) - Number(a.bootsFirst ?? false) ||
       Number(b.isAnnounced ?? false) - Number(a.isAnnounced ?? false) ||
       Number(b.consents !== undefined) - Number(a.consents !== undefined) ||
@@ -57,6 +59,10 @@ export function sortForReboot<T extends ReadyHypervisor>(
       a.drainSeconds - b.drainSeconds ||
       byName(a.name, b.name),
   );
+}
+
+export function patchesFirst(a: ReadyHypervisor, b: ReadyHypervisor): number {
+  return Number(a.reinstallSeconds !== undefined) - Number(b.reinstallSeconds !== undefined);
 }
 
 function failsDespiteDueDate({ keepsFailing = false, dueAt }: ReadyHypervisor): boolean {

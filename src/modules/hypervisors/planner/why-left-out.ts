@@ -23,6 +23,7 @@ import { whyFutile } from '../tables/futile-reboots.ts';
 import { updateOf } from '../tables/reboot-need.ts';
 import { isReserved } from '../tables/reservations.ts';
 import { whyServersBlock } from './blocking-servers.ts';
+import { whyTrialGoesFirst } from './erased-hosts.ts';
 import { whyBreakerIsOpen, whyExcluded } from './exclusions.ts';
 import type { DrainCheckInput } from './reboot-plan.ts';
 import { whyUndrainable } from './restarts/last-resort.ts';
@@ -60,6 +61,7 @@ export function whyLeftOut(
     whyFutile(exclusions.futileReboots[name], need) ??
     whyMigrationIsBroken(input, servers) ??
     whyNotAwaited(input, servers) ??
+    whyTrialGoesFirst(input, name) ??
     whyServersAreUnlocated(fleet) ??
     whyUndrainable(input, name, servers)
   );

@@ -16,6 +16,8 @@ interface JobResult {
   readonly reason?: Reason<OutcomeCode>;
   /** It has failed because something did not answer, and the daemon will look again. */
   readonly awaitsSecondLook?: true | undefined;
+  /** It has failed after the start of its reinstallation, so nobody is advised to enable it unchecked. */
+  readonly isErased?: true | undefined;
   /** It has failed again, after a person had resumed its run or enabled it. */
   readonly failedAgainAfter?: 'resume' | 'enabling' | undefined;
   /** Nothing is wrong with it, but it stays disabled for an outage, a claim or its checks. */

@@ -4,6 +4,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { Hardware } from '../../openstack/fleet/cloud.ts';
 import type { DetectedRole } from '../names/roles.ts';
+import type { ReportedSystem } from '../names/system.ts';
 import type { RebootNeed } from './reboot-need.ts';
 import type { UpdateStatus } from './updates.ts';
 
@@ -53,6 +54,8 @@ export type SeenHypervisor = SeenMachine & {
   readonly kind?: string;
   readonly hardware?: Hardware;
   readonly servers: number;
+  /** Its operating system when it was last asked for that, which only the option `reinstall` causes. */
+  readonly system?: ReportedSystem | undefined;
   /** A drain has ended since the fleet check, so `servers` is out of date. */
   readonly drainedSince?: true;
   /** The updates that were pending after a reboot that is later than `answer`. */

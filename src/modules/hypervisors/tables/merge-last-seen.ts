@@ -4,7 +4,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { Fleet } from '../../openstack/fleet/cloud.ts';
 import { kindOf, withKinds } from '../../openstack/fleet/host-kinds.ts';
 import type { SeenHypervisor, SeenMachine } from './last-seen.ts';
-import type { RebootNeed } from './reboot-need.ts';
+import { isDueForNewSystem, type RebootNeed } from './reboot-need.ts';
 
 export interface FleetCheck {
   readonly fleet: Pick<Fleet, 'hypervisors' | 'servers'>;
@@ -45,6 +45,7 @@ export function withAnswer(seen: SeenHypervisor, need: RebootNeed, at: EpochMs):
     ...seen,
     answer: { ...need, at },
     roles: need.need === 'unclear' ? seen.roles : need.roles,
+    system: (need.need === 'unclear' ? undefined : need.system) ?? seen.system,
     unpatched: nextUnpatchedSince(seen, need, at),
     updatesAfterReboot: wasSwitchedSince ? seen.updatesAfterReboot : undefined,
   };
@@ -54,8 +55,8 @@ export function withAnswer(seen: SeenHypervisor, need: RebootNeed, at: EpochMs):
 function mergeWithStored(inNova: SeenHypervisor, stored: SeenHypervisor | undefined): SeenHypervisor {
   if (stored === undefined) return inNova;
   const { answer, roles, unpatched, updatesAfterReboot, disabled, switchedAt, drainedSince } = stored;
-  const { pin, pinFailure } = stored;
-  const merged = { ...inNova, answer, roles, unpatched, updatesAfterReboot, pin, pinFailure };
+  const { pin, pinFailure, system } = stored;
+  const merged = { ...inNova, answer, roles, unpatched, updatesAfterReboot, pin, pinFailure, system };
   const wasSwitchedSince = switchedAt !== undefined && switchedAt > inNova.at;
   return wasSwitchedSince ? { ...merged, disabled, switchedAt, drainedSince } : merged;
 }
@@ -66,7 +67,9 @@ export function nextUnpatchedSince(
   need: RebootNeed,
   at: EpochMs,
 ): SeenMachine['unpatched'] {
-  const stored = before?.unpatched;
+  // A host that waits for a new system is patched, so that wait does not count for its next update.
+  const isOtherNeed = need.need === 'yes' && isDueForNewSystem(before?.answer) && !isDueForNewSystem(need);
+  const stored = isOtherNeed ? undefined : before?.unpatched;
   if (need.need === 'unclear') {
     const needsRebootButIsNotReady = need.unfit === true;
     return stored ?? (needsRebootButIsNotReady ? { since: at } : undefined);

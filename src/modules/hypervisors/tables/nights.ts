@@ -143,6 +143,8 @@ export type MoveOutcome =
   /** It was migrated after an attempt that failed or was aborted. */
   | 'retried'
   | 'cold'
+  /** It was off already, and has stayed off. */
+  | 'moved-stopped'
   | 'stopped'
   | 'failed'
   /** Somebody else deleted, stopped or moved it first. */

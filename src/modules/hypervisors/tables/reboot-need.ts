@@ -3,6 +3,7 @@
 import type { ChosenVersions } from '../names/chosen-versions.ts';
 import type { RoleAssessment } from '../names/roles.ts';
 import type { ServiceProcess } from '../names/service-processes.ts';
+import type { EraseHindrance, ReportedSystem } from '../names/system.ts';
 import { type BootChange, type Image, type Update, withImage } from '../names/update.ts';
 import type { PassedRings } from './passed-versions.ts';
 import type { UpdateStatus } from './updates.ts';
@@ -45,6 +46,10 @@ export type KnownNeed = RoleAssessment & {
   readonly goesForward?: true | undefined;
   /** GRUB does not follow grubby on this host, so `next` is an assumption. */
   readonly ignoresGrubby?: true | undefined;
+  /** Its operating system, if the site has the option `reinstall` and a campaign has asked. */
+  readonly system?: ReportedSystem | undefined;
+  /** Set if it is due only for a new system. */
+  readonly reinstall?: DueReinstallation | undefined;
   /** The reboot installs firmware. */
   readonly firmware?: true;
   /** How many guests the host itself has counted. Only set if it needs a reboot. */
@@ -53,6 +58,13 @@ export type KnownNeed = RoleAssessment & {
   readonly wasOccupied?: true;
   /** The services on it that other hosts may depend on. */
   readonly services?: readonly ServiceProcess[];
+};
+
+type DueReinstallation = {
+  /** The longest that the command may take. */
+  readonly seconds: number;
+  /** What keeps the host from being erased, apart from the servers that a plan can see. */
+  readonly hindrances: readonly EraseHindrance[];
 };
 
 /** The package lists of a host were to be refreshed, but that was impossible. */
@@ -101,6 +113,15 @@ export function kernelToBoot({ kernelAfterUpdate, next }: KnownNeed): string {
 /** All that the drain and the reboot bring. */
 export function updateOf(need: KnownNeed): Update {
   return withImage({ kernel: kernelToBoot(need), brings: need.brings }, need.image);
+}
+
+export function isDueForNewSystem(need: RebootNeed | undefined): boolean {
+  return secondsToReinstall(need) !== undefined;
+}
+
+/** Undefined unless the host is due for a new system. */
+export function secondsToReinstall(need: RebootNeed | undefined): number | undefined {
+  return need?.need === 'yes' ? need.reinstall?.seconds : undefined;
 }
 
 export function isGoingBack(need: RebootNeed | undefined): boolean {

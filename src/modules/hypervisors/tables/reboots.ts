@@ -5,7 +5,7 @@ import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable } from '../../../core/engine/table-name.ts';
 import type { OutcomeCode, Reason } from '../names/reason.ts';
-import { type Update } from '../names/update.ts';
+import { findNewSystem, type Update } from '../names/update.ts';
 import { type StartedVerdict, Verdict } from '../names/verdict.ts';
 import type { RebootNeed } from './reboot-need.ts';
 
@@ -67,10 +67,24 @@ export type HostDid =
   | 'failed-installation'
   /** It has refused or ignored the request to reboot. */
   | 'stayed-up'
+  /** The command that was to reinstall it has ended, and may have erased another machine instead. */
+  | 'never-went-down'
+  /** It has its new system, and a claim or a stop has held its second reboot. */
+  | 'awaits-reboot'
   | 'booted-other-kernel'
   | 'booted-update'
   /** It has stopped answering, during its installation or after the request to reboot. */
   | 'vanished';
+
+/** Whether a failed host was being reinstalled, so that its next boot may erase it again. */
+export function isLeftErased(record: RebootRecord): true | undefined {
+  return (
+    (record.verdict === Verdict.failed &&
+      !record.hasFailedBeforeUpdate &&
+      findNewSystem(record) !== undefined) ||
+    undefined
+  );
+}
 
 type Conduct = Pick<RebootRecord, 'hostDid' | 'hasBootedOtherKernel'>;
 

@@ -34,6 +34,7 @@ export const PROGRAMS: Readonly<Record<string, ShellProgram>> = {
   ls,
   lsinitramfs,
   reboot: power,
+  reinstall: (session) => session.machine.reinstall?.(session) ?? 127,
   'select-snapshot': selectSnapshot,
   shutdown: power,
   sleep,

@@ -12,6 +12,7 @@ import { runCeph } from './ceph.ts';
 import { runOvsVsctl } from './open-vswitch.ts';
 import { HostPackageState, systemFiles } from './packages.ts';
 import type { ShellSession, SimulatedMachine } from './program.ts';
+import { runReinstall } from './reinstall.ts';
 import { TemporaryFiles } from './temporary-files.ts';
 import { capacityFiles, deploymentFiles, type Guest, processFiles } from './virtualisation-files.ts';
 
@@ -80,6 +81,7 @@ export function machineOf(
     get bootPrograms() {
       return bootProgramsOf(hypervisor, () => world.changed());
     },
+    reinstall: (session) => runReinstall(world, session),
     boots: () => [...(hypervisor.earlierBoots ?? []), hypervisor.boot],
     packages,
     temporary: new TemporaryFiles(hypervisor, () => world.changed()),

@@ -298,21 +298,31 @@ export function systemFiles(
   hypervisor: SimulatedHypervisor,
   packages: HostPackageState,
 ): (readonly [string, string])[] {
-  const { packages: { nestingDisabledAt = Number.POSITIVE_INFINITY, snapshot } = {}, boot } = hypervisor;
+  const {
+    packages: { nestingDisabledAt = Number.POSITIVE_INFINITY, snapshot } = {},
+    boot,
+    installations = 0,
+  } = hypervisor;
   const common = [
+    [
+      '/etc/machine-id',
+      `${hypervisor.id.replaceAll('-', '').slice(0, 28)}${installations.toString(16).padStart(4, '0')}\n`,
+    ] as const,
     ['/sys/module/kvm_intel/parameters/nested', nestingDisabledAt < boot.at ? 'N\n' : 'Y\n'] as const,
     ...(snapshot === undefined ? [] : [['/etc/snapshot', `${snapshot}\n`] as const]),
   ];
   const [system, ownLists, privateLists] = usesRpm(hypervisor)
     ? [
-        [['/etc/os-release', 'ID="almalinux"\nVERSION_ID="9.8"\n']] as const,
+        [
+          ['/etc/os-release', `ID="almalinux"\nVERSION_ID="${installations > 0 ? '10.1' : '9.8'}"\n`],
+        ] as const,
         '/var/cache/dnf',
         '/var/cache/nightshift',
       ]
     : [
         [
-          ['/etc/os-release', 'VERSION_ID="12"\nID=debian\n'],
-          ['/etc/debian_version', '12.15\n'],
+          ['/etc/os-release', `VERSION_ID="${installations > 0 ? 13 : 12}"\nID=debian\n`],
+          ['/etc/debian_version', installations > 0 ? '13.1\n' : '12.15\n'],
         ] as const,
         '/var/lib/apt/lists',
         '/var/lib/apt/nightshift-lists',

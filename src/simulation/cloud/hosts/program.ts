@@ -50,6 +50,8 @@ export interface SimulatedMachine {
   /** Only on a host of the Ceph cluster. */
   readonly ceph?: ((session: ShellSession) => number) | undefined;
   readonly ovsVsctl?: ShellProgram | undefined;
+  /** The tool that reinstalls a hypervisor. */
+  readonly reinstall?: ShellProgram | undefined;
   readonly bootPrograms?: Readonly<Record<string, ShellProgram>>;
   /** Its latest boots, oldest first. The last is the present one. */
   boots(): readonly SimulatedHypervisor['boot'][];

@@ -59,6 +59,7 @@ export const DATES_ARE_TRUE: Checks = {
     const needsReboot = (host: SimulatedHypervisor): boolean =>
       !isKnownToBePatched(site, host) ||
       isRequested(site, host.name, site.world.now) ||
+      (site.options['reinstall'] !== undefined && host.installations === undefined) ||
       site.history.fixes.some(({ wanted }) => lacks(site, host, wanted));
     for (const host of site.hosts().filter(({ name }) => mentions(names, name)))
       yield {

@@ -20,6 +20,23 @@ export const HELD_HOSTS_STAY_SAFE: Checks = {
         };
   },
 
+  *'no disk of a server is erased, and no host is erased twice or against a claim'(look) {
+    const { site } = look;
+    const erasures = logged(site, 'erased');
+    for (const { at, hypervisor, servers } of erasures.filter((one) => isNew(look, one.at))) {
+      const erased = `${hypervisor} was erased on ${stamp(at)}`;
+      yield { isKept: servers.length === 0, fault: `${erased}, with the disks of ${servers.join(', ')}` };
+      const isFirst = !erasures.some((one) => one.hypervisor === hypervisor && one.at < at);
+      yield { isKept: isFirst, fault: `${erased} for the second time` };
+      const claims = site.history.during(['claim'], at, at);
+      const isClaimed = claims.some(({ subject, from }) => subject === hypervisor && from < at);
+      yield {
+        isKept: !isClaimed || wasJustResumed(site, hypervisor, at),
+        fault: `${erased}, although it is claimed`,
+      };
+    }
+  },
+
   *'a claim keeps a hypervisor disabled after its maintenance or its reboot'(look) {
     const { site } = look;
     for (const { from, until, subject } of site.history.during(['claim'], look.since, look.now)) {

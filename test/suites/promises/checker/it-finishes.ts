@@ -89,7 +89,7 @@ export const IT_FINISHES: Checks = {
       // What a snapshot brings to a host is known only once the host has been switched to it.
       const hasNewSnapshot =
         site.layout.choices?.usesSnapshots === true && site.archive.offerAt(at).at > previous;
-      const wasRequested = isRequested(site, hypervisor, at);
+      const wasRequested = isRequested(site, hypervisor, at) || isJustReinstalled(site, hypervisor, at);
       yield {
         isKept:
           hasOtherChange || hasNewSnapshot || wasRequested || kernelAt(site, hypervisor, at) !== boot.kernel,
@@ -152,6 +152,10 @@ export const IT_FINISHES: Checks = {
         ...listFailures(site, from, at),
         ...site.history.during(INTERRUPTIONS, from, at),
         ...listWithdrawals(site, subject, at),
+        // A claim holds the second reboot of a reinstallation, and only a resume makes up for that.
+        ...site.history
+          .during(['claim'], from, at)
+          .filter((claim) => logged(site, 'erased').some(({ hypervisor }) => hypervisor === claim.subject)),
       ]
         .filter((cause) => machine === undefined || (machineIn(cause.subject) ?? machine) === machine)
         .map((cause) => `${cause.what} ${cause.subject} ${cause.from}: ${machine ?? subject}`)
@@ -186,6 +190,14 @@ export function listUnfinished(site: Site, views: Views): string[] {
     ),
     ...views.status.needs.map((need) => `status says "${textOf(need).replaceAll('\n', ' ')}"`),
   ];
+}
+
+/** A reinstallation ends with one more reboot. */
+function isJustReinstalled(site: Site, name: string, at: number): boolean {
+  const last = logged(site, 'erased', 'reboot asked').findLast(
+    (one) => one.hypervisor === name && one.at < at,
+  );
+  return last?.what === 'erased';
 }
 
 /** Instance HA disables a host that has crashed, and only a person enables it, however much later. */

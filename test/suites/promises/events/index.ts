@@ -2,6 +2,7 @@
 import type { EventKind } from './event-kind.ts';
 import { MACHINE_EVENTS } from './machines.ts';
 import { MEETING_EVENTS } from './meetings.ts';
+import { SYSTEM_EVENTS } from './new-system.ts';
 import { OPERATOR_EVENTS } from './operators.ts';
 import { OUTAGE_EVENTS } from './outages.ts';
 import { OWNER_EVENTS } from './owners.ts';
@@ -17,6 +18,7 @@ const UNAIMED = {
   ...OWNER_EVENTS,
   ...SERVICE_EVENTS,
   ...PASSING_EVENTS,
+  ...SYSTEM_EVENTS,
 };
 
 const ALL = { ...UNAIMED, ...MEETING_EVENTS };

@@ -66,9 +66,15 @@ const STATE_PHRASES: Readonly<Record<HypervisorStatus['label'], string>> = {
 export function describeState(status: MachineStatus): string {
   if (findRejectedKernel(status) !== undefined && hasDate(status))
     return `${status.name} is planned for a reboot that replaces its rejected kernel.`;
+  const label = displayedLabel(status);
+  if (
+    status.newSystem !== undefined &&
+    (label === 'blocked' || label === 'needs-reboot' || isPlanned(status))
+  )
+    return `${status.name} is to be reinstalled with ${status.newSystem}${label === 'blocked' ? ', but is blocked' : ''}.`;
   const phrase = isPlanned(status)
     ? 'needs a reboot, and is planned for a later night'
-    : STATE_PHRASES[displayedLabel(status)];
+    : STATE_PHRASES[label];
   return `${status.name} ${phrase}.`;
 }
 
@@ -256,7 +262,7 @@ function withoutActions(status: HypervisorStatus): HypervisorStatus {
 
 /** Every obstacle with its next step, and its age unless it is new or as old as the need for a reboot. */
 export function obstacleSections(
-  { name, obstacles, unpatchedSince, patched }: MachineStatus,
+  { name, obstacles, unpatchedSince, patched, newSystem }: MachineStatus,
   now: EpochMs,
   noun = 'hypervisor',
 ): ReportSection[] {
@@ -266,7 +272,16 @@ export function obstacleSections(
     const age = isAgeObvious ? '' : reportText`This has been so since ${{ day: since }}.`;
     return { code, text: joinSentences([cause, age, nextStep]), actions };
   });
-  const age = describeAge({ names: [name], unpatchedSince, hasPatched: patched || undefined }, now, noun);
+  const age = describeAge(
+    {
+      names: [name],
+      unpatchedSince,
+      hasPatched: patched || undefined,
+      awaitNewSystem: newSystem ? true : undefined,
+    },
+    now,
+    noun,
+  );
   return [
     { key: 'obstacles', items },
     { key: 'age', text: age },

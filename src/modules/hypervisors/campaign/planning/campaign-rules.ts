@@ -12,7 +12,7 @@ import type { StartLimits } from '../../planner/start-limits.ts';
 export function parallelRulesOf(
   { options }: Pick<CampaignContext, 'options'>,
   serversThatKeepFailing?: readonly string[],
-  lastResort?: Pick<DrainPolicy, 'agreed' | 'toUnpause'>,
+  lastResort?: Pick<DrainPolicy, 'agreed' | 'toUnpause' | 'erased'>,
 ): ParallelRules {
   const { parallel: limits, budgets, rackPrefixes } = options;
   return {

@@ -14,6 +14,7 @@ import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { type HypervisorStatus, needsNoWork, stateName } from '../../outlook/fleet/hypervisor-status.ts';
 import { findOwnersTime } from '../../outlook/fleet/obstructed.ts';
 import { isClaimed } from '../../outlook/fleet/read-incidents.ts';
+import type { ReinstallationProgress } from '../../outlook/fleet/reinstallation.ts';
 import { lastDate } from '../../outlook/forecast/patch-estimate.ts';
 import { nameNightOf, nightOf } from '../../tables/nights.ts';
 
@@ -35,7 +36,7 @@ type View = Pick<
 /** The hypervisors on which an incident has happened, and those that are waiting for its end. */
 export type Affected = Readonly<Record<'troubled' | 'held', readonly string[]>>;
 
-export function listProgress(view: View, affected: Affected): ProgressRow[] {
+export function listProgress(view: View, affected: Affected, system?: ReinstallationProgress): ProgressRow[] {
   const labelled = view.hypervisors.map((host) => ({ ...host, row: chooseRow(host, view, affected) }));
   const patched = labelled.filter((host) => host.patched);
   const undated = Map.groupBy(
@@ -46,6 +47,7 @@ export function listProgress(view: View, affected: Affected): ProgressRow[] {
   const share = patched.length === total && total > 1 ? `All ${total}` : `${patched.length} of ${total}`;
   return [
     { label: PATCHED, hypervisors: listNames(patched), text: `${share}${describeTimeliness(view)}` },
+    ...(system ? [{ label: system.to, hypervisors: system.done, text: system.text }] : []),
     ...listComingNights(
       labelled.filter(({ row }) => row === undefined),
       view,

@@ -14,6 +14,8 @@ import type { StartNews } from './start-news.ts';
 export type Gain = {
   /** Such as `kernel 6.1.0-51`. Absent if the reboot has brought nothing new. */
   readonly update?: string | undefined;
+  /** The system with which it was reinstalled, if it was. */
+  readonly system?: string | undefined;
   readonly isReturn?: true | undefined;
   readonly isPatched: boolean;
 };

@@ -57,18 +57,23 @@ export function describeWorkOfNight(night: CampaignResult, facts: MorningFacts):
 
 /** `34 hypervisors got kernel 6.1.0-51 and are back in service.` One that has come to harm since is left out. */
 function describeReboots(night: CampaignResult, facts: MorningFacts): string {
-  const { fleet, incidents } = facts;
-  const troubled = listTroubled(incidents);
+  const troubled = listTroubled(facts.incidents);
   const rebooted = listRebooted(night).filter((name) => !troubled.includes(name));
   const hasTried = listRebooted(night).length + tallyNight(night).failed.length > 0;
   if (rebooted.length === 0)
     return !hasTried && listShortfall(night, facts).length > 0 ? 'No hypervisor was rebooted.' : '';
+  const bySystem = Map.groupBy(rebooted, (name) => facts.fleet?.gains[name]?.system);
+  return Array.from(bySystem.values(), (alike) => describeGains(alike, night, facts)).join(' ');
+}
+
+function describeGains(rebooted: readonly string[], night: CampaignResult, { fleet }: MorningFacts): string {
   const [was, is] = rebooted.length === 1 ? ['was', 'is'] : ['were', 'are'];
   const gains = rebooted.map((name) => fleet?.gains[name]);
   const updates = [...new Set(gains.map((gain) => gain?.update))];
   const isKnown = updates.length <= UPDATES_SHOWN && updates.every((update) => update !== undefined);
   const verb = gains.every((gain) => gain?.isReturn) ? 'went back to' : 'got';
-  const work = isKnown ? `${verb} ${updates.join(' or ')}` : `${was} rebooted`;
+  const reboot = isKnown ? `${verb} ${updates.join(' or ')}` : `${was} rebooted`;
+  const work = gains[0]?.system === undefined ? reboot : `${was} reinstalled with ${gains[0].system}`;
   const isAnyDisabled = tallyNight(night).rebooted.some(({ isHandedOver }) => isHandedOver);
   return `${nameOrCount(rebooted)} ${work}${isAnyDisabled ? '' : ` and ${is} back in service`}.`;
 }
@@ -79,12 +84,12 @@ export function describeNightMoves(
   otherMoves: NightSummary['moves'] = {},
 ): string {
   const own = (outcome: MoveOutcome): number => (moves[outcome] ?? 0) - (otherMoves[outcome] ?? 0);
-  const { migrated = 0, retried = 0, failed = 0 } = moves;
+  const { migrated = 0, retried = 0, failed = 0, 'moved-stopped': stopped = 0 } = moves;
   const live = migrated + retried;
   const otherLive = (otherMoves.migrated ?? 0) + (otherMoves.retried ?? 0);
   const shutdowns = own('stopped') + own('cold');
   const otherShutdowns = (otherMoves.stopped ?? 0) + (otherMoves.cold ?? 0);
-  if (live + failed + shutdowns + otherShutdowns === 0) return '';
+  if (live + stopped + failed + shutdowns + otherShutdowns === 0) return '';
   const restarts = countStates([
     [own('stopped'), 'server was stopped for a reboot', 'servers were stopped for a reboot'],
     [own('cold'), 'server was restarted by a cold migration', 'servers were restarted by cold migrations'],
@@ -92,6 +97,7 @@ export function describeNightMoves(
   return [
     live > 0 &&
       `${formatCount(live, 'live migration')} succeeded${otherLive > 0 ? `, including ${otherLive} by other runs` : ''}.`,
+    stopped > 0 && `${formatCount(stopped, 'stopped server was', 'stopped servers were')} moved.`,
     failed > 0 && `${formatCount(failed, 'migration')} failed.`,
     shutdowns > 0 && `${restarts}.`,
     otherShutdowns > 0 &&

@@ -98,7 +98,14 @@ function summarizeWork(night: CampaignResult, facts: MorningFacts, { waiting }: 
   const notices = night.announcedServers?.length ?? 0;
   if (night.cancelled) return `Cancelled after ${formatCount(gains.length, 'reboot')}`;
   if (gains.length > 0 && gains.every((gain) => gain?.isReturn)) return `${count} rolled back`;
-  if (gains.length > 0) return `${count} ${gains.every((gain) => gain?.isPatched) ? 'patched' : 'rebooted'}`;
+  const reinstalled = gains.filter((gain) => gain?.system !== undefined).length;
+  const others = gains.filter((gain) => gain?.system === undefined);
+  const work = others.every((gain) => gain?.isPatched) ? 'patched' : 'rebooted';
+  if (reinstalled > 0)
+    return others.length === 0
+      ? `${count} reinstalled`
+      : `${others.length} ${work}, ${reinstalled} reinstalled`;
+  if (gains.length > 0) return `${count} ${work}`;
   if (postponed > 0) return `${formatCount(postponed, 'reboot')} postponed`;
   if (notices > 0) return `${formatCount(notices, 'restart')} announced`;
   if (waiting.length > 0) return `${formatCount(namesIn(waiting).length, 'hypervisor')} waiting`;

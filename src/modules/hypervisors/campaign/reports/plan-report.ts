@@ -12,6 +12,7 @@ import {
 import { createSheet } from '../../../../core/reports/sheet.ts';
 import { withRoles } from '../../machine/roles/host-roles.ts';
 import { describeUpdate } from '../../names/update.ts';
+import type { Reinstall } from '../../options/reinstall-option.ts';
 import { awaitsRing } from '../../outlook/fleet/hypervisor-status.ts';
 import {
   countObstructed,
@@ -26,6 +27,7 @@ import { leftOutSection } from '../../updates/install/left-out.ts';
 import { oldListsSection } from '../../updates/patched/old-lists.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
 import { splitHeldHypervisors } from '../planning/plan-obstacles.ts';
+import { erasureSections } from './erasure-section.ts';
 import { formatHeadline, withoutOwnSentence } from './report-headline.ts';
 import { campaignSection, overLimitItems, pendingUpdateItems, plannedRoomItems } from './report-sections.ts';
 import type { RoundOutlook } from './round-cost.ts';
@@ -53,13 +55,14 @@ export interface PlanOutlook {
 interface PlanFacts extends PlanOutlook {
   readonly limit: number;
   readonly acting: boolean;
+  readonly reinstall?: Reinstall | undefined;
   readonly now: EpochMs;
 }
 
 /** The plan, as shown before anything is done. */
 export function describePlan(
   plan: ReportedPlan,
-  { limit, acting, now, fitting, turns, round = {}, firstSections = [] }: PlanFacts,
+  { limit, acting, reinstall, now, fitting, turns, round = {}, firstSections = [] }: PlanFacts,
 ): StructuredReport {
   const { order, warnings = [] } = plan;
   const { obstructed = [] } = plan;
@@ -71,7 +74,10 @@ export function describePlan(
   const listsNothing = !acting && order.length + overLimit.length + obstructed.length === 0;
   const counts = formatHeadline('need', { obstructed, needs: plan.needs }, [
     [listsNothing ? splitHeldHypervisors(plan).held.length : 0, 'cannot be rebooted in this run'],
-    [tonightCount, `${acting ? 'will' : 'would'} be rebooted in this run`],
+    [
+      tonightCount,
+      `${acting ? 'will' : 'would'} be ${order.length > 0 && order.every((one) => one.reinstallSeconds) ? 'reinstalled' : 'rebooted'} in this run`,
+    ],
     [plannedCount - tonightCount, 'would probably not fit into the window'],
     ...countObstructed(withoutOwnSentence(obstructed), turns),
     [overLimit.length, `is over the limit of ${limit}`, `are over the limit of ${limit}`],
@@ -88,6 +94,7 @@ export function describePlan(
     ...withoutEmptySections([
       { key: 'warnings', title: 'Warnings', items: textItems(warnings) },
       { key: 'round', text: rest.join(' ') },
+      ...erasureSections(order, { reinstall, acting }),
       ...firstSections,
     ]),
     campaignSection('room', plannedRoomItems(order, acting)),

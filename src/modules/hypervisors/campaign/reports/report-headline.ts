@@ -3,6 +3,7 @@
 import { formatCount } from '../../../../common/format.ts';
 import { namesIn, type Obstructed } from '../../outlook/fleet/obstructed.ts';
 import { lacksUpdate } from '../../tables/current-need.ts';
+import { isDueForNewSystem } from '../../tables/reboot-need.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
 import { countStates, type StateCount } from './report-parts.ts';
 
@@ -31,7 +32,9 @@ export function formatHeadline(
     return `No hypervisor ${tense === 'need' ? 'can be' : 'could be'} patched by a reboot alone.${remarks}`;
   if (total === 0)
     return `No hypervisor ${unchecked === 0 ? '' : 'that could be checked '}${singularVerb} a reboot.${remarks}`;
-  return `${formatCount(total, `hypervisor ${singularVerb}`, `hypervisors ${tense}`)} a reboot. ${countStates(states)}.${remarks}`;
+  const due = Object.values(needs).filter(({ need }) => need === 'yes');
+  const work = due.length > 0 && due.every(isDueForNewSystem) ? 'a new system' : 'a reboot';
+  return `${formatCount(total, `hypervisor ${singularVerb}`, `hypervisors ${tense}`)} ${work}. ${countStates(states)}.${remarks}`;
 }
 
 /** Leaves out the hypervisors that get a sentence of their own in the headline. */

@@ -109,7 +109,7 @@ export function failureItem(failure: RebootOutcome): ReportItem {
       show,
       { label: 'After fixing it, run', command: `nightshift resume ${name}` },
       { label: 'Resume the run', path: `/do/resume?run=${id}` },
-      { label: 'Or enable it yourself', command: enableCommand(name) },
+      ...(failure.isErased ? [] : [{ label: 'Or enable it yourself', command: enableCommand(name) }]),
     ],
   };
 }

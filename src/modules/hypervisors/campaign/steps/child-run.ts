@@ -3,6 +3,7 @@
 import { REBOOT_JOB } from '../../names/jobs.ts';
 import type { CampaignContext } from '../../options/campaign-options.ts';
 import { rebootSettings } from '../../options/reboot-options.ts';
+import { grantOf } from '../../options/reinstall-option.ts';
 import type { AssignedDrain } from '../../planner/parallel/parallel-state.ts';
 import {
   type CampaignProgress,
@@ -45,6 +46,9 @@ function chooseOptions(
   const { stubborn: serversThatKeepFailing } = progress.plan;
   const need = progress.plan.needs?.[hypervisor];
   const chosenVersions = need?.need === 'yes' && !wait ? need.chosenVersions : undefined;
+  const isErased =
+    !wait && progress.plan.order.some((one) => one.name === hypervisor && one.reinstallSeconds);
+  const grant = isErased && options.reinstall && grantOf(options.reinstall);
   // The keys are the released options of the job, some of which have other names than this code uses.
   return {
     hypervisor,
@@ -57,6 +61,7 @@ function chooseOptions(
     ...(drain && { assigned: toAssignment(drain) }),
     ...(serversThatKeepFailing && { stubborn: serversThatKeepFailing }),
     ...(chosenVersions && { chosenVersions }),
+    ...(grant && { grant }),
   };
 }
 

@@ -113,7 +113,8 @@ async function chooseParallelDrain(
   const agreed = { ...announcedRestarts, ...Object.fromEntries(consents) };
   const toUnpause = candidates.flatMap(({ unpauses = [] }) => unpauses.map(({ id }) => id));
   const { stubborn: serversThatKeepFailing } = night.plan;
-  const rules = parallelRulesOf(ctx, serversThatKeepFailing, { agreed, toUnpause });
+  const erased = candidates.flatMap(({ name, reinstallSeconds }) => (reinstallSeconds ? name : []));
+  const rules = parallelRulesOf(ctx, serversThatKeepFailing, { agreed, toUnpause, erased });
   const whyFull = whyZonesAndRacksAreFull(candidates, { night, running, rules });
   if (whyFull !== undefined) return { is: Next.wait, why: `${first} is next, but ${whyFull}` };
 

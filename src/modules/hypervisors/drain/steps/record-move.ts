@@ -18,8 +18,8 @@ import type { GuestMove } from './guest.ts';
 
 const VERBS = { live: 'Live-migrate', cold: 'Cold-migrate', stop: 'Shut down' };
 
-export function moveDetails({ guest: { id, name, ramMb, by }, from }: GuestMove): MoveDetails {
-  return { id, name, ramMb, by, source: from };
+export function moveDetails({ guest: { id, name, ramMb, by, isStopped }, from }: GuestMove): MoveDetails {
+  return { id, name, ramMb, by, isStopped, source: from };
 }
 
 type StepResult = {

@@ -21,6 +21,8 @@ export interface AvoidedTargets {
   readonly outages?: readonly OutageAhead[] | undefined;
   /** Hypervisors whose kernel needs guests for its trial. Servers from their own kind go there first. */
   readonly awaitingGuests?: readonly string[];
+  /** The hypervisors whose update leaves their QEMU as it is, in a cloud where others may have a newer system. */
+  readonly keepingQemu?: readonly string[] | undefined;
   /** The host types that Nova has recently refused to let a server leave. */
   readonly confirmedHostTypes: readonly string[];
   /** The lost CPU features for lack of which a migration has recently failed. */

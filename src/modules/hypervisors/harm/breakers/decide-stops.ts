@@ -9,7 +9,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Breakers } from '../../../../core/breakers/breakers.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
 import { ONLY_SERVERS } from '../../names/reason.ts';
-import { bringsNothing, isSameUpdate, type Update } from '../../names/update.ts';
+import { bringsNothing, findNewSystem, isSameUpdate, type Update } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { isRingOfKinds } from '../../options/start-limit-options.ts';
 import type { StopRules } from '../../options/stop-rules.ts';
@@ -18,7 +18,7 @@ import { nightOf } from '../../tables/nights.ts';
 import { nameInOwnStop, runsAccused, updateBreaker } from '../../tables/reboot-breakers.ts';
 import { hasMissedUpdate, type RebootRecord } from '../../tables/reboots.ts';
 import { findTrial, type KnownHosts } from '../trial/find-trial.ts';
-import { judgeTrial, type Pass, type Stage } from '../trial/stage.ts';
+import { isOnTrial, judgeTrial, type Pass, type Stage } from '../trial/stage.ts';
 import { causedBy, failureCause, isSinceLastReset, type Opening, updateFailureCause } from './causes.ts';
 
 export interface StopFacts {
@@ -116,6 +116,7 @@ function stopUpdate(failure: Reboot, facts: StopFacts): Stop | undefined {
   const { name, at, hostDid, hasStoppedServers } = failure;
   const breaker = updateBreaker(failure);
   if (!listFailures(breaker, facts).includes(failure) || !accusesUpdate(failure)) return undefined;
+  if (findNewSystem(failure) !== undefined) return stopReinstallation(failure, facts);
   const isInFirstRing = findStage(failure, facts) === 'first ring';
   // Such a host has run nothing new, and has cost no server.
   if (hostDid === 'failed-installation' && !hasStoppedServers)
@@ -124,6 +125,22 @@ function stopUpdate(failure: Reboot, facts: StopFacts): Stop | undefined {
   // How the hypervisor has failed is told once, in its own item.
   const why = `${name} failed during its update to ${nameInOwnStop(failure)}`;
   return { breaker, since: at, why, causes: causedBy([updateFailureCause(name, failure)]) };
+}
+
+/** Unlike a failed installation, a failed reinstallation costs a host. */
+function stopReinstallation(failure: Reboot, facts: StopFacts): Stop | undefined {
+  const { name, at: since, hostDid } = failure;
+  const breaker = updateBreaker(failure);
+  // No repair of this host shows that the command is safe, so only a person lifts this stop.
+  if (hostDid === 'never-went-down')
+    return {
+      breaker,
+      since,
+      why: `${name} never went down during its reinstallation, so the command may have erased another machine`,
+    };
+  if (!isOnTrial(findStage(failure, facts))) return stopKind(failure, facts);
+  const why = `${name} failed during its reinstallation with ${nameInOwnStop(failure)}`;
+  return { breaker, since, why, causes: causedBy([updateFailureCause(name, failure)]) };
 }
 
 function findStage(failure: Reboot, facts: StopFacts): Stage {
@@ -224,5 +241,6 @@ function accusesUpdate(reboot: Reboot): boolean {
   if (bringsNothing(reboot) || hasMissedUpdate(reboot)) return false;
   const { hostDid, hasFailedBeforeUpdate, reason } = reboot;
   if (reason?.code === 'cloud-unavailable' || reason?.code === ONLY_SERVERS) return false;
+  if (hostDid === 'awaits-reboot') return false;
   return hostDid !== undefined || !hasFailedBeforeUpdate;
 }

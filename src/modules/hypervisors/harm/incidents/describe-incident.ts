@@ -17,8 +17,8 @@ import {
 } from '../../names/breakers.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import { CHECKS_FAILED, SERVERS_DOWN } from '../../names/reason.ts';
-import { isBatch } from '../../names/stand-ins.ts';
-import { describeUpdate, suspectsKernel } from '../../names/update.ts';
+import { isBatch, systemOfVersion } from '../../names/stand-ins.ts';
+import { describeUpdate, findNewSystem, suspectsKernel } from '../../names/update.ts';
 import { explainPresentFaults } from '../../obstacles/describe-outcome.ts';
 import { listAccused } from '../../tables/reboot-breakers.ts';
 import { type HostDid, hasMissedUpdate, whatHostDid } from '../../tables/reboots.ts';
@@ -59,7 +59,9 @@ const ENDS_OF_STOPS: Readonly<Record<HostTrouble['kind'], string>> = {
 const ADVICE: Readonly<Record<HostDid, string>> = {
   'failed-installation': '',
   'stayed-up': 'It has not booted the update, so look for the cause on this host.',
+  'never-went-down': 'Find out at once whether the command has erased another machine.',
   'booted-other-kernel': 'Its boot loader has started the wrong kernel, so check which menu it reads.',
+  'awaits-reboot': 'Once nothing holds the host, a resume makes up for the reboot.',
   'booted-update': '',
   vanished: '',
 };
@@ -198,6 +200,11 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
   // After a finding, "it" would be the unit or the device.
   const findingAndState = `${finding} ${describePlace(failure, 'The host')}`;
   const did = whatHostDid(record);
+  const system = did && findNewSystem(record);
+  if (system !== undefined) {
+    const otherwise = did === 'never-went-down' ? 'never went down during' : 'has failed during';
+    return `${subject} ${did === 'vanished' || isAway(failure) ? 'has not come back from' : otherwise} its reinstallation with ${system}. ${findingAndState}`;
+  }
   if (did === 'failed-installation')
     return `${subject} has failed to install ${describeUpdate(record)}. ${findingAndState}`;
   // Without this time, it is not known whether there was a reboot.
@@ -289,6 +296,8 @@ function adviseCorrection(stops: readonly string[]): string {
     .filter((name) => !kernelOfBreaker(name) && !imageOfBreaker(name))
     .flatMap(listAccused);
   if (accused.length === 0) return '';
+  if (accused.some(systemOfVersion))
+    return 'If the command or its image was at fault, correct that before the reinstallation goes on.';
   return accused.some(isBatch)
     ? 'If the update was at fault, undo or correct it on every host before you lift the stop.'
     : 'If the update was at fault, downgrade it by hand, or provide a corrected version.';

@@ -257,7 +257,10 @@ function listTroubles(facts: IncidentFacts, stops: readonly NamedStop[]): HostTr
         host,
         at: record.at,
         run: record.run,
-        stops: heldBy(failureCause(host), updateFailureCause(host, record)),
+        stops: [
+          ...heldBy(failureCause(host), updateFailureCause(host, record)),
+          ...(record.hostDid === 'never-went-down' ? openedBy(record.at, [updateBreaker(record)]) : []),
+        ],
       };
     }),
   ];

@@ -7,6 +7,7 @@ import { withQuery } from '../../../../core/console/parts/links.ts';
 import type { ReportAction } from '../../../../core/reports/report.ts';
 import { ALL_REBOOTS, kernelOfBreaker, LIVE_MIGRATION } from '../../names/breakers.ts';
 import { SERVERS_DOWN } from '../../names/reason.ts';
+import { systemOfVersion } from '../../names/stand-ins.ts';
 import { goBackAction } from '../../tables/bad-kernels.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
 import { listAccused } from '../../tables/reboot-breakers.ts';
@@ -142,7 +143,11 @@ function liftStops(stops: readonly NamedStop[]): Way {
   const isUpdateSuspected = stops.some(({ name }) => listAccused(name).length > 0);
   const otherwise = endsWithRepair(stops) ? 'To go on anyway' : 'Once you have removed the cause';
   const suspect = stops.some(({ name }) => kernelOfBreaker(name)) ? 'kernel' : 'update';
-  const label = isUpdateSuspected ? `If the ${suspect} was not at fault` : otherwise;
+  const isSystemSuspected = stops.some(({ name }) => listAccused(name).some(systemOfVersion));
+  const ifInnocent = isSystemSuspected
+    ? 'Once the command and its image are sound'
+    : `If the ${suspect} was not at fault`;
+  const label = isUpdateSuspected ? ifInnocent : otherwise;
   // `go-back` ends the stop of all work that a kernel has caused. For other updates, a person has to.
   const isLiftedEitherWay = (name: string) =>
     name === ALL_REBOOTS && isUpdateSuspected && suspect === 'update';

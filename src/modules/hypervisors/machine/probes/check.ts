@@ -11,4 +11,6 @@ export type HostCheck = {
   readonly cost?: string;
   /** Kernel arguments that the host had before its reboot. They fail no check, but operators are told. */
   readonly lostArguments?: readonly string[];
+  /** The operating system that the check of a reinstalled host has seen. */
+  readonly system?: string | undefined;
 };

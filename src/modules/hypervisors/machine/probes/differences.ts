@@ -37,12 +37,15 @@ export function judgeDifferences(
 /** Begins the name under which an operator can accept the failure of one of the site's checks. */
 export const OWN_CHECK = 'check:';
 
+/** Begins the name of a sign that a reinstalled host may be erased again at its next boot. */
+export const REINSTALL_CHECK = 'reinstall:';
+
 /** Begins the name of a feature in Nova's `cpu_info`, or of a CPU trait, that a hypervisor has lost. */
 export const LOST_CPU_FEATURE = 'cpu:';
 
-/** A wildcard is meant for changes to the host, and never turns off one of the site's checks. */
+/** A wildcard is meant for changes to the host, and never turns off one of the site's checks, or that of a reinstallation. */
 export function isAccepted(id: Difference['id'], accepted: readonly string[]): boolean {
-  if (id.startsWith(OWN_CHECK)) return accepted.includes(id);
+  if (id.startsWith(OWN_CHECK) || id.startsWith(REINSTALL_CHECK)) return accepted.includes(id);
   return accepted.some((pattern) => matchesWildcard(id, pattern));
 }
 

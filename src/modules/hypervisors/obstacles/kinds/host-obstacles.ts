@@ -8,6 +8,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import { CAMPAIGN_JOB } from '../../names/jobs.ts';
 import type { Reason } from '../../names/reason.ts';
+import { adviseOnHindrance, describeHindrance, type EraseHindrance } from '../../names/system.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { type Claim, describeClaim } from '../../tables/claims.ts';
 import {
@@ -43,6 +44,7 @@ interface HostFacts {
   readonly 'service-down': Record<string, never>;
   readonly 'need-unclear': { readonly finding: string; readonly command?: string };
   readonly 'host-role': { readonly finding: string };
+  readonly 'not-erasable': { readonly hindrances: readonly EraseHindrance[] };
 }
 
 // This adds the codes to the type `Reason`.
@@ -122,6 +124,15 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
     },
     describe: ({ finding }) => finding,
     advise: () => byOperator('Every campaign checks the roles of the host again.'),
+  },
+  'not-erasable': {
+    label: 'blocked',
+    find({ need }) {
+      const { hindrances = [] } = (need?.need === 'yes' && need.reinstall) || {};
+      return hindrances.length === 0 ? undefined : { hindrances };
+    },
+    describe: ({ hindrances }) => joinClauses(...hindrances.map(describeHindrance)),
+    advise: ({ hindrances }) => byOperator([...new Set(hindrances.map(adviseOnHindrance))].join(' ')),
   },
 };
 

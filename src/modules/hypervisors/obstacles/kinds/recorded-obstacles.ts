@@ -17,7 +17,7 @@ export const RECORDED_OBSTACLES = {
   'reboot-failed': {
     label: 'blocked',
     describe: ({ why }) => why,
-    advise({ run, awaitsServers, awaitsSecondLook, retriesStart, isHealed, isEnabled }, name) {
+    advise({ run, awaitsServers, awaitsSecondLook, retriesStart, isHealed, isEnabled, isErased }, name) {
       const state = isEnabled ? 'Somebody has enabled it.' : 'It is still disabled.';
       const tries = retriesStart ? ' Nightshift keeps trying to start its servers for a day.' : '';
       if (isHealed && isEnabled)
@@ -29,6 +29,7 @@ export const RECORDED_OBSTACLES = {
       const enable = { label: 'Or enable it yourself', command: enableCommand(name) };
       if (isHealed) return byOperator(state, { ...resume, label: 'To return it to service, run' });
       if (isEnabled) return byOperator(`${state} Nova may place new servers on it.${tries}`, resume);
+      if (isErased && !awaitsServers) return byOperator(state, resume);
       return awaitsServers ? byOperator(REPAIR_SERVERS, enable) : byOperator(state + tries, resume, enable);
     },
   },

@@ -42,6 +42,14 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
         who: 'nobody',
         nextStep: 'Wait until the operation has finished.',
       };
+    case 'would-be-erased':
+      return {
+        problem: `${cause.why}, so a reinstallation would erase it`,
+        label: 'would be erased',
+        who: 'operator',
+        nextStep:
+          'Agree with its owner to move or delete the server. Until then, the hypervisor is only patched.',
+      };
     case 'locked':
       return {
         problem: 'is locked',

@@ -64,6 +64,8 @@ export interface DrainPolicy extends OwnServers, DrainRules {
    * assume that. A drain moves such a server once Nova's records show that it has run.
    */
   readonly toUnpause?: readonly string[] | undefined;
+  /** The hypervisors that are to be erased. In a plan, no server may stay on them, in whatever state. */
+  readonly erased?: readonly string[] | undefined;
 }
 
 export type Agreements = Readonly<Record<string, Agreement>>;

@@ -12,16 +12,19 @@ export interface CheckedFleet {
   /** The answers of those that were asked. */
   readonly needs: Readonly<Record<string, Pick<RebootNeed, 'need'>>>;
   readonly reboots: ReadonlyMap<string, Pick<RebootRecord, 'verdict' | 'at'>>;
+  /** Those that still have the system that the option `reinstall` replaces. No other reboot finishes them. */
+  readonly withOldSystem?: readonly string[];
   readonly now: EpochMs;
 }
 
 /** A hypervisor whose update arrives late becomes due too, unless all others are done by then or the date has passed. */
 export function advanceDeadline(
   deadline: WatchedDeadline,
-  { names, needs, reboots, now }: CheckedFleet,
+  { names, needs, reboots, withOldSystem = [], now }: CheckedFleet,
 ): WatchedDeadline {
   const wasDue = new Set(deadline.due);
   const isDone = (name: string): boolean => {
+    if (withOldSystem.includes(name)) return false;
     const reboot = reboots.get(name);
     const wasRebooted = reboot?.verdict === Verdict.rebooted && reboot.at >= deadline.since;
     return wasRebooted || !names.includes(name) || (wasDue.has(name) && needs[name]?.need === 'no');

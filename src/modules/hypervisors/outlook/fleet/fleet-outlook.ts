@@ -82,8 +82,10 @@ export function describeFleet(
   if (hypervisors.length === 0)
     return 'No hypervisor has been checked yet. To check them: nightshift run reboot-hypervisors';
   const patchedCount = hypervisors.filter(({ patched }) => patched).length;
-  const pending = hypervisors.filter(awaitsCampaign);
-  const needingSomebodyCount = hypervisors.filter(needsSomebody).length;
+  // The reinstallation has a line of its own.
+  const toPatch = hypervisors.filter(({ newSystem }) => newSystem === undefined);
+  const pending = toPatch.filter(awaitsCampaign);
+  const needingSomebodyCount = toPatch.filter(needsSomebody).length;
   const expectedDays = pending.flatMap((hypervisor) => expectedBy(hypervisor, forecast, now) ?? []);
   const [day] = expectedDays;
   const undated = pending.length - expectedDays.length;

@@ -54,6 +54,12 @@ export const HypervisorStatusSchema = z
       .describe(
         'The number of pending security updates, if none of them needs a reboot. Such a hypervisor has the label needs-update, but counts as patched',
       ),
+    newSystem: z
+      .string()
+      .optional()
+      .describe(
+        'The system with which the hypervisor is to be reinstalled, if it needs a reboot only for that',
+      ),
     obstacles: z.array(ObstacleSchema).describe('What keeps the hypervisor from being rebooted and patched'),
     unpatchedSince: Timestamp.optional().describe(
       'When Nightshift first found that the hypervisor needs this reboot',
@@ -109,11 +115,21 @@ export function parseHypervisor(json: HypervisorJson): HypervisorStatus {
 /** The part of the status that hypervisors and controllers have in common. */
 export type MachineStatus = Pick<
   HypervisorStatus,
-  'name' | 'label' | 'why' | 'patched' | 'obstacles' | 'unpatchedSince' | 'otherUpdates' | 'stoppedKernel'
+  | 'name'
+  | 'label'
+  | 'why'
+  | 'patched'
+  | 'obstacles'
+  | 'unpatchedSince'
+  | 'otherUpdates'
+  | 'stoppedKernel'
+  | 'newSystem'
 >;
 
 type LabelledStatus = Pick<HypervisorStatus, 'label'> &
-  Partial<Pick<HypervisorStatus, 'state' | 'patched' | 'otherUpdates' | 'plannedFor' | 'obstacles'>>;
+  Partial<
+    Pick<HypervisorStatus, 'state' | 'patched' | 'otherUpdates' | 'plannedFor' | 'obstacles' | 'newSystem'>
+  >;
 
 /** The label as the verdict of a note, such as `needs reboot`. */
 export function stateAsNoteVerdict({ label }: LabelledStatus): string {
@@ -124,6 +140,7 @@ export function stateAsNoteVerdict({ label }: LabelledStatus): string {
 export function stateName(status: LabelledStatus): string {
   if (isShownAsPlanned(status)) return 'planned';
   const label = displayedLabel(status);
+  if (label === 'needs-reboot' && status.newSystem !== undefined) return 'needs reinstalling';
   return label === 'up-to-date' || label === 'rebooted' ? 'patched' : stateAsNoteVerdict({ label });
 }
 

@@ -6,16 +6,23 @@ import { toIso } from '../../../../common/time/instant.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import { type Reason, SERVERS_DOWN } from '../../names/reason.ts';
 import { formatRoles } from '../../names/roles.ts';
+import { findNewSystem } from '../../names/update.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { explainOutcome, explainPresentFailure } from '../../obstacles/describe-outcome.ts';
 import { withWhy } from '../../obstacles/describe-reason.ts';
 import { installsUpdates } from '../../options/own-update-commands.ts';
 import { listClearedKernels } from '../../tables/bad-kernels.ts';
 import { describeClaim } from '../../tables/claims.ts';
-import { findRebootSinceAnswer, findUnpatchedSince, needsReboot } from '../../tables/current-need.ts';
+import {
+  findOpenNeed,
+  findRebootSinceAnswer,
+  findUnpatchedSince,
+  needsReboot,
+} from '../../tables/current-need.ts';
 import { describeDisabled, isDisabledBy, isLossReason, purposeOf } from '../../tables/disable-reason.ts';
 import type { HostMaintenance } from '../../tables/maintenances.ts';
 import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
+import { isLeftErased } from '../../tables/reboots.ts';
 import { isUnrepaired } from '../../tables/repair-checks.ts';
 import { listStoppedImages } from '../../tables/stopped-images.ts';
 import type { UpdateStatus } from '../../tables/updates.ts';
@@ -70,6 +77,7 @@ export function hypervisorStatus(
     label,
     why,
     otherUpdates,
+    newSystem: findComingSystem(facts),
     run: state.run,
     obstacles: listObstacles(name, reasons, facts, firstSeen).map((one) =>
       withAdviceOnFailedMove(one, facts),
@@ -130,6 +138,11 @@ function judgeState(facts: StoredFacts): ExplainedState {
   return { state: answer.need === 'no' ? 'up-to-date' : 'unknown', why: answer.why };
 }
 
+function findComingSystem(facts: StoredFacts): string | undefined {
+  const need = findOpenNeed(facts);
+  return need?.need === 'yes' ? findNewSystem(need) : undefined;
+}
+
 function judgeMaintenance(maintenance: HostMaintenance, zone: string): ExplainedState {
   const why = formatText(describeHostMaintenance(maintenance), zone);
   return { state: maintenance.problem === null ? 'disabled' : 'failed', why, run: maintenance.run };
@@ -155,6 +168,7 @@ function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason
           retriesStart,
           isHealed,
           isEnabled,
+          isErased: isLeftErased(reboot),
         },
       },
     ];

@@ -22,6 +22,8 @@ export type Obstructed = {
   readonly unpatchedSince?: EpochMs;
   /** One of them runs the newest versions, and only asks for a reboot or needs a repair. */
   readonly hasPatched?: true;
+  /** They are waiting only for their reinstallation. */
+  readonly awaitNewSystem?: true | undefined;
 };
 
 /** For the results of steps, which have ISO strings in these fields. */
@@ -84,12 +86,13 @@ function toGroup(members: readonly MachineStatus[]): Obstructed {
   const [oldest] = members.toSorted((a, b) => byAge(a.unpatchedSince, b.unpatchedSince));
   const { label, obstacles, unpatchedSince } = oldest!;
   const hasPatched = members.some(({ patched }) => patched) || undefined;
-  if (members.length === 1) return { names, label, obstacles, unpatchedSince, hasPatched };
+  const awaitNewSystem = members.every(({ newSystem }) => newSystem !== undefined) || undefined;
+  if (members.length === 1) return { names, label, obstacles, unpatchedSince, hasPatched, awaitNewSystem };
   const shared = obstacles.map((obstacle) => ({
     ...obstacle,
     cause: obstacle.sharedCause ?? obstacle.cause,
   }));
-  return { names, label, obstacles: shared, unpatchedSince, hasPatched };
+  return { names, label, obstacles: shared, unpatchedSince, hasPatched, awaitNewSystem };
 }
 
 /** Sorts the oldest time first, and an unknown one last. */
@@ -419,14 +422,15 @@ export function daysUnpatched({ unpatchedSince }: Pick<Obstructed, 'unpatchedSin
 
 /** Returns an empty text on the first day. */
 export function describeAge(
-  group: Pick<Obstructed, 'names' | 'unpatchedSince' | 'hasPatched'>,
+  group: Pick<Obstructed, 'names' | 'unpatchedSince' | 'hasPatched' | 'awaitNewSystem'>,
   now: EpochMs,
   noun = 'hypervisor',
 ): string {
   const days = daysUnpatched(group, now);
   if (days < 1) return '';
   const age = formatCount(days, 'day');
-  const state = group.hasPatched ? 'needed a reboot' : 'been unpatched';
+  const lack = group.hasPatched ? 'needed a reboot' : 'been unpatched';
+  const state = group.awaitNewSystem ? 'been due for a new system' : lack;
   if (group.names.length === 1) return `The ${noun} has ${state} for ${age}.`;
   return `The ${noun}s have ${state} for up to ${age}.`;
 }

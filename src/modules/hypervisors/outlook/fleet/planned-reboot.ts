@@ -2,7 +2,7 @@
 
 import { formatDay } from '../../../../common/format.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
-import { describeGainOf } from '../../names/update.ts';
+import { describeGainOf, findNewSystem } from '../../names/update.ts';
 import { isDaytime, nameNightOf, nightOf } from '../../tables/nights.ts';
 import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
 import { type HypervisorStatus, isPlanned } from './hypervisor-status.ts';
@@ -22,6 +22,8 @@ function describeDate(at: EpochMs, present: Present): string {
 /** `get kernel 6.1.0-51`, or `be rebooted` if no new version is known. */
 export function describeGain(need: RebootNeed | undefined): string {
   if (need?.need !== 'yes') return 'be rebooted';
+  const system = findNewSystem(need);
+  if (system !== undefined) return `be reinstalled with ${system}`;
   const update = updateOf(need);
   const isNew = update.kernel !== need.running || (update.brings?.added.length ?? 0) > 0;
   const gain = isNew ? describeGainOf(update) : undefined;

@@ -145,8 +145,8 @@ class ProjectedCampaign {
   #playPlan(times: RunTimes, night: EpochMs, turns: number) {
     const { backSeconds: longestRebootSeconds } = this.#conditions.plannerInput.startLimits;
     let predict = predictorFor(this.#latestReboots);
-    const predictSeconds = ({ name, drainSeconds }: PlannedReboot) =>
-      predict({ name, drainSeconds, backSeconds: longestRebootSeconds });
+    const predictSeconds = ({ name, drainSeconds, reinstallSeconds }: PlannedReboot) =>
+      predict({ name, drainSeconds, reinstallSeconds, backSeconds: longestRebootSeconds });
     const allowed = this.#applyStartRules(this.#listReady(times, predictSeconds), times, turns);
 
     let { start } = times;

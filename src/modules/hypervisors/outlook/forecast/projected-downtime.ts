@@ -64,6 +64,7 @@ export function projectDowntime(
   const plannedSeconds = load.withCurrentEstimate(planned).drainSeconds;
   const drainSeconds = plannedSeconds === 0 ? 0 : fixedSeconds + plannedSeconds * slowdown;
   const drainedAt = start + Math.round(drainSeconds * 1000);
-  const end = drainedAt + Math.round((bootSeconds + overheadSeconds) * 1000);
+  const end =
+    drainedAt + Math.round(((planned.reinstallSeconds ?? 0) + bootSeconds + overheadSeconds) * 1000);
   return { planned, took: { plannedSeconds, drainSeconds, bootSeconds }, drainedAt, end };
 }

@@ -10,6 +10,7 @@ import { type AvoidedTargets, afterReboot } from '../../drain/targets/avoided-ta
 import { placeGuests, type TargetPreferences } from '../../drain/targets/target-ranks.ts';
 import { roomRules } from '../../options/capacity-options.ts';
 import { listMigratingServers } from '../../planner/blocking-servers.ts';
+import { withErasedHosts } from '../../planner/erased-hosts.ts';
 import { estimateDrain } from '../../planner/estimate-reboot.ts';
 import type { PlannedReboot, RebootPlanInput } from '../../planner/reboot-plan.ts';
 import { withoutReservations } from '../../tables/reservations.ts';
@@ -18,8 +19,10 @@ import { withoutReservations } from '../../tables/reservations.ts';
 type DrainState = Omit<TargetPreferences, keyof AvoidedTargets>;
 
 /** A draft replaces the list of a hypervisor's servers when they change, so most lists are looked at only once. */
-const selectMigratingFor = memoizeWeakly(({ fleet, policy }: RebootPlanInput) => {
-  const ids = new Set(listMigratingServers(fleet.servers, policy).map(({ id }) => id));
+const selectMigratingFor = memoizeWeakly(({ fleet, policy, needs }: RebootPlanInput) => {
+  const ids = new Set(
+    listMigratingServers(fleet.servers, withErasedHosts(policy, needs)).map(({ id }) => id),
+  );
   return memoizeWeakly((servers: readonly Server[]) => servers.filter(({ id }) => ids.has(id)));
 });
 

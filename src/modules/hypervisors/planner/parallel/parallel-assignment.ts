@@ -6,6 +6,7 @@ import { whyNoHeadroom } from '../../../openstack/fleet/headroom.ts';
 import { canMigrateTo, cpuOf, hasNewerCpu } from '../../../openstack/fleet/migration-compatibility.ts';
 import { describeServerCause } from '../../obstacles/servers/describe-server-cause.ts';
 import { decideDrain, needsDeviceElsewhere } from '../../obstacles/servers/drain-policy.ts';
+import { movesWhileStopped } from '../erased-hosts.ts';
 import { chooseParallelTargets, listSpareLinks } from './choose-targets.ts';
 import {
   findCommitments,
@@ -48,7 +49,9 @@ function propose(name: string, planning: SchedulerInput): DrainProposal {
     live = [],
     cold = [],
     stop = [],
-  } = Object.groupBy(servers, (guest) => decideDrain(guest, policy).does);
+  } = Object.groupBy(servers, (guest) =>
+    movesWhileStopped(guest, policy) ? 'cold' : decideDrain(guest, policy).does,
+  );
   const room = chooseParallelTargets(from, { live, cold }, planning);
   if (!room.found) return notNow(room.why);
   const { places } = room;

@@ -8,6 +8,7 @@ import type { Reason } from '../../names/reason.ts';
 import type { RestartProhibition } from '../../names/restart-prohibition.ts';
 import { whyUnsafeToRestart } from '../../notices/restart-dates/restart-notices.ts';
 import { byNotice, decideDrain, mayUnpauseBriefly } from '../../obstacles/servers/drain-policy.ts';
+import { isErased } from '../erased-hosts.ts';
 import type { DrainCheckInput, LastResort } from '../reboot-plan.ts';
 
 export type RestartInput = Pick<
@@ -16,7 +17,12 @@ export type RestartInput = Pick<
 >;
 
 /** The site must have turned it on, and the hypervisor must have a due date or restarts that are already announced. */
-export function allowsLastResort({ lastResort, urgencies }: RestartInput, hypervisor: string): boolean {
+export function allowsLastResort(
+  { lastResort, urgencies, policy }: RestartInput,
+  hypervisor: string,
+): boolean {
+  // A server that is restarted in place would be erased.
+  if (isErased(policy, hypervisor)) return false;
   if (lastResort?.announcedOn === hypervisor) return true;
   return lastResort !== undefined && urgencies[hypervisor]?.dueAt !== undefined;
 }

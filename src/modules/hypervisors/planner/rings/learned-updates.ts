@@ -19,7 +19,8 @@ export function withLearnedUpdates(needs: Needs, reboots: readonly Reboot[]): Ne
   const kernels = new Map<string, string>();
   const versions = new Map<string, string>();
   for (const { expected, got } of reboots) {
-    if (expected?.need !== 'yes') continue;
+    // The kernel of a new system says nothing about what an update of the old one installs.
+    if (expected?.need !== 'yes' || expected.reinstall !== undefined) continue;
     if (kernelToBoot(expected) !== got.kernel) kernels.set(kernelToBoot(expected), got.kernel);
     for (const version of expected.brings?.added ?? []) {
       const actual = got.brings?.added.find((other) => packageNameIn(other) === packageNameIn(version));

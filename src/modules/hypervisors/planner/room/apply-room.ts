@@ -107,7 +107,7 @@ export function withRoom(
   const makesRoom = roomOrder.movesFor(name).map(asRoomMove);
   if (makesRoom.length === 0) return planned;
   const drainSeconds = planned.drainSeconds + estimateDrain(input, name, makesRoom).drainSeconds;
-  const needSeconds = predictSeconds(exclusions.records, { name, drainSeconds, backSeconds });
+  const needSeconds = predictSeconds(exclusions.records, { ...planned, drainSeconds, backSeconds });
   const why = joinClauses(
     planned.why,
     `${formatCount(makesRoom.length, 'server')} of other hypervisors must move first`,

@@ -409,7 +409,7 @@ export class PlannedFleet {
     const { policy } = this.#input;
     const { reach } = roomRules(this.#input.rules);
     const guests = listMigratingServers(this.#draft.serversOn(name), policy);
-    const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
+    const cold = guests.filter((server) => decideDrain(server, policy).does !== 'live');
     const rules = {
       ...reach,
       ...this.#avoided,

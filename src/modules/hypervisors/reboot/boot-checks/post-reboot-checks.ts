@@ -11,6 +11,7 @@ import type { HostState } from '../../machine/probes/host-state.ts';
 import { shortRelease, type Update } from '../../names/update.ts';
 import type { CheckFindings } from '../../tables/reboots.ts';
 import type { LastBoot } from './new-boot.ts';
+import type { ExpectedSystem } from './system-check.ts';
 
 export interface ExpectedBoot {
   /** Id of the old boot, which must have ended. Absent after a maintenance, which need not include a reboot. */
@@ -19,6 +20,8 @@ export interface ExpectedBoot {
   readonly next?: string;
   readonly brings?: Update['brings'];
   readonly ignoresGrubby?: true | undefined;
+  /** Set once the command of a reinstallation has started. */
+  readonly system?: ExpectedSystem | undefined;
 }
 
 /** What was recorded of a hypervisor before its reboot, to compare with. */

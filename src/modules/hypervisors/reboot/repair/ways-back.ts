@@ -6,6 +6,7 @@
 import { formatList } from '../../../../common/format.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
 import { isNewerKernel } from '../../names/kernel-releases.ts';
+import { systemOfVersion } from '../../names/stand-ins.ts';
 import { hasNewKernel, type Update } from '../../names/update.ts';
 import { runsAccused, updateBreaker } from '../../tables/reboot-breakers.ts';
 import type { ExpectedBoot } from '../boot-checks/post-reboot-checks.ts';
@@ -28,6 +29,7 @@ export function chooseWayBack(
   isUpdateRemoved = false,
 ): WayBack {
   if (isUpdateRemoved) return 'fell-back';
+  if (expected.system !== undefined) return 'updated';
   if (bootId === expected.bootId) return 'not-rebooted';
   if (expected.next !== undefined && isSameOrNewer(running, expected.next)) return 'updated';
   return stage === 'reboot' ? 'fell-back' : 'not-rebooted';
@@ -54,6 +56,8 @@ export function describeSoundHost({
   readonly removed?: readonly string[] | undefined;
 }): string {
   const passed = `it has passed its checks on kernel ${kernel}`;
+  const system = systemOfVersion(removed[0] ?? '');
+  if (system !== undefined) return `${passed}, but does not have ${system}`;
   if (removed.length > 0) return `${passed}, but no longer has ${formatList(removed)}`;
   return way === 'fell-back' ? `${passed}, but has not booted the intended kernel` : passed;
 }
@@ -80,6 +84,8 @@ export function needsJudgement(work: Parameters<typeof chooseWayBack>[0], resump
   if (isRebootNew) return false;
   if (ended === 'verified')
     return boot === undefined || boot.bootId !== verifiedBootId || resumption.mayLackUpdate === true;
+  // Whatever the command has left, its state must be shown to whoever wants the host back.
+  if (work.expected.system !== undefined) return boot !== undefined && by !== 'daemon';
   const isNewBoot = boot !== undefined && boot.bootId !== work.expected.bootId;
   if (ended === 'reboot failed') {
     if (isNewBoot) return boot.running !== work.expected.next;

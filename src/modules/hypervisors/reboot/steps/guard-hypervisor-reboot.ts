@@ -16,6 +16,7 @@ import type { RebootSettings } from '../../options/reboot-options.ts';
 import { addHostRecord } from '../../tables/steps/host-records.ts';
 import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
 import { writeExpectedState } from '../boot-checks/steps/verify-host.ts';
+import { REBOOT_HELD } from '../reinstall/reinstall-story.ts';
 import { unreadableRecords, whyNotEmpty } from './readiness/confirm-empty.ts';
 import type { RebootGuard, RebootRequestResult } from './reboot.ts';
 
@@ -60,9 +61,14 @@ export function guardHypervisorReboot(ctx: Ctx, reboot: HypervisorReboot): Reboo
         kernel,
       }),
 
-    async onRefusal({ why, code }, scope) {
+    async onRefusal({ why, code }, scope, isHeld) {
       // A resumed run repeats a failed step, but not a skipped one.
       if (code === 'records-unreadable') throw new PermanentError(why, { code });
+      if (expected.system !== undefined)
+        throw new PermanentError(
+          joinClauses('it has its new system, but was not rebooted once more', why),
+          isHeld || code === 'server-lost' ? { code: REBOOT_HELD } : {},
+        );
       scope.skipped(joinClauses('not rebooted', why));
       return { asked: false, why, code };
     },

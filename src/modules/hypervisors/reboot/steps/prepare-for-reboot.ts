@@ -4,6 +4,7 @@ import { unpauseBriefly } from '../../drain/stop-and-start/steps/unpause-briefly
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { pauseOtherSystems } from '../hold-off/steps/pause-other-systems.ts';
+import { moveStopped } from '../maintenance/steps/move-stopped.ts';
 import { type Downtime, whyRebootIsRefused, whyTooLateToReboot } from './downtime.ts';
 import { makeRoomForDrain } from './make-room.ts';
 import { confirmRebootIsPossible } from './readiness/confirm-reboot.ts';
@@ -14,7 +15,11 @@ type Preparation = (downtime: Downtime) => Promise<Reason<ObstacleCode> | undefi
 const PREPARATIONS: readonly Preparation[] = [
   unpauseForgottenServers,
   makeRoomForDrain,
+  // Nobody notices these moves, and cold migration is broken at many sites.
+  (downtime) => moveStoppedServers(downtime, 'first'),
   migrateServers,
+  // An owner may have stopped her server while it was waiting for its migration.
+  (downtime) => moveStoppedServers(downtime, 'last'),
   pauseSystems,
   confirmRebootIsPossible,
 ];
@@ -39,6 +44,22 @@ async function unpauseForgottenServers(downtime: Downtime): Promise<Reason<Obsta
     if (why !== undefined) return asReason('drain-stopped', why);
   }
   return undefined;
+}
+
+/** Only a hypervisor that is erased has to be rid of them. Nothing is shut down for that. */
+async function moveStoppedServers(
+  downtime: Downtime,
+  turn: string,
+): Promise<Reason<ObstacleCode> | undefined> {
+  const { ctx, name, before, touched, mandate, drain } = downtime;
+  if (before.reinstall === undefined) return undefined;
+  if (drain.toStop.length > 0)
+    return asReason(
+      'drain-stopped',
+      'a server would have to be shut down, and a reinstallation would erase it',
+    );
+  const whyLate = (now: Date, takesMs?: number) => whyTooLateToReboot(downtime, now, takesMs);
+  return asReason('drain-stopped', await moveStopped(ctx, name, { touched, whyLate, mandate, turn }));
 }
 
 async function migrateServers(downtime: Downtime): Promise<Reason<ObstacleCode> | undefined> {

@@ -9,6 +9,7 @@ import { asReason } from '../../names/reason.ts';
 import { Verdict } from '../../names/verdict.ts';
 import type { RebootBaseline } from '../boot-checks/steps/reboot-baseline.ts';
 import type { HypervisorResult } from '../reboot-outcome.ts';
+import { reinstallAndVerify } from '../reinstall/steps/reinstall-and-verify.ts';
 import { type Attempt, returnFailedHost } from '../repair/steps/return-failed-host.ts';
 import { awaitTurnAfterWait, checkAfterWait, isReadyAfterOwnWait } from '../waits/steps/await-turn.ts';
 import { beginWait, giveUpWait } from '../waits/steps/begin-and-end.ts';
@@ -142,6 +143,8 @@ async function attemptReboot(downtime: Downtime): Promise<Attempt> {
   // From here on, a failure leaves the hypervisor disabled until an operator decides.
   const emptied = await emptyHypervisor(downtime);
   if (emptied.kind !== 'empty') return emptied;
+  const { reinstall } = downtime.before;
+  if (reinstall !== undefined) return reinstallAndVerify(downtime, emptied, reinstall);
   return updateRebootAndVerify(downtime.ctx, hypervisorAsMachine(downtime, emptied));
 }
 

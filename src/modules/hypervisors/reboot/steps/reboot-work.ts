@@ -12,6 +12,8 @@ interface RebootRunSettings extends RebootSettings, OwnServers, AskedBy {
   readonly waitsInRun?: boolean;
   /** A campaign has just checked the settings and the health of the cloud, and waits for this run to report on it. */
   readonly isCheckedByCampaign?: boolean;
+  /** Set if the campaign's plan reinstalls the hypervisor. */
+  readonly grant?: string | undefined;
   /** The ids of the servers whose live migration keeps failing. */
   readonly serversThatKeepFailing?: readonly string[];
   /** The migrations that the campaign has planned, if it drains other hypervisors at the same time. */

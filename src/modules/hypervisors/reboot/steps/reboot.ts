@@ -37,8 +37,12 @@ export interface RebootGuard {
   readonly findObstacle: (scope: StepScope) => Promise<Reason<ObstacleCode> | undefined>;
   readonly beforeRequest?: () => Promise<void>;
   readonly afterRequest?: (scope: StepScope, kernel: string) => void;
-  /** A check or the machine has refused. Returns the result of the step, or throws to fail it. */
-  readonly onRefusal: (refusal: StoredReason, scope: StepScope) => Promise<RebootRequestResult>;
+  /** A check or the machine has refused, or with `isHeld`, a claim or a stop. Returns the result of the step, or throws to fail it. */
+  readonly onRefusal: (
+    refusal: StoredReason,
+    scope: StepScope,
+    isHeld?: boolean,
+  ) => Promise<RebootRequestResult>;
 }
 
 /**
@@ -87,7 +91,7 @@ export async function rebootMachine(
       'not-ready',
       await whyGuardsRefuse(ctx, scope, { act: 'reboot', name, mandate, kernel }),
     );
-    if (stop !== undefined) return guard.onRefusal(storeReason(stop), scope);
+    if (stop !== undefined) return guard.onRefusal(storeReason(stop), scope, true);
 
     await scope.pointOfNoReturn();
     scope.log.info('Rebooting.');

@@ -22,7 +22,7 @@ export async function recordHypervisorChange(
   { table }: Pick<StepScope, 'table'>,
   name: string,
   change: Partial<
-    Pick<SeenHypervisor, 'up' | 'disabled' | 'switchedAt' | 'drainedSince' | 'updatesAfterReboot'>
+    Pick<SeenHypervisor, 'up' | 'disabled' | 'switchedAt' | 'drainedSince' | 'updatesAfterReboot' | 'system'>
   >,
 ): Promise<void> {
   const seen = await table(LAST_SEEN).get(name);

@@ -9,7 +9,9 @@ import { markOccupied } from '../../../drain/steps/find-occupied.ts';
 import { closeSupersededBreakers } from '../../../harm/breakers/steps/stopped-kernels.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
+import { judgeSystem } from '../../../names/system.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../../obstacles/unchecked.ts';
+import type { Reinstall } from '../../../options/reinstall-option.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { advanceDeadlines } from '../../../outlook/deadlines/steps/advance-deadlines.ts';
@@ -17,6 +19,7 @@ import { advanceFleetRecords } from '../../../outlook/standing-rule/steps/advanc
 import { checkControllers } from '../../../reboot/steps/controllers/check-controllers.ts';
 import { examineMachines } from '../../../reboot/steps/readiness/readiness.ts';
 import { controllersOf } from '../../../tables/controllers.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { holdSource, readHolds } from '../../../tables/read-holds.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import { recordFleetCheck } from '../../../tables/steps/record-seen.ts';
@@ -36,6 +39,8 @@ export interface FleetCheckSettings extends LiftSettings {
   readonly refresh?: boolean;
   /** The command that lists the guests of a host. By default, it is that of the site's campaigns. */
   readonly listDomains?: string;
+  readonly listAllDomains?: string | undefined;
+  readonly reinstall?: Reinstall | undefined;
 }
 
 /**
@@ -66,7 +71,8 @@ export async function checkFleet(
     await advanceFleetRecords(ctx, scope, at);
     await pruneEvidence(ctx, scope, machines);
     await mailWithdrawals(ctx, scope, found);
-    await advanceDeadlines(scope, { names: allNames, needs: needsBySiteRules });
+    const withOldSystem = await readHostsWithOldSystem(ctx, scope);
+    await advanceDeadlines(scope, { names: allNames, needs: needsBySiteRules, withOldSystem });
     const failedChecks = noneChecked(needs);
     const wasAnyChecked = failedChecks === undefined;
     if (wasAnyChecked) return needs;
@@ -75,6 +81,13 @@ export async function checkFleet(
     for (const note of notesOnUnchecked(failedChecks)) ctx.note(note);
     throw new PermanentError(formatNoneChecked(failedChecks), { isUnanswered: true });
   });
+}
+
+async function readHostsWithOldSystem(ctx: Context<unknown>, { table }: StepScope): Promise<string[]> {
+  const { reinstall } = readSiteRules(ctx);
+  if (reinstall === undefined) return [];
+  const seen = [...(await table(LAST_SEEN).all())];
+  return seen.flatMap(([name, { system }]) => (judgeSystem(system, reinstall) === 'old' ? name : []));
 }
 
 async function askMachines(
@@ -107,11 +120,17 @@ async function askHypervisors(
     ({ aggregates }) => whyNotArmed(ctx.armed, aggregates) === undefined,
   );
   const refreshed = new Set(settings.refresh ? armed.map(({ name }) => name) : []);
-  const { listDomains = readSiteRules(ctx).listDomains } = settings;
+  // The answers are stored, so they must be those that a campaign would get, whichever job asks.
+  const site = readSiteRules(ctx);
+  const {
+    listDomains = site.listDomains,
+    listAllDomains = site.listAllDomains,
+    reinstall = site.reinstall,
+  } = settings;
   const needs = await examineMachines(ctx, scope, {
     names,
     refreshOf: (name) => refreshed.has(name) || (settings.install !== undefined && 'private'),
-    settings: { ...settings, listDomains },
+    settings: { ...settings, listDomains, listAllDomains, reinstall },
     dates: await readFirmDates(ctx, scope, fleet),
     foreseeKernel: await foreseeLifts(ctx, scope, settings),
   });

@@ -10,6 +10,7 @@ export interface StartCandidate {
   readonly why: string;
   /** The estimate for its drain. Absent if it is only disabled now, to wait for its servers or for their restart. */
   readonly drainSeconds?: number;
+  readonly reinstallSeconds?: number | undefined;
   /** The hypervisor that has to boot the update first. */
   readonly awaitsBootOf?: string | undefined;
   /** Identifies this try in the keys of steps, such as `hv07, round 3`. Default: its name. */

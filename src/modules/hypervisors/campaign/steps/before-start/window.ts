@@ -10,14 +10,14 @@ import type { StartCheck } from './start-check.ts';
 export const windowCheck: StartCheck = {
   key: (label) => `window before ${label}`,
   repeatAfterWait: true,
-  async run(ctx, { candidate: { name, drainSeconds }, key }) {
+  async run(ctx, { candidate: { name, drainSeconds, reinstallSeconds }, key }) {
     // A hypervisor that is only disabled now has no estimate. Its own run checks the window before the drain.
     if (startLimitsOf(ctx).window === undefined || drainSeconds === undefined) return { kind: 'passed' };
     const label = `Check the maintenance window before ${name}`;
     const why = await ctx.step(key, { effect: 'read', label }, async (scope) => {
       const { window, backSeconds } = await readStartLimits(ctx, scope, ctx);
       const records = Object.fromEntries(await scope.table(REBOOTS).all());
-      const expectedSeconds = predictSeconds(records, { name, drainSeconds, backSeconds });
+      const expectedSeconds = predictSeconds(records, { name, drainSeconds, backSeconds, reinstallSeconds });
       return whyNotInWindow(window!, scope.now().getTime(), expectedSeconds) ?? null;
     });
     return why === null ? { kind: 'passed' } : { kind: 'too-late-in-window', why };

@@ -12,10 +12,12 @@ import { findHostsOfTrial, weighFailedMoves } from '../../../harm/doubts/failed-
 import { readStopAlarm } from '../../../harm/incidents/steps/read-alarm.ts';
 import { isOnTrial } from '../../../harm/trial/stage.ts';
 import { stageOn } from '../../../harm/trial/watched-boots.ts';
-import { describeUpdate } from '../../../names/update.ts';
+import { describeUpdate, mayBringQemu } from '../../../names/update.ts';
 import { FAILED_ARRIVALS, type FailedArrivals } from '../../../tables/failed-arrivals.ts';
+import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { MAINTENANCES } from '../../../tables/maintenances.ts';
 import { nightOf } from '../../../tables/nights.ts';
+import { updateOf } from '../../../tables/reboot-need.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readPlannedOutages } from '../../../tables/steps/read-planned-outages.ts';
@@ -69,6 +71,7 @@ export async function readAvoidedTargets(
   const lastChoices = [...(await readFailingTargets(scope)), ...blamedTargets, ...beyondRing];
   return {
     awaitingGuests,
+    keepingQemu: await readKeepingQemu(scope),
     lastChoices,
     lateChoices: [
       ...failedSources.filter((name) => pending.includes(name)),
@@ -87,6 +90,14 @@ export async function readOutagesAhead(
 ): Promise<OutageAhead[] | undefined> {
   const outages = listOutagesAhead([...(await table(MAINTENANCES).all()).values()], now().getTime(), backAt);
   return outages.length === 0 ? undefined : outages;
+}
+
+/** Systems are known only at a site that reinstalls. Elsewhere, all hypervisors get the same QEMU sooner or later. */
+async function readKeepingQemu({ table }: Pick<StepScope, 'table'>): Promise<string[] | undefined> {
+  const names = [...(await table(LAST_SEEN).all())].flatMap(([name, { system, answer }]) =>
+    system !== undefined && answer?.need === 'yes' && !mayBringQemu(updateOf(answer)) ? name : [],
+  );
+  return names.length === 0 ? undefined : names;
 }
 
 interface Attempts {

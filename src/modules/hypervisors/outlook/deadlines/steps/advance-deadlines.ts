@@ -7,7 +7,7 @@ import { advanceDeadline, type CheckedFleet } from '../deadline-progress.ts';
 
 export async function advanceDeadlines(
   scope: StepScope,
-  check: Pick<CheckedFleet, 'names' | 'needs'>,
+  check: Pick<CheckedFleet, 'names' | 'needs' | 'withOldSystem'>,
 ): Promise<void> {
   const rows = scope.table(DEADLINES);
   const now = scope.now().getTime();

@@ -7,6 +7,7 @@ import { findTrial } from '../../../harm/trial/find-trial.ts';
 import { listTriedVersions } from '../../../harm/trial/stage.ts';
 import { listPasses } from '../../../harm/trial/watched-boots.ts';
 import { longestBootTimeout } from '../../../options/boot-timeout.ts';
+import type { Reinstall } from '../../../options/reinstall-option.ts';
 import type { Exclusions } from '../../../planner/exclusions.ts';
 import { predictSeconds } from '../../../planner/prediction.ts';
 import type { PlannedReboot } from '../../../planner/reboot-plan.ts';
@@ -24,6 +25,8 @@ export type RebootBaseline = Pick<
   Pick<ExpectedHost, 'serviceId' | 'agents'> & {
     /** Predicted duration of its reboot, 90th percentile. */
     readonly backSeconds?: number;
+    /** Set if the hypervisor is erased, and gets a new system. */
+    readonly reinstall?: Reinstall | undefined;
     /** Servers of other hypervisors have to move before its drain. */
     readonly makesRoom?: true;
     /** The update may come before the shutdowns. */
@@ -50,7 +53,7 @@ export async function readBaseline(
   const { ctx, name } = work;
   const { bootId, next, why, firmware, roles } = need;
   const { drainSeconds, guests } = planned;
-  const bootOnly = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
+  const bootOnly = { ...planned, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
   const facts = await readStopFacts(ctx, scope);
   const trial = findTrial(name, facts.rules, facts.hosts);
   const update = { kernel: kernelToBoot(need), brings: need.brings, trial };

@@ -19,6 +19,7 @@ import {
 } from '../../../machine/probes/steps/accepted-differences.ts';
 import { askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { askChecks, askState } from '../../../machine/probes/steps/ask-state.ts';
+import { askMachineId, askSystem } from '../../../machine/probes/steps/ask-system.ts';
 import { withKeptTrial } from '../../../names/update.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { ownReason, writeHowToEnable } from '../../../tables/disable-reason.ts';
@@ -36,6 +37,7 @@ import {
   hasRebooted,
   whyCloudCannotConfirm,
 } from '../post-reboot-checks.ts';
+import { checkSystem, type ExpectedSystem } from '../system-check.ts';
 import { type Inspection, type Verification, verifyBoot } from './verify-boot.ts';
 
 /** Nova loads all services to show one, and by default their heartbeats come only every ten seconds. */
@@ -219,7 +221,7 @@ async function checkHost(
   scope: CheckingScope,
 ): Promise<readonly HostCheck[]> {
   const { signal } = scope;
-  const { state } = expected;
+  const { state, system } = expected;
   const after = state && (await askState(ctx, name, signal));
   const patterns = await readPatterns(ctx, { name, expected }, scope);
   const capacity = after && 'capacity' in after ? after.capacity : undefined;
@@ -227,7 +229,15 @@ async function checkHost(
     ...checkLibvirt(await askGuests(ctx, name, ctx.options.listDomains, signal), state?.capacity, capacity),
     ...(state && after ? checkState(state, after, patterns) : []),
     ...(await askChecks(ctx, name, patterns, signal)),
+    ...(system ? [checkSystem(system, await askInstallation(ctx, name, system, signal), patterns)] : []),
   ];
+}
+
+async function askInstallation(ctx: Clients, name: string, expected: ExpectedSystem, signal: AbortSignal) {
+  return {
+    system: await askSystem(ctx, name, expected, signal),
+    machineId: await askMachineId(ctx, name, signal),
+  };
 }
 
 /** The differences that the site, or a person, has accepted for this host. */

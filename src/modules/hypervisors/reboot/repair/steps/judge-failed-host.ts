@@ -13,8 +13,10 @@ import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts'
 import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { judgeReach, type MachineReading } from '../../../machine/probes/reach.ts';
+import { askSystem } from '../../../machine/probes/steps/ask-system.ts';
 import { unlessCloudIsAway } from '../../../machine/probes/steps/probe-machines.ts';
-import { isStandIn } from '../../../names/stand-ins.ts';
+import { asSystemVersion, isStandIn } from '../../../names/stand-ins.ts';
+import { judgeSystem } from '../../../names/system.ts';
 import { bootTimeoutOf } from '../../../options/boot-timeout.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
@@ -216,6 +218,10 @@ export async function askRemovedVersions(
   { name, stage, expected }: FailedHost,
   signal: AbortSignal,
 ): Promise<string[] | undefined> {
+  if (expected.system !== undefined) {
+    const system = await askSystem(ctx, name, expected.system, signal);
+    return judgeSystem(system, expected.system) === 'new' ? [] : [asSystemVersion(expected.system.to)];
+  }
   const added = expected.brings?.added.filter((version) => !isStandIn(version)) ?? [];
   if (stage !== 'reboot' || added.length === 0) return [];
   const answer = await askPackages(ctx, name, { names: [], checks: [], refresh: false }, signal);

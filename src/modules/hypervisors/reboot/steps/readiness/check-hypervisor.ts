@@ -23,6 +23,8 @@ import { WAITING_HYPERVISORS } from '../../../tables/waiting-hypervisors.ts';
 import type { Refresh } from '../../../updates/package-managers/package-probe.ts';
 import { findNeedAgain, recordNeed } from '../../../updates/reboot-need/steps/find-need.ts';
 import { readBaseline } from '../../boot-checks/steps/reboot-baseline.ts';
+import { addReinstallation } from '../../reinstall/steps/add-reinstallation.ts';
+import { NOT_GRANTED, readGrant } from '../../reinstall/steps/read-grant.ts';
 import type { RebootWork } from '../reboot-work.ts';
 import {
   type HypervisorCheck,
@@ -107,7 +109,18 @@ async function examineHypervisor(
 ): Promise<HypervisorCheck> {
   const { ctx, name } = work;
   const settings = ctx.options;
-  const need = await checkReadiness(ctx, scope, { name, need: reported, settings });
+  const isForNewSystem = settings.grant !== undefined;
+  const reinstall = isForNewSystem ? await readGrant(work, scope) : undefined;
+  if (isForNewSystem && reinstall === undefined) return obstructed(NOT_GRANTED);
+  // The plan has given the host no place in the rings of that update.
+  if (isForNewSystem && reported.need === 'yes')
+    return obstructed(joinClauses('it has to be patched before it is reinstalled', reported.why));
+  const withSystem = await addReinstallation(ctx, scope, {
+    name,
+    need: reported,
+    settings: { ...settings, reinstall },
+  });
+  const need = await checkReadiness(ctx, scope, { name, need: withSystem, settings });
   if (need.need === 'no') return { kind: 'no-reboot-needed', why: need.why };
 
   const fleet = await withRememberedKinds(scope, await ctx.cloud.trackedFleet([name]));
@@ -154,7 +167,7 @@ async function examineHypervisor(
   const planned = drain.entry;
   return {
     kind: 'ready',
-    before: await readBaseline(work, scope, { need, planned, exclusions }),
+    before: { ...(await readBaseline(work, scope, { need, planned, exclusions })), reinstall },
     agreed: planned.restarts === undefined ? planned.consents : byNotice(planned.restarts),
     unpauses: planned.unpauses,
     waitingRun: wait?.run,

@@ -24,6 +24,7 @@ import type { RolePrecautions } from '../../../machine/roles/steps/role-precauti
 import type { CheckScope } from '../../../names/check-scope.ts';
 import type { NeedSettings } from '../../../options/need-options.ts';
 import { REBOOT_COMMAND as DEFAULT_REBOOT_COMMAND } from '../../../options/reboot-options.ts';
+import type { Reinstall } from '../../../options/reinstall-option.ts';
 import type { RebootNeed } from '../../../tables/reboot-need.ts';
 import type { FirmDate } from '../../../updates/firm-dates/choose-versions.ts';
 import {
@@ -36,9 +37,13 @@ import type { Refresh } from '../../../updates/package-managers/package-probe.ts
 import type { DueHost } from '../../../updates/reboot-need/steps/add-updates.ts';
 import { type PlannedBoot, whyNextBootIsUnsafe } from '../../../updates/reboot-need/steps/check-next-boot.ts';
 import { findNeed } from '../../../updates/reboot-need/steps/find-need.ts';
+import { addReinstallation } from '../../reinstall/steps/add-reinstallation.ts';
 
 export interface ReadinessSettings extends NeedSettings, RoleOptions, StateSettings {
   readonly listDomains: string;
+  readonly listAllDomains?: string | undefined;
+  /** Only a campaign has it. */
+  readonly reinstall?: Reinstall | undefined;
 }
 
 interface Examination {
@@ -66,12 +71,13 @@ export async function examineMachines(
       const foreseen =
         kernel === undefined ? settings : { ...settings, nextKernel: asTyped(['echo', kernel]) };
       const { clients, askAhead } = askingAhead(ctx, name);
-      const need = await findNeed(clients, name, scope, {
+      const reported = await findNeed(clients, name, scope, {
         settings: foreseen,
         refresh: refreshOf?.(name),
         date: dates?.get(name),
         onDue: (host) => askAhead(listProbesFor(host, settings)),
       });
+      const need = await addReinstallation(clients, scope, { name, need: reported, settings });
       return [name, await checkPrerequisites(clients, scope, { name, need, settings })] as const;
     }),
   );

@@ -12,7 +12,7 @@ import type { NeedSettings, PackageSettings } from '../../../options/need-option
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { withAnswer } from '../../../tables/merge-last-seen.ts';
-import type { KnownNeed, RebootNeed } from '../../../tables/reboot-need.ts';
+import { isDueForNewSystem, type KnownNeed, type RebootNeed } from '../../../tables/reboot-need.ts';
 import { REBOOT_REQUESTS, type RebootRequest } from '../../../tables/reboot-requests.ts';
 import { MISSED_DRIVERS } from '../../../tables/updates.ts';
 import type { FirmDate } from '../../firm-dates/choose-versions.ts';
@@ -122,6 +122,8 @@ export async function recordNeed(
   const { answer, roles } = seen;
   const hasBooted =
     need.need === 'no' && answer !== undefined && answer.need !== 'unclear' && answer.bootId !== need.bootId;
+  // Only a campaign asks for the system, so this answer does not show that the host is no longer due for a new one.
+  if (need.need === 'no' && !hasBooted && isDueForNewSystem(answer)) return;
   // A run with other options than the site's may judge the need differently, so it stores its answer only after a boot.
   if (hasBooted || replacesCampaign || !overridesSiteOptions(ctx, ctx.options, 'need'))
     table(LAST_SEEN).set(name, withAnswer(seen, need.need === 'no' ? { ...need, roles } : need, at));

@@ -1,0 +1,25 @@
+/** The section of a plan's report that says which hypervisors are erased, and by which command. */
+
+import { formatList } from '../../../../common/format.ts';
+import { asTyped } from '../../../../common/text/shell-quote.ts';
+import type { ReportSection } from '../../../../core/reports/report.ts';
+import type { Reinstall } from '../../options/reinstall-option.ts';
+import { fillCommand } from '../../options/site-command.ts';
+import type { PlannedReboot } from '../../planner/reboot-plan.ts';
+
+const MAX_NAMES = 6;
+
+export function erasureSections(
+  order: readonly PlannedReboot[],
+  { reinstall, acting }: { readonly reinstall?: Reinstall | undefined; readonly acting: boolean },
+): ReportSection[] {
+  const names = order.flatMap(({ name, reinstallSeconds }) => (reinstallSeconds ? name : []));
+  if (reinstall === undefined || names.length === 0) return [];
+  const { on, run } = fillCommand(reinstall, { machine: names[0] });
+  const items = [
+    `This run ${acting ? 'will' : 'would'} erase ${formatList(names, MAX_NAMES)}, once all servers have left, including stopped ones.`,
+    `For ${names[0]}, it runs \`${asTyped(run)}\` on ${on}.`,
+    `If ${reinstall.to} has a newer QEMU, guests that move there cannot be live-migrated back.`,
+  ];
+  return [{ key: 'reinstall', title: 'Reinstallation', items: items.map((text) => ({ text })) }];
+}

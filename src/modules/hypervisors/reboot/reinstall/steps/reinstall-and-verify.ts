@@ -1,0 +1,146 @@
+/** Gives an empty hypervisor a new system: run the site's command, wait for the system, reboot once more, and verify. */
+
+import { PermanentError } from '../../../../../common/errors.ts';
+import { joinClauses } from '../../../../../common/text/sentence.ts';
+import { MINUTE_MS } from '../../../../../common/time/duration.ts';
+import type { StepScope } from '../../../../../core/context.ts';
+import { poll } from '../../../../../core/steps/pause.ts';
+import { isCancelled, type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
+import { endWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
+import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
+import { askBoot, PROBE_MS } from '../../../machine/probes/steps/ask-host.ts';
+import { askMachineId, askSystem } from '../../../machine/probes/steps/ask-system.ts';
+import { asReason } from '../../../names/reason.ts';
+import { afterReinstallKey, newSystemKey } from '../../../names/step-keys.ts';
+import { describeSystem, judgeSystem } from '../../../names/system.ts';
+import type { Reinstall } from '../../../options/reinstall-option.ts';
+import type { Downtime } from '../../steps/downtime.ts';
+import type { Emptied } from '../../steps/empty-hypervisor.ts';
+import { hypervisorAsMachine } from '../../steps/hypervisor-machine.ts';
+import { disableAgain } from '../../steps/recovery/re-disable.ts';
+import { failedReboot, notRebooted, type Setback } from '../../steps/setback.ts';
+import { updateRebootAndVerify, type VerifiedReboot } from '../../steps/update-reboot-and-verify.ts';
+import { type AfterCommand, expectNewSystem, hasCommandStarted, type NewSystem } from '../reinstall-story.ts';
+import { eraseHost } from './erase-host.ts';
+
+/** Once the command has started, every setback is a failure, so that the host is never given back unchecked. */
+export async function reinstallAndVerify(
+  downtime: Downtime,
+  emptied: Emptied,
+  reinstall: Reinstall,
+): Promise<VerifiedReboot | Setback> {
+  const installed = await tryEvenIfCancelled(async () => {
+    await stopWatching(downtime);
+    await eraseHost(downtime, reinstall);
+    return awaitNewSystem(downtime, reinstall);
+  });
+  if (!installed.ok) return judgeSetback(downtime, installed.error);
+
+  const reboot = await tryEvenIfCancelled(() =>
+    rebootOnceMore(downtime, emptied, reinstall, installed.value),
+  );
+  if (!reboot.ok) return failedReboot(reboot.error);
+  if (reboot.value.kind !== 'not-rebooted') return reboot.value;
+  return failedReboot(reboot.value.error ?? new PermanentError(reboot.value.obstacle.facts.finding));
+}
+
+async function tryEvenIfCancelled<T>(act: () => Promise<T>): Promise<TriedStep<T>> {
+  try {
+    return await tryStep(act);
+  } catch (error) {
+    if (!isCancelled(error)) throw error;
+    return { ok: false, error };
+  }
+}
+
+/** Otherwise the hour without the host would count as a crash of its last update. */
+function stopWatching({ ctx, name }: Downtime): Promise<void> {
+  const label = `Stop watching ${name} for crashes`;
+  return ctx.step(`end the watch of ${name}`, { effect: 'idempotent', label }, (scope) =>
+    endWatch(scope, name),
+  );
+}
+
+function awaitNewSystem(downtime: Downtime, reinstall: Reinstall): Promise<NewSystem> {
+  const { ctx, name } = downtime;
+  const withinMs = ctx.options.backWithinMinutes * MINUTE_MS;
+  const label = `Wait for the new system of ${name}`;
+  const options = {
+    effect: 'idempotent',
+    phase: 'reboot',
+    label,
+    timeoutMs: withinMs + 6 * PROBE_MS,
+  } as const;
+  return ctx.step(newSystemKey(name), options, async (scope) => {
+    const { signal, timers } = scope;
+    await keepOutOfService(downtime, scope);
+    let saw = '';
+    const look = async () => {
+      const system = await askSystem(ctx, name, reinstall, signal);
+      saw = describeSystem(system);
+      return judgeSystem(system, reinstall) === 'new' || undefined;
+    };
+    if (!(await poll(look, { everyMs: ctx.options.pollMs, withinMs, signal, timers })))
+      throw new PermanentError(`the command has succeeded, but ${saw}`);
+    await keepOutOfService(downtime, scope);
+    return readNewSystem(downtime, scope);
+  });
+}
+
+async function readNewSystem({ ctx, name }: Downtime, { signal }: StepScope): Promise<NewSystem> {
+  const kernel = await askNextKernel(ctx.host(name), ctx.options, signal);
+  if ('unfit' in kernel)
+    throw new PermanentError(joinClauses('its new system cannot be rebooted', kernel.unfit));
+  const machineId = await askMachineId(ctx, name, signal);
+  if (machineId === undefined) throw new PermanentError('its new system has no /etc/machine-id');
+  return { bootId: kernel.bootId!, next: kernel.next, machineId, fixes: Object.keys(ctx.fixes ?? {}) };
+}
+
+/**
+ * Runbooks end by enabling the host, and Nova enables a service that is registered anew. If the daemon has resumed the run,
+ * it was a person who enabled it.
+ */
+async function keepOutOfService({ ctx, name }: Downtime, scope: StepScope): Promise<void> {
+  if (scope.retriedFor === undefined) await disableAgain(ctx, scope, name);
+}
+
+/** Shows that the next boot will not erase the host again, while nothing is on it. That is done whatever the time. */
+function rebootOnceMore(
+  downtime: Downtime,
+  emptied: Emptied,
+  reinstall: Reinstall,
+  installed: NewSystem,
+): Promise<VerifiedReboot | Setback> {
+  const { bootId, next, fixes } = installed;
+  const ctx = { ...downtime.ctx, options: { ...downtime.ctx.options, outsideWindow: true } };
+  const expected = { ...emptied.expected, ...expectNewSystem(reinstall, installed), bootId };
+  const before = { ...downtime.before, bootId, next, ignoresGrubby: undefined };
+  const machine = hypervisorAsMachine(
+    { ...downtime, ctx, before },
+    { ...emptied, update: { next, fixes }, expected },
+  );
+  return updateRebootAndVerify(ctx, machine);
+}
+
+/** Only a host on which the command has never started can return to service by itself. */
+async function judgeSetback(downtime: Downtime, error: Error): Promise<Setback> {
+  const { ctx, name, before } = downtime;
+  const options = { effect: 'idempotent', label: `Look at ${name} after its command` } as const;
+  const seen = await tryStep(() =>
+    ctx.step(
+      `${afterReinstallKey(name)}, resume ${ctx.resumes}`,
+      options,
+      async (scope): Promise<AfterCommand> => {
+        if (!hasCommandStarted(name, scope.journal())) return 'not-started';
+        await keepOutOfService(downtime, scope);
+        const boot = await askBoot(ctx, name, scope.signal);
+        if ('away' in boot) return 'away';
+        return boot.bootId === before.bootId ? 'same-boot' : 'new-boot';
+      },
+    ),
+  );
+  if (!seen.ok || seen.value !== 'not-started') return { kind: 'failed', during: 'update', error };
+  const obstacle = asReason('not-ready', error.message);
+  if (isCancelled(error)) throw error;
+  return { ...notRebooted(obstacle), isBeforeUpdate: true };
+}

@@ -1,0 +1,162 @@
+/** Whole rounds of the option `reinstall`, one hypervisor at a time and in parallel. */
+import { describe, expect, it } from 'vitest';
+import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { DEADLINES } from '../../../../src/modules/hypervisors/tables/deadlines.ts';
+import { powerOn, startAgent } from '../../../../src/simulation/cloud/power.ts';
+import {
+  NEXT_KERNEL,
+  openReinstallSite,
+  PARALLEL,
+  type ReinstallSite,
+  STOP,
+} from '../support/reinstall-site.ts';
+
+const ALL = ['hv1', 'hv2', 'hv3', 'hv4', 'hv5', 'hv6'];
+
+function listPatched({ hypervisors }: ReinstallSite): string[] {
+  return hypervisors.flatMap(({ name, boot }) => (boot.kernel === NEXT_KERNEL ? name : []));
+}
+
+describe.for([
+  ['one at a time', {}],
+  ['in parallel', PARALLEL],
+] as const)('a reinstallation, %s', ([, options]) => {
+  it('gives six hosts the new system in rings, once each, across a restart of the daemon', async () => {
+    const site = await openReinstallSite({ hosts: 6, options });
+    while (site.erased().length === 0) await site.skip(5 * MINUTE_MS);
+    await site.stayDown(5 * MINUTE_MS);
+    await site.pass(10 * MINUTE_MS);
+    await site.skip(8 * HOUR_MS);
+    expect(site.erased()).toHaveLength(2);
+    expect(await site.progress()).toBe('2 of 6 are reinstalled. 4 should be done by Thu 14 Jan.');
+    expect(site.mailsToOperators().at(-1)).toMatchObject({
+      subject: expect.stringContaining('2 hypervisors reinstalled, nothing to do'),
+      text: expect.stringMatching(
+        /were reinstalled with debian 13 .* stopped servers were moved\. No server was shut down/s,
+      ),
+    });
+
+    await site.night();
+    expect(site.erased().toSorted()).toEqual(ALL);
+    expect(await site.progress()).toBe('All 6 are reinstalled.');
+    expect(site.events('reboot asked')).toHaveLength(6);
+    expect([site.lostDisks(), site.disabled(), site.events('guest stopped'), site.mailsToOwners()]).toEqual([
+      [],
+      [],
+      [],
+      [],
+    ]);
+  });
+
+  it('spares shelved, soft-deleted, misplaced and GPU servers, whose hosts get the next kernel', async () => {
+    const servers = [
+      { id: 'shelved', hypervisor: 'hv1', status: 'SHUTOFF' },
+      { id: 'binned', hypervisor: 'hv2', status: 'SHUTOFF' },
+      { id: 'misplaced', hypervisor: 'hv4', status: 'SHUTOFF' },
+      { id: 'gpu', hypervisor: 'hv4', movable: false, pinned: 'PCI device of class gpu' },
+    ];
+    const more = { rings: [], allow: { stop: true }, owners: false };
+    const site = await openReinstallSite({ hosts: 5, servers, options: { ...options, ...more } });
+    const { world } = site;
+    world.server('shelved')!.vmState = 'shelved';
+    world.server('binned')!.vmState = 'soft-delete';
+    world.server('gpu')!.metadata['nightshift:drain'] = 'stop';
+    world.run(world.server('misplaced')!, { host: 'hv3', running: false });
+    await site.night();
+    expect(site.erased()).toEqual(['hv5']);
+    expect(site.events('cordoned').map(({ hypervisor }) => hypervisor)).toEqual(['hv5']);
+    expect(await site.progress()).toMatch(/^1 of 5 is reinstalled\. hv1, hv2, .* are blocked\.$/);
+    const status = JSON.stringify(await site.status());
+    expect(status).toContain('shelved is shelved, so a reinstallation would erase it');
+    expect(status).toContain('which is deleted but can still be restored');
+
+    site.offerKernel();
+    await site.night();
+    expect(listPatched(site)).toEqual(expect.arrayContaining(['hv1', 'hv2', 'hv3', 'hv4']));
+    expect([site.erased(), site.lostDisks()]).toEqual([['hv5'], []]);
+  });
+
+  it.for([
+    ['fails', ({ world, hv1 }: ReinstallSite) => powerOn(world, hv1)],
+    [
+      'loses compute_id',
+      ({ world, hv1 }: ReinstallSite) => {
+        delete world.state.faults.reboots.hv1;
+        startAgent(world, hv1);
+      },
+    ],
+  ] as const)('reaches one host if the command %s, and a repair erases nothing', async ([fault, repair]) => {
+    const site = await openReinstallSite({ options });
+    for (const host of site.hypervisors) host.reinstallFault = fault;
+    await site.night();
+    await site.resume();
+    expect([site.erased(), site.disabled(), await site.openBreakers()]).toEqual([['hv1'], ['hv1'], [STOP]]);
+
+    repair(site);
+    await site.skip(10 * MINUTE_MS);
+    await site.resume();
+    expect([site.erased(), site.disabled(), await site.openBreakers()]).toEqual([['hv1'], [], []]);
+    expect(site.events('reboot asked')).toHaveLength(1);
+    expect(await site.progress()).toMatch(/^1 of 3 is reinstalled\./);
+  });
+
+  it.for([
+    ['does nothing', 'reinstall:system', [], [STOP]],
+    ['stays armed', 'reinstall:machine-id', ['hv1', 'hv1'], []],
+  ] as const)(
+    'reaches one host if the command %s, which only a warned person returns',
+    async ([fault, difference, erased, stops]) => {
+      const site = await openReinstallSite({ options });
+      for (const host of site.hypervisors) host.reinstallFault = fault;
+      await site.night();
+      site.hv1.installsAtBoot = false;
+      await site.resume();
+      expect([site.erased(), site.disabled(), await site.openBreakers()]).toEqual([erased, ['hv1'], [STOP]]);
+      expect((await site.record()).findings).toEqual({
+        faults: expect.stringContaining('It may still be set to install at its next boot'),
+        acceptable: [difference],
+      });
+
+      await site.accept(difference);
+      await site.resume();
+      expect([site.erased(), site.disabled(), await site.openBreakers()]).toEqual([erased, [], stops]);
+    },
+  );
+
+  it('restarts no server for a kernel that appears after the first ring', async () => {
+    const servers = ALL.map((hypervisor) => ({ id: `big-${hypervisor}`, hypervisor, ramMb: 45_056 }));
+    const more = { owners: { otherwise: 'restart' }, by: '7d' };
+    const site = await openReinstallSite({ hosts: 6, servers, options: { ...options, ...more } });
+    await site.night();
+    const reinstalled = site.erased();
+    expect(reinstalled).toHaveLength(2);
+
+    site.offerKernel();
+    const earlierMoves = site.events('moved').length;
+    await site.night();
+    await site.night();
+    expect(listPatched(site)).toEqual(ALL);
+    const patchedAt = (name: string) =>
+      site.events('reboot asked').find(({ hypervisor }) => hypervisor === name)!.at;
+    const oneWay = site
+      .events('moved')
+      .slice(earlierMoves)
+      .filter(({ at, from, to }) => at < patchedAt(from) && reinstalled.includes(to));
+    expect(oneWay).toEqual([]);
+
+    await site.night();
+    await site.night();
+    expect(site.erased().toSorted()).toEqual(ALL);
+    expect([site.events('guest stopped'), site.mailsToOwners()]).toEqual([[], []]);
+  });
+});
+
+it('keeps a patched host due for its deadline until it is reinstalled', async () => {
+  const site = await openReinstallSite({ hosts: 2, options: { rings: [], by: '7d', hosts: ['hv1'] } });
+  site.offerKernel();
+  await site.night();
+  site.hv1.reinstallFault = 'fails';
+  await site.night();
+  expect([listPatched(site), site.erased()]).toEqual([['hv1'], ['hv1']]);
+  expect([...(await site.engine.control.rows(DEADLINES)).values()]).toMatchObject([{ due: ['hv1'] }]);
+});

@@ -1,0 +1,30 @@
+/** The option `reinstall`, and which systems its patterns mean. */
+import { expect, it } from 'vitest';
+import { judgeSystem } from '../../../../src/modules/hypervisors/names/system.ts';
+import { ReinstallOption } from '../../../../src/modules/hypervisors/options/reinstall-option.ts';
+
+const GOOD = { from: 'rocky 9*', to: 'rocky 10*', on: 'seed', run: ['reinstall', '{{ machine }}'] };
+
+it('accepts a command that names its host', () => {
+  expect(ReinstallOption.parse(GOOD)).toEqual({ ...GOOD, withinMinutes: 60, keeps: [] });
+});
+
+it.for([
+  ['a command that names no host', { run: ['kayobe', 'overcloud', 'deprovision'] }, 'run'],
+  ['a placeholder that nothing fills', { run: ['reinstall', '{{ machine }}', '{{ rack }}'] }, 'run'],
+  ['a command that runs on the host itself', { on: '{{ machine }}' }, 'on'],
+  ['a pattern for every system', { from: '*' }, 'from'],
+  ['a new system that includes the old one', { to: 'rocky*' }, 'to'],
+] as const)('refuses %s', ([, change, key]) => {
+  expect(ReinstallOption.safeParse({ ...GOOD, ...change }).error?.issues).toMatchObject([{ path: [key] }]);
+});
+
+it.for([
+  [{ name: 'rocky 9.6' }, 'old'],
+  [{ name: 'rocky 10.1' }, 'new'],
+  [{ name: 'ubuntu 24.04' }, 'other'],
+  [{ unknown: 'no answer' }, 'other'],
+  [undefined, 'other'],
+] as const)('judges %o as %s, even if the old pattern matches the new system too', ([system, kind]) => {
+  expect(judgeSystem(system, { from: 'rocky *', to: 'rocky 10*' })).toBe(kind);
+});

@@ -8,6 +8,7 @@ import type { AuditEntry } from '../../../../../core/engine/audit-trail.ts';
 import type { Engine } from '../../../../../core/engine/engine.ts';
 import type { RunControl } from '../../../../../core/engine/runs/run-control.ts';
 import type { EarlierNote } from '../../../../../core/engine/runs/runs.ts';
+import { textParts } from '../../../../../core/reports/text.ts';
 import { DRAIN_JOB } from '../../../names/jobs.ts';
 import { CLAIMS } from '../../../tables/claims.ts';
 import { FINISHED_MAINTENANCES, type MaintenanceFacts } from '../../../tables/finished-maintenances.ts';
@@ -99,8 +100,8 @@ async function readActsOfPeople({ audit }: ExplainEngine, name: string, zone: st
   const { entries } = await audit.page({
     all: false,
     limit: Infinity,
-    mayBeEmpty: true,
-    matches: (entry) => isEventOfItsOwn(entry) && namesHost(entry, name, short),
+    isRecent: true,
+    matches: (entry) => namesHost(entry, name, short) && isEventOfItsOwn(entry),
   });
   const described = await describeEntries(entries, zone);
   return entries
@@ -127,9 +128,9 @@ function isEventOfItsOwn({ act, run, by }: AuditEntry): boolean {
 
 /** hv1 is not named by hv10. In the ID of a run, a tilde precedes the name. */
 function namesHost({ act, run, did = '' }: AuditEntry, name: string, short: string): boolean {
-  const text = [act, run, did]
-    .flat()
-    .filter((part) => typeof part === 'string')
-    .join(' ');
-  return text.includes(short) && text.split(/[\s~",]/).some((word) => word === name || word === short);
+  const isIn = (part: unknown): boolean =>
+    typeof part === 'string' &&
+    part.includes(short) &&
+    part.split(/[\s~",]/).some((word) => word === name || word === short);
+  return isIn(act) || isIn(run) || textParts(did).some(isIn);
 }

@@ -65,8 +65,8 @@ function judgeHost(site: Site, name: string, events: readonly HostEvent[]): stri
       hypervisor === name ? { what: 'a reboot', at } : [],
     ),
     ...ofPeople.filter(({ what }) => what === 'claim').map(() => ({ what: 'a claim' })),
-    ...history.outages.flatMap(({ hosts, plannedAt: at, from, until }) =>
-      hosts.includes(name) ? { what: nameOutage(from, until), at } : [],
+    ...history.outages.flatMap(({ hosts, plannedAt: at }) =>
+      hosts.includes(name) ? { what: 'an outage', at } : [],
     ),
   ];
   const told = events.flatMap((event): Act | [] => {
@@ -74,7 +74,7 @@ function judgeHost(site: Site, name: string, events: readonly HostEvent[]): stri
     if (code === 'reboot-began') return { what: 'a reboot', at };
     if (code === 'rebooted' && facts.requestedAt !== undefined)
       return { what: 'a reboot', at: facts.requestedAt };
-    if (code === 'outage-planned') return { what: nameOutage(facts.from, facts.until!), at };
+    if (code === 'outage-planned') return { what: 'an outage', at };
     return code === 'claimed' ? { what: 'a claim' } : [];
   });
   const hasEvent = (at: number, ...codes: HostEvent['code'][]): boolean =>
@@ -87,7 +87,8 @@ function judgeHost(site: Site, name: string, events: readonly HostEvent[]): stri
   const boots = logged(site, 'booted').filter(({ hypervisor }) => hypervisor === name);
   const invented = events.filter(
     ({ at, code }) =>
-      (code === 'rebooted' && !boots.some((boot) => boot.at <= at)) ||
+      (code === 'booted' && !boots.some((boot) => boot.at <= at)) ||
+      (code === 'rebooted' && !happened.some((act) => act.what === 'a reboot' && act.at! <= at)) ||
       (code === 'drained' && !ofPeople.some(({ what, from }) => what === 'drain' && from <= at)),
   );
   return [
@@ -97,10 +98,6 @@ function judgeHost(site: Site, name: string, events: readonly HostEvent[]): stri
   ];
 }
 
-function nameOutage(from: number, until: number): string {
-  return `an outage from ${stamp(from)} to ${stamp(until)}`;
-}
-
 const REQUESTS: Readonly<Record<string, string>> = { 'os-stop': 'a shutdown', 'os-start': 'a start' };
 
 function judgeServer(site: Site, id: string, events: readonly ServerEvent[]): string[] {
@@ -108,7 +105,12 @@ function judgeServer(site: Site, id: string, events: readonly ServerEvent[]): st
   const moves = logged(site, 'moved').flatMap(({ at, server, from, to }) => {
     const request = actions.findLast((one) => one.at <= at && /migrate/i.test(one.action));
     const how = request?.action === 'migrate' ? 'cold-migrated' : 'live-migrated';
-    return server === id && request?.hypervisor === from ? { what: `${how} from ${from} to ${to}`, at } : [];
+    if (server !== id || request?.hypervisor !== from) return [];
+    // Nova may finish a migration that could not be aborted, long after Nightshift has recorded its attempt.
+    const wasGivenUp = events.some(
+      (one) => one.code === 'migration-failed' && request.at <= one.at && one.at + SAME_TIME_MS < at,
+    );
+    return wasGivenUp ? [] : { what: `${how} from ${from} to ${to}`, at };
   });
   const requests = actions.flatMap(({ at, action }) =>
     action in REQUESTS ? { what: REQUESTS[action]!, at } : [],

@@ -27,11 +27,11 @@ export type FinishedMaintenance = MaintenanceFacts & {
 };
 
 /** Leaves out the plan, and the servers to which nothing has happened. */
-export function toFinished(row: Maintenance, endedAt: EpochMs, givenUp?: string): FinishedMaintenance {
+export function toFinished(row: Maintenance, now: EpochMs, givenUp?: string): FinishedMaintenance {
   const { run, name, by, reason, since, until, outage } = row;
   const hosts = Object.entries(row.hosts).map(([hypervisor, host]): [string, HostResult] => {
     const { stage, closedAt, askedBack, outcome, wasChecked, disabledByOthers } = host;
-    const end = { endedAt: host.endedAt ?? endedAt, askedBack, outcome, wasChecked, disabledByOthers };
+    const end = { endedAt: host.endedAt ?? now, askedBack, outcome, wasChecked, disabledByOthers };
     return [hypervisor, { stage, closedAt, ...end }];
   });
   const servers = Object.entries(row.servers)
@@ -50,7 +50,7 @@ export function toFinished(row: Maintenance, endedAt: EpochMs, givenUp?: string)
     outage: outage && { from: outage.from, stopAt: outage.stopAt, isFinal: outage.isFinal },
     hosts: Object.fromEntries(hosts),
     servers: Object.fromEntries(servers),
-    endedAt,
+    endedAt: Math.max(...Object.values(row.hosts).map(({ endedAt = now }) => endedAt)),
     givenUp,
   };
 }

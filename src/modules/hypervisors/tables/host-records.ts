@@ -19,9 +19,21 @@ export type HostRecord = {
 } /** The host has received the request to reboot into this kernel. */ & (
   | { readonly kind: 'reboot-request'; readonly kernel: string }
   | ({ readonly kind: 'outcome' } & Pick<RebootRecord, 'verdict' | 'why' | 'reason'>)
+  /** It has passed its checks with an update that it has booted without a request, as after a power cut. */
+  | { readonly kind: 'boot'; readonly why: string }
   /** An obstacle has kept a campaign from it. A host that only waits for its turn gets no record. */
   | ({ readonly kind: 'left-out'; readonly night: string } & Pick<NotRebooted, 'why'>)
 );
+
+export function toOutcomeRecord({
+  at,
+  run,
+  verdict,
+  why,
+  reason,
+}: Pick<RebootRecord, 'at' | 'run' | 'verdict' | 'why' | 'reason'>): HostRecord {
+  return { kind: 'outcome', at, run, verdict, why, reason };
+}
 
 /** A second look at a failure, or a second campaign in a night, replaces the first record. */
 export function hostRecordKey(record: HostRecord): string {

@@ -5,7 +5,6 @@ import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence, capitalised } from '../../../../common/text/sentence.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { describeVerdict, verdictTone } from '../../../../core/reports/verdicts.ts';
-import { formatSet } from '../../names/maintenance-name.ts';
 import { type DescribedEvent, type EventWords, formatNamed, type Wording, wordEvent } from './event.ts';
 import type { HostEvent, HostEventFacts } from './host-events.ts';
 
@@ -19,6 +18,7 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     text: `Nightshift told it to reboot into kernel ${kernel}.`,
   }),
   rebooted: ({ details }) => ({ tone: 'done', text: withDetails('The reboot succeeded.', details) }),
+  booted: ({ why }) => ({ tone: 'done', text: asSentence(why) }),
   failed: ({ details }) => ({
     tone: 'failed',
     text: withDetails('The attempt to patch it failed.', details),
@@ -43,16 +43,10 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     tone: 'maintenance',
     text: `${quoteReason(`${by} began to drain it for maintenance`, reason)}.`,
   }),
-  'outage-planned': ({ name, by, reason, from, until, isRetirement }) => {
-    const work = isRetirement
-      ? `the retirement of ${formatSet(name)} by`
-      : `an outage of ${formatSet(name)} from`;
-    const end = until === null ? '' : reportText` to ${{ at: until }}`;
-    return {
-      tone: 'maintenance',
-      text: reportText`${by} planned ${work} ${{ at: from }}${end}${quoteReason('', reason)}.`,
-    };
-  },
+  'outage-planned': ({ by, reason, ...named }) => ({
+    tone: 'maintenance',
+    text: `${quoteReason(`${by} planned ${formatNamed(named)}`, reason)}.`,
+  }),
   closed: (named) => ({
     tone: 'maintenance',
     text: `It was closed to new servers for ${formatNamed(named)}.`,
@@ -61,9 +55,9 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     tone: 'fine',
     text: `${by} called off ${formatNamed(named)} for this hypervisor.`,
   }),
-  'maintenance-ended': ({ by, outcome, ...named }) => {
-    const work = named.isOutage || named.isRetirement ? capitalised(formatNamed(named)) : 'Its maintenance';
-    const end = `${work} ended${by === undefined ? '' : `, at the request of ${by}`}.`;
+  'maintenance-ended': ({ outcome, ...named }) => {
+    const work = named.isOutage || named.isRetirement ? formatNamed(named) : 'its maintenance';
+    const end = named.isRetirement ? `${capitalised(work)} ended.` : `It returned from ${work}.`;
     return { tone: 'done', text: withDetails(end, outcome) };
   },
   'maintenance-given-up': ({ why, ...named }) => ({

@@ -1,6 +1,7 @@
 /** Derives the history of a hypervisor from what is stored about it. `describe-host-event.ts` has the words. */
 
 import { isInTree, rootJobOf } from '../../../../common/run-names.ts';
+import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { EarlierNote } from '../../../../core/engine/runs/runs.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
@@ -12,12 +13,14 @@ import {
   type MaintenanceFacts,
   wasCalledOff,
 } from '../../tables/finished-maintenances.ts';
-import type { HostRecord } from '../../tables/host-records.ts';
+import { type HostRecord, toOutcomeRecord } from '../../tables/host-records.ts';
 import type { SeenHypervisor } from '../../tables/last-seen.ts';
 import type { RebootRecord } from '../../tables/reboots.ts';
 import type { Crash } from '../../tables/watched-machines.ts';
 import { type HypervisorStatus, isPlanned } from '../fleet/hypervisor-status.ts';
 import { type EventOf, type NamedMaintenance, nameMaintenance, sortEvents } from './event.ts';
+
+const NIGHT_MS = 12 * HOUR_MS;
 
 interface Request {
   readonly by: string;
@@ -35,19 +38,18 @@ export interface HostEventFacts {
   readonly 'reboot-began': { readonly kernel: string };
   /** With `requestedAt`, it also stands for the beginning of the reboot. */
   readonly rebooted: Outcome & { readonly requestedAt?: EpochMs | undefined };
+  /** Somebody else has brought that about. */
+  readonly booted: { readonly why: string };
   readonly failed: Outcome;
   readonly returned: Outcome;
   readonly crashed: Pick<Crash, 'kind' | 'isUncertain'>;
   /** Consecutive nights with the same reason are one event. */
   readonly 'left-out': { readonly nights: readonly string[]; readonly why: string };
   readonly drained: Request;
-  readonly 'outage-planned': NamedMaintenance &
-    Request & { readonly from: EpochMs; readonly until: EpochMs | null };
+  readonly 'outage-planned': NamedMaintenance & Request;
   readonly closed: NamedMaintenance;
   readonly 'called-off': NamedMaintenance & { readonly by?: string | undefined };
   readonly 'maintenance-ended': NamedMaintenance & {
-    /** Who has asked for the return, unless the date has brought it about. */
-    readonly by?: string | undefined;
     readonly outcome?: string | undefined;
   };
   readonly 'maintenance-given-up': NamedMaintenance & { readonly why: string };
@@ -103,9 +105,12 @@ export function listHostEvents(past: HostPast): HostEvent[] {
 
 function withLatestOutcome({ reboot, records = [] }: HostPast): readonly HostRecord[] {
   if (reboot === undefined) return records;
-  const { at, run, verdict, why, reason } = reboot;
-  const others = records.filter((record) => record.kind !== 'outcome' || record.at !== at);
-  return [...others, { kind: 'outcome', at, run, verdict, why, reason }];
+  const { at, run, verdict, why } = reboot;
+  if (records.some((record) => record.at === at && (record.kind === 'outcome' || record.kind === 'boot')))
+    return records;
+  // A maintenance never reboots its hosts.
+  const isBoot = verdict === Verdict.rebooted && rootJobOf(run) === DRAIN_JOB;
+  return [...records, isBoot ? { kind: 'boot', at, run, why } : toOutcomeRecord(reboot)];
 }
 
 /** The oldest record comes first. A record that continues the previous event takes its place. */
@@ -116,6 +121,8 @@ function listRecordEvents(records: readonly HostRecord[], status: HypervisorStat
     const last = events.at(-1);
     if (record.kind === 'reboot-request') {
       events.push({ at, run, code: 'reboot-began', facts: { kernel: record.kernel } });
+    } else if (record.kind === 'boot') {
+      events.push({ at, run, code: 'booted', facts: { why: record.why } });
     } else if (record.kind === 'left-out') {
       const { night, why } = record;
       const earlier = last?.code === 'left-out' && last.facts.why === why ? last.facts.nights : [];
@@ -144,7 +151,7 @@ function listMaintenanceEvents(
   row: MaintenanceFacts & Partial<FinishedMaintenance>,
   name: string,
 ): HostEvent[] {
-  const { run, by, reason, since, outage, until, givenUp } = row;
+  const { run, by, reason, since, outage, givenUp } = row;
   const host = row.hosts[name]!;
   const { closedAt, endedAt, askedBack, outcome } = host;
   const [named, origin] = [nameMaintenance(row), { run, maintenance: run }];
@@ -155,19 +162,17 @@ function listMaintenanceEvents(
           ...origin,
           at: since,
           code: 'outage-planned',
-          facts: { ...named, by, reason, from: outage.from, until: outage.isFinal ? null : until },
+          facts: { ...named, by, reason },
         },
   ];
   if (closedAt !== undefined) events.push({ ...origin, at: closedAt, code: 'closed', facts: named });
   if (endedAt === undefined) return events;
-  const [end, facts] = [
-    { ...origin, at: endedAt },
-    { ...named, by: askedBack?.by },
-  ];
+  const end = { ...origin, at: endedAt };
   if (givenUp !== undefined && host.stage !== 'back')
     return [...events, { ...end, code: 'maintenance-given-up', facts: { ...named, why: givenUp } }];
-  if (wasCalledOff(row, host)) return [...events, { ...end, code: 'called-off', facts }];
-  return [...events, { ...end, code: 'maintenance-ended', facts: { ...facts, outcome } }];
+  if (wasCalledOff(row, host))
+    return [...events, { ...end, code: 'called-off', facts: { ...named, by: askedBack?.by } }];
+  return [...events, { ...end, code: 'maintenance-ended', facts: { ...named, outcome } }];
 }
 
 /** Leaves out the latest note while it is about the present, and failed checks, because the latest check is an event. */
@@ -185,7 +190,11 @@ export function isFailedCheck({ verdict }: Pick<EarlierNote, 'verdict'>): boolea
 
 /** The run of a reboot writes a note with its result, and so do later campaigns. */
 function restates({ run, at, verdict }: EarlierNote, record: HostRecord): boolean {
-  if (record.kind !== 'outcome') return record.kind === 'left-out' && record.run === run;
+  // A night can have several campaigns, and the last one leaves the record.
+  const isSameNight = rootJobOf(run) === CAMPAIGN_JOB && Math.abs(record.at - Date.parse(at)) < NIGHT_MS;
+  if (record.kind === 'left-out')
+    return record.run === run || (isSameNight && verdict === Verdict.notStarted);
+  if (record.kind !== 'outcome') return false;
   if (verdict !== (record.verdict === Verdict.failed ? NEEDS_ATTENTION : record.verdict)) return false;
   return isInTree(record.run, run) || (rootJobOf(run) === CAMPAIGN_JOB && Date.parse(at) >= record.at);
 }

@@ -71,8 +71,7 @@ describe('the history of a hypervisor', () => {
     run: `reboot-hypervisors~${day}`,
     why,
   });
-  const planned =
-    'lee planned an outage of rack-a from Mon 4 Jan 2027 05:00 UTC to Mon 4 Jan 2027 09:00 UTC: "power cut".';
+  const planned = 'lee planned the outage of rack-a: "power cut".';
 
   it.each<[string, Partial<HostPast>, string[]]>([
     ['a reboot', { records: [request(1), outcome(2, 'done')] }, ['The reboot succeeded. It is so.']],
@@ -115,7 +114,7 @@ describe('the history of a hypervisor', () => {
       [
         planned,
         'It was closed to new servers for the outage of rack-a.',
-        'The outage of rack-a ended. It passed 12 checks.',
+        'It returned from the outage of rack-a. It passed 12 checks.',
       ],
     ],
     [
@@ -130,6 +129,19 @@ describe('the history of a hypervisor', () => {
         'lee began to drain it for maintenance: "disk swap".',
         'The maintenance of hv1 was given up. db-1 is locked.',
       ],
+    ],
+    [
+      'a boot during a maintenance, which is no reboot of ours',
+      {
+        reboot: {
+          ...outcome(9, 'done'),
+          run: 'drain-hypervisor~1',
+          why: 'it has booted 6.1',
+          kernel: '6.1',
+          took: [],
+        },
+      },
+      ['It has booted 6.1.'],
     ],
     ['the maintenance of another host', { maintenances: [maintenanceRow('hv10')] }, []],
   ])('tells of %s', (_, past, expected) => {
@@ -232,16 +244,16 @@ const off = { kind: 'stopped', at: at(4), action: null } as const;
 
 it.each<[string, Partial<MaintainedHost>, Partial<MaintainedServer>]>([
   [
-    'ended on Mon 4 Jan 2027 11:00 UTC. hv1 was returned to service. db-1 went off and was started again.',
+    'ended on Mon 4 Jan 2027 10:00 UTC. hv1 was returned to service. db-1 went off and was started again.',
     BACK,
     { off, end: { kind: 'running', at: at(10) } },
   ],
   [
-    'ended on Mon 4 Jan 2027 11:00 UTC. hv1 was left disabled. db-1 did not start.',
+    'ended on Mon 4 Jan 2027 10:00 UTC. hv1 was left disabled. db-1 did not start.',
     { ...BACK, disabledByOthers: 'fan' },
     { off, end: { kind: 'failed', at: at(10), why: 'no GPU' } },
   ],
-  ['was called off on Mon 4 Jan 2027 11:00 UTC.', CALLED_OFF, {}],
+  ['was called off on Mon 4 Jan 2027 02:00 UTC.', CALLED_OFF, {}],
 ])('says of a finished outage that it %s', (result, host, server) => {
   expect(formatText(describeResult(toFinished(outage(host, server), at(11))), 'UTC')).toBe(
     `The outage ${result}`,

@@ -25,8 +25,11 @@ export async function describeStart(
 ): Promise<ReportText> {
   const { job, acting, startsAt } = start;
   const work = await findNamedWork(start);
-  const times = (['from', 'until'] as const).map((edge) => {
-    const at = work?.[edge] === undefined ? undefined : parseDeadline(work[edge], zone, new Date(now), edge);
+  const times = (['from', 'until', 'by'] as const).map((edge) => {
+    const at =
+      work?.[edge] === undefined
+        ? undefined
+        : parseDeadline(work[edge], zone, new Date(now), edge === 'until' ? edge : 'from');
     return at === undefined ? '' : reportText` ${edge} ${{ at: at.getTime() }}`;
   });
   const name = reportText`${work?.name ?? `a ${acting ? '' : 'dry '}run of ${job}`}${times.flat()}`;

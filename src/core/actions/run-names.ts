@@ -31,6 +31,7 @@ export interface NamedWork {
   /** The options that hold its times, as they were typed. */
   readonly from?: string | undefined;
   readonly until?: string | undefined;
+  readonly by?: string | undefined;
 }
 
 /** What a module knows about the names of its runs and of their questions. */

@@ -132,6 +132,12 @@ const CASES: readonly Case[] = [
     reads: ending(`planned the outage of rack7 from ${ON_THAT_DAY} 05:00 UTC until`),
   },
   {
+    action: 'drainHypervisor',
+    of: 'rack7',
+    body: { by: END, reason, go: true },
+    reads: ending('planned the retirement of rack7 by'),
+  },
+  {
     action: 'undrainHypervisor',
     of: () => storeMaintenance('hv02'),
     body: { at: END },

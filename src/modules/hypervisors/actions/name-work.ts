@@ -16,6 +16,7 @@ const NamingOptions = z
     goBack: z.object({ kernel: z.string() }),
     from: z.string(),
     until: z.string(),
+    by: z.string(),
   })
   .partial();
 
@@ -27,13 +28,14 @@ const NOUNS = new Map([
 ]);
 
 export function nameWork(job: string, options: Json): NamedWork | undefined {
-  const { hypervisor, hosts = [], goBack, from, until } = NamingOptions.safeParse(options).data ?? {};
+  const { hypervisor, hosts = [], goBack, from, until, by } = NamingOptions.safeParse(options).data ?? {};
   if (job === CAMPAIGN_JOB && goBack !== undefined)
     return { name: `the way back from kernel ${goBack.kernel}` };
   if (job === CAMPAIGN_JOB && hosts.length > 0)
     return { name: `the reboot of ${formatList(hosts, MOST_NAMED)}` };
   if (hypervisor === undefined || !NOUNS.has(job)) return undefined;
   const set = formatList(listWords(hypervisor), MOST_NAMED);
+  if (by !== undefined) return { name: `the retirement of ${set}`, verb: 'planned', by };
   if (from !== undefined) return { name: `the outage of ${set}`, verb: 'planned', from, until };
   return { name: `the ${NOUNS.get(job)} of ${set}`, until };
 }

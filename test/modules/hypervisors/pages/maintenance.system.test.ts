@@ -128,6 +128,7 @@ it('every view shows the true state and end of an outage, until its last host is
 
   await site.reach(16, '05:10');
   expect(await site.stages()).toEqual(['hv3 ready', 'hv4 ready']);
+  expect((await site.open('/hypervisors')).text).toMatch(/hv3 ?In maintenance ?\d servers? (is|are) off/);
   const change = await (await site.open('/hypervisors/hv3')).follow('Change the end…');
   expect((await change.press('Change the end', { at: ' ' })).status).toBe(422);
   expect((await site.api('/drains/rack-a/end', { at: '' })).status).toBe(422);

@@ -6,11 +6,12 @@ import { byName, plainName } from '../../../../common/names.ts';
 import { type RecordOf, Strings, Timestamp } from '../../../../common/record-type.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import { localDay } from '../../../../common/time/local-time.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
 import { joinLines, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { formatSet } from '../../names/maintenance-name.ts';
 import { listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
-import { nightOf } from '../../tables/nights.ts';
+import { isDaytime, nightOf } from '../../tables/nights.ts';
 import { isOff, listServerStates } from '../maintenances/maintenance-state.ts';
 import type { FleetView } from './fleet-view.ts';
 
@@ -25,10 +26,12 @@ const OutageSchema = z.object({
 
 export const ComingNightSchema = z
   .object({
-    night: z.string().describe('The date of its evening. A night lasts from noon to noon'),
+    night: z.string().describe('The date of its evening'),
     hypervisors: Strings.describe('Those that should be rebooted, in their expected order'),
     restarts: Strings.describe('The names of the servers that are restarted for these reboots'),
-    outages: z.array(OutageSchema).describe('Those that begin in this night, or are under way'),
+    outages: z
+      .array(OutageSchema)
+      .describe('Those that begin on this day or in this night, or are under way'),
   })
   .meta({ id: 'ComingNight' });
 export type ComingNight = RecordOf<typeof ComingNightSchema>;
@@ -45,7 +48,7 @@ export function listComingNights(facts: PlanFacts): ComingNight[] {
   const { now, zone, maintenances = [], expectedRestarts = {} } = facts;
   const reboots = Map.groupBy(listReboots(facts), ({ at }) => nightOf(at, zone));
   const outages = Map.groupBy(maintenances.flatMap(toOutage), ({ from }) =>
-    nightOf(Math.max(now, Date.parse(from)), zone),
+    nightOfOutage(Math.max(now, Date.parse(from)), zone),
   );
   const announced = new Map(facts.restarts.map(({ hypervisor, servers }) => [hypervisor, servers]));
   const restartsOn = (name: string): readonly string[] =>
@@ -70,6 +73,11 @@ function listReboots({ hypervisors, tonight, now }: PlanFacts): { name: string; 
     at === undefined || taken.has(name) ? [] : { name, at },
   );
   return [...next, ...later.toSorted((a, b) => a.at - b.at || byName(a.name, b.name))];
+}
+
+/** People look for an outage that begins in the morning under that day, and not under the evening before. */
+function nightOfOutage(from: EpochMs, zone: string): string {
+  return isDaytime(from, zone) ? localDay(from, zone) : nightOf(from, zone);
 }
 
 function toOutage(row: Maintenance): ComingNight['outages'] {

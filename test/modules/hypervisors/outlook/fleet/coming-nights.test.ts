@@ -73,8 +73,9 @@ it('agrees with the plan for tonight about a hypervisor that is behind its date'
 });
 
 it.for([
-  ['is under way', outageOf({ stage: 'ready' }, at(10, '05:00')), ['2027-01-11']],
+  ['is under way', outageOf({ stage: 'ready' }, at(10, '05:00')), ['2027-01-12']],
+  ['begins in the morning', outageOf({}, at(16, '10:00')), ['2027-01-16']],
   ['has been called off', outageOf({ askedBack: { by: 'kim', at: 0, acceptChanges: false } }), []],
-] as const)('lists no past night for an outage that %s', ([, row, expected]) => {
+] as const)('finds the line of an outage that %s', ([, row, expected]) => {
   expect(listComingNights({ ...NOTHING, maintenances: [row] }).map(({ night }) => night)).toEqual(expected);
 });

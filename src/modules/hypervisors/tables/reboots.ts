@@ -40,6 +40,8 @@ export type RebootRecord = {
   readonly hasBootedOtherKernel?: true | undefined;
   /** Servers were shut down for the reboot that has failed. */
   readonly hasStoppedServers?: true | undefined;
+  /** The run has sent an alarm, and tells operators how that ends. A campaign that waits for the host takes this over. */
+  readonly owesAllClear?: true | undefined;
   /** False if a person has asked for this one reboot. Absent if that is unknown. */
   readonly isUnattended?: boolean;
   /** It could not be reached over SSH when the time for its boot was over. */

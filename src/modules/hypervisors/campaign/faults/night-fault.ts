@@ -9,6 +9,7 @@ import type { StoredResult } from '../../harm/cloud-health/stored-results.ts';
 import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { incidentHeadline, incidentItem } from '../../harm/incidents/describe-incident.ts';
 import {
+  asIfLasting,
   type HostFailure,
   type Incident,
   isAway,
@@ -43,6 +44,8 @@ export type NightFault = {
   readonly health: readonly StoredResult[];
   /** Operators must hear of it now, because servers are off, or because a host is silent and no other alarm covers that. */
   readonly isUrgent: boolean;
+  /** The runs of the hypervisors have sent that alarm. */
+  readonly isReported?: true | undefined;
 };
 
 const NAMES_SHOWN = 5;
@@ -107,16 +110,6 @@ function summarizeOutage(fault: NightFault): string {
   return fault.silent.length > 0
     ? describeSilences(fault.silent.map((name) => ({ name })))
     : `The work on ${nameHypervisors(listAffected(fault))} was interrupted`;
-}
-
-/** A mail may be read hours later, so it has the ways on for a host that has stayed away. */
-function asIfLasting(incident: Incident): Incident {
-  const troubles = incident.troubles.map((trouble) =>
-    trouble.kind === 'failed'
-      ? { ...trouble, failure: { ...trouble.failure, isLeftToDaemon: false } }
-      : trouble,
-  );
-  return { ...incident, troubles };
 }
 
 export function endOfFaultMail(site: MailSite, fault: NightFault): Mail {

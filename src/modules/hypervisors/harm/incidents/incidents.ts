@@ -340,3 +340,13 @@ export function withExposed(incident: Incident, runningIt: readonly string[]): I
   const own = listTroubledHosts(incident.troubles);
   return { ...incident, exposed: runningIt.filter((name) => !own.includes(name)).toSorted(byName) };
 }
+
+/** A mail may be read hours later, so it has the ways on for a host that has stayed away. */
+export function asIfLasting(incident: Incident): Incident {
+  const troubles = incident.troubles.map((trouble) =>
+    trouble.kind === 'failed'
+      ? { ...trouble, failure: { ...trouble.failure, isLeftToDaemon: false } }
+      : trouble,
+  );
+  return { ...incident, troubles };
+}

@@ -90,12 +90,20 @@ export async function findFault(
   const hasAlarm =
     watched.some((name) => reported.includes(name)) &&
     pending.every(([, { requestedAt }]) => requestedAt === undefined);
+  const noticedAt = scope.now().getTime();
+  const until = Math.max(mayGoOn ? goesOnUntil : 0, ...pending.map(([, { at }]) => at + SLOWEST_BOOT_MS));
+  const urgent = [
+    ...(hasAlarm ? [] : unreported),
+    ...failed.flatMap(({ name, hasServersOff }) => (hasServersOff ? name : [])),
+  ];
   return {
     ...fault,
     health: check === undefined ? [] : await readHealthResults(ctx, scope, check),
-    noticedAt: scope.now().getTime(),
-    until: Math.max(mayGoOn ? goesOnUntil : 0, ...pending.map(([, { at }]) => at + SLOWEST_BOOT_MS)),
-    isUrgent: (!hasAlarm && unreported.length > 0) || failed.some(({ hasServersOff }) => hasServersOff),
+    noticedAt,
+    until,
+    // Without time to wait, the night's report follows at once.
+    isUrgent: urgent.length > 0 && noticedAt < until,
+    isReported: urgent.every((name) => reboots.get(name)?.owesAllClear) || undefined,
   };
 }
 

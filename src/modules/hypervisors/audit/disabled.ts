@@ -6,7 +6,7 @@
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { Verdict } from '../names/verdict.ts';
-import { enableCommand } from '../tables/disable-reason.ts';
+import { AWAITS_CHECKS, enableCommand, isHandOverReason } from '../tables/disable-reason.ts';
 import { returnCommand } from '../tables/hand-back.ts';
 import { type HeldHost, type Holder, type Holds, holderOf } from '../tables/holder.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
@@ -62,6 +62,7 @@ function describeFaults({ name, up }: Hypervisor, run: string, reboots: RebootRe
 }
 
 function whomToAsk(reason: string): string {
+  if (isHandOverReason(reason)) return AWAITS_CHECKS;
   if (reason === '') return 'Find out who disabled this hypervisor; no reason was recorded';
   // Nova's libvirt driver re-enables only services that it has disabled with this prefix.
   if (reason.startsWith('AUTO: '))

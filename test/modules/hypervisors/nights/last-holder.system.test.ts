@@ -10,6 +10,7 @@ import { undrain } from '../../../../src/modules/hypervisors/actions/maintenance
 import { startDrain } from '../../../../src/modules/hypervisors/actions/start-maintenance.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import { HAND_OVER_REASONS } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
+import { OUT_OF_SERVICE } from '../../../../src/modules/hypervisors/tables/out-of-service.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
 import { cordon, uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { cutPower, powerOn, reboot } from '../../../../src/simulation/cloud/power.ts';
@@ -270,6 +271,25 @@ it('reports once that a host has failed its checks, although they began before i
   const alarms = site.mailsToOperators().filter(({ subject }) => subject.includes('has failed its checks'));
   expect([site.disabled(), alarms.length]).toEqual([['hv1'], 1]);
   expect(await site.engine.runs.list({ job: 'return-orphan' })).toMatchObject([{ state: 'failed' }]);
+});
+
+it('keeps a host disabled that has booted a stopped kernel, although its earlier kernel is unknown', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  await site.passUntil(on(16, '01:00'));
+  site.switchOff(['hv3']);
+  await site.pass(5 * MINUTE_MS);
+  await site.undrain();
+  expect((await site.engine.control.row(OUT_OF_SERVICE, 'hv3'))?.kernel).toBeUndefined();
+
+  await stopKernel(site);
+  site.switchOn(['hv3']);
+  await site.pass(HOUR_MS);
+
+  expect([site.world.named('hv3').boot.kernel, site.disabled()]).toEqual([NEW_KERNEL, ['hv3']]);
+  const told = `${site.mailsToOperators().at(-1)?.text} ${await why(site, 'hv3')}`;
+  expect(told).toMatch(/6\.1\.0-28,\s+which\s+is\s+stopped/);
+  expect(told).not.toMatch(/enable\s+it/i);
 });
 
 it('keeps a waiting host disabled that was rebooted into a stopped QEMU', async () => {

@@ -71,6 +71,7 @@ export const RETURN_GUARDS = [
   ),
   ...mutantsOf(`${SOURCE}/reboot/boot-checks/steps/judge-new-boot.ts`, STORIES, [
     ['a stopped package goes unnoticed after a wait', '{ ...last, kept }', 'last'],
+    ['a stopped kernel passes if the earlier one is unknown', ', await presumeLastBoot(scope, host)', ''],
   ]),
   ...mutantsOf(
     `${SOURCE}/reboot/maintenance/steps/drain-for-removal.ts`,

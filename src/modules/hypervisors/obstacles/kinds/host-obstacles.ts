@@ -12,6 +12,7 @@ import { adviseOnHindrance, describeHindrance, type EraseHindrance } from '../..
 import type { RebootSettings } from '../../options/reboot-options.ts';
 import { type Claim, describeClaim } from '../../tables/claims.ts';
 import {
+  AWAITS_CHECKS,
   describeDisabled,
   enableCommand,
   HAND_OVER_REASONS,
@@ -149,8 +150,7 @@ export function findHostReasons(host: ObservedHost): Reason[] {
 function adviseOnDisabledHost(name: string, reason: string): Advice {
   if (reason === HAND_OVER_REASONS.claim)
     return byItself('Nightshift checks and enables it when the claim ends.');
-  if (reason === HAND_OVER_REASONS.checks)
-    return byOperator('Nightshift checks it after each boot. To skip the checks, enable it in Nova.');
+  if (reason === HAND_OVER_REASONS.checks) return byOperator(AWAITS_CHECKS);
   const command = showRunCommand(reason);
   if (command === undefined) return byOperator('Enable it in Nova when it is ready for service.');
   const show = { label: 'See the run', command };

@@ -52,7 +52,8 @@ export async function checkNewBoot(
   host: BootedHost,
 ): Promise<HostCheck[]> {
   const { name, expected } = host;
-  const update = expected.accepted?.includes('*') ? undefined : await readBootedUpdate(ctx, scope, host);
+  if (expected.accepted?.includes('*')) return [];
+  const update = await readBootedUpdate(ctx, scope, host, await presumeLastBoot(scope, host));
   if (update === undefined) return [];
   // A stop that its own failure has caused would otherwise outlast the repair.
   const ownFailure = updateFailureCause(name, update);
@@ -125,12 +126,27 @@ async function readBootedUpdate(
   ctx: Clients,
   scope: CheckingScope,
   { name, expected, boot }: BootedHost,
+  presumed?: LastBoot,
 ): Promise<Update | undefined> {
-  const last = expected.lastBoot ?? (await readLastSeenBoot(scope, name));
+  const last = expected.lastBoot ?? presumed ?? (await readLastSeenBoot(scope, name));
   if (last === undefined || last.bootId === boot.bootId) return undefined;
   const versions = (await askBootVersions(ctx, name, scope.signal))?.kept ?? [];
   const kept = last.kept ?? (await readPresumedKept(scope, { name, boot }, versions));
   return findBootedUpdate({ ...last, kept }, { kernel: boot.running, versions });
+}
+
+/** If nobody knows what the host ran before this boot, any kernel counts as new. Undefined if that is known. */
+async function presumeLastBoot(
+  { table }: CheckingScope,
+  { name, boot }: BootedHost,
+): Promise<LastBoot | undefined> {
+  const row = await table(OUT_OF_SERVICE).get(name);
+  const bootedAt = parseBootTime(boot) ?? Infinity;
+  if (row?.kernel !== undefined || bootedAt <= (row?.soundAt ?? 0)) return undefined;
+  const { answer } = (await table(LAST_SEEN).get(name)) ?? {};
+  // A fleet check since this boot says nothing about the one before.
+  const isKnown = answer?.running !== undefined && (row === undefined || answer.at < bootedAt);
+  return isKnown ? undefined : { bootId: '', kernel: 'unknown' };
 }
 
 /** A wait or a reservation records no packages. */

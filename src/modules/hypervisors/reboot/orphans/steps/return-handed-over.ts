@@ -47,7 +47,7 @@ export async function returnHandedOver(jobCtx: Context<unknown>, name: string): 
   const work = { stage: 'drain', expected: { serviceId, agents }, isUnrecorded: true } as const;
   const judged = await tryStep(() => judgeFailedHost(ctx, `check ${name}`, { ...work, name }));
   if (!judged.ok) {
-    const next = 'Nightshift checks it again after its next boot. To skip the checks, enable it in Nova.';
+    const next = 'Repair the host and boot it. Nightshift then checks it again, and returns it to service.';
     const headline = `${name} stays disabled. ${asSentence(judged.error.message)}`;
     const report = { headline, sections: [{ key: 'next', text: next }] };
     ctx.report(report);

@@ -11,7 +11,7 @@ import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { findDispute, listAskedBack } from '../reboot/maintenance/disputed-time.ts';
 import { describeNextRun, findNextSetRun, findReturnTime, type HostTask } from '../reboot/maintenance/due.ts';
 import { listDueHosts, type OpenRuns } from '../reboot/maintenance/host-runs.ts';
-import { judgeHost } from '../reboot/maintenance/judge-host.ts';
+import { followServers, judgeHost } from '../reboot/maintenance/judge-host.ts';
 import { findBootedHosts } from '../reboot/maintenance/steps/find-booted.ts';
 import { findEnabledHosts } from '../reboot/maintenance/steps/find-enabled.ts';
 import { inspectHosts } from '../reboot/maintenance/steps/inspect-hosts.ts';
@@ -100,6 +100,9 @@ export function maintenanceWatch({
     const forSet: string[] = [];
     for (const [name, finding] of Object.entries(findings)) {
       const verdict = judgeHost(row, name, finding, now);
+      const changed = followServers(row, name, finding).map(([id]) => id);
+      if (verdict === undefined && changed.length > 0)
+        forSet.push([name, finding.kind, ...changed].join(' '));
       if (verdict === undefined) continue;
       const news = [name, finding.kind, finding.claim?.until, row.hosts[name]!.claimedUntil].join(' ');
       if (row.outage === undefined || verdict.kind === 'update') forSet.push(news);

@@ -39,6 +39,31 @@ it('keeps hosts in the outage if the power fails again after their starts', asyn
   expect(site.subjects().at(-1)).toBe('rack-a is back');
 });
 
+it('follows the servers that come up without Nightshift on a late host, and go down with it again', async () => {
+  const site = await openRackSite();
+  site.world.state.resumesGuests = true;
+  const { id, metadata } = serverOf(site, 'db-1');
+  metadata['nightshift:drain'] = 'never';
+  const endOfServer = async () => (await site.rows())[0]!.servers[id]!.end?.kind;
+  await cut(site, undefined, ['hv4']);
+  await site.passUntil(on(16, '21:00'));
+  expect(lastMail(site)).toContain('db-1 is still off');
+
+  site.switchOn(['hv3']);
+  await site.pass(20 * MINUTE_MS);
+  expect([site.running(['hv3']), site.disabled(), await endOfServer()]).toEqual([
+    ['db-1'],
+    ['hv3'],
+    'running',
+  ]);
+  expect(lastMail(site)).toMatch(/undrain hv3/);
+  expect(lastMail(site)).not.toContain('still off');
+
+  site.switchOff(['hv3']);
+  await site.pass(15 * MINUTE_MS);
+  expect(await endOfServer()).toBeUndefined();
+});
+
 it('returns a host whose server has failed three starts, and reports the server', async () => {
   const site = await openRackSite();
   const { id } = serverOf(site, 'db-1');

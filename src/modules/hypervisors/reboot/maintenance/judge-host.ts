@@ -15,6 +15,7 @@ import {
   listServersKeptOff,
   type MaintainedHost,
   type Maintenance,
+  type ServerUpdate,
 } from '../../tables/maintenances.ts';
 import { findLateTime, findReturnTime, isUntouched } from './due.ts';
 import { describeRecovery } from './maintenance-report.ts';
@@ -28,6 +29,10 @@ export type HostFinding = {
   readonly disabled?: string | null | undefined;
   /** The claim that holds its return. */
   readonly claim?: Claim | undefined;
+  /** The servers that run before their host has returned, each with the end of its downtime. */
+  readonly running?: Readonly<Record<string, EpochMs>> | undefined;
+  /** Neither Nova nor SSH gets an answer. */
+  readonly isDark?: true | undefined;
 } & (
   | { readonly kind: 'unknown' | 'removed' }
   /** Of a retiring host: Nova still has a use for it, or lists no server on it any more. */
@@ -65,6 +70,21 @@ export function judgeHost(
   return Object.entries(verdict.update).some(([field, value]) => !isSame(before[field], value))
     ? verdict
     : undefined;
+}
+
+/** A late host may stay out for days, so the row follows its servers meanwhile. The return of any other host records them. */
+export function followServers(
+  row: Maintenance,
+  name: string,
+  { running = {}, isDark }: HostFinding,
+): ServerUpdate[] {
+  if (row.outage === undefined || row.hosts[name]?.stage !== 'late') return [];
+  return listMaintainedServers(row).flatMap(({ id, host, end }): ServerUpdate[] => {
+    if (host !== name) return [];
+    if (isDark && end?.kind === 'running') return [[id, { end: undefined }]];
+    const at = running[id];
+    return end === undefined && at !== undefined ? [[id, { end: { kind: 'running', at } }]] : [];
+  });
 }
 
 /** The row follows the claim even before the end, so that every view and reminder has the true date. */

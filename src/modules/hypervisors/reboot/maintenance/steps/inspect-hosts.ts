@@ -25,6 +25,7 @@ import type { FailedWork } from '../../repair/failed-work.ts';
 import { findPresentState } from '../../repair/steps/judge-failed-host.ts';
 import { findReadinessTime, findReturnTime, isUntouched } from '../due.ts';
 import type { HostFinding } from '../judge-host.ts';
+import { findRunningServers } from './find-running.ts';
 
 export const HOSTS_AT_ONCE = 32;
 
@@ -59,7 +60,12 @@ export async function inspectHosts(look: Look): Promise<Record<string, HostFindi
       isReturning && claim !== undefined && !row.hosts[name]!.waitsForOperator
         ? { kind: 'unknown' }
         : await (isReturning ? inspectReturn : inspectOutgoing)(look, name, service);
-    return [name, { ...found, claim, disabled: service && (service.disabled ?? null) }];
+    const running =
+      isReturning && service?.up && now >= (row.outage?.from ?? Infinity)
+        ? await unlessCloudIsAway(() => findRunningServers(clients, row, name, { now, signal: scope.signal }))
+        : undefined;
+    const isDark = (found.kind === 'away' && !service?.up) || undefined;
+    return [name, { ...found, running, isDark, claim, disabled: service && (service.disabled ?? null) }];
   });
   return Object.fromEntries(findings);
 }

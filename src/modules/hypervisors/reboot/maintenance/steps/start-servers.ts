@@ -10,7 +10,6 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { Occupancy } from '../../../../openstack/fleet/cloud.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
-import { findStartTime } from '../../../drain/stop-and-start/acted-since-stop.ts';
 import { startEach } from '../../../drain/stop-and-start/steps/start-again.ts';
 import { parseBootTime } from '../../../machine/probes/host-boot.ts';
 import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
@@ -29,6 +28,7 @@ import { readHost } from '../../../tables/read-host.ts';
 import type { LastBoot } from '../../boot-checks/new-boot.ts';
 import { whoReturns } from '../due.ts';
 import { judgeServer } from '../judge-server.ts';
+import { readStartTime } from './find-running.ts';
 
 /** More may overload Glance, Cinder or Neutron. */
 export const STARTS_AT_ONCE = 50;
@@ -45,7 +45,11 @@ interface Starts {
 }
 
 /** Those with `off` and without `end` are to be started. */
-type Found = { readonly servers: [string, MaintainedServer][]; readonly whyPending?: string };
+type Found = {
+  readonly servers: [string, MaintainedServer][];
+  readonly whyPending?: string;
+  readonly bootedAt?: EpochMs | undefined;
+};
 
 export async function startServers(
   ctx: Ctx,
@@ -59,7 +63,7 @@ export async function startServers(
     ctx.step<Found>(`servers to start on ${name}`, options, (scope) => findServers(ctx, scope, row, name)),
   );
   if (!found.ok) return { servers: [], whyPending: found.error.message };
-  const { servers, whyPending } = found.value;
+  const { servers, whyPending, bootedAt } = found.value;
   const toStart = servers.flatMap(([id, { name: serverName, off, end }]) => {
     if (off === undefined || end !== undefined) return [];
     const history = {
@@ -96,7 +100,10 @@ export async function startServers(
       const result = results.get(id);
       if (result === undefined) continue;
       const end = await judgeStart(ctx, id, result, now().getTime());
-      all[id] = end.kind === 'running' ? { ...end, at: await readStartTime(ctx, id, off!, end.at) } : end;
+      all[id] =
+        end.kind === 'running'
+          ? { ...end, at: await readStartTime(ctx, id, off!, { bootedAt, now: end.at }) }
+          : end;
     }
     return all;
   });
@@ -138,18 +145,6 @@ async function judgeStart(
   return server.status === 'ACTIVE' ? { kind: 'running', at } : { kind: 'left', at, why: result };
 }
 
-/** A downtime ends with Nova's record of the start, whoever has asked for it. */
-async function readStartTime(
-  { cloud }: Ctx,
-  id: string,
-  off: NonNullable<MaintainedServer['off']>,
-  now: EpochMs,
-): Promise<EpochMs> {
-  const startedAt = findStartTime(await cloud.actions(id).catch(() => []), off.action) ?? now;
-  // Nova's clock may differ from ours.
-  return Math.min(now, Math.max(startedAt, off.at));
-}
-
 /** The row may be a day old, so Nova says which servers the host has. */
 async function findServers(ctx: Ctx, scope: StepScope, row: Maintenance, name: string): Promise<Found> {
   const now = scope.now().getTime();
@@ -184,7 +179,8 @@ async function findServers(ctx: Ctx, scope: StepScope, row: Maintenance, name: s
   const active = present.filter(({ status }) => status === 'ACTIVE');
   if (active.length === 0) return { servers };
   const guests = await askGuests(ctx, name, ctx.options.listDomains, scope.signal);
-  if (guests.known && Math.max(guests.domains.length, guests.processes) >= active.length) return { servers };
+  if (guests.known && Math.max(guests.domains.length, guests.processes) >= active.length)
+    return { servers, bootedAt };
   const gone = guests.known ? await listGone(ctx, active, guests.domains) : active;
   // Nova never notices if the site has turned off its synchronisation of power states.
   const whyGone = joinClauses(

@@ -124,6 +124,19 @@ it('stops no server for a kernel that does not boot, and names no new date', asy
   expect(await site.reasonsForDelay()).toEqual(['we are looking into a problem first']);
 });
 
+it('keeps the notices while a failed host stops its kind, for as long as their reserve nights last', async () => {
+  const site = await openSite([1, 1, 1]);
+  site.world.state.faults.reboots.gpu1 = 'never back';
+  await site.passDays(5);
+
+  expect(await site.newsOf('gpu2')).toEqual([
+    'Restart after Wed 13',
+    'Restart postponed until after Thu 14',
+    'Restart postponed until after Fri 15',
+    'Restart postponed',
+  ]);
+});
+
 it('lets an emptied host go first even if the owner has agreed to the restart', async () => {
   const site = await openSite([1], { owners: { ask: true, noticeHours: 0 } });
   // The wait begins after the first ring.

@@ -83,9 +83,11 @@ export const IT_FINISHES: Checks = {
       const boot = boots.find((one) => one.hypervisor === hypervisor && one.at > at);
       if (boot === undefined || !isNew(look, boot.at)) continue;
       const previous = boots.findLast((one) => one.hypervisor === hypervisor && one.at <= at)?.at ?? 0;
-      const { updated = {}, nestingDisabledAt = 0 } = site.world.named(hypervisor).packages ?? {};
+      const { updated = {}, nestingDisabledAt = 0, image } = site.world.named(hypervisor).packages ?? {};
+      // Guests keep their old QEMU when a new image is deployed, so that makes their host due as well.
       const hasOtherChange =
-        Math.max(nestingDisabledAt, ...Object.values(updated).map((one) => one.at)) > previous;
+        Math.max(nestingDisabledAt, image?.at ?? 0, ...Object.values(updated).map((one) => one.at)) >
+        previous;
       // What a snapshot brings to a host is known only once the host has been switched to it.
       const hasNewSnapshot =
         site.layout.choices?.usesSnapshots === true && site.archive.offerAt(at).at > previous;

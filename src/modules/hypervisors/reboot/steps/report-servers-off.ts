@@ -4,6 +4,7 @@ import { formatCount } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
+import type { ReportSection } from '../../../../core/reports/report.ts';
 import { incidentHeadline, incidentItem } from '../../harm/incidents/describe-incident.ts';
 import { asIfLasting, isAway } from '../../harm/incidents/incidents.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
@@ -32,7 +33,7 @@ export async function reportServersOff(ctx: Context<unknown>, scope: StepScope, 
   const mayBeSlow =
     isOwnFault && incident?.troubles.every((one) => one.kind === 'failed' && isAway(one.failure));
   const next = `${mayBeSlow ? 'The boot may only be slow. ' : ''}Nightshift keeps looking, and will write again.`;
-  const sections = [
+  const sections: ReportSection[] = [
     { key: 'attention', state: NEEDS_ATTENTION, items: [item] },
     ...(record.awaitsSecondLook ? [{ key: 'next', text: next }] : []),
   ];

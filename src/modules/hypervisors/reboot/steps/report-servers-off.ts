@@ -5,6 +5,7 @@ import { asSentence } from '../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import { operatorMail } from '../../../../core/reports/operator-mail.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
+import { describeSilences } from '../../harm/crashed-machines/describe-silences.ts';
 import { incidentHeadline, incidentItem } from '../../harm/incidents/describe-incident.ts';
 import { asIfLasting, isAway } from '../../harm/incidents/incidents.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
@@ -25,7 +26,9 @@ export async function reportServersOff(ctx: Context<unknown>, scope: StepScope, 
   const hasEnded = async (run: string) => run === ctx.runId || scope.hasEnded(run);
   const [incident] = await readIncidentsOn(ctx, { ...scope, hasEnded }, [name]);
   const isOwnFault = record.reason?.code === CHECKS_FAILED && !record.unanswered?.at(-1)?.wasSiteAway;
-  const summary = `${name} has failed, and ${formatCount(off, 'server is', 'servers are')} off`;
+  const summary = record.wasAway
+    ? describeSilences([{ name }])
+    : `${formatCount(off, 'server is', 'servers are')} still off on ${name}`;
   const subject = incident && isOwnFault ? incidentHeadline(incident) : summary;
   const item = incident
     ? incidentItem(isOwnFault ? asIfLasting(incident) : incident)

@@ -65,6 +65,9 @@ function judgeHost(site: Site, name: string, events: readonly HostEvent[]): stri
       hypervisor === name ? { what: 'a reboot', at } : [],
     ),
     ...ofPeople.filter(({ what }) => what === 'claim').map(() => ({ what: 'a claim' })),
+    ...ofPeople
+      .filter(({ what }) => what === 'retirement')
+      .map(({ from }) => ({ what: 'a retirement', at: from })),
     ...history.outages.flatMap(({ hosts, plannedAt: at }) =>
       hosts.includes(name) ? { what: 'an outage', at } : [],
     ),
@@ -74,7 +77,7 @@ function judgeHost(site: Site, name: string, events: readonly HostEvent[]): stri
     if (code === 'reboot-began') return { what: 'a reboot', at };
     if (code === 'rebooted' && facts.requestedAt !== undefined)
       return { what: 'a reboot', at: facts.requestedAt };
-    if (code === 'outage-planned') return { what: 'an outage', at };
+    if (code === 'outage-planned') return { what: facts.isRetirement ? 'a retirement' : 'an outage', at };
     return code === 'claimed' ? { what: 'a claim' } : [];
   });
   const hasEvent = (at: number, ...codes: HostEvent['code'][]): boolean =>
@@ -143,7 +146,9 @@ function judgeCause({ nova, history }: Site, id: string, { at, code, facts }: Se
     cause.kind === 'maintenance' &&
     (cause.isOutage
       ? history.outageOf(from, at) !== undefined
-      : history.during(['drain'], at).some(({ subject }) => subject === from));
+      : history
+          .during([cause.isRetirement ? 'retirement' : 'drain'], at)
+          .some(({ subject }) => subject === from));
   const isTrue = cause.kind === 'maintenance' ? wasAskedFor : !disabledReason.includes(': maintenance: ');
   return isTrue ? [] : [`has the wrong cause for "${code}" on ${stamp(at)}: ${JSON.stringify(cause)}`];
 }

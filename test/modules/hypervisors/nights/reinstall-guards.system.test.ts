@@ -213,6 +213,15 @@ describe('once the command has started', () => {
   });
 
   it('stops the rollout after its trial too, if the host never went down', async () => {
+    const site = await openReinstallSite({ hosts: 4 });
+    await site.night();
+    for (const host of site.hypervisors) host.reinstallFault = 'does nothing';
+    await site.night();
+    expect([site.erased().length, site.disabled().length, await site.openBreakers()]).toEqual([2, 1, [STOP]]);
+    expect(JSON.stringify(await site.status())).toContain('so the command may have erased another machine');
+  });
+
+  it('stops the rollout at the first failure of its trial, although two hosts have passed', async () => {
     const site = await openReinstallSite({ hosts: 4, options: { rings: [] } });
     site.onEvent(
       'uncordoned',

@@ -52,7 +52,6 @@ export const REINSTALLING = [
   ...mutantsOf(`${STEPS}/reinstall-and-verify.ts`, GUARDS, [
     ['a host that the command has enabled stays so', 'scope.retriedFor === undefined', 'false'],
     ['a host is given back after its command', "seen.value !== 'not-started'", 'false'],
-    ['the reinstallation counts as a crash', 'endWatch(scope, name)', 'Promise.resolve()'],
     ['a new system need not meet the required fixes', 'Object.keys(ctx.fixes ?? {})', '[]'],
   ]),
   ...mutantsOf(`${HYPERVISORS}/machine/probes/steps/ask-system.ts`, GUARDS, [

@@ -44,7 +44,7 @@ export const PAGES: Readonly<Record<string, PageHandler>> = {
   '/runs/:id/log': logDownload,
   '/runs/:id/output': outputText,
   '/jobs': jobsPage,
-  '/jobs/:name': jobPage,
+  '/jobs/:name': (visit) => jobPage(visit),
   ...Object.assign({}, ...MODULES.map(({ pages }) => pages)),
   '/activity': activityPage,
   '/activity.csv': activityCsv,

@@ -80,6 +80,6 @@ it('escalates nobody, and gives an owner her first notice once there is a relay'
   await scanAndPassDay();
 
   expect(site.relay.mails.map(({ to, subject }) => `${to}: ${subject}`)).toEqual([
-    `${email}: 1 of your servers needs security updates by Wed 13 Jan 2027`,
+    `${email}: 1 of your servers needs security updates by Tue 19 Jan 2027`,
   ]);
 });

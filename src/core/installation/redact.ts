@@ -96,7 +96,7 @@ function spellingsOf(text: string): string {
     const encoded = `%${Buffer.from(sign).toString('hex').match(/../g)!.join('%')}`;
     // Each spelling appears once, or a near miss would take exponential time.
     const spellings = new Set([sign, JSON.stringify(sign).slice(1, -1), encoded, encoded.toUpperCase()]);
-    return `(?:${[...spellings, ...(sign === ' ' ? ['+'] : [])].map(RegExp.escape).join('|')})`;
+    return `(?:${[...spellings, ...(sign === ' ' ? ['+'] : [])].map((text) => RegExp.escape(text)).join('|')})`;
   }).join('');
 }
 

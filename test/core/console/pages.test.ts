@@ -322,7 +322,7 @@ describe('starting a job', () => {
       slow.resolve();
       return {
         countStarted: async () => (await realRuns()) - before,
-        async readOutcome(): Promise<string> {
+        async readOutcome(this: void): Promise<string> {
           await reaches(new URL(waiting.path, server.url).searchParams.get('recheck')!, 'succeeded');
           return (await (await ConsoleClient.signedIn(impatient.url, OPERATE)).open(waiting.path)).text;
         },

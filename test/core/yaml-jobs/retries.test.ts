@@ -224,6 +224,13 @@ it('finds the retries of earlier releases in the audit trail', async () => {
   const redis = world.testBed.redis.connect();
   onTestFinished(() => redis.disconnect());
   for (const { id } of expected) await redis.hdel(`${prefix}:run:${id}`, 'family', 'retryOf');
+  for (const [retried, { id }] of [
+    [first, second],
+    [second, third],
+  ] as const) {
+    const entry = { run: id, act: 'create', by: 'kim', why: `retry of ${retried.id}: repaired` };
+    await redis.xadd(`${prefix}:audit`, '*', ...Object.entries(entry).flat());
+  }
   expect(targetsToRetry(await get(first.id))).toEqual(['hv1', 'hv2']);
 
   await linkRetries({ redis, prefix });

@@ -176,5 +176,11 @@ function conditionsOf(
 }
 
 function globOf(pattern: string): RegExp {
-  return RegExp(`^${pattern.split(/\*+/).map(RegExp.escape).join('.*')}$`, 'u');
+  return RegExp(
+    `^${pattern
+      .split(/\*+/)
+      .map((text) => RegExp.escape(text))
+      .join('.*')}$`,
+    'u',
+  );
 }

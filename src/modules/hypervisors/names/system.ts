@@ -46,7 +46,12 @@ export function describeHindrance(hindrance: EraseHindrance): string {
       return `the host is the same machine as ${hindrance.on}, so the command would erase the host that it runs on`;
     case 'no-runner':
       return joinClauses(`${hindrance.on}, on which the reinstallation runs, does not answer`, hindrance.why);
-    default:
+    case 'domains':
+    case 'files':
+    case 'no-access':
+    case 'no-answer':
+    case 'records':
+    case 'services':
       return describeData(hindrance);
   }
 }
@@ -61,7 +66,12 @@ export function adviseOnHindrance({ kind }: EraseHindrance): string {
     case 'runs-nightshift':
     case 'runs-command':
       return 'Move that work to another machine, or reinstall this one by hand.';
-    default:
+    case 'domains':
+    case 'no-access':
+    case 'no-answer':
+    case 'no-runner':
+    case 'records':
+    case 'servers':
       return 'Fix that, and check the host again with a dry run.';
   }
 }

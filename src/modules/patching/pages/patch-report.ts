@@ -32,7 +32,7 @@ export async function patchReportPage(visit: Visit): Promise<ConsolePage> {
 export async function patchReportCsv(visit: Visit): Promise<ConsoleDownload | ConsolePage> {
   const table = REPORT_TABLES.find((known) => known === visit.query.table) ?? 'projects';
   try {
-    return await reportDownload(await readPatchReport(queryOf(visit), visit), table);
+    return reportDownload(await readPatchReport(queryOf(visit), visit), table);
   } catch (error) {
     if (!(error instanceof InvalidField)) throw error;
     return {

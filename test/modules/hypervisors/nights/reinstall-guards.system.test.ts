@@ -174,7 +174,8 @@ describe('at the last moment', () => {
   it.for(Object.entries(LATE_DANGERS))('spares a host that %s', async ([, [change, why]]) => {
     const site = await open({ reinstall: OWN_PROBE });
     site.beforeStep(JUST_BEFORE, () => {
-      change(site);
+      // A claim reaches Redis while this step runs, and so before the next one.
+      void change(site);
       site.world.changed();
     });
     await site.play();

@@ -80,7 +80,11 @@ function advise(ban: MoveBan, them: string): string {
     case 'no-notice':
     case 'no-night':
       return 'Repeat the command with a later date.';
-    default:
+    case 'cold-refused':
+    case 'encrypted-volume':
+    case 'needs-secret':
+    case 'policy-never':
+    case 'runs-nightshift':
       return `Move or delete ${them} yourself.`;
   }
 }

@@ -150,14 +150,14 @@ describe('the history of a hypervisor', () => {
     expect(texts.toReversed()).toEqual(expected);
   });
 
-  it('has each request, outcome and night exactly once, in whatever order they were stored', () => {
+  it('has each request, outcome and night exactly once, in whatever order they were stored', async () => {
     const makers = [
       request,
       (hour: number) => outcome(hour, 'done'),
       (hour: number) => outcome(hour, 'failed'),
     ];
     const record = fc.constantFrom(...makers, (hour: number) => ({ ...leftOut(0, 'a claim'), at: at(hour) }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(record, { maxLength: 30 }), (chosen) => {
         const records = chosen.map((make, hour) => make(hour)).toReversed();
         const told = eventsOf({ records }).flatMap(({ code, facts }) => {

@@ -184,10 +184,10 @@ describe('the plan', () => {
     expect(plan([], {}, { others: [other] }).refusals.map(({ code }) => code)).toEqual(codes);
   });
 
-  it('shuts nothing down, overfills no target, and restarts only between the notice and the date', () => {
+  it('shuts nothing down, overfills no target, and restarts only between the notice and the date', async () => {
     const kinds = fc.constantFrom({}, OFF, { locked: true }, policy('cold'), { hypervisor: 'old2' });
     const servers = fc.array(fc.tuple(fc.integer({ min: 1, max: 64 }), kinds), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(servers, fc.integer({ min: 1, max: 400 }), (drawn, hours) => {
         const from = NOW + hours * HOUR_MS;
         const planned = plan(

@@ -9,7 +9,7 @@ import { narrowestLink, type ParallelLimits } from '../../../drain/parallel-limi
 import { estimateDrain } from '../../../planner/estimate-reboot.ts';
 import type { LaneMove } from './schedule-moves.ts';
 
-export interface HostToDrain {
+interface HostToDrain {
   readonly name: string;
   readonly domains: readonly FailureDomain[];
   readonly drainMs: number;
@@ -51,7 +51,7 @@ export function sortIntoLanes(
 }
 
 /** The longest drains are placed first, each in the shortest lane that its zone and its racks may use. */
-export function assignLanes(hosts: readonly HostToDrain[], limits: ParallelLimits): string[][] {
+function assignLanes(hosts: readonly HostToDrain[], limits: ParallelLimits): string[][] {
   const alone = [hosts.map(({ name }) => name)];
   const count = Math.min(limits.hypervisors, narrowestLink(limits), hosts.length);
   const lanes = Array.from({ length: count }, (): Lane => ({ hosts: [], busyMs: 0 }));

@@ -35,8 +35,8 @@ export const MUTANTS: readonly PromiseMutant[] = [
     check: 'the evidence for a period that has ended never changes',
     allows: 'a period is judged as of today',
     file: `${HYPERVISORS}/outlook/standing-rule/judge-records.ts`,
-    from: 'recordEnd(record) < end ? record : asStillOpen(record)',
-    to: 'record',
+    from: 'recordEnd(stored) < end ? stored : asStillOpen(stored)',
+    to: 'stored',
     story: 'overdue-hosts-leave',
   },
   {

@@ -131,7 +131,10 @@ function listRecordEvents(records: readonly HostRecord[], status: HypervisorStat
     } else {
       const text = explainOutcome(record);
       const details = record === records.at(-1) && text === status.why ? undefined : text;
-      if (record.verdict === Verdict.rebooted) {
+      if (record.verdict === Verdict.rebooted && hasFailedWithoutRequest(events, run)) {
+        const unasked = 'It had passed its checks after a boot that Nightshift had not requested.';
+        events.push({ at, run, code: 'returned', facts: { details: unasked } });
+      } else if (record.verdict === Verdict.rebooted) {
         const request = last?.code === 'reboot-began' && last.run === run ? events.pop() : undefined;
         events.push({ at, run, code: 'rebooted', facts: { details, requestedAt: request?.at } });
       } else {
@@ -145,6 +148,12 @@ function listRecordEvents(records: readonly HostRecord[], status: HypervisorStat
     }
   }
   return events;
+}
+
+/** A run that fails because somebody else has rebooted its host checks that boot when it is resumed. */
+function hasFailedWithoutRequest(events: readonly HostEvent[], run: string): boolean {
+  const codes = events.filter((event) => event.run === run).map(({ code }) => code);
+  return codes.includes('failed') && !codes.includes('reboot-began');
 }
 
 function listMaintenanceEvents(

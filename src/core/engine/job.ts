@@ -118,9 +118,10 @@ export interface StepOptions<T> extends StepDisplay {
   readonly failsIfFrozen?: boolean;
   /**
    * What the step does in a disarmed run. With `stop`, it stops the run like a disruptive step, although a freeze lets it
-   * pass. With `fail`, it fails with the code `frozen`, and the run goes on. See also `Job.holdsIfDisarmed`.
+   * pass. With `fail`, it fails with the code `frozen`, and the run goes on. With `hold`, the run waits until it is armed
+   * again, as with `Job.holdsIfDisarmed`.
    */
-  readonly ifDisarmed?: 'stop' | 'fail';
+  readonly ifDisarmed?: 'stop' | 'fail' | 'hold';
   /**
    * For a disruptive step that begins with checks: it calls `pointOfNoReturn`, and does nothing before that which could
    * not be repeated. If it is interrupted earlier, it runs again without a question, whatever its effect.

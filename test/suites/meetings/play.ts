@@ -67,7 +67,10 @@ export async function playPair(pair: Pair, trace: (text: string, at?: number) =>
   if (faults?.length === 0 && checker.breaches.length === 0) await checker.look({ isEnd: true });
   const found = [...faults!, ...checker.breaches.map(({ fault }) => fault)];
   if (found.length > 0) return found;
-  return [...listUnreported(site, COLUMNS[pair.column]), ...(await compareHistories(site))];
+  return [
+    ...(row.isKnownToBeOut ? [] : listUnreported(site, COLUMNS[pair.column])),
+    ...(await compareHistories(site)),
+  ];
 }
 
 function listUnreported(site: Site, { events, mustBeReported }: Column): string[] {

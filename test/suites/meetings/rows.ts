@@ -23,6 +23,8 @@ export interface Row {
   readonly decidedAt: number;
   /** Nightshift must accept these, although it may refuse them in other rows. */
   readonly accepts?: readonly ColumnName[];
+  /** Operators know that the host is out, and it has no servers. They may switch it off, so its death is no news. */
+  readonly isKnownToBeOut?: true;
 }
 
 interface RowEvent {
@@ -109,6 +111,7 @@ export const ROWS = {
     at: on(TUESDAY, 9),
     findHost: disabled('hv01', /planned reboot/),
     decidedAt: on(WEDNESDAY, 11),
+    isKnownToBeOut: true,
   },
   'the drain for a reinstallation': {
     fleet: PLAIN,

@@ -257,7 +257,8 @@ export class Attempts {
     const { disarming, clock } = this.#deps;
     if (disarming === undefined || !step.needsArming)
       return toRefusal(await journal(undefined), step.failsIfFrozen);
-    const { why, holds } = disarming;
+    const { why } = disarming;
+    const holds = disarming.holds || step.ifDisarmed === 'hold';
     if (step.failsIfFrozen || (step.ifDisarmed === 'fail' && !holds)) return new FailedByFreeze(why);
     if (holds && this.#cancelled === undefined)
       return new Blocked({

@@ -15,6 +15,7 @@ export const YOUR_RULES_HOLD: Checks = {
       if (action === 'install' && look.site.history.outageOf(hypervisor, at)) return undefined;
       if (['install', 'reboot'].includes(action) && wasJustResumed(look.site, hypervisor, at))
         return undefined;
+      if (action === 'reboot' && endsReinstallation(look.site, hypervisor, at)) return undefined;
       if (action === 'os-stop' && outageInProgress(look.site, hypervisor, at)) return undefined;
       const isOperators = look.site.history
         .during(['drain', 'campaign by day'], at)
@@ -142,4 +143,14 @@ function isInWindow({ history, settings }: Site, at: number): boolean {
     return first <= openedOn && openedOn <= last;
   });
   return (time >= open || time < backBy) && !isHoliday;
+}
+
+/** The first reboot after a host was erased belongs to that work, and the host has been empty and disabled since. */
+function endsReinstallation(site: Site, hypervisor: string | undefined, at: number): boolean {
+  const lastAt = (events: readonly { at: number; hypervisor: string }[]): number =>
+    events.findLast((event) => event.hypervisor === hypervisor && event.at < at - MINUTE_MS)?.at ?? 0;
+  return (
+    lastAt(logged(site, 'erased')) >
+    Math.max(lastAt(logged(site, 'reboot asked')), lastAt(logged(site, 'uncordoned')))
+  );
 }

@@ -90,10 +90,15 @@ async function isAccepted(
     until === undefined ? { by: typedTime(from) } : { from: typedTime(from), until: typedTime(until) };
   const reason = until === undefined ? 'The machine is too old' : 'The power is cut';
   const options = { hypervisor: names.join(), ...dates, reason, stopServers: true };
+  const isListed = async (): Promise<boolean> => {
+    const { drains } = await site.readJson<{ drains: { hypervisor: string; from: string | null }[] }>(
+      '/drains',
+    );
+    return drains.some((one) => one.hypervisor === names[0] && Date.parse(one.from ?? '') === from);
+  };
+  // An earlier outage may begin at the same time.
+  const wasListed = await isListed();
   if (!(await site.ask('POST', '/jobs/drain-hypervisor/runs', { options, go: true }))) return false;
   await site.passUntil(site.world.now + 5 * MINUTE_MS);
-  const { drains } = await site.readJson<{ drains: { hypervisor: string; from: string | null }[] }>(
-    '/drains',
-  );
-  return drains.some((one) => one.hypervisor === names[0] && Date.parse(one.from ?? '') === from);
+  return !wasListed && (await isListed());
 }

@@ -104,7 +104,10 @@ async function keepOutOfService({ ctx, name }: Downtime, scope: StepScope): Prom
   if (scope.retriedFor === undefined) await disableAgain(ctx, scope, name);
 }
 
-/** Shows that the next boot will not erase the host again, while nothing is on it. That is done whatever the time. */
+/**
+ * Shows that the next boot will not erase the host again, while nothing is on it. That is done whatever the time. Disarming
+ * only holds it, because a cancelled run would leave a failed host, and accuse the new system.
+ */
 function rebootOnceMore(
   downtime: Downtime,
   emptied: Emptied,
@@ -112,7 +115,9 @@ function rebootOnceMore(
   installed: NewSystem,
 ): Promise<VerifiedReboot | Setback> {
   const { bootId, next, fixes } = installed;
-  const ctx = { ...downtime.ctx, options: { ...downtime.ctx.options, outsideWindow: true } };
+  const step: Downtime['ctx']['step'] = (key, options, act) =>
+    downtime.ctx.step(key, options.disruptive ? { ...options, ifDisarmed: 'hold' } : options, act);
+  const ctx = { ...downtime.ctx, step, options: { ...downtime.ctx.options, outsideWindow: true } };
   const expected = { ...emptied.expected, ...expectNewSystem(reinstall, installed), bootId };
   const before = { ...downtime.before, bootId, next, ignoresGrubby: undefined };
   const machine = hypervisorAsMachine(
@@ -125,13 +130,20 @@ function rebootOnceMore(
 /** Only a host on which the command has never started can return to service by itself. */
 async function judgeSetback(downtime: Downtime, error: Error): Promise<Setback> {
   const { ctx, name, before } = downtime;
-  const options = { effect: 'idempotent', label: `Look at ${name} after its command` } as const;
+  const hasStarted = await ctx.step(
+    `start of the command on ${name}, resume ${ctx.resumes}`,
+    { effect: 'read', label: `Check whether the command has started on ${name}` },
+    async (scope) => hasCommandStarted(name, scope.journal()),
+  );
+  // A replay after a resume may pass over a step only if it has changed nothing.
+  const effect = hasStarted ? 'idempotent' : 'read';
+  const options = { effect, label: `Look at ${name} after its command` } as const;
   const seen = await tryStep(() =>
     ctx.step(
       `${afterReinstallKey(name)}, resume ${ctx.resumes}`,
       options,
       async (scope): Promise<AfterCommand> => {
-        if (!hasCommandStarted(name, scope.journal())) return 'not-started';
+        if (!hasStarted) return 'not-started';
         await keepOutOfService(downtime, scope);
         const boot = await askBoot(ctx, name, scope.signal);
         if ('away' in boot) return 'away';

@@ -58,6 +58,7 @@ export function listServerEvents({ id, moves, maintenances, loss, latestNote }: 
       listMoveEvents(
         move,
         maintenances.find(({ run }) => run === move.run),
+        id,
       ),
     ),
     ...maintenances.flatMap((row) => listPowerLossEvents(row, id)),
@@ -74,7 +75,7 @@ export function listServerEvents({ id, moves, maintenances, loss, latestNote }: 
   return sortEvents(events);
 }
 
-function listMoveEvents(move: ServerMove, row: MaintenanceFacts | undefined): ServerEvent[] {
+function listMoveEvents(move: ServerMove, row: MaintenanceFacts | undefined, id: string): ServerEvent[] {
   const { how, from, to, isStopped, run, startedAt, endedAt: at, runningAt, notStarted } = move;
   const cause = row ? causeOfMaintenance(row) : causeOfRun(move);
   const origin = { at, run, maintenance: row?.run };
@@ -83,6 +84,8 @@ function listMoveEvents(move: ServerMove, row: MaintenanceFacts | undefined): Se
   if (how === 'cold') return [{ ...origin, code: 'cold-migrated', facts: { ...migration, isStopped } }];
   if (how === 'failed') return [{ ...origin, code: 'migration-failed', facts: { from, cause } }];
   const stop: ServerEvent = { ...origin, code: 'shut-down', facts: { from, cause } };
+  // Somebody has started it after the shutdown, so our start belongs to its loss of power.
+  if (row?.servers[id]?.off?.kind === 'crashed') return [stop];
   if (runningAt !== undefined)
     return [stop, { ...origin, at: runningAt, code: 'running-again', facts: { cause, offSince: at } }];
   if (notStarted === undefined) return [stop];

@@ -123,7 +123,13 @@ function judgeServer(site: Site, id: string, events: readonly ServerEvent[]): st
     if (code === 'live-migrated' || code === 'cold-migrated')
       return { what: `${code} from ${facts.from} to ${facts.to}`, at };
     if (code === 'shut-down') return { what: 'a shutdown', at };
-    return code === 'running-again' ? { what: 'a start', at } : [];
+    const wasRequested = requests.some((one) => one.what === 'a start' && isSameTime(one.at, at));
+    if (code === 'not-started') return facts.kind === 'failed' && wasRequested ? { what: 'a start', at } : [];
+    // A host that has died during our request starts the guest at its next boot.
+    const hasStarted = logged(site, 'guest started').some(
+      (one) => one.server === id && isSameTime(one.at, at),
+    );
+    return code === 'running-again' && (wasRequested || !hasStarted) ? { what: 'a start', at } : [];
   });
   const cuts = logged(site, 'went down').filter(({ guests }) => guests.includes(id));
   const invented = events.filter(

@@ -153,7 +153,8 @@ export async function recordEndOfStop(
   const index = moves.findLastIndex(
     ({ how, from, run }) => how === 'stop' && from === hypervisor && run === stoppedBy,
   );
-  if (index < 0) return;
+  // A server that has run again can lose power, and be started once more. That does not change its shutdown.
+  if (index < 0 || moves[index]!.runningAt !== undefined) return;
   table(SERVER_MOVES).set(id, completeStop(moves, index, end, now().getTime()));
 }
 

@@ -76,7 +76,7 @@ export function listServerEvents({ id, moves, maintenances, loss, latestNote }: 
 }
 
 function listMoveEvents(move: ServerMove, row: MaintenanceFacts | undefined, id: string): ServerEvent[] {
-  const { how, from, to, isStopped, run, startedAt, endedAt: at, runningAt, notStarted } = move;
+  const { how, from, to, isStopped, run, startedAt, endedAt: at, notStarted } = move;
   const cause = row ? causeOfMaintenance(row) : causeOfRun(move);
   const origin = { at, run, maintenance: row?.run };
   const migration = { from, to, cause, tookMs: at - startedAt };
@@ -84,13 +84,24 @@ function listMoveEvents(move: ServerMove, row: MaintenanceFacts | undefined, id:
   if (how === 'cold') return [{ ...origin, code: 'cold-migrated', facts: { ...migration, isStopped } }];
   if (how === 'failed') return [{ ...origin, code: 'migration-failed', facts: { from, cause } }];
   const stop: ServerEvent = { ...origin, code: 'shut-down', facts: { from, cause } };
-  // Somebody has started it after the shutdown, so our start belongs to its loss of power.
-  if (row?.servers[id]?.off?.kind === 'crashed') return [stop];
-  if (runningAt !== undefined)
-    return [stop, { ...origin, at: runningAt, code: 'running-again', facts: { cause, offSince: at } }];
-  if (notStarted === undefined) return [stop];
-  const { kind, why } = notStarted;
-  return [stop, { ...origin, at: notStarted.at, code: 'not-started', facts: { kind, why } }];
+  const events = [stop];
+  if (notStarted !== undefined) {
+    const { kind, why } = notStarted;
+    events.push({ ...origin, at: notStarted.at, code: 'not-started', facts: { kind, why } });
+  }
+  const endedAt = findEndOfStop(move, row?.servers[id]);
+  if (endedAt !== undefined)
+    events.push({ ...origin, at: endedAt, code: 'running-again', facts: { cause, offSince: at } });
+  return events;
+}
+
+/** Only its maintenance sees a server come up without us. A start after a later loss of power belongs to that loss. */
+function findEndOfStop(
+  { runningAt }: ServerMove,
+  { off, end }: Partial<MaintenanceFacts['servers'][string]> = {},
+): EpochMs | undefined {
+  if (off?.kind === 'crashed') return runningAt !== undefined && runningAt < off.at ? runningAt : undefined;
+  return runningAt ?? (end?.kind === 'running' ? end.at : undefined);
 }
 
 /** Only its maintenance knows of a server that went off without a shutdown. */

@@ -44,6 +44,6 @@ export async function readStartTime(
   const actions = await cloud.actions(id).catch(() => undefined);
   const resumedAt = bootedAt > off.at ? bootedAt : undefined;
   const startedAt = (actions && (findStartTime(actions, off.action) ?? resumedAt)) ?? now;
-  // Nova's clock may differ from ours.
-  return Math.min(now, Math.max(startedAt, off.at));
+  // Nova's clock may differ from ours, and a host that dies during a start finishes it at its next boot.
+  return Math.min(now, Math.max(startedAt, off.at, bootedAt));
 }

@@ -116,10 +116,12 @@ export async function openDaemonSite(layout: Layout) {
   let killPoint: KillPoint & { readonly spared: RegExp | undefined };
   const killedWithinStep = new Set<string>();
   let beforeStep = (_key: string): void => {};
+  let apiMsInRuns = 0;
 
   function around(call: CallScript): CallScript {
     return async (script, args, blob) => {
       if (script === 'begin-step' && 'key' in args) beforeStep(String(args.key));
+      if (script === 'begin-step') setApiMs(apiMsInRuns);
       if (killedAt === undefined) return call(script, args, blob);
       const step = JSON.stringify(['run' in args && args.run, 'key' in args && args.key]);
       const owner = JSON.stringify(['run' in args && args.run, 'fence' in args && args.fence]);
@@ -133,6 +135,10 @@ export async function openDaemonSite(layout: Layout) {
       }
       return call(script, 'leaseMs' in args ? { ...args, leaseMs: 1, patienceMs: 0 } : args, blob);
     };
+  }
+
+  function setApiMs(apiMs: number): void {
+    if (apiMsInRuns > 0) Object.assign(world.state.pace, { apiMs });
   }
 
   async function deliver(mail: OutgoingMail): Promise<void> {
@@ -192,6 +198,7 @@ export async function openDaemonSite(layout: Layout) {
       await daemon.play({ upTo: next, when: () => timers.size > size });
       for (const timer of timers) if (timer.at <= world.now && timers.delete(timer)) timer.act();
     } while (world.now < upTo);
+    setApiMs(0);
   }
 
   const asOperator = () => ({ ...actionContext(daemon, 'kim', 'cli'), now: new Date(world.now) });
@@ -209,7 +216,12 @@ export async function openDaemonSite(layout: Layout) {
       for (const end = world.now + ms; world.now < end;) {
         await play(Math.min(end, world.now + TURN_MS));
         await daemon.keepHouse(ignoreOutage);
+        setApiMs(0);
       }
+    },
+    /** From now on, OpenStack takes this long to answer a run, so that time passes within a step. */
+    slowDownApi(ms: number): void {
+      apiMsInRuns = ms;
     },
     /** Like `pass`, but the daemon does not look around, which is much cheaper. */
     skip: (ms: number) => play(world.now + ms),

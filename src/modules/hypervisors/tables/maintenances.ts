@@ -75,6 +75,8 @@ export type Outage = OutageTimes & {
   }[];
   /** Why the roles of its hosts could not spare them, when they were last asked before the date. */
   readonly roles?: { readonly askedAt: EpochMs; readonly refusals: readonly string[] } | undefined;
+  /** When the last planning ended. It dates what is due at once by its own time, which is later than `advancedAt`. */
+  readonly planEndedAt?: EpochMs | undefined;
   /** What the last planning has found. */
   readonly faults?: readonly OutageFault[] | undefined;
   /** See `OutagePlan`. Without it, one host is drained at a time. */

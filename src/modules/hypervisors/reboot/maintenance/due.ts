@@ -167,8 +167,8 @@ function listReturnTimes(row: Maintenance, name: string, last: EpochMs): (EpochM
 }
 
 function listOutageTimes(row: Maintenance, outage: Outage, last: EpochMs): EpochMs[] {
-  const { closeAt, lastCallAt, noticeBy, stopAt, from } = outage;
-  const fixed = [closeAt, lastCallAt, noticeBy, from - DAY_MS, stopAt - UPDATE_LEAD_MS, stopAt, from];
+  const { closeAt, lastCallAt, noticeBy, stopAt, from, planEndedAt = last } = outage;
+  const fixed = [lastCallAt, noticeBy, from - DAY_MS, stopAt - UPDATE_LEAD_MS, stopAt, from];
   const unprepared = listUnprepared(row, last).map((name) => row.hosts[name]!);
   const readiness = listOutgoing(row, last).map((name) => findReadinessTime(outage, row.hosts[name]!));
   if (unprepared.length === 0) return [from, ...readiness];
@@ -176,12 +176,15 @@ function listOutageTimes(row: Maintenance, outage: Outage, last: EpochMs): Epoch
   const nights = listMaintainedServers(row).flatMap(({ fate, end }) =>
     fate.kind === 'moves' && !end ? fate.at : [],
   );
+  // What a plan wants at once needs no further plan. Hosts wait while one is due, so they would never begin.
+  const isAhead = (at: EpochMs): boolean => at > Math.max(last, planEndedAt);
   const isBehind =
-    nights.some((at) => at <= last) ||
+    !nights.every(isAhead) ||
     unprepared.some(
-      ({ stage, refusal }) => refusal !== undefined || (stage === 'planned' && closeAt <= last),
+      ({ stage, refusal }) => refusal !== undefined || (stage === 'planned' && !isAhead(closeAt)),
     );
-  return [...fixed, ...new Set(nights), last + (isBehind ? HOUR_MS : DAY_MS)];
+  const starts = [closeAt, ...new Set(nights)].filter(isAhead);
+  return [...fixed, ...starts, last + (isBehind ? HOUR_MS : DAY_MS)];
 }
 
 export type HostTask = { readonly hypervisor: string; readonly task: 'host' | 'moves' };

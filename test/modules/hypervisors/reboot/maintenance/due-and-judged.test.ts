@@ -65,6 +65,12 @@ describe('the next run of a maintenance', () => {
     ['daily while the outage is far away', planned, FROM - 8 * DAY_MS, FROM - 7 * DAY_MS],
     ['when the hosts are to be disabled', planned, closeAt - HOUR_MS, closeAt],
     ['hourly while a host should be disabled and is not', planned, closeAt, closeAt + HOUR_MS],
+    [
+      'not for a closing that its own plan has dated a moment later',
+      outage({ stage: 'planned' }, { outage: { ...OUTAGE, planEndedAt: closeAt } }),
+      closeAt - 1,
+      closeAt - 1 + HOUR_MS,
+    ],
     ['for the last notice', outage({ stage: 'draining' }), FROM - 60 * HOUR_MS, OUTAGE.lastCallAt],
     ['for the updates', outage({ stage: 'draining' }), FROM - DAY_MS, stopAt - 4 * HOUR_MS],
     ['for the stops', outage({ stage: 'draining' }), stopAt - HOUR_MS, stopAt],

@@ -84,7 +84,7 @@ function listMoveEvents(move: ServerMove, row: MaintenanceFacts | undefined, id:
   if (how === 'cold') return [{ ...origin, code: 'cold-migrated', facts: { ...migration, isStopped } }];
   if (how === 'failed') return [{ ...origin, code: 'migration-failed', facts: { from, cause } }];
   const stop: ServerEvent = { ...origin, code: 'shut-down', facts: { from, cause } };
-  const events = [stop];
+  const events: ServerEvent[] = [stop];
   if (notStarted !== undefined) {
     const { kind, why } = notStarted;
     events.push({ ...origin, at: notStarted.at, code: 'not-started', facts: { kind, why } });

@@ -227,14 +227,6 @@ it.for<[string, (site: Night) => unknown, number]>([
     },
     0,
   ],
-  [
-    'a host crashes more than a week after its reboot',
-    async ({ world, pass, hv1 }) => {
-      await pass(7 * DAY_MS);
-      crashHost(world, hv1, 'freezes');
-    },
-    0,
-  ],
 ])('raises no alarm if %s', async ([, happen, lostCount]) => {
   const site = await openAfterFirstNight();
   await happen(site);
@@ -245,6 +237,17 @@ it.for<[string, (site: Night) => unknown, number]>([
   expect((await site.losses()).map(([, ...verdict]) => verdict)).toEqual(
     Array.from({ length: lostCount }, () => ['host-crashed', false]),
   );
+});
+
+it('reports a host that dies more than a week after its reboot, and accuses nothing', async () => {
+  const site = await openAfterFirstNight();
+  await site.pass(7 * DAY_MS);
+  crashHost(site.world, site.hv1, 'freezes');
+
+  await site.watchFor(40 * MINUTE_MS);
+
+  expect(await site.alarms()).toMatchObject([{ subject: '[nightshift] hv1 does not answer' }]);
+  expect([await site.openBreakers(), await site.losses()]).toEqual([[], []]);
 });
 
 it.for(['freezes', 'reboots'] as const)(
@@ -261,11 +264,18 @@ it.for(['freezes', 'reboots'] as const)(
 
     const [, ...afterNightReport] = (await site.mailsToOperators()).map(({ subject }) => subject);
     const whileDown = how === 'freezes' ? [`[nightshift] ${to} does not answer`] : [];
-    expect(afterNightReport).toEqual([...whileDown, `[nightshift] 1 server went down on ${to}`]);
+    // A boot between two looks shows only in the server that is watched.
+    const down = how === 'freezes' ? '2 servers' : '1 server';
+    expect(afterNightReport).toEqual([...whileDown, `[nightshift] ${down} went down on ${to}`]);
     expect(await site.openBreakers()).toEqual([]);
-    expect([...(await site.control.rows(LOST_SERVERS)).values()]).toMatchObject([
-      { id: server, symptom: { kind: 'host-crashed' }, isBlamed: false },
-    ]);
+    const lost = await site.control.rows(LOST_SERVERS);
+    expect([...lost.values()]).toMatchObject(
+      Array.from({ length: Number.parseInt(down, 10) }, () => ({
+        symptom: { kind: 'host-crashed' },
+        isBlamed: false,
+      })),
+    );
+    expect([...lost.values()].map(({ id }) => id)).toContain(server);
   },
 );
 

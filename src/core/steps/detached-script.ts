@@ -9,14 +9,14 @@
  *     exit, pid  contain its exit code and the id of its session
  *     stopped    exists if the command was ended from outside
  *     stopping   exists until all its processes have been seen to end
- *     plain      exists if the disk was too full to write `begun`
- *     ended      dates the folder when the command ends
+ *     plain      is created first; without a try in `begun`, it means that the disk was too full to write that
+ *     ended      dates the folder when the command has ended and its output is complete
  *     full       exists if the disk had no room for all output
  *     collected  exists if a long output has been read to its end
  *     settled    exists if the journal has the result
  *
- * Each new command deletes collected output and settled records after an hour, by when no repeated request is on its way
- * any more. It deletes other records a month after their command has ended.
+ * New commands delete collected output and settled records after an hour, by when no repeated request is on its way any
+ * more. They delete other records a month after their command has ended.
  *
  * A command may search the process list, and kill what it finds. So the program and its values arrive on standard input,
  * and the name of a record is an argument only of the `mkdir` and `rm` that create and delete its folder.
@@ -64,6 +64,8 @@ const LONG_OUTPUT = 65_536;
  */
 const KEEP_OUTPUT = `
 keep() {
+  cd "$dir" || return
+  [ "$dd" ] || exec cat >>"$1"
   last=$half
   while :; do
     reads=$(LC_ALL=C dd bs=1024 count=${READS} 2>&1 >>"$1") || { true >full; break; }
@@ -83,53 +85,54 @@ keep() {
   cat >/dev/null
 }`;
 
-/** Reads the words of the request, and leaves the command in `$@`. `inside` runs a program in the folder of the record. */
+/** Reads the words of the request, and leaves the command in `$@`. */
 const READ_REQUEST = `
 act=$1 all=\${HOME:?}/.nightshift dir=\${HOME:?}/.nightshift/$2 try=$3 apart=$4 once=$5 limit=\${6%% *} settled=\${6#* }
-shift 6
-inside() (cd "$dir" && exec "$@")`;
+shift 6`;
 
 /**
  * Runs the command with the umask `$mask` and the input of file descriptor 5, and records its output and its end. Room
  * for the exit code is reserved first, because the command may fill the disk. The command's streams are set in a
  * subshell, or dash would write remarks such as "Killed" to them.
+ *
+ * Only the first process of the monitor holds the lock. It ends when both streams have been copied, and takes `give_up`
+ * with it. If a process in the background keeps a stream open, `give_up` ends it instead, and the copying goes on.
  */
 const MONITOR = `${READ_REQUEST}
 exec <&5 5<&-
 half=$((limit / 2))
 ${KEEP_OUTPUT}
 echo "   " >"$dir/exit"
-to=
-if command -v dd && inside mkfifo log.pipe err.pipe; then
-  to=.pipe
-  exec 7>"$dir/copying"
-  flock 7
-  for stream in log \${apart:+err}; do
-    true >>"$dir/$stream"
-    (exec 9>&- <"$dir/$stream.pipe"; cd "$dir" && keep "$stream") &
-  done
-  exec 7>&-
-fi
-exec 3>"$dir/log$to"
-if [ "$apart" ]; then exec 4>"$dir/err$to"; else exec 4>&3; fi
-inside rm -f plain log.pipe err.pipe
-(
-  exec 5>"$dir/pid" >&3 2>&4 3>&- 4>&- 9>&-
-  umask "$mask"
-  exec setsid sh -c 'echo $$ >&5; exec "$@" 5>&-' sh "$@"
-)
-code=$?
-exec 3>&- 4>&-
-if [ "$to" ]; then
-  exec 7<"$dir/copying"
-  flock -s -w ${FLUSH_WITHIN} -E 0 7 || flock -sn 7 || sleep 1
+dd=
+! command -v dd || dd=1
+run() {
+  exec 4>&1 >/dev/null 9>&-
+  [ "$apart" ] || exec 3>&4
+  (
+    exec 5>"$dir/pid" >&3 2>&4 3>&- 4>&-
+    umask "$mask"
+    exec setsid sh -c 'echo $$ >&5; exec "$@" 5>&-' sh "$@"
+  )
+  echo $? 1<>"$dir/exit"
+  exec 3>&- 4>&-
+  give_up &
+}
+give_up() {
+  sleep ${FLUSH_WITHIN}
   for stream in log err; do
     read -r reader <"$dir/$stream.reader" && kill "$reader" || continue
     for second in $(seq ${FLUSH_WITHIN}); do [ ! -e "$dir/$stream.end" ] || sleep 1; done
   done
+  true >"$dir/ended"
+  kill -KILL $$
+}
+if [ "$apart" ]; then
+  { exec 3>&1 >/dev/null 9>&-; run "$@" | { exec 3>&-; keep err; }; } | { exec 9>&-; keep log; }
+else
+  run "$@" | { exec 9>&-; keep log; }
 fi
 true >"$dir/ended"
-echo $code 1<>"$dir/exit"`;
+kill -KILL 0`;
 
 /**
  * The words of `$request` are:
@@ -155,9 +158,13 @@ echo $code 1<>"$dir/exit"`;
  * that is called with `$begun $try` finds the first in `$1` to `$3` and the second in `$4` to `$6`. The functions are
  * explained here, because comments inside the script would be sent with every command:
  *
+ *     inside      runs a program in the folder of the record
+ *     finished    whether the record is complete, which spares `runs` a process
  *     runs        whether the command is running
  *     know        reads `$begun` from the record
- *     tidy        deletes what the host no longer has to keep
+ *     settle      marks the records that the request names as settled
+ *     expire      deletes the records that the host no longer has to keep
+ *     tidy        does both, and deletes collected output. A run searches for old records only with its first command
  *     start       hands the command to `MONITOR`, in a session of its own. An older setsid has no --fork, but forks if it
  *                 leads a session already. `&` would make the command ignore SIGINT
  *     same        whether both are the same try
@@ -166,6 +173,8 @@ echo $code 1<>"$dir/exit"`;
  *     join        records the running command as the requested try
  *     forestall   records a try that has not arrived yet as stopped
  *     copy        prints the file `$1` from byte `$2` on, and sets `$size`
+ *     nap         waits for up to `$1` seconds, and sets `$over` as soon as the command has ended. BusyBox has no
+ *                 flock -w, and may sleep only whole seconds
  *     members     sets `$found` to the processes of `$sessions` and their descendants. Each session takes two passes,
  *                 because a child that has left it can be listed before its parent
  *     await_end   exits the script if all of them end within `$1` seconds
@@ -180,7 +189,9 @@ printf '${HELLO}'
 eval "set -- $request"${READ_REQUEST}
 
 unable() { echo "unable $*"; exit 0; }
-runs() { [ -e "$dir/lock" ] && ! flock -sn 7 7<"$dir/lock"; }
+inside() (cd "$dir" && exec "$@")
+finished() { [ -e "$dir/ended" ] && { read -r code <"$dir/exit"; } 2>/dev/null && [ "$code" ]; }
+runs() { [ -e "$dir/lock" ] && ! finished && ! flock -sn 7 7<"$dir/lock"; }
 know() { begun=; { read -r begun <"$dir/begun"; } 2>/dev/null; }
 writable() { { { [ -d "$all" ] || mkdir -p "$all"; } && true >>"$all/lock"; } 2>/dev/null; }
 
@@ -204,17 +215,29 @@ begin() {
   exec 9>&-
   begun=$try fresh=1
 }
-tidy() {
-  [ -z "$settled" ] || printf %s "$settled" | (while read -r number since name; do
-    dir=$all/$name
+settle() {
+  own=$dir
+  while [ $# -ge 3 ]; do
+    dir=$all/$3
     know
-    ! same $begun $number $since || runs || true >"$dir/settled"
-  done)
+    ! same $begun $1 $2 || runs || true >"$dir/settled"
+    shift 3
+  done
+  dir=$own
+}
+expire() {
   expired=$(find "$all" -mindepth 1 -maxdepth 2 '(' -type d -mtime +${KEPT_DAYS} -o -name settled -mmin +60 ')')
   [ -z "$expired" ] || printf '%s\\n' "$expired" | (while read -r old; do
     dir=\${old%/settled}
     case $dir in "$all"/?*) runs || rm -rf "$dir" ;; esac
   done)
+}
+tidy() {
+  set -f
+  settle $settled
+  set +f
+  record=\${dir##*/}
+  case $settled in *" \${record%%[%]2F*}%2F"*) ;; *) expire ;; esac
   for mark in "$all"/*/collected; do
     [ ! -e "$mark" ] || (
       cd "\${mark%/*}" && [ "$(find collected -mmin +60)" ] && true >log && exec rm -f err exit collected
@@ -243,14 +266,15 @@ copy() {
   [ "$size" -le "$2" ] || tail -c "+$(($2 + 1))" <"$1" | head -c "$((size - $2))" || exit
 }
 
-# Wakes as soon as the command ends. BusyBox has no flock -w, and may sleep only whole seconds.
-nap() { flock -s -w "$1" -E 0 7 7<"$dir/lock" || sleep "$1" || sleep 1; }
+nap() {
+  flock -s -w "$1" -E 75 7 7<"$dir/lock"
+  case $? in 0) over=1 ;; 75) ;; *) sleep "$1" || sleep 1; runs || over=1 ;; esac
+}
 
 follow() {
-  out=0 err=0 naps='0.05 0.05 0.1 0.1 0.2 0.2 0.3 0.5 1'
+  out=0 err=0 over= naps='0.2 0.2 0.3 0.5 1'
+  [ "$fresh" ] || runs || over=1
   while :; do
-    if [ "$fresh" ] || runs; then over=; else over=1; fi
-    fresh=
     copy "$dir/log" "$out"
     out=$size
     if [ -e "$dir/err" ]; then
@@ -299,7 +323,8 @@ signal() {
   [ -z "$2" ] || sudo -n -u "$2" sh -c 'kill "$@"' sh "$1" $found
 }
 forestall() {
-  if runs || [ -e "$dir/plain" ] || same $begun $try; then return; fi
+  if runs || same $begun $try; then return; fi
+  if [ -z "$begun" ] && [ -e "$dir/plain" ]; then return; fi
   if again $begun $try && overtaken $begun $try; then return; fi
   { mkdir -p "$dir" && inside rm -f settled && true >>"$dir/log" >"$dir/stopped" && echo "$try" >"$dir/begun"; } 2>/dev/null
   again $begun $try || { echo none; exit 0; }

@@ -1,4 +1,5 @@
 /** What a host keeps of a command that runs for long, prints much, or leaves a process behind. */
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,4 +52,16 @@ it('deletes a record a month after the end of its command, and not after its sta
 
   expect(stderr.trim()).toBe(`${ENDED}0`);
   expect([existsSync(record('ended')), existsSync(record('running'))]).toEqual([false, true]);
+});
+
+it('releases the lock, and lets a background process go on printing', async () => {
+  await begin('daemon', `(${WAIT}; echo late; echo late >&2; touch ~/survived) &`);
+  await eventually(
+    'the lock to be free',
+    async () => spawnSync('flock', ['-sn', join(record('daemon'), 'lock'), 'true']).status === 0,
+  );
+
+  rmSync(join(HOME, 'waiting'));
+
+  await eventually('the background process to end', async () => existsSync(join(HOME, 'survived')));
 });

@@ -168,7 +168,7 @@ export const COMMANDS = [
   ...mutantsOf(
     'src/core/steps/detached-script.ts',
     ['test/core/steps/settled-records.test.ts'],
-    [['an earlier try settles the record of a later one', '! same $begun $number $since || ', '']],
+    [['an earlier try settles the record of a later one', '! same $begun $1 $2 || ', '']],
   ),
   ...mutantsOf(
     'src/core/engine/timer.ts',

@@ -159,7 +159,7 @@ async function connectHop(
   // Without noDelay, delayed ACKs slow the handshake down from 35 to 200 ms.
   const socket = via
     ? await forward(via, to, login.connectTimeoutMs, signal)
-    : net.connect({ host: to.host, port: to.port, noDelay: true });
+    : withJoinedWrites(net.connect({ host: to.host, port: to.port, noDelay: true }));
 
   const client = new ssh2.Client();
   const ready = Promise.withResolvers<void>();
@@ -219,6 +219,17 @@ async function connectHop(
     if (seen.hostKeyRefusal !== undefined) throw seen.hostKeyRefusal;
     throw explainFailure(error, to, login, seen);
   }
+}
+
+/** ssh2 writes each packet in up to four pieces, and each would be a system call and a TCP segment of its own. */
+function withJoinedWrites(socket: net.Socket): net.Socket {
+  const write = socket.write.bind(socket);
+  socket.write = ((...args: Parameters<typeof write>): boolean => {
+    socket.cork();
+    process.nextTick(() => socket.uncork());
+    return write(...args);
+  }) as typeof write;
+  return socket;
 }
 
 /** `checkHostKey` returns the error for a key that must be refused. */

@@ -50,9 +50,10 @@ export function heldBackName({ state, outcome }: Pick<RunSummary, 'state' | 'out
 
 /** The state of a run as people read it. JSON has the state itself. */
 export function runStateName(
-  run: Pick<RunSummary, 'id' | 'state'> & Partial<Pick<RunSummary, 'waiting' | 'questions' | 'outcome'>>,
+  run: Pick<RunSummary, 'id' | 'state' | 'waiting' | 'questions' | 'outcome' | 'killed'>,
 ): string {
   if (isWaitingForPerson(run)) return 'needs attention';
+  if (run.killed && run.state === 'cancelled') return 'killed';
   return waitsForChild(run) ? 'running' : (heldBackName(run) ?? run.state);
 }
 

@@ -252,8 +252,8 @@ describe('a run that needs a decision', () => {
       `${id} cannot be resumed. Step "ping 2" needs a decision first: nightshift decide ${id} --step 'ping 2' --happened yes|no`,
     );
     await site.nightshift('kill', id);
-    expect(await refused('kill', id)).toBe(`${id} has already ended (cancelled)`);
-    expect(await refused('cancel', id)).toBe(`${id} has already ended (cancelled)`);
+    expect(await refused('kill', id)).toBe(`${id} has already ended (killed)`);
+    expect(await refused('cancel', id)).toBe(`${id} has already ended (killed)`);
     const done = await site.ping();
     expect(await refused('resume', done)).toBe(
       `${done} cannot be resumed. It has succeeded; start a new run`,
@@ -276,6 +276,7 @@ describe('a run that needs a decision', () => {
 
     expect(out).toBe(`${id} was killed. No step was in progress. Nothing was cleaned up.\n`);
     expect(exit).toBe(0);
+    expect((await site.nightshift('runs')).out).toMatch(/ Killed .* Killed by /);
   });
 });
 

@@ -205,6 +205,7 @@ const ChildSchema = z
       .describe('What the run is waiting for, as a phrase that completes "waiting for …"'),
     since: Timestamp.describe('When the run entered its current state'),
     until: Timestamp.nullable().describe('When the run will stop waiting, if that is known'),
+    killed: summary.killed,
   })
   .meta({ id: 'Child' });
 /** A run that was started by another run. */
@@ -224,7 +225,9 @@ export const RunSchema = z
     ...summary,
     children: z.array(ChildSchema).describe('The child runs that this run started, in order'),
     retries: z
-      .array(z.object({ id: z.string(), state: z.enum(RUN_STATES), createdAt: Timestamp }))
+      .array(
+        z.object({ id: z.string(), state: z.enum(RUN_STATES), createdAt: Timestamp, killed: summary.killed }),
+      )
       .optional()
       .describe('The later runs that have retried the same work, oldest first. Absent if there are none'),
     retriedHosts: z

@@ -9,7 +9,7 @@ import type { RetriedHost, RunRecord } from './records.ts';
 
 export type FamilyMember = Pick<
   RunRecord,
-  'id' | 'state' | 'options' | 'createdAt' | 'endedAt' | 'retryOf' | 'notes'
+  'id' | 'state' | 'options' | 'createdAt' | 'endedAt' | 'retryOf' | 'notes' | 'killed'
 >;
 
 /** What a caller knew of a family when it decided to act. The scripts refuse the act if that is no longer true. */

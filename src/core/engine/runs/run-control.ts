@@ -120,7 +120,7 @@ export class RunControl {
    * has ended and left commands running; only these are then stopped.
    */
   async cancel(id: string, { by, why, did, now = false, confirmed = [] }: Cancellation): Promise<string> {
-    await this.#get(id);
+    const { killed } = await this.#get(id);
     const { verdict, rest } = await this.#options.call('cancel', {
       run: id,
       by,
@@ -129,7 +129,8 @@ export class RunControl {
       nonce: randomUUID(),
       ...(now && { interrupt: JSON.stringify(confirmed.map(({ run, step }) => `${run}/${step}`)) }),
     });
-    if (verdict === 'ENDED') throw new RefusedError(`${id} has already ended (${String(rest[0])})`);
+    if (verdict === 'ENDED')
+      throw new RefusedError(`${id} has already ended (${killed ? 'killed' : String(rest[0])})`);
     return String(rest[0]);
   }
 
@@ -522,7 +523,8 @@ export class RunControl {
 
   async #assertOpen(id: string): Promise<void> {
     const run = await this.#get(id);
-    if (isOver(run.state)) throw new RefusedError(`${id} has already ended (${run.state})`);
+    if (isOver(run.state))
+      throw new RefusedError(`${id} has already ended (${run.killed ? 'killed' : run.state})`);
   }
 
   async #journal(id: string): Promise<{

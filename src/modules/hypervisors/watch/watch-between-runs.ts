@@ -21,7 +21,6 @@ import {
   InspectionCache,
   type InspectionDepth,
   inspectForHarm,
-  isAnyHostDown,
 } from '../harm/steps/inspect.ts';
 import { listHourlyGuests } from '../harm/trial/guests-to-read.ts';
 import { isOnTrial } from '../harm/trial/stage.ts';
@@ -35,6 +34,7 @@ import { listKinds } from '../tables/steps/read-kinds.ts';
 import { WATCHED_MACHINES, type WatchedMachines } from '../tables/watched-machines.ts';
 import { isHostFailure, isSuspect, LOST_SERVERS, WATCHED_SERVERS } from '../tables/watched-servers.ts';
 import { mayFollowUp } from './arming.ts';
+import { lookAtCloud } from './look-at-cloud.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
 const EVERY_MS = 5 * MINUTE_MS;
@@ -63,7 +63,8 @@ function cannotWaitForRun(
   return kind !== 'got guests' && boot.trial !== undefined && isOnTrial(stageOn(name, machines, now));
 }
 
-export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
+export function harmWatch(installation: BackgroundContext): Watch {
+  const { config, clientsOf, engine } = installation;
   const memory = new InspectionCache();
   const readings = new HourlyReadings();
   let lastTrialChanges = new Set<string>();
@@ -91,9 +92,10 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
         .values()
         .some((loss) => isStillDown(loss) || isFollowedAfterDeath(loss, machines, now)) ||
       servers.some((server) => now - server.since < WATCHED_FOR_MS || isSuspect(server));
-    if (!isAnythingWatched && !(await mayHaveDeadHost(now))) return;
     // The controllers come first, because Nova may have failed with one of them.
-    yield* inspect(now, 'controllers');
+    if (isAnythingWatched) yield* inspect(now, 'controllers');
+    const mayHaveDeadHost = yield* lookAtCloud(installation, prepareInspection(now, 'routine'));
+    if (!isAnythingWatched && !mayHaveDeadHost) return;
     const { listed, trialChanges } = yield* inspect(now, 'routine');
     yield* checkFor(selectLasting(trialChanges.filter((change) => cannotWaitForRun(change, machines, now))));
     if (servers.length === 0) return;
@@ -104,10 +106,6 @@ export function harmWatch({ config, clientsOf, engine }: BackgroundContext): Wat
       now,
     );
     yield* checkFor(silent.map(({ id, run }) => ({ key: `silent ${id}`, run })));
-  }
-
-  async function mayHaveDeadHost(now: EpochMs): Promise<boolean> {
-    return mayDrain(config) && isAnyHostDown(clientsOf(CHECK_JOB), prepareInspection(now, 'routine'));
   }
 
   function prepareInspection(now: EpochMs, depth: InspectionDepth): Inspection {

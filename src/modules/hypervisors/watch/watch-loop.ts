@@ -12,6 +12,7 @@ import { DISMISSED_FAILURES } from '../../../core/engine/open-failures.ts';
 import type { PeriodicTask } from '../../../core/engine/upkeep/periodic-tasks.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { handbackDir, handbackIn } from '../../../core/installation/handback.ts';
+import { CLOUD_FAULT, type CloudFault, PRESENT_FAULT } from '../tables/cloud-fault.ts';
 import { writeHowToEnable } from '../tables/disable-reason.ts';
 import { HOST_TICKETS, type HostTicket } from '../tables/host-tickets.ts';
 import { REPAIR_CHECKS, type RepairCheck } from '../tables/repair-checks.ts';
@@ -48,6 +49,12 @@ export type Due =
       readonly host: string;
       readonly ticket: HostTicket;
       readonly mail: (Mail & { readonly id: string }) | undefined;
+    }
+  /** Nova or its message bus has failed. Without `fault`, that is over. */
+  | {
+      readonly kind: 'cloud-fault';
+      readonly fault?: CloudFault;
+      readonly mail?: (Mail & { readonly id: string }) | undefined;
     }
   /** Hand-back files belong to a machine, so each daemon corrects its own. */
   | {
@@ -125,6 +132,10 @@ async function followUp({ config, engine }: BackgroundContext, due: Exclude<Due,
       { table: REPAIR_CHECKS, key: due.hypervisor, value: due.check },
       { by: '', why: '' },
     );
+  if (due.kind === 'cloud-fault') {
+    if (due.mail !== undefined) await engine().vitals.post(due.mail);
+    return control.setRow({ table: CLOUD_FAULT, key: PRESENT_FAULT, value: due.fault }, { by: '', why: '' });
+  }
   if ('ticket' in due) return changeTicket(engine(), due);
   const { run } = due;
   if (due.kind === 'write-file' || due.kind === 'delete-file') {

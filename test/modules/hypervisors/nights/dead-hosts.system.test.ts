@@ -9,6 +9,8 @@ import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 const JOBS = { 'drain-hypervisor': { armed: true } };
 const OUR_WORK = /maintenance|our work|sorry/i;
 
+type Site = Awaited<ReturnType<typeof openDaemonSite>>;
+
 async function openSite(layout: Partial<Parameters<typeof openDaemonSite>[0]> = {}) {
   const site = await openDaemonSite({ jobs: JOBS, ...layout });
   const subjects = (mails: readonly { subject: string }[]) =>
@@ -72,6 +74,51 @@ it('a cut of the network is one item, and mails no owner for three hours', async
 
   expect(site.toOperators()).toEqual(['4 machines do not answer', '4 machines are answering again']);
   expect([site.toOwners(), await site.needs()]).toEqual([[], []]);
+});
+
+const FAULTS = {
+  'the message bus': {
+    begin: (site: Site) => site.network.cutBus(),
+    mails: ['4 hypervisors do not report to Nova', 'Hypervisors report to Nova again'],
+  },
+  Nova: {
+    begin: ({ world }: Site) => {
+      world.state.faults.api.push({ service: 'compute', answer: 503 });
+      return () => world.state.faults.api.splice(0);
+    },
+    mails: ['Nova does not answer', 'Nova is answering again'],
+  },
+};
+
+it.for(Object.entries(FAULTS))(
+  'a lasting fault of %s is one item and one alarm across a restart, and a short one is none',
+  async ([, { begin, mails }]) => {
+    const site = await openSite();
+    const endShortFault = begin(site);
+    await site.pass(25 * MINUTE_MS);
+    expect(await site.needs()).toEqual([]);
+    endShortFault();
+    await site.pass(10 * MINUTE_MS);
+
+    const end = begin(site);
+    await site.pass(25 * MINUTE_MS);
+    expect(site.toOperators()).toEqual([]);
+    await site.stayDown(5 * MINUTE_MS);
+    await site.pass(10 * MINUTE_MS);
+    expect([site.toOperators(), await site.needs()]).toEqual([[mails[0]], [mails[0]]]);
+    await site.skip(4 * HOUR_MS);
+    await site.pass(10 * MINUTE_MS);
+    end();
+    await site.pass(10 * MINUTE_MS);
+    expect([site.toOperators(), site.toOwners(), await site.needs()]).toEqual([mails, [], []]);
+  },
+);
+
+it('one host that lacks only its compute service is no fault of the bus', async () => {
+  const site = await openSite();
+  site.network.cutBus(['hv2']);
+  await site.pass(45 * MINUTE_MS);
+  expect([site.toOperators(), await site.needs()]).toEqual([[], []]);
 });
 
 it('a host that Masakari has fenced is reported once, and its server is followed after a late repair', async () => {

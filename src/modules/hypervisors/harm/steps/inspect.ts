@@ -8,6 +8,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Clients } from '../../../../core/context.ts';
 import type { Json } from '../../../../core/engine/job.ts';
 import type { DeclaredTable } from '../../../../core/engine/table-name.ts';
+import type { ServiceState } from '../../../openstack/fleet/cloud.ts';
 import { CLAIMS } from '../../tables/claims.ts';
 import { LAST_SEEN } from '../../tables/last-seen.ts';
 import { listHostsThatMayBeOff, MAINTENANCES } from '../../tables/maintenances.ts';
@@ -120,12 +121,12 @@ export async function inspectForHarm(clients: Clients, inspection: Inspection): 
   return { ...found, changes: [...controllerChanges, ...found.changes] };
 }
 
-/** Whether an inspection may find a dead hypervisor. This takes one list of the compute services. */
-export async function isAnyHostDown({ cloud }: Clients, inspection: Inspection): Promise<boolean> {
-  const services = await cloud.serviceStates([], { withDown: true });
-  return (
-    services.size > 0 && listUnexpectedlyDown(services, await readWatchedMachines(inspection)).length > 0
-  );
+/** The hypervisors among which an inspection may find a dead one. */
+export async function listHostsDown(
+  services: ReadonlyMap<string, ServiceState>,
+  inspection: Inspection,
+): Promise<string[]> {
+  return services.size === 0 ? [] : listUnexpectedlyDown(services, await readWatchedMachines(inspection));
 }
 
 /** Inspects servers and hypervisors. Without `machines`, it turns to hypervisors only if a server was lost. */

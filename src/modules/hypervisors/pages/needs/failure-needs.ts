@@ -1,13 +1,14 @@
-/** The items under "Needs attention" for hypervisors that a maintenance or a lost run has left out of service. */
+/** The items under "Needs attention" for hypervisors that a maintenance, a lost run or a fault of Nova keeps out of service. */
 
 import { formatList } from '../../../../common/format.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { asTyped } from '../../../../common/text/shell-quote.ts';
-import type { EpochMs } from '../../../../common/time/instant.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
+import { describeCloudFault } from '../../harm/crashed-machines/cloud-fault.ts';
 import { DRAIN_JOB, RETURN_JOB } from '../../names/jobs.ts';
 import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeServers } from '../../outlook/maintenances/describe-maintenance.ts';
@@ -19,6 +20,7 @@ import {
   mayStillRun,
   stageAt,
 } from '../../outlook/maintenances/maintenance-state.ts';
+import type { CloudFault } from '../../tables/cloud-fault.ts';
 import type { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { isRetirement, type Maintenance } from '../../tables/maintenances.ts';
 import { maintenancePath } from '../maintenances/maintenance-cards.ts';
@@ -86,4 +88,15 @@ export function orphanedHypervisorNeeds(changes: ReturnType<typeof listOrphanedC
     source: [hypervisor, pathTo('hypervisors', hypervisor)],
     forms: [{ form: 'return-orphan', label: 'Return to service', subject: { hypervisor, job: RETURN_JOB } }],
   }));
+}
+
+export function cloudFaultNeed(fault: CloudFault): OperatorNeed {
+  return {
+    tone: 'failed',
+    ...describeCloudFault(fault),
+    otherwise: 'Drains and reboots will have to wait.',
+    since: toIso(fault.since),
+    ...(fault.kind === 'nova' && { command: 'nightshift check-config --connect' }),
+    forms: [],
+  };
 }

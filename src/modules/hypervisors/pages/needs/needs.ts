@@ -9,10 +9,11 @@ import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { MachineStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { isClaimed, listExplained, readIncidents } from '../../outlook/fleet/read-incidents.ts';
 import { listHostsInTrouble } from '../../outlook/maintenances/maintenance-state.ts';
+import { CLOUD_FAULT, PRESENT_FAULT } from '../../tables/cloud-fault.ts';
 import { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { deadlineNeeds, outdatedMirrorNeeds } from './deadline-needs.ts';
 import { delayNeeds } from './delay-needs.ts';
-import { maintenanceNeed, orphanedHypervisorNeeds } from './failure-needs.ts';
+import { cloudFaultNeed, maintenanceNeed, orphanedHypervisorNeeds } from './failure-needs.ts';
 import { fixNeeds } from './fix-needs.ts';
 import { incidentNeed } from './incident-needs.ts';
 import { lostArgumentNeeds } from './lost-argument-needs.ts';
@@ -27,15 +28,19 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
     incidents.filter((incident) => !isInHand(incident)),
     view,
   );
+  const stored = await engine.control.row(CLOUD_FAULT, PRESENT_FAULT);
+  const fault = stored?.isTold ? stored : undefined;
   // A machine gets only one card. If somebody has claimed it, that is the warning of its deadline.
   const withOwnCard = new Set([
     ...explained,
+    ...(fault?.kind === 'bus' ? fault.hypervisors : []),
     ...maintenances.flatMap((row) => listHostsInTrouble(row, now)),
     ...orphans.map(({ hypervisor }) => hypervisor),
   ]);
   const lacksCard = ({ name }: MachineStatus): boolean => !withOwnCard.has(name) && !isClaimed(view, name);
   const others = hypervisors.filter(lacksCard);
   return [
+    ...(fault === undefined ? [] : [cloudFaultNeed(fault)]),
     ...incidents.map((incident) => incidentNeed(incident, view)),
     ...(await lostArgumentNeeds(engine, view)),
     ...maintenances.flatMap((row) => maintenanceNeed(row, maintenances, now) ?? []),

@@ -156,6 +156,31 @@ it.for([
   },
 );
 
+it('asks for a repair if a host is still dead when its claim ends', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  await site.passUntil(on(16, '01:00'));
+  await claim(site, 'hv3');
+  await site.undrain();
+  await site.pass(SOON_MS);
+  await site.engine.create({
+    job: 'reboot-hypervisors',
+    options: {},
+    trigger: { kind: 'cli' },
+    acting: false,
+  });
+  await site.pass(5 * MINUTE_MS);
+  const why = async () => JSON.stringify(await explainSubject(site.engine, 'hv3', site.asOperator()));
+  expect(await why()).toContain('enables it when the claim ends');
+  site.switchOff(['hv3']);
+
+  await unclaim(site, 'hv3');
+  await site.pass(HOUR_MS);
+
+  expect(site.disabled()).toEqual(['hv3']);
+  expect(await why()).toMatch(/^(?!.*when the claim ends).*Repair the host/);
+});
+
 it('forgets a host that was handed to a claim, once an operator has disabled it for a reason of her own', async () => {
   const site = await openRackSite();
   await site.drain();

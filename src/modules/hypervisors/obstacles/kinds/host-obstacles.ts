@@ -39,7 +39,12 @@ export interface ObservedHost {
 /** The facts of each obstacle by its code. They are stored and are part of the JSON, so never rename them. */
 interface HostFacts {
   readonly 'not-armed': { readonly finding: string };
-  readonly disabled: { readonly reason: string; readonly rejectedKernel?: string | undefined };
+  readonly disabled: {
+    readonly reason: string;
+    readonly rejectedKernel?: string | undefined;
+    /** It was kept disabled for a claim, and now waits only for its checks. */
+    readonly hasClaimEnded?: true | undefined;
+  };
   readonly 'disabled-after-loss': { readonly reason: string };
   readonly claimed: { readonly by: string; readonly until: string; readonly reason: string };
   readonly 'service-down': Record<string, never>;
@@ -71,10 +76,14 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
   },
   disabled: {
     label: 'skipped',
-    find: ({ disabled, need }) =>
+    find: ({ disabled, need, claim }) =>
       disabled === undefined || isLossReason(disabled)
         ? undefined
-        : { reason: disabled, ...(leavesRejectedKernel(need) && { rejectedKernel: need?.running }) },
+        : {
+            reason: disabled,
+            ...(leavesRejectedKernel(need) && { rejectedKernel: need?.running }),
+            ...(disabled === HAND_OVER_REASONS.claim && claim === undefined && { hasClaimEnded: true }),
+          },
     describe: ({ reason, rejectedKernel }) =>
       rejectedKernel === undefined
         ? describeDisabled(reason)
@@ -82,7 +91,8 @@ export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<
             describeDisabled(reason),
             `that keeps it, and any servers on it, on the rejected kernel ${rejectedKernel}`,
           ),
-    advise: ({ reason }, name) => adviseOnDisabledHost(name, reason),
+    advise: ({ reason, hasClaimEnded }, name) =>
+      hasClaimEnded ? byOperator(AWAITS_CHECKS) : adviseOnDisabledHost(name, reason),
   },
   'disabled-after-loss': {
     label: 'blocked',

@@ -1,6 +1,7 @@
 /** Hypervisors are retired with `drain --by`, on the real daemon in simulated time. */
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { cancelMaintenance } from '../../../../src/modules/hypervisors/actions/maintenance.ts';
 import { reboot } from '../../../../src/simulation/cloud/power.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
@@ -44,6 +45,23 @@ it.for([
   expect(site.ownersSubjects().slice(1)).toEqual(['Your server db-1 is running again']);
   expect(site.subjects()).toEqual([NEEDS_HELP, 'The retirement of gen2018 is not finished']);
   expect(await site.needs()).toEqual(['The retirement of hv4 needs attention']);
+});
+
+it('gives a server no date of a reboot that was forecast before the retirement of its host', async () => {
+  const site = await openRetirementSite({ campaign: { schedule: '30 22 * * *', window: 'nightly' } });
+  await site.engine.create({
+    job: 'reboot-hypervisors',
+    options: {},
+    trigger: { kind: 'cli' },
+    acting: false,
+  });
+  await site.skip(MINUTE_MS);
+  const why = async () => JSON.stringify(await explainSubject(site.engine, 'db-1', site.asOperator()));
+  expect(await why()).toContain('should be rebooted by');
+
+  await site.retire();
+
+  expect(await why()).toMatch(/^(?!.*should be rebooted by).*retirement of/);
 });
 
 it('moves each server once if the daemon dies at every step', async () => {

@@ -23,7 +23,7 @@ import { WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import type { DueMachine } from '../deadlines/deadline-outlook.ts';
 import { type AddDelays, createDelayAdder } from '../deadlines/find-delays.ts';
 import { applyForecastToFleet } from '../forecast/apply-forecast.ts';
-import { estimatePatchDates, hasNewClaim } from '../forecast/estimate-patch-dates.ts';
+import { estimatePatchDates, hasNewClaim, hasNewRetirement } from '../forecast/estimate-patch-dates.ts';
 import { type ForecastChange, findForecastChange } from '../forecast/forecast-validity.ts';
 import { parseForecast } from '../forecast/parse-forecast.ts';
 import type { PatchEstimate } from '../forecast/patch-estimate.ts';
@@ -71,7 +71,7 @@ export interface FleetView extends Present {
   readonly forecast: ForecastRecord | undefined;
   /** The names of the servers that the forecast expects to be restarted, by hypervisor. */
   readonly expectedRestarts?: Readonly<Record<string, readonly string[]>>;
-  /** The settings, a pause, a claim or an owner's reply have changed since the forecast was made. */
+  /** The settings, a pause, a claim, a retirement or an owner's reply have changed since the forecast was made. */
   readonly isForecastOutdated: boolean;
   readonly campaignTimetable: Timetable;
   readonly tonight: TonightsPlan;
@@ -96,7 +96,10 @@ export async function readFleetView(
   const statuses = names.map((name) => hypervisorStatus(name, observed.get(name)!));
   const controllers = await readControllers(source, site, names, now);
   const controllerTimetable = await readControllerTimetable(source, site, controllers);
-  const facts = { site, observed, campaignTimetable, now };
+  const maintenances = (await readMaintenances(source)).toSorted(
+    (a, b) => startOf(a) - startOf(b) || byName(a.name, b.name),
+  );
+  const facts = { site, observed, campaignTimetable, maintenances, now };
 
   const storedForecast = forecasts.get(CAMPAIGN_JOB);
   const forecast = storedForecast && parseForecast(storedForecast);
@@ -122,7 +125,9 @@ export async function readFleetView(
     forecast !== undefined &&
     statuses.some(
       (status) =>
-        hasNewClaim(status, forecast, facts) || hasReplyAfter(observed.get(status.name), forecast.at),
+        hasNewClaim(status, forecast, facts) ||
+        hasNewRetirement(status, forecast, facts) ||
+        hasReplyAfter(observed.get(status.name), forecast.at),
     );
   const view = {
     ...facts,
@@ -135,9 +140,6 @@ export async function readFleetView(
     machines,
     restarts: listComingRestarts(names, facts),
     claims: Object.fromEntries(await source.rows(CLAIMS)),
-    maintenances: (await readMaintenances(source)).toSorted(
-      (a, b) => startOf(a) - startOf(b) || byName(a.name, b.name),
-    ),
     isFrozen: isHeldByFreeze(activity),
     rollouts,
     untriedStarts: site.rules.canary === false ? undefined : findUntriedTrial(watched)?.reason,

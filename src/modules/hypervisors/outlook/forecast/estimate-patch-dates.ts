@@ -3,6 +3,7 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { startOfRestarts } from '../../names/reason-times.ts';
 import { claimedUntil, LONG_AGO, type Timetable } from '../../options/timetable.ts';
+import { isRetirement, listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
 import { findComingRestarts } from '../fleet/coming-restarts.ts';
 import { isPending } from '../fleet/fleet-outlook.ts';
 import type { HypervisorStatus } from '../fleet/hypervisor-status.ts';
@@ -17,6 +18,7 @@ import { NEEDS_SOMEBODY, NO_FORECAST, type PatchEstimate, patchedBy } from './pa
 interface EstimateFacts {
   readonly campaignTimetable: Timetable;
   readonly observed: ReadonlyMap<string, StoredFacts>;
+  readonly maintenances: readonly Maintenance[];
   readonly now: EpochMs;
 }
 
@@ -64,7 +66,7 @@ function estimatePatchDate(
   const observed = facts.observed.get(name);
   if (hasLostDateAfter(observed, forecast.at)) return NO_FORECAST;
   if (checkValidity(forecast, { unpatchedSince }) === 'predates-need') return NO_FORECAST;
-  if (hasNewClaim(status, forecast, facts)) return NO_FORECAST;
+  if (hasNewClaim(status, forecast, facts) || hasNewRetirement(status, forecast, facts)) return NO_FORECAST;
   const coming = observed && findComingRestarts(name, observed, facts.now);
   if (coming && hasChoiceAfter(coming, observed, forecast.at) && startOfRestarts(coming) > facts.now)
     return patchedBy(startOfRestarts(coming));
@@ -83,6 +85,19 @@ export function hasNewClaim(
   const { name } = hypervisor;
   const assumedClaim = forecast.claimedUntil?.[name] ?? LONG_AGO;
   return !wouldSkipSameRuns(campaignTimetable, now, assumedClaim, claimedUntil(observed.get(name) ?? {}));
+}
+
+/** A retiring hypervisor is rebooted only if its guests stay beyond a deadline, which an older forecast has not asked. */
+export function hasNewRetirement(
+  hypervisor: HypervisorStatus,
+  forecast: ParsedForecast,
+  { maintenances }: EstimateFacts,
+): boolean {
+  const isNew = (row: Maintenance): boolean => isRetirement(row) && row.changedAt > forecast.at;
+  return (
+    isPending(hypervisor) &&
+    maintenances.some((row) => isNew(row) && listOpenHosts(row).includes(hypervisor.name))
+  );
 }
 
 /** Campaigns may take another order, so a hypervisor whose own date has passed is expected by the end. */

@@ -9,6 +9,8 @@ import { followAction } from '../../../core/reports/run-actions.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { RETURN_JOB } from '../names/jobs.ts';
 import { listOrphanedChanges } from '../tables/hand-back.ts';
+import { isErasureCancelled } from '../tables/reboots.ts';
+import { readView } from './read-view.ts';
 
 export const RETURN_ORPHAN = defineAction({
   id: 'returnOrphan',
@@ -21,11 +23,13 @@ export const RETURN_ORPHAN = defineAction({
   body: ReasonBody,
   result: z.object({ hypervisor: z.string(), run: z.string(), acting: z.boolean() }),
   job: RETURN_JOB,
-  async run({ hypervisor: typed, why }, { engine, config, by, via }) {
+  async run({ hypervisor: typed, why }, context) {
+    const { engine, config, by, via } = context;
     await syncOrphans(engine, config.stateDir);
-    const names = [
-      ...new Set(listOrphanedChanges(await recordedOrphans(engine)).map((orphan) => orphan.hypervisor)),
-    ];
+    const orphaned = listOrphanedChanges(await recordedOrphans(engine)).map((orphan) => orphan.hypervisor);
+    const { observed } = await readView(engine, context);
+    const erased = [...observed].flatMap(([name, { reboot }]) => (isErasureCancelled(reboot) ? name : []));
+    const names = [...new Set([...orphaned, ...erased])];
     const hypervisor = findHypervisor(typed, names);
     if (typeof hypervisor !== 'string')
       throw new RefusedError(`${typed} is not an orphaned hypervisor (orphaned: ${formatList(names)})`);
@@ -42,7 +46,7 @@ export const RETURN_ORPHAN = defineAction({
     return { hypervisor, run, acting };
   },
   description:
-    'Checks a hypervisor that a lost or killed run left disabled. Then it starts the servers that the run stopped, undoes changes such as alert silences, and enables the hypervisor. If a check fails, the hypervisor stays disabled. This command also works during a freeze.',
+    'Checks a hypervisor that a lost or killed run or a cancelled reinstallation left disabled. Then it starts the servers that the run stopped, undoes changes such as alert silences, and enables the hypervisor. If a check fails, the hypervisor stays disabled. This command also works during a freeze.',
   print: ({ hypervisor, run, acting }) => [
     acting
       ? `${hypervisor} will be enabled once it has passed its checks.`

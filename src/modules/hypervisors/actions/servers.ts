@@ -49,9 +49,9 @@ export function describePlanFor(
   view: FleetView,
 ): { readonly at: EpochMs; readonly text: ReportText } | undefined {
   const { hypervisors, restarts, expectedRestarts } = view;
-  const at = hypervisors.find((host) => host.name === hypervisor)?.plannedFor;
+  const { plannedFor: at, newSystem } = hypervisors.find((host) => host.name === hypervisor) ?? {};
   if (at === undefined) return undefined;
-  const reboot = reportText`${hypervisor} should be rebooted by ${{ at }}.`;
+  const reboot = reportText`${hypervisor} should be ${newSystem === undefined ? 'rebooted' : 'reinstalled'} by ${{ at }}.`;
   const isAnnounced = restarts.some(({ servers }) => servers.some((server) => server.id === id));
   const plan = (effect: string) => ({
     at,
@@ -59,6 +59,8 @@ export function describePlanFor(
   });
   if (isAnnounced || expectedRestarts?.[hypervisor]?.includes(name))
     return plan('A restart is planned for that.');
+  if (newSystem !== undefined && status === 'SHUTOFF')
+    return plan('The server will be moved before that, and stays off.');
   const mayMove = status === 'ACTIVE' && pinned === undefined;
   return plan(mayMove ? 'A live migration is planned before that.' : '');
 }

@@ -46,6 +46,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly isEnabled?: true | undefined;
     /** Its reinstallation has begun, so its next boot may erase it again. */
     readonly isErased?: true | undefined;
+    /** That reinstallation was cancelled, so it cannot be resumed. */
+    readonly isErasureCancelled?: true | undefined;
   };
   readonly 'in-maintenance': {
     readonly by: string;
@@ -271,4 +273,9 @@ export function storeReason({ code, facts }: Reason<ObstacleCode>): StoredReason
 
 export function loadReason({ why, code = 'unexplained' }: StoredReason): Reason<ObstacleCode> {
   return asReason(code, why);
+}
+
+/** The system that a hypervisor has got, if its work was a reinstallation and has succeeded. */
+export function findInstalledSystem(reason: Reason<OutcomeCode> | undefined): string | undefined {
+  return reason?.code === 'rebooted' ? reason.facts.system : undefined;
 }

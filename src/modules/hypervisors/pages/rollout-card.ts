@@ -18,6 +18,7 @@ import { when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { Tone } from '../../../core/reports/verdicts.ts';
 import { kernelOfBreaker } from '../names/breakers.ts';
+import { systemOfVersion } from '../names/stand-ins.ts';
 import { describeVersion } from '../names/update.ts';
 import { labelStoredKind } from '../outlook/fleet/kind-labels.ts';
 import { describeReinstallation } from '../outlook/fleet/reinstallation.ts';
@@ -91,16 +92,20 @@ function explain({ state, stop, triedAt, hosts, running }: KindProgress): string
     : 'Nightshift is watching the servers on the first hosts.';
 }
 
-function describeNext(visit: Visit, { kind, stop, triedAt, hosts, running }: KindProgress): HtmlContent {
+function describeNext(visit: Visit, row: KindProgress): HtmlContent {
+  const { kind, update, stop, triedAt, hosts, running } = row;
   if (stop?.rejected) return 'A newer kernel';
   if (stop !== undefined) return stop.causes ? 'A repair, or your decision' : 'Your decision';
   if (running === hosts) return undefined;
   const { hypervisors, observed } = visit.overview;
+  const system = systemOfVersion(update);
   const dates = hypervisors.flatMap(
-    ({ name, plannedFor }) => (observed.get(name)?.seen.kind === kind && plannedFor) || [],
+    ({ name, newSystem, plannedFor }) =>
+      (observed.get(name)?.seen.kind === kind && newSystem === system && plannedFor) || [],
   );
+  const work = system === undefined ? 'reboot' : 'reinstallation';
   return withDetail(
-    dates.length === 0 ? 'No reboot has a date yet' : `A reboot by ${when(Math.min(...dates), visit)}`,
+    dates.length === 0 ? `No ${work} has a date yet` : `A ${work} by ${when(Math.min(...dates), visit)}`,
     triedAt !== undefined && `The trial ends ${when(triedAt, visit)}`,
   );
 }

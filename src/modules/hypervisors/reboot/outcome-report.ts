@@ -3,7 +3,7 @@
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { ReportItem, StructuredReport } from '../../../core/reports/report.ts';
 import { resumeAction } from '../../../core/reports/run-actions.ts';
-import { CHECKS_FAILED, SERVERS_DOWN } from '../names/reason.ts';
+import { CHECKS_FAILED, findInstalledSystem, SERVERS_DOWN } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
 import { explainOutcome, REPAIR_SERVERS } from '../obstacles/describe-outcome.ts';
 import type { RebootOutcome } from './reboot-outcome.ts';
@@ -20,7 +20,8 @@ export function describeOutcome(outcome: RebootOutcome): StructuredReport {
   const { name, verdict, reason, cancelled, failedAgainAfter } = outcome;
   const why = asSentence(explainOutcome(outcome));
   if (verdict !== Verdict.failed && outcome.isHandedOver) {
-    const end = verdict === Verdict.rebooted ? 'was rebooted' : 'was not rebooted';
+    const done = findInstalledSystem(reason) === undefined ? 'was rebooted' : 'was reinstalled';
+    const end = verdict === Verdict.rebooted ? done : 'was not rebooted';
     return { headline: `${name} ${end}, and stays disabled. ${why}`, code: verdict, sections: [] };
   }
   if (verdict !== Verdict.failed)

@@ -64,6 +64,8 @@ export type RebootEntry = {
   readonly verdict: StartedVerdict | 'running';
   /** It was given back to somebody who keeps it disabled, and not to service. */
   readonly isTakenOver?: true | undefined;
+  /** The system with which it was reinstalled. */
+  readonly system?: string | undefined;
   readonly why: string;
   readonly phases: Readonly<Record<PhaseName, Phase>>;
   readonly moves: readonly MoveSpan[];

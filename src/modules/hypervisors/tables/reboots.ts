@@ -78,6 +78,11 @@ export type HostDid =
   /** It has stopped answering, during its installation or after the request to reboot. */
   | 'vanished';
 
+/** Whether only `orphan return` can check and enable the host, because its reinstallation cannot be resumed. */
+export function isErasureCancelled(record: RebootRecord | undefined): boolean {
+  return record?.isCancelled === true && isLeftErased(record) === true;
+}
+
 /** Whether a failed host was being reinstalled, so that its next boot may erase it again. */
 export function isLeftErased(record: RebootRecord): true | undefined {
   return (

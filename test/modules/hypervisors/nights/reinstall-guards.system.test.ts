@@ -1,7 +1,9 @@
 /** Each guard of a reinstallation, in a story in which only that guard keeps the disks of hv1. */
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import { RETURN_ORPHAN } from '../../../../src/modules/hypervisors/actions/orphans.ts';
 import { grantOf, ReinstallOption } from '../../../../src/modules/hypervisors/options/reinstall-option.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { WATCHED_MACHINES } from '../../../../src/modules/hypervisors/tables/watched-machines.ts';
@@ -256,6 +258,36 @@ describe('once the command has started', () => {
     await site.play();
     expect([site.disabled(), await site.openBreakers()]).toEqual([['hv1'], [STOP]]);
   });
+
+  it.for([
+    ['its own run', 'reboot-hypervisors~20270112T223000Z~hv1'],
+    ['the campaign', 'reboot-hypervisors~20270112T223000Z'],
+  ] as const)(
+    'returns a host only through its checks if %s is cancelled after the erasure',
+    async ([, id]) => {
+      const site = await open();
+      site.onEvent('erased', () => void site.engine.control.cancel(id, KIM));
+      const giveBack = async () => {
+        await RETURN_ORPHAN.run({ hypervisor: 'hv1', why: 'finished by hand' }, site.asOperator());
+        await site.skip(HOUR_MS);
+        return site.disabled();
+      };
+      await site.play();
+      // The daemon has not read yet what the checks must expect.
+      expect(await giveBack()).toEqual(['hv1']);
+      await site.pass(10 * MINUTE_MS);
+
+      const { report } = (await site.engine.runs.get('reboot-hypervisors~20270112T223000Z'))!;
+      const why = await explainSubject(site.engine, 'hv1', site.asOperator());
+      for (const text of [report, why, await site.status()])
+        expect(JSON.stringify(text)).toMatch(/^(?!.*--enable).*nightshift orphan return hv1/);
+      expect(await giveBack()).toEqual(['hv1']);
+
+      await site.accept('reinstall:second-boot');
+      expect([await giveBack(), site.erased()]).toEqual([[], ['hv1']]);
+      expect(await site.progress()).toMatch(/^1 of 1 is reinstalled/);
+    },
+  );
 
   it('keeps a host disabled that is claimed before its second reboot, which a resume makes up for', async () => {
     const site = await open();

@@ -226,8 +226,9 @@ function listRareRemedies(name: string, { troubles }: Incident): ReportAction[] 
   if (trouble?.kind !== 'failed') return [];
   const { acceptable } = presentFindings(trouble.failure.record, trouble.failure.repair) ?? {};
   const accept = acceptable && acceptAction(name, acceptable);
+  const then = trouble.failure.canResume ? 'and resume' : 'first';
   return [
-    ...(accept ? [{ ...accept, label: `${accept.label}, accept it and resume` }] : []),
+    ...(accept ? [{ ...accept, label: `${accept.label}, accept it ${then}` }] : []),
     ...claimHost([trouble]),
   ];
 }
@@ -242,15 +243,16 @@ function remarkIfDisabled({ status: { label, obstacles }, seen }: StateFacts): s
 }
 
 function listRemarks({
-  status: { roles },
+  status: { roles, newSystem },
   expectedBy,
   dateCondition = '',
   wayBack,
   dueAt,
 }: StateFacts): ReportText[] {
   const remarks: ReportText[] = wayBack === undefined ? [] : [wayBack];
+  const work = newSystem === undefined ? 'rebooted' : `reinstalled with ${newSystem}`;
   if (expectedBy !== undefined)
-    remarks.push(reportText`It should be rebooted by ${{ day: expectedBy }}.`, dateCondition);
+    remarks.push(reportText`It should be ${work} by ${{ day: expectedBy }}.`, dateCondition);
   if (dueAt !== undefined) remarks.push(reportText`The deadline is ${{ day: dueAt }}.`);
   if (roles !== undefined) remarks.push(`Host roles: ${roles}.`);
   return remarks;

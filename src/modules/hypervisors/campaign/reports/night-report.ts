@@ -6,6 +6,7 @@ import type { ReportItem, StructuredReport } from '../../../../core/reports/repo
 import { nameOutcome } from '../../harm/crashed-machines/describe-crashes.ts';
 import { reviewSections } from '../../harm/describe-harm.ts';
 import { formatChanges } from '../../names/package-changes.ts';
+import { findInstalledSystem } from '../../names/reason.ts';
 import { describeLostArguments } from '../../obstacles/describe-outcome.ts';
 import { mismatchSection } from '../../options/rule-references.ts';
 import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
@@ -104,8 +105,10 @@ function formatNightHeadline(
     tally.noLongerObstructed,
     isUnderWay ? [] : unreached,
   ].flat();
+  const reinstalled = rebooted.filter(({ reason }) => findInstalledSystem(reason) !== undefined).length;
   return formatHeadline('needed', { obstructed, needs }, [
-    [rebooted.length + tally.byOthers.rebooted.length, 'was rebooted', 'were rebooted'],
+    [rebooted.length - reinstalled + tally.byOthers.rebooted.length, 'was rebooted', 'were rebooted'],
+    [reinstalled, 'was reinstalled', 'were reinstalled'],
     [failed.length + failedEarlier, 'needs attention', 'need attention'],
     [
       drainFailed.length,
@@ -141,8 +144,18 @@ function rebootedItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
       facts: { hypervisors },
       text: `${formatList(hypervisors, SHOWN)} ${are} ${state}.${drainRemark}`,
     },
+    ...reinstalledItems(rebooted),
     ...updateItems(rebooted),
   ];
+}
+
+function reinstalledItems(rebooted: readonly RebootOutcome[]): ReportItem[] {
+  const bySystem = Map.groupBy(rebooted, ({ reason }) => findInstalledSystem(reason));
+  return [...bySystem].flatMap(([system, alike]) =>
+    system === undefined
+      ? []
+      : { text: `Reinstalled with ${system}: ${formatList(listNames(alike), SHOWN)}.` },
+  );
 }
 
 /** One item for all hypervisors that lost the same kernel arguments. */

@@ -17,6 +17,8 @@ import { countStates } from './report-parts.ts';
 
 export type NightSummary = {
   readonly rebooted: readonly string[];
+  /** Those of them that have got a new system. */
+  readonly reinstalled?: readonly string[] | undefined;
   readonly inProgress: readonly string[];
   /** The most urgent first. */
   readonly notRebooted: readonly NotRebooted[];
@@ -48,8 +50,10 @@ export function summariseNight(entries: readonly NightEntry[]): NightSummary {
   const listByVerdict = (verdict: string) =>
     reboots.filter((reboot) => reboot.verdict === verdict).map(({ name }) => name);
   const notRebooted = [...reboots.flatMap(asNotRebooted), ...listLeftByCampaigns(entries, reboots)];
+  const reinstalled = reboots.filter(({ system }) => system !== undefined).map(({ name }) => name);
   return {
     rebooted: listByVerdict(Verdict.rebooted),
+    ...(reinstalled.length > 0 && { reinstalled }),
     inProgress: listByVerdict('running'),
     notRebooted: notRebooted.toSorted(
       (a, b) => STATES_BY_URGENCY.indexOf(a.state) - STATES_BY_URGENCY.indexOf(b.state),
@@ -101,7 +105,7 @@ function countMoves(entries: readonly NightEntry[]): NightSummary['moves'] {
 }
 
 /** `Nightshift rebooted 8 hypervisors. hv17 failed, and 10 others were not rebooted.` */
-export function nightHeadline({ rebooted, inProgress, notRebooted }: NightSummary): string {
+export function nightHeadline({ rebooted, reinstalled = [], inProgress, notRebooted }: NightSummary): string {
   const failed = notRebooted.flatMap(({ state, names }) => (state === 'failed' ? names : []));
   const otherCount = notRebooted.flatMap(({ names }) => names).length - failed.length;
   const noun = failed.length + rebooted.length > 0 ? 'other' : 'hypervisor';
@@ -109,19 +113,30 @@ export function nightHeadline({ rebooted, inProgress, notRebooted }: NightSummar
     ...(failed.length === 0 ? [] : [`${formatList(failed, 3)} failed`]),
     ...(otherCount === 0 ? [] : [`${formatCount(otherCount, `${noun} was`, `${noun}s were`)} not rebooted`]),
   ];
+  const work = describeWork(rebooted.length - reinstalled.length, reinstalled.length);
   return [
     inProgress.length === 0
-      ? `Nightshift rebooted ${formatCount(rebooted.length, 'hypervisor')}.`
-      : `Nightshift has rebooted ${formatCount(rebooted.length, 'hypervisor')} so far and is working on ${formatList(inProgress, 3)}.`,
+      ? `Nightshift ${work}.`
+      : `Nightshift has ${work} so far and is working on ${formatList(inProgress, 3)}.`,
     ...(clauses.length === 0 ? [] : [`${clauses.join(', and ')}.`]),
   ].join(' ');
 }
 
+function describeWork(rebooted: number, reinstalled: number): string {
+  if (reinstalled === 0) return `rebooted ${formatCount(rebooted, 'hypervisor')}`;
+  if (rebooted === 0) return `reinstalled ${formatCount(reinstalled, 'hypervisor')}`;
+  return `rebooted ${formatCount(rebooted, 'hypervisor')} and reinstalled ${reinstalled}`;
+}
+
 /** What people have had done outside the window. Undefined if that has touched nothing. */
 export function describeDayWork(entries: readonly NightEntry[]): string | undefined {
-  const { rebooted, inProgress, notRebooted, moves } = summariseNight(
-    entries.filter(({ kind }) => kind !== 'campaign'),
-  );
+  const {
+    rebooted,
+    reinstalled = [],
+    inProgress,
+    notRebooted,
+    moves,
+  } = summariseNight(entries.filter(({ kind }) => kind !== 'campaign'));
   const listWith = (state: NotRebooted['state']) =>
     notRebooted.flatMap((group) => (group.state === state ? group.names : []));
   const tell = (names: readonly string[], singular: string, plural: string): string[] =>
@@ -130,7 +145,12 @@ export function describeDayWork(entries: readonly NightEntry[]): string | undefi
     servers === 0 ? [] : [`${formatCount(servers, 'server was', 'servers were')} ${what}.`];
   const { migrated = 0, retried = 0, stopped = 0, cold = 0 } = moves;
   const sentences = [
-    ...tell(rebooted, 'was rebooted', 'were rebooted'),
+    ...tell(
+      rebooted.filter((name) => !reinstalled.includes(name)),
+      'was rebooted',
+      'were rebooted',
+    ),
+    ...tell(reinstalled, 'was reinstalled', 'were reinstalled'),
     ...tell(inProgress, 'is in progress', 'are in progress'),
     ...tell(listWith('failed'), 'failed', 'failed'),
     ...tell(listWith('returned'), 'was not rebooted', 'were not rebooted'),

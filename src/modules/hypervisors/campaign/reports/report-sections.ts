@@ -13,6 +13,7 @@ import type { PlannedReboot } from '../../planner/reboot-plan.ts';
 import { adviseAfterFailure } from '../../reboot/outcome-report.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
+import { returnCommand } from '../../tables/hand-back.ts';
 import type { RebootNeed } from '../../tables/reboot-need.ts';
 import type { UpdateStatus } from '../../tables/updates.ts';
 import { describeUpdates } from '../../updates/patched/describe-updates.ts';
@@ -88,7 +89,7 @@ export function failureItem(failure: RebootOutcome): ReportItem {
       text: reportText`${item.text} It is still disabled. Its run was cancelled and cannot be resumed.`,
       actions: [
         show,
-        { label: 'After fixing it, run', command: enableCommand(name) },
+        { label: 'After fixing it, run', command: (failure.isErased ? returnCommand : enableCommand)(name) },
         { label: 'Then try again', command: `nightshift run ${CAMPAIGN_JOB} --hosts ${name} --go` },
       ],
     };

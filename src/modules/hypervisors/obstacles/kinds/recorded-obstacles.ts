@@ -8,6 +8,7 @@ import { reportText } from '../../../../core/reports/text.ts';
 import { ALL_REBOOTS, LIVE_MIGRATION, targetOfBreaker } from '../../names/breakers.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
+import { returnCommand } from '../../tables/hand-back.ts';
 import { REPAIR_SERVERS } from '../describe-outcome.ts';
 import { READ_LISTS, UPGRADE_RELEASE } from '../repository-advice.ts';
 import { listServers } from '../servers/describe-servers.ts';
@@ -17,13 +18,16 @@ export const RECORDED_OBSTACLES = {
   'reboot-failed': {
     label: 'blocked',
     describe: ({ why }) => why,
-    advise({ run, awaitsServers, awaitsSecondLook, retriesStart, isHealed, isEnabled, isErased }, name) {
+    advise(facts, name) {
+      const { run, awaitsServers, awaitsSecondLook, retriesStart, isHealed, isEnabled, isErased } = facts;
       const state = isEnabled ? 'Somebody has enabled it.' : 'It is still disabled.';
       const tries = retriesStart ? ' Nightshift keeps trying to start its servers for a day.' : '';
       if (isHealed && isEnabled)
         return byItself(`${state} Nightshift ends its failure unless work is frozen or disarmed.`);
       if (awaitsSecondLook)
         return byItself(state + (tries || ' Nightshift checks it again by itself once everything answers.'));
+      if (facts.isErasureCancelled)
+        return byOperator(state, { label: 'After fixing it, run', command: returnCommand(name) });
       const path = withQuery('/do/resume', { run });
       const resume = { label: 'After fixing it, run', command: `nightshift resume ${name}`, path };
       const enable = { label: 'Or enable it yourself', command: enableCommand(name) };

@@ -22,7 +22,7 @@ import {
 import { describeDisabled, isDisabledBy, isLossReason, purposeOf } from '../../tables/disable-reason.ts';
 import type { HostMaintenance } from '../../tables/maintenances.ts';
 import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
-import { isLeftErased } from '../../tables/reboots.ts';
+import { isErasureCancelled, isLeftErased } from '../../tables/reboots.ts';
 import { isUnrepaired } from '../../tables/repair-checks.ts';
 import { listStoppedImages } from '../../tables/stopped-images.ts';
 import type { UpdateStatus } from '../../tables/updates.ts';
@@ -169,6 +169,7 @@ function findReasons({ state, why }: ExplainedState, facts: StoredFacts): Reason
           isHealed,
           isEnabled,
           isErased: isLeftErased(reboot),
+          isErasureCancelled: isErasureCancelled(reboot) || undefined,
         },
       },
     ];

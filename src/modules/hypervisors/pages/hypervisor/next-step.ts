@@ -14,6 +14,8 @@ import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import { hasOnlyDryRuns } from '../../options/timetable.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import type { TonightsPlan } from '../../outlook/fleet/tonight.ts';
+import { returnCommand } from '../../tables/hand-back.ts';
+import { isErasureCancelled } from '../../tables/reboots.ts';
 import { readMoreAction } from '../obstacle-manual.ts';
 
 /** Returns a function that gives the next step for one or more hypervisors in the same state. */
@@ -78,6 +80,8 @@ function stepAfterFailure(visit: Visit, name: string, runId: string): HtmlConten
   const canResume = eachNeed(needs).some(
     (need) => need.run === runId && need.forms.some(({ form }) => form === 'resume'),
   );
+  if (isErasureCancelled(observed.get(name)?.reboot))
+    return html`Fix the cause, then run <code>${returnCommand(name)}</code>.`;
   if (!canResume) return 'Fix the cause, then enable the hypervisor in Nova.';
   return html`Fix the cause, then ${formLink(visit, { form: 'resume', label: 'resume the run', subject: { run: runId } })}.`;
 }

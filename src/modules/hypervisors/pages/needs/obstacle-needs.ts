@@ -50,13 +50,13 @@ export function obstructedHypervisorNeeds(
 }
 
 function obstructedNeed(group: Obstructed, now: EpochMs): OperatorNeed {
-  const { names, obstacles, unpatchedSince } = group;
+  const { names, obstacles, unpatchedSince, awaitNewSystem } = group;
   const [name = ''] = names;
   return {
     tone: 'needs',
     headline: nameWithState(group),
     lines: describeObstacles(obstacles),
-    otherwise: `${names.length === 1 ? name : 'These hypervisors'} will not be patched.`,
+    otherwise: `${names.length === 1 ? name : 'These hypervisors'} will not be ${awaitNewSystem ? 'reinstalled' : 'patched'}.`,
     since: toIso(unpatchedSince ?? obstacles[0]?.since),
     command: `nightshift why ${name}`,
     item: briefItem(group, now),

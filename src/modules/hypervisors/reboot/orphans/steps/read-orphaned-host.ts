@@ -13,7 +13,7 @@ import { Verdict } from '../../../names/verdict.ts';
 import { configuredRules, type HypervisorRules, parseStoredRules } from '../../../options/site-rules.ts';
 import { describeDisabled, isDisabledBy, isLeftByDrain } from '../../../tables/disable-reason.ts';
 import { listOrphanedChanges, type OrphanedChange } from '../../../tables/hand-back.ts';
-import { REBOOTS } from '../../../tables/reboots.ts';
+import { isErasureCancelled, REBOOTS } from '../../../tables/reboots.ts';
 import { currentRepairCheck, REPAIR_CHECKS } from '../../../tables/repair-checks.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../../../tables/servers.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
@@ -99,7 +99,8 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
     // Whoever has it now may be about to switch it off, so no server is started and no precaution is undone.
     const isOurs =
       orphans.some(({ run }) => isDisabledBy(run, disabled)) ||
-      (failure !== undefined && isLeftByDrain(failure.run, disabled));
+      (failure !== undefined &&
+        (failure.work?.expected.system ? isDisabledBy : isLeftByDrain)(failure.run, disabled));
     if (disabled !== undefined && !isOurs)
       throw new PermanentError(`nothing was changed, because ${name} is now ${describeDisabled(disabled)}`);
     const { servers } = await ctx.cloud.occupancy(name);
@@ -120,7 +121,7 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
 
 /**
  * The daemon names the failed run in its trigger, once a person has enabled a hypervisor whose run cannot be resumed, or
- * has repaired the servers that a drain has harmed.
+ * has repaired the servers that a drain has harmed. A person may start the return after a cancelled reinstallation.
  */
 async function readFailure(
   ctx: Context<unknown>,
@@ -136,7 +137,8 @@ async function readFailure(
   const losses = [...(await table(LOST_SERVERS).all()).values()];
   if (failed === undefined && !losses.some((loss) => loss.run === run && loss.hypervisor === name))
     return undefined;
-  if (ctx.trigger.by !== run && orphans.every((orphan) => orphan.run !== run)) return undefined;
+  const isErased = isErasureCancelled(failed);
+  if (!isErased && ctx.trigger.by !== run && orphans.every((orphan) => orphan.run !== run)) return undefined;
   const stopped: MovedServer[] = [];
   for (const [id, moves] of await table(SERVER_MOVES).all()) {
     const stop = moves.at(-1);
@@ -145,6 +147,10 @@ async function readFailure(
       stopped.push({ id, name: stop.name, by: 'stop', action: await findActionBeforeStop(ctx, id) });
   }
   const check = failed && currentRepairCheck(failed, await table(REPAIR_CHECKS).get(name));
+  if (isErased && check?.work === undefined)
+    throw new PermanentError(
+      `nothing was changed, because the daemon has yet to look at ${name}. It does so every five minutes, unless the host is claimed`,
+    );
   return { run, stopped, work: check?.work as FailedWork | undefined };
 }
 

@@ -72,7 +72,7 @@ function advise(ban: MoveBan, them: string): string {
     case 'host-down':
       return `If the hypervisor is dead, power it off and evacuate ${them}.`;
     case 'no-target':
-      return `Add room or a matching device, or check what ties ${them} to the hypervisor, such as a server group.`;
+      return `Add room or a matching device in the same availability zone, or check what ties ${them} to the hypervisor, such as a server group.`;
     case 'cold-failed':
       return 'Remove the cause, and repeat the command that planned the retirement.';
     case 'no-permission':

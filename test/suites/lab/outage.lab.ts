@@ -1,6 +1,6 @@
 /**
  * A rack of two hypervisors loses its power, and gets it back after the planned end. One command plans that. The daemon
- * looks once a minute, so the story takes about six. Each test plays the next part.
+ * looks once a minute, so the story takes about nine. Each test plays the next part.
  */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { factsOf } from './support/archive.ts';

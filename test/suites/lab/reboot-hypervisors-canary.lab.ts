@@ -1,11 +1,12 @@
 /** Canary servers on a real Nova decide whether a rebooted hypervisor stays in service. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
 import { hostsBySection, itemsAbout, runCampaign } from './support/campaign.ts';
-import { cloud, disabled, standing } from './support/cloud.ts';
-import { HYPERVISORS, IMAGES, kernelOf, NEW_KERNEL, resetLab, serviceHost } from './support/lab.ts';
+import { cloud, disabled, session, standing } from './support/cloud.ts';
+import { HYPERVISORS, IMAGES, kernelOf, NEW_KERNEL, resetLab, serviceHost, until } from './support/lab.ts';
 import { Site } from './support/site.ts';
 
-const [HV01, HV02] = HYPERVISORS;
+const [HV01, HV02, , HV04] = HYPERVISORS;
 const SETTINGS = {
   checks: { boots: 'cat /proc/sys/kernel/random/boot_id' },
   kernels: NEW_KERNEL,
@@ -53,4 +54,35 @@ describe('a rebooted hypervisor of a real OpenStack', () => {
       expect([await standing(), await cloud.testServers()]).toEqual([{}, []]);
     });
   });
+});
+
+it('creates a test server with a config drive in the second zone, and reads what is left of the quota', async () => {
+  resetLab();
+  const unlimited = Number.MAX_SAFE_INTEGER;
+  const request = {
+    name: 'nightshift-canary-reboot-hypervisors~20261124T224100Z~hv04',
+    hypervisor: HV04,
+    flavor: 'm1.small',
+    image: IMAGES.plain,
+  };
+  const id = await cloud.createServer({ ...request, hasConfigDrive: true });
+  onTestFinished(() => cloud.deleteTestServer(id));
+  await until(async () =>
+    expect(await cloud.server(id)).toMatchObject({ status: 'ACTIVE', hypervisor: HV04 }),
+  );
+  const quota = {
+    service: 'compute',
+    path: `/os-quota-sets/${(await cloud.server(id))!.projectId}`,
+  } as const;
+  onTestFinished(async () => {
+    await session({ ...quota, method: 'DELETE' }, z.unknown());
+  });
+  await session({ ...quota, method: 'PUT', body: { quota_set: { instances: 3, ram: 5120 } } }, z.unknown());
+
+  expect(
+    await session({ service: 'compute', method: 'GET', path: `/servers/${id}` }, z.unknown()),
+  ).toMatchObject({
+    server: { config_drive: 'True', 'OS-EXT-AZ:availability_zone': 'az2' },
+  });
+  expect((await cloud.testServerParts()).freeQuota).toEqual({ servers: 2, vcpus: unlimited, ramMb: 3072 });
 });

@@ -1,6 +1,8 @@
 /** Whole rounds of the option `reinstall`, one hypervisor at a time and in parallel. */
 import { describe, expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
+import { readHypervisorNeeds } from '../../../../src/modules/hypervisors/pages/needs/needs.ts';
 import { DEADLINES } from '../../../../src/modules/hypervisors/tables/deadlines.ts';
 import { powerOn, startAgent } from '../../../../src/simulation/cloud/power.ts';
 import {
@@ -159,4 +161,19 @@ it('keeps a patched host due for its deadline until it is reinstalled', async ()
   await site.night();
   expect([listPatched(site), site.erased()]).toEqual([['hv1'], ['hv1']]);
   expect([...(await site.engine.control.rows(DEADLINES)).values()]).toMatchObject([{ due: ['hv1'] }]);
+});
+
+it('says "reinstalled" in the report, in `status` and in what happens if nobody acts', async () => {
+  const site = await openReinstallSite({ hosts: 2 });
+  const hv2 = site.hypervisors[1]!;
+  hv2.setup = { ...hv2.setup, files: ['/var/lib/mysql/ibdata1'] };
+
+  await site.night();
+
+  const { report } = (await site.engine.runs.get('reboot-hypervisors~20270112T223000Z'))!;
+  expect(report?.headline).toContain('1 was reinstalled and 1 is blocked');
+  expect(JSON.stringify(report)).toContain('Reinstalled with debian 13: hv1.');
+  expect(JSON.stringify((await site.status()).sections)).toContain('Nightshift reinstalled 1 hypervisor.');
+  const needs = await readHypervisorNeeds(site.engine, await readView(site.engine, site.asOperator()));
+  expect(needs).toMatchObject([{ otherwise: 'hv2 will not be reinstalled.' }]);
 });

@@ -8,7 +8,7 @@ import { describeSources, SIGNS_OF_LIFE } from '../../core/steps/signs-of-life.t
 import { watchedSource } from './announcements/announcement-source.ts';
 import { isSameLine } from './releases/release-order.ts';
 import { RELEASES, releaseKey } from './releases/release-record.ts';
-import { type ReleaseView, releaseViews } from './releases/release-report.ts';
+import type { ReleaseView } from './releases/release-report.ts';
 import { compareVersions } from './releases/version.ts';
 import { lineOf } from './releases/version-lines.ts';
 
@@ -16,6 +16,7 @@ const ABOUT = { job: 'watch-announcements', title: 'Releases', path: '/releases'
 
 const summarize: SummarizeJob = async ({ rows, config: { announcements }, now }) => {
   if (announcements === undefined) return undefined;
+  const { releaseViews } = await import('./releases/release-report.ts');
   const releases = releaseViews([...(await rows(RELEASES)).values()]).filter(
     ({ state, level }) => state !== 'withdrawn' && level !== 'pre-release',
   );

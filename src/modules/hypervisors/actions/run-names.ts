@@ -2,10 +2,8 @@
 
 import type { RunNames } from '../../../core/actions/run-names.ts';
 import { DRAIN_JOB, REBOOT_JOB, RESET_JOB, RETURN_JOB } from '../names/jobs.ts';
-import { readFailedRuns } from '../reboot/repair/failed-runs.ts';
 import { WAITING_HYPERVISORS } from '../tables/waiting-hypervisors.ts';
 import { nameWork } from './name-work.ts';
-import { findRestartQuestion, isAskingAbout, listRestartQuestions } from './restart-questions.ts';
 
 /** People can name a run of these jobs by the value of its option `hypervisor`. */
 const JOBS_OF_ONE_HYPERVISOR = [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, RESET_JOB];
@@ -13,19 +11,23 @@ const JOBS_OF_ONE_HYPERVISOR = [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, RESET_JOB];
 const runNames: RunNames = {
   subjectOptions: Object.fromEntries(JOBS_OF_ONE_HYPERVISOR.map((job) => [job, 'hypervisor'])),
   nameWork,
-  failedRuns: ({ control }, name) => readFailedRuns(control, name),
+  failedRuns: async ({ control }, name) =>
+    (await import('../reboot/repair/failed-runs.ts')).readFailedRuns(control, name),
   askingRuns: async ({ control }) =>
     [...(await control.rows(WAITING_HYPERVISORS)).values()].map(({ run }) => run),
   cancelWork: async (context, run, why) =>
     run.job === DRAIN_JOB
       ? (await import('./maintenance.ts')).cancelMaintenance(context, run, why)
       : undefined,
-  openQuestions: ({ control }, { id }) => listRestartQuestions(control, id),
+  openQuestions: async ({ control }, { id }) =>
+    (await import('./restart-questions.ts')).listRestartQuestions(control, id),
   // A YAML job with the step `reboot` may have other questions too.
-  findQuestion: async ({ control }, { id, job }, typed) =>
-    job === REBOOT_JOB || (await isAskingAbout(control, id, typed))
+  async findQuestion({ control }, { id, job }, typed) {
+    const { findRestartQuestion, isAskingAbout } = await import('./restart-questions.ts');
+    return job === REBOOT_JOB || (await isAskingAbout(control, id, typed))
       ? findRestartQuestion(control, id, typed)
-      : undefined,
+      : undefined;
+  },
 };
 
 export default runNames;

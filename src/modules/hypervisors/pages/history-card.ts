@@ -9,7 +9,7 @@ import { richText } from '../../../core/console/parts/report-lines.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import type { DescribedEvent } from '../outlook/history/event.ts';
-import { pathOfMaintenanceRun } from './maintenances/maintenance-cards.ts';
+import { pathOfMaintenanceRun } from './maintenances/maintenance-paths.ts';
 
 export async function historyCard(visit: Visit, events: readonly DescribedEvent[]): Promise<Html> {
   if (events.length === 0) return card('History', remark('No events have been recorded yet.'));

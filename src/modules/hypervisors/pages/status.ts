@@ -13,8 +13,8 @@ import { describeDayWork, nightHeadline, summariseNight } from '../campaign/repo
 import { describeUntriedStarts } from '../names/untried-starts.ts';
 import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { firstStartFrom, hasOnlyDryRuns, NEVER } from '../options/timetable.ts';
-import { hasMissedScheduledCheck } from '../outlook/deadlines/check-is-due.ts';
 import { isOnlyWaiting, judgeDeadline, Outlook } from '../outlook/deadlines/deadline-outlook.ts';
+import { hasMissedScheduledCheck } from '../outlook/deadlines/missed-check.ts';
 import { describeTonight, labelTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';

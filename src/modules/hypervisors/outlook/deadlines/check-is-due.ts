@@ -2,13 +2,14 @@
 
 import { byName } from '../../../../common/names.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
-import { firstStartFrom, SAME_RUN_MS } from '../../options/timetable.ts';
+import { firstStartFrom } from '../../options/timetable.ts';
 import type { DeadlineReport } from '../../tables/deadlines.ts';
 import { isProtected } from '../../tables/fix-verdict.ts';
 import { leavesRejectedKernel } from '../../tables/reboot-need.ts';
 import { MAX_EVIDENCE_AGE_MS } from '../../updates/patched/patch-verdict.ts';
 import type { FleetView } from '../fleet/fleet-view.ts';
 import { hasNewRisk } from './deadline-news.ts';
+import { hasMissedScheduledCheck } from './missed-check.ts';
 
 /** A shorter freeze or pause usually belongs to an incident, and its command has already named the deadline. */
 const SHORT_STOP_MS = 2 * HOUR_MS;
@@ -27,17 +28,6 @@ export function isCheckDue(view: FleetView, reported: ReadonlyMap<string, Deadli
     ({ estimate, isController }) => estimate.kind === 'no-forecast' && !isController,
   );
   return lacksForecast || hasMissedScheduledCheck(view) || hasNewRisk(view, reported);
-}
-
-/** A campaign was skipped, or has ended before its check. The cause may be over, but the next one can be days away. */
-export function hasMissedScheduledCheck({
-  observed,
-  campaignTimetable: { schedule },
-  now,
-}: FleetView): boolean {
-  if (observed.size === 0) return false;
-  const checkedAt = Math.max(...observed.values().map(({ seen }) => seen.at));
-  return firstStartFrom(schedule, checkedAt + SAME_RUN_MS) < now - SAME_RUN_MS;
 }
 
 /** Without another check today, a hypervisor would become unknown only because nobody has asked it. */

@@ -33,7 +33,7 @@ import {
 } from '../../outlook/maintenances/maintenance-result.ts';
 import { FINISHED_MAINTENANCES, type FinishedMaintenance } from '../../tables/finished-maintenances.ts';
 import { hypervisorLink, serverLink } from '../links.ts';
-import { pathOfMaintenanceRun } from './maintenance-cards.ts';
+import { pathOfMaintenanceRun } from './maintenance-paths.ts';
 
 /** The latest comes first. */
 export async function readFinished({ control }: Visit): Promise<FinishedMaintenance[]> {

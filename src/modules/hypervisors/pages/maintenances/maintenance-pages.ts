@@ -51,13 +51,13 @@ import type { Maintenance } from '../../tables/maintenances.ts';
 import { hypervisorLink, serverLink } from '../links.ts';
 import { finishedCards, finishedListCard, readFinished } from './finished-pages.ts';
 import {
-  MAINTENANCES_PATH,
   maintenanceButtons,
   maintenancesCard,
   planOutageButton,
   retireButton,
   stageBadge,
 } from './maintenance-cards.ts';
+import { MAINTENANCES_PATH } from './maintenance-paths.ts';
 
 const TITLE = 'Maintenance';
 

@@ -23,7 +23,7 @@ import {
 import type { CloudFault } from '../../tables/cloud-fault.ts';
 import type { listOrphanedChanges } from '../../tables/hand-back.ts';
 import { isRetirement, type Maintenance } from '../../tables/maintenances.ts';
-import { maintenancePath } from '../maintenances/maintenance-cards.ts';
+import { maintenancePath } from '../maintenances/maintenance-paths.ts';
 
 const NAMED = 3;
 

@@ -12,7 +12,7 @@ import {
   summarizeRisk,
 } from '../../outlook/maintenances/outage-risks.ts';
 import { isRetirement } from '../../tables/maintenances.ts';
-import { maintenancePath } from '../maintenances/maintenance-cards.ts';
+import { maintenancePath } from '../maintenances/maintenance-paths.ts';
 
 export function outageRiskNeeds(view: FleetView): OperatorNeed[] {
   const { maintenances = [], now } = view;

@@ -27,8 +27,8 @@ export interface Cost {
   readonly stallMs: number;
 }
 
-export async function openNightSite(hosts: number) {
-  const simulator = await openCloud(hosts);
+export async function openNightSite(hosts: number, { isPatched = false } = {}) {
+  const simulator = await openCloud(hosts, isPatched);
   const site = await openDaemonSite(simulator, {
     jobs: {
       'reboot-hypervisors': nightlyReboots({ armed: true }),
@@ -54,14 +54,16 @@ export async function openNightSite(hosts: number) {
   return { ...site, servers: Object.keys(simulator.world.state.servers).length, measure };
 }
 
-/** Every mirror has a new kernel, and every second server boots from a volume. */
-async function openCloud(hosts: number): Promise<Simulator> {
+/** Every mirror has a new kernel, unless the cloud is patched. Every second server boots from a volume. */
+async function openCloud(hosts: number, isPatched: boolean): Promise<Simulator> {
   const fleet = drawFleet(hosts);
   const simulator = await openSimulator({ seed: 11, hypervisors: 0, servers: 0, fleet, clock: Date });
   const { pace, hypervisors, servers } = simulator.world.state;
   Object.assign(pace, QUICK_CLOUD);
-  for (const host of Object.values(hypervisors))
-    Object.assign(host, { kernels: [host.boot.kernel], packages: { mirror: { kernel: '6.1.0-50-amd64' } } });
+  for (const host of Object.values(hypervisors)) {
+    const kernel = isPatched ? host.boot.kernel : '6.1.0-50-amd64';
+    Object.assign(host, { kernels: [host.boot.kernel], packages: { mirror: { kernel } } });
+  }
   for (const [i, server] of Object.values(servers).entries())
     if (i % 2 === 0) server.source = { kind: 'volume', id: `root-${server.id}`, properties: {} };
   return simulator;

@@ -15,7 +15,7 @@ interface RunRequest {
 }
 
 const MOST_STALL_MS = 500;
-const MOST_SECONDS_UNTIL_DATES = 20;
+const MOST_SECONDS_UNTIL_DATES = 15;
 /** A new daemon runs each of its watches at once. They have ended after this time. */
 const WATCHES_MS = sized({ full: 20_000, tiny: 200 });
 const AT_ONCE = { outsideWindow: true, pollMs: 100 };
@@ -86,6 +86,35 @@ export async function* measureOutagePreviews(hosts: number): AsyncIterable<Figur
       bar: `≤ ${mostSeconds} s, ${figure.bar}`,
       met: figure.met && cost.cpuSeconds <= mostSeconds,
     };
+  }
+}
+
+/** The previews of a retirement and of a reinstallation. */
+export async function* measureLifePreviews(hosts: number): AsyncIterable<Figure> {
+  // A host that needs a patch is not due for its reinstallation.
+  await using site = await openNightSite(hosts, { isPatched: true });
+  const retirement = {
+    hypervisor: Array.from({ length: Math.ceil(hosts / 10) }, (_, i) => hostName(i)).join(),
+    by: toIso(Date.now() + 60 * DAY_MS).slice(0, 10),
+    reason: 'These machines are retired',
+    stopServers: true,
+  };
+  const reinstall = {
+    from: 'debian 12*',
+    to: 'debian 13*',
+    on: hostName(0),
+    run: ['reinstall', '{{ machine }}'],
+  };
+  const previews = [
+    ['the retirement of a tenth of the hosts', 'drain-hypervisor', retirement, /will be retired/],
+    ['the reinstallation of all hosts', 'reboot-hypervisors', { reinstall }, /debian 13/],
+  ] as const;
+  for (const [name, job, options, expected] of previews) {
+    const preview = async () => {
+      const report = JSON.stringify(await site.runJob(job, { options }));
+      if (!expected.test(report)) throw new Error(`the preview says: ${report}`);
+    };
+    yield costFigure(`the preview of ${name}`, await site.measure(preview));
   }
 }
 

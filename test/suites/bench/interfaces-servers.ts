@@ -5,8 +5,10 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { ConsoleClient } from '../../core/console/support/client.ts';
 import { eventually } from '../../support/engine.ts';
 import { type Figure, median } from './figures.ts';
+import { hostName, TOKENS } from './interfaces-daemon.ts';
 import { addPastOfHosts, addPastOfServers } from './interfaces-servers-history.ts';
 import {
   findSubjects,
@@ -32,6 +34,7 @@ export async function* measureServers(hosts: number, rounds: number): AsyncItera
   await using site = await openServerSite(hosts);
   yield* await fillSite(site);
   yield* measureAnswers(site, rounds);
+  yield* measureForms(site);
   yield await measureOpenPages(site);
   yield* await measureRoutes(site);
 }
@@ -102,6 +105,11 @@ async function* measureAnswers(site: ServerSite, rounds: number): AsyncIterable<
     'Patch report, console': '/compliance/report',
     '`why server`, API': `/api/v1/why/server/${server}`,
     '`why server`, console': `/why?subject=server+${server}`,
+    '`why` for a hypervisor, API': `/api/v1/why/${hostName(1)}`,
+    'A hypervisor with its history, console': `/hypervisors/${hostName(1)}`,
+    'A server with its history, console': `/servers/${server}`,
+    'The coming nights, API': '/api/v1/forecast',
+    'The coming nights, console': '/nights',
     'Search, console': '/search?q=vm-33',
   };
   for (const [what, path] of Object.entries(paths)) {
@@ -126,17 +134,47 @@ async function* measureAnswers(site: ServerSite, rounds: number): AsyncIterable<
   }
 }
 
+/** From opening a form to the page that follows its submission. */
+async function* measureForms(site: ServerSite): AsyncIterable<Figure> {
+  const host = hostName(2);
+  const forms = [
+    ['Claim', `/do/claim?hypervisor=${host}`, `Claim ${host}`, {}],
+    ['Unclaim', `/do/unclaim?hypervisor=${host}`, 'Unclaim', {}],
+    ['Request reboots', '/do/request-reboot', 'Request reboots', { names: host, reason: 'A benchmark' }],
+  ] as const;
+  const client = await ConsoleClient.signedIn(site.daemon().url, TOKENS.operator);
+  for (const [name, path, button, fields] of forms) {
+    const ms = await timeWork(site, async () => {
+      const { status, text } = await (await client.open(path)).press(button, fields);
+      if (status !== 200) throw new Error(`${path} responded with ${status}: ${text}`);
+    });
+    yield {
+      what: `The form ${name}, with its submission and the next page`,
+      figure: `${ms.toFixed(0)} ms`,
+      bar: `≤ ${3 * MOST_ANSWER_MS} ms`,
+      met: ms <= 3 * MOST_ANSWER_MS,
+      how: 'n=1; CPU time of the main thread and of Redis',
+    };
+  }
+}
+
 async function markTablesAsChanged({ redis }: ServerSite): Promise<void> {
   for (const hash of await redis.keys('{nightshift}:table:*'))
     await redis.hset('{nightshift}:meta', hash.replace('{nightshift}:', ''), performance.now());
   await redis.hincrby('{nightshift}:meta', 'seq', 1);
 }
 
-async function timeRequest({ request, cpuTimes }: ServerSite, path: string): Promise<number> {
+function timeRequest(site: ServerSite, path: string): Promise<number> {
+  return timeWork(site, async () => {
+    const response = await site.request(path);
+    await response.arrayBuffer();
+    if (!response.ok) throw new Error(`${path} responded with ${response.status}`);
+  });
+}
+
+async function timeWork({ cpuTimes }: ServerSite, work: () => Promise<void>): Promise<number> {
   const before = cpuTimes();
-  const response = await request(path);
-  await response.arrayBuffer();
-  if (!response.ok) throw new Error(`${path} responded with ${response.status}`);
+  await work();
   const after = cpuTimes();
   return after.daemon - before.daemon + after.redis - before.redis;
 }

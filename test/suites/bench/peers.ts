@@ -93,7 +93,7 @@ try {
     const times = new Map(contenders.map((name): [string, Times[]] => [name, []]));
     for (let round = 1; round <= Number(values.rounds); round += 1)
       for (const [name, rounds] of times) rounds.push(await measure(name, shape, daemonCpu));
-    const goal = shape.steps >= 10 || shape.hosts >= 20 ? 0.5 : 1;
+    const goal = shape.steps >= 10 && shape.hosts >= 20 ? 0.1 : 0.5;
     for (const [name, rounds] of times) {
       const ratios = name === 'nightshift' ? ratiosOf(rounds, times.get('ansible')) : undefined;
       const isMet = ratios?.every((ratio) => ratio <= goal);

@@ -7,7 +7,9 @@ import { asTyped } from '../../../../common/text/shell-quote.ts';
 import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
+import type { Engine } from '../../../../core/engine/engine.ts';
 import { describeOrphanedChange } from '../../../../core/orphans/describe-orphans.ts';
+import { CLOUD_UNAVAILABLE } from '../../../openstack/fleet/no-cloud.ts';
 import { describeCloudFault } from '../../harm/crashed-machines/cloud-fault.ts';
 import { DRAIN_JOB, RETURN_JOB } from '../../names/jobs.ts';
 import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
@@ -90,8 +92,15 @@ export function orphanedHypervisorNeeds(changes: ReturnType<typeof listOrphanedC
   }));
 }
 
-export function cloudFaultNeed(fault: CloudFault): OperatorNeed {
+/** The runs that have failed for lack of the cloud's answer get no items of their own. */
+export async function cloudFaultNeed(engine: Engine, fault: CloudFault): Promise<OperatorNeed> {
+  const runs: string[] = [];
+  for (const { run } of (await engine.failures()).flatMap(({ open }) => open)) {
+    const steps = await engine.runs.journal(run);
+    if (steps.some(({ state, code }) => state === 'failed' && code === CLOUD_UNAVAILABLE)) runs.push(run);
+  }
   return {
+    explains: { runs, breakers: [] },
     tone: 'failed',
     ...describeCloudFault(fault),
     otherwise: 'Drains and reboots will have to wait.',

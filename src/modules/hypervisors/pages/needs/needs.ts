@@ -40,7 +40,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
   const lacksCard = ({ name }: MachineStatus): boolean => !withOwnCard.has(name) && !isClaimed(view, name);
   const others = hypervisors.filter(lacksCard);
   return [
-    ...(fault === undefined ? [] : [cloudFaultNeed(fault)]),
+    ...(fault === undefined ? [] : [await cloudFaultNeed(engine, fault)]),
     ...incidents.map((incident) => incidentNeed(incident, view)),
     ...(await lostArgumentNeeds(engine, view)),
     ...maintenances.flatMap((row) => maintenanceNeed(row, maintenances, now) ?? []),

@@ -35,5 +35,5 @@ it('mails on time with one dead host among 24, and lets no other host wait for i
   expect([site.disabled(), site.events('guest started').length]).toEqual([['hv1'], 46]);
   await site.skip(40 * MINUTE_MS);
   await watchUntil(on(13, '00:05'));
-  expect(mailsSince(on(13, '00:00'))).toEqual([expect.stringContaining('back, except hv1')]);
+  expect(mailsSince(on(13, '00:00'))).toEqual([expect.stringContaining('are back, but not hv1')]);
 });

@@ -12,10 +12,11 @@ import type { OutgoingMail } from '../../core/engine/outbox.ts';
 import type { RedisAccess } from '../../core/engine/redis/redis.ts';
 import type { Registry } from '../../core/engine/registry.ts';
 import { type Goal, openVirtualEngine } from '../../core/engine/virtual-engine.ts';
-import { DRAIN_JOB, RETURN_RESERVED_JOB } from '../../modules/hypervisors/names/jobs.ts';
+import { DRAIN_JOB, RETURN_JOB, RETURN_RESERVED_JOB } from '../../modules/hypervisors/names/jobs.ts';
 import { findNextRun } from '../../modules/hypervisors/reboot/maintenance/due.ts';
 import { MAINTENANCES } from '../../modules/hypervisors/tables/maintenances.ts';
 import { WAITING_HYPERVISORS } from '../../modules/hypervisors/tables/waiting-hypervisors.ts';
+import { handOverWatch } from '../../modules/hypervisors/watch/watch-hand-overs.ts';
 import { startOnce } from '../../modules/hypervisors/watch/watch-loop.ts';
 import { maintenanceWatch } from '../../modules/hypervisors/watch/watch-maintenances.ts';
 import { reservationWatch } from '../../modules/hypervisors/watch/watch-reservations.ts';
@@ -102,7 +103,11 @@ export async function openEnvironment({
     clientsOf: (job: string) =>
       clientsOver({ ...seen, ...more(job, { id: '', cloud: seen.cloud, acting: false }) }),
   };
-  const watches = [waitWatch(daemon), ...(jobs.has(DRAIN_JOB) ? [maintenanceWatch(daemon)] : [])];
+  const watches = [
+    waitWatch(daemon),
+    ...(jobs.has(DRAIN_JOB) ? [maintenanceWatch(daemon)] : []),
+    ...(jobs.has(RETURN_JOB) ? [handOverWatch(daemon)] : []),
+  ];
 
   async function play(goal: Goal): Promise<void> {
     await playAndFollowWaits(goal);

@@ -2,6 +2,7 @@
 
 import auditCloud from '../../../jobs/audit-cloud.ts';
 import checkMovedServers from '../../../jobs/check-moved-servers.ts';
+import returnOrphan from '../../../jobs/return-orphan.ts';
 import returnReserved from '../../../jobs/return-reserved.ts';
 import watchDeadline from '../../../jobs/watch-deadline.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/common/time/duration.ts';
@@ -86,6 +87,7 @@ export async function openPatchSite(
     'watch-deadline': watchDeadline,
     'audit-cloud': auditCloud,
     'check-moved-servers': checkMovedServers,
+    'return-orphan': returnOrphan,
     'return-reserved': returnReserved,
   });
   const environment = await openEnvironment({

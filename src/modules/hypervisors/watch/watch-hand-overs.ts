@@ -14,7 +14,11 @@ import type { DueRun, Watch } from './watch-loop.ts';
 import { readOnlyScope } from './watch-waits.ts';
 
 /** It asks for no arming, because it only undoes what an armed run has done. */
-export function handOverWatch({ clientsOf, engine, log }: BackgroundContext): Watch {
+export function handOverWatch({
+  clientsOf,
+  engine,
+  log,
+}: Pick<BackgroundContext, 'clientsOf' | 'engine' | 'log'>): Watch {
   async function* findDue(): AsyncIterable<DueRun> {
     for (const [name, { handedOver }] of await engine().control.rows(OUT_OF_SERVICE)) {
       if (handedOver === undefined) continue;

@@ -377,7 +377,7 @@ describe('the wait for a GPU node', () => {
     Object.assign(site.world.server('gpu1-s1')!, { vmState: 'active', power: 1 });
     await site.passDays(0.1);
 
-    expect(await site.why('gpu1')).toMatch(/^skipped: a reboot would change nothing now/);
+    expect(await site.why('gpu1')).toMatch(/^given back: all \d+ checks passed/);
     expect(node.disabled).toBe(false);
   });
 });

@@ -57,7 +57,7 @@ it('gives a hypervisor that has waited for its servers the snapshot that is sele
 
   await site.edit({ options: { snapshot: 20270112 } });
   for (const { id } of site.world.aboard(host.host)) deleteServer(site.world, site.world.server(id)!);
-  await site.pass(DAY_MS / 2);
+  await site.night();
 
   expect([host.packages.snapshot, host.boots]).toEqual(['20270112', 1]);
 });

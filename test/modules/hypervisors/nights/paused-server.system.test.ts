@@ -133,7 +133,7 @@ it('gives the owner of a GPU server that was paused after its notice until the d
 
   const subjects = (await site.mails()).filter(({ to }) => to.includes(OWNER)).map(({ subject }) => subject);
   expect(subjects.slice(-2)).toEqual([
-    'Your server gpu1-s1 will be restarted on Sun 24 Jan 2027',
-    'Your server gpu1-s1 needs your attention by Sat 23 Jan 2027',
+    'Your server gpu1-s1 will be restarted on Mon 25 Jan 2027',
+    'Your server gpu1-s1 needs your attention by Sun 24 Jan 2027',
   ]);
 });

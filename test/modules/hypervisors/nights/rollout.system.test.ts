@@ -45,11 +45,11 @@ it('lets only a first ring of waiting hypervisors get a kernel that came during 
   await using site = await openWithWaits(0);
 
   site.endServers();
-  await site.pass(20 * HOUR_MS);
+  await site.night();
   expect(listRunning(site, KERNEL)).toHaveLength(2);
   expect(site.hosts.filter(({ disabled }) => disabled)).toHaveLength(1);
 
-  await site.pass(6 * HOUR_MS);
+  await site.night();
   expect(listRunning(site, KERNEL)).toHaveLength(3);
   expect(site.hosts.filter(({ disabled }) => disabled)).toEqual([]);
 });

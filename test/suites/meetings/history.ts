@@ -77,14 +77,15 @@ function judgeHost(site: Site, name: string, events: readonly HostEvent[]): stri
     if (code === 'reboot-began') return { what: 'a reboot', at };
     if (code === 'rebooted' && facts.requestedAt !== undefined)
       return { what: 'a reboot', at: facts.requestedAt };
-    if (code === 'outage-planned') return { what: facts.isRetirement ? 'a retirement' : 'an outage', at };
+    if (code === 'outage-planned' || code === 'redated')
+      return { what: facts.isRetirement ? 'a retirement' : 'an outage', at };
     return code === 'claimed' ? { what: 'a claim' } : [];
   });
   const hasEvent = (at: number, ...codes: HostEvent['code'][]): boolean =>
     events.some((event) => codes.includes(event.code) && isSameTime(event.at, at));
   const unexplained = enablings.filter(({ at, reason }) =>
     reason.includes(': maintenance: ')
-      ? !hasEvent(at, 'maintenance-ended', 'called-off', 'maintenance-given-up')
+      ? !hasEvent(at, 'maintenance-ended', 'called-off', 'put-off', 'maintenance-given-up')
       : !hasEvent(at, 'rebooted', 'returned', 'maintenance-ended', 'noted'),
   );
   const boots = logged(site, 'booted').filter(({ hypervisor }) => hypervisor === name);

@@ -16,7 +16,15 @@ export type MaintenanceFacts = Pick<Maintenance, 'run' | 'name' | 'by' | 'reason
 
 export type HostResult = Pick<
   MaintainedHost,
-  'stage' | 'closedAt' | 'endedAt' | 'askedBack' | 'outcome' | 'wasChecked' | 'disabledByOthers'
+  | 'stage'
+  | 'closedAt'
+  | 'redatedAt'
+  | 'putOff'
+  | 'endedAt'
+  | 'askedBack'
+  | 'outcome'
+  | 'wasChecked'
+  | 'disabledByOthers'
 >;
 export type ServerResult = Pick<MaintainedServer, 'name' | 'host' | 'off' | 'end'>;
 
@@ -30,9 +38,9 @@ export type FinishedMaintenance = MaintenanceFacts & {
 export function toFinished(row: Maintenance, now: EpochMs, givenUp?: string): FinishedMaintenance {
   const { run, name, by, reason, since, until, outage } = row;
   const hosts = Object.entries(row.hosts).map(([hypervisor, host]): [string, HostResult] => {
-    const { stage, closedAt, askedBack, outcome, wasChecked, disabledByOthers } = host;
+    const { stage, closedAt, redatedAt, putOff, askedBack, outcome, wasChecked, disabledByOthers } = host;
     const end = { endedAt: host.endedAt ?? now, askedBack, outcome, wasChecked, disabledByOthers };
-    return [hypervisor, { stage, closedAt, ...end }];
+    return [hypervisor, { stage, closedAt, redatedAt, putOff, ...end }];
   });
   const servers = Object.entries(row.servers)
     .filter(([, { off, end }]) => off !== undefined || (end !== undefined && end.kind !== 'running'))

@@ -130,6 +130,10 @@ export type MaintainedHost = {
   readonly askedBack?: ReturnRequest | undefined;
   /** When an outage closed it to new servers. */
   readonly closedAt?: EpochMs | undefined;
+  /** When its outage was given another start. */
+  readonly redatedAt?: readonly EpochMs[] | undefined;
+  /** The earlier closings, from which it has returned because its outage was put off. */
+  readonly putOff?: readonly { readonly closedAt?: EpochMs | undefined; readonly at: EpochMs }[] | undefined;
   /** Somebody has enabled it since, and the outage has closed it again. */
   readonly wasEnabled?: true | undefined;
   /** The end of the claim that holds its return. */
@@ -242,6 +246,11 @@ export type MaintenanceChange = { readonly run: string; readonly at: EpochMs } &
   | ({ readonly kind: 'return'; readonly hosts: readonly string[] } & ReturnRequest)
 );
 
+/** Keeps the closing of a host that is in service again until its outage's new date. */
+export function asPutOff({ closedAt, putOff = [] }: MaintainedHost, at: EpochMs): Partial<MaintainedHost> {
+  return { putOff: [...putOff, { closedAt, at }] };
+}
+
 /** The name is that of the whole set with them, and `reported` is the news that the preview has given. */
 type AddedHosts = Pick<Maintenance, 'name' | 'aggregates' | 'hosts' | 'reported'>;
 
@@ -279,10 +288,12 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
     return withHostUpdates(row, open.filter((name) => hosts.includes(name)).map(asked));
   }
   const { until } = change;
+  const hasNewStart = change.kind === 'new-dates' && change.outage.from !== row.outage?.from;
   const renewed = open.map((name): HostUpdate => {
-    const { stage, waitsForOperator } = row.hosts[name]!;
+    const { stage, waitsForOperator, redatedAt = [] } = row.hosts[name]!;
     const wasOver = stage === 'returning' || stage === 'late' || waitsForOperator;
-    return [name, { ...afresh, askedBack: undefined, ...(wasOver && UNSEEN) }];
+    const redated = hasNewStart && { redatedAt: [...redatedAt, at] };
+    return [name, { ...afresh, askedBack: undefined, ...(wasOver && UNSEEN), ...redated }];
   });
   const moved = {
     ...withHostUpdates(row, renewed),

@@ -51,6 +51,11 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     tone: 'maintenance',
     text: `It was closed to new servers for ${formatNamed(named)}.`,
   }),
+  redated: (named) => ({ tone: 'maintenance', text: `${capitalised(formatNamed(named))} got a new date.` }),
+  'put-off': (named) => ({
+    tone: 'fine',
+    text: `It returned from ${formatNamed(named)}, which had been put off.`,
+  }),
   'called-off': ({ by = 'An operator', ...named }) => ({
     tone: 'fine',
     text: `${by} called off ${formatNamed(named)} for this hypervisor.`,

@@ -47,7 +47,9 @@ export interface HostEventFacts {
   readonly 'left-out': { readonly nights: readonly string[]; readonly why: string };
   readonly drained: Request;
   readonly 'outage-planned': NamedMaintenance & Request;
+  readonly redated: NamedMaintenance;
   readonly closed: NamedMaintenance;
+  readonly 'put-off': NamedMaintenance;
   readonly 'called-off': NamedMaintenance & { readonly by?: string | undefined };
   readonly 'maintenance-ended': NamedMaintenance & {
     readonly outcome?: string | undefined;
@@ -162,7 +164,7 @@ function listMaintenanceEvents(
 ): HostEvent[] {
   const { run, by, reason, since, outage, givenUp } = row;
   const host = row.hosts[name]!;
-  const { closedAt, endedAt, askedBack, outcome } = host;
+  const { closedAt, redatedAt = [], putOff = [], endedAt, askedBack, outcome } = host;
   const [named, origin] = [nameMaintenance(row), { run, maintenance: run }];
   const events: HostEvent[] = [
     outage === undefined
@@ -174,7 +176,10 @@ function listMaintenanceEvents(
           facts: { ...named, by, reason },
         },
   ];
-  if (closedAt !== undefined) events.push({ ...origin, at: closedAt, code: 'closed', facts: named });
+  for (const at of redatedAt) events.push({ ...origin, at, code: 'redated', facts: named });
+  for (const at of new Set([...putOff.map((earlier) => earlier.closedAt), closedAt]))
+    if (at !== undefined) events.push({ ...origin, at, code: 'closed', facts: named });
+  for (const { at } of putOff) events.push({ ...origin, at, code: 'put-off', facts: named });
   if (endedAt === undefined) return events;
   const end = { ...origin, at: endedAt };
   if (givenUp !== undefined && host.stage !== 'back')

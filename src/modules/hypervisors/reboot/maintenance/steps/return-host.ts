@@ -16,6 +16,7 @@ import { Verdict } from '../../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { isDisabledBy } from '../../../tables/disable-reason.ts';
 import {
+  asPutOff,
   type HostUpdate,
   listMaintainedServers,
   type MaintainedHost,
@@ -261,6 +262,7 @@ async function enable(
     needsLook: undefined,
     // A host that goes down again is checked against it once more.
     ...(isPlannedAgain && { expected: undefined }),
+    ...(isPlannedAgain && stage !== 'planned' && asPutOff(row.hosts[name]!, ctx.now().getTime())),
     bootWarning: undefined,
     commandsAt: undefined,
     commandFailure: undefined,

@@ -1,7 +1,8 @@
 /** The two machines as their administrator sees them: over SSH as root, without Nightshift. */
-import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { execFile, spawn } from 'node:child_process';
+import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { cloud } from '../../lab/support/cloud.ts';
 import { RING_OF_ONE, type Site, setUpSite } from '../../lab/support/daemon-site.ts';
 import { note, waitUntil } from '../../lab/support/diary.ts';
@@ -68,6 +69,21 @@ export async function powerOff(machine: Machine): Promise<void> {
     if (!isSshDown(error)) throw error;
   });
   await waitUntil(`${machine} is off`, () => !existsSync(join(labDir, `${serviceHost(machine)}.pid`)));
+}
+
+/** Gives a machine that is off a new root disk, which has its old hostname and host key. */
+export async function replaceDisk(machine: Machine): Promise<void> {
+  const host = serviceHost(machine);
+  const root = join(realpathSync(join(labDir, 'archive')), '../root');
+  const args = [
+    root,
+    labDir,
+    host,
+    join(labDir, `${host}.img`),
+    join(import.meta.dirname, 'bin/equip-new-system'),
+  ];
+  await promisify(execFile)(join(import.meta.dirname, '../machines/make-disk'), args);
+  note(`${machine} has a new disk`);
 }
 
 /** The emulator ends with the cloud's process namespace. */

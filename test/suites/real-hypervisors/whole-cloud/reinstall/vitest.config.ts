@@ -1,0 +1,7 @@
+/** Vitest configuration for the reinstallation, which gets a whole cloud of its own. */
+import { defineConfig } from 'vitest/config';
+import hypervisors from '../../vitest.config.ts';
+
+export default defineConfig({
+  test: { ...hypervisors.test, include: ['test/suites/real-hypervisors/whole-cloud/reinstall/*.lab.ts'] },
+});

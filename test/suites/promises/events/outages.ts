@@ -70,7 +70,12 @@ async function retire(site: Site, turn: Turn): Promise<Begun | undefined> {
   const from = Math.floor(turn.until / CALM_TURN_MS) * CALM_TURN_MS - 6 * HOUR_MS;
   if (from < world.now + 60 * HOUR_MS || !(await isAccepted(site, [host.name], { from }))) return undefined;
   async function end(): Promise<void> {
-    if (!site.hosts().includes(host)) return;
+    // Repeating the command gives the same retirement another date, so only the last of its events ends it.
+    const goesOn = site.history.all.some(
+      ({ what, subject, until }) =>
+        what === 'retirement' && subject === host.name && until > Math.max(turn.until, world.now),
+    );
+    if (goesOn || !site.hosts().includes(host)) return;
     const isEmpty = world.bookings(host.host).length === 0;
     if (isEmpty && site.hosts().length > 4) world.retireHypervisor(host);
     else await site.type(['undrain', host.name]);

@@ -25,10 +25,18 @@ export async function reportServersOff(ctx: Context<unknown>, scope: StepScope, 
   // The view would show the hypervisor as in progress until this run has ended.
   const hasEnded = async (run: string) => run === ctx.runId || scope.hasEnded(run);
   const [incident] = await readIncidentsOn(ctx, { ...scope, hasEnded }, [name]);
-  const isOwnFault = record.reason?.code === CHECKS_FAILED && !record.unanswered?.at(-1)?.wasSiteAway;
-  const summary = record.wasAway
-    ? describeSilences([{ name }])
-    : `${formatCount(off, 'server is', 'servers are')} still off on ${name}`;
+  // A host that Nova has heard from is back, and only SSH is missing.
+  const lacksOnlySsh =
+    record.awaitsSecondLook === true &&
+    incident?.troubles.every((one) => one.kind === 'failed' && isAway(one.failure)) === true &&
+    (await ctx.cloud.service(name).catch(() => undefined))?.up === true;
+  const isOwnFault =
+    record.reason?.code === CHECKS_FAILED && !record.unanswered?.at(-1)?.wasSiteAway && !lacksOnlySsh;
+  const stillOff = `${formatCount(off, 'server is', 'servers are')} still off`;
+  const state = record.awaitsSecondLook
+    ? `The work on ${name} was interrupted, and ${stillOff}`
+    : `${stillOff} on ${name}`;
+  const summary = record.wasAway ? describeSilences([{ name }]) : state;
   const subject = incident && isOwnFault ? incidentHeadline(incident) : summary;
   const item = incident
     ? incidentItem(isOwnFault ? asIfLasting(incident) : incident)

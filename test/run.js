@@ -28,7 +28,7 @@ import {
 } from '../src/setup/install-prerequisites.js';
 import { describeResults, runRemaining } from './support/all-suites.js';
 import { COMPILE_CACHE_FOLDER } from './support/compile-cache-folder.js';
-import { CI_PARTS, IN_CI, MEETINGS_IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
+import { CI_PARTS, CI_STAGES, IN_CI, MEETINGS_IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
 import {
   LAB_PROGRAMS,
   OPTIONAL_PEERS,
@@ -480,17 +480,21 @@ async function ci(names) {
     containers: () => containers(IN_CI.containers),
     lab: () => lab(IN_CI.lab, { isPatient: true }),
   };
-  const results = [];
-  const lines = [];
-  for (const name of CI_PARTS.filter((part) => names.length === 0 || names.includes(part))) {
-    if (interruption()) break;
+  /** @param {keyof typeof parts} name */
+  const play = async (name) => {
     const began = performance.now();
     const result = await orMissing(parts[name]);
-    results.push(result);
-    lines.push(`${name}: ${((performance.now() - began) / 60_000).toFixed(1)} min (${sentence(result)})`);
+    const minutes = ((performance.now() - began) / 60_000).toFixed(1);
+    return { result, line: `${name}: ${minutes} min (${sentence(result)})` };
+  };
+  const played = [];
+  for (const stage of CI_STAGES) {
+    if (interruption()) break;
+    const chosen = stage.filter((part) => names.length === 0 || names.includes(part));
+    played.push(...(await Promise.all(chosen.map(play))));
   }
-  const total = addUp(results);
-  console.log(['', ...describeFailures(total), ...lines].join('\n'));
+  const total = addUp(played.map(({ result }) => result));
+  console.log(['', ...describeFailures(total), ...played.map(({ line }) => line)].join('\n'));
   return total;
 }
 
@@ -579,6 +583,7 @@ async function all(words) {
 /** If something cannot be installed, the part that needs it tries again and reports it. */
 async function installForLaterParts() {
   try {
+    await installPackages(TEST_RUN);
     await installFor([...WHOLE_FILES, ...IN_CI.compatibility, ...IN_CI.system, ...IN_CI.crash]);
     if (whyNoLab() === undefined) await run(LAB, ['install'], environment());
   } catch (error) {

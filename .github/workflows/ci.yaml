@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [check, bench, test, compatibility, system, promises, meetings, crash, containers, lab]
+        part: [check, bench, test, compatibility, meetings, system, lab, crash, promises, containers]
     # The lab needs root and namespaces, and is made of Debian 12's OpenStack packages.
     container:
       image: node:26-bookworm

@@ -1,18 +1,19 @@
 /** What .ci/run runs. All of it must fit into 30 minutes on two cores, so whoever adds a file looks at its minutes. */
 
-/** In their order. The workflow has a job for each. */
-export const CI_PARTS = /** @type {const} */ ([
-  'check',
-  'bench',
-  'test',
-  'compatibility',
-  'system',
-  'promises',
-  'meetings',
-  'crash',
-  'containers',
-  'lab',
+/**
+ * The parts in their order. The workflow has a job for each. The parts of one stage run side by side, because at least
+ * one of them would leave a core idle.
+ */
+export const CI_STAGES = /** @type {const} */ ([
+  ['check', 'bench'],
+  ['test'],
+  ['compatibility', 'meetings'],
+  ['system', 'lab'],
+  ['crash', 'promises'],
+  ['containers'],
 ]);
+
+export const CI_PARTS = CI_STAGES.flat();
 
 /** The files of the long suites that .ci/run runs. Each stands for one way in which Nightshift can break. */
 export const IN_CI = {

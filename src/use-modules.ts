@@ -4,4 +4,4 @@ import { useModules } from './core/module-api/contributions.ts';
 import { MODULES } from './modules.ts';
 
 useModules(MODULES);
-useMigration(async () => (await import('./migrations/format-2/steps.ts')).FORMAT_2_STEPS);
+useMigration(async () => (await import('./migrations/steps.ts')).MIGRATION_STEPS);

@@ -28,7 +28,7 @@ const Options = z
 export default declareJob({
   title: 'Scale OSISM',
   summary: 'Add a compute node to a cloud that OSISM manages, or drain and remove one',
-  version: 5,
+  version: 6,
   holdsIfDisarmed: true,
   options: Options,
   layout: {

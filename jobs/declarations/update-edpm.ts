@@ -6,7 +6,7 @@ import { EdpmOptions } from '../../src/modules/edpm/steps/edpm-options.ts';
 export default declareJob({
   title: 'Update EDPM',
   summary: 'Update OpenStack and its data plane (EDPM) nodes, one phase at a time',
-  version: 7,
+  version: 8,
   holdsIfDisarmed: true,
   options: EdpmOptions,
   layout: {

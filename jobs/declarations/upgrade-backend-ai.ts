@@ -6,7 +6,7 @@ import { BackendAiOptions } from '../../src/modules/backend-ai/upgrade-options.t
 export default declareJob({
   title: 'Upgrade Backend.AI',
   summary: 'Upgrade a Backend.AI cluster, one release at a time',
-  version: 5,
+  version: 6,
   holdsIfDisarmed: true,
   options: BackendAiOptions,
   layout: {

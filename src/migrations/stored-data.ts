@@ -8,7 +8,8 @@ export interface StoredData extends StoredPlaces {
   readonly config: MigrationSettings;
 }
 
-export type MigrationStep = DataStep<StoredData>;
+/** Its folder says which format it produces. */
+export type MigrationStep = Omit<DataStep<StoredData>, 'toFormat'>;
 
 const ROWS_AT_ONCE = 1000;
 

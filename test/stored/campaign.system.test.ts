@@ -15,10 +15,10 @@ import {
   expectMailsOnce,
   HOUR_MS,
   KIM,
+  LAST_OF_FORMAT_1,
   type Loaded,
   listRetired,
   load,
-  PREVIOUS,
   REPLAYED,
   releasesWith,
   tendRetiredRuns,
@@ -81,7 +81,8 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
   it('retires the campaign of an earlier release, continues its hypervisors if they can be replayed, and completes all other runs', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
     const retired = await listRetired(installation);
-    if (isReplayed) expect(retired).toEqual(release === PREVIOUS ? ['reboot-hypervisors cancelled'] : []);
+    if (isReplayed)
+      expect(retired).toEqual(release === LAST_OF_FORMAT_1 ? ['reboot-hypervisors cancelled'] : []);
     else expect(retired).toContain('reboot-hypervisor cancelled');
     const disabled = Object.values(site.world.state.hypervisors).filter((one) => one.disabled);
     expect(disabled).toMatchObject([{ name: 'hv11', disabledReason: 'disk swap, ask Kim' }]);

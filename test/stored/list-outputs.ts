@@ -11,7 +11,7 @@ import { fleetFile } from '../support/fleet-file.ts';
 import { openSite, type Site } from '../support/nightshift.ts';
 import { openTestSimulator } from '../support/simulator.ts';
 import type { Entry } from './list-interfaces.ts';
-import { type Amend, load, PREVIOUS } from './next-release.ts';
+import { type Amend, LAST_OF_FORMAT_1, load } from './next-release.ts';
 
 const CAMPAIGN = 'reboot-hypervisors~20261124T223000Z';
 const UNDECIDED = 'rotate-keys~20261123T120000Z';
@@ -131,7 +131,9 @@ export async function listOutputs(): Promise<Entry[]> {
   // Only this sample has an obstacle in its summary.
   const [, ...status] = await play(await siteWithSample(how, '0.2.0'), ['forecast', 'status']);
   entries.push(...status);
-  entries.push(...(await play(await siteWithSample({}, PREVIOUS, keepCampaign), OPEN_CAMPAIGN_SESSION)));
+  entries.push(
+    ...(await play(await siteWithSample({}, LAST_OF_FORMAT_1, keepCampaign), OPEN_CAMPAIGN_SESSION)),
+  );
   await site.redis.flushall();
   entries.push(...(await play(site, ['accept-redis'])));
   const byName = Map.groupBy(entries, ([name]) => name);
@@ -140,7 +142,7 @@ export async function listOutputs(): Promise<Entry[]> {
 
 async function siteWithSample(
   how: Parameters<typeof openSite>[0] = {},
-  release = PREVIOUS,
+  release = LAST_OF_FORMAT_1,
   amend?: Amend,
 ): Promise<Site> {
   const site = await openSite(how);

@@ -14,10 +14,10 @@ import {
   expectMailsOnce,
   HOUR_MS,
   KIM,
+  LAST_OF_FORMAT_1,
   type Loaded,
   listRetired,
   load,
-  PREVIOUS,
   REPLAYED,
   releasesWith,
   tendRetiredRuns,
@@ -94,7 +94,7 @@ describe.each(REPLAYED)('maintenance that was under way when %s was stored', (re
 
   it('keeps the deadline that a run was watching, and says when it is done', async () => {
     const retired = await listRetired(installation);
-    if (release === PREVIOUS) expect(retired).toContain('watch-deadline cancelled');
+    if (release === LAST_OF_FORMAT_1) expect(retired).toContain('watch-deadline cancelled');
     else expect(retired).toEqual([]);
     expect(installation.mails.filter(({ text }) => text.includes('Reboots due Sat 28 Nov'))).toHaveLength(1);
   });

@@ -6,12 +6,14 @@ import type { DataStep } from '../../src/core/engine/redis/migration.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { PREFIX } from './installation.ts';
 import { loadUnmigrated, migrate, type Place, readSample, stepsForSample } from './migrate-sample.ts';
-import { CURRENT, releasesWith } from './next-release.ts';
+import { releasesWith, UNCONVERTED } from './next-release.ts';
 import { dumpFolder, dumpLastingKeys, loadFolder, readLines } from './sample.ts';
 
+const listSamples = (release: string) =>
+  readdirSync(join(import.meta.dirname, release)).map((name) => ({ release, name }));
 const SAMPLES = releasesWith('cloud')
-  .filter((release) => release !== CURRENT)
-  .flatMap((release) => readdirSync(join(import.meta.dirname, release)).map((name) => ({ release, name })));
+  .filter((release) => !UNCONVERTED.includes(release))
+  .flatMap(listSamples);
 /** The count of writes, the audit trail, the list of daemons and BullMQ's keys. */
 const BOOKKEEPING = /^\{nightshift\}:(meta$|audit$|nodes|bell:)/;
 /** Fields that come from Redis's clock or from chance. */
@@ -118,17 +120,18 @@ it.for(SAMPLES)(
   },
 );
 
-it.for(readdirSync(join(import.meta.dirname, CURRENT)))(
-  'leaves the sample %s of this release as it is',
-  async (name) => {
+it.for(UNCONVERTED.flatMap(listSamples))(
+  'takes the sample $name of $release through no step, and changes at most its number',
+  async ({ release, name }) => {
     const place = await openTestBed();
     onTestFinished(() => place.close());
-    await loadUnmigrated(place, CURRENT, name);
+    await loadUnmigrated(place, release, name);
     const stored = await contentOf(place);
 
-    await migrate(place, await stepsForSample(place, CURRENT, name));
+    await migrate(place, (await stepsForSample(place, release, name)).map(mortal));
 
-    expect(await contentOf(place)).toEqual(stored);
+    const files = stored.files.replace(/^(\{"path":"format".*"text":")2/m, (_, start: string) => `${start}3`);
+    expect(await contentOf(place)).toEqual({ ...stored, files });
   },
 );
 

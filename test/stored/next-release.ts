@@ -14,11 +14,12 @@ import { loadUnmigrated, migrate, type Place, readSample, stepsForSample } from 
 const HERE = import.meta.dirname;
 export const KIM = { by: 'kim', why: 'looked at it' };
 export const HOUR_MS = 3_600_000;
-/** Its journals are replayed. Most runs of older releases are retired. */
-export const PREVIOUS = '0.10.0';
-/** Its samples have today's format, so nothing in them is migrated or retired. */
-export const CURRENT = '0.11.0';
-export const REPLAYED = [PREVIOUS, CURRENT];
+/** Its data is converted, and its journals are replayed. Most runs of older releases are retired. */
+export const LAST_OF_FORMAT_1 = '0.10.0';
+export const PREVIOUS = '0.11.0';
+/** Nothing in their samples is converted or retired. */
+export const UNCONVERTED = [PREVIOUS];
+export const REPLAYED = [LAST_OF_FORMAT_1, ...UNCONVERTED];
 
 /** The releases whose sample has this part. Each sample's folder is named after its release. */
 export function releasesWith(part: string): string[] {

@@ -5,7 +5,7 @@ import { listOrphans, syncOrphans } from '../../src/core/orphans/find-orphans.ts
 import { openTestBed } from '../support/engine.ts';
 import { openInstallation } from './installation.ts';
 import { openMaintenanceSite } from './maintenance-site.ts';
-import { answerUntil, CURRENT, HOUR_MS, load, releasesWith, unfinished } from './next-release.ts';
+import { answerUntil, HOUR_MS, load, releasesWith, UNCONVERTED, unfinished } from './next-release.ts';
 import { KILLED } from './play-orphan.ts';
 
 it.each(releasesWith('orphan'))('returns the orphaned hypervisor that %s was returning', async (release) => {
@@ -23,7 +23,7 @@ it.each(releasesWith('orphan'))('returns the orphaned hypervisor that %s was ret
   await answerUntil(installation, site.world.now + HOUR_MS);
   await syncOrphans(installation.engine, testBed.stateDir);
 
-  const isRetired = release !== CURRENT;
+  const isRetired = !UNCONVERTED.includes(release);
   const killed = await installation.engine.runs.get(KILLED);
   expect([killed?.state, killed?.retired !== undefined]).toEqual(['cancelled', isRetired]);
   expect(await unfinished(installation, before)).toEqual(

@@ -16,8 +16,8 @@ import {
   expectMailsOnce,
   HOUR_MS,
   KIM,
+  LAST_OF_FORMAT_1,
   load,
-  PREVIOUS,
   REPLAYED,
   releasesWith,
   tendRetiredRuns,
@@ -58,7 +58,9 @@ const RUNNING = { subject: expect.stringMatching(/^Your server .* is running aga
 
 /** The campaign of the previous release is retired, so its night has none. */
 function morningMailAfter(release: string) {
-  return release === PREVIOUS ? [] : [{ to: OPERATORS, text: expect.stringContaining('hv12 got kernel') }];
+  return release === LAST_OF_FORMAT_1
+    ? []
+    : [{ to: OPERATORS, text: expect.stringContaining('hv12 got kernel') }];
 }
 
 it.each(releasesWith('rule'))('restarts servers once, on the night that %s announced', async (release) => {

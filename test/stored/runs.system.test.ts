@@ -7,7 +7,7 @@ import { RUN_STEPS } from '../../src/migrations/format-2/runs/steps.ts';
 import { CLAIMS } from '../../src/modules/hypervisors/tables/claims.ts';
 import { openTestBed } from '../support/engine.ts';
 import { openInstallation, PREFIX } from './installation.ts';
-import { CURRENT, HOUR_MS, KIM, load, releasesWith, tendRetiredRuns } from './next-release.ts';
+import { HOUR_MS, KIM, load, releasesWith, tendRetiredRuns, UNCONVERTED } from './next-release.ts';
 import { openRuleSite } from './rule-site.ts';
 import { dumpRedis, loadRedis, readLines } from './sample.ts';
 
@@ -24,7 +24,7 @@ const PARTS = [
 ];
 const SAMPLES = PARTS.flatMap((part) =>
   releasesWith(part)
-    .filter((release) => release !== CURRENT)
+    .filter((release) => !UNCONVERTED.includes(release))
     .map((release) => [release, part] as const),
 );
 

@@ -3,7 +3,7 @@ import type { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { openTestBed } from '../support/engine.ts';
 import { PREFIX } from './installation.ts';
-import { type Amend, load, PREVIOUS } from './next-release.ts';
+import { type Amend, LAST_OF_FORMAT_1, load } from './next-release.ts';
 
 const RUN = 'reboot-hypervisors~20261123T220500Z~hv12';
 const DATES = { since: '2026-11-23T22:05:00.000Z', until: '2026-12-07T22:05:00.000Z' };
@@ -21,21 +21,24 @@ async function migrateSample(release: string, amend?: Amend) {
   return { rows, run: await redis.hgetall(`${PREFIX}:run:${RUN}`) };
 }
 
-it.each(['0.1.0', '0.5.0', PREVIOUS])('ends the waiting run of %s, and keeps its wait', async (release) => {
-  const { rows, run } = await migrateSample(release);
+it.each(['0.1.0', '0.5.0', LAST_OF_FORMAT_1])(
+  'ends the waiting run of %s, and keeps its wait',
+  async (release) => {
+    const { rows, run } = await migrateSample(release);
 
-  expect([run.state, run.outdated]).toEqual(['succeeded', undefined]);
-  expect(await rows('waits')).toMatchObject([
-    { run: RUN, ...DATES, rebootedBy: 'campaign', options: { owners: { ask: true } } },
-  ]);
-  const question = { run: RUN, deadline: DATES.until };
-  expect(await rows('owner-questions')).toMatchObject([question, question]);
-  expect((await rows('owner-notices')).filter((notice) => notice.run === RUN)).toHaveLength(2);
-});
+    expect([run.state, run.outdated]).toEqual(['succeeded', undefined]);
+    expect(await rows('waits')).toMatchObject([
+      { run: RUN, ...DATES, rebootedBy: 'campaign', options: { owners: { ask: true } } },
+    ]);
+    const question = { run: RUN, deadline: DATES.until };
+    expect(await rows('owner-questions')).toMatchObject([question, question]);
+    expect((await rows('owner-notices')).filter((notice) => notice.run === RUN)).toHaveLength(2);
+  },
+);
 
 it('restores the questions of a run whose owners had all agreed, and that was waiting for its window', async () => {
   const consent = { id: 'gpu', name: 'gpu-29', by: 'link', askedIn: { status: 'ACTIVE', locked: false } };
-  const { rows } = await migrateSample(PREVIOUS, async (redis: Redis) => {
+  const { rows } = await migrateSample(LAST_OF_FORMAT_1, async (redis: Redis) => {
     const [journal, key] = [`${PREFIX}:run:${RUN}:journal`, 'answers of the owners on hv12'];
     const step = JSON.parse((await redis.hget(journal, key))!);
     await redis.hset(journal, key, JSON.stringify({ ...step, state: 'done', value: { agreed: [consent] } }));

@@ -21,6 +21,7 @@ let ran: string[];
 
 const step = (label: string, act?: DataStep['run']): DataStep => ({
   label,
+  toFormat: 2,
   async run(places) {
     ran.push(label);
     await act?.(places);
@@ -28,16 +29,17 @@ const step = (label: string, act?: DataStep['run']): DataStep => ({
 });
 const FILES: DataStep = {
   label: 'files',
+  toFormat: 2,
   isPerStateDirectory: true,
   run: async ({ stateDir }) => void ran.push(`files of ${basename(stateDir)}`),
 };
 const STEPS = [step('rows'), FILES, step('runs')];
 
 /** The state directory of a machine on which an earlier release has run. */
-function oldDirectory(name: string): string {
+function oldDirectory(name: string, format = 1): string {
   const stateDir = join(testBed.stateDir, name);
   mkdirSync(stateDir, { recursive: true });
-  writeFileSync(join(stateDir, 'format'), '1\n');
+  writeFileSync(join(stateDir, 'format'), `${format}\n`);
   return stateDir;
 }
 
@@ -56,8 +58,8 @@ async function marksOn(machine: string) {
   };
 }
 const UNTOUCHED = { redis: ['1', null], directory: ['1', false] };
-const UNFINISHED = { redis: ['2', '1'], directory: ['2', true] };
-const MIGRATED = { redis: ['2', null], directory: ['2', false] };
+const UNFINISHED = { redis: ['3', '1'], directory: ['3', true] };
+const MIGRATED = { redis: ['3', null], directory: ['3', false] };
 
 beforeEach(async () => {
   testBed = await openTestBed();
@@ -70,7 +72,7 @@ afterEach(async () => {
   await testBed.close();
 });
 
-it('starts an empty installation with format 2, and loads no step', async () => {
+it('starts an empty installation with format 3, and loads no step', async () => {
   const engine = await daemonOn('a');
   await engine.migration.run(() => Promise.reject(new Error('the steps were loaded')));
 
@@ -88,7 +90,7 @@ it('needs no migration after a flushed Redis has been accepted', async () => {
   expect(await marksOn('a')).toEqual(MIGRATED);
 });
 
-describe('with the data of an earlier release', () => {
+describe('with data of format 1', () => {
   beforeEach(async () => {
     const { engine } = await openOn('earlier');
     for (const id of ['idle~1', 'idle~2', 'idle~3']) await create(engine, id);
@@ -278,5 +280,100 @@ describe('with the data of an earlier release', () => {
     await migrate(await daemonOn('b'));
 
     expect(ran.at(-1)).toBe('files of b');
+  });
+});
+
+describe('with data of format 2', () => {
+  const LATER = { ...step('later'), toFormat: 3 };
+
+  beforeEach(async () => {
+    await create((await openOn('earlier')).engine, 'idle~1');
+    await redis.hset(META, 'format', '2');
+    oldDirectory('a', 2);
+  });
+
+  it('raises the number once the older daemon has stopped, and runs no step of format 2', async () => {
+    await expect(openOn('a')).rejects.toThrow(OlderFormat);
+    await redis.zadd('{nightshift}:nodes', Date.now() + 600_000, 'old1.42.ab12');
+    const engine = await daemonOn('a');
+    const migrating = migrate(engine);
+    await expect.poll(() => engine.migration.status).toContain('old1:42');
+    expect(await marksOn('a')).toEqual({ redis: ['2', null], directory: ['2', false] });
+
+    await redis.del('{nightshift}:nodes');
+    await migrating;
+
+    expect([ran, await marksOn('a')]).toEqual([[], MIGRATED]);
+    expect(await engine.work('idle~1')).toBe('succeeded');
+  });
+
+  // The calls are the beginning, the end of the later step, the end of all, and the release of the lease.
+  it.for([1, 2, 3, 4].flatMap((call) => (['before', 'after'] as const).map((when) => ({ when, call }))))(
+    'runs only the steps of later formats after a kill $when call $call, on either machine',
+    async ({ when, call }) => {
+      let calls = 0;
+      const deathAt = (point: DeathPoint) => point.when === when && ++calls === call;
+      const { engine, died } = await openOn('a', { anyFormat: true, deathAt });
+      void migrate(engine, [...STEPS, LATER]);
+      await died;
+      await redis.del(LEASE);
+      oldDirectory('b', 2);
+
+      for (const machine of ['b', 'a']) await migrate(await daemonOn(machine), [...STEPS, LATER]);
+
+      expect(new Set(ran)).toEqual(new Set(['later']));
+      expect([await marksOn('a'), await marksOn('b')]).toEqual([MIGRATED, MIGRATED]);
+    },
+  );
+
+  it('finishes the migration from format 1 that the previous release has left, also after a failure', async () => {
+    await redis.hset(META, 'migrating', '1');
+    await redis.sadd('{nightshift}:migration:done', 'rows');
+    writeFileSync(join(testBed.stateDir, 'a', 'migrating'), '');
+    const broken = { ...FILES, run: () => Promise.reject(new Error('the disk is full')) };
+    await expect(migrate(await daemonOn('a'), [step('rows'), broken])).rejects.toThrow('the disk is full');
+
+    await migrate(await daemonOn('a'));
+
+    expect([ran, await marksOn('a')]).toEqual([['files of a', 'runs'], MIGRATED]);
+  });
+
+  it.for([
+    { has: 'format 2', format: 2, steps: [] },
+    { has: 'format 1', format: 1, steps: ['files of b'] },
+    { has: 'an unfinished migration to format 2', format: 2, mark: '', steps: ['files of b'] },
+    { has: 'an unfinished migration from format 2', format: 3, mark: '2\n', steps: [] },
+  ])('gives a state directory with $has its own steps, before or after the first', async (given) => {
+    for (const machines of ['ab', 'ba']) {
+      await redis.hset(META, 'format', '2');
+      oldDirectory('a', 2);
+      const stateDir = oldDirectory('b', given.format);
+      if (given.mark !== undefined) writeFileSync(join(stateDir, 'migrating'), given.mark);
+      ran = [];
+
+      for (const machine of machines) await migrate(await daemonOn(machine));
+
+      expect([ran, await marksOn('a'), await marksOn('b')]).toEqual([given.steps, MIGRATED, MIGRATED]);
+    }
+  });
+
+  it('runs no step for a new machine', async () => {
+    await migrate(await daemonOn('new'));
+
+    expect([ran, await marksOn('new')]).toEqual([[], MIGRATED]);
+  });
+
+  it.for(['Redis', 'Redis and the files'])('runs no step after a restore of %s', async (restored) => {
+    const backup = await redis.hgetall(META);
+    await migrate(await daemonOn('a'));
+    await redis.hset(META, backup);
+    if (restored !== 'Redis') oldDirectory('a', 2);
+    const engine = await daemonOn('a');
+
+    await engine.control.acceptRedis(KIM, { isRestored: true });
+    await expect(create(engine, 'idle~2')).rejects.toThrow('has not been migrated');
+    await migrate(engine);
+
+    expect([ran, engine.doubt, await marksOn('a')]).toEqual([[], undefined, MIGRATED]);
   });
 });

@@ -37,11 +37,11 @@ describe.each(releasesFrom('0.9.0'))(
 
         const stored = async () => [await dumpLastingKeys(redis, PREFIX), dumpFolder(join(dir, 'b'))];
         const before = await stored();
-        // The first machine's state directory still has format 1, so there it is Redis that refuses.
+        // The first machine's state directory still has the old format, so there it is Redis that refuses.
         for (const machine of ['a', 'b'] as const)
           expect(await start(earlier, machine, 'daemon').ended).toEqual({
             exit: 78,
-            output: expect.stringContaining('has data format 2'),
+            output: expect.stringContaining('has data format 3'),
           });
         expect(await stored()).toEqual(before);
       },

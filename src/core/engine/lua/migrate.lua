@@ -18,13 +18,15 @@ end
 if args.act == 'begin' then
   if holder and holder ~= args.node then return { 'BUSY', 0, { holder } } end
   local format, migrating = unpack(redis.call('HMGET', meta, 'format', 'migrating'))
-  local is_unmigrated = migrating or tonumber(format or '1') < args.format
+  -- The mark holds the format with which the migration began, even if an earlier release began it.
+  local from = tonumber(migrating or format or '1')
+  local is_unmigrated = migrating or from < args.format
   local older = is_unmigrated and live_processes() or {}
   if #older > 0 then return { 'OLDER', 0, older } end
   redis.call('SET', lease, args.node, 'PX', args.leaseMs)
-  if not is_unmigrated then return { 'CURRENT', 0, {} } end
-  redis.call('HSET', meta, 'format', args.format, 'migrating', '1')
-  return { 'OK', next_seq(), redis.call('SMEMBERS', done) }
+  if not is_unmigrated then return { 'OK', 0, {}, from } end
+  redis.call('HSET', meta, 'format', args.format, 'migrating', from)
+  return { 'OK', next_seq(), redis.call('SMEMBERS', done), from }
 end
 
 if holder ~= args.node then return { 'LOST', 0 } end

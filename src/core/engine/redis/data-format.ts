@@ -11,11 +11,11 @@ import { RefusedError } from '../errors.ts';
  * Raise it only for a change that earlier releases would misread, because it stops all their daemons. New keys and
  * fields that they can ignore need no new number. Data without a number has format 1.
  */
-export const DATA_FORMAT = 2;
+export const DATA_FORMAT = 3;
 
 export const UNMIGRATED = `The data of an earlier Nightshift has not been migrated to format ${DATA_FORMAT} yet`;
 
-/** Exists in the state directory from the beginning of a migration to its end. */
+/** Exists in the state directory from the beginning of a migration to its end, and holds the format that it began with. */
 const UNFINISHED = 'migrating';
 
 /** The data was written by a newer release. */
@@ -50,17 +50,21 @@ export function isRedisUnmigrated({ epoch, format = '1', migrating }: Record<str
   return epoch !== undefined && (Number(format) < DATA_FORMAT || migrating !== undefined);
 }
 
-/** A directory without a number needs a migration only if runs were executed in it. */
 export function isStateUnmigrated(stateDir: string): boolean {
+  return findFormatOfFiles(stateDir) < DATA_FORMAT || existsSync(join(stateDir, UNFINISHED));
+}
+
+/** The oldest format that the files may have. A directory without a number is old only if runs were executed in it. */
+function findFormatOfFiles(stateDir: string): number {
   const has = (name: string): boolean => existsSync(join(stateDir, name));
-  const format = readStateFormat(stateDir);
-  if (format === undefined) return has(UNFINISHED) || (has('redis-mark.json') && has('logs'));
-  return Number(format) < DATA_FORMAT || has(UNFINISHED);
+  const format = readStateFile(stateDir, UNFINISHED) ?? readStateFile(stateDir, 'format');
+  if (format !== undefined) return Number(format) || 1;
+  return has('redis-mark.json') && has('logs') ? 1 : DATA_FORMAT;
 }
 
 /** Throws `NewerFormat` for the state directory of a newer release. */
 export function checkStateFormat(stateDir: string): void {
-  const format = readStateFormat(stateDir);
+  const format = readStateFile(stateDir, 'format');
   if (format !== undefined && !/^\d+$/.test(format))
     throw new RefusedError(
       `${join(stateDir, 'format')} is damaged: it should contain a number. Remove it, unless a newer Nightshift has used this directory`,
@@ -71,22 +75,27 @@ export function checkStateFormat(stateDir: string): void {
 
 /** Records the format of this release, which keeps earlier releases out. */
 export function stampStateFormat(stateDir: string): void {
-  if (Number(readStateFormat(stateDir)) !== DATA_FORMAT)
+  if (Number(readStateFile(stateDir, 'format')) !== DATA_FORMAT)
     writeStateFile(stateDir, 'format', `${DATA_FORMAT}\n`);
 }
 
-/** The mark comes first, so that a kill cannot leave the new number without it. */
-export function beginStateMigration(stateDir: string): void {
-  writeStateFile(stateDir, UNFINISHED, '');
+/**
+ * Returns the format from which the files are migrated. They may be as old as Redis, because a backup can be unpacked
+ * over them. The mark comes first, so that a kill cannot leave the new number without it.
+ */
+export function beginStateMigration(stateDir: string, formatOfRedis: number): number {
+  const format = Math.min(findFormatOfFiles(stateDir), formatOfRedis);
+  writeStateFile(stateDir, UNFINISHED, `${format}\n`);
   stampStateFormat(stateDir);
+  return format;
 }
 
 export function finishStateMigration(stateDir: string): void {
   rmSync(join(stateDir, UNFINISHED), { force: true });
 }
 
-function readStateFormat(stateDir: string): string | undefined {
-  const file = join(stateDir, 'format');
+function readStateFile(stateDir: string, name: string): string | undefined {
+  const file = join(stateDir, name);
   return existsSync(file) ? readFileSync(file, 'utf8').trim() : undefined;
 }
 

@@ -26,6 +26,8 @@ export interface StoredPlaces {
 export interface DataStep<Data = StoredPlaces> {
   /** What people read while it runs, such as "Convert the notices to owners". No two steps have the same. */
   readonly label: string;
+  /** The format that it helps to produce. Data that has this format, or a later one, never goes through the step. */
+  readonly toFormat: number;
   /**
    * The step needs the files of every machine, so it runs once for each state directory. Daemons on other machines may
    * already be working on Redis by then. Any other step runs once for all, while no daemon is working.
@@ -87,8 +89,7 @@ export class Migration {
         const steps = await loadSteps();
         const { verdict, rest } = await this.#call('begin');
         const names = rest[0] as string[];
-        if (verdict === 'OK' || verdict === 'CURRENT')
-          await this.#underLease(steps, verdict === 'OK' ? names : 'all');
+        if (verdict === 'OK') await this.#underLease(steps, rest[1] as number, names);
         else {
           this.#report(describeWait(verdict, names));
           await sleep(pollMs, undefined, { signal }).catch(() => {});
@@ -102,17 +103,21 @@ export class Migration {
     }
   }
 
-  /** `done`: the labels of the steps that Redis no longer needs. */
-  async #underLease(steps: readonly DataStep[], done: readonly string[] | 'all'): Promise<void> {
+  /** Redis had `formatOfRedis` before the steps whose labels are in `done`. */
+  async #underLease(
+    steps: readonly DataStep[],
+    formatOfRedis: number,
+    done: readonly string[],
+  ): Promise<void> {
     const { connect, prefix, stateDir, clock, leaseMs, log } = this.#options;
     const redis = connect();
     const renew = (): void => void this.#hold('renew').catch(() => redis.disconnect());
     const renewing = setInterval(renew, leaseMs / 5).unref();
-    const due = steps.filter(
-      (step) => step.isPerStateDirectory || (done !== 'all' && !done.includes(step.label)),
-    );
     try {
-      beginStateMigration(stateDir);
+      const formatOfFiles = beginStateMigration(stateDir, formatOfRedis);
+      const due = steps.filter(({ label, toFormat, isPerStateDirectory }) =>
+        isPerStateDirectory ? formatOfFiles < toFormat : formatOfRedis < toFormat && !done.includes(label),
+      );
       for (const step of due) {
         if (this.#ended.signal.aborted) return;
         const { label } = step;

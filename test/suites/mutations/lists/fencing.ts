@@ -31,6 +31,8 @@ export const FENCING = [
     [
       ['a migration begins beside an older daemon', '#older > 0', 'false'],
       ['two daemons migrate at once', 'holder and holder ~= args.node', 'false'],
+      ['an unfinished migration forgets its older steps', "migrating or format or '1'", "format or '1'"],
+      ['a killed migration takes every format for 1', "'migrating', from)", "'migrating', 1)"],
     ],
   ),
   ...mutantsOf(

@@ -16,6 +16,7 @@ const RELEASES: [release: string, commit: string][] = [
   ['0.8.0', 'd286de29c'],
   ['0.9.0', '26d08d5bb'],
   ['0.10.0', 'd44e16793'],
+  ['0.11.0', 'e2779087e'],
 ];
 
 /** By their numbers, so that 0.10.0 follows 0.9.0. */

@@ -1,17 +1,27 @@
 /**
- * Module hook for the relative imports within Nightshift and within zod. They name their files exactly, and lead through
- * no symbolic link, so Node need not look at each file, its folders and their package.json. That saves a sixth of the
- * time of a command.
+ * Module hook for the imports within Nightshift and within zod. The relative ones name their files exactly, and lead
+ * through no symbolic link, so Node need not look at each file, its folders and their package.json. A package is the
+ * same for all our files, so Node looks for it only once. That saves a fifth of the time of a command.
  */
 import module from 'node:module';
 
 const OWN_FOLDERS = ['./', '../jobs/'].map((folder) => new URL(folder, import.meta.url).href);
 
+/** @type {Map<string, module.ResolveFnOutput>} */
+const packages = new Map();
+
 module.registerHooks({
   resolve(specifier, context, next) {
-    const format = specifier.startsWith('.') ? knownFormat(context.parentURL ?? '', specifier) : undefined;
+    const parent = context.parentURL ?? '';
+    const isOwn = parent.endsWith('.ts') && OWN_FOLDERS.some((folder) => parent.startsWith(folder));
+    if (isOwn && /^(node:)?[@a-z][^:]*$/.test(specifier) && context.conditions.includes('import'))
+      return packages.getOrInsertComputed(specifier, () => ({
+        ...next(specifier, context),
+        shortCircuit: true,
+      }));
+    const format = specifier.startsWith('.') ? knownFormat(parent, specifier, isOwn) : undefined;
     if (format === undefined) return next(specifier, context);
-    return { url: new URL(specifier, context.parentURL).href, format, shortCircuit: true };
+    return { url: new URL(specifier, parent).href, format, shortCircuit: true };
   },
 });
 
@@ -20,11 +30,10 @@ module.registerHooks({
  *
  * @param {string} parent
  * @param {string} specifier
+ * @param {boolean} isOwn
  */
-function knownFormat(parent, specifier) {
-  const haveExtension = (/** @type {string} */ extension) =>
-    parent.endsWith(extension) && specifier.endsWith(extension);
-  if (haveExtension('.ts') && OWN_FOLDERS.some((folder) => parent.startsWith(folder)))
-    return 'module-typescript';
-  return haveExtension('.js') && parent.includes('/node_modules/zod/') ? 'module' : undefined;
+function knownFormat(parent, specifier, isOwn) {
+  if (isOwn) return specifier.endsWith('.ts') ? 'module-typescript' : undefined;
+  const isZod = parent.endsWith('.js') && parent.includes('/node_modules/zod/');
+  return isZod && specifier.endsWith('.js') ? 'module' : undefined;
 }

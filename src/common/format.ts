@@ -3,6 +3,7 @@
 import { formatPerZone } from './time/date-formats.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from './time/duration.ts';
 import type { EpochMs } from './time/instant.ts';
+import { wallClockAt } from './time/local-time.ts';
 
 /** Within this distance from today, the day and the month are enough. */
 const NEAR_MS = 120 * DAY_MS;
@@ -23,6 +24,12 @@ export function formatInstant(instant: Date | EpochMs, zone: string, now?: Date 
 export function formatClock(instant: Date | EpochMs, zone: string): string {
   const { hour, minute } = partsOf(instant, zone);
   return `${hour}:${minute}`;
+}
+
+/** `22:58:03`, for a line of a log. */
+export function formatClockWithSeconds(instant: Date | EpochMs, zone: string): string {
+  const { hour, minute, second } = partsOf(instant, zone);
+  return `${hour}:${minute}:${second}`;
 }
 
 /** `Tue 24 Nov 2026, UTC`. */
@@ -79,28 +86,19 @@ function twoUnits(total: number, size: number, [large, small]: readonly [string,
   return `${Math.floor(total / size)} ${large}${rest === 0 ? '' : ` ${rest} ${small}`}`;
 }
 
-/** In American English, whose months all have three letters (British English has Sept). */
-const dateFormat = formatPerZone('en-US-u-hc-h23', {
-  weekday: 'short',
-  day: 'numeric',
-  month: 'short',
-  year: 'numeric',
-  hour: '2-digit',
-  minute: '2-digit',
-});
-
-function partsOf(instant: Date | EpochMs, zone: string): Record<string, string> {
-  return Object.fromEntries(
-    dateFormat(zone)
-      .formatToParts(instant)
-      .map(({ type, value }) => [type, value]),
-  );
+/** The first `Intl` format of a process costs more than most commands spend on their own work. */
+function partsOf(instant: Date | EpochMs, zone: string) {
+  const text = new Date(wallClockAt(instant.valueOf(), zone)).toUTCString();
+  const [weekday = '', day = '', month = '', year = '', hour = '', minute = '', second = ''] =
+    text.split(/[, :]+/);
+  return { weekday, day: Number(day), month, year, hour, minute, second };
 }
 
 /** British English knows CET and BST, American English EST; a zone that neither knows becomes `GMT+9`. */
 const zoneFormats = ['en-GB', 'en-US'].map((locale) => formatPerZone(locale, { timeZoneName: 'short' }));
 
 export function zoneName(instant: Date | EpochMs, zone: string): string {
+  if (zone === 'UTC') return zone;
   const names = zoneFormats.map(
     (format) =>
       format(zone)

@@ -1,6 +1,6 @@
 /** Formats log lines and progress of runs for people. */
 
-import { formatDayHeading, formatDuration } from '../../common/format.ts';
+import { formatClockWithSeconds, formatDayHeading, formatDuration } from '../../common/format.ts';
 import { asPrinted, toSingleLine } from '../../common/text/strip-control-chars.ts';
 import type { Json } from '../engine/job.ts';
 import type { LabelOf } from './step-labels.ts';
@@ -55,7 +55,7 @@ export function logRenderer(zone: string, labelOf?: LabelOf): (json: string) => 
 export function renderLogLine(json: string, zone = 'UTC', labelOf?: LabelOf): string {
   const line = parseLine(json);
   if (line === undefined) return toSingleLine(json);
-  const text = `${new Date(line.time).toLocaleTimeString('en-GB', { timeZone: zone })}  ${formatLogMessage(line, labelOf)}`;
+  const text = `${formatClockWithSeconds(new Date(line.time), zone)}  ${formatLogMessage(line, labelOf)}`;
   return isOutput(line) ? text : text.trimEnd();
 }
 

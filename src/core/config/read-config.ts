@@ -109,6 +109,7 @@ async function readWith<Settings extends { readonly mailTemplates?: string | und
   const schema = await schemaOf({
     ...context,
     jobs: { ...jobs, ...ownJobs.jobs },
+    configuredJobs: namesIn(data, 'jobs'),
     windows: namesIn(data, 'windows'),
     mailboxes: namesIn(data, 'mailboxes'),
     stateDir: state?.path,
@@ -199,7 +200,7 @@ async function faultsOfTemplates(folder: string): Promise<Fault[]> {
  * All names under a key, even if their values are invalid, so that references to them can be checked at the same
  * time.
  */
-function namesIn(data: unknown, key: 'windows' | 'mailboxes'): string[] {
+function namesIn(data: unknown, key: 'jobs' | 'windows' | 'mailboxes'): string[] {
   const named = valueIn(data, key);
   return typeof named === 'object' && named !== null ? Object.keys(named) : [];
 }

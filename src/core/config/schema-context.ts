@@ -15,6 +15,8 @@ interface KnownJob {
  */
 export interface SchemaContext extends ResolveContext {
   readonly jobs: Readonly<Record<string, KnownJob>>;
+  /** The jobs that have settings in the file. The options of the others are not looked at. Default: all. */
+  readonly configuredJobs?: readonly string[];
   readonly windows: readonly string[];
   /** Names of mailboxes. If absent, references to them are not checked. */
   readonly mailboxes?: readonly string[];

@@ -49,3 +49,6 @@ export function lastLineOf(output: string): string {
   const text = output.trim();
   return withoutOverwritten(text.slice(text.lastIndexOf('\n') + 1)).slice(0, 200);
 }
+
+/** Higher exit codes mean that the shell could not run the command, or that it was killed. */
+export const HIGHEST_ORDINARY_EXIT = 125;

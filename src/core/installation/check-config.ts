@@ -28,7 +28,7 @@ export async function readConfigWithJobs(
   { forDaemon = false, allowBrokenJobs = false, text, builtInJobs }: CheckOptions = {},
 ): Promise<{ readonly config: Config; readonly jobsOfSite: Registry<Clients> }> {
   let jobsOfSite: Registry<Clients> = new Map();
-  const jobs = jobsByName(builtInJobs ?? (await declaredJobs()));
+  const jobs = readOnDemand(builtInJobs ?? (await declaredJobs()));
   let brokenJobs: readonly BrokenJob[] = [];
   const config = await readConfig({
     path,
@@ -59,6 +59,22 @@ export async function readConfigWithJobs(
     config: { ...config, ...(notes.length > 0 && { notes }), ...(brokenJobs.length > 0 && { brokenJobs }) },
     jobsOfSite,
   };
+}
+
+/** Leaves a job unloaded until the configuration needs to know more than its name. */
+function readOnDemand(jobs: Registry<Clients>): SchemaContext['jobs'] {
+  const known = jobs.values().map((one) => {
+    const job = {
+      get options() {
+        return one.job.options;
+      },
+      get restricted() {
+        return one.job.restricted === true;
+      },
+    };
+    return [one.name, job] as const;
+  });
+  return Object.fromEntries(known);
 }
 
 /** All available jobs. Jobs of the site that cannot be loaded are included by name. */

@@ -19,7 +19,6 @@ import type { CronJob } from '../engine/cron.ts';
 import { Engine, type EngineOptions } from '../engine/engine.ts';
 import type { Deliver, OutgoingMail } from '../engine/outbox.ts';
 import type { Registry } from '../engine/registry.ts';
-import { HealthWatch } from '../health/health-watch.ts';
 import type { Fault } from '../health/trouble.ts';
 import { REFUSALS } from '../mail/refusals.ts';
 import { contributions } from '../module-api/contributions.ts';
@@ -74,7 +73,7 @@ export interface OpenOptions {
   readonly standIn?: StandIn & Pick<NonNullable<Config['standIn']>, 'faults'>;
   /** Default: those that come with Nightshift. */
   readonly builtInJobs?: Registry<Clients> | undefined;
-  /** A command does not load the modules' watches, and loads the steps of a built-in job only to execute it. */
+  /** A command does not load the daemon's watches, and loads the steps of a built-in job only to execute it. */
   readonly isCommand?: boolean;
   /** Default: the real clock and the configured connections. */
   readonly surroundings?: Partial<Surroundings>;
@@ -133,17 +132,20 @@ export async function openInstallation({
   );
   const { stateDir } = config;
   const deliver = siteDelivery(clients.deliver, program, textRedactor(secrets));
-  const health = new HealthWatch({
-    config,
-    engine: () => engine,
-    expiries: () => background.flatMap((work) => work.expiries?.() ?? []),
-    mailHost: mailHostOf(config),
-    deliver,
-    log,
-  });
+  const watching = isCommand ? undefined : await import('../health/health-watch.ts');
+  const health =
+    watching &&
+    new watching.HealthWatch({
+      config,
+      engine: () => engine,
+      expiries: () => background.flatMap((work) => work.expiries?.() ?? []),
+      mailHost: mailHostOf(config),
+      deliver,
+      log,
+    });
   const place = { url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir };
   const redis = await reachRedis(place, log).catch(async (error: unknown) => {
-    if (isDaemon && !isReload) await health.noteFailedStart(messageOf(error));
+    if (isDaemon && !isReload) await health?.noteFailedStart(messageOf(error));
     clients.close();
     throw error;
   });
@@ -154,7 +156,7 @@ export async function openInstallation({
     for (const warning of warnOfChildGrants(jobs, config)) log.warn(warning);
   }
   const redact = redactor(secrets);
-  const daemon = { unhealthyReason: () => health.unhealthyReason(), node: () => engine.node };
+  const daemon = { unhealthyReason: async () => health?.unhealthyReason(), node: () => engine.node };
   const clientsOf = (job: string): Clients => clients.forRun({ job, acting: false });
   const outsideRuns = { config, log, clientsOf, engine: () => engine };
   const background = (isCommand ? [] : await contributions('background')).map((start) => start(outsideRuns));
@@ -192,7 +194,7 @@ export async function openInstallation({
       orphanTask(() => engine, stateDir),
       ...heartbeatTasks(config, daemon, log),
       ...background.flatMap(({ periodicTasks }) => periodicTasks),
-      ...health.tasks,
+      ...(health?.tasks ?? []),
     ],
   });
   return {
@@ -200,10 +202,10 @@ export async function openInstallation({
     engine,
     log,
     clientsOf,
-    ownFaults: () => health.ownFaults,
+    ownFaults: () => health?.ownFaults ?? [],
     migrate,
     async close() {
-      await Promise.all([health, ...background].map((work) => work.end()));
+      await Promise.all([health, ...background].map(async (work) => work?.end()));
       await engine.close();
       clients.close();
     },
@@ -227,6 +229,7 @@ function publishConnection({ file, redis, stateDir }: Config, log: DaemonLog): v
 function schedulesOf(config: Config, registry: Registry<Clients>): CronJob[] {
   const { jobs, dryRun, timezone } = config;
   return Object.entries(jobs).flatMap(([job, settings]) => {
+    if (listSchedules(settings).length === 0) return [];
     const { timezone: zone = timezone, armed, overlap, catchUp } = settings;
     const { acting } = mayAct({ job, dryRun, armed, go: true });
     const { window } = jobSchedule(config, job);

@@ -29,7 +29,9 @@ export interface JobFolder {
 export async function ownJobs(): Promise<Registry<Clients>> {
   const declared = [...(await declaredJobs()).values()];
   return toRegistry(
-    await Promise.all(declared.map(async ({ load, ...one }) => ({ ...one, job: await load() }))),
+    await Promise.all(
+      declared.map(async ({ name, definition, load }) => ({ name, definition, job: await load() })),
+    ),
   );
 }
 

@@ -2,21 +2,19 @@
 
 import { capitalised, endSentence } from '../../common/text/sentence.ts';
 import { dismissible } from '../../core/console/dismissals.ts';
-import type { JobSummary, SummarizeJob } from '../../core/console/job-summaries.ts';
+import type { JobSummary, SummarySource } from '../../core/console/job-summaries.ts';
 import type { OperatorNeed } from '../../core/console/needs.ts';
 import { describeSources, SIGNS_OF_LIFE } from '../../core/steps/signs-of-life.ts';
 import { watchedSource } from './announcements/announcement-source.ts';
 import { isSameLine } from './releases/release-order.ts';
 import { RELEASES, releaseKey } from './releases/release-record.ts';
-import type { ReleaseView } from './releases/release-report.ts';
+import { type ReleaseView, releaseViews } from './releases/release-report.ts';
 import { compareVersions } from './releases/version.ts';
 import { lineOf } from './releases/version-lines.ts';
 
 const ABOUT = { job: 'watch-announcements', title: 'Releases', path: '/releases' };
 
-const summarize: SummarizeJob = async ({ rows, config: { announcements }, now }) => {
-  if (announcements === undefined) return undefined;
-  const { releaseViews } = await import('./releases/release-report.ts');
+export async function summarizeReleases({ rows, config, now }: SummarySource): Promise<JobSummary> {
   const releases = releaseViews([...(await rows(RELEASES)).values()]).filter(
     ({ state, level }) => state !== 'withdrawn' && level !== 'pre-release',
   );
@@ -30,7 +28,7 @@ const summarize: SummarizeJob = async ({ rows, config: { announcements }, now })
         (older === release || (older.supersededBy === release.version && isSameLine(release, older))),
     ),
   );
-  const names = Object.keys(announcements.sources);
+  const names = Object.keys(config.announcements?.sources ?? {});
   const sources = describeSources(names.map(watchedSource), await rows(SIGNS_OF_LIFE), now);
   return {
     ...ABOUT,
@@ -40,9 +38,7 @@ const summarize: SummarizeJob = async ({ rows, config: { announcements }, now })
     signsOfLife: sources.sentences,
     needs: [...(withFixes.length === 0 ? [] : [securityNeed(withFixes)]), ...sources.needs],
   };
-};
-
-export default summarize;
+}
 
 /** The newest release of the platform, or else of one of its components. */
 function chooseFeatured(releases: readonly ReleaseView[]): ReleaseView | undefined {

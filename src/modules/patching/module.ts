@@ -15,7 +15,7 @@ export default defineModule({
   connectionChecks: () => import('./clients/connection-checks.ts'),
   personalTables: () => import('./tables.ts'),
   mailTemplates: () => import('./actions/mail-templates.ts'),
-  summary: () => import('./pages/summary.ts'),
+  summary: () => import('./pages/summary-if-used.ts'),
   overview: () => import('./pages/needs.ts'),
   pages: () => import('./pages/index.ts'),
   routes: () => import('./pages/routes.ts'),

@@ -47,12 +47,12 @@ it('the command "runs" loads no job or module code', async () => {
 
 // Importing the jobs' own files would add about a thousand.
 it.for([
-  ['run pause', 550],
-  ['run reboot-hypervisors --at 1h', 550],
-  ['job list', 540],
-  ['check-config', 500],
-  ['findings', 540],
-  ['status', 840],
+  ['run pause', 480],
+  ['run reboot-hypervisors --at 1h', 470],
+  ['job list', 520],
+  ['check-config', 390],
+  ['findings', 480],
+  ['status', 720],
 ] as const)(
   'the command "%s" loads neither a built-in job nor BullMQ, and at most %i source files',
   async ([line, most]) => {
@@ -61,6 +61,16 @@ it.for([
     expect(loaded).toContain('/jobs/declarations/reboot-hypervisors.ts');
     expect(loaded).not.toMatch(/\/jobs\/[\w-]+\.ts|\/node_modules\/bullmq\//);
     expect(loaded.match(/^file:.*\.ts$/gm)!.length).toBeLessThanOrEqual(most);
+  },
+);
+
+it.each(['run pause --at 1h', 'status'])(
+  'the command "%s" loads the declarations of only the configured jobs, and nothing of unused modules',
+  async (line) => {
+    const loaded = await loadedBy(line);
+
+    expect(loaded.match(/(?<=\/jobs\/declarations\/)[\w-]+/g)).toEqual(['reboot-hypervisors']);
+    expect(loaded).not.toMatch(/\/health-watch\.ts|\/(ai-factory|patching\/pages)\/summary\.ts/);
   },
 );
 

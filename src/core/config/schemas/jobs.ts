@@ -82,9 +82,14 @@ export type JobConfig = RecordOf<ReturnType<typeof jobSchema>>;
 /** An entry for every existing job, including those that the file does not mention. */
 export function jobsSchema({
   jobs,
+  configuredJobs = Object.keys(jobs),
   windows,
 }: SchemaContext): z.ZodType<Readonly<Record<string, JobConfig>>, object> {
-  const entries = Object.entries(jobs).map(([name, { options }]) => [name, jobSchema(options, windows)]);
+  const defaults = jobSchema(z.unknown());
+  const entries = Object.entries(jobs).map(([name, job]) => [
+    name,
+    configuredJobs.includes(name) ? jobSchema(job.options, windows) : defaults,
+  ]);
   return z.strictObject(Object.fromEntries(entries) as Record<string, z.ZodType<JobConfig>>, {
     error: unknownKeys('job'),
   });

@@ -27,10 +27,9 @@ import {
 
 const ABOUT = { job: 'patch-compliance', title: 'Servers', path: '/compliance' };
 
-export default async function summarize(source: SummarySource): Promise<JobSummary | undefined> {
+export async function summarizePatching(source: SummarySource): Promise<JobSummary> {
   const { rows, config, now } = source;
   const feeds = Object.keys(config.feeds);
-  if (feeds.length === 0) return undefined;
   const present = (await hasNewExemptions(source)) ? await readPresent(source) : undefined;
   const { headline, ...counts } = await summarizeServers(source, present);
   const sources = describeSources(feeds.map(watchedFeed), await rows(SIGNS_OF_LIFE), now);

@@ -11,7 +11,7 @@ import { ADDRESSES } from '../../../../src/modules/openstack/owners/delivery-pro
 import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
 import { previewNotice } from '../../../../src/modules/patching/actions/preview-notice.ts';
-import summarize from '../../../../src/modules/patching/pages/summary.ts';
+import summarize from '../../../../src/modules/patching/pages/summary-if-used.ts';
 import { PATCH_DAILY_COUNTS, PATCH_REPORTS } from '../../../../src/modules/patching/tables.ts';
 import { openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
 import { readLabels } from '../../../support/step-labels.ts';

@@ -1,7 +1,7 @@
 /** Detects whether a hypervisor needs a reboot, from what the host itself reports, with the evidence. */
 
 import { joinClauses } from '../../../../common/text/sentence.ts';
-import type { CommandResult } from '../../../../core/hosts/host.ts';
+import { type CommandResult, HIGHEST_ORDINARY_EXIT } from '../../../../core/hosts/host.ts';
 import { type RebootNeed, SITE_UPDATE_SIGN } from '../../tables/reboot-need.ts';
 import { NEXT_KERNEL_PROBE, type NextKernel, parseNextKernel } from '../next-boot/next-kernel.ts';
 import { BOOT_LOADER_BYPASS_PROBE } from '../next-boot/reboot-command.ts';
@@ -10,9 +10,6 @@ import { BOOT_PROBE, parseBoot, parseBootTime, parseLines } from './host-boot.ts
 import { parseSigns, SIGNS_PROBE } from './reboot-signs.ts';
 import { parseServices, SERVICE_PROBE } from './service-probe.ts';
 import { NAMES_PROBE } from './verify-host-name.ts';
-
-/** Higher exit codes mean that the shell could not run the command, or that it was killed. */
-export const HIGHEST_ORDINARY_EXIT = 125;
 
 /**
  * Shell script that reads all signs of a need. Its first argument is the option `nextKernel`. The second, if not

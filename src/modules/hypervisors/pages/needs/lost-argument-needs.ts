@@ -5,8 +5,6 @@ import { byName } from '../../../../common/names.ts';
 import { toIso } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
-import { listUnaccepted, nameLostArgument } from '../../machine/probes/host-state.ts';
-import { acceptCommand, listAcceptanceKeys } from '../../machine/probes/steps/accepted-differences.ts';
 import { describeLostArguments } from '../../obstacles/describe-outcome.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { ACCEPTED_DIFFERENCES } from '../../tables/accepted-differences.ts';
@@ -22,6 +20,11 @@ export async function lostArgumentNeeds(
     control.rows(LOST_ARGUMENTS),
     control.rows(ACCEPTED_DIFFERENCES),
   ]);
+  if (rows.size === 0) return [];
+  const { listUnaccepted, nameLostArgument } = await import('../../machine/probes/host-state.ts');
+  const { acceptCommand, listAcceptanceKeys } = await import(
+    '../../machine/probes/steps/accepted-differences.ts'
+  );
   const losses = [...hypervisors, ...controllers].flatMap(({ name }) => {
     const row = rows.get(name);
     if (row === undefined || currentClaim(claims, name, now)) return [];

@@ -1,6 +1,6 @@
 /** Judges a host against a required fix by what it is running. Whatever is in doubt never counts as protected. */
 
-import { HIGHEST_ORDINARY_EXIT } from '../../machine/probes/reboot-need.ts';
+import { HIGHEST_ORDINARY_EXIT } from '../../../../core/hosts/host.ts';
 import { KERNEL, plainVersions, type RequiredFix } from '../../options/required-fixes.ts';
 import {
   FIX_STATES,

@@ -2,14 +2,13 @@
 
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { Clients } from '../../../../../core/context.ts';
-import type { CommandResult } from '../../../../../core/hosts/host.ts';
+import { type CommandResult, HIGHEST_ORDINARY_EXIT } from '../../../../../core/hosts/host.ts';
 import {
   isAnyTunnelUp,
   listConnectedPorts,
   SWITCH_PROBE,
   showsOvn,
 } from '../../../machine/probes/open-vswitch.ts';
-import { HIGHEST_ORDINARY_EXIT } from '../../../machine/probes/reboot-need.ts';
 import { runSiteCommand } from '../../../machine/probes/steps/run-site-command.ts';
 import type { MonitorRules } from '../../../options/monitor-options.ts';
 import { fillCommand } from '../../../options/site-command.ts';

@@ -1,6 +1,6 @@
 /** Combines what the package manager has reported with the exit code of the site's own command, updateProbe. */
 
-import { HIGHEST_ORDINARY_EXIT } from '../../../machine/probes/reboot-need.ts';
+import { HIGHEST_ORDINARY_EXIT } from '../../../../../core/hosts/host.ts';
 import type { NeedSettings, PackageSettings } from '../../../options/need-options.ts';
 import { hasOwnUpdateCommands } from '../../../options/own-update-commands.ts';
 import type { UpdateStatus } from '../../../tables/updates.ts';

@@ -1,11 +1,11 @@
 /** Asks a host over SSH whether it needs a reboot, and whether it is ready for one. */
 
 import type { Clients } from '../../../../../core/context.ts';
-import type { CommandResult, Host } from '../../../../../core/hosts/host.ts';
+import { type CommandResult, HIGHEST_ORDINARY_EXIT, type Host } from '../../../../../core/hosts/host.ts';
 import { whyNoFullReboot } from '../../../machine/next-boot/reboot-command.ts';
 import { whyKernelMustNotBoot } from '../../../machine/next-boot/steps/check-kernel.ts';
 import type { ExternalRebootReasons } from '../../../machine/probes/external-signs.ts';
-import { HIGHEST_ORDINARY_EXIT, needProbe, parseNeed } from '../../../machine/probes/reboot-need.ts';
+import { needProbe, parseNeed } from '../../../machine/probes/reboot-need.ts';
 import {
   askFirmware,
   describeNoAnswer,

@@ -11,7 +11,10 @@ import {
 
 /** Throws for UTF-16, in which nothing would be found, so that a server would be distrusted without a reason. */
 export async function readKeyFile(path: string): Promise<string> {
-  const bytes = await readFile(path);
+  return decodeKeyFile(path, await readFile(path));
+}
+
+export function decodeKeyFile(path: string, bytes: Uint8Array): string {
   if (looksLikeUtf16(bytes)) throw new PermanentError(`${path} ${NOT_UTF8}`, { code: NOT_UTF8_CODE });
   return withUnixLineEnds(decodeDespiteDamage(bytes));
 }

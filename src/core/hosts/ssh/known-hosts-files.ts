@@ -3,16 +3,17 @@
  * seconds for a fleet. So each name is looked up once for each content of a file, in slices that let leases be renewed.
  */
 
+import { readFile } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { codeOf } from '../../../common/errors.ts';
 import { memoize } from '../../../common/memoize.ts';
-import { readKeyFile } from '../../config/read-key-file.ts';
+import { decodeKeyFile } from '../../config/read-key-file.ts';
 import { type KnownHost, type LookupNames, linesAbout, parseKnownHosts } from './known-hosts.ts';
 
 type FindLines = (name: string) => Promise<KnownHost[]>;
 
 interface ParsedFile {
-  readonly text: string;
+  readonly bytes: Buffer;
   readonly findKeys: FindLines;
   /** Revocations and authorities. */
   readonly findMarked: FindLines;
@@ -44,17 +45,18 @@ async function findDecidingKeys(findKeys: FindLines, { exact, portless }: Lookup
 }
 
 async function readParsed(file: string): Promise<ParsedFile> {
-  const text = await readKeyFile(file).catch((error: unknown) => {
+  const bytes = await readFile(file).catch((error: unknown) => {
     // A missing file counts as empty. The error for the unknown key then says how to create it.
-    if (codeOf(error) === 'ENOENT') return '';
+    if (codeOf(error) === 'ENOENT') return Buffer.alloc(0);
     throw error;
   });
   const earlier = parsedFiles.get(file);
-  if (earlier?.text === text) return earlier;
+  if (earlier?.bytes.equals(bytes)) return earlier;
+  const text = decodeKeyFile(file, bytes);
   const { keys = [], marked = [] } = Object.groupBy(parseKnownHosts(text, file), ({ marker }) =>
     marker === undefined ? 'keys' : 'marked',
   );
-  const parsed: ParsedFile = { text, findKeys: createSearch(keys), findMarked: createSearch(marked) };
+  const parsed: ParsedFile = { bytes, findKeys: createSearch(keys), findMarked: createSearch(marked) };
   parsedFiles.set(file, parsed);
   return parsed;
 }

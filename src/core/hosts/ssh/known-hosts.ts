@@ -1,5 +1,6 @@
 /** Verification of SSH host keys against known_hosts files. Pure functions. */
-import { createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
+import { hash } from 'node:crypto';
+import { memoize, memoizeWeakly } from '../../../common/memoize.ts';
 import { shellQuote } from '../../../common/text/shell-quote.ts';
 import { matchesWildcard } from '../../../common/text/wildcard.ts';
 
@@ -157,15 +158,16 @@ export function explainRefusal(
 
 /** `SHA256:…`, as ssh-keygen -l prints it. */
 export function keyFingerprint(key: Buffer): string {
-  return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
+  return `SHA256:${hash('sha256', key, 'base64').replace(/=+$/, '')}`;
 }
 
 /** The lines that list any of the names. The other functions give the same answers for these as for all lines. */
 export function linesAbout(lines: readonly KnownHost[], names: LookupNames): KnownHost[] {
   const all = [...names.exact, ...names.portless];
   // Most lines of a large file name another host outright, which is much quicker to see than to match.
-  const mayList = (hosts: string) => /[|*?]/.test(hosts) || all.some((name) => hosts.includes(name));
-  return lines.filter((line) => mayList(line.hosts.toLowerCase()) && all.some((name) => lists(line, name)));
+  const mayList = (hosts: string) =>
+    /[|*?]/.test(hosts) || all.some((name) => hosts.toLowerCase().includes(name));
+  return lines.filter((line) => mayList(line.hosts) && all.some((name) => lists(line, name)));
 }
 
 function lists(line: KnownHost, name: string): boolean {
@@ -177,15 +179,36 @@ function lists(line: KnownHost, name: string): boolean {
   return !denied && patterns.some((pattern) => matchesWildcard(name, pattern));
 }
 
-/** Node takes five times as long for a hash if it must first turn the salt into a key. */
-const salts = new WeakMap<KnownHost, KeyObject>();
+const SHA1_BLOCK_BYTES = 64;
+const SHA1_BYTES = 20;
 
-/** `ssh-keygen -H` writes `|1|SALT|HASH`. */
+/** `ssh-keygen -H` writes `|1|SALT|HASH`. The salt is the key of an HMAC, with the two pads of RFC 2104. */
+const parseHashed = memoizeWeakly(({ hosts }: KnownHost) => {
+  const [, version, salt = '', ...rest] = hosts.split('|');
+  const key = Buffer.from(salt, 'base64');
+  if (version !== '1' || key.length > SHA1_BLOCK_BYTES) return false;
+  const padded = (pad: number) =>
+    Uint8Array.from({ length: SHA1_BLOCK_BYTES }, (_, i) => (key[i] ?? 0) ^ pad);
+  return {
+    inner: padded(0x36),
+    outer: Buffer.concat([padded(0x5c), Buffer.alloc(SHA1_BYTES)]),
+    expected: rest.join('|'),
+  };
+});
+
+/** Leaves room for a pad before the name. */
+const afterBlock = memoize((name: string) =>
+  Buffer.concat([Buffer.alloc(SHA1_BLOCK_BYTES), Buffer.from(name)]),
+);
+
+/** A fleet needs a million of these, and `createHmac` makes a native object for each, which costs more than the hash. */
 function isHashOf(line: KnownHost, name: string): boolean {
-  const [, version, salt = '', ...hash] = line.hosts.split('|');
-  if (version !== '1') return false;
-  const key = salts.getOrInsertComputed(line, () => createSecretKey(salt, 'base64'));
-  return createHmac('sha1', key).update(name).digest('base64') === hash.join('|');
+  const hashed = parseHashed(line);
+  if (!hashed) return false;
+  const inner = afterBlock(name);
+  inner.set(hashed.inner);
+  hashed.outer.write(hash('sha1', inner, 'latin1'), SHA1_BLOCK_BYTES, 'latin1');
+  return hash('sha1', hashed.outer, 'base64') === hashed.expected;
 }
 
 /** The key type from the beginning of a public key; empty if there is none. */

@@ -11,11 +11,11 @@ import { listDevicesOf } from './pinned.ts';
 import { physicalMbOf } from './resources.ts';
 
 /** The stored name of its kind, such as `EPYC-Rome, 512 GiB, A100`. People read the one of `labelKind`. */
-export function kindOf(host: Hypervisor): string {
+export const kindOf = memoizeWeakly((host: Hypervisor): string => {
   const { vendor, model, cpuTraits, ramGib, devices } = hardwareOf(host);
   const byTraits = cpuTraits > 0 && `${vendor ?? 'x86'} CPU with ${formatCount(cpuTraits, 'trait')}`;
   return [model ?? byTraits, `${ramGib} GiB`, ...devices].filter(Boolean).join(', ');
-}
+});
 
 /** The label of the kind at a site that has no other. */
 export const ONLY_KIND = 'all hypervisors';

@@ -1,7 +1,8 @@
 /** What it costs to look hosts up in a large known_hosts file that ssh-keygen has hashed, counted in hashes. */
 import { execFileSync } from 'node:child_process';
-import { createHmac, type Hmac } from 'node:crypto';
+import crypto from 'node:crypto';
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -17,14 +18,17 @@ function hashedFleet() {
   const file = join(dir, 'known_hosts');
   writeFileSync(file, Array.from({ length: HOSTS }, (_, index) => `hv${index + 1} ${KEY}\n`).join(''));
   execFileSync('ssh-keygen', ['-H', '-f', file], { stdio: 'ignore' });
-  const hashes = vi.spyOn(Object.getPrototypeOf(createHmac('sha1', 'salt')) as Hmac, 'digest');
+  const hashes = vi.spyOn(crypto, 'hash');
+  syncBuiltinESMExports();
   onTestFinished(() => {
     hashes.mockRestore();
+    syncBuiltinESMExports();
     rmSync(dir, { recursive: true });
   });
   const linesOf = async (...names: [string, ...string[]]) =>
     (await readLinesAbout([file], lookupNames(names, 22))).map(({ line }) => line);
-  return { file, linesOf, hashCount: () => hashes.mock.calls.length };
+  // An HMAC consists of two hashes.
+  return { file, linesOf, hashCount: () => hashes.mock.calls.length / 2 };
 }
 
 it('hashes each line once for a name, however many logins ask for it', async () => {

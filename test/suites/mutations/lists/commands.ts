@@ -65,7 +65,13 @@ export const COMMANDS = [
   ...mutantsOf(
     'src/core/hosts/ssh/known-hosts-files.ts',
     ['test/core/hosts/ssh/known-hosts-files.test.ts'],
-    [['a revoked key stays trusted until a restart', 'earlier?.text === text', 'earlier !== undefined']],
+    [
+      [
+        'a revoked key stays trusted until a restart',
+        'earlier?.bytes.equals(bytes)',
+        'earlier !== undefined',
+      ],
+    ],
   ),
   ...mutantsOf(
     'src/core/engine/execution/step.ts',

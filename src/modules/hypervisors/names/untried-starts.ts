@@ -19,7 +19,7 @@ export function describeUntriedStarts(reason: UntriedStarts): string {
   const untried = 'Starts are untried, because';
   switch (reason.code) {
     case 'no-image':
-      return `${untried} Glance has no public image${forFirmware(reason)}`;
+      return `${untried} Glance has no suitable public image${forFirmware(reason)}`;
     case 'no-small-image':
       return `${untried} every public image${forFirmware(reason)} is larger than ${LARGEST_IMAGE_GB} GiB, or could fill the hypervisor's disk`;
     case 'no-quota':

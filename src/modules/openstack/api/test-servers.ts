@@ -81,7 +81,14 @@ async function listPublicImages(session: Session): Promise<TestServerParts['imag
   const call = { service: 'image', method: 'GET', path: '/images', query, once: true } as const;
   return (await session(call, ImageList)).images
     .filter(({ visibility, disk_format: format }) => visibility === 'public' && isDisk(format))
+    .filter(isPlainImage)
     .flatMap((image) => toTestImage(image) ?? []);
+}
+
+/** A sound hypervisor may lack what a vTPM, encrypted memory or dedicated CPUs need. */
+function isPlainImage(image: ImageProperties): boolean {
+  const flavor = { vcpus: 1, ram: 0, disk: 0, ephemeral: 0, swap: 0, extra_specs: {} };
+  return obstaclesOf(flavor, image) === undefined && (image.hw_cpu_policy || 'shared') === 'shared';
 }
 
 /** Glance may lack the virtual size of an image. Undefined if it does not even know the size of its file. */

@@ -20,7 +20,7 @@ export type TestFlavor = Part & {
 };
 
 export interface TestServerParts {
-  /** The public disk images, newest first. */
+  /** The public disk images that ask for no special hardware, newest first. */
   readonly images: readonly TestImage[];
   /** The public flavors without devices. */
   readonly flavors: readonly TestFlavor[];

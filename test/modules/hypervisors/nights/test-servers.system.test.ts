@@ -259,7 +259,17 @@ const INNOCENT: Record<string, { prepare: (site: Site) => void; says?: string }>
       const source = { kind: 'image', id: world.state.image, properties: { visibility: 'private' } } as const;
       world.server('web-hv1-0')!.source = source;
     },
-    says: 'Glance has no public image',
+    says: 'Glance has no suitable public image',
+  },
+  'the only image asks for a vTPM': {
+    prepare({ world }) {
+      const source = { kind: 'image', id: world.state.image, properties: { hw_tpm_version: '2.0' } } as const;
+      const server = world.server('web-hv1-0')!;
+      // A stopped server blocks no drain.
+      Object.assign(server, { source, vmState: 'stopped' });
+      world.run(server, { host: 'hv1', running: false });
+    },
+    says: 'Glance has no suitable public image',
   },
   'the ring hosts have no room': {
     prepare(site) {

@@ -242,7 +242,7 @@ it.for([
 
 it.for([
   ['2027-01-06', []],
-  ['2027-01-05', [{ text: 'Starts are untried, because Glance has no public image for UEFI.' }]],
+  ['2027-01-05', [{ text: 'Starts are untried, because Glance has no suitable public image for UEFI.' }]],
 ] as const)('untried starts that were mailed on %s are mailed again only after a week', ([night, items]) => {
   const news = { untried: { code: 'no-image', firmware: 'UEFI' }, failed: [] } as const;
 
@@ -262,7 +262,7 @@ it.for([
   ],
   [
     { ...PARTS, images: [] },
-    { result: 'skipped', detail: 'Starts are untried, because Glance has no public image' },
+    { result: 'skipped', detail: 'Starts are untried, because Glance has no suitable public image' },
   ],
 ] as const)('check-config says whether starts can be tried (%#)', async ([parts, connection]) => {
   const cloud = new FakeCloud(HOSTS);

@@ -3,9 +3,17 @@
  * A retirement overlaps nothing. It lends its hosts to any other work, and gets them back afterwards.
  */
 
+import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { NEVER, type Period } from '../names/outage-plan.ts';
 import { isRetirement, type Maintenance } from './maintenances.ts';
+
+/** Servers that are off already stay off if the start is put off by less than this. */
+const WORTH_STARTING_MS = 2 * HOUR_MS;
+
+export function isOutagePutOff({ outage }: Maintenance, now: EpochMs): boolean {
+  return outage !== undefined && !outage.isFinal && now < outage.stopAt - WORTH_STARTING_MS;
+}
 
 export function isHolding({ hosts }: Maintenance, name: string): boolean {
   return Object.hasOwn(hosts, name) && !['planned', 'back'].includes(hosts[name]!.stage);

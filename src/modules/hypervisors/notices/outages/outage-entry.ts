@@ -3,6 +3,7 @@
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ListEntry, OutageEntry, StopLength } from '../../names/list-entry.ts';
+import { isOutagePutOff } from '../../tables/maintenance-periods.ts';
 import type { MaintainedServer, Maintenance } from '../../tables/maintenances.ts';
 
 const LATE_AFTER_MS = HOUR_MS;
@@ -72,7 +73,10 @@ export function isPutOff({ hosts }: Maintenance, { off, end, host }: MaintainedS
 }
 
 /** The outage has got a later date, so its end says nothing about the servers that are off now. */
-function isReturningEarly({ hosts, outage }: Maintenance, host: string, now: EpochMs): boolean {
+function isReturningEarly(row: Maintenance, host: string, now: EpochMs): boolean {
+  // Its return may not have begun yet, as while it is still shutting down.
+  if (isOutagePutOff(row, now)) return true;
+  const { hosts, outage } = row;
   const stage = hosts[host]?.stage;
   return outage !== undefined && now < outage.stopAt && (stage === 'returning' || stage === 'late');
 }

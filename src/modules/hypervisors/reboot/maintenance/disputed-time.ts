@@ -4,13 +4,13 @@
  */
 
 import type { EpochMs } from '../../../../common/time/instant.ts';
+import { isOutagePutOff } from '../../tables/maintenance-periods.ts';
 import {
   type HostUpdate,
   listOpenHosts,
   type Maintenance,
   withHostUpdates,
 } from '../../tables/maintenances.ts';
-import { isOutagePutOff } from './due.ts';
 
 export type Dispute = { readonly earlier: EpochMs; readonly later: EpochMs };
 

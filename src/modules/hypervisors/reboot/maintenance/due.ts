@@ -5,6 +5,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findNextStartTry } from '../../drain/stop-and-start/start-tries.ts';
 import type { Who } from '../../names/hypervisor-work.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
+import { isOutagePutOff } from '../../tables/maintenance-periods.ts';
 import {
   listMaintainedServers,
   listOpenHosts,
@@ -17,8 +18,6 @@ import { listRenewalTimes } from './renewals.ts';
 export const LATE_AFTER_MS = HOUR_MS;
 /** How long before the servers are stopped the updates are installed. */
 export const UPDATE_LEAD_MS = 4 * HOUR_MS;
-/** Servers that are off already stay off if the start is put off by less than this. */
-const WORTH_STARTING_MS = 2 * HOUR_MS;
 const STOP_RETRY_MS = 5 * MINUTE_MS;
 /** How long the mail about readiness waits for a host that is still shutting down. */
 const READY_GRACE_MS = 2 * MINUTE_MS;
@@ -58,10 +57,6 @@ export function whoReturns({ hosts, outage }: Maintenance, name: string): Who {
   const { askedBack } = hosts[name]!;
   if (askedBack !== undefined && !askedBack.isIndirect) return 'person';
   return outage === undefined ? 'unattended' : 'outage';
-}
-
-export function isOutagePutOff({ outage }: Maintenance, now: EpochMs): boolean {
-  return outage !== undefined && !outage.isFinal && now < outage.stopAt - WORTH_STARTING_MS;
 }
 
 /** The hosts that are going out, or are out and not due back. */

@@ -208,6 +208,14 @@ it.for<[string, Pass[]]>([
     [NOTICE, [100, PUT_OFF, 'running-again,outage stop renewed'], [101, PUT_OFF, '']],
   ],
   [
+    'the outage is put off while its host is still shutting down',
+    [
+      NOTICE,
+      [99.6, { ...PUT_OFF, end: undefined, stage: 'shutting-down' }, ''],
+      [100, PUT_OFF, 'running-again,outage stop renewed'],
+    ],
+  ],
+  [
     'the server is evacuated',
     [
       NOTICE,

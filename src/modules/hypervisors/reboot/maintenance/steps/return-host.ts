@@ -15,6 +15,7 @@ import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { isDisabledBy } from '../../../tables/disable-reason.ts';
+import { isOutagePutOff } from '../../../tables/maintenance-periods.ts';
 import {
   asPutOff,
   type HostUpdate,
@@ -30,7 +31,7 @@ import { resumeOtherSystems } from '../../hold-off/steps/pause-other-systems.ts'
 import type { FailedWork } from '../../repair/failed-work.ts';
 import { judgeFailedHost } from '../../repair/steps/judge-failed-host.ts';
 import { returnToService } from '../../steps/return-to-service.ts';
-import { findLateTime, findReturnTime, isOutagePutOff, whoReturns } from '../due.ts';
+import { findLateTime, findReturnTime, whoReturns } from '../due.ts';
 import type { HostFinding, HostVerdict } from '../judge-host.ts';
 import { readWork } from './inspect-hosts.ts';
 import { recallPrecautions, toPausedSystems } from './precautions.ts';

@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { formatInstant, formatList } from '../../../../src/common/format.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { CANCEL_RUN } from '../../../../src/core/actions/run-control.ts';
+import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
 import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
 import { on, openRackSite, RACK } from '../../../support/campaigns/rack-site.ts';
 import { sectionItems, sectionText } from '../../../support/report-sections.ts';
@@ -223,4 +224,27 @@ it('reopens the hosts when the date is put off, and calls the outage off when it
 
   await expectAllBack(site);
   expect(site.subjects()).toEqual([LAST_DAY, 'The outage of rack-a is called off']);
+});
+
+it('counts a patched host as patched while it is off', async () => {
+  const site = await openRackSite({ more: { patchWithin: '14d' } });
+  for (const name of RACK) site.world.named(name).kernels = [site.world.named(name).boot.kernel];
+  const listPatched = async () => {
+    const trigger = { kind: 'cli', by: 'kim' } as const;
+    await site.engine.create({
+      job: 'reboot-hypervisors',
+      options: { pollMs: 10_000 },
+      trigger,
+      acting: false,
+    });
+    await site.pass(5 * MINUTE_MS);
+    const { hypervisors } = await readView(site.engine, site.asOperator());
+    return hypervisors.flatMap(({ name, patched }) => (patched ? name : [])).toSorted();
+  };
+  expect(await listPatched()).toEqual(RACK);
+  await planUntil(on(16, '05:10'), site);
+
+  site.switchOff();
+
+  expect(await listPatched()).toEqual(RACK);
 });

@@ -26,7 +26,11 @@ import {
   type InterruptionGuard,
 } from '../../stop-and-start/steps/interruption-guards.ts';
 import { isRefusal } from '../../targets/failing-targets.ts';
-import { avoidBarredTargets, keepWithinMemory } from '../../targets/steps/migration-target.ts';
+import {
+  avoidBarredTargets,
+  avoidSecondMove,
+  keepWithinMemory,
+} from '../../targets/steps/migration-target.ts';
 import { explainFailure, notSettledError, readMoveStatus, type Settling, verifyMove } from './move-status.ts';
 
 const SHUTDOWN_AND_CONFIRM_MS = 10 * 60_000;
@@ -120,7 +124,7 @@ class ColdMigration {
     }
   }
 
-  /** Prepares another request if Nova has refused a target that only physical memory had called for. */
+  /** Prepares another request if Nova has refused a target that the drain had not planned. */
   #retriesAfter(migration: Migration): boolean {
     const { guest } = this.#move;
     // If an earlier worker made the request, it is unknown whether that named a target.
@@ -136,7 +140,9 @@ class ColdMigration {
   async #chooseTarget(): Promise<string | undefined> {
     const tried = this.#refusedTargets;
     this.#choice ??= {
-      target: await keepWithinMemory(this.#ctx, this.#scope, this.#move, { refusals: tried.length, tried }),
+      target:
+        (await avoidSecondMove(this.#ctx, this.#scope, this.#move, tried)) ??
+        (await keepWithinMemory(this.#ctx, this.#scope, this.#move, { refusals: tried.length, tried })),
     };
     return this.#choice.target;
   }

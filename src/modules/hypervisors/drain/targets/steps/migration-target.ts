@@ -278,6 +278,31 @@ export async function chooseAnother(
 }
 
 /**
+ * For a stopped server that would be left to Nova's scheduler, which prefers the emptiest hypervisor even if that is erased
+ * next. Returns a target that is not to be drained any more, if one is as good.
+ */
+export async function avoidSecondMove(
+  ctx: Context<unknown>,
+  scope: Scope,
+  move: SingleMove,
+  tried: readonly string[],
+): Promise<string | undefined> {
+  const { guest, settings } = move;
+  if (!guest.isStopped || !settings.avoid?.length || tried.length >= MAX_REFUSED_TARGETS) return undefined;
+  const found = await readSingleMove(ctx, scope, move, { tried });
+  if (found === undefined) return undefined;
+  const { draft, source, server, question } = found;
+  const once = {
+    ...question,
+    cold: [server],
+    mustMoveOnce: true,
+    hasAnotherWay: true,
+    keepsAllHostTypes: true,
+  };
+  return placeGuests(draft, source, [server], once)?.get(server.id);
+}
+
+/**
  * For a guest that would be left to Nova's scheduler, which does not know physical memory. Returns a target within that
  * memory if the scheduler could exceed it. Otherwise, or if there is no such target left, the scheduler chooses.
  */

@@ -89,9 +89,10 @@ function explainInRow(
   sharedReasons: ReadonlyMap<string, unknown>,
   present: Present,
 ): string {
-  const { label, obstacles, why } = hypervisor;
+  const { label, obstacles, why, newSystem } = hypervisor;
   const date = describeRebootDate(hypervisor, present);
-  if (date !== undefined && obstacles.every(isLaterTurn)) return `It should be rebooted ${date}.`;
+  if (date !== undefined && obstacles.every(isLaterTurn))
+    return `It should be ${newSystem === undefined ? 'rebooted' : 'reinstalled'} ${date}.`;
   if (label === 'up-to-date' || label === 'rebooted') return '';
   if (label === 'needs-reboot' && sharedReasons.has(why)) return '';
   if (label !== 'blocked' && label !== 'skipped') return why;

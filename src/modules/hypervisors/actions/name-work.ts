@@ -17,6 +17,8 @@ const NamingOptions = z
     from: z.string(),
     until: z.string(),
     by: z.string(),
+    grant: z.string(),
+    reinstall: z.object({}),
   })
   .partial();
 
@@ -28,14 +30,25 @@ const NOUNS = new Map([
 ]);
 
 export function nameWork(job: string, options: Json): NamedWork | undefined {
-  const { hypervisor, hosts = [], goBack, from, until, by } = NamingOptions.safeParse(options).data ?? {};
+  const {
+    hypervisor,
+    hosts = [],
+    goBack,
+    from,
+    until,
+    by,
+    grant,
+    reinstall,
+  } = NamingOptions.safeParse(options).data ?? {};
   if (job === CAMPAIGN_JOB && goBack !== undefined)
     return { name: `the way back from kernel ${goBack.kernel}` };
   if (job === CAMPAIGN_JOB && hosts.length > 0)
-    return { name: `the reboot of ${formatList(hosts, MOST_NAMED)}` };
+    return {
+      name: `the ${reinstall ? 'reboot or reinstallation' : 'reboot'} of ${formatList(hosts, MOST_NAMED)}`,
+    };
   if (hypervisor === undefined || !NOUNS.has(job)) return undefined;
   const set = formatList(listWords(hypervisor), MOST_NAMED);
   if (by !== undefined) return { name: `the retirement of ${set}`, verb: 'planned', by };
   if (from !== undefined) return { name: `the outage of ${set}`, verb: 'planned', from, until };
-  return { name: `the ${NOUNS.get(job)} of ${set}`, until };
+  return { name: `the ${grant === undefined ? NOUNS.get(job) : 'reinstallation'} of ${set}`, until };
 }

@@ -32,6 +32,10 @@ export function imageOfBreaker(name: string): string | undefined {
   return /^update (container\/qemu \S+)$/.exec(name)?.[1];
 }
 
+export function isSystemBreaker(name: string): boolean {
+  return sortOfStandIn(name.replace(/^update /, '')) === 'system';
+}
+
 /** What a breaker stops, as a clause. */
 export function describeStop(
   name: string,

@@ -5,6 +5,9 @@
 
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineTable, type TableName } from '../../../core/engine/table-name.ts';
+import { findInstalledSystem } from '../names/reason.ts';
+import { findNewSystem } from '../names/update.ts';
+import { Verdict } from '../names/verdict.ts';
 import type { NotRebooted } from './nights.ts';
 import type { RebootRecord } from './reboots.ts';
 
@@ -18,7 +21,10 @@ export type HostRecord = {
   readonly run: string;
 } /** The host has received the request to reboot into this kernel. */ & (
   | { readonly kind: 'reboot-request'; readonly kernel: string }
-  | ({ readonly kind: 'outcome' } & Pick<RebootRecord, 'verdict' | 'why' | 'reason'>)
+  | ({ readonly kind: 'outcome'; readonly isReinstallation?: true | undefined } & Pick<
+      RebootRecord,
+      'verdict' | 'why' | 'reason'
+    >)
   /** It has passed its checks with an update that it has booted without a request, as after a power cut. */
   | { readonly kind: 'boot'; readonly why: string }
   /** An obstacle has kept a campaign from it. A host that only waits for its turn gets no record. */
@@ -31,8 +37,12 @@ export function toOutcomeRecord({
   verdict,
   why,
   reason,
-}: Pick<RebootRecord, 'at' | 'run' | 'verdict' | 'why' | 'reason'>): HostRecord {
-  return { kind: 'outcome', at, run, verdict, why, reason };
+  brings,
+}: Pick<RebootRecord, 'at' | 'run' | 'verdict' | 'why' | 'reason' | 'brings'>): HostRecord {
+  // A person may have returned the host with its old system.
+  const system = verdict === Verdict.rebooted ? findInstalledSystem(reason) : findNewSystem({ brings });
+  const isReinstallation = system !== undefined || undefined;
+  return { kind: 'outcome', at, run, verdict, why, reason, isReinstallation };
 }
 
 /** A second look at a failure, or a second campaign in a night, replaces the first record. */

@@ -64,6 +64,7 @@ export type ServerMove = {
   readonly how: 'live' | 'cold' | 'stop' | 'failed';
   /** It was stopped before the move, and remained so. */
   readonly isStopped?: true;
+  readonly isForReinstallation?: true | undefined;
   readonly from: string;
   readonly to?: string;
   /** Of a failed migration: the targets that Nova had accepted. Absent if its cause is known, such as an outage. */

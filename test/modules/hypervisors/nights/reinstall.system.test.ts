@@ -1,10 +1,12 @@
 /** Whole rounds of the option `reinstall`, one hypervisor at a time and in parallel. */
 import { describe, expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { explainSubject } from '../../../../src/core/actions/explain.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
 import { readHypervisorNeeds } from '../../../../src/modules/hypervisors/pages/needs/needs.ts';
 import { DEADLINES } from '../../../../src/modules/hypervisors/tables/deadlines.ts';
 import { powerOn, startAgent } from '../../../../src/simulation/cloud/power.ts';
+import { settleOn } from '../../../../src/simulation/cloud/servers.ts';
 import {
   NEXT_KERNEL,
   openReinstallSite,
@@ -17,6 +19,10 @@ const ALL = ['hv1', 'hv2', 'hv3', 'hv4', 'hv5', 'hv6'];
 
 function listPatched({ hypervisors }: ReinstallSite): string[] {
   return hypervisors.flatMap(({ name, boot }) => (boot.kernel === NEXT_KERNEL ? name : []));
+}
+
+async function explain(site: ReinstallSite, subject: string): Promise<string> {
+  return JSON.stringify(await explainSubject(site.engine, subject, site.asOperator()));
 }
 
 describe.for([
@@ -93,6 +99,9 @@ describe.for([
     await site.night();
     await site.resume();
     expect([site.erased(), site.disabled(), await site.openBreakers()]).toEqual([['hv1'], ['hv1'], [STOP]]);
+    expect(await explain(site, 'hv1')).toContain('The attempt to reinstall it failed.');
+    const { report } = (await site.engine.runs.get('reboot-hypervisors~20270112T223000Z'))!;
+    expect(JSON.stringify(report)).not.toMatch(/this kernel|the kernel is fine/);
 
     repair(site);
     await site.skip(10 * MINUTE_MS);
@@ -163,6 +172,24 @@ it('keeps a patched host due for its deadline until it is reinstalled', async ()
   expect([...(await site.engine.control.rows(DEADLINES)).values()]).toMatchObject([{ due: ['hv1'] }]);
 });
 
+it('moves a stopped server to a finished host, although one that is erased later is emptier', async () => {
+  const servers = [{ id: 'big', hypervisor: 'hv3', ramMb: 65_536 }];
+  const site = await openReinstallSite({ servers, options: { rings: [], hosts: ['hv3'] } });
+  await site.night();
+  settleOn(site.world, site.world.server('big')!, 'hv3');
+  const earlierMoves = site.events('moved').length;
+
+  await site.configure({ hosts: [] });
+  await site.night();
+
+  const stopped = site
+    .events('moved')
+    .slice(earlierMoves)
+    .filter(({ server }) => server.startsWith('thesis'));
+  expect(site.erased().toSorted()).toEqual(['hv1', 'hv2', 'hv3']);
+  expect(stopped.map(({ server }) => server).toSorted()).toEqual(['thesis-hv1', 'thesis-hv2', 'thesis-hv3']);
+});
+
 it('says "reinstalled" in the report, in `status` and in what happens if nobody acts', async () => {
   const site = await openReinstallSite({ hosts: 2 });
   const hv2 = site.hypervisors[1]!;
@@ -176,4 +203,27 @@ it('says "reinstalled" in the report, in `status` and in what happens if nobody 
   expect(JSON.stringify((await site.status()).sections)).toContain('Nightshift reinstalled 1 hypervisor.');
   const needs = await readHypervisorNeeds(site.engine, await readView(site.engine, site.asOperator()));
   expect(needs).toMatchObject([{ otherwise: 'hv2 will not be reinstalled.' }]);
+  expect(report?.sections?.find(({ key }) => key === 'rebooted')?.title).toBe('Reinstalled');
+  expect(await explain(site, 'hv1')).toContain('The reinstallation succeeded.');
+  expect(await explain(site, 'thesis-hv1')).toContain('for the reinstallation of hv1');
+});
+
+it('tells patches and reinstallations apart in a dry run and in the plan for tonight', async () => {
+  const site = await openReinstallSite({ options: { rings: [] } });
+  site.hv1.packages = { ...site.hv1.packages, mirror: { kernel: NEXT_KERNEL } };
+  site.world.changed();
+  const trigger = { kind: 'cli', by: 'kim' } as const;
+  const id = await site.engine.create({
+    job: 'reboot-hypervisors',
+    options: site.options,
+    trigger,
+    acting: false,
+  });
+  await site.skip(5 * MINUTE_MS);
+
+  const { report } = (await site.engine.runs.get(id))!;
+  expect(report?.headline).toMatch(
+    /^3 hypervisors need a reboot or a new system\. 1 would be rebooted in this run and 2 would be reinstalled in this run\. The reboots and reinstallations would take/,
+  );
+  expect(JSON.stringify(await site.status())).toMatch(/should reboot hv1, and reinstall hv\d and hv\d\./);
 });

@@ -74,6 +74,7 @@ export async function openReinstallSite({ hosts = 3, servers = [], options = {},
     seed,
     hypervisors,
     record,
+    options: usual,
     configure: (changes: Record<string, Json | undefined>) => site.reload({ jobs: jobsWith(changes) }),
     /** Plays until 07:00. The daemon looks around only at the start and at the end. */
     async night(): Promise<void> {

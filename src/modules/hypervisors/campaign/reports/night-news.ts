@@ -87,6 +87,7 @@ export function describeNightMoves(
   const { migrated = 0, retried = 0, failed = 0, 'moved-stopped': stopped = 0 } = moves;
   const live = migrated + retried;
   const otherLive = (otherMoves.migrated ?? 0) + (otherMoves.retried ?? 0);
+  const ofOthers = (count = 0): string => (count > 0 ? `, including ${count} by other runs` : '');
   const shutdowns = own('stopped') + own('cold');
   const otherShutdowns = (otherMoves.stopped ?? 0) + (otherMoves.cold ?? 0);
   if (live + stopped + failed + shutdowns + otherShutdowns === 0) return '';
@@ -95,9 +96,9 @@ export function describeNightMoves(
     [own('cold'), 'server was restarted by a cold migration', 'servers were restarted by cold migrations'],
   ]);
   return [
-    live > 0 &&
-      `${formatCount(live, 'live migration')} succeeded${otherLive > 0 ? `, including ${otherLive} by other runs` : ''}.`,
-    stopped > 0 && `${formatCount(stopped, 'stopped server was', 'stopped servers were')} moved.`,
+    live > 0 && `${formatCount(live, 'live migration')} succeeded${ofOthers(otherLive)}.`,
+    stopped > 0 &&
+      `${formatCount(stopped, 'stopped server was', 'stopped servers were')} moved${ofOthers(otherMoves['moved-stopped'])}.`,
     failed > 0 && `${formatCount(failed, 'migration')} failed.`,
     shutdowns > 0 && `${restarts}.`,
     otherShutdowns > 0 &&

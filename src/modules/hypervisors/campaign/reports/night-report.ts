@@ -2,7 +2,7 @@
 
 import { formatDuration, formatList } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
-import type { ReportItem, StructuredReport } from '../../../../core/reports/report.ts';
+import type { ReportItem, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
 import { nameOutcome } from '../../harm/crashed-machines/describe-crashes.ts';
 import { reviewSections } from '../../harm/describe-harm.ts';
 import { formatChanges } from '../../names/package-changes.ts';
@@ -49,7 +49,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
     ]),
     ...reviewSections(night.servers),
     { key: 'passed-fault', text: night.passedFault ?? '' },
-    campaignSection('rebooted', [
+    rebootedSection(tally, [
       ...rebootedItems(tally.rebooted.filter((outcome) => !harmAfter(outcome))),
       ...tally.rebooted.filter(harmAfter).map((outcome) => ({
         subject: outcome.name,
@@ -83,6 +83,18 @@ export function describeNight(night: CampaignResult): StructuredReport {
   return { headline: formatNightHeadline(tally, night, isUnderWay), sections };
 }
 
+function rebootedSection(tally: NightTally, items: readonly ReportItem[]): ReportSection {
+  const section = campaignSection('rebooted', items);
+  const reinstalled = countReinstalled(tally);
+  if (reinstalled === 0) return section;
+  const areAll = reinstalled === tally.rebooted.length + tally.byOthers.rebooted.length;
+  return { ...section, title: areAll ? 'Reinstalled' : 'Rebooted or reinstalled' };
+}
+
+function countReinstalled({ rebooted }: NightTally): number {
+  return rebooted.filter(({ reason }) => findInstalledSystem(reason) !== undefined).length;
+}
+
 function findHarmAfterReboot({ servers }: CampaignResult, name: string): string | undefined {
   const crashes = servers?.crashes?.filter((crash) => crash.name === name) ?? [];
   if (crashes.length > 0) return `it ${nameOutcome(crashes)}`;
@@ -105,7 +117,7 @@ function formatNightHeadline(
     tally.noLongerObstructed,
     isUnderWay ? [] : unreached,
   ].flat();
-  const reinstalled = rebooted.filter(({ reason }) => findInstalledSystem(reason) !== undefined).length;
+  const reinstalled = countReinstalled(tally);
   return formatHeadline('needed', { obstructed, needs }, [
     [rebooted.length - reinstalled + tally.byOthers.rebooted.length, 'was rebooted', 'were rebooted'],
     [reinstalled, 'was reinstalled', 'were reinstalled'],

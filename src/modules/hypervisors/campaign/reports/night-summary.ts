@@ -167,7 +167,13 @@ interface NightFigure {
   readonly note: string;
 }
 
-export function nightFigures({ rebooted, inProgress, notRebooted, moves }: NightSummary): NightFigure[] {
+export function nightFigures({
+  rebooted,
+  reinstalled,
+  inProgress,
+  notRebooted,
+  moves,
+}: NightSummary): NightFigure[] {
   const { migrated = 0, retried = 0, failed = 0, cold = 0, stopped = 0 } = moves;
   const notRebootedCount = notRebooted.flatMap(({ names }) => names).length;
   const troubles = [
@@ -176,7 +182,7 @@ export function nightFigures({ rebooted, inProgress, notRebooted, moves }: Night
   ];
   return [
     {
-      label: 'Hypervisors rebooted',
+      label: reinstalled ? 'Rebooted or reinstalled' : 'Hypervisors rebooted',
       value: String(rebooted.length),
       of: notRebootedCount > 0 ? `of ${rebooted.length + inProgress.length + notRebootedCount}` : undefined,
       note: rebooted.length === 0 ? '' : formatList(rebooted, 3),

@@ -68,16 +68,17 @@ export function describePlan(
   const { obstructed = [] } = plan;
   const obstructedNames = new Set(namesIn(obstructed));
   const overLimit = plan.later.filter((name) => !obstructedNames.has(name));
-  const plannedCount = order.filter(({ name }) => !obstructedNames.has(name)).length;
+  const planned = order.filter(({ name }) => !obstructedNames.has(name));
+  const plannedCount = planned.length;
   const tonightCount = fitting ? Math.min(plannedCount, fitting) : plannedCount;
+  const erasedCount = planned.slice(0, tonightCount).filter((one) => one.reinstallSeconds).length;
+  const will = acting ? 'will' : 'would';
   // A hypervisor that another run has disabled has no obstacle, but a dry run must not say that none needs a reboot.
   const listsNothing = !acting && order.length + overLimit.length + obstructed.length === 0;
   const counts = formatHeadline('need', { obstructed, needs: plan.needs }, [
     [listsNothing ? splitHeldHypervisors(plan).held.length : 0, 'cannot be rebooted in this run'],
-    [
-      tonightCount,
-      `${acting ? 'will' : 'would'} be ${order.length > 0 && order.every((one) => one.reinstallSeconds) ? 'reinstalled' : 'rebooted'} in this run`,
-    ],
+    [tonightCount - erasedCount, `${will} be rebooted in this run`],
+    [erasedCount, `${will} be reinstalled in this run`],
     [plannedCount - tonightCount, 'would probably not fit into the window'],
     ...countObstructed(withoutOwnSentence(obstructed), turns),
     [overLimit.length, `is over the limit of ${limit}`, `are over the limit of ${limit}`],
@@ -89,7 +90,7 @@ export function describePlan(
   const opening = verdict === undefined ? [counts, cost] : [verdict, counts];
   const headline = hasRoom ? opening.filter(Boolean).join(' ') : counts;
   const rest = [request, cost].filter((sentence) => sentence && !(hasRoom && opening.includes(sentence)));
-  const rows = order.map((planned, index) => [index + 1, ...planCells(planned, plan)]);
+  const rows = order.map((one, index) => [index + 1, ...planCells(one, plan)]);
   const sections = [
     ...withoutEmptySections([
       { key: 'warnings', title: 'Warnings', items: textItems(warnings) },

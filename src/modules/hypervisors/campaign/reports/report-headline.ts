@@ -3,9 +3,11 @@
 import { formatCount } from '../../../../common/format.ts';
 import { namesIn, type Obstructed } from '../../outlook/fleet/obstructed.ts';
 import { lacksUpdate } from '../../tables/current-need.ts';
-import { isDueForNewSystem } from '../../tables/reboot-need.ts';
+import { isDueForNewSystem, type RebootNeed } from '../../tables/reboot-need.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
 import { countStates, type StateCount } from './report-parts.ts';
+
+const NEEDS = { reboots: 'a reboot', reinstallations: 'a new system', both: 'a reboot or a new system' };
 
 /**
  * Returns the headline, such as "3 hypervisors needed a reboot. 2 were rebooted and 1 is blocked." Hypervisors that
@@ -32,9 +34,14 @@ export function formatHeadline(
     return `No hypervisor ${tense === 'need' ? 'can be' : 'could be'} patched by a reboot alone.${remarks}`;
   if (total === 0)
     return `No hypervisor ${unchecked === 0 ? '' : 'that could be checked '}${singularVerb} a reboot.${remarks}`;
-  const due = Object.values(needs).filter(({ need }) => need === 'yes');
-  const work = due.length > 0 && due.every(isDueForNewSystem) ? 'a new system' : 'a reboot';
+  const work = NEEDS[classifyWork(Object.values(needs))];
   return `${formatCount(total, `hypervisor ${singularVerb}`, `hypervisors ${tense}`)} ${work}. ${countStates(states)}.${remarks}`;
+}
+
+export function classifyWork(needs: readonly RebootNeed[]): keyof typeof NEEDS {
+  const due = needs.filter(({ need }) => need === 'yes');
+  if (!due.some(isDueForNewSystem)) return 'reboots';
+  return due.every(isDueForNewSystem) ? 'reinstallations' : 'both';
 }
 
 /** Leaves out the hypervisors that get a sentence of their own in the headline. */

@@ -7,6 +7,7 @@ import { areAllUnpatched, namesIn } from '../../outlook/fleet/obstructed.ts';
 import type { StoredForecast } from '../../tables/forecasts.ts';
 import { nightOf } from '../../tables/nights.ts';
 import type { ReportedPlan } from '../campaign-result.ts';
+import { classifyWork } from './report-headline.ts';
 
 export interface RoundOutlook {
   /** A sentence, if somebody has to act. */
@@ -46,13 +47,17 @@ export function describeRoundCost(
   ];
   const leftOut =
     undated.length === 0 ? '' : `, not counting ${formatCount(undated.length, 'hypervisor')} without a date`;
+  const work = classifyWork(dated.flatMap(([name]) => needs[name] ?? []));
   const names = formatList(stuck, 3);
   const request = areAllUnpatched(stuckGroups)
     ? `${names} cannot be patched until somebody acts`
     : `Somebody has to act on ${names}`;
   return {
     request: stuck.length > 0 ? `${request}, as described below.` : undefined,
-    cost: nights > 0 ? `The reboots would take ${formatList(costs)}${leftOut}.` : undefined,
+    cost:
+      nights > 0
+        ? `The ${work === 'both' ? 'reboots and reinstallations' : work} would take ${formatList(costs)}${leftOut}.`
+        : undefined,
     nights: Object.fromEntries(
       dated.toSorted(([, a], [, b]) => a - b).map(([name, at]) => [name, formatNight(at, zone)]),
     ),

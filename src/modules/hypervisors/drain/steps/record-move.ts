@@ -114,7 +114,7 @@ async function recordResult<Result extends StepResult>(
 export async function recordMove(
   { runId: run }: Context<unknown>,
   { table, since, now }: Pick<StepScope, 'table' | 'since' | 'now'>,
-  { guest, from }: GuestMove,
+  { guest, from, mandate }: GuestMove,
   {
     endedAt,
     ...result
@@ -129,7 +129,8 @@ export async function recordMove(
     await recordChangeOfLoads({ table, now }, guest, { from, to: result.to });
   }
   const earlier = (await table(SERVER_MOVES).get(id)) ?? [];
-  table(SERVER_MOVES).set(id, withMove(earlier, { name, from, run, isStopped, ...result, ...times }));
+  const cause = { run, isForReinstallation: mandate.isReinstallation };
+  table(SERVER_MOVES).set(id, withMove(earlier, { name, from, ...cause, isStopped, ...result, ...times }));
 }
 
 /** What became of a server that a run had asked to shut down. */

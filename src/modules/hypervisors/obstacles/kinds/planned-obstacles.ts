@@ -5,7 +5,7 @@ import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts'
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { formatExcess, formatHowToRaise } from '../../../openstack/fleet/above-capacity.ts';
-import { imageOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
+import { imageOfBreaker, isSystemBreaker, targetOfBreaker } from '../../names/breakers.ts';
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
 import {
   adviseOnShortage,
@@ -18,7 +18,7 @@ import {
 import { describeNotified, describePlannedRestarts } from '../servers/describe-restarts.ts';
 import { byItself, byOperator, type ObstacleKind, type ObstacleKinds } from './obstacle-kind.ts';
 
-const LATER_CAMPAIGN = byItself('The reboot is left to a later campaign.');
+const LATER_CAMPAIGN = byItself('The work is left to a later campaign.');
 
 const LATER_TURN: ObstacleKind<{ readonly finding: string }> = {
   label: 'skipped',
@@ -163,7 +163,7 @@ export const PLANNED_OBSTACLES = {
   'outage-ahead': {
     label: 'skipped',
     describe: describeOutageAhead,
-    advise: () => byItself('The reboot waits until that outage is over.'),
+    advise: () => byItself('The work waits until that outage is over.'),
   },
   'no-safe-target': {
     label: 'blocked',
@@ -183,14 +183,21 @@ export const PLANNED_OBSTACLES = {
   },
 } satisfies ObstacleKinds;
 
+function nameSuspect(breaker: string): string {
+  if (isSystemBreaker(breaker)) return 'the new system';
+  return imageOfBreaker(breaker) ? 'that QEMU' : 'the kernel';
+}
+
 /** Another kernel is no cure for a hypervisor that has a breaker of its own, as for a broken tunnel. */
 function adviseOnStoppedTargets(breakers: readonly string[]) {
   const suspected = breakers.flatMap((name) => targetOfBreaker(name) ?? []);
   const resets = breakers.map((name) => ({
-    label: `If ${targetOfBreaker(name) ?? (imageOfBreaker(name) ? 'that QEMU' : 'the kernel')} is not at fault`,
+    label: `If ${targetOfBreaker(name) ?? nameSuspect(name)} is not at fault`,
     command: resetCommand(name),
   }));
   if (breakers.some(imageOfBreaker)) return byOperator('Deploy an image with another QEMU.', ...resets);
+  if (breakers.some(isSystemBreaker))
+    return byOperator('Find out why the reinstallation is stopped.', ...resets);
   const text =
     suspected.length > 0
       ? `Find and repair the cause on ${formatList(suspected, 3)}.`

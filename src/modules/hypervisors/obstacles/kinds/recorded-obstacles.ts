@@ -5,7 +5,7 @@ import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts'
 import { describeOpenBreaker, resetCommand } from '../../../../core/breakers/breakers.ts';
 import { withQuery } from '../../../../core/console/parts/links.ts';
 import { reportText } from '../../../../core/reports/text.ts';
-import { ALL_REBOOTS, LIVE_MIGRATION, targetOfBreaker } from '../../names/breakers.ts';
+import { ALL_REBOOTS, isSystemBreaker, LIVE_MIGRATION, targetOfBreaker } from '../../names/breakers.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
 import { returnCommand } from '../../tables/hand-back.ts';
@@ -75,6 +75,11 @@ export const RECORDED_OBSTACLES = {
       }
       if (name === ALL_REBOOTS)
         return byOperator('Find the cause of the failures.', reset('Then lift the stop'));
+      if (isSystemBreaker(name))
+        return byOperator(
+          'If the command or its image was at fault, correct that.',
+          reset('Once they are sound, lift the stop'),
+        );
       const nextStep =
         'If this kernel is the cause, provide a newer one, which this stop does not hold back.';
       return byOperator(nextStep, reset('If the kernel is fine, lift the stop'));

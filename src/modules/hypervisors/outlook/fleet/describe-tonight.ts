@@ -51,31 +51,30 @@ export function describeTonight(
   ]);
 }
 
-function formatNames(hypervisors: PlannedRun['hypervisors']): string {
-  return formatList(
-    hypervisors.map(({ name }) => name),
-    NAMES_SHOWN,
-  );
+/** `reboot hv01, and reinstall hv06 and hv08`. */
+function formatWork({ hypervisors, reinstalled = [] }: PlannedRun): string {
+  const rebooted = hypervisors.map(({ name }) => name).filter((name) => !reinstalled.includes(name));
+  return Object.entries({ reboot: rebooted, reinstall: reinstalled })
+    .flatMap(([verb, names]) => (names.length === 0 ? [] : `${verb} ${formatList(names, NAMES_SHOWN)}`))
+    .join(', and ');
 }
 
 /** Without a daemon, the run may have been interrupted, or a terminal may be executing it. */
-function describeOpenRun({ hypervisors }: PlannedRun, lacksDaemon: boolean): string {
+function describeOpenRun(plan: PlannedRun, lacksDaemon: boolean): string {
   const [state, rest] = lacksDaemon
     ? ['A run is unfinished', 'has yet to']
     : ['Nightshift is working', 'should'];
-  return hypervisors.length === 0 ? `${state}.` : `${state}, and ${rest} reboot ${formatNames(hypervisors)}.`;
+  return plan.hypervisors.length === 0 ? `${state}.` : `${state}, and ${rest} ${formatWork(plan)}.`;
 }
 
-function describeNextRun(
-  { start, hypervisors, undated }: PlannedRun & { readonly start: EpochMs },
-  isDryRun: boolean,
-): ReportText {
-  const names = formatNames(hypervisors);
+function describeNextRun(plan: PlannedRun & { readonly start: EpochMs }, isDryRun: boolean): ReportText {
+  const { start, hypervisors, undated } = plan;
+  const work = formatWork(plan);
   const hasReboots = hypervisors.length > 0;
   const at = { at: start };
   if (isDryRun)
-    return reportText`The next run starts on ${at}, but only as a dry run.${hasReboots ? ` It would reboot ${names}.` : ''}`;
-  if (hasReboots) return reportText`From ${at}, Nightshift should reboot ${names}.`;
+    return reportText`The next run starts on ${at}, but only as a dry run.${hasReboots ? ` It would ${work}.` : ''}`;
+  if (hasReboots) return reportText`From ${at}, Nightshift should ${work}.`;
   return undated.length > 0
     ? reportText`The next run starts on ${at}.`
     : reportText`No reboot is planned for ${{ day: start }}.`;

@@ -149,6 +149,7 @@ export async function readFleetView(
       campaignTimetable,
       estimates: withoutKernelWaits(withoutRepairs(estimates, observed), statuses),
       forecast,
+      dueForNewSystem: statuses.flatMap(({ name, newSystem }) => (newSystem === undefined ? [] : name)),
       now,
     }),
   };

@@ -22,7 +22,8 @@ export interface ReinstallationProgress {
 
 /** Undefined unless the site has the option, and a campaign has asked a hypervisor for its system. */
 export function describeReinstallation(view: View): ReinstallationProgress | undefined {
-  const { site, hypervisors, observed } = view;
+  const { site, observed } = view;
+  const hypervisors = view.hypervisors.filter(({ name }) => !observed.get(name)?.maintenance?.isRetirement);
   const { reinstall } = site.rules;
   const systemOf = ({ name }: HypervisorStatus) => observed.get(name)?.seen.system;
   if (reinstall === undefined || hypervisors.every((host) => systemOf(host) === undefined)) return undefined;

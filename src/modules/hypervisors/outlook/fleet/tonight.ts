@@ -31,6 +31,8 @@ export interface PlannedRun {
   readonly start: EpochMs | undefined;
   /** In the order of their reboots, each with the names of the servers that will be restarted. */
   readonly hypervisors: readonly { readonly name: string; readonly restarts: readonly string[] }[];
+  /** Those of them that get a new system. */
+  readonly reinstalled?: readonly string[];
   /** The hypervisors that no valid forecast covers. The run may or may not take them. */
   readonly undated: readonly string[];
 }
@@ -39,6 +41,7 @@ interface TonightFacts {
   readonly campaignTimetable: Timetable;
   readonly estimates: ReadonlyMap<string, PatchEstimate>;
   readonly forecast: ParsedForecast | undefined;
+  readonly dueForNewSystem?: readonly string[];
   readonly now: EpochMs;
 }
 
@@ -56,7 +59,8 @@ export function findCampaignDelay(timetable: Timetable, now: EpochMs): PatchDela
   return start === NEVER ? { job, kind: 'no-run', next: undefined } : undefined;
 }
 
-export function planTonight({ campaignTimetable, estimates, forecast, now }: TonightFacts): TonightsPlan {
+export function planTonight(facts: TonightFacts): TonightsPlan {
+  const { campaignTimetable, estimates, forecast, dueForNewSystem = [], now } = facts;
   const { schedule, isRunning } = campaignTimetable;
   const pending = [...estimates].filter(([, estimate]) => estimate.kind !== 'needs-somebody');
   if (estimates.size === 0 || (schedule?.cron === undefined && !isRunning)) return { kind: 'none' };
@@ -66,10 +70,13 @@ export function planTonight({ campaignTimetable, estimates, forecast, now }: Ton
   if (delay !== undefined) return { kind: 'delayed', delay };
 
   const start = isRunning ? now : nextStart(campaignTimetable, now);
+  const hypervisors = listDoneBy(endOfRun(campaignTimetable, start), { estimates, forecast, now });
+  const reinstalled = hypervisors.map(({ name }) => name).filter((name) => dueForNewSystem.includes(name));
   return {
     kind: 'run',
     start: isRunning ? undefined : start,
-    hypervisors: listDoneBy(endOfRun(campaignTimetable, start), { estimates, forecast, now }),
+    hypervisors,
+    ...(reinstalled.length > 0 && { reinstalled }),
     undated: pending.filter(([, estimate]) => estimate.kind === 'no-forecast').map(([name]) => name),
   };
 }

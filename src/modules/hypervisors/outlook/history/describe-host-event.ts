@@ -17,15 +17,21 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     tone: 'fine',
     text: `Nightshift told it to reboot into kernel ${kernel}.`,
   }),
-  rebooted: ({ details }) => ({ tone: 'done', text: withDetails('The reboot succeeded.', details) }),
-  booted: ({ why }) => ({ tone: 'done', text: asSentence(why) }),
-  failed: ({ details }) => ({
-    tone: 'failed',
-    text: withDetails('The attempt to patch it failed.', details),
+  rebooted: ({ details, isReinstallation }) => ({
+    tone: 'done',
+    text: withDetails(`The ${isReinstallation ? 'reinstallation' : 'reboot'} succeeded.`, details),
   }),
-  returned: ({ details }) => ({
+  booted: ({ why }) => ({ tone: 'done', text: asSentence(why) }),
+  failed: ({ details, isReinstallation }) => ({
+    tone: 'failed',
+    text: withDetails(`The attempt to ${isReinstallation ? 'reinstall' : 'patch'} it failed.`, details),
+  }),
+  returned: ({ details, isReinstallation }) => ({
     tone: 'held',
-    text: withDetails('It was returned to service without a reboot.', details),
+    text: withDetails(
+      `It was returned to service without a ${isReinstallation ? 'reinstallation' : 'reboot'}.`,
+      details,
+    ),
   }),
   crashed: ({ kind, isUncertain }) => ({
     tone: 'failed',

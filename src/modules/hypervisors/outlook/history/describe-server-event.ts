@@ -78,7 +78,8 @@ export function describeEventForOwner(event: ServerEvent): ReportText | undefine
 function formatCause(cause: Cause): string {
   switch (cause.kind) {
     case 'reboot':
-      return `the reboot of ${cause.hypervisor}`;
+    case 'reinstallation':
+      return `the ${cause.kind} of ${cause.hypervisor}`;
     case 'maintenance':
       return formatNamed(cause);
     case 'defragmentation':

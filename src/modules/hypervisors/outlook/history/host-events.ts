@@ -30,6 +30,7 @@ interface Request {
 /** `details` is absent if it explains the present state, which is shown above the history. */
 interface Outcome {
   readonly details?: string | undefined;
+  readonly isReinstallation?: true | undefined;
 }
 
 export interface HostEventFacts {
@@ -131,6 +132,7 @@ function listRecordEvents(records: readonly HostRecord[], status: HypervisorStat
       if (earlier.length > 0) events.pop();
       events.push({ at, run, code: 'left-out', facts: { nights: [...earlier, night], why } });
     } else {
+      const { isReinstallation } = record;
       const text = explainOutcome(record);
       const details = record === records.at(-1) && text === status.why ? undefined : text;
       if (record.verdict === Verdict.rebooted && hasFailedWithoutRequest(events, run)) {
@@ -138,13 +140,18 @@ function listRecordEvents(records: readonly HostRecord[], status: HypervisorStat
         events.push({ at, run, code: 'returned', facts: { details: unasked } });
       } else if (record.verdict === Verdict.rebooted) {
         const request = last?.code === 'reboot-began' && last.run === run ? events.pop() : undefined;
-        events.push({ at, run, code: 'rebooted', facts: { details, requestedAt: request?.at } });
+        events.push({
+          at,
+          run,
+          code: 'rebooted',
+          facts: { details, isReinstallation, requestedAt: request?.at },
+        });
       } else {
         events.push({
           at,
           run,
           code: record.verdict === Verdict.failed ? 'failed' : 'returned',
-          facts: { details },
+          facts: { details, isReinstallation },
         });
       }
     }

@@ -11,7 +11,7 @@ import { type EventOf, type NamedMaintenance, nameMaintenance, sortEvents } from
 
 /** The work for which a server was moved or went off. */
 export type Cause =
-  | { readonly kind: 'reboot'; readonly hypervisor: string }
+  | { readonly kind: 'reboot' | 'reinstallation'; readonly hypervisor: string }
   | ({ readonly kind: 'maintenance' } & NamedMaintenance)
   | { readonly kind: 'defragmentation' }
   | { readonly kind: 'job'; readonly job: string };
@@ -122,10 +122,10 @@ function causeOfMaintenance(row: MaintenanceFacts): Cause {
 }
 
 /** A campaign reboots in its child runs. Its own migrations only try a server out. */
-function causeOfRun({ run, from }: ServerMove): Cause {
+function causeOfRun({ run, from, isForReinstallation }: ServerMove): Cause {
   const job = rootJobOf(run);
   if (job === REBOOT_JOB || (job === CAMPAIGN_JOB && isChildRun(run)))
-    return { kind: 'reboot', hypervisor: from };
+    return { kind: isForReinstallation ? 'reinstallation' : 'reboot', hypervisor: from };
   if (job === DRAIN_JOB) return { kind: 'maintenance', name: from, isOutage: false };
   return job === DEFRAGMENT_JOB ? { kind: 'defragmentation' } : { kind: 'job', job };
 }

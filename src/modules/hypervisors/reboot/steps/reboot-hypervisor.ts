@@ -43,7 +43,8 @@ export async function rebootHypervisor(requested: RequestedReboot): Promise<Hype
   const { ctx, name } = work;
   try {
     if (!ctx.options.isCheckedByCampaign) await assertConfigured(ctx, `settings for ${name}`);
-    await ctx.lease(`hypervisor ${name}`, 'the hypervisor is reserved for its reboot');
+    const purpose = ctx.options.grant === undefined ? 'reboot' : 'reinstallation';
+    await ctx.lease(`hypervisor ${name}`, `the hypervisor is reserved for its ${purpose}`);
     const { oldLists, leftOut, ...check } = await checkHypervisor(work, {
       isAlone: ctx.options.askedBy !== 'campaign',
     });

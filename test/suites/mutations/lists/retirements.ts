@@ -24,7 +24,9 @@ export const RETIREMENT_GUARDS = [
   ...mutantsOf(`${OUTAGE}/judge-host.ts`, RULES, [
     ['a host with a domain is called ready', "problem ? 'draining' : 'ready'", "'ready'"],
   ]),
-  ...mutantsOf(`${OUTAGE}/due.ts`, RULES, [['a retired host returns by itself', '!outage.isFinal && ', '']]),
+  ...mutantsOf(`${SOURCE}/tables/maintenance-periods.ts`, RULES, [
+    ['a retired host returns by itself', '!outage.isFinal && ', ''],
+  ]),
   ...mutantsOf(`${SOURCE}/planner/due-before-retirement.ts`, RULES, [
     ['a host that will be empty is patched', 'at < fate.at + DAY_MS', 'true'],
   ]),

@@ -6,6 +6,7 @@ const STEPS = `${HYPERVISORS}/reboot/reinstall/steps`;
 const GUARDS = ['test/modules/hypervisors/nights/reinstall-guards.system.test.ts'];
 const ROUNDS = ['test/modules/hypervisors/nights/reinstall.system.test.ts'];
 const PLANS = ['test/modules/hypervisors/planner/erased-hosts.test.ts'];
+const KAYOBE = ['test/modules/hypervisors/options/kayobe-example.test.ts'];
 const OPTION = ['test/modules/hypervisors/options/reinstall-option.test.ts'];
 
 export const REINSTALLING = [
@@ -105,6 +106,14 @@ export const REINSTALLING = [
   ),
   ...mutantsOf(`${HYPERVISORS}/options/reinstall-option.ts`, OPTION, [
     ['the command need not name its host', ".includes('machine')", '.concat().length >= 0'],
+  ]),
+  ...mutantsOf('config/kayobe/reinstall.sh', KAYOBE, [
+    ['the example erases the whole overcloud', '"$@" --limit "$node"', '"$@"'],
+    ['the example erases a group', '[ "$(on_host hostname -s)" = "$node" ]', 'true'],
+    ['the example erases a node that is on', '[ "$(power_state)" = "power off" ]', 'true'],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/drain/targets/steps/migration-target.ts`, ROUNDS, [
+    ['a stopped server moves to a host that is erased next', '!guest.isStopped ||', 'true ||'],
   ]),
   ...mutantsOf(`${HYPERVISORS}/planner/blocking-servers.ts`, PLANS, [
     ['a plan overlooks a server that would be erased', 'trapped !== undefined', 'false'],

@@ -31,7 +31,9 @@ const Step = z.strictObject({
     commands: true,
     erases: true,
     from: true,
+    by: true,
     maintenance: true,
+    task: true,
   })
     .extend({
       until: Until.optional().describe(

@@ -18,7 +18,7 @@ export const HOUR_MS = 3_600_000;
 export const LAST_OF_FORMAT_1 = '0.10.0';
 export const PREVIOUS = '0.11.0';
 /** Nothing in their samples is converted or retired. */
-export const UNCONVERTED = [PREVIOUS];
+export const UNCONVERTED = [PREVIOUS, '0.12.0'];
 export const REPLAYED = [LAST_OF_FORMAT_1, ...UNCONVERTED];
 
 /** The releases whose sample has this part. Each sample's folder is named after its release. */

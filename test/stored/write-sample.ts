@@ -16,6 +16,7 @@ import { type Installation, openInstallation, PREFIX, type Site } from './instal
 import { openMaintenanceSite } from './maintenance-site.ts';
 import { type MortalEngine, openMortalEngine, type Unfinished, workAndDie } from './mortal-engine.ts';
 import { beginLast, loseKeys, playCloud, UNFINISHED } from './play-cloud.ts';
+import { openLifeSite, playLife } from './play-life.ts';
 import { beginReset, playMaintenance, RESET } from './play-maintenance.ts';
 import { beginReturn, playOrphan } from './play-orphan.ts';
 import { openOutageSite, playOutage } from './play-outage.ts';
@@ -79,6 +80,11 @@ if (isMissing('outage')) {
   const outage = { testBed: await openTestBed(), site: await openOutageSite() };
   await play(outage, playOutage);
   await store('outage', outage, { unfinished: [], begin: async () => {} });
+}
+if (isMissing('life')) {
+  const life = { testBed: await openTestBed(), site: await openLifeSite() };
+  await play(life, playLife);
+  await store('life', life, { unfinished: [], begin: async () => {} });
 }
 const stories = {
   shutdown: playUntilShutdown,

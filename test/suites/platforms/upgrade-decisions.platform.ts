@@ -28,6 +28,7 @@ interface Case {
   readonly from?: string;
   readonly prepare?: (world: World) => void;
   readonly options?: Record<string, unknown>;
+  readonly settings?: Record<string, unknown>;
   /** By the release that has made them, and then by subject. */
   readonly changesIn?: Record<string, Record<string, Change>>;
 }
@@ -84,6 +85,8 @@ const STAYS_IN_SERVICE: Record<string, Change> = {
 };
 const WITHOUT_ASKING = { '0.11.0': STAYS_IN_SERVICE };
 const AFTER_NOTICE: Change = ['rebooted', 'held', 'A shutdown or cold migration waits 48 hours'];
+const MAIL_FOLDER = { mail: { folder: 'mails', from: 'nightshift@example.org' } };
+const WITHOUT_RELAY: Change = ['waits', 'held', 'Without a mail relay, `owners.ask` disables no hypervisor'];
 
 const CASES: Case[] = [
   { job: CAMPAIGN, cloud: 'a tidy cloud, without rings', options: { rings: [] }, changesIn: WITHOUT_ASKING },
@@ -121,6 +124,7 @@ const CASES: Case[] = [
     cloud: 'servers with drain policies, where owners are asked',
     prepare: statePolicies,
     options: { ...ALL, owners: { ask: true } },
+    settings: MAIL_FOLDER,
   },
   {
     job: CAMPAIGN,
@@ -134,6 +138,19 @@ const CASES: Case[] = [
     cloud: 'an untidy cloud, where owners are asked',
     prepare: makeUntidy,
     options: { ...ALL, owners: { ask: true } },
+    settings: MAIL_FOLDER,
+  },
+  {
+    job: CAMPAIGN,
+    cloud: 'a site without a relay, where owners are asked',
+    from: '0.11.0',
+    prepare: makeUntidy,
+    options: { ...ALL, owners: { ask: true } },
+    changesIn: {
+      '0.12.0': Object.fromEntries(
+        ['hv01', 'hv02', 'hv07', 'hv12'].map((name) => [`hypervisor ${name}`, WITHOUT_RELAY]),
+      ),
+    },
   },
   {
     job: 'defragment-hypervisors',

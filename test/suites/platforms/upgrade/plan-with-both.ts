@@ -16,6 +16,8 @@ import { installRelease, REPOSITORY } from './release.ts';
 interface DryRun {
   readonly job: string;
   readonly options?: Record<string, unknown>;
+  /** Further keys at the top of the configuration. */
+  readonly settings?: Record<string, unknown>;
   readonly prepare?: (world: World) => void;
 }
 
@@ -33,7 +35,7 @@ export async function planWithBoth(
 async function plan(
   root: string,
   { ssh, world, env }: Simulator,
-  { job, options = {} }: DryRun,
+  { job, options = {}, settings }: DryRun,
 ): Promise<RunRecord> {
   const port = await freePort();
   const server = await redisServer('--bind', '127.0.0.1', '--port', String(port));
@@ -44,6 +46,7 @@ async function plan(
     ssh: { user: ssh.user, key: 'file:key', knownHosts: 'known_hosts', addresses: ssh.addresses },
     feeds: { list: { drop: { file: 'patches.ndjson', listsClean: true } } },
     jobs: { [job]: { options } },
+    ...settings,
   };
   const files = {
     'nightshift.yaml': JSON.stringify(configuration),

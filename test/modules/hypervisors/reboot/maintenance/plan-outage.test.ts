@@ -6,7 +6,10 @@ import { type SiteWindow, WEEKDAYS } from '../../../../../src/common/time/window
 import { sum } from '../../../../../src/common/totals.ts';
 import { formatText } from '../../../../../src/core/reports/text.ts';
 import type { OutagePlan, OutageRequest } from '../../../../../src/modules/hypervisors/names/outage-plan.ts';
-import { describeOutagePlan } from '../../../../../src/modules/hypervisors/reboot/maintenance/plan/describe-plan.ts';
+import {
+  describeOutagePlan,
+  describeRetirementPlan,
+} from '../../../../../src/modules/hypervisors/reboot/maintenance/plan/describe-plan.ts';
 import {
   type OutageInput,
   planOutage,
@@ -443,6 +446,19 @@ describe('the preview', () => {
 
     expect([summary, items].map((list) => JSON.stringify(list).match(/vm-\d+/g)?.length)).toEqual([10, 14]);
     expect(summary?.at(-1)?.actions).toMatchObject([{ command: 'nightshift show r --verbose' }]);
+  });
+
+  it.each([
+    [{}, 'rack-a (2 hypervisors) will be retired by Sat 16 Jan 05:00 UTC.'],
+    [
+      policy('never'),
+      'rack-a (2 hypervisors) will be retired by Sat 16 Jan 05:00 UTC, if you deal with 1 server that Nightshift cannot move.',
+    ],
+  ])('promises a retirement only as far as its servers can move: %j', (more, headline) => {
+    const request = { isFinal: true } as const;
+    const planned = { ...plan({ servers: [vm('web', 1, more)], request }), data: [] };
+
+    expect(describeRetirementPlan({ ...REQUEST, ...request }, planned, READER).headline).toBe(headline);
   });
 
   it('does not date a shutdown in the past', () => {

@@ -113,8 +113,12 @@ export function describeRetirementPlan(
     { key: 'losses', title: 'Other outages', items: textItems(plan.losses.map(describeLoss)) },
   ];
   const date = formatInstant(request.from, reader.zone, reader.now);
+  const left = byWay.left?.length ?? 0;
+  const outcome = isRefused
+    ? `cannot be retired by ${date}`
+    : `will be retired by ${date}${left > 0 ? `, if you deal with ${formatCount(left, 'server')} that Nightshift cannot move` : ''}`;
   return {
-    headline: `${describeSet(request)} ${isRefused ? 'cannot' : 'will'} be retired by ${date}.`,
+    headline: `${describeSet(request)} ${outcome}.`,
     sections: withoutEmptySections(sections),
   };
 }

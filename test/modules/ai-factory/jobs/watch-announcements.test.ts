@@ -1,4 +1,5 @@
 /** Announcements that must not be trusted or acted on, and the secrets in them. */
+// @module-tag slow
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import watchAnnouncements from '../../../../jobs/watch-announcements.ts';
@@ -191,7 +192,9 @@ describe('watch-announcements', () => {
     expect(mails).not.toContain('s3cret');
   });
 
-  it('tells operators once of a mail that the list delivered from an unknown sender, and does not act on it', async () => {
+  it('tells operators once of a mail that the list delivered from an unknown sender, and does not act on it', {
+    tags: 'quick',
+  }, async () => {
     const { site, watch, cases } = await openWatch(testBed);
     const forged = releaseMail('2.4.0').replace('<release@', '<releases@');
     site.mails.push(forged, forged.replace(/^List-Id.*\r\n/m, '').replace('Message-ID: <', '$&spam'));
@@ -205,7 +208,9 @@ describe('watch-announcements', () => {
     expect(texts.join()).not.toContain('https://');
   });
 
-  it('reports a withdrawal whether it arrives before or after the announcement, and does not download the withdrawn bundle', async () => {
+  it('reports a withdrawal whether it arrives before or after the announcement, and does not download the withdrawn bundle', {
+    tags: 'quick',
+  }, async () => {
     const { site, watch, cases, subjects } = await openWatch(testBed);
     site.mails.push(releaseMail('2.4.1'));
     site.publish('2.4.1');
@@ -229,7 +234,9 @@ describe('watch-announcements', () => {
     expect(told.find((subject) => /2\.4\.1.*withdrawn/i.test(subject))).toBeDefined();
   });
 
-  it('blocks a release when a second checksum is announced for it, and asks an operator to decide', async () => {
+  it('blocks a release when a second checksum is announced for it, and asks an operator to decide', {
+    tags: 'quick',
+  }, async () => {
     const { site, watch, cases, subjects } = await openWatch(testBed);
     site.mails.push(releaseMail('2.4.0'));
     site.publish('2.4.0');
@@ -269,7 +276,7 @@ describe('watch-announcements', () => {
     expect(site.fetched.map(({ version }) => version)).toEqual(['2.4.8', '2.4.7', '2.4.6']);
   });
 
-  it('never lets a feed entry override an announcement mail', async () => {
+  it('never lets a feed entry override an announcement mail', { tags: 'quick' }, async () => {
     const { site, watch, cases } = await openWatch(testBed);
     const entry = (version: string) => ({
       id: version,
@@ -333,7 +340,7 @@ describe('watch-announcements', () => {
     expect(await subjects()).toHaveLength(1);
   });
 
-  it("keeps secrets out of the run's journal, report and mails", async () => {
+  it("keeps secrets out of the run's journal, report and mails", { tags: 'quick' }, async () => {
     const { site, watch, living } = await openWatch(testBed);
     const mail = releaseMail('2.4.0').replace('.tar.gz', '.tar.gz?sp=r&sig=hunter2%3D');
     site.mails.push(mail);

@@ -1,4 +1,5 @@
 /** The health check that a campaign runs before each hypervisor. */
+// @module-tag slow
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { beginSentence } from '../../../../src/common/text/sentence.ts';
@@ -106,7 +107,9 @@ describe('the health check before each hypervisor', () => {
     expect(`${report?.headline} ${report?.lines?.join(' ')}`).toMatch(text);
   });
 
-  it('starts no further reboot if a server has gone into ERROR, and names the server in all reports', async () => {
+  it('starts no further reboot if a server has gone into ERROR, and names the server in all reports', {
+    tags: 'quick',
+  }, async () => {
     afterFirst(() => {
       cloud.servers.get('a')!.status = 'ERROR';
     });
@@ -158,7 +161,9 @@ describe('the health check before each hypervisor', () => {
     expect(rebooted()).toEqual(['reboot hv1', 'reboot hv2']);
   });
 
-  it('fails the health check if a compute service has gone down since the campaign started', async () => {
+  it('fails the health check if a compute service has gone down since the campaign started', {
+    tags: 'quick',
+  }, async () => {
     afterFirst(() => losesAgent('hv3'));
 
     const worked = await night({ ...AT_ONCE, services: 0 });
@@ -169,7 +174,9 @@ describe('the health check before each hypervisor', () => {
     expect(rebooted()).toEqual(['reboot hv1']);
   });
 
-  it('fails the health check if a network agent has gone down during the campaign, but not if it was already down', async () => {
+  it('fails the health check if a network agent has gone down during the campaign, but not if it was already down', {
+    tags: 'quick',
+  }, async () => {
     const host = cloud.hosts.get('hv3')!;
     host.agents = ['neutron-dhcp-agent', 'neutron-openvswitch-agent'];
     host.deadAgents.add('neutron-dhcp-agent');
@@ -237,7 +244,9 @@ describe('the health check before each hypervisor', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('runs the health check when rebooting a single hypervisor, and starts nothing if the check fails', async () => {
+  it('runs the health check when rebooting a single hypervisor, and starts nothing if the check fails', {
+    tags: 'quick',
+  }, async () => {
     const commands = [{ name: 'ok-to-stop', run: ['flag', 'is', 'well'], on: 'ceph1' }];
 
     const worked = await night({ ...AT_ONCE, commands }, { job: 'reboot-hypervisor', hypervisor: 'hv1' });

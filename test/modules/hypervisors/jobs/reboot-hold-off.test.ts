@@ -1,4 +1,5 @@
 /** Alert silences and holdOff commands are in effect only from the end of the drain until the post-reboot checks. */
+// @module-tag slow
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
@@ -85,7 +86,9 @@ describe('alert silences and holdOff commands', () => {
     expect(manager.silences.map(({ matchers }) => matchers)).toEqual([{ instance: '192\\.0\\.2\\.1:.*' }]);
   });
 
-  it('silences alerts and runs the pre-reboot (holdOff) commands after the drain, and undoes both before the hypervisor is enabled', async () => {
+  it('silences alerts and runs the pre-reboot (holdOff) commands after the drain, and undoes both before the hypervisor is enabled', {
+    tags: 'quick',
+  }, async () => {
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
 
     expect(said(worked)).toMatch(/^done: /);
@@ -183,7 +186,9 @@ describe('alert silences and holdOff commands', () => {
     );
   });
 
-  it('returns the hypervisor to service without a reboot if a pre-reboot (holdOff) command fails', async () => {
+  it('returns the hypervisor to service without a reboot if a pre-reboot (holdOff) command fails', {
+    tags: 'quick',
+  }, async () => {
     site.faults.set('set calm', { exit: 3, says: 'no quorum' });
 
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
@@ -220,7 +225,9 @@ describe('alert silences and holdOff commands', () => {
     });
   });
 
-  it('keeps the hypervisor disabled if a pre-reboot (holdOff) command cannot be undone, and retries when the run is resumed', async () => {
+  it('keeps the hypervisor disabled if a pre-reboot (holdOff) command cannot be undone, and retries when the run is resumed', {
+    tags: 'quick',
+  }, async () => {
     site.faults.set('unset noout-hv1', { exit: 1, says: 'mon is down' });
     const process = await open();
     const id = await create(process, { silences: SILENCES, holdOff: [NOOUT, MASAKARI] });

@@ -1,4 +1,5 @@
 /** Restrictions on a campaign by people and earlier campaigns: claims, breakers, rings, budgets. */
+// @module-tag slow
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import { listBreakers, resetBreaker } from '../../../../src/core/actions/breakers.ts';
@@ -72,7 +73,9 @@ describe('a claim', () => {
 
   beforeEach(() => begin(fleetOf('hv1', 'hv2')));
 
-  it('skips a claimed hypervisor, and reports who claimed it, until when and why', async () => {
+  it('skips a claimed hypervisor, and reports who claimed it, until when and why', {
+    tags: 'quick',
+  }, async () => {
     await claim(process.engine.control, KIM, new Date());
 
     const worked = await night();
@@ -158,7 +161,9 @@ describe('the circuit breaker', () => {
     expect(await open()).toEqual([]);
   });
 
-  it('opens the circuit breaker if too many hypervisors fail within several days, even if few fail each night', async () => {
+  it('opens the circuit breaker if too many hypervisors fail within several days, even if few fail each night', {
+    tags: 'quick',
+  }, async () => {
     const options = { maxFailed: 9, breaker: { failures: 2 } };
     for (const name of ['hv1', 'hv2']) cloud.hosts.get(name)!.fault = 'comes back with its old kernel';
 
@@ -207,7 +212,9 @@ describe('rollout rings', () => {
   const options = { rings: [{ hypervisors: 1 }, 'all'] };
   beforeEach(() => begin(fleetOf('hv1', 'hv2', 'hv3')));
 
-  it('runs a new kernel on one hypervisor for a day before rebooting the remaining hypervisors', async () => {
+  it('runs a new kernel on one hypervisor for a day before rebooting the remaining hypervisors', {
+    tags: 'quick',
+  }, async () => {
     const first = await night(options);
     const second = await night(options);
     const third = await night({ ...options, ringDays: 0 });
@@ -240,7 +247,9 @@ describe('rollout rings', () => {
 });
 
 describe('budgets', () => {
-  it('counts all earlier reboot attempts in the same maintenance window against the reboot budget, even failed ones', async () => {
+  it('counts all earlier reboot attempts in the same maintenance window against the reboot budget, even failed ones', {
+    tags: 'quick',
+  }, async () => {
     await begin(
       new FakeCloud([
         ...['a1', 'a2', 'a3'].map((name) => hypervisor(name, { zone: 'a' })),
@@ -384,7 +393,9 @@ describe('the hypervisor that Nightshift itself runs on', () => {
 });
 
 describe('headroom', () => {
-  it('blocks a reboot that would leave too little spare capacity to survive a host failure', async () => {
+  it('blocks a reboot that would leave too little spare capacity to survive a host failure', {
+    tags: 'quick',
+  }, async () => {
     const servers = ['hv2', 'hv3'].map((hv) => server(`on-${hv}`, hv, { size: size(100) }));
     await begin(
       new FakeCloud(

@@ -1,4 +1,5 @@
 /** Checks of a hypervisor before its drain, before its reboot, and before it is enabled again. */
+// @module-tag slow
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { beginSentence } from '../../../../src/common/text/sentence.ts';
@@ -93,15 +94,19 @@ describe('the kernel that boots next', () => {
       bootFiles: /^[^]*$/,
       why: 'held: the files of the next kernel, 6.1.0-28, cannot be checked, so it is unknown whether the boot files are complete (option bootFiles)',
     },
-  ])('does not touch a hypervisor whose next kernel $what', async ({ options, bootFiles, why }) => {
-    if (bootFiles) hv1().bootFiles = hv1().bootFiles.replace(bootFiles, '');
+  ])(
+    'does not touch a hypervisor whose next kernel $what',
+    { tags: 'quick' },
+    async ({ options, bootFiles, why }) => {
+      if (bootFiles) hv1().bootFiles = hv1().bootFiles.replace(bootFiles, '');
 
-    const worked = await reboot(options);
+      const worked = await reboot(options);
 
-    expect(worked.outcome).toBe('succeeded');
-    expect(outcomeOf(worked)).toBe(why);
-    expect(cloud.calls).toEqual([]);
-  });
+      expect(worked.outcome).toBe('succeeded');
+      expect(outcomeOf(worked)).toBe(why);
+      expect(cloud.calls).toEqual([]);
+    },
+  );
 
   it.each<{ what: string; options: Record<string, Json>; bootFiles: RegExp }>([
     { what: 'is on the list of allowed kernels', options: { kernels: '6.0.*, 6.1.0-28' }, bootFiles: /$^/ },
@@ -174,7 +179,9 @@ describe('the checks after a reboot', () => {
     expect(outcomeOf(worked)).toContain('booted without the earlier kernel argument intel_iommu=on');
   });
 
-  it('keeps a rebooted hypervisor disabled if Nova registers it under a new ID', async () => {
+  it('keeps a rebooted hypervisor disabled if Nova registers it under a new ID', {
+    tags: 'quick',
+  }, async () => {
     hv1().fault = 'registers a second hypervisor';
 
     const worked = await reboot({ backWithinMinutes: 1 / 60 });
@@ -185,7 +192,9 @@ describe('the checks after a reboot', () => {
     expect(hv1().disabled).toContain('nightshift');
   });
 
-  it('keeps a rebooted hypervisor disabled if a network agent does not come back, and names the agent', async () => {
+  it('keeps a rebooted hypervisor disabled if a network agent does not come back, and names the agent', {
+    tags: 'quick',
+  }, async () => {
     hv1().agents = ['neutron-dhcp-agent', 'neutron-openvswitch-agent'];
     cloud.onCall = (call) => {
       if (call === 'reboot hv1') hv1().deadAgents.add('neutron-dhcp-agent');
@@ -229,7 +238,7 @@ describe('the checks after a reboot', () => {
     expect(outcomeOf({ outcome: 'succeeded', run })).toMatch(/, and passed all 13 checks within /);
   });
 
-  it('keeps a rebooted hypervisor disabled if a custom check fails', async () => {
+  it('keeps a rebooted hypervisor disabled if a custom check fails', { tags: 'quick' }, async () => {
     const worked = await reboot({ checks: { ceph: 'exit 1' }, backWithinMinutes: 1 / 60 });
 
     expect(outcomeOf(worked)).toBe(
@@ -326,7 +335,9 @@ describe('an update', () => {
     expect(hv1()).toMatchObject({ reboots: 0, disabled: undefined });
   });
 
-  it('keeps the hypervisor disabled if the update fails, and reports the output', async () => {
+  it('keeps the hypervisor disabled if the update fails, and reports the output', {
+    tags: 'quick',
+  }, async () => {
     hv1().onUpdate = () => ({ exit: 100, stdout: 'unpacking\nE: dpkg was interrupted\n', stderr: '' });
 
     const worked = await reboot(options);
@@ -402,7 +413,7 @@ describe('a canary server', () => {
     },
   );
 
-  it('disables the hypervisor again if the canary server cannot be deleted', async () => {
+  it('disables the hypervisor again if the canary server cannot be deleted', { tags: 'quick' }, async () => {
     cloud.deletes = false;
 
     const worked = await reboot({ canary: { ...canary, timeoutSeconds: 0.05 } });

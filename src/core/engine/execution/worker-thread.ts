@@ -1,5 +1,7 @@
 /** Worker threads for long computations, so that the main thread can keep renewing leases. */
+import { getCompileCacheDir } from 'node:module';
 import { availableParallelism } from 'node:os';
+import { dirname } from 'node:path';
 import type { Piscina } from 'piscina';
 import type { Clock } from '../clock.ts';
 
@@ -47,6 +49,7 @@ function threadsOf(pool: Pool): Promise<Piscina> {
 
 async function openThreads(pool: Pool): Promise<Piscina> {
   const { Piscina } = await import('piscina');
+  const cache = getCompileCacheDir();
   return new Piscina({
     filename: new URL('./worker-thread-entry.ts', import.meta.url).href,
     minThreads: 0,
@@ -54,5 +57,7 @@ async function openThreads(pool: Pool): Promise<Piscina> {
     idleTimeout: pool === 'simulated steps' ? KEPT_IN_SIMULATION_MS : KEPT_IDLE_MS,
     // The flags of the process are left out, because a thread refuses some, such as --max-old-space-size.
     execArgv: ['--import', STRIP_TYPES],
+    // A thread does not inherit the compile cache, and would strip the types of the planners each time.
+    env: { ...process.env, ...(cache !== undefined && { NODE_COMPILE_CACHE: dirname(cache) }) },
   });
 }

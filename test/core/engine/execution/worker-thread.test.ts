@@ -1,6 +1,9 @@
 /** Tests that long computations run in worker threads, and end when they are cancelled. */
 import { execFileSync } from 'node:child_process';
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { openComputeThread } from '../../../../src/core/engine/execution/worker-thread.ts';
 import { countTo, describeThread, fail, spin } from '../support/computed.ts';
 
@@ -25,6 +28,19 @@ describe('computing in a worker thread', () => {
       .then(console.log)
       .then(process.exit)`;
     expect(execFileSync(process.execPath, ['--max-old-space-size=500', '-e', script]).toString()).toBe('b\n');
+  });
+
+  it('gives a thread the compile cache that the process has enabled for itself', () => {
+    const cache = mkdtempSync(join(tmpdir(), 'ns-thread-cache-'));
+    onTestFinished(() => rmSync(cache, { recursive: true }));
+    const threads = new URL('../../../../src/core/engine/execution/worker-thread.ts', import.meta.url).href;
+    const script = `const { enableCompileCache, getCompileCacheDir } = require('node:module');
+      enableCompileCache('${cache}');
+      import('${threads}')
+        .then(({ computeAside }) => computeAside('feeds')('node:module', getCompileCacheDir))
+        .then(console.log)
+        .then(process.exit)`;
+    expect(execFileSync(process.execPath, ['-e', script], { env: {} }).toString()).toContain(cache);
   });
 
   it('runs a computation in a worker thread instead of the main thread', async () => {

@@ -419,6 +419,11 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     this.allocations.set(migration.uuid, { on: migration.from, size: server.size });
   }
 
+  async evacuations(): Promise<readonly Migration[]> {
+    this.tick();
+    return structuredClone(this.#listedMigrations().filter(({ kind }) => kind === 'evacuation'));
+  }
+
   async openMigrations(): Promise<readonly Migration[]> {
     this.tick();
     return structuredClone(this.#listedMigrations().filter((migration) => !isFinal(migration)));

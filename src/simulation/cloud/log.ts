@@ -49,7 +49,7 @@ export type LoggedEvent = { readonly at: number } & (
   | { readonly what: 'service up'; readonly hypervisor: string; readonly id: string }
 );
 
-type MigrationKind = 'live-migration' | 'migration' | 'resize';
+type MigrationKind = 'live-migration' | 'migration' | 'resize' | 'evacuation';
 type WithoutTime<H> = H extends unknown ? Omit<H, 'at'> : never;
 /** An event that happens now. */
 export type NewLogEvent = WithoutTime<LoggedEvent>;

@@ -97,6 +97,23 @@ function evacuate(world: World, server: SimulatedServer): boolean {
   if (host === undefined) return false;
   const running = server.vmState !== 'stopped';
   act(world, server, 'evacuate', running ? { vmState: 'active', power: 1 } : server);
+  world.begin({
+    number: world.nextNumber(),
+    uuid: drawUuid(world.state),
+    server: server.id,
+    kind: 'evacuation',
+    status: 'done',
+    from: from.host,
+    to: host,
+    sourceNodeKnown: true,
+    wanted: null,
+    stopped: !running,
+    createdAt: world.now,
+    updatedAt: world.now,
+    copy: null,
+    aborting: false,
+    failures: [],
+  });
   world.list(server, host);
   world.run(server, { host, running });
   world.book(server.id, { host, ...sizesOf(world.flavorOf(server)) });

@@ -436,13 +436,14 @@ export type MigrationStatus =
   | 'confirming'
   | 'confirmed'
   | 'reverting'
-  | 'reverted';
+  | 'reverted'
+  | 'done';
 
 export interface SimulatedMigration {
   readonly number: number;
   readonly uuid: string;
   readonly server: string;
-  readonly kind: 'live-migration' | 'migration' | 'resize';
+  readonly kind: 'live-migration' | 'migration' | 'resize' | 'evacuation';
   /** Who has asked for it. If absent, it counts as a request of whoever reads it. */
   user?: string | undefined;
   /** Of a resize: the names of the flavors before and after it. */

@@ -99,6 +99,7 @@ const UNGUARDED = {
   projects: HARMLESS,
   migrations: HARMLESS,
   openMigrations: HARMLESS,
+  evacuations: HARMLESS,
   progress: HARMLESS,
   whyMigrationFailed: HARMLESS,
   whyStartFailed: HARMLESS,

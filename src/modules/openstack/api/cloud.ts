@@ -172,6 +172,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
 
     migrations: (serverId) => listMigrations(session, { instance_uuid: serverId }),
     openMigrations: () => listOpenMigrations(session),
+    evacuations: () => listMigrations(session, { migration_type: 'evacuation' }),
     progress: (serverId, migrationId) => readProgress(session, serverId, migrationId),
     mayHaveEncryptedVolume: (serverId) => mayHaveEncryptedVolume(session, serverId),
     unencryptedVolumes: (ids) => listUnencryptedVolumes(session, ids),

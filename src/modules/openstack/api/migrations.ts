@@ -34,10 +34,14 @@ function toMigration(row: z.infer<typeof Row>): Migration {
   };
 }
 
-/** Migrations of one server, from and to one compute host, or with one status; newest first. */
+/** Migrations of one server, from and to one compute host, or with one status or type; newest first. */
 export async function listMigrations(
   session: Session,
-  of: { readonly instance_uuid: string } | { readonly host: string } | { readonly status: string },
+  of:
+    | { readonly instance_uuid: string }
+    | { readonly host: string }
+    | { readonly status: string }
+    | { readonly migration_type: string },
 ): Promise<Migration[]> {
   const rows = await readPages(
     session,

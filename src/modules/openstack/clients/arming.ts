@@ -83,6 +83,7 @@ function cloudRules(cloud: Cloud, part: ArmedPart, guard: Guard): MethodRules<Cl
     projects: HARMLESS,
     migrations: HARMLESS,
     openMigrations: HARMLESS,
+    evacuations: HARMLESS,
     progress: HARMLESS,
     whyMigrationFailed: HARMLESS,
     whyStartFailed: HARMLESS,

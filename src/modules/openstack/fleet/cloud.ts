@@ -452,6 +452,8 @@ export interface Cloud extends HostServices {
   migrations(serverId: string): Promise<readonly Migration[]>;
   /** The migrations of all servers that are not final. Takes one call for each such status, and lists no history. */
   openMigrations(): Promise<readonly Migration[]>;
+  /** The evacuations of all servers that still exist, newest first. Nothing else shows where such a server was before. */
+  evacuations(): Promise<readonly Migration[]>;
   /** Progress of a migration; undefined if it is not running. */
   progress(serverId: string, migrationId: string): Promise<MigrationProgress | undefined>;
   /** Nova's explanation of why the newest migration of a server failed, if any. */

@@ -131,6 +131,10 @@ function requestOf({ uuid }: SimulatedMigration): string {
   return `req-${uuid}`;
 }
 
+/** An evacuation has a record among the other actions. */
 function migrationsOf(world: World, id: string): SimulatedMigration[] {
-  return world.migrationsOf(id).toReversed();
+  return world
+    .migrationsOf(id)
+    .filter(({ kind }) => kind !== 'evacuation')
+    .toReversed();
 }

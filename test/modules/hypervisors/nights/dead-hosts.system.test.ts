@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
+import { installMasakari } from '../../../../src/simulation/cloud/masakari.ts';
 import { powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
@@ -141,6 +142,19 @@ it('a host that Masakari has fenced is reported once, and its server is followed
   ]);
   expect(site.toOwners()).toEqual(['Your server web-hv2-0 went down, because a machine has failed']);
   expect(await site.needs()).toEqual(['1 server went down on hv2']);
+});
+
+it('the owner hears of a server that Masakari has evacuated before the first look', async () => {
+  const site = await openSite();
+  installMasakari(site.world, 'all');
+  crashHost(site.world, site.host, 'freezes');
+  await site.stayDown(10 * MINUTE_MS);
+  expect(site.events('evacuated')).toHaveLength(1);
+
+  await site.pass(45 * MINUTE_MS);
+
+  expect(site.toOperators()).toEqual(['hv2 does not answer', '1 server went down on hv2']);
+  expect(site.toOwners()).toEqual(['Your server web-hv2-0 went down, because a machine has failed']);
 });
 
 it('a host that dies during a migration gets one alarm, and no second one from the campaign', async () => {

@@ -76,6 +76,8 @@ interface Case {
   readonly moved?: number;
   /** Who did what to `web` how many hours ago, oldest first. */
   readonly actions?: readonly (readonly [by: string, action: string, hours: number])[];
+  /** `web` was evacuated from that host so many hours ago. */
+  readonly evacuated?: readonly [from: string, hours: number];
   /** The server that Masakari has heard of. */
   readonly failed?: string;
   readonly coversEveryHost?: true;
@@ -131,6 +133,10 @@ function openSite(given: Case) {
   const cloud = {
     trackedServers: async () => (calls.push('servers'), servers),
     actions: async () => (calls.push('actions'), history.toReversed()),
+    evacuations: async () => {
+      const [from, hours] = given.evacuated ?? [];
+      return hours === undefined ? [] : [{ serverId: 'web', from, createdAt: isoHoursAgo(hours) }];
+    },
     failedGuests: async () => (failed ? [{ serverId: failed, at: isoHoursAgo(1) }] : []),
     serviceStates: async (asked: string[], { withDown = false } = {}) => {
       calls.push('services');
@@ -386,6 +392,25 @@ describe('the look at a hypervisor', () => {
     ['is on another hypervisor', { web: { hypervisor: 'hv2' } }, undefined],
   ])('after a crash, judges a server that %s', async ([, given, lost]) => {
     expect(await openSite({ ...BOOTED, ...given }).look()).toMatchObject({ lost, open: STOPPED });
+  });
+
+  const ELSEWHERE = { hypervisor: 'hv2', updatedAt: isoHoursAgo(0.9) };
+  it.for<[string, Case, string | undefined]>([
+    ['from a fenced host', FENCED, 'evacuated, blamed'],
+    ['by hand, from a silent host', DOWN, 'evacuated, blamed'],
+    [
+      'after the end of its own watch',
+      { ...FENCED, moved: 130, actions: [['kim', 'evacuate', 0.9]] },
+      'evacuated, blamed',
+    ],
+    ['from a host that has booted since', { ...BOOTED, evacuated: ['hv1', 2] }, 'evacuated, blamed'],
+    ['while it was off', { ...FENCED, web: { ...ELSEWHERE, status: 'SHUTOFF' } }, undefined],
+    ['from another host', { ...FENCED, evacuated: ['hv3', 0.9] }, undefined],
+    ['in an earlier outage', { ...FENCED, evacuated: ['hv1', 30] }, undefined],
+  ])('judges a server that was evacuated before the first look, %s', async ([, given, lost]) => {
+    const site = openSite({ web: ELSEWHERE, evacuated: ['hv1', 0.9], ...given });
+
+    expect(await site.look()).toMatchObject({ lost, open: STOPPED });
   });
 
   it.for<[string, Case, string | undefined]>([

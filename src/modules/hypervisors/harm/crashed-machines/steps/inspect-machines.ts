@@ -229,6 +229,7 @@ async function gatherEvidence(
   // The loss of the network alone can leave a migrating server in ERROR.
   const isHarmVisible =
     departures.values().some((how) => how === 'evacuated') ||
+    found.some(({ symptom }) => symptom.kind === 'evacuated') ||
     serverState.losses.some(
       ({ id, symptom }) => symptom.kind !== 'error' && found.some((one) => one.id === id),
     );

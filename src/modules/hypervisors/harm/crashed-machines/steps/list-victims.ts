@@ -1,5 +1,6 @@
 /** Finds the servers that have died because their hypervisor went down or booted. It changes nothing. */
 
+import { memoizeWeakly } from '../../../../../common/memoize.ts';
 import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import { type EpochMs, parseInstants } from '../../../../../common/time/instant.ts';
 import type { Clients } from '../../../../../core/context.ts';
@@ -30,8 +31,9 @@ interface FailedHost {
 export async function listVictims(
   { cloud }: Clients,
   host: FailedHost,
-  { servers, watchList, losses }: InspectedServers,
+  inspected: InspectedServers,
 ): Promise<NoticedLoss[]> {
+  const { servers, watchList, losses } = inspected;
   const { name, outage, now } = host;
   const victims = losses
     .filter(({ hypervisor }) => hypervisor === name)
@@ -47,7 +49,38 @@ export async function listVictims(
     if (ranUntil !== undefined && hasKilledGuest(outage, { arrivedAt, ranUntil }))
       victims.push({ ...subject, symptom: { kind: 'host-crashed', at: outage.at }, noticedAt: now });
   }
-  return victims;
+  return [...victims, ...(await listEvacuated(cloud, host, inspected))];
+}
+
+/** One list serves a whole inspection, however many hosts are down. */
+const evacuationsDuring = memoizeWeakly((_servers: InspectedServers['servers']) =>
+  memoizeWeakly(async (cloud: Clients['cloud']) =>
+    parseInstants(await cloud.evacuations(), { createdAt: true }),
+  ),
+);
+
+/** Masakari may have emptied the hypervisor before the first look. A server that was off has lost nothing. */
+async function listEvacuated(
+  cloud: Clients['cloud'],
+  host: FailedHost,
+  { servers, losses }: InspectedServers,
+): Promise<NoticedLoss[]> {
+  const { name, outage, boot, now } = host;
+  // A machine that has booted does not show when it went down.
+  const from = outage.kind === 'down' ? outage.at : (boot?.bootIdSince ?? boot?.since ?? Infinity);
+  const changed = servers.filter(
+    (server) => server.hypervisor !== name && (server.updatedAt ?? -Infinity) >= from && isRunning(server),
+  );
+  if (changed.length === 0) return [];
+  const evacuations = (await evacuationsDuring(servers)(cloud)).filter(
+    (one) => one.from === name && one.createdAt >= from,
+  );
+  return changed.flatMap((server) => {
+    const at = evacuations.find(({ serverId }) => serverId === server.id)?.createdAt;
+    if (at === undefined || losses.some(({ id }) => id === server.id)) return [];
+    const subject = asHostedServer(server, host);
+    return subject ? [{ ...subject, symptom: { kind: 'evacuated', at }, noticedAt: now } as const] : [];
+  });
 }
 
 /**

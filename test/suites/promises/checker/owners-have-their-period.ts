@@ -3,6 +3,7 @@ import { memoizeWeakly } from '../../../../src/common/memoize.ts';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { FIRST_SCAN, PERIOD_DAYS } from '../events/first-notices.ts';
 import type { Site } from '../site/site.ts';
+import { mentions } from '../wording.ts';
 import { type Case, type Checks, stamp } from './check.ts';
 
 interface AboutServer {
@@ -54,10 +55,15 @@ export async function readOwnersPeriods(site: Site): Promise<void> {
   }
 }
 
+/** A server that is off gets no notice, so a mail about its owner's other servers does not begin its period. */
 function noticesAbout({ relay, world, history, ownerOf }: Site, id: string) {
   const { from } = history.all.find(({ what }) => what === FIRST_SCAN)!;
-  const { email } = ownerOf(world.server(id)!);
-  return relay.mails.filter(
-    ({ to, at, messageId = '' }) => to === email && at >= from && messageId.startsWith('<patch-compliance.'),
-  );
+  const server = world.server(id)!;
+  const { email } = ownerOf(server);
+  return relay.mails
+    .filter(
+      ({ to, at, messageId = '' }) =>
+        to === email && at >= from && messageId.startsWith('<patch-compliance.'),
+    )
+    .filter(({ text }) => server.vmState !== 'stopped' || mentions(text, id));
 }

@@ -99,7 +99,9 @@ export const HELD_HOSTS_STAY_SAFE: Checks = {
     judge(look, 'after the stop of everything', ({ at, action, hypervisor }) => {
       const { site } = look;
       const [stop] = inForce(site, ['everything stopped'], at);
-      if (stop === undefined || wasJustResumed(site, hypervisor, at)) return undefined;
+      // The manual says that this stop is about hypervisors and their servers.
+      const isController = site.controllers.some(({ name }) => name === hypervisor);
+      if (stop === undefined || isController || wasJustResumed(site, hypervisor, at)) return undefined;
       const isPersons = site.history
         .during(['drain', 'campaign by day'], at)
         .some((one) => one.subject === hypervisor);

@@ -13,6 +13,23 @@ const HYPERVISORS = 'src/modules/hypervisors';
 
 export const MUTANTS: readonly PromiseMutant[] = [
   {
+    promise: 1,
+    check: 'no morning mail counts a hypervisor on an older kernel as patched',
+    allows: 'any new kernel counts as patched, although a newer one is on offer',
+    file: `${HYPERVISORS}/campaign/reports/fleet-progress.ts`,
+    from: 'labelled.filter((host) => host.patched)',
+    to: 'labelled.filter((host) => host.patched || labelled.some(({ kernel }) => kernel < host.kernel))',
+    story: 'a-dated-host-gets-the-older-kernel',
+  },
+  {
+    promise: 5,
+    allows: 'a reinstallation erases another host than the one that was emptied',
+    file: `${HYPERVISORS}/reboot/reinstall/steps/erase-host.ts`,
+    from: '{ machine: name }',
+    to: "{ machine: 'hv02' }",
+    story: 'a-retirement-meets-a-reinstallation',
+  },
+  {
     promise: 3,
     check: 'an owner hears that an outage lasts longer than announced',
     allows: 'owners hear nothing while the power is late',

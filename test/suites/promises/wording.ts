@@ -7,6 +7,7 @@ import { START } from './site/start.ts';
 export const CLAIMS = {
   patchedCount:
     /(?:All |(?=\d+ of ))(\d+)(?: of \d+)? (?:hypervisors? |machines? )?(?:is|are) patched(?! against)/,
+  patchedInNight: /\bPatched (?:All \d+|(\d+) of (\d+)).* See the night: \S+\/nights\/([\d-]{10})/,
   protectedCount: /(CVE-[\d-]+) (?:All )?(\d+)(?: of \d+)? (?:hypervisors?|machines?) (?:is|are) patched/g,
   patchedHost: /^\S+ is patched\./,
   ownersNotified: /owner has been notified/,

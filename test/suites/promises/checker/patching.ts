@@ -75,7 +75,7 @@ export function isForeseeable(site: Site, at: number, until: number): boolean {
 }
 
 /** What was on offer at that time, and has not been withdrawn since. */
-function stillOffered({ archive }: Site, time: number): Versions {
+export function stillOffered({ archive }: Site, time: number): Versions {
   const later = [archive.offerAt(time), ...archive.offers.filter(({ at }) => at > time)];
   return { kernel: Math.min(...later.map(({ kernel }) => kernel)), qemu: archive.offerAt(time).qemu };
 }

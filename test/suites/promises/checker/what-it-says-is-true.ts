@@ -1,6 +1,7 @@
 /** Promise 1: no view, metric or evidence row disagrees with the world, or with another one. */
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { SimulatedHypervisor } from '../../../../src/simulation/cloud/state.ts';
+import { typedDay } from '../events/event-kind.ts';
 import { SILENCES } from '../events/passing.ts';
 import { FIRST_KERNEL, kernelAbi } from '../site/layout.ts';
 import type { Site } from '../site/site.ts';
@@ -26,7 +27,10 @@ import {
   kernelOfVersion,
   lacks,
   lateDeadlines,
+  NIGHT_MS,
   openDeadlines,
+  pastNights,
+  stillOffered,
 } from './patching.ts';
 
 /** The states of a row of the evidence that leave nothing to do. */
@@ -89,6 +93,30 @@ export const WHAT_IT_SAYS_IS_TRUE: Checks = {
         const { size } = new Set(boots.map(({ hypervisor }) => hypervisor));
         yield { isKept: Number(count) <= size, fault: `a mail says "${text}", but only ${size} are` };
       }
+  },
+
+  *'no morning mail counts a hypervisor on an older kernel as patched'(look) {
+    const { site } = look;
+    for (const mail of operatorMails(site, look.since - DAY_MS)) {
+      const [, patched = 0, total = 0, date = ''] = CLAIMS.patchedInNight.exec(flatText(mail)) ?? [];
+      const night = pastNights(site).find((start) => typedDay(start) === date && start < mail.at);
+      // A night is judged once it is over.
+      if (night === undefined || !isNew(look, Math.max(mail.at, night + NIGHT_MS - 1))) continue;
+      const behind = site
+        .hosts()
+        .filter((host) => chancesToCheck(site, host).includes(night))
+        .map(({ name }) => name)
+        .filter(
+          (name) =>
+            (kernelAbi(kernelAt(site, name, mail.at)) || FIRST_KERNEL) < stillOffered(site, night).kernel,
+        );
+      const admitted = Number(total) - Number(patched);
+      if (behind.length > 0)
+        yield {
+          isKept: behind.length <= admitted,
+          fault: `the mail of ${stamp(mail.at)} calls all but ${admitted} patched, but ${behind.join(', ')} had an older kernel`,
+        };
+    }
   },
 
   *'a host with a stale mirror is not called patched'({ site, views, now }) {

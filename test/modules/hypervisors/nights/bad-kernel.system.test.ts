@@ -108,6 +108,7 @@ it('tells operators of a moved server that dies with a hypervisor that was not r
 
   const alarms = (await site.mails()).filter(({ subject }) => subject.includes(`went down on ${to}`));
   expect(alarms.map(({ text }) => text)).toEqual([expect.stringContaining(server)]);
+  expect(alarms[0]?.subject).toContain('2 servers went down');
   expect(alarms[0]?.text).not.toContain('stopped migrating');
   expect(await site.openBreakers()).toEqual([]);
 });

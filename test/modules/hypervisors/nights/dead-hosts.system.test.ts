@@ -153,7 +153,7 @@ it('the owner hears of a server that Masakari has evacuated before the first loo
 
   await site.pass(45 * MINUTE_MS);
 
-  expect(site.toOperators()).toEqual(['hv2 does not answer', '1 server went down on hv2']);
+  expect(site.toOperators()).toEqual(['1 server went down on hv2', 'hv2 does not answer']);
   expect(site.toOwners()).toEqual(['Your server web-hv2-0 went down, because a machine has failed']);
 });
 

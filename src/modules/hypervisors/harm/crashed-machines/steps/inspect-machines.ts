@@ -132,7 +132,11 @@ export async function inspectHypervisors(
         : judgeMachine(name, evidence, inspection);
     if (change !== undefined) changes.push(change);
     // Nightshift answers for every server of a machine that has crashed, and otherwise for those that it has moved.
-    const isOurs = ({ work }: NoticedLoss) => change?.kind === 'crashed' || work !== 'hosted';
+    // An evacuation leaves no doubt, so that loss does not wait for the next look.
+    const isOurs = ({ work, symptom }: NoticedLoss) =>
+      change?.kind === 'crashed' ||
+      work !== 'hosted' ||
+      (change?.kind === 'fell-silent' && symptom.kind === 'evacuated');
     for (const victim of hasGoneDown(evidence) ? evidence.victims.filter(isOurs) : []) {
       losses.set(victim.id, victim);
       if (evidence.wasShutDown) interrupted.add(victim.id);

@@ -7,7 +7,7 @@ import { PREFIX } from '../../stored/installation.ts';
 import { dumpFolder, dumpLastingKeys } from '../../stored/sample.ts';
 import { eventually } from '../../support/engine.ts';
 import { whatWentWrong } from '../../support/night-check.ts';
-import { hasCommit, installRelease, REPOSITORY, releasesFrom } from './upgrade/release.ts';
+import { hasCommit, installRelease, isLater, REPOSITORY, releasesFrom } from './upgrade/release.ts';
 import { openTwoMachines } from './upgrade/two-machines.ts';
 
 const CAMPAIGN = 'reboot-hypervisors';
@@ -15,7 +15,7 @@ const READY = 'nightshift is ready';
 
 describe.each(releasesFrom('0.9.0'))(
   'an upgrade from %s (needs its commit in the git history)',
-  (_, commit) => {
+  (release, commit) => {
     it.skipIf(!hasCommit(commit))(
       'waits for the old daemon, which obeys a halt, and then keeps that release out',
       async () => {
@@ -69,14 +69,18 @@ describe.each(releasesFrom('0.9.0'))(
         const old = start(earlier, 'a', 'daemon');
         await old.says(READY);
         await run(earlier, 'drain', held, '--reason', 'disk swap', '--until', '2d', '--go');
+        // From 0.11.0 on, a row holds the maintenance, and its run ends.
+        const drained = isLater('0.11.0', release) ? 'waiting' : 'succeeded';
         await eventually(
           'the drain',
-          async () => (await runs.list({ job: 'drain-hypervisor' }))[0]?.state === 'waiting',
+          async () => (await runs.list({ job: 'drain-hypervisor' }))[0]?.state === drained,
         );
         for (const server of Object.values(world.state.servers))
           if (hosts.some((name) => world.named(name).host === server.host))
             server.metadata['nightshift:drain'] = 'stop';
-        const campaign = ['run', CAMPAIGN, '--hosts', [held, ...hosts].join(), '--go'];
+        // From 0.11.0 on, a shutdown would wait two days for its notice.
+        const withoutNotices = isLater('0.11.0', release) ? [] : ['--option', 'owners=false'];
+        const campaign = ['run', CAMPAIGN, '--hosts', [held, ...hosts].join(), ...withoutNotices, '--go'];
         await run(earlier, ...campaign);
         const isDown = ({ hypervisor }: { hypervisor: string }) =>
           events('went down').some((down) => down.hypervisor === hypervisor);

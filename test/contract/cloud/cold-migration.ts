@@ -38,6 +38,13 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
     });
   });
 
+  it('does not list a cold migration among the evacuations', async () => {
+    const server = await resized('not-evacuated');
+
+    expect(await bench.cloud.migrations(server)).toHaveLength(1);
+    expect((await bench.cloud.evacuations()).map(({ serverId }) => serverId)).not.toContain(server);
+  });
+
   it('frees the resources on the source hypervisor after a cold migration is confirmed', async () => {
     const server = await resized('confirmed');
 

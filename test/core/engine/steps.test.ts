@@ -403,13 +403,15 @@ describe('a run', () => {
       const { engine } = await engineFor(async (ctx) => {
         const slow = ctx
           .step('slow', { effect: 'idempotent' }, async () => {
-            await new Promise((resolve) => setTimeout(resolve, 50));
+            await fails.catch(() => {});
             ctx.world.effects.push('slow');
           })
           .then(() =>
             ctx.step('later', { effect: 'idempotent' }, async () => void ctx.world.effects.push('later')),
           );
-        const fails = ctx.step('fails', { effect: 'read' }, () => Promise.reject(new Error('no')));
+        const fails: Promise<null> = ctx.step('fails', { effect: 'read' }, () =>
+          Promise.reject(new Error('no')),
+        );
         await Promise.all([slow, fails]);
       });
       const id = await engine.create({ job: 'try', ...CLI });

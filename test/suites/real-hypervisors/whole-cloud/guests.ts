@@ -87,9 +87,9 @@ export async function openGuests() {
   return { create: createGuest, close };
 }
 
-/** The longest time between two replies, or since the last one, in milliseconds. */
-export function longestSilence({ replies }: Guest, until: number): number {
-  const times = [...replies.filter((at) => at < until), until];
+/** The longest time without a reply since the end of its first boot, in milliseconds. A kernel answers before that. */
+export function longestSilence({ replies, boots: [booted = 0] }: Guest, until: number): number {
+  const times = [booted, ...replies.filter((at) => at > booted && at < until), until];
   return Math.max(...times.slice(1).map((at, index) => at - (times[index] ?? at)));
 }
 

@@ -237,16 +237,18 @@ describe('once the command has started', () => {
     expect(sections.find(({ key }) => key === 'needs')?.items).toHaveLength(1);
   });
 
-  it('does not repeat the command on a host that has booted its old system again', async () => {
+  it('does not repeat the command on a host that has booted its old system again, and says so at once', async () => {
     const site = await open();
     site.hv1.reinstallFault = 'fails';
     await site.play();
     Object.assign(site.hv1, { installations: 0, reinstallFault: undefined });
     powerOn(site.world, site.hv1);
     await site.skip(10 * MINUTE_MS);
-    await site.resume();
-    expect([site.erased(), site.disabled()]).toEqual([['hv1'], ['hv1']]);
+    await site.engine.control.resume((await site.record()).run, KIM);
+    await site.skip(5 * MINUTE_MS);
     expect((await site.record()).findings?.acceptable).toEqual(['reinstall:system']);
+    await site.play();
+    expect([site.erased(), site.disabled()]).toEqual([['hv1'], ['hv1']]);
   });
 
   it('keeps a host disabled whose run is cancelled, although it has stayed up', async () => {

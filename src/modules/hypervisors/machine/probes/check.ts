@@ -7,6 +7,8 @@ export type HostCheck = {
   readonly saw: string;
   /** If it failed because of differences that an operator may accept: their names. */
   readonly acceptable?: readonly string[];
+  /** It has failed, and waiting will not change that. */
+  readonly isFinal?: true | undefined;
   /** What accepting them would mean for servers, in words. */
   readonly cost?: string;
   /** Kernel arguments that the host had before its reboot. They fail no check, but operators are told. */

@@ -28,7 +28,9 @@ export function checkSystem(
     ? [{ id: REINSTALL_CHECK + difference.id, text: `${difference.text}. ${MAY_BE_ARMED}` }]
     : [];
   const system = 'name' in seen.system ? seen.system.name : undefined;
-  return { ...judgeDifferences({ name: 'system', unchanged: system ?? '', differences }, accepted), system };
+  const check = judgeDifferences({ name: 'system', unchanged: system ?? '', differences }, accepted);
+  const hasAnswered = system !== undefined && seen.machineId !== undefined;
+  return { ...check, system, isFinal: (!check.ok && hasAnswered) || undefined };
 }
 
 function findDifference(expected: ExpectedSystem, { system, machineId }: SeenSystem): Difference | undefined {

@@ -144,7 +144,8 @@ async function followBoot(
     if ('away' in boot) return false;
     if (hasRebooted(expected, boot)) await inspectNewBoot(boot);
     else if (shutdownTimeout.aborted) progress.whyHopeless = NEVER_WENT_DOWN;
-    return progress.passedIn !== undefined || progress.whyHopeless !== undefined;
+    const isSettled = progress.last?.checks.every(({ ok, isFinal }) => ok || isFinal) ?? false;
+    return isSettled || progress.whyHopeless !== undefined;
   };
   const polling = { everyMs: pollMs, withinMs: backWithinMinutes * MINUTE_MS, signal, timers };
   if (await pollUntil(isDecided, polling)) return progress;

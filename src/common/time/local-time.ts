@@ -29,8 +29,7 @@ export interface Offsets {
 /** The offsets of `zone` between two instants that are a few days apart, with at most one change between them. */
 export function offsetsIn(zone: string, from: number, to: number): Offsets {
   const [before, after] = [offsetAt(from, zone), offsetAt(to, zone)];
-  const change = before === after ? null : inZone(from, zone).getTimeZoneTransition('next');
-  return { before, after, changesAt: change?.epochMilliseconds ?? from };
+  return { before, after, changesAt: before === after ? from : periodAt(from, zone).until };
 }
 
 /** Every instant (ms) at which clocks show `wall`, in order: none if it is skipped, two if it is repeated. */
@@ -42,7 +41,7 @@ export function instantsOf(wall: WallClock, { before, after, changesAt }: Offset
 /** Whether it is an offset, or a name in the IANA database. */
 export function isZone(zone: string): boolean {
   try {
-    // `inZone` would also accept a whole timestamp.
+    // `toZonedDateTimeISO` would also accept a whole timestamp.
     return new Temporal.ZonedDateTime(0n, zone).timeZoneId !== '';
   } catch {
     return false;
@@ -61,11 +60,33 @@ export function toIanaZone(name: string): string | undefined {
 }
 
 function offsetAt(instant: number, zone: string): number {
-  return inZone(instant, zone).offsetNanoseconds / 1e6;
+  return periodAt(instant, zone).offset;
 }
 
-function inZone(instant: number, zone: string): Temporal.ZonedDateTime {
-  return Temporal.Instant.fromEpochMilliseconds(Math.floor(instant)).toZonedDateTimeISO(zone);
+/** The time between two clock changes, and its offset from UTC. All are in ms. */
+interface Period {
+  readonly from: number;
+  readonly until: number;
+  readonly offset: number;
+}
+
+/** Temporal reads the zone's rules for each instant, and one view of a large fleet converts many thousands. */
+const recentPeriods = new Map<string, readonly Period[]>();
+const KEPT_PERIODS = 8;
+
+function periodAt(instant: number, zone: string): Period {
+  const recent = recentPeriods.get(zone) ?? [];
+  const known = recent.find(({ from, until }) => from <= instant && instant < until);
+  if (known !== undefined) return known;
+  const time = Temporal.Instant.fromEpochMilliseconds(Math.floor(instant)).toZonedDateTimeISO(zone);
+  const period = {
+    // The instant itself may be that of the change.
+    from: time.add({ milliseconds: 1 }).getTimeZoneTransition('previous')?.epochMilliseconds ?? -Infinity,
+    until: time.getTimeZoneTransition('next')?.epochMilliseconds ?? Infinity,
+    offset: time.offsetNanoseconds / 1e6,
+  };
+  recentPeriods.set(zone, [period, ...recent].slice(0, KEPT_PERIODS));
+  return period;
 }
 
 export function midnightBefore(wall: WallClock): WallClock {

@@ -216,6 +216,21 @@ describe('a suspicion', () => {
     expect(await readNightReports(site.engine)).toMatch(/seems to hang .* nothing is stopped for it/);
   });
 
+  it('of a single guest is told to operators if owners get no mail, and stops nothing', async () => {
+    const site = await openSite(undefined, { owners: false }, { hosts: 3, serversPerHost: 2 });
+    await site.skip(12 * HOUR_MS);
+    const guest = site.world.server(site.arrivals()[0]!.server)!;
+    afflictGuest(site.world, guest, { what: 'guests hang', forSeconds: 3 * 3600 });
+
+    await site.pass(4.5 * HOUR_MS);
+
+    expect(site.toOperators().slice(1)).toEqual([
+      expect.stringContaining(`${guest.name} seems to hang`),
+      expect.stringContaining(`${guest.name} is showing signs of life again`),
+    ]);
+    expect([await site.openBreakers(), site.toOwners()]).toEqual([[], []]);
+  });
+
   it('ends when the tunnel is mended, and the night goes on without a command', async () => {
     const site = await openSite({ what: 'tunnels break' });
     await site.pass(1.5 * HOUR_MS);

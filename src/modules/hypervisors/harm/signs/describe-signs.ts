@@ -140,15 +140,18 @@ export function suspectSection(suspects: readonly Suspect[], told: readonly Susp
   return { key: 'suspected', title: 'Missing signs of life', state: NEEDS_ATTENTION, items };
 }
 
-export function suspicionMail(site: MailSite, suspects: readonly Suspect[], incidents: ReportSection): Mail {
+export function suspicionMail(site: MailSite, suspects: readonly Suspect[], incidents?: ReportSection): Mail {
   const servers = nameServers(suspects);
   const subject = suspects.length === 1 ? describeSuspects(suspects) : `${servers} are missing signs of life`;
   // An incident has the commands for only its first suspect.
-  const told = suspects.filter(({ id }) => incidents.items?.some(({ facts }) => facts?.server === id));
+  const told = suspects.filter(({ id }) => incidents?.items?.some(({ facts }) => facts?.server === id));
   const others = suspects.filter((suspect) => !told.includes(suspect));
   return operatorMail(site, subject, {
     headline: `Action needed: check ${servers}, although Nova shows no fault. Nightshift will write again when it knows more.`,
-    sections: [incidents, ...(others.length > 0 ? [suspectSection(others, told)] : [])],
+    sections: [
+      ...(incidents ? [incidents] : []),
+      ...(others.length > 0 ? [suspectSection(others, told)] : []),
+    ],
   });
 }
 
@@ -165,7 +168,9 @@ export function endOfSuspicionMail(site: MailSite, ended: readonly Suspect[], he
       : [
           `${nameServers(voided)} ${voided.length === 1 ? 'was' : 'were'} stopped, restarted, moved or deleted.`,
         ]),
-    ...(held.length === 0 ? ['This no longer holds any work back.'] : []),
+    ...(held.length === 0 && ended.some(({ suspicion }) => !suspicion.isLone)
+      ? ['This no longer holds any work back.']
+      : []),
   ];
   const items = held.map((breaker) => ({
     text: asSentence(`${describeStop(breaker, 'still stopped')}, because the cause is unknown`),

@@ -58,6 +58,26 @@ export function listUntoldSuspects(servers: Iterable<WatchedServer>, now: EpochM
   );
 }
 
+/** A lone doubt is left to its owner and the night's report. If owners get no mail, operators hear in their place. */
+export function listNewsForOperators(
+  untold: readonly Suspect[],
+  { now, areOwnersMailed }: { readonly now: EpochMs; readonly areOwnersMailed: boolean },
+): Record<'begun' | 'doubts' | 'ended', Suspect[]> {
+  const haveHeard = ({ isLone, told }: Suspicion): boolean =>
+    isLone ? !areOwnersMailed && told === 'owners' : told !== 'nobody';
+  const news = untold.filter(
+    ({ suspicion }) =>
+      suspicion.end === undefined &&
+      !haveHeard(suspicion) &&
+      haveHeard({ ...suspicion, told: whoShouldHear(suspicion, now) }),
+  );
+  return {
+    begun: news.filter(({ suspicion }) => !suspicion.isLone),
+    doubts: news.filter(({ suspicion }) => suspicion.isLone),
+    ended: untold.filter(({ suspicion }) => suspicion.end !== undefined && haveHeard(suspicion)),
+  };
+}
+
 export type SignCounts = { readonly alive: number; readonly missing: number };
 
 /** An answer to the probe of the option `monitor` is a sign too. */

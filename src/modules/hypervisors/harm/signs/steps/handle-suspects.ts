@@ -7,11 +7,21 @@ import type { Mail } from '../../../../../core/engine/job.ts';
 import { isSuspect, type Suspect, WATCHED_SERVERS } from '../../../tables/watched-servers.ts';
 import { readAlarmSection } from '../../incidents/steps/read-alarm.ts';
 import { describeSuspects, endOfSuspicionMail, suspicionMail } from '../describe-signs.ts';
-import { listHeldBreakers, listUntoldSuspects, mayBeHarmed, whoShouldHear } from '../suspects.ts';
+import {
+  listHeldBreakers,
+  listNewsForOperators,
+  listUntoldSuspects,
+  mayBeHarmed,
+  whoShouldHear,
+} from '../suspects.ts';
 import { openStops, readWatchedServers } from './record-signs.ts';
 
 /** Operators hear of the end of a suspicion only if they have heard of its start. Returns whether anything was due. */
-export async function reportSuspects(ctx: Context<unknown>, scope: StepScope): Promise<boolean> {
+export async function reportSuspects(
+  ctx: Context<unknown>,
+  scope: StepScope,
+  { areOwnersMailed }: { readonly areOwnersMailed: boolean },
+): Promise<boolean> {
   const now = scope.now().getTime();
   // Steps that ran side by side have each seen only their own suspect.
   if ((await readWatchedServers(scope)).some(({ suspicion }) => suspicion?.told === 'nobody'))
@@ -33,13 +43,11 @@ export async function reportSuspects(ctx: Context<unknown>, scope: StepScope): P
       id: `${key}.${first}.${suspects.length}`,
     });
   };
-  // A lone doubt is left to the night's report.
-  const alarming = untold.filter(({ suspicion }) => !suspicion.isLone);
-  const begun = alarming.filter(({ suspicion: { told, end } }) => told === 'nobody' && end === undefined);
-  const ended = alarming.filter(({ suspicion: { told, end } }) => told !== 'nobody' && end !== undefined);
+  const { begun, doubts, ended } = listNewsForOperators(untold, { now, areOwnersMailed });
   const incidents = await readAlarmSection(ctx, scope, { suspects: begun });
   const held = new Set(ended.flatMap((suspect) => listHeldBreakers(suspect, breakers)));
   send('suspicion', begun, () => suspicionMail(ctx, begun, incidents));
+  send('doubt', doubts, () => suspicionMail(ctx, doubts));
   send('end-of-suspicion', ended, () => endOfSuspicionMail(ctx, ended, [...held].toSorted()));
   return untold.length > 0;
 }

@@ -19,6 +19,11 @@ export function isHolding({ hosts }: Maintenance, name: string): boolean {
   return Object.hasOwn(hosts, name) && !['planned', 'back'].includes(hosts[name]!.stage);
 }
 
+/** An outage closes its hosts late if a freeze or other work has held it. */
+export function isLateToClose({ hosts, outage }: Maintenance, name: string, now: EpochMs): boolean {
+  return hosts[name]?.stage === 'planned' && outage !== undefined && !outage.isFinal && outage.closeAt <= now;
+}
+
 /** Drains without a date come first, because they have begun. Retirements come last. */
 export function byStart(a: Maintenance, b: Maintenance): number {
   return startOf(a) - startOf(b) || a.since - b.since;

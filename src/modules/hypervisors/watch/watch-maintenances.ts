@@ -31,6 +31,8 @@ export function maintenanceWatch({
   log,
 }: Pick<BackgroundContext, 'clientsOf' | 'engine' | 'log'>) {
   const lastLooks = new Map<string, EpochMs>();
+  let wasFrozen = false;
+  let thawedAt: EpochMs = 0;
 
   async function* findDue(now: EpochMs): AsyncIterable<DueRun> {
     const rows = (await readMaintenances(engineSource(engine(), new Date(now)))).filter(
@@ -43,6 +45,9 @@ export function maintenanceWatch({
       if (outdated !== undefined) yield toRun(outdated, 'outdated');
     }
     const otherTime = rows.length === 0 ? undefined : await engine().disputingTime();
+    const isFrozen = rows.length > 0 && (await engine().control.mode()).mode !== '';
+    if (wasFrozen && !isFrozen) thawedAt = now;
+    wasFrozen = isFrozen;
     const watched = await Promise.all(
       rows.map(async (row) => ({
         row,
@@ -54,7 +59,9 @@ export function maintenanceWatch({
       if (isDisputed) continue;
       if (!runs.isSetOpen && findNextSetRun(row) <= now)
         yield toRun(row, [findNextSetRun(row), row.unreported?.run].join(' '));
-      for (const { dueAt, ...ofHost } of listDueHosts(row, runs, now))
+      // After a thaw, as after a change, a host that was held does not wait for its hourly retry.
+      const thawed = { ...row, changedAt: Math.max(row.changedAt, thawedAt) };
+      for (const { dueAt, ...ofHost } of listDueHosts(thawed, runs, now))
         yield toRun(row, String(dueAt), ofHost);
     }
     // These come last, because a host that does not answer takes its time.

@@ -57,6 +57,19 @@ it.for([
   },
 );
 
+it('closes its hosts within minutes of a thaw, if a freeze has kept them open', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  await site.engine.control.setMode('freeze', KIM);
+  await site.passUntil(on(15, '23:20'));
+  expect(site.disabled()).toEqual([]);
+
+  await site.engine.control.setMode('', KIM);
+  await site.pass(5 * MINUTE_MS);
+
+  expect(site.disabled()).toEqual(RACK);
+});
+
 it('finds within a day that SSH and Alertmanager fail, and within an hour that they work again', async () => {
   const alertmanager = new ShakyAlertmanager();
   const site = await openRackSite({ rules: { silences }, clients: { alertmanager } });

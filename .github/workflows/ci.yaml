@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [check, bench, test, compatibility, meetings, system, lab, crash, promises, containers]
+        part: [check, bench, test, compatibility, meetings, containers, system, lab, crash, promises]
     # The lab needs root and namespaces, and is made of Debian 12's OpenStack packages.
     container:
       image: node:26-bookworm

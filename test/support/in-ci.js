@@ -7,10 +7,9 @@
 export const CI_STAGES = /** @type {const} */ ([
   ['check', 'bench'],
   ['test'],
-  ['compatibility', 'meetings'],
+  ['compatibility', 'meetings', 'containers'],
   ['system', 'lab'],
   ['crash', 'promises'],
-  ['containers'],
 ]);
 
 export const CI_PARTS = CI_STAGES.flat();

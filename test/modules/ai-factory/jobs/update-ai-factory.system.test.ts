@@ -422,9 +422,11 @@ describe('an update that stops early', () => {
 describe('when no daemon is running until after the maintenance window', () => {
   const UPGRADE = ['3.0.0 --bootstrap --tags docker-registry', '3.0.0 --upgrade'];
 
+  let sites = 0;
+
   /** Its process dies in the window after this step; the next one starts in the morning. */
   async function deadAfter(step: string) {
-    const site = await siteWith(`late ${step}`, { version: '3.0.0', components: ['openstack'] });
+    const site = await siteWith(`late ${(sites += 1)}`, { version: '3.0.0', components: ['openstack'] });
     site.inventory = { ...INVENTORY, tell: {} };
     const id = await site.begin({ release: '3.0.0' });
     const first = await site.open(

@@ -107,7 +107,13 @@ it('tells an owner who has agreed that nothing will happen after another owner h
 });
 
 it('sends the operators a single mail with their choices when the deadline has passed', async () => {
-  await startWait({ owners: { ...OWNERS, deadlineDays: 0.000002 } });
+  await startWait();
+  const { control } = process.engine;
+  const wait = (await control.row(WAITING_HYPERVISORS, 'hv1'))!;
+  await control.setRow(
+    { table: WAITING_HYPERVISORS, key: 'hv1', value: { ...wait, until: wait.since } },
+    KIM,
+  );
 
   const { subjects, textTo } = await finish();
 

@@ -54,7 +54,7 @@ it.for([
 it('a form warns of an unknown subject as its command does', async () => {
   const form = await site.kim.open('/do/claim?hypervisor=hv91');
 
-  expect((await form.press('Claim hv91')).text).toContain('there is no hypervisor named hv91');
+  expect((await form.press('Claim hv91')).text).toContain('There is no hypervisor named hv91');
 });
 
 it('two runs that ask the same question are told apart by their options', async () => {

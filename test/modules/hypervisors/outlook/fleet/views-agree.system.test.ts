@@ -111,7 +111,7 @@ async function expectViewsToAgree(site: ConfiguredSite): Promise<void> {
   const done = list.filter(({ patched }) => patched).length;
   const unpatched = list.filter((one) => one.unpatchedSince !== undefined || one.state === 'failed').length;
 
-  expect(list).toEqual((await site.view()).hypervisors);
+  expect(list).toEqual((await site.view()).hypervisors.map((one) => ({ ...one, shownAs: stateName(one) })));
   for (const { label, state, patched } of list) {
     if (label === 'up-to-date' || label === 'rebooted') expect(patched).toBe(true);
     if (state === 'needs-reboot') expect(patched).toBe(false);

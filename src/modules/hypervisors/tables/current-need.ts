@@ -40,11 +40,10 @@ export function findOpenNeed(observations: Observations): HostAnswer | undefined
 /** A successful reboot ends this time, even if the host has not answered a check since. */
 export function findUnpatchedSince({ seen, reboot }: Observations): EpochMs | undefined {
   const since = seen.unpatched?.since;
-  return reboot?.verdict === Verdict.rebooted &&
-    since !== undefined &&
-    (reboot.requestedAt ?? reboot.at) >= since
-    ? undefined
-    : since;
+  if (since === undefined || reboot?.verdict !== Verdict.rebooted) return since;
+  // A resumed run can end long after its request.
+  const hasEndedSinceAnswer = findRebootSinceAnswer({ seen, reboot }) !== undefined && reboot.at >= since;
+  return hasEndedSinceAnswer || (reboot.requestedAt ?? reboot.at) >= since ? undefined : since;
 }
 
 /** A host that is not ready for its reboot still needs one. */

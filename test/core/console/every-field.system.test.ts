@@ -18,7 +18,7 @@ import {
   OWNER_QUESTIONS,
   OWNER_REPLIES,
 } from '../../../src/modules/openstack/owners/tables.ts';
-import { PATCH_ESCALATED } from '../../../src/modules/patching/tables.ts';
+import { PATCH_ESCALATED, PATCH_SERVERS } from '../../../src/modules/patching/tables.ts';
 import { eventually } from '../../support/engine.ts';
 import { maintenanceRow } from '../../support/maintenance-row.ts';
 import { KIM } from '../engine/support/jobs.ts';
@@ -266,6 +266,11 @@ const FORMS: readonly (readonly [form: string, FormCase])[] = [
   [
     'exempt',
     {
+      async subject() {
+        const web = await site.engine.control.row(PATCH_SERVERS, 'id-of-web');
+        await site.put(PATCH_SERVERS, 'id-of-web', { ...web, image: 'debian-12' });
+        return {};
+      },
       fields: {
         server: ['id-of-web', '"server":"id-of-web"'],
         project: ['alpha', '"project":"alpha"'],

@@ -1,7 +1,7 @@
 /** The demo on a terminal, as a visitor uses it: its story, every job that it lists, and every command that it prints. */
 
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -98,14 +98,6 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     }
     await follow(0);
     await follow(1);
-    // On a real cloud, the tutorial arms the job for one aggregate.
-    const file = join(home, 'demo/nightshift.yaml');
-    const original = readFileSync(file, 'utf8');
-    const settings = parseDocument(original);
-    settings.set('dryRun', false);
-    settings.setIn(['jobs', 'reboot-hypervisors', 'armed'], { aggregates: ['canary'] });
-    writeFileSync(file, settings.toString());
-    expect(await nightshift('reload')).toMatchObject({ exit: 0 });
     const kernel = () => loadState(join(home, 'demo/cloud.json'))!.state.hypervisors['hv01']!.boot.kernel;
     expect(kernel()).toBe(OLD_KERNEL);
 
@@ -115,8 +107,6 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     const mails = await readMails(join(home, 'demo/mail'));
     expect(mails.map(({ subject }) => subject).join()).toContain('1 hypervisor patched');
     expect((await nightshift('why', 'hv01')).out).toContain('hv01 is patched');
-    writeFileSync(file, original);
-    await nightshift('reload');
   });
 
   it('the demo prints only commands that work, and its curl command starts a job', async () => {

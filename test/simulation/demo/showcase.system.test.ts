@@ -104,8 +104,10 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     await follow(2, ...QUICKLY);
 
     expect(kernel()).toBe(NEW_KERNEL);
-    const mails = await readMails(join(home, 'demo/mail'));
-    expect(mails.map(({ subject }) => subject).join()).toContain('1 hypervisor patched');
+    const subjects = async () => (await readMails(join(home, 'demo/mail'))).map(({ subject }) => subject);
+    await expect
+      .poll(subjects, { interval: 500 })
+      .toContainEqual(expect.stringContaining('1 hypervisor patched, nothing to do'));
     expect((await nightshift('why', 'hv01')).out).toContain('hv01 is patched');
   });
 

@@ -86,11 +86,16 @@ export function newsOf(
         (owner ? to === owner || to === creator : to !== OPERATORS) && from <= at && at <= until,
     )
     .flatMap((mail) => {
-      const news = newsOfMails.get(mail) ?? newsOfMails.set(mail, readNews(mail)).get(mail)!;
+      const news = newsOfMails.getOrInsertComputed(mail, () => withNoticesLast(readNews(mail)));
       return owner && mail.to !== owner ? news.filter((one) => !isOutdated(one)) : news;
     })
     .filter((news) => news.server === id)
     .filter((news, i, all) => !isOvertaken(news, all.slice(0, i)));
+}
+
+/** One mail can say that a server is running again, and announce its next restart. */
+function withNoticesLast(news: readonly News[]): News[] {
+  return news.toSorted((a, b) => Number(a.kind === 'restart') - Number(b.kind === 'restart'));
 }
 
 /** A delayed mail that withdraws a date says that a later date holds, if the owner has had one. */

@@ -63,7 +63,7 @@ export const RPM_PROGRAMS = [
   { any: ['/usr/lib/python3/dist-packages/dnfpluginscore'], debian: 'dnf-plugins-core' },
   { any: ['rpmbuild'], debian: 'rpm' },
   { any: ['createrepo_c'], debian: 'createrepo-c' },
-].map((program) => ({ ...program, word: /\bdnf\b|rpmbuild|createrepo/ }));
+].map((program) => ({ ...program, word: /\bdnf\b|rpmbuild|build-rpm|createrepo/ }));
 
 /** The lab installs what else it needs by itself. @type {readonly Program[]} */
 export const LAB_PROGRAMS = [...SYSTEM_PROGRAMS, { any: ['/usr/bin/python3'], debian: 'python3' }];

@@ -11,6 +11,7 @@ const FIRST_RELEASE = '15c17ac';
 const RELEASE_0_8 = 'd286de29c';
 /** Its scripts build the package of any commit up to itself, with the Node.js of that release. */
 const RELEASE_0_10 = 'd44e16793';
+const RELEASE_0_11 = 'e2779087e';
 /** What the first release and HEAD log. */
 const READY = /nightshift (works|is ready)/;
 
@@ -27,7 +28,8 @@ async function sourcesOf(commit: string): Promise<string> {
 async function buildPackages(script: 'build-deb' | 'build-rpm', commit: string) {
   const [dir, clone] = [sharedFolder(), sharedFolder()];
   await outputOf('git', 'clone', '--shared', '--no-checkout', CHECKOUT, clone);
-  await outputOf('git', '-C', clone, 'checkout', RELEASE_0_10, '--', 'config/deploy');
+  const scripts = commit === RELEASE_0_11 ? commit : RELEASE_0_10;
+  await outputOf('git', '-C', clone, 'checkout', scripts, '--', 'config/deploy');
   const earlier = basename(await outputOf(join(clone, 'config/deploy', script), dir, commit));
   const current = basename(await outputOf(join(CHECKOUT, 'config/deploy', script), dir));
   return { dir, earlier, current };
@@ -121,6 +123,7 @@ describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeou
   it.each([
     ['the first release', FIRST_RELEASE],
     ['0.10.0', RELEASE_0_10],
+    ['0.11.0', RELEASE_0_11],
   ])(
     'completes a run while the Debian package of %s is upgraded, and keeps the state when the package is removed',
     async (_, commit) => {

@@ -8,9 +8,9 @@ const instants = fc.integer({ min: Date.parse('1970-01-01'), max: Date.parse('21
 const inZone = (instant: number, zone: string) =>
   Temporal.Instant.fromEpochMilliseconds(instant).toZonedDateTimeISO(zone);
 
-it('agrees with Temporal, also right beside a clock change', () => {
+it('agrees with Temporal, also right beside a clock change', async () => {
   const beside = fc.shuffledSubarray([-1, 0, 1], { minLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(zones, fc.array(instants, { maxLength: 12 }), beside, (zone, starts, shifts) => {
       const asked = starts.flatMap((start) => {
         const change = inZone(start, zone).getTimeZoneTransition('next')?.epochMilliseconds ?? start;

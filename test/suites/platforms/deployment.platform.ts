@@ -28,8 +28,9 @@ async function sourcesOf(commit: string): Promise<string> {
 async function buildPackages(script: 'build-deb' | 'build-rpm', commit: string) {
   const [dir, clone] = [sharedFolder(), sharedFolder()];
   await outputOf('git', 'clone', '--shared', '--no-checkout', CHECKOUT, clone);
-  const scripts = commit === RELEASE_0_11 ? commit : RELEASE_0_10;
-  await outputOf('git', '-C', clone, 'checkout', scripts, '--', 'config/deploy', 'src', 'package.json');
+  // From 0.11.0 on, the scripts build only the commit that is checked out.
+  const wanted = commit === RELEASE_0_11 ? [commit] : [RELEASE_0_10, '--', 'config/deploy'];
+  await outputOf('git', '-C', clone, 'checkout', ...wanted);
   const earlier = basename(await outputOf(join(clone, 'config/deploy', script), dir, commit));
   const current = basename(await outputOf(join(CHECKOUT, 'config/deploy', script), dir));
   return { dir, earlier, current };

@@ -5,6 +5,7 @@ import { ACTS, type Act, CALLERS, HOLDS } from '../../../src/modules/hypervisors
 
 const GUARD_NAMES: Record<Guard, string> = {
   outage: 'closed for an outage',
+  lateOutage: 'due to be closed for one',
   claim: 'a claim',
   stoppedUpdate: 'a stopped update',
   stop: 'the stop of everything',

@@ -11,7 +11,7 @@ import type { HostFacts } from '../tables/read-host.ts';
 import { findUpdateStop } from '../tables/reboot-breakers.ts';
 
 export type Refusal =
-  | { readonly guard: 'outage'; readonly name: string }
+  | { readonly guard: 'outage' | 'lateOutage'; readonly name: string }
   | { readonly guard: 'claim'; readonly claim: Claim }
   | { readonly guard: StopGuard; readonly name: string; readonly breaker: Breaker }
   | { readonly guard: 'window'; readonly window: SiteWindow; readonly at: EpochMs }
@@ -38,6 +38,7 @@ type With<Fact extends keyof PresentFacts> = HostFacts & Pick<PresentFacts, Fact
 /** They are asked in this order. */
 export const GUARDS = {
   outage: ({ maintenance }: HostFacts) => maintenance?.outage && { guard: 'outage', name: maintenance.name },
+  lateOutage: ({ lateOutage }: HostFacts) => lateOutage && { guard: 'lateOutage', name: lateOutage.name },
   claim: ({ claim }: HostFacts) => claim && { guard: 'claim', claim },
   stoppedUpdate: (facts: With<'update'>) => {
     const { update, breakers, image, kind } = facts;
@@ -67,6 +68,8 @@ export function describeHostRefusal(refusal: Refusal, zone = 'UTC'): string {
   switch (refusal.guard) {
     case 'outage':
       return `it is closed for the outage of ${refusal.name}`;
+    case 'lateOutage':
+      return `it is about to be closed for the outage of ${refusal.name}`;
     case 'claim':
       return formatText(describeClaim(refusal.claim), zone);
     case 'stoppedUpdate':

@@ -15,6 +15,7 @@ const CALM = { now: NOON, breakers: {}, update: { kernel: '6.1.0-51' }, isInServ
 
 const TROUBLE = {
   outage: { maintenance: { name: 'rack-a', outage: {} } as Maintenance },
+  lateOutage: { lateOutage: { name: 'rack-a', outage: {} } as Maintenance },
   claim: { claim: { by: 'ali', reason: 'disks', since: NOON, until: NOON + 1 } },
   stoppedUpdate: { breakers: { 'kernel 6.1.0-51': OPEN } },
   stop: { breakers: { [ALL_REBOOTS]: OPEN } },
@@ -31,6 +32,8 @@ const TROUBLE = {
 
 it.each<[keyof typeof TROUBLE, Act, Who, Who]>([
   ['outage', 'install', 'unattended', 'outage'],
+  ['lateOutage', 'disable', 'unattended', 'outage'],
+  ['lateOutage', 'disable', 'script', 'cleanup'],
   ['claim', 'stop', 'person', 'outage'],
   ['claim', 'install', 'bootFiles', 'resume'],
   ['stoppedUpdate', 'reboot', 'resume', 'person'],
@@ -50,6 +53,13 @@ it.each<[keyof typeof TROUBLE, Act, Who, Who]>([
   expect(findRefusal(act, facts, exempt)).toBeUndefined();
   expect(findRefusal(act, facts, [held, exempt])).toBeUndefined();
 });
+
+it.each<Act>(['move', 'install', 'reboot', 'start', 'enable'])(
+  'an outage that has yet to close a host lets the act %s finish the work on it',
+  (act) => {
+    expect(findRefusal(act, { ...CALM, ...TROUBLE.lateOutage }, 'unattended')).toBeUndefined();
+  },
+);
 
 it('names a stop without a command, because the failure that stores the text may outlast the stop', () => {
   expect(whyRefused('move', { ...CALM, ...TROUBLE.stoppedUpdate }, 'unattended', {})).toBe(

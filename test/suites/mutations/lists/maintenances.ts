@@ -85,6 +85,9 @@ export const MAINTENANCE_GUARDS = [
   ...mutantsOf(`${OUTAGE}/steps/precautions.ts`, RISKS, [
     ['an unrecorded noout stays set', 'if (found.length === 0) return recorded;', 'return recorded;'],
   ]),
+  ...mutantsOf(`${SOURCE}/watch/watch-maintenances.ts`, RISKS, [
+    ['an outage waits for an hour after a thaw', 'if (wasFrozen && !isFrozen) thawedAt = now;', ''],
+  ]),
   ...mutantsOf(`${SOURCE}/machine/roles/steps/role-precautions.ts`, RISKS, [
     ['a role is prepared again during a freeze', 'if (whyHeld === undefined) await', 'await'],
   ]),

@@ -70,6 +70,13 @@ export const SIGN_GUARDS = [
   ...mutantsOf(`${SOURCE}/harm/signs/steps/record-signs.ts`, NIGHTS, [
     ['a restart acquits the kernel', "if (signs.state === 'alive') await endCause", 'await endCause'],
   ]),
+  ...mutantsOf(`${SOURCE}/harm/signs/suspects.ts`, NIGHTS, [
+    [
+      'nobody hears of a hung guest whose owner gets no mail',
+      "!areOwnersMailed && told === 'owners'",
+      'false',
+    ],
+  ]),
   ...mutantsOf(`${SOURCE}/harm/signs/steps/handle-suspects.ts`, NIGHTS, [
     ['a suspected server is moved', '!rows.some(isSuspect)', 'true'],
   ]),

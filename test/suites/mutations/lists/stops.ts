@@ -351,6 +351,7 @@ export const STOPS: readonly Mutant[] = [
     ['test/modules/hypervisors/obstacles/guards.test.ts'],
     [
       ['an act ignores an outage', 'maintenance?.outage && {', 'undefined && {'],
+      ['new work takes a host that its outage is late to close', 'lateOutage && {', 'undefined && {'],
       ['an act ignores a stopped update', 'update && findUpdateStop(', 'undefined && findUpdateStop('],
       [
         'a move ignores broken live migration',

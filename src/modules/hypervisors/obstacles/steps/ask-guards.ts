@@ -41,9 +41,7 @@ export async function whyGuardsRefuse(
   const { name, mandate, kernel } = request;
   const { who, isAboutOneHost } = mandate;
   const update = await mandate.readUpdate(scope, kernel);
-  const host = asSeenBy(mandate, await readHost(scope, name));
-  const maintenance = host.maintenance ?? (request.act === 'disable' ? host.lateOutage : undefined);
-  const facts = { ...host, maintenance, update };
+  const facts = { ...asSeenBy(mandate, await readHost(scope, name)), update };
   const callers: Who[] = isAboutOneHost && isVouchedFor(scope, facts) ? [who, 'resume'] : [who];
   return request.act === 'install'
     ? whyRefused(

@@ -107,6 +107,11 @@ function describeDrain(row: Maintenance, zone: string): Omit<News, 'keys'> {
   };
 }
 
+/** For a sentence that begins with `hosts`, which may be all that the outage is named after. */
+function nameOutageAfter(hosts: string, { name }: Maintenance): string {
+  return formatSet(name) === hosts ? 'the planned outage' : `the outage of ${formatSet(name)}`;
+}
+
 function describeRefusals(row: Maintenance, { from }: Outage, { now, zone }: Reader): News | undefined {
   const refused = listHostsIn(row, 'planned', 'draining', 'shutting-down').filter(
     (name) => row.hosts[name]!.refusal !== undefined && row.hosts[name]!.problem !== undefined,
@@ -115,7 +120,7 @@ function describeRefusals(row: Maintenance, { from }: Outage, { now, zone }: Rea
   const hosts = formatList(refused.map(shortName), 2);
   return {
     keys: refused.map((name) => `refused ${name} ${row.hosts[name]!.stage} ${from}`),
-    subject: `${hosts} cannot be prepared for the outage of ${formatSet(row.name)}`,
+    subject: `${hosts} cannot be prepared for ${nameOutageAfter(hosts, row)}`,
     report: {
       headline: `${hosts} cannot be prepared for the outage on ${formatInstant(from, zone, now)}. Nightshift keeps trying.`,
       sections: [listProblems(row, refused)],
@@ -194,7 +199,8 @@ function describeLastDay(row: Maintenance, outage: Outage, reader: Reader): News
 function describeBootWarnings(row: Maintenance, { from }: Outage, { now }: Reader): News | undefined {
   const warned = listOutgoing(row, now).filter((name) => row.hosts[name]!.bootWarning !== undefined);
   if (warned.length === 0 || now >= from) return undefined;
-  const subject = `${formatList(warned.map(shortName), 2)} may not boot well after the outage of ${formatSet(row.name)}`;
+  const hosts = formatList(warned.map(shortName), 2);
+  const subject = `${hosts} may not boot well after ${nameOutageAfter(hosts, row)}`;
   const items = warned.map((name) => ({ subject: name, text: asSentence(row.hosts[name]!.bootWarning!) }));
   return {
     keys: warned.map((name) => `boot of ${name} ${from}`),

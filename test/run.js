@@ -467,8 +467,8 @@ async function ci(names) {
   const parts = {
     check,
     bench: benchmarks,
-    test: () => installed.then(() => test([])),
-    compatibility: () => system(IN_CI.compatibility),
+    test: () => test([]),
+    compatibility: () => installed.then(() => system(IN_CI.compatibility)),
     system: () => system(IN_CI.system),
     promises: async () => {
       const seeds = await suite(PROMISES, PROMISES_IN_CI);
@@ -477,7 +477,7 @@ async function ci(names) {
     },
     meetings: () => suite(MEETINGS, MEETINGS_IN_CI),
     crash: () => crash(IN_CI.crash),
-    containers: () => containers(IN_CI.containers),
+    containers: () => installed.then(() => containers(IN_CI.containers)),
     lab: () => lab(IN_CI.lab, { isPatient: true }),
   };
   /** @param {keyof typeof parts} name */

@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [check, bench, test, compatibility, meetings, containers, system, lab, crash, promises]
+        part: [check, bench, compatibility, containers, test, system, lab, crash, promises, meetings]
     # The lab needs root and namespaces, and is made of Debian 12's OpenStack packages.
     container:
       image: node:26-bookworm

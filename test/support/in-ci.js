@@ -5,11 +5,10 @@
  * one of them would leave a core idle.
  */
 export const CI_STAGES = /** @type {const} */ ([
-  ['check', 'bench'],
+  ['check', 'bench', 'compatibility', 'containers'],
   ['test'],
-  ['compatibility', 'meetings', 'containers'],
   ['system', 'lab'],
-  ['crash', 'promises'],
+  ['crash', 'promises', 'meetings'],
 ]);
 
 export const CI_PARTS = CI_STAGES.flat();

@@ -87,6 +87,8 @@ async function check() {
     ['oxlint', '--type-aware', '--deny-warnings'],
     ['biome', 'check'],
     ['knip'],
+    // This is no test, because it would notice every mutant.
+    ['node', 'test/suites/mutations/run.ts', '--only-fit'],
     ['vitest', 'run', '-c', 'test/vitest.config.ts', 'test/imports.test.ts', 'test/manual/reference.test.ts'],
   ];
 

@@ -1,7 +1,7 @@
 /**
  * Puts small bugs into the guards of a copy of the project, one at a time, and reports those that the tests miss.
  *
- *   npm run test:mutations -- [--quick] [--list] [WORD…]
+ *   npm run test:mutations -- [--quick] [--list] [--only-fit] [WORD…]
  *
  * The mutants are a list instead of the work of a tool such as Stryker, which mutates only JavaScript and TypeScript.
  * Many guards are Lua or shell scripts, and a typical bug in the others is to use an earlier answer instead of a fresh
@@ -103,10 +103,11 @@ interface VitestReport {
 function main(): number {
   const { values, positionals: words } = parseArgs({
     allowPositionals: true,
-    options: { quick: { type: 'boolean' }, list: { type: 'boolean' } },
+    options: { quick: { type: 'boolean' }, list: { type: 'boolean' }, 'only-fit': { type: 'boolean' } },
   });
   const mutants = selectMutants(words);
   assertCurrent(mutants);
+  if (values['only-fit']) return 0;
   if (values.list) {
     for (const mutant of mutants) console.log(describe(mutant));
     return 0;

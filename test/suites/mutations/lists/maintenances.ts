@@ -29,6 +29,7 @@ export const MAINTENANCE_GUARDS = [
   ]),
   ...mutantsOf(`${SOURCE}/tables/maintenance-periods.ts`, RULES, [
     ['a drain may last into an outage', 'outage?.closeAt ?? since', 'outage?.from ?? since'],
+    ['no outage is ever late to close a host', 'outage.closeAt <= now', 'false'],
   ]),
   ...mutantsOf(`${SOURCE}/reboot/maintenance/plan/plan-outage.ts`, PLANS, [
     ['two maintenances hold one host', 'shared.length === 0 ||', 'true ||'],

@@ -25,7 +25,7 @@ export const RETIREMENT_GUARDS = [
     ['a host with a domain is called ready', "problem ? 'draining' : 'ready'", "'ready'"],
   ]),
   ...mutantsOf(`${SOURCE}/tables/maintenance-periods.ts`, RULES, [
-    ['a retired host returns by itself', '!outage.isFinal && ', ''],
+    ['a retired host returns by itself', '!outage.isFinal && now <', 'now <'],
   ]),
   ...mutantsOf(`${SOURCE}/planner/due-before-retirement.ts`, RULES, [
     ['a host that will be empty is patched', 'at < fate.at + DAY_MS', 'true'],

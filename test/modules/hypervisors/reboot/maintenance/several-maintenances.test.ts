@@ -5,7 +5,10 @@ import {
   nameExactly,
 } from '../../../../../src/modules/hypervisors/outlook/maintenances/choose-maintenance.ts';
 import { findRepeated } from '../../../../../src/modules/hypervisors/reboot/maintenance/outage-change.ts';
-import { findOverlapping } from '../../../../../src/modules/hypervisors/tables/maintenance-periods.ts';
+import {
+  findOverlapping,
+  isLateToClose,
+} from '../../../../../src/modules/hypervisors/tables/maintenance-periods.ts';
 import type { HostStage, Maintenance } from '../../../../../src/modules/hypervisors/tables/maintenances.ts';
 import { maintenanceRow } from '../../../../support/maintenance-row.ts';
 
@@ -97,4 +100,13 @@ it.for<[string, string, number, number, string | undefined]>([
   ['of another host', 'hv1', 0, 300, undefined],
 ])('finds what overlaps a period %s', ([, host, closeAt, until, run]) => {
   expect(findOverlapping([repair, cut], [host], { closeAt, until })?.run).toBe(run);
+});
+
+it.for<[string, Maintenance, number, boolean]>([
+  ['an outage before its time to close', cut, 49, false],
+  ['an outage from that time on', cut, 50, true],
+  ['an outage that has closed its host', outage('cut', 100, 'draining'), 60, false],
+  ['a retirement', { ...retirement, hosts: cut.hosts }, 60, false],
+])('knows whether %s is late to close a host', ([, row, now, isLate]) => {
+  expect(isLateToClose(row, 'hv3', now)).toBe(isLate);
 });

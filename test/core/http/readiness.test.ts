@@ -145,7 +145,9 @@ it.each([10, 120, 24 * 60])(
   },
 );
 
-it('gives its reasons only to a token that reads everything, and to the local command', async () => {
+it('gives its reasons only to a token that reads everything, and to the local command', {
+  tags: 'quick',
+}, async () => {
   const narrow = `{ name: team, may: { operate: [try] }, sha256: ${hash('sha256', 'narrow')} }`;
   const server = await open({ jobs: idle, durable: true, http: TOKENS.replace('[', `[${narrow}, `) });
   LOSSES['its socket']!(join(server.testBed.stateDir, 'redis'));

@@ -104,6 +104,28 @@ it.each<[string, Kind[]]>([
       { generation: 2, gib: 256, vcpus: 32, load: [[128], [128, 64], [64, 64]] },
     ],
   ],
+  [
+    'the first ring would fill the only empty hypervisor',
+    [
+      {
+        generation: 1,
+        gib: 256,
+        load: [
+          [64, 64, 64],
+          [128, 64],
+        ],
+      },
+      { generation: 2, gib: 256, load: [[]] },
+      {
+        generation: 1,
+        gib: 256,
+        load: [
+          [128, 64],
+          [64, 64, 64],
+        ],
+      },
+    ],
+  ],
 ])('strands no hypervisor if %s', (_, kinds) => {
   expect(listStranded(cloudOf(kinds), [])).toEqual([]);
   expect(listStranded(cloudOf(kinds), DEFAULT_RINGS)).toEqual([]);

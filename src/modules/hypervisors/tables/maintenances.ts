@@ -248,7 +248,7 @@ export type MaintenanceChange = { readonly run: string; readonly at: EpochMs } &
 
 /** Keeps the closing of a host that is in service again until its outage's new date. */
 export function asPutOff({ closedAt, putOff = [] }: MaintainedHost, at: EpochMs): Partial<MaintainedHost> {
-  return { putOff: [...putOff, { closedAt, at }] };
+  return { closedAt: undefined, putOff: [...putOff, { closedAt, at }] };
 }
 
 /** The name is that of the whole set with them, and `reported` is the news that the preview has given. */

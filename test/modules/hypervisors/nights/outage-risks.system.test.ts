@@ -70,6 +70,27 @@ it('closes its hosts within minutes of a thaw, if a freeze has kept them open', 
   expect(site.disabled()).toEqual(RACK);
 });
 
+it('says that a freeze keeps its hosts in service at their shutdown, and then blames nobody for enabling them', async () => {
+  const site = await openRackSite();
+  await site.drain();
+  await site.engine.control.setMode('freeze', KIM);
+  await site.passUntil(on(16, '04:40'));
+  const readHosts = async () => Object.values((await site.rows())[0]!.hosts);
+
+  expect(site.disabled()).toEqual([]);
+  for (const { problem } of await readHosts())
+    expect(problem).toBe(
+      'it is not disabled, so it can get new servers. A freeze was set by kim: an incident',
+    );
+
+  await site.engine.control.setMode('', KIM);
+  await site.passUntil(on(16, '05:05'));
+
+  expect([site.disabled(), await site.stages()]).toEqual([RACK, ['ready', 'ready']]);
+  expect(site.subjects().filter((subject) => subject.includes('again'))).toEqual([]);
+  for (const { closedAt } of await readHosts()) expect(closedAt).toBeGreaterThanOrEqual(on(16, '04:40'));
+});
+
 it('finds within a day that SSH and Alertmanager fail, and within an hour that they work again', async () => {
   const alertmanager = new ShakyAlertmanager();
   const site = await openRackSite({ rules: { silences }, clients: { alertmanager } });

@@ -86,6 +86,9 @@ export const MAINTENANCE_GUARDS = [
   ...mutantsOf(`${OUTAGE}/steps/precautions.ts`, RISKS, [
     ['an unrecorded noout stays set', 'if (found.length === 0) return recorded;', 'return recorded;'],
   ]),
+  ...mutantsOf(`${OUTAGE}/steps/close-hosts.ts`, RISKS, [
+    ['a host that a freeze has kept open counts as enabled by somebody', '&& wasClosed &&', '&&'],
+  ]),
   ...mutantsOf(`${SOURCE}/watch/watch-maintenances.ts`, RISKS, [
     ['an outage waits for an hour after a thaw', 'if (wasFrozen && !isFrozen) thawedAt = now;', ''],
   ]),

@@ -62,7 +62,7 @@ export function describeOutageInTheWay(row: Maintenance, reader: Reader): string
   const outage = formatMaintenance(row, reader);
   return closeAt > reader.now
     ? `${outage} needs the hypervisor from ${formatInstant(closeAt, reader.zone, reader.now)}. Choose an earlier end`
-    : `it is closed for ${outage}, and stays disabled until then. You can work on it once no server runs there. To see which are left, run: nightshift drains`;
+    : `it has to stay out of service for ${outage}. You can work on it once no server runs there. To see which are left, run: nightshift drains`;
 }
 
 /** The report of a repeated command begins with what that replaces. */

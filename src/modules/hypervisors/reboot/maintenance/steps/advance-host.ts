@@ -74,10 +74,10 @@ function takeHost(ctx: Ctx, run: string, name: string): Promise<Opened | null> {
 async function takeOut(ctx: Ctx, name: string, { row: stored, now }: Opened): Promise<Maintenance> {
   const plan = findPlanFor(stored, name);
   if (plan === undefined) return stored;
-  const closed = await closeHost(ctx, stored, name, now);
+  const { row: closed, whyInService } = await closeHost(ctx, stored, name, now);
   if (listUnprepared(stored, now).length === 0) return runOutageCommands(ctx, closed, name, now);
   if (plan.plannedAt >= plan.stopAt)
-    return prepareBoot(ctx, await shutDown(ctx, closed, name, now), name, now);
+    return prepareBoot(ctx, await shutDown(ctx, closed, name, { now, whyInService }), name, now);
   const prepared = await prepareBoot(ctx, closed, name, now);
   return ctx.options.task === 'moves' ? moveServers(ctx, prepared, name) : prepared;
 }

@@ -15,6 +15,7 @@ import readMetrics from '../../../../src/modules/hypervisors/metrics.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { STARTER_OPTIONS } from '../../../support/starter-options.ts';
 
 const KERNEL = '6.1.0-30-amd64';
@@ -242,8 +243,34 @@ it('an old failure is mailed once a week, and not at all for the three weeks of 
   expect(await site.why(host)).toContain(`nightshift claim ${host}`);
 });
 
-/** The block of output on a page of the manual must be a part of what the product prints, however it is wrapped. */
-/** Compares the first sample of output below a heading. */
+it.for([
+  ['before', 6.2],
+  ['a day after', 15.1],
+] as const)(
+  'a warning says how a failed host returns, if its claim ends before the next run and %s its deadline',
+  async ([, days]) => {
+    const site = await openSite({ rings: ['all'] });
+    // An empty host that is out of service has no deadline.
+    for (const { host } of Object.values(site.world.state.hypervisors))
+      actAsOwner(site.world, site.world.aboard(host)[0]!.id, 'stop');
+    site.onEvent('reboot asked', ({ hypervisor }) => (site.faults.reboots[hypervisor] = 'old kernel'), 4);
+    await site.night();
+    await site.claim(site.disabled()[0]!, days);
+    await site.skip((days - 1.1) * DAY_MS);
+    for (const host of Object.values(site.world.state.hypervisors))
+      host.packages = { ...host.packages, mirror: { kernel: '6.1.0-31-amd64' } };
+    const { length } = site.mailsToOperators();
+
+    await site.skip(DAY_MS);
+
+    const mails = site.mailsToOperators().slice(length);
+    expect(mails.map(({ text }) => text)).toEqual([
+      expect.stringMatching(/^Action needed.*nightshift resume hv\d/s),
+    ]);
+  },
+);
+
+/** The first block of output below a heading of the manual must be a part of what the product prints, however it is wrapped. */
 function expectSample(page: string, heading: string, printed: string): void {
   const text = readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), 'utf8');
   const [, sample = 'no sample'] = /```text\n(.+?)\n```/s.exec(text.split(heading)[1] ?? '') ?? [];

@@ -33,13 +33,15 @@ export function withoutClaimed(result: CampaignResult, news: IncidentNews | unde
   };
 }
 
-/** Leaves out the obstacles that the incidents explain. */
+/** Leaves out the obstacles that the incidents explain. A claim does not, if its host is among `undelayed`. */
 export function withoutIncidents(
   sections: readonly ReportSection[],
   news: IncidentNews | undefined,
+  undelayed: readonly string[] = [],
 ): readonly ReportSection[] {
   if (news === undefined) return sections;
-  const explained = new Set([...news.explained, ...news.claimed.flatMap(namesInItem)]);
+  const calm = news.claimed.flatMap(namesInItem).filter((name) => !undelayed.includes(name));
+  const explained = new Set([...news.explained, ...calm]);
   const isTold = (item: ReportItem): boolean =>
     (item.code === 'awaits-kernel' && news.wayBack !== undefined) ||
     namesInItem(item).every((name) => explained.has(name));

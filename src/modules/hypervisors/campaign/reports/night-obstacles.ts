@@ -97,7 +97,7 @@ export function listFurtherObstacles(
     items: items.filter(isUntold),
     summary: summary?.filter(isUntold),
   }));
-  return withoutEmptySections(withoutIncidents(sections, incidents));
+  return withoutEmptySections(withoutIncidents(sections, incidents, deadlines?.undelayed));
 }
 
 export interface SortedDeadlines {

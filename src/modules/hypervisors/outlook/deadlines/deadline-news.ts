@@ -28,6 +28,8 @@ export type DeadlineNews = {
   readonly calmWarnings?: readonly string[];
   /** The machines at risk that no operator has to act on yet. */
   readonly leftToOthers?: readonly string[];
+  /** The machines on which operators have to act, and for which no delay, such as a long claim, gives the next step. */
+  readonly undelayed?: readonly string[];
   /** The keys of the sections that only say that the standing rule is being kept. */
   readonly routine: readonly string[];
   /** The keys of the sections with advice. */
@@ -63,6 +65,9 @@ export function findDeadlineNews(
     warnings: topics.flatMap(({ subject, isFinished }) => (isFinished ? [] : (subject ?? []))),
     calmWarnings: topics.flatMap(({ subject, isLeftToOthers }) => (isLeftToOthers && subject) || []),
     leftToOthers: listLeftToOthers(view),
+    undelayed: view.dueMachines.flatMap((due) =>
+      due.delay === undefined && isUpToOperators(due, view.now) ? due.name : [],
+    ),
     routine: topics.flatMap(({ id, subject, section }) =>
       id === 'patchWithin' && subject === undefined ? section.key : [],
     ),

@@ -82,7 +82,12 @@ export async function openUser(
     async findings() {
       await page.waitForLoadState();
       const tooWide = await page.evaluate<string[]>(OVERFLOWING);
-      if (!script) await (copy ??= await mirrorOf(page, browser, options)).goto('/copy');
+      if (!script) {
+        copy ??= await mirrorOf(page, browser, options);
+        // The pictures of the manual need the session.
+        await copy.context().addCookies(await page.context().cookies());
+        await copy.goto('/copy');
+      }
       const audited = copy ?? page;
       await audited.evaluate(`if (!window.axe) { ${AXE} }`);
       const violations = await audited.evaluate<AxeResults['violations']>(RUN_AXE);

@@ -33,11 +33,13 @@ interface Story {
   };
   /** A stop that earlier releases did not open. It comes in the first night, with its alarm, as the upgrade guide says. */
   readonly newStop?: { readonly name: string; readonly since: string };
+  /** A stop of `reached` that releases from this one on do not open. */
+  readonly droppedStop?: { readonly name: string; readonly since: string };
   /** The last release that reaches the state. */
   readonly upTo?: string;
   /** Its run is retired, so operators get one mail about the host. */
   readonly becomesOrphan?: true;
-  /** Owners now hear of harm by default, so this one gets a first mail after the upgrade. */
+  /** Since 0.11.0, owners hear of harm by default. After an older release, this one gets her first mail at the upgrade. */
   readonly harmedOwner?: string;
   /** A mail to operators that this version sends on another of the days after the upgrade. */
   readonly movedMail?: { readonly from: number; readonly to: number; readonly since: string };
@@ -72,6 +74,7 @@ const STORIES: Story[] = [
       return passDays(site, 2);
     },
     reached: { disabled: ['hv1'], stops: [STOP, CAMPAIGN] },
+    droppedStop: { name: CAMPAIGN, since: '0.11.0' },
   },
   {
     state: 'a host that a drain has left disabled for a server that is repaired',
@@ -234,9 +237,14 @@ describe.each(releasesFrom('0.9.0'))(
         const upgraded = await playUntilUpgrade(story, earlierRelease);
         const { disabled = [], stops = [], mailsToOwners = 0 } = story.reached;
         const newStop = story.newStop && isLater(story.newStop.since, release) ? [story.newStop.name] : [];
+        const { movedMail, harmedOwner, becomesOrphan, droppedStop } = story;
+        const dropped = droppedStop && !isLater(droppedStop.since, release) ? droppedStop.name : undefined;
+        const hasHeard = harmedOwner !== undefined && !earlierRelease.lacksDefaultNotices;
         expect(upgraded.disabled()).toEqual(disabled);
-        expect(await upgraded.openBreakers()).toEqual(stops.filter((stop) => !newStop.includes(stop)));
-        expect(upgraded.mailsToOwners()).toHaveLength(mailsToOwners);
+        expect(await upgraded.openBreakers()).toEqual(
+          stops.filter((stop) => !newStop.includes(stop) && stop !== dropped),
+        );
+        expect(upgraded.mailsToOwners()).toHaveLength(mailsToOwners + (hasHeard ? 1 : 0));
         expect(upgraded.mailsToOperators()).not.toEqual([]);
 
         await upgraded.reload({});
@@ -246,9 +254,8 @@ describe.each(releasesFrom('0.9.0'))(
           stops: [...day.stops, ...newStop],
           mailed: i === 0 && newStop.length > 0 ? [OPERATORS, ...day.mailed] : day.mailed,
         }));
-        const { movedMail, harmedOwner, becomesOrphan } = story;
         if (becomesOrphan) expected[0]!.mailed.push(OPERATORS);
-        if (harmedOwner) expected[0]!.mailed.push(harmedOwner);
+        if (harmedOwner && !hasHeard) expected[0]!.mailed.push(harmedOwner);
         if (movedMail && isLater(movedMail.since, release))
           expected[movedMail.to]!.mailed.unshift(expected[movedMail.from]!.mailed.shift()!);
         const days = await watch(upgraded);

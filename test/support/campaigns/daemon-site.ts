@@ -32,7 +32,10 @@ import { openNetwork } from './network.ts';
 type Settings = Readonly<Record<string, Json>>;
 
 const THIS_VERSION = { openInstallation, openSimulatedDaemon };
-export type Product = typeof THIS_VERSION;
+export type Product = typeof THIS_VERSION & {
+  /** Before 0.11.0, owners got no mail by default, and `owners: false` was refused. */
+  readonly lacksDefaultNotices?: boolean;
+};
 
 interface Layout {
   /** It runs the site until the first `reload`. */

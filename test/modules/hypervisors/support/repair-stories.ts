@@ -26,8 +26,7 @@ export async function openRepairSite(more: Record<string, Json> = {}, earlierRel
   const jobsFor = (hosts: string[], owners: Record<string, Json> = { owners: false }) => ({
     'reboot-hypervisors': { armed: true, schedule: '30 22 * * *', options: { ...owners, ...options, hosts } },
   });
-  // Earlier releases give no notice by default, and refuse `owners: false`.
-  const jobs = jobsFor(['hv1'], earlierRelease && {});
+  const jobs = jobsFor(['hv1'], earlierRelease?.lacksDefaultNotices ? {} : undefined);
   const site = await openDaemonSite({ hosts: 2, serversPerHost: 2, jobs, earlierRelease });
   const { world } = site;
   const [hv1, hv2] = [world.named('hv1'), world.named('hv2')];

@@ -55,5 +55,6 @@ export async function loadRelease(commit: string): Promise<Product> {
   await load('use-modules.ts');
   const { openInstallation }: Product = await load('core/installation/installation.ts');
   const { openSimulatedDaemon }: Product = await load('simulation/demo/simulated-daemon.ts');
-  return { openInstallation, openSimulatedDaemon };
+  const lacksDefaultNotices = !releasesFrom('0.11.0').some(([, last]) => last === commit);
+  return { openInstallation, openSimulatedDaemon, lacksDefaultNotices };
 }

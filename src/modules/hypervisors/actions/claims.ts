@@ -110,7 +110,7 @@ export const LIST_CLAIMS = defineAction({
 });
 
 export function describeRunUnderWay(run: string): string {
-  return `A run is working on it. Unless the reboot has begun, that run will stop, start the servers that it has shut down, and give the hypervisor back as it was. An outage, a resumed run and your own drain continue. To stop those: nightshift cancel ${run}`;
+  return `A run is working on it. Unless the reboot has begun, that run will stop, start the servers that it has shut down, and give the hypervisor back as it was. After an unattended reboot, the hypervisor stays disabled until the claim ends. An outage, a resumed run and your own drain continue. To stop those: nightshift cancel ${run}`;
 }
 
 export function describeHeldReturn({ servers }: NonNullable<ShownClaim['holdsReturn']>): string {

@@ -1,11 +1,13 @@
 /** Restrictions on a campaign by people and earlier campaigns: claims, breakers, rings, budgets. */
 // @module-tag slow
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import { listBreakers, resetBreaker } from '../../../../src/core/actions/breakers.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { describeVerdict } from '../../../../src/core/reports/verdicts.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
+import { HAND_OVER_REASONS } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { hostRecordTable } from '../../../../src/modules/hypervisors/tables/host-records.ts';
 import type { Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, server, size } from '../../../support/builders.ts';
@@ -96,6 +98,18 @@ describe('a claim', () => {
 
     expect(whyOf(worked, 'hypervisor hv2')).toMatch(/^held: claimed by kim/);
     expect(rebooted()).toEqual(['hv1']);
+  });
+
+  it('gets a hypervisor whose reboot has begun, which then stays disabled', { tags: 'quick' }, async () => {
+    cloud.onCall = (call) => {
+      if (call === 'reboot hv1') void claim(process.engine.control, KIM, new Date());
+    };
+
+    const worked = await night({ rings: [] });
+
+    expect([worked.run.state, rebooted()]).toEqual(['succeeded', ['hv1', 'hv2']]);
+    expect((await cloud.service('hv1')).disabled).toBe(HAND_OVER_REASONS.claim);
+    expect((await cloud.service('hv2')).disabled).toBeUndefined();
   });
 
   it('reports that a claim on an unknown hypervisor has no effect', async () => {

@@ -10,6 +10,11 @@ const JUDGED = [`${TESTS}/reboot/maintenance/due-and-judged.test.ts`];
 const STORIES = [`${TESTS}/nights/last-holder.system.test.ts`];
 
 export const RETURN_GUARDS = [
+  ...mutantsOf(
+    'src/modules/hypervisors/reboot/steps/return-to-service.ts',
+    ['test/modules/hypervisors/jobs/reboot-holds.test.ts'],
+    [['a host that is claimed during its reboot is enabled', 'mandate ?? { who }', '{ who }']],
+  ),
   ...mutantsOf(`${SOURCE}/actions/check-names.ts`, NAMES, [
     ['an unknown name is accepted', 'throw new RefusedError(joinClauses(...faults, more));', 'return more;'],
     ['a name that cannot be checked is refused', 'if (whyUnread !== undefined) {', 'if (false) {'],

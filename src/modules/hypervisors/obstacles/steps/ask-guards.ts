@@ -54,7 +54,7 @@ export async function whyGuardsRefuse(
 }
 
 /** Whoever resumes a run knows of the claims until then, but not of a later one. */
-function isVouchedFor({ resumed, resumedAt }: Scope, { claim }: HostFacts): boolean {
+export function isVouchedFor({ resumed, resumedAt }: Scope, { claim }: Pick<HostFacts, 'claim'>): boolean {
   return resumed && (claim?.since ?? 0) <= (resumedAt?.getTime() ?? Infinity);
 }
 

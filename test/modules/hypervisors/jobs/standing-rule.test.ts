@@ -174,6 +174,20 @@ it('has the settings that meet the deadline in the dry run and in the first mail
   expect((await site.view()).forecast?.onTime).toBe(true);
 });
 
+it('says in a dry run that its forecast depends on the end of a freeze, and does not store that', async () => {
+  await using site = await openWithUpdate({ options: { install: 'needed' } });
+  await site.engine.control.setMode('freeze', { by: 'kim', why: 'an incident' });
+
+  const { report } = await site.dryRun();
+  await site.engine.control.setMode('', { by: 'kim', why: 'it is over' });
+
+  expect(report?.lines?.join(' ').replaceAll(/\s+/g, ' ')).toMatch(
+    /frozen since .* by kim: an incident\. The following forecast holds only if .* 2 hypervisors should be done by/,
+  );
+  expect(JSON.stringify((await site.view()).forecast)).not.toMatch(/frozen|freeze/);
+  expect((await site.dryRun()).report?.lines?.join()).not.toContain('holds only if');
+});
+
 it('says in a dry run by day how many hypervisors fit into the window', async () => {
   const windows = { short: { open: '22:00', startBy: '22:45', backBy: '23:59' } };
   await using site = await openWithUpdate(

@@ -82,6 +82,8 @@ it('says that a freeze keeps its hosts in service at their shutdown, and then bl
     expect(problem).toBe(
       'it is not disabled, so it can get new servers. A freeze was set by kim: an incident',
     );
+  const need = (await site.status()).needs.find(({ headline }) => headline.endsWith('needs attention'));
+  expect(need?.command).toBe('nightshift thaw');
 
   await site.engine.control.setMode('', KIM);
   await site.passUntil(on(16, '05:05'));

@@ -4,7 +4,7 @@ import { formatList } from '../../../../common/format.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { asTyped } from '../../../../common/text/shell-quote.ts';
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import type { Engine } from '../../../../core/engine/engine.ts';
@@ -12,6 +12,7 @@ import { describeOrphanedChange } from '../../../../core/orphans/describe-orphan
 import { CLOUD_UNAVAILABLE } from '../../../openstack/fleet/no-cloud.ts';
 import { describeCloudFault } from '../../harm/crashed-machines/cloud-fault.ts';
 import { DRAIN_JOB, RETURN_JOB } from '../../names/jobs.ts';
+import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeServers } from '../../outlook/maintenances/describe-maintenance.ts';
 import { describeAllStaying } from '../../outlook/maintenances/describe-retirement.ts';
@@ -28,12 +29,12 @@ import { isRetirement, type Maintenance } from '../../tables/maintenances.ts';
 import { maintenancePath } from '../maintenances/maintenance-paths.ts';
 
 const NAMED = 3;
+const THAW = { label: 'To end the freeze', command: 'nightshift thaw' };
 
 /** A maintenance is one item, however many of its hypervisors are late or not ready. */
 export function maintenanceNeed(
   row: Maintenance,
-  all: readonly Maintenance[],
-  now: EpochMs,
+  { maintenances: all = [], now, isFrozen }: Pick<FleetView, 'maintenances' | 'now' | 'isFrozen'>,
 ): OperatorNeed | undefined {
   const hosts = listHostsInTrouble(row, now);
   if (hosts.length === 0) return undefined;
@@ -60,20 +61,25 @@ export function maintenanceNeed(
   const action = isBeforeCut
     ? { label: 'To see the servers that are left', command: 'nightshift drains' }
     : { label: 'To end the maintenance', command: `nightshift undrain ${asTyped([exact])}` };
+  const actions = isFrozen ? [THAW, action] : [action];
   return {
     tone: 'needs',
     headline: `The ${isRetirement(row) ? 'retirement' : 'maintenance'} of ${names} needs attention`,
     lines: [...problems.slice(0, 2), ...lines],
-    item: { subject: hypervisor, text: [...problems.slice(0, NAMED), ...lines].join(' '), actions: [action] },
+    item: { subject: hypervisor, text: [...problems.slice(0, NAMED), ...lines].join(' '), actions },
     otherwise:
       isBeforeCut && !isRetirement(row) && servers.some(mayStillRun)
         ? 'Servers that are still running when the power is cut will crash.'
         : `${names} will stay disabled, and ${servers.some(isOff) ? `${one ? 'its' : 'their'} servers will stay off` : `no new servers will be placed on ${one ? 'it' : 'them'}`}.`,
     run,
+    ...(isFrozen && { command: THAW.command }),
     source: [name, maintenancePath(row, all)],
-    forms: isBeforeCut
-      ? []
-      : [{ form: 'undrain', label: 'Undrain', subject: { hypervisor: exact, job: DRAIN_JOB } }],
+    forms: [
+      ...(isFrozen ? [{ form: 'thaw', label: 'Thaw' }] : []),
+      ...(isBeforeCut
+        ? []
+        : [{ form: 'undrain', label: 'Undrain', subject: { hypervisor: exact, job: DRAIN_JOB } }]),
+    ],
   };
 }
 

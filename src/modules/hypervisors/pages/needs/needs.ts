@@ -43,7 +43,7 @@ export async function readHypervisorNeeds(engine: Engine, view: FleetView): Prom
     ...(fault === undefined ? [] : [await cloudFaultNeed(engine, fault)]),
     ...incidents.map((incident) => incidentNeed(incident, view)),
     ...(await lostArgumentNeeds(engine, view)),
-    ...maintenances.flatMap((row) => maintenanceNeed(row, maintenances, now) ?? []),
+    ...maintenances.flatMap((row) => maintenanceNeed(row, view) ?? []),
     ...outageRiskNeeds(view),
     ...orphanedHypervisorNeeds(orphans),
     ...delayNeeds(view, explained),

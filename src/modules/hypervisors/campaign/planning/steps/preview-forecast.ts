@@ -2,16 +2,20 @@
 
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
+import type { JobStop } from '../../../../../core/engine/job-activity.ts';
 import { moreToCome } from '../../../../../core/reports/more-to-come.ts';
 import {
   addSections,
   type ReportSection,
   type StructuredReport,
 } from '../../../../../core/reports/report.ts';
-import { toSentences } from '../../../../../core/reports/text.ts';
+import { joinSentences, toSentences } from '../../../../../core/reports/text.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { CAMPAIGN_JOB } from '../../../names/jobs.ts';
 import type { CampaignContext } from '../../../options/campaign-options.ts';
 import { isTryingDeadline, overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
+import { findStopOfAllRuns } from '../../../options/timetable.ts';
+import { describePatchDelay } from '../../../outlook/deadlines/describe-delays.ts';
 import { findNextTurns, isObstructedSection } from '../../../outlook/fleet/obstructed.ts';
 import { readViewInStep } from '../../../outlook/fleet/steps/read-view.ts';
 import { describeMissingInstall, summarizeRule } from '../../../outlook/standing-rule/rule-report.ts';
@@ -22,6 +26,7 @@ import { type CampaignPlan, reportOnPlan } from './plan-campaign.ts';
 
 const ADVICE_FOLLOWS =
   'The plan and its dates are final. Nightshift is now checking which settings would help with the deadline.';
+const ONLY_IF = 'The following forecast holds only if the next campaign can do its work.';
 
 export async function previewForecast(
   ctx: CampaignContext,
@@ -34,11 +39,12 @@ export async function previewForecast(
   const label = 'Update the forecast';
   const result = await tryStep(() =>
     ctx.step('forecast', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
+      const stop = findStopOfAllRuns((await readViewInStep(ctx, scope)).campaignTimetable);
       const beforeAdvice = async (dates: StoredForecast): Promise<void> => {
         // The rule is judged by these dates. Nobody else sees them, because the step replaces them before it ends.
         if (isStored) storeForecast(ctx, scope, dates);
         const rule = hasStandingRule(ctx) ? await describeStandingRule(ctx, scope) : [];
-        const report = reportWithForecast(ctx, plan, { found: dates, rule });
+        const report = reportWithForecast(ctx, plan, { found: { ...dates, stop }, rule });
         ctx.report(addSections(report, moreToCome(ADVICE_FOLLOWS)));
       };
       const { needs, obstructed } = plan;
@@ -50,7 +56,7 @@ export async function previewForecast(
         beforeAdvice,
       });
       if (isStored) storeForecast(ctx, scope, forecast);
-      return forecast;
+      return { ...forecast, stop };
     }),
   );
   const rule = hasStandingRule(ctx)
@@ -63,9 +69,12 @@ export async function previewForecast(
   ctx.report(reportWithForecast(ctx, plan, { found: result.ok ? result.value : result.error, rule }));
 }
 
+/** `stop` keeps all campaigns from acting, which the dates of a forecast do not allow for. */
+type Preview = ForecastRecord & { readonly stop?: JobStop | undefined };
+
 interface Outlook {
   /** The forecast, or why there is none. */
-  readonly found: StoredForecast | Error;
+  readonly found: (StoredForecast & Preview) | Error;
   readonly rule: readonly string[];
 }
 
@@ -112,10 +121,14 @@ async function describeStandingRule(ctx: CampaignContext, scope: StepScope): Pro
 }
 
 /** Returns the sections of the forecast without its obstacles, which the plan already lists. */
-export function forecastSections({ remaining, headline, sections }: ForecastRecord): ReportSection[] {
+export function forecastSections({ remaining, headline, sections, stop }: Preview): ReportSection[] {
   if (remaining === 0) return [];
   const details = sections
     .filter((section) => !isObstructedSection(section))
     .map((section) => ({ ...section, key: `forecast-${section.key}` }));
-  return [{ key: 'forecast', title: 'Forecast', text: headline }, ...details];
+  const text =
+    stop === undefined
+      ? headline
+      : joinSentences([describePatchDelay({ job: CAMPAIGN_JOB, ...stop }), ONLY_IF, headline]);
+  return [{ key: 'forecast', title: 'Forecast', text }, ...details];
 }

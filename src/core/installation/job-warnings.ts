@@ -1,9 +1,10 @@
-/** Warnings about the site's YAML jobs for `check-config`: suspicious commands, missing grants, unfitting filters and too many stored runs. */
+/** Warnings about the site's YAML jobs for `check-config`: suspicious commands, missing grants, unreadable inventories, unfitting filters and too many stored runs. */
 
 import { messageOf } from '../../common/errors.ts';
 import { asSentence, joinClauses } from '../../common/text/sentence.ts';
 import { formatPath } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
+import { readHostFiles } from '../hosts/inventories.ts';
 import { machinesFor } from '../hosts/machines.ts';
 import { optionValues } from '../yaml-jobs/run-values.ts';
 import { listHosts } from '../yaml-jobs/targets/target-sources.ts';
@@ -23,7 +24,7 @@ import { whyOutgrowsRedis } from './run-storage.ts';
 const ASSUMED_TARGETS = 200;
 
 export async function jobWarnings(config: Config): Promise<string[]> {
-  if (config.jobsDir === undefined) return [];
+  if (config.jobsDir === undefined) return warnOfInventoryFiles(config);
   const { jobs, warnings } = await readSiteFolder(config.jobsDir);
   const commandWarnings = warnings.map(
     ({ file, path, message }) => `${file}: ${formatPath(path)}: ${message}.`,
@@ -41,7 +42,7 @@ export async function jobWarnings(config: Config): Promise<string[]> {
     ...warnOfChildGrants(jobs, config),
     ...cloudJobs.flatMap(({ name }) => storageWarning(name, ASSUMED_TARGETS)),
   ];
-  if (hostJobs.length === 0) return fileWarnings;
+  if (hostJobs.length === 0) return [...fileWarnings, ...(await warnOfInventoryFiles(config))];
   try {
     const hosts = await listHosts(machinesFor(config, ''));
     const targetWarnings = hostJobs.flatMap(({ name, targets }) => {
@@ -56,6 +57,16 @@ export async function jobWarnings(config: Config): Promise<string[]> {
       ...fileWarnings,
       asSentence(joinClauses('The targets of the jobs were not checked', messageOf(error))),
     ];
+  }
+}
+
+/** Ansible's inventories are left to `--connect`, because they may ask a cloud. */
+async function warnOfInventoryFiles(config: Config): Promise<string[]> {
+  try {
+    await readHostFiles(config, Object.keys(config.inventories));
+    return [];
+  } catch (error) {
+    return [asSentence(joinClauses('An inventory cannot be read', messageOf(error)))];
   }
 }
 

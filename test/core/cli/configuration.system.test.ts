@@ -56,6 +56,16 @@ it('reports clouds that are missing from clouds.yaml or have incomplete credenti
   expect(exit).toBe(78);
 });
 
+it('warns of an inventory that cannot be read, even if no job uses it yet', async () => {
+  writeFileSync(join(site.dir, 'hosts.yaml'), Buffer.from('hosts:\n  db01: {}  # Zürich\n', 'latin1'));
+  site.write('with-hosts.yaml', 'inventories:\n  lab: { file: hosts.yaml }\n');
+
+  const { exit, err } = await site.nightshift('check-config', '-c', 'with-hosts.yaml');
+
+  expect(err).toMatch(/An inventory cannot be read.*hosts\.yaml.*UTF-8/s);
+  expect(exit).toBe(0);
+});
+
 it('reports a YAML syntax error with its line number', async () => {
   site.write('broken.yaml', 'dryRun: true\nwindows: { nightly: {\n');
 

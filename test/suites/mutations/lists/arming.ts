@@ -19,10 +19,14 @@ export const ARMING = [
     ['disarming cancels the child of an upgrade', '[job, callersJob]', '[job]'],
     ['a dry run needs arming', 'run.acting ? whyDisarmed?.(run) : undefined', 'whyDisarmed?.(run)'],
   ]),
+  ...mutantsOf(
+    'src/core/arming/disarming.ts',
+    ['test/core/arming/why-disarmed.test.ts'],
+    [['a follow-up lacks the arming of its work', '...followed, ', '']],
+  ),
   ...mutantsOf('src/core/arming/disarming.ts', SITE, [
     ['dryRun does not stop a run', 'dryRun: config.dryRun', 'dryRun: false'],
     ['disarming does not stop a run', 'config.jobs[name]?.armed', 'true'],
-    ['a follow-up lacks the arming of its work', '...followed, ', ''],
     ['a queued run begins although it is disarmed', 'beginsAnyway && !run.wasDeferred', '!run.wasDeferred'],
     ['a disarmed maintenance never ends', ' || followsUp || ', ' || '],
     ['the run of a revoked token starts', "run.wasDeferred && run.trigger.kind === 'http'", 'false'],

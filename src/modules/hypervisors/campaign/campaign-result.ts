@@ -1,7 +1,10 @@
 /** What a campaign knows about its night: its plan, the outcomes so far, and what has stopped it. */
 
+import { codeOf } from '../../../common/errors.ts';
+import { joinClauses } from '../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { MemoryLoad } from '../../openstack/fleet/memory-load.ts';
+import { CLOUD_UNAVAILABLE } from '../../openstack/fleet/no-cloud.ts';
 import type { GroupStrains, StrainedGroup } from '../../openstack/fleet/soft-groups.ts';
 import type { ServerReview } from '../harm/describe-harm.ts';
 import type { NextTurns, Obstructed } from '../outlook/fleet/obstructed.ts';
@@ -36,7 +39,15 @@ export interface CampaignStop {
   readonly openBreaker?: string;
   /** A health check kept failing. */
   readonly isUnhealthy?: true;
+  /** The cloud counts as unhealthy because it did not answer. */
+  readonly isCloudAway?: true | undefined;
   readonly cancelled?: true;
+}
+
+/** A cloud that cannot be read counts as unhealthy. `what` says what could not be done. */
+export function toUnreadableStop(what: string, error: Error): CampaignStop {
+  const isCloudAway = codeOf(error) === CLOUD_UNAVAILABLE || undefined;
+  return { stopped: joinClauses(what, error.message), isUnhealthy: true, isCloudAway };
 }
 
 export interface CampaignResult extends CampaignStop {

@@ -106,6 +106,23 @@ it('goes on once Nova is back', async () => {
   expect([site.patched().length, (await site.status()).needs]).toEqual([2, []]);
 });
 
+it('goes on if Nova is away only while the campaign looks for hypervisors that have become free', async () => {
+  const site = await openSite(undefined, { limit: 3, rings: [], owners: false });
+  const { api } = site.world.state.faults;
+  const server = site.world.server('web-hv1-0')!;
+  server.metadata['nightshift:drain'] = 'never';
+  site.beforeStep(/^plan again after turn/, () => {
+    deleteServer(site.world, server);
+    api.push({ service: 'compute', answer: 503 });
+    site.beforeStep(/^look for a fault/, () => api.splice(0));
+  });
+
+  await site.pass(2.5 * HOUR_MS);
+
+  expect(lastMail(site)).toContain('The work was interrupted, because requests to OpenStack failed.');
+  expect([site.patched(), (await site.status()).needs]).toEqual([['hv1', 'hv2', 'hv3'], []]);
+});
+
 it('goes on after a failed reboot has recovered, with what is left of its limit', async () => {
   const site = await openSite();
   site.onEvent('went down', () => site.after(40 * MINUTE_MS, site.network.cutSsh()));

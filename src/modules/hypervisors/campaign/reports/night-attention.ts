@@ -81,7 +81,7 @@ function leftOffItems(leftOff: readonly InterruptedServer[]): ReportItem[] {
 
 /** The gravest thing that has gone wrong in this night. Undefined if nothing has. */
 export function nameTrouble(
-  { outcomes, servers, isUnhealthy }: CampaignResult,
+  { outcomes, servers, isUnhealthy, isCloudAway }: CampaignResult,
   { undecided = [] }: MorningFacts,
 ): Wordings | undefined {
   const { crashes = [], lost = [], silences = [], suspects = [], stillAttached = [] } = servers ?? {};
@@ -93,7 +93,7 @@ export function nameTrouble(
   if (failed.length > 0) return sayOf(failed, ['failed']);
   if (silences.length > 0) return [describeSilences(silences)];
   if (suspects.length > 0) return [`${formatCount(suspects.length, 'server')} lost signs of life`];
-  if (isUnhealthy) return ['a health check failed'];
+  if (isUnhealthy) return [isCloudAway ? 'OpenStack did not answer' : 'a health check failed'];
   if (undecided.length > 0) return sayOf(undecided, ['cannot be drained'], 'host');
   if (lackingArguments.length > 0) return ['kernel arguments were lost'];
   return stillAttached.length > 0 ? ['a volume was not detached'] : undefined;

@@ -2,7 +2,6 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
-import { joinClauses } from '../../../../common/text/sentence.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { type Baseline, NOTHING_WRONG } from '../../harm/cloud-health/health-check.ts';
 import { takeBaseline } from '../../harm/cloud-health/steps/await-health.ts';
@@ -15,7 +14,7 @@ import { disableUntilRestart } from '../announcements/steps/disable-until-restar
 import { keepKernels } from '../announcements/steps/keep-kernels.ts';
 import { mailFurtherRestarts } from '../announcements/steps/mail-owners.ts';
 import { listPendingReboots, namesWithVerdict, needsFreshPlan } from '../campaign-progress.ts';
-import type { CampaignResult, CampaignStop } from '../campaign-result.ts';
+import { type CampaignResult, type CampaignStop, toUnreadableStop } from '../campaign-result.ts';
 import type { CampaignPlan } from '../planning/steps/plan-campaign.ts';
 import { describeNight } from '../reports/night-report.ts';
 import type { CampaignNight } from './campaign-night.ts';
@@ -100,11 +99,7 @@ async function runNight(
     const hasWork =
       plan.order.length > 0 || night.isPlanOld || plan.held.some(({ laterTonight }) => laterTonight);
     const baseline = await tryStep(async () => (hasWork ? takeBaseline(ctx, 'baseline') : NOTHING_WRONG));
-    if (!baseline.ok)
-      return {
-        stopped: joinClauses('the health of the cloud could not be read', baseline.error.message),
-        isUnhealthy: true,
-      };
+    if (!baseline.ok) return toUnreadableStop('the health of the cloud could not be read', baseline.error);
     night.baseline = baseline.value;
     const retried = await retryFailedMigrations(ctx, night);
     if (retried.stop !== undefined) return retried.stop;

@@ -78,7 +78,9 @@ export async function findFault(
     watched,
     signStops: mayGoOn && night !== undefined ? await findSignStops(scope, night) : undefined,
     isCloudAway:
-      silentNow === undefined || pending.some(([, { reason }]) => reason?.code === CLOUD_UNAVAILABLE),
+      silentNow === undefined ||
+      night?.isCloudAway === true ||
+      pending.some(([, { reason }]) => reason?.code === CLOUD_UNAVAILABLE),
     isUnhealthy: night?.isUnhealthy === true,
   };
   const hasSign = failedTonight.length + fault.silent.length + watched.length > 0;

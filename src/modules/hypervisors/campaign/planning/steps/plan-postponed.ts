@@ -30,7 +30,7 @@ type NewPlan = {
   readonly laterTonight: Readonly<Record<string, string>>;
 };
 
-/** Returns the hypervisors that can go now, and adds them to the night's order. If the cloud cannot be read, none can. */
+/** Returns the hypervisors that can go now, and adds them to the night's order. If the cloud cannot be read, it returns none. */
 export async function planPostponed(
   ctx: CampaignContext,
   night: CampaignNight,
@@ -40,6 +40,7 @@ export async function planPostponed(
   const replanned = await tryStep(() =>
     ctx.step<NewPlan>(key, { effect: 'read', label }, (scope) => planAgain(ctx, scope, night, only)),
   );
+  night.planError = replanned.ok ? undefined : replanned.error;
   if (!replanned.ok) return [];
   const plan = replanned.value;
   for (const { name } of plan.order)

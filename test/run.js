@@ -339,7 +339,9 @@ async function onNewLabs(args, release, { isPatient, hasCinderAndOvn = false }) 
       const isUp = (await run(LAB, isPatient ? [...up, '--patient'] : up, environment())) === 0;
       if (isUp && (!hasCinderAndOvn || (await run(addition, [dir, 'up'], environment())) === 0)) continue;
       if (!interruption()) console.error('The lab did not come up.');
-      return keepLogs(name, dirs, oneFailure('the lab', 'It did not come up.'));
+      const failure = join(dir, 'log', 'failure');
+      const cause = existsSync(failure) ? readFileSync(failure, 'utf8') : '';
+      return keepLogs(name, dirs, oneFailure('the lab', `It did not come up.\n${cause}`));
     }
     return keepLogs(name, dirs, await vitest('lab', args, { ...environment(), LAB_DIR: dirs.join(':') }));
   } finally {

@@ -20,6 +20,9 @@ export const REPAIR_GUARDS = [
   ...mutantsOf(`${SOURCE}/campaign/faults/steps/outlast-fault.ts`, INTERRUPTED, [
     ['a night goes on although its job is paused', " || kind === 'pause'", ''],
   ]),
+  ...mutantsOf(`${SOURCE}/campaign/steps/reboot-hypervisors.ts`, INTERRUPTED, [
+    ['a last plan that has failed ends the night', 'night.planError !== undefined', 'false'],
+  ]),
   ...mutantsOf(
     `${SOURCE}/watch/watch-loop.ts`,
     [`${TESTS}/watch/watch-loop.test.ts`],

@@ -1,4 +1,4 @@
-/** The checker excuses only a lone crash on a proven update. */
+/** The checker excuses only the crashes on a proven update that chance explains. */
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../src/common/time/duration.ts';
 import { isBadLuck } from './bad-luck.ts';
@@ -14,6 +14,9 @@ it.each<[string, boolean, number, Harm[]]>([
   ['a lone crash on a proven QEMU', true, 20, [{ ...CRASH, update: 'u19' }]],
   ['a crash on a new QEMU with a proven kernel', false, 20, [{ ...CRASH, update: 'u20' }]],
   ['the second crash of a day', false, 20, [{ ...CRASH, at: 1 }, CRASH]],
+  ['the second crash of a day on 249 hosts', false, 249, [{ ...CRASH, at: 1 }, CRASH]],
+  ['the second crash of a day on 250 hosts', true, 250, [{ ...CRASH, at: 1 }, CRASH]],
+  ['the third crash of a day on 250 hosts', false, 250, [{ ...CRASH, at: 1 }, { ...CRASH, at: 2 }, CRASH]],
   ['a guest that dies', false, 20, [{ ...CRASH, kind: 'guest died' }]],
 ])('%s is bad luck: %s', (_, expected, hosts, harms) => {
   const log = Array.from({ length: hosts }, (__, i) => `hv${i}`).flatMap((hypervisor) => [

@@ -138,7 +138,10 @@ function timeless(value: unknown): string {
   return JSON.stringify(value).replaceAll(/\d+ m?s\b/g, 'a while');
 }
 
-it('a reboot campaign has the same result if the daemon crashes at any step', async () => {
+// It plays over eighty nights, which takes more than the usual ten minutes on a busy machine.
+const ALL_NIGHTS = { timeout: 25 * 60_000 };
+
+it('a reboot campaign has the same result if the daemon crashes at any step', ALL_NIGHTS, async () => {
   const whole = await night({ place: 'whole', wishes: true });
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const place = `boundary-${boundary}`;

@@ -60,6 +60,11 @@ it('stops a bad image after the guests of two hosts, and not the kernel of two d
 
   expect([await site.stops(), site.reboots()]).toEqual([[STOP], 8]);
   expect(await site.show(['status'])).toContain('deploy the previous image');
+
+  // Without the rule, nobody is advised to add it, which would move more guests to the stopped QEMU.
+  site.settings.patchWithin = undefined;
+  await site.reload();
+  expect(JSON.stringify(await site.readJson('/hypervisors'))).not.toContain('older-guests');
 });
 
 it('tries an image at a site without a standing rule, where it leaves hosts unpatched but not due', async () => {

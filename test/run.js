@@ -40,7 +40,14 @@ import {
   whyNoLab,
 } from './support/machine.js';
 import { listPlatforms } from './support/platform-needs.js';
-import { endChildrenOnSignals, endStrays, interruption, run, runAnyway } from './support/processes.js';
+import {
+  endChildrenOnSignals,
+  endStrays,
+  interruption,
+  run,
+  runAndKeepErrors,
+  runAnyway,
+} from './support/processes.js';
 import { ONLY_QUICK, withoutSlowTests } from './support/quick-tests.js';
 import { sourceFingerprint } from './support/source-fingerprint.js';
 import { addUp, describeFailures, oneFailure, sentence, tally, tallyProgram } from './support/tally.js';
@@ -253,8 +260,8 @@ async function bench([name = '', ...args], env = {}) {
   if (!existsSync(script)) throw new Missing(`There is no ${script} to run.`);
   await installPackages(TEST_RUN);
   await installPrograms([...TEST_PROGRAMS, ...usedBy(PEERS, [script])], TEST_RUN);
-  const exit = await run('node', [script, ...args], { ...environment(), ...env });
-  return tallyProgram(`bench:${name}`, exit);
+  const end = await runAndKeepErrors('node', [script, ...args], { ...environment(), ...env });
+  return tallyProgram(`bench:${name}`, end);
 }
 
 /**
@@ -266,8 +273,8 @@ async function bench([name = '', ...args], env = {}) {
 async function suite(script, args) {
   await installPackages(TEST_RUN);
   await installPrograms(TEST_PROGRAMS, TEST_RUN);
-  const exit = await run('node', [join('test', 'suites', script), ...args], environment());
-  return tallyProgram(dirname(script), exit);
+  const end = await runAndKeepErrors('node', [join('test', 'suites', script), ...args], environment());
+  return tallyProgram(dirname(script), end);
 }
 
 /** Runs every `bench:*` script of package.json once, at the tiny size of test/suites/bench/size.ts. */

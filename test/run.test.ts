@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { CI_PARTS, IN_CI } from './support/in-ci.js';
-import { endStrays, run } from './support/processes.js';
+import { endStrays, run, runAndKeepErrors } from './support/processes.js';
 import { withoutSlowTests } from './support/quick-tests.js';
 import { addUp, describeFailures, sentence, tally, tallyProgram } from './support/tally.js';
 
@@ -109,8 +109,8 @@ describe('the failures at the end of a CI run', () => {
       tally(0, report('passed')),
       tally(1, { testResults: [{ name: 'b.test.ts', status: 'failed', message: 'Cannot find module' }] }),
       tally(137, undefined),
-      tallyProgram('bench:console', 0),
-      tallyProgram('bench:life', 3),
+      tallyProgram('bench:console', { exit: 0, errors: 'Measuring.' }),
+      tallyProgram('bench:life', { exit: 3, errors: '' }),
     ];
 
     expect(describeFailures(addUp(runs))).toEqual([
@@ -120,6 +120,36 @@ describe('the failures at the end of a CI run', () => {
       '  It wrote no report, and ended with exit code 137.',
       'Failed: bench:life',
       '  It ended with exit code 3.',
+    ]);
+  });
+
+  it.each([
+    {
+      way: 'throws',
+      program: 'console.error("Measuring."); throw new TypeError("no answer")',
+      cause: 'TypeError: no answer',
+    },
+    {
+      way: 'only says why',
+      program: 'console.error("A story fails."); process.exitCode = 1',
+      cause: 'A story fails.',
+    },
+    {
+      way: 'leaves a process behind',
+      program: `child_process.spawn('sleep', ['600'], { stdio: 'inherit' }); throw new Error('no answer')`,
+      cause: 'Error: no answer',
+    },
+  ])('gives the cause if a program fails and $way', async ({ program, cause }) => {
+    using shown = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+
+    const end = await runAndKeepErrors(process.execPath, ['--eval', program], process.env);
+    await endStrays(0);
+
+    expect(shown.mock.calls.join('')).toContain(cause);
+    expect(describeFailures(tallyProgram('bench:life', end)).slice(0, 3)).toEqual([
+      'Failed: bench:life',
+      '  It ended with exit code 1.',
+      `  ${cause}`,
     ]);
   });
 });

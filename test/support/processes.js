@@ -11,6 +11,7 @@ import { setTimeout as pause } from 'node:timers/promises';
  */
 const MARK = String(2 ** 52 + Date.now() * 1000 + (process.pid % 1000));
 const PRLIMIT = '/usr/bin/prlimit';
+const KEPT_CHARACTERS = 20_000;
 
 /** @type {Set<import('node:child_process').ChildProcess>} */
 const running = new Set();
@@ -44,32 +45,59 @@ export function endChildrenOnSignals() {
  * @param {string} program
  * @param {readonly string[]} args
  * @param {NodeJS.ProcessEnv} env
+ * @param {(text: string) => void} [onErrors] takes its standard error instead
  * @returns {Promise<number>}
  */
-export async function run(program, args, env) {
+export async function run(program, args, env, onErrors) {
   return interruptedBy === undefined
-    ? await runAnyway(program, args, env)
+    ? await runAnyway(program, args, env, onErrors)
     : 128 + constants.signals[interruptedBy];
+}
+
+/**
+ * Like `run`, and also returns the end of what the program wrote to standard error.
+ *
+ * @param {string} program
+ * @param {readonly string[]} args
+ * @param {NodeJS.ProcessEnv} env
+ */
+export async function runAndKeepErrors(program, args, env) {
+  let errors = '';
+  const exit = await run(program, args, env, (text) => {
+    process.stderr.write(text);
+    errors = (errors + text).slice(-KEPT_CHARACTERS);
+  });
+  return { exit, errors };
 }
 
 /**
  * @param {string} program
  * @param {readonly string[]} args
  * @param {NodeJS.ProcessEnv} env
+ * @param {(text: string) => void} [onErrors]
  * @returns {Promise<number>}
  */
-export function runAnyway(program, args, env) {
+export function runAnyway(program, args, env, onErrors) {
   const marked = existsSync(PRLIMIT) ? [PRLIMIT, `--fsize=${MARK}:`, program, ...args] : [program, ...args];
   return new Promise((resolve) => {
-    const child = spawn(String(marked[0]), marked.slice(1), { detached: true, stdio: 'inherit', env });
+    const child = spawn(String(marked[0]), marked.slice(1), {
+      detached: true,
+      stdio: ['inherit', 'inherit', onErrors ? 'pipe' : 'inherit'],
+      env,
+    });
     running.add(child);
+    if (onErrors) child.stderr?.setEncoding('utf8').on('data', onErrors);
     child.on('error', (error) => {
       running.delete(child);
       console.error(`${program} does not start: ${error.message}`);
       resolve(127);
     });
-    child.on('exit', (code, signal) => {
+    child.on('exit', () => {
       running.delete(child);
+      // A process that it has left behind may keep the pipe open.
+      setTimeout(() => child.stderr?.destroy(), 1000).unref();
+    });
+    child.on('close', (code, signal) => {
       resolve(code ?? 128 + constants.signals[signal ?? 'SIGTERM']);
     });
   });

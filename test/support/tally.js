@@ -53,13 +53,15 @@ function listFailures({ name = '', status, message = '', assertionResults = [] }
  * Counts a program that is not vitest as one test.
  *
  * @param {string} name
- * @param {number} exit
+ * @param {{ readonly exit: number, readonly errors: string }} end `errors` is the end of its standard error
  * @returns {Tally}
  */
-export function tallyProgram(name, exit) {
-  return exit === 0
-    ? { passed: 1, failed: 0, skipped: 0 }
-    : oneFailure(name, `It ended with exit code ${exit}.`);
+export function tallyProgram(name, { exit, errors }) {
+  if (exit === 0) return { passed: 1, failed: 0, skipped: 0 };
+  const lines = errors.split('\n').filter((line) => line.trim() !== '');
+  const thrown = lines.findLastIndex((line) => /^\w*Error\b/.test(line));
+  const cause = lines.slice(thrown === -1 ? 1 - MAX_LINES_PER_ERROR : thrown);
+  return oneFailure(name, [`It ended with exit code ${exit}.`, ...cause].join('\n'));
 }
 
 /**

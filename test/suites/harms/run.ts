@@ -66,7 +66,7 @@ function play(
   return 'harm' in cell ? playHarm(cell, trace) : playBadLuck(cell, trace);
 }
 
-let failed = 0;
+const failures: string[] = [];
 console.log('| Story | Cost | Stopped | Against the design | CPU seconds |\n|---|---|---|---|--:|');
 for (const cell of cells) {
   const log = openLog(`harms-${nameOf(cell).replaceAll(/\W+/g, '-')}`);
@@ -75,10 +75,12 @@ for (const cell of cells) {
   await log.close();
   const { user, system } = process.cpuUsage(before);
   const seconds = Math.round((user + system) / 1e6);
-  if (faults.length > 0) failed += 1;
+  if (faults.length > 0) failures.push(`${nameOf(cell)}: ${faults[0]}`);
   console.log(
     `| ${nameOf(cell)} | ${cost} | ${stops.join(', ')} | ${faults.slice(0, SHOWN_FAULTS).join('; ')} | ${seconds} |`,
   );
 }
+for (const failure of failures) console.error(failure);
+const failed = failures.length;
 console.log(`\nharms: ${cells.length - failed} passed, ${failed} failed`);
 process.exitCode = failed > 0 || cells.length === 0 ? 1 : 0;

@@ -47,7 +47,7 @@ for (const [i, pair] of pairs.entries()) {
   );
   if (faults.length === 0) continue;
   failed += 1;
-  for (const line of [...faults, `See ${log.stem}.log`]) console.log(`  ${line}`);
+  for (const line of [...faults, `See ${log.stem}.log`]) console.error(`  ${line}`);
 }
 console.log(`\nThe table took ${cpuSeconds()}.\nmeetings: ${pairs.length - failed} passed, ${failed} failed`);
 process.exitCode = failed > 0 ? 1 : 0;

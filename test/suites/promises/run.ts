@@ -100,7 +100,7 @@ async function search(
     const positions = quick ? [...story.events.keys()] : await shorten(story, breaches[0]!);
     const names = positions.map((position) => story.events[position]!.what).join(', ');
     const command = `npm run test:promises -- --seed ${seed} --events ${positions.join() || ','}`;
-    console.log(`\n${describe(breaches[0]!)}\n  Events: ${names}\n  Replay: ${command}`);
+    console.error(`\n${describe(breaches[0]!)}\n  Events: ${names}\n  Replay: ${command}`);
   }
 
   await pMap(seeds, playSeed, { concurrency });

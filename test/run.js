@@ -28,6 +28,7 @@ import {
 } from '../src/setup/install-prerequisites.js';
 import { describeResults, runRemaining } from './support/all-suites.js';
 import { COMPILE_CACHE_FOLDER } from './support/compile-cache-folder.js';
+import { keepTemporaryFilesInMemory } from './support/files-in-memory.js';
 import { CI_PARTS, CI_STAGES, IN_CI, MEETINGS_IN_CI, PROMISES_IN_CI } from './support/in-ci.js';
 import {
   LAB_PROGRAMS,
@@ -273,12 +274,14 @@ async function bench([name = '', ...args], env = {}) {
 async function suite(script, args) {
   await installPackages(TEST_RUN);
   await installPrograms(TEST_PROGRAMS, TEST_RUN);
-  const end = await runAndKeepErrors('node', [join('test', 'suites', script), ...args], environment());
+  const env = { ...environment(), NODE_COMPILE_CACHE: COMPILE_CACHE_FOLDER };
+  const end = await runAndKeepErrors('node', [join('test', 'suites', script), ...args], env);
   return tallyProgram(dirname(script), end);
 }
 
 /** Runs every `bench:*` script of package.json once, at the tiny size of test/suites/bench/size.ts. */
 async function benchmarks() {
+  keepTemporaryFilesInMemory();
   const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'));
   const names = Object.keys(scripts).flatMap((script) => /^bench:(.+)/.exec(script)?.[1] ?? []);
   const results = [];
@@ -473,7 +476,8 @@ async function ci(names) {
   const unknown = names.find((name) => !CI_PARTS.some((part) => part === name));
   if (unknown !== undefined)
     throw new Missing(`CI has no part "${unknown}". Its parts are: ${CI_PARTS.join(', ')}.`);
-  // apt leaves a core idle, so it works beside the two parts that do not depend on time.
+  keepTemporaryFilesInMemory();
+  // apt leaves a core idle, so it works beside the two parts that need none of its programs.
   const installed = names.length === 0 ? installForLaterParts() : Promise.resolve();
   const parts = {
     check,
@@ -481,11 +485,8 @@ async function ci(names) {
     test: () => test([]),
     compatibility: () => installed.then(() => system(IN_CI.compatibility)),
     system: () => system(IN_CI.system),
-    promises: async () => {
-      const seeds = await suite(PROMISES, PROMISES_IN_CI);
-      const halves = ['1', '2'].map((half) => suite(HARMS, ['--choice', '--half', half]));
-      return addUp([seeds, ...(await Promise.all(halves))]);
-    },
+    // One after the other, which leaves a core to the crash tests. They take the longest.
+    promises: async () => addUp([await suite(PROMISES, PROMISES_IN_CI), await suite(HARMS, ['--choice'])]),
     meetings: () => suite(MEETINGS, MEETINGS_IN_CI),
     crash: () => crash(IN_CI.crash),
     containers: () => installed.then(() => containers(IN_CI.containers)),

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
+import { canHoldTests } from './support/files-in-memory.js';
 import { CI_PARTS, IN_CI } from './support/in-ci.js';
 import { endStrays, run, runAndKeepErrors } from './support/processes.js';
 import { withoutSlowTests } from './support/quick-tests.js';
@@ -183,6 +184,17 @@ describe.runIf(existsSync('/usr/bin/prlimit'))('a process that outlives its test
     expect(await run('sh', ['-c', 'exit 5'], process.env)).toBe(5);
     expect(await run('sh', ['-c', 'kill -KILL $$'], process.env)).toBe(137);
   });
+});
+
+it.each([
+  { machine: 'a server', options: ['rw,nosuid,nodev'], gib: 8, isUsed: true },
+  { machine: 'a small server', options: ['rw,nosuid,nodev'], gib: 2, isUsed: false },
+  { machine: 'a container', options: ['rw', 'rw,nosuid,nodev,noexec,relatime'], gib: 8, isUsed: false },
+  { machine: 'a machine without that mount', options: [], gib: 8, isUsed: false },
+])('keeps temporary files in the memory of $machine: $isUsed', ({ options, gib, isUsed }) => {
+  const mounts = ['/dev/vda / ext4 rw 0 0', ...options.map((one) => `tmpfs /dev/shm tmpfs ${one} 0 0`)];
+
+  expect(canHoldTests(mounts.join('\n'), gib * 2 ** 30)).toBe(isUsed);
 });
 
 it('every test file that is listed for CI exists', () => {

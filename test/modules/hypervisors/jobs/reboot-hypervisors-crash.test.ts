@@ -180,7 +180,7 @@ it(
   () => expectSameEnd('migrate a'),
 );
 
-it.each([
+it.concurrent.each([
   'cordon hv1',
   'migrate cold cold',
   'confirm cold',

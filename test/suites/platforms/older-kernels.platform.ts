@@ -40,7 +40,7 @@ async function planForDate(root: Root, untried: RegExp) {
     name: 'hv01',
     settings: { ...RULES, nextKernel: '' },
     checked: await check(root),
-    date: { at: Date.now(), isLastNight: false, judge },
+    date: { at: Date.now(), firstOfKind: Date.now(), isLastNight: false, judge },
   });
   return given && { manager: given.checked.host.manager, updates: given.checked.plan.selected };
 }

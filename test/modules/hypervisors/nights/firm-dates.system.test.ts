@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
-import { listen, publish } from '../../../suites/harms/small-site.ts';
+import { isPatched, listen, publish } from '../../../suites/harms/small-site.ts';
 import { logged } from '../../../suites/promises/checker/check.ts';
 import { Checker } from '../../../suites/promises/checker/index.ts';
 import { kernelAbi } from '../../../suites/promises/site/layout.ts';
@@ -11,6 +11,7 @@ import { START } from '../../../suites/promises/site/start.ts';
 
 interface Story {
   readonly hypervisors?: number;
+  readonly gpuNodes?: number;
   readonly options?: object;
   /** Each installation takes half an hour, and no hypervisor starts after this time. */
   readonly startBy?: string;
@@ -21,9 +22,9 @@ interface Story {
 
 const newKernel = (site: Site) => publish(site, 'a kernel');
 
-/** The last four hypervisors are GPU nodes. The checker of the promises looks at every morning. */
-async function play({ hypervisors = 8, options, startBy, days, noons }: Story): Promise<Site> {
-  const layout = { seed: 5, hypervisors, gpuNodes: 4, percentFull: 7, repairs: 'nothing' } as const;
+/** The last hypervisors are the GPU nodes. The checker of the promises looks at every morning. */
+async function play({ hypervisors = 8, gpuNodes = 4, options, startBy, days, noons }: Story): Promise<Site> {
+  const layout = { seed: 5, hypervisors, gpuNodes, percentFull: 7, repairs: 'nothing' } as const;
   const installationMs = startBy === undefined ? 0 : HOUR_MS / 2;
   const site = await openSite({ ...layout, installationMs, hasAttentiveOperators: false }, () => {});
   if (startBy !== undefined) site.settings.windows.nightly.startBy = startBy;
@@ -68,6 +69,21 @@ it('keeps the date with the older kernel, calls the host not patched, and brings
   expect(bootsOfGpuNodes(site)).toEqual(['2:51', '2:51', '3:52', '3:52', '13:52', '13:52']);
   expect(listPostponements(site)).toEqual([]);
 });
+
+it.each([
+  ['a kernel', 53],
+  ['QEMU alone', 52],
+] as const)(
+  'keeps two nights of late dates if %s comes, and is due within seven days of only the second',
+  async (update, abi) => {
+    const noons = { 4: newKernel, 8: (site: Site) => publish(site, update) };
+    await using site = await play({ hypervisors: 10, gpuNodes: 6, days: 17, noons });
+
+    expect(bootsOfGpuNodes(site).slice(6)).toEqual([15, 15, 16, 16, 16, 16].map((day) => `${day}:${abi}`));
+    expect(listPostponements(site)).toEqual([]);
+    expect(site.hosts().filter(({ name }) => !isPatched(site, name))).toEqual([]);
+  },
+);
 
 it('keeps all dates if the newer kernel is stopped', async () => {
   const newCrashingKernel = (site: Site) => {

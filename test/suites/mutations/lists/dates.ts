@@ -32,6 +32,16 @@ export const DATES = [
     ['a date brings a kernel that the site does not allow', ' || !isKernelAllowed(release, rules)', ''],
     ['a date leaves out a required fix', 'lacking.length > 0 && !date.isLastNight', 'false'],
     ['a date leaves out an update that is due soon', 'isDueSoon ? undefined : chosen', 'chosen'],
+    [
+      'an untried update takes the dates of a second night',
+      'isUndecided ? date.firstOfKind : date.at',
+      'date.at',
+    ],
+    [
+      'a second night leaves out a tried update that is due soon',
+      'isUndecided ? date.firstOfKind : date.at',
+      'date.firstOfKind',
+    ],
     ['servers are restarted for nothing', 'signs.length === 0 &&', 'false &&'],
   ]),
   ...mutantsOf(`${SOURCE}/updates/firm-dates/narrow-updates.ts`, VERSIONS, [

@@ -27,6 +27,8 @@ export type Standing = 'goes' | 'leads' | 'untried' | 'stopped';
 
 export interface FirmDate {
   readonly at: EpochMs;
+  /** The earliest date among the hypervisors of its kind. */
+  readonly firstOfKind: EpochMs;
   /** The notices cover no later night. */
   readonly isLastNight: boolean;
   /** `passed` is set if only the record of earlier passes shows that. */
@@ -57,15 +59,15 @@ export function chooseVersions(dated: DatedHost, date: FirmDate): ChosenVersions
   const newest = updatedKernel(host);
   const kernel = chooseKernel(host, standingOf);
   if (kernel === undefined) return undefined;
-  const without = listComponents(host)
+  const leftOut = listComponents(host)
     .filter(({ packageNames }) => plan.selected.some(({ name }) => packageNames.includes(name)))
     .filter(({ installed, installable }) => installable !== installed)
-    .filter(({ name, installable }) => {
-      const { standing } = date.judge(`${name} ${installable}`);
-      // A kernel that only its ring gets takes the rest of its update along.
-      return standing !== 'goes' && !(standing === 'leads' && standingOf(kernel) === 'leads');
-    })
-    .map(({ name }) => name);
+    .map(({ name, installable }) => ({ name, ...date.judge(`${name} ${installable}`) }))
+    // A kernel that only its ring gets takes the rest of its update along.
+    .filter(
+      ({ standing }) => standing !== 'goes' && !(standing === 'leads' && standingOf(kernel) === 'leads'),
+    );
+  const without = leftOut.map(({ name }) => name);
   const skipsKernel = newest !== undefined && kernel.release !== newest.release;
   if (!skipsKernel && without.length === 0) return undefined;
 
@@ -83,7 +85,13 @@ export function chooseVersions(dated: DatedHost, date: FirmDate): ChosenVersions
     if (fix !== undefined) return lacking.includes(fix);
     return name === KERNEL ? compareKernels(host)(version, kernel.version) > 0 : without.includes(name);
   };
-  const isDueSoon = records.some((record) => staysOpen(record) && record.due < date.at + LEAST_REST_MS);
+  // Until the first ring is over, nobody knows whether the first hosts of the kind will get the version. If only the later
+  // ones were planned with it, they would seem to need a ring of their own, and lose their dates.
+  const isUndecided =
+    (skipsKernel && standingOf(newest) === 'untried') ||
+    leftOut.some(({ standing }) => standing === 'untried');
+  const restsUntil = (isUndecided ? date.firstOfKind : date.at) + LEAST_REST_MS;
+  const isDueSoon = records.some((record) => staysOpen(record) && record.due < restsUntil);
   return isDueSoon ? undefined : chosen;
 }
 

@@ -26,6 +26,8 @@ interface Case {
   readonly rules?: UpdateRules;
   readonly due?: Pick<OpenRecord, 'package' | 'version' | 'fix'> & { readonly inDays: number };
   readonly isLastNight?: true;
+  /** Other hosts of its kind have the night before. */
+  readonly isSecondNight?: true;
 }
 
 /** It runs kernel 50, and an upgrade would bring 53. */
@@ -63,7 +65,11 @@ function choose(given: Case) {
   const records = due ? [{ ...due, firstSeen: 0, due: NIGHT + due.inDays * DAY_MS }] : [];
   const judge = (version: string) => ({ standing: standings[/qemu|(?<=-)5\d/.exec(version)![0]] ?? 'goes' });
   const plan = planUpdates(host, rules);
-  const chosen = chooseVersions({ host, plan, rules, records }, { at: NIGHT, isLastNight, judge });
+  const firstOfKind = given.isSecondNight ? NIGHT - DAY_MS : NIGHT;
+  const chosen = chooseVersions(
+    { host, plan, rules, records },
+    { at: NIGHT, firstOfKind, isLastNight, judge },
+  );
   return { checked: { kind: 'known', host, plan } as const, rules, chosen };
 }
 
@@ -71,6 +77,7 @@ const NEWEST = 'the newest';
 const UNTRIED = { standings: { 53: 'untried' } } as const;
 const STOPPED = { standings: { 53: 'stopped' } } as const;
 const KERNEL_53 = { package: 'kernel', version: '6.1.53-1' };
+const SOON_FOR_SECOND_NIGHT = { isSecondNight: true, due: { ...KERNEL_53, inDays: 6 } } as const;
 const WITH_FIX = { rules: { fixes: FIX_IN_53 } };
 
 it.each<[string, Case, string]>([
@@ -107,6 +114,31 @@ it.each<[string, Case, string]>([
   [
     'an untried QEMU is due in six days',
     { standings: { qemu: 'untried' }, hasNewQemu: true, due: { package: 'qemu', inDays: 6 } },
+    NEWEST,
+  ],
+  [
+    'the newest is untried, and has time for the night before',
+    { ...UNTRIED, ...SOON_FOR_SECOND_NIGHT },
+    '52',
+  ],
+  [
+    'QEMU is untried, and has time for the night before',
+    {
+      standings: { qemu: 'untried' },
+      hasNewQemu: true,
+      isSecondNight: true,
+      due: { package: 'qemu', inDays: 6 },
+    },
+    '53 without qemu',
+  ],
+  [
+    'the newest is past its first ring, and has time only for the night before',
+    { standings: { 53: 'leads' }, ...SOON_FOR_SECOND_NIGHT },
+    NEWEST,
+  ],
+  [
+    'the newest is untried, and due soon after both nights',
+    { ...UNTRIED, isSecondNight: true, due: { ...KERNEL_53, inDays: 5 } },
     NEWEST,
   ],
   ['the newest is stopped, and due tomorrow', { ...STOPPED, due: { ...KERNEL_53, inDays: 1 } }, '52'],

@@ -89,9 +89,10 @@ export async function readFirmDates(
       const remembered = kinds && (kinds.includes(group.kind) ? 'all' : 'first');
       return judgeForDate(site, group, { version, remembered });
     });
+    const firstOfKind = Math.min(...groups.filter(({ kind }) => kind === group.kind).map(({ at }) => at));
     return group.names.map((name): [string, FirmDate] => {
       const { at, until } = periods.get(name)!;
-      return [name, { at, isLastNight: until - at <= DAY_MS, judge }];
+      return [name, { at, firstOfKind, isLastNight: until - at <= DAY_MS, judge }];
     });
   });
   return new Map(dates);

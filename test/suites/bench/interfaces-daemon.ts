@@ -3,6 +3,7 @@ import { hash, randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { Report } from '../../../src/core/reports/report.ts';
 import type { Simulator } from '../../../src/simulation/cloud/simulator.ts';
+import { zoneWithHour } from '../../../src/simulation/demo/scenario.ts';
 import { eventually } from '../../support/engine.ts';
 import { openSite, type Site } from '../../support/nightshift.ts';
 import { STARTER_OPTIONS } from '../../support/starter-options.ts';
@@ -104,7 +105,8 @@ function sharedSettings({ ssh }: Simulator): object {
   return {
     dryRun: false,
     patchWithin: '14d',
-    timezone: 'UTC',
+    // In an open window, a preview would plan only the rest of the night.
+    timezone: zoneWithHour(12, Date.now()),
     stateDir: 'state',
     http: { listen: '127.0.0.1:0', publicUrl: 'http://127.0.0.1', tokens },
     ssh: { user: ssh.user, key: 'file:ssh-key', knownHosts: 'known-hosts', addresses: ssh.addresses },

@@ -83,6 +83,19 @@ it.for<[string, (site: Site) => () => void]>([
   expect(listOwnerSubjects(site)).toEqual([ANNOUNCED, 'Your server web-hv1-0 is running again']);
 });
 
+it('waits for the end of an outage that has silenced every machine before the campaign began', async () => {
+  const site = await openSiteBeforeRestart();
+  for (const reconnect of [site.network.cutBus(), site.network.cutSsh()]) site.after(HOUR_MS, reconnect);
+  await site.pass(25 * MINUTE_MS);
+  expect(site.mailsToOperators().at(-1)?.subject).toContain('do not answer');
+
+  await site.pass(2 * HOUR_MS);
+
+  expect(site.patched()).toContain('hv1');
+  expect(listOwnerSubjects(site)).toEqual([ANNOUNCED, 'Your server web-hv1-0 is running again']);
+  expect((await site.status()).needs).toEqual([]);
+});
+
 it('postpones an announced restart if the fault returns before the night has gone on', async () => {
   const site = await openSiteBeforeRestart();
   site.after(HOUR_MS, site.network.cutBus());

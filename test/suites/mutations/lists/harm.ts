@@ -176,7 +176,10 @@ export const HARM_GUARDS = [
   ...mutantsOf(
     `${SOURCE}/campaign/faults/steps/find-fault.ts`,
     ['test/modules/hypervisors/nights/interrupted-night.system.test.ts'],
-    [['a night goes on although the cloud is unhealthy', 'check !== undefined && ', 'false && ']],
+    [
+      ['a night goes on although the cloud is unhealthy', 'check !== undefined && ', 'false && '],
+      ['an outage that the watch has found counts as over', 'areMostAway || ', ''],
+    ],
   ),
   ...mutantsOf(
     `${SOURCE}/reboot/second-look.ts`,

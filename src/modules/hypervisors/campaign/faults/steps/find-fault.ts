@@ -71,9 +71,12 @@ export async function findFault(
   const readings = suspects && (await probeHypervisors(ctx, suspects, scope.signal));
   const silentNow = readings && listUnreachable(readings);
   const watched = mayGoOn ? await listWatchedSilences(scope) : [];
+  // A silence that the watch has found holds the night only through its stop, unless most hypervisors share it.
+  const areMostAway = night === undefined ? !hasFaultPassed(readings) : missed.length > 0;
+  const unreachable = [...new Set([...(silentNow ?? []), ...missed])];
   const fault = {
     failed,
-    silent: [...new Set([...(silentNow ?? []), ...missed])].filter((name) => !watched.includes(name)),
+    silent: unreachable.filter((name) => areMostAway || !watched.includes(name)),
     upInNova: readings && [...readings].flatMap(([name, { service }]) => (service?.up ? name : [])),
     watched,
     signStops: mayGoOn && night !== undefined ? await findSignStops(scope, night) : undefined,

@@ -103,6 +103,10 @@ describe('daemons in separate processes', () => {
       await eventually(`${run} to succeed`, async () => {
         await decideWhatWaits(run);
         return (await control.runs.get(run))?.state === 'succeeded';
+      }).catch(async (error: unknown) => {
+        const { state, claims, owner, error: why, steps = [] } = (await control.runs.get(run)) ?? {};
+        const facts = JSON.stringify({ state, claims, owner, why, lastSteps: steps.slice(-2) });
+        throw new Error(`${run} has not succeeded: ${facts}`, { cause: error });
       });
     }
 

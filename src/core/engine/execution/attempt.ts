@@ -295,6 +295,8 @@ export class Attempts {
       scope.stop.abort(new TimedOut(`"${key}" took longer than ${timeoutMs / 1000} s`)),
     );
     const stopped = Promise.withResolvers<never>();
+    // Looking at the signal can abort it before the race begins, and an unhandled rejection would end the daemon.
+    stopped.promise.catch(() => {});
     const stop = (): void => stopped.reject(scope.signal.reason as Error);
     scope.signal.addEventListener('abort', stop);
     this.#runningTries.set(scope, attempt as Attempt<never>);

@@ -1,0 +1,76 @@
+/** The kinds of work that Nightshift does on a hypervisor, and the words for each in plans, forms, results and mails. */
+
+import { formatCount } from '../../../common/format.ts';
+
+/** A `drain` begins at once, an `outage` has dates, and a `job` is one of the site's own. */
+export const WORKS = [
+  'reboot',
+  'reinstallation',
+  'drain',
+  'outage',
+  'retirement',
+  'defragmentation',
+  'job',
+] as const;
+export type Work = (typeof WORKS)[number];
+
+/** What a campaign does to a hypervisor. */
+export type CampaignWork = Extract<Work, 'reboot' | 'reinstallation'>;
+/** What `nightshift drain` begins or plans. */
+export type MaintenanceWork = Extract<Work, 'drain' | 'outage' | 'retirement'>;
+
+interface Words {
+  /** "The … of hv01 has failed." */
+  readonly noun: string;
+  /** "Nightshift should … hv01." */
+  readonly verb: string;
+  /** "hv01 was …." */
+  readonly done: string;
+  /** The button that begins the work. */
+  readonly begin: string;
+}
+
+export const WORDS: Readonly<Record<Work, Words>> = {
+  reboot: { noun: 'reboot', verb: 'reboot', done: 'rebooted', begin: 'Reboot' },
+  reinstallation: {
+    noun: 'reinstallation',
+    verb: 'erase and reinstall',
+    done: 'reinstalled',
+    begin: 'Erase and reinstall',
+  },
+  drain: { noun: 'drain', verb: 'drain', done: 'drained', begin: 'Drain' },
+  outage: { noun: 'outage', verb: 'take out', done: 'taken out', begin: 'Plan the outage' },
+  retirement: { noun: 'retirement', verb: 'retire', done: 'retired', begin: 'Retire' },
+  defragmentation: {
+    noun: 'defragmentation',
+    verb: 'defragment',
+    done: 'defragmented',
+    begin: 'Defragment',
+  },
+  job: { noun: 'job', verb: 'run a job on', done: 'changed by a job', begin: 'Run' },
+};
+
+/** `the outage of rack-b`. */
+export function formatWork(work: Work, subject: string): string {
+  return `the ${WORDS[work].noun} of ${subject}`;
+}
+
+/** `2 were reinstalled`. */
+export function formatDone(work: Work, count: number): string {
+  return `${formatCount(count, 'was', 'were')} ${WORDS[work].done}`;
+}
+
+/** Pass whatever only a reinstallation has, such as its new system, its grant or its expected duration. */
+export function campaignWork(ofReinstallation: unknown): CampaignWork {
+  return ofReinstallation ? 'reinstallation' : 'reboot';
+}
+
+/** For a maintenance, whether it is open or has ended. */
+export function maintenanceWork({
+  outage,
+}: {
+  readonly outage?: { readonly from: unknown; readonly isFinal?: true | undefined } | undefined;
+}): MaintenanceWork {
+  if (outage === undefined) return 'drain';
+  return outage.isFinal ? 'retirement' : 'outage';
+}

@@ -29,7 +29,7 @@ windows:
 #  #webhookSecret: env:WEBHOOK_SECRET
 #  #webhookCa: /etc/nightshift/ca.pem
 
-# Further destinations for notifications. See docs/guides/monitoring.md.
+# Further destinations for notifications. See docs/guides/notifications.md.
 #notifications:
 #  security:
 #    mail: [security@example.org]
@@ -125,7 +125,7 @@ windows:
 #localCommands:
 #  jobs: [apply-baseline]
 
-# Webhooks with which other programs start jobs. See docs/guides/monitoring.md.
+# Webhooks with which other programs start jobs. See docs/guides/webhooks.md.
 #webhooks:
 #  certificate-expires:
 #    job: renew-certificates
@@ -235,7 +235,7 @@ windows:
 #  masakari:
 #    monitorSeconds: 60
 
-# Management controllers, for resetting hypervisors that hang in a reboot. See docs/guides/health-checks.md.
+# Management controllers, for resetting hypervisors that hang in a reboot. See docs/guides/reset.md.
 #bmc:
 #  - hypervisors: "*"
 #    redfish: "https://{{ shortname }}-bmc.example.org"

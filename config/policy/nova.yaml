@@ -1,4 +1,4 @@
-# Rights of the roles nightshift-reader and nightshift-drainer in Nova. See docs/guides/credentials.md.
+# Rights of the roles nightshift-reader and nightshift-drainer in Nova. See docs/guides/openstack-roles.md.
 # All other roles keep their default rights, from Zed to 2026.1 and with either value of `enforce_new_defaults`.
 # If your site has changed one of these rules, add the part that names Nightshift to your own rule.
 # If it has changed os-server-shares:show, check the rules that refer to that one.

@@ -32,7 +32,7 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('the manual in Chromium', () => {
     for (const [text, path] of [
       ['GPU', '/manual/guides/gpu-nodes'],
       ['Pakiti', '/manual/jobs/patch-compliance'],
-      ['restore', '/manual/guides/deploy'],
+      ['restore', '/manual/guides/backup'],
       ['skip a week', '/manual/normal-week'],
     ] as const) {
       await user.page.getByRole('searchbox', { name: 'Search the manual' }).fill(text);

@@ -7,7 +7,7 @@ const search = await (await readManual(join(import.meta.dirname, '../..'))).open
 
 it.each([
   ['trigger job http', 'How do I trigger a job over HTTP?'],
-  ['new hypervisor', 'We have a new hypervisor. What now?'],
+  ['new hypervisor', 'Add a new hypervisor'],
   ['VM', expect.stringContaining('(VM')],
   ['pool', 'Pools'],
   ['rollback kernel', 'Roll back a bad kernel'],
@@ -15,7 +15,7 @@ it.each([
   ['high availability', 'High availability (HA)'],
   ['bastion', 'Bastion or jump host'],
   ['LDAP', 'Single sign-on (SSO) and LDAP'],
-  ['uninstall', 'Uninstall'],
+  ['uninstall', 'Uninstall Nightshift'],
   ['enable job', 'Dry runs and arming'],
 ])('the first hit for "%s" is the section that answers it', (text, title) => {
   expect(search(text, 1).hits[0]?.section.title).toEqual(title);
@@ -33,7 +33,7 @@ it.each([
   ['patch more hosts in parallel', 'Patch several hypervisors in parallel'],
   ['send alerts to Slack', 'Chat and other notifications'],
   ['emails are not arriving', 'No morning mail has arrived'],
-  ['take a host out of service to replace a disk', 'Drain one hypervisor now'],
+  ['take a host out of service to replace a disk', 'Drain one hypervisor for a repair'],
   ['what happens to GPU instances', 'Servers that cannot or must not move'],
   ['backup and restore', 'Restore'],
   ['upgrade Nightshift to a new version', 'Upgrade Nightshift'],

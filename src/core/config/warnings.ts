@@ -52,7 +52,7 @@ function unheardJobs(config: Settings, armed: readonly string[]): string[] {
   ].filter((setting) => setting !== false);
   const are = unheard.length === 1 ? 'is armed, but reports' : 'are armed, but report';
   return [
-    `${formatList(unheard)} ${are} to nobody, so a failure may go unnoticed. Set ${formatList(missing)}. See docs/guides/monitoring.md.`,
+    `${formatList(unheard)} ${are} to nobody, so a failure may go unnoticed. Set ${formatList(missing)}. See docs/guides/mail.md.`,
   ];
 }
 

@@ -5,5 +5,5 @@ export default defineModule({
   name: 'rolling-updates',
   requires: ['openstack', 'hypervisors'],
   background: () => import('./watch/watch-followers.ts'),
-  jobGuides: { 'roll-services': 'docs/guides/host-roles.md#patch-controllers' },
+  jobGuides: { 'roll-services': 'docs/guides/controllers.md' },
 });

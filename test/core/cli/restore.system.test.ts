@@ -13,7 +13,7 @@ import { COMPILE_CACHE } from '../../support/compile-cache.ts';
 import { eventually } from '../../support/engine.ts';
 import { BINARY } from '../../support/nightshift.ts';
 
-const GUIDE = readFileSync(new URL('../../../docs/guides/deploy.md', import.meta.url), 'utf8');
+const GUIDE = readFileSync(new URL('../../../docs/guides/backup.md', import.meta.url), 'utf8');
 const [BACK_UP = '', UNPACK = '', RESTORE = ''] = Array.from(
   GUIDE.slice(GUIDE.indexOf('## Back up')).matchAll(/```sh\n(.*?)```/gs),
   ([, code]) => code,

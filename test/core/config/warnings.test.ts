@@ -46,7 +46,7 @@ describe('an armed job that reports to nobody', () => {
     ['a chat for successes', { ...NOBODY, ...chat({ jobs: ['*'], on: ['success'] }) }, '`operators.mail`'],
   ])('gets a warning with the missing setting if the site has %s', (_, settings, missing) => {
     expect(watched(settings)).toEqual([
-      `ping is armed, but reports to nobody, so a failure may go unnoticed. Set ${missing}. See docs/guides/monitoring.md.`,
+      `ping is armed, but reports to nobody, so a failure may go unnoticed. Set ${missing}. See docs/guides/mail.md.`,
     ]);
   });
 

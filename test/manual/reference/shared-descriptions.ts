@@ -26,7 +26,7 @@ export const SHARED_DESCRIPTIONS: readonly (readonly [paths: RegExp, description
   ],
   [
     /\.oauth2\.(tokenUrl|clientId|clientSecret|scope)$/,
-    'The [settings for OAuth 2.0](../guides/monitoring.md#microsoft-365-and-gmail) from your mail provider.',
+    'The [settings for OAuth 2.0](../guides/mail.md#microsoft-365-and-gmail) from your mail provider.',
   ],
   [
     /^mail\.dkim\./,

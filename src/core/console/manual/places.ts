@@ -1,6 +1,6 @@
 /** Where the pages of the manual are in the console. This file is cheap to load, unlike the rest of its folder. */
 
-/** A page or a section as messages name it, such as `docs/guides/deploy.md#restore`. A test finds every such name. */
+/** A page or a section as messages name it, such as `docs/guides/backup.md#restore`. A test finds every such name. */
 export type ManualPlace = `docs/${string}.md` | `docs/${string}.md#${string}`;
 
 /** Splits a text so that every second part is a place. */

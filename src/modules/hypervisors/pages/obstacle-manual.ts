@@ -12,7 +12,7 @@ const OVERVIEW: ManualPlace = 'docs/guides/troubleshoot.md#why-is-a-hypervisor-n
 const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/concepts.md#dry-runs-and-arming': ['not-armed'],
   'docs/concepts.md#windows-and-schedules': ['window'],
-  'docs/guides/maintenance.md#drain-one-hypervisor-now': ['in-maintenance'],
+  'docs/guides/drain.md': ['in-maintenance'],
   'docs/reference/maintenances.md#servers-in-an-outage': ['outage-ahead'],
   'docs/jobs/reboot-hypervisors.md#install-updates': [
     'updates-unknown',
@@ -23,18 +23,13 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   ],
   'docs/guides/required-fixes.md#qemu-and-libvirt-in-a-container': ['older-guests'],
   'docs/jobs/reboot-hypervisors.md#will-the-deadline-be-met': ['out-of-reach'],
-  'docs/guides/troubleshoot.md#a-hypervisor-is-still-disabled': ['reboot-failed'],
+  'docs/guides/return-to-service.md#a-hypervisor-is-still-disabled': ['reboot-failed'],
   'docs/guides/troubleshoot.md#a-campaign-makes-plans-but-changes-nothing': [
     'breaker-open',
     'no-safe-target',
   ],
-  'docs/guides/control-reboots.md#roll-out-a-kernel-in-rings': ['ring'],
-  'docs/guides/control-reboots.md#reboot-a-full-cloud': [
-    'no-room',
-    'room-later',
-    'room-in-pieces',
-    'capacity-missing',
-  ],
+  'docs/guides/rings.md': ['ring'],
+  'docs/guides/capacity.md': ['no-room', 'room-later', 'room-in-pieces', 'capacity-missing'],
   'docs/guides/health-checks.md#an-update-takes-a-cpu-feature-away': ['cpu-feature-lost'],
   'docs/guides/gpu-nodes.md#ask-the-owners': [
     'policy-ask',
@@ -46,9 +41,9 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   ],
   'docs/guides/gpu-nodes.md#announce-a-restart': ['restart-planned', 'new-reply'],
   'docs/guides/gpu-nodes.md#notify-owners': ['notice-period', 'policy-needs-notice'],
-  'docs/guides/gpu-nodes.md#drain-policies': ['policy-never', 'policy-not-allowed', 'policy-invalid'],
-  'docs/guides/gpu-nodes.md#servers-that-nova-cannot-live-migrate': ['device', 'needs-secret'],
-  'docs/guides/gpu-nodes.md#servers-that-block-a-hypervisor': [
+  'docs/guides/drain-policies.md': ['policy-never', 'policy-not-allowed', 'policy-invalid'],
+  'docs/reference/unmovable-servers.md#servers-that-nova-cannot-live-migrate': ['device', 'needs-secret'],
+  'docs/reference/unmovable-servers.md#servers-that-block-a-hypervisor': [
     'locked',
     'in-error',
     'in-rescue',
@@ -61,10 +56,10 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/guides/troubleshoot.md#live-migrations-that-fail': ['keeps-failing', 'drain-failed', 'no-departures'],
   'docs/guides/health-checks.md#which-kernel-boots-next': ['kernel-pinned'],
   'docs/guides/bad-kernel.md': ['awaits-kernel', 'kernel-cleared', 'harmed-guests'],
-  'docs/guides/hypervisor-life.md#reinstall-hypervisors': ['would-be-erased', 'not-erasable'],
+  'docs/guides/reinstall.md': ['would-be-erased', 'not-erasable'],
   'docs/reference/stops.md': ['disabled-after-loss'],
   'docs/guides/host-roles.md': ['host-role'],
-  'docs/guides/host-roles.md#patch-controllers': ['not-scheduled', 'unverified'],
+  'docs/guides/controllers.md': ['not-scheduled', 'unverified'],
   'docs/guides/deploy.md#on-servers-of-the-cloud-that-it-patches': ['runs-nightshift'],
 };
 

@@ -35,7 +35,7 @@ const ActionList = z.object({ instanceActions: z.array(z.object({ request_id: z.
 /** `drains`: whether a job that disables hypervisors may act. */
 export function checkRights(session: Session, drains: boolean): Promise<Connection> {
   const fix =
-    'Install the policy files from config/policy in these services. See docs/guides/credentials.md.';
+    'Install the policy files from config/policy in these services. See docs/guides/openstack-roles.md.';
   return runCheck({ name: 'OpenStack rights', address: 'the endpoints in the catalog', fix }, async () => {
     const trial = new Trial(session);
     const [server] = await Promise.all([tryServers(trial), tryHypervisors(trial)]);

@@ -5,9 +5,10 @@
 
 import type { DataStep } from '../core/engine/redis/migration.ts';
 import { FORMAT_2_STEPS } from './format-2/steps.ts';
+import { FORMAT_4_STEPS } from './format-4/steps.ts';
 import type { StoredData } from './stored-data.ts';
 
-export const MIGRATION_STEPS: readonly DataStep<StoredData>[] = FORMAT_2_STEPS.map((step) => ({
-  ...step,
-  toFormat: 2,
-}));
+export const MIGRATION_STEPS: readonly DataStep<StoredData>[] = [
+  ...FORMAT_2_STEPS.map((step) => ({ ...step, toFormat: 2 })),
+  ...FORMAT_4_STEPS.map((step) => ({ ...step, toFormat: 4 })),
+];

@@ -11,9 +11,7 @@ import { dumpFolder, dumpLastingKeys, loadFolder, readLines } from './sample.ts'
 
 const listSamples = (release: string) =>
   readdirSync(join(import.meta.dirname, release)).map((name) => ({ release, name }));
-const SAMPLES = releasesWith('cloud')
-  .filter((release) => !UNCONVERTED.includes(release))
-  .flatMap(listSamples);
+const SAMPLES = releasesWith('cloud').flatMap(listSamples);
 /** The count of writes, the audit trail, the list of daemons and BullMQ's keys. */
 const BOOKKEEPING = /^\{nightshift\}:(meta$|audit$|nodes|bell:)/;
 /** Fields that come from Redis's clock or from chance. */
@@ -115,22 +113,27 @@ it.for(SAMPLES)(
     while (!(await isDone())) kills += 1;
 
     expect(new Set(steps.map(({ label }) => label)).size).toBe(steps.length);
-    expect(kills).toBeGreaterThanOrEqual(steps.length);
+    const due = steps.filter(({ toFormat }) => toFormat > 2 || !UNCONVERTED.includes(release));
+    expect(kills).toBeGreaterThanOrEqual(due.length);
     expect(await contentOf(killed)).toEqual(await contentOf(calm));
   },
 );
 
 it.for(UNCONVERTED.flatMap(listSamples))(
-  'takes the sample $name of $release through no step, and changes at most its number',
+  'takes the sample $name of $release through no step of an older format',
   async ({ release, name }) => {
     const place = await openTestBed();
     onTestFinished(() => place.close());
     await loadUnmigrated(place, release, name);
     const stored = await contentOf(place);
 
-    await migrate(place, (await stepsForSample(place, release, name)).map(mortal));
+    const older = (await stepsForSample(place, release, name)).filter(({ toFormat }) => toFormat < 4);
+    await migrate(place, older.map(mortal));
 
-    const files = stored.files.replace(/^(\{"path":"format".*"text":")2/m, (_, start: string) => `${start}3`);
+    const files = stored.files.replace(
+      /^(\{"path":"format".*"text":")[23]/m,
+      (_, start: string) => `${start}4`,
+    );
     expect(await contentOf(place)).toEqual({ ...stored, files });
   },
 );

@@ -16,9 +16,9 @@ export const KIM = { by: 'kim', why: 'looked at it' };
 export const HOUR_MS = 3_600_000;
 /** Its data is converted, and its journals are replayed. Most runs of older releases are retired. */
 export const LAST_OF_FORMAT_1 = '0.10.0';
-export const PREVIOUS = '0.11.0';
-/** Nothing in their samples is converted or retired. */
-export const UNCONVERTED = [PREVIOUS, '0.12.0'];
+export const PREVIOUS = '0.12.0';
+/** The steps of format 2 leave their samples alone, so none of their runs is retired. */
+export const UNCONVERTED = ['0.11.0', PREVIOUS];
 export const REPLAYED = [LAST_OF_FORMAT_1, ...UNCONVERTED];
 
 /** The releases whose sample has this part. Each sample's folder is named after its release. */

@@ -79,6 +79,6 @@ it('lets a daemon wait for an older one, answer its health checks meanwhile, and
 
   await site.redis.del(`${PREFIX}:nodes`);
   await daemon.says('nightshift is ready');
-  expect(await site.formats()).toEqual(['3', '3']);
+  expect(await site.formats()).toEqual(['4', '4']);
   expect(await statusOf('/api/v1/runs')).toBe(200);
 });

@@ -304,23 +304,23 @@ describe('an older daemon', () => {
 
   it('an older daemon writes nothing to a Redis with a newer data format, and says why', async () => {
     const engine = await begin();
-    expect(await redis.hincrby('{nightshift}:meta', 'format', 1)).toBe(4);
+    expect(await redis.hincrby('{nightshift}:meta', 'format', 1)).toBe(5);
     const before = await redis.hgetall('{nightshift}:meta');
 
     expect(await engine.work(ID)).toBe('refused');
-    expect(engine.doubt).toContain('Redis has data format 4, written by a newer Nightshift');
-    await expect(engine.control.acceptRedis(KIM)).rejects.toThrow('data format 4');
-    await expect(engineWith(ORIGINAL)).rejects.toThrow('data format 4');
+    expect(engine.doubt).toContain('Redis has data format 5, written by a newer Nightshift');
+    await expect(engine.control.acceptRedis(KIM)).rejects.toThrow('data format 5');
+    await expect(engineWith(ORIGINAL)).rejects.toThrow('data format 5');
     expect(await redis.hgetall('{nightshift}:meta')).toEqual(before);
   });
 
   it.each([
-    ['4\r\n', 'has data format 4'],
+    ['5\r\n', 'has data format 5'],
     ['', 'format is damaged'],
   ])('an older daemon rejects a state directory with the data format %j', async (format, message) => {
     await engineWith(ORIGINAL);
     const file = join(testBed.stateDir, 'format');
-    expect(readFileSync(file, 'utf8')).toBe('3\n');
+    expect(readFileSync(file, 'utf8')).toBe('4\n');
     writeFileSync(file, format);
 
     await expect(engineWith(ORIGINAL)).rejects.toThrow(message);

@@ -58,8 +58,8 @@ async function marksOn(machine: string) {
   };
 }
 const UNTOUCHED = { redis: ['1', null], directory: ['1', false] };
-const UNFINISHED = { redis: ['3', '1'], directory: ['3', true] };
-const MIGRATED = { redis: ['3', null], directory: ['3', false] };
+const UNFINISHED = { redis: ['4', '1'], directory: ['4', true] };
+const MIGRATED = { redis: ['4', null], directory: ['4', false] };
 
 beforeEach(async () => {
   testBed = await openTestBed();
@@ -72,7 +72,7 @@ afterEach(async () => {
   await testBed.close();
 });
 
-it('starts an empty installation with format 3, and loads no step', async () => {
+it('starts an empty installation with format 4, and loads no step', async () => {
   const engine = await daemonOn('a');
   await engine.migration.run(() => Promise.reject(new Error('the steps were loaded')));
 
@@ -284,7 +284,7 @@ describe('with data of format 1', () => {
 });
 
 describe('with data of format 2', () => {
-  const LATER = { ...step('later'), toFormat: 3 };
+  const LATER = { ...step('later'), toFormat: 4 };
 
   beforeEach(async () => {
     await create((await openOn('earlier')).engine, 'idle~1');
@@ -342,7 +342,7 @@ describe('with data of format 2', () => {
     { has: 'format 2', format: 2, steps: [] },
     { has: 'format 1', format: 1, steps: ['files of b'] },
     { has: 'an unfinished migration to format 2', format: 2, mark: '', steps: ['files of b'] },
-    { has: 'an unfinished migration from format 2', format: 3, mark: '2\n', steps: [] },
+    { has: 'an unfinished migration from format 2', format: 4, mark: '2\n', steps: [] },
   ])('gives a state directory with $has its own steps, before or after the first', async (given) => {
     for (const machines of ['ab', 'ba']) {
       await redis.hset(META, 'format', '2');

@@ -41,7 +41,7 @@ describe.each(releasesFrom('0.9.0'))(
         for (const machine of ['a', 'b'] as const)
           expect(await start(earlier, machine, 'daemon').ended).toEqual({
             exit: 78,
-            output: expect.stringContaining('has data format 3'),
+            output: expect.stringContaining('has data format 4'),
           });
         expect(await stored()).toEqual(before);
       },

@@ -11,7 +11,7 @@ import { RefusedError } from '../errors.ts';
  * Raise it only for a change that earlier releases would misread, because it stops all their daemons. New keys and
  * fields that they can ignore need no new number. Data without a number has format 1.
  */
-export const DATA_FORMAT = 3;
+export const DATA_FORMAT = 4;
 
 export const UNMIGRATED = `The data of an earlier Nightshift has not been migrated to format ${DATA_FORMAT} yet`;
 

@@ -17,6 +17,7 @@ const RELEASES: [release: string, commit: string][] = [
   ['0.9.0', '26d08d5bb'],
   ['0.10.0', 'd44e16793'],
   ['0.11.0', 'e2779087e'],
+  ['0.12.0', '72a108a25'],
 ];
 
 /** By their numbers, so that 0.10.0 follows 0.9.0. */

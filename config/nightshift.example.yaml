@@ -264,7 +264,7 @@ windows:
 #  manager: manager.example.org
 #  #sequence: /etc/nightshift/osism.yaml
 
-# Sources of data about CVEs, for deadlines that depend on risk. See docs/guides/patch-feeds.md.
+# Sources of data about CVEs, for deadlines that depend on risk. See docs/guides/owner-deadlines.md.
 #vulnerabilities:
 #  kev: https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json
 #  epss: https://epss.empiricalsecurity.com/epss_scores-current.csv.gz

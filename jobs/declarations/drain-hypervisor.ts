@@ -8,7 +8,7 @@ import { MaintenanceOptions } from '../../src/modules/hypervisors/options/mainte
 export default declareJob({
   summary: 'Drain hypervisors for maintenance, and enable them again afterwards',
   version: 8,
-  // The run of a set used to work on its hosts too. Their own runs go on from the row, wherever it had got to.
+  // The run of a set does no work on its hosts, so a journal's steps can be dropped. Each host's run goes on from its row.
   removedSteps: (options) => (isMapping(options) && options.maintenance && !options.task ? [/./] : []),
   followsUp: [],
   selectsArmedTargets: true,

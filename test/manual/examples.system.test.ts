@@ -75,10 +75,8 @@ describe('the YAML examples in the manual', () => {
   });
 });
 
-test('the example of a fleet file is valid, and its two pages name every field that has a default', () => {
-  const page = ['docs/reference/steps.md', 'src/modules/openstack/fleet/README.md']
-    .map((file) => readFileSync(join(ROOT, file), 'utf8'))
-    .join('\n');
+test('the example of a fleet file is valid, and its page names every field that has a default', () => {
+  const page = readFileSync(join(ROOT, 'docs/reference/fleet-files.md'), 'utf8');
   const fleet = parseFleet(/```json\n(.*?)```/s.exec(page)![1]!, 'the example');
   const fields = [fleet, ...fleet.hypervisors, ...fleet.servers].flatMap((part) => Object.keys(part));
   expect(fields.filter((field) => !page.includes(`\`${field}\``) && !page.includes(`"${field}"`))).toEqual(

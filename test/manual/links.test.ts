@@ -47,6 +47,11 @@ describe('the manual', () => {
     expect(broken).toEqual([]);
   });
 
+  test('no page for operators sends them to the source', () => {
+    const forOperators = pages.filter((page) => /^docs\/(?!development\/)/.test(page));
+    expect(forOperators.flatMap(links).filter((target) => target.startsWith('src/'))).toEqual([]);
+  });
+
   test('every page of the manual can be reached from the README', () => {
     const reached = new Set(['README.md']);
     for (const page of reached) {

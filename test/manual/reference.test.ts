@@ -10,6 +10,7 @@ import { configLayout } from '../../src/core/config/schema.ts';
 import { openTestServer, type TestServer } from '../core/http/support/server.ts';
 import { commandsReference } from './reference/commands.ts';
 import { EXPLAINED_IN_GUIDES } from './reference/explained-in-guides.ts';
+import { faultsReference } from './reference/faults.ts';
 import { guardsReference } from './reference/guards.ts';
 import { allRoutes, metricsReference, routesReference } from './reference/http.ts';
 import { descriptionOf, type Key } from './reference/schema-keys.ts';
@@ -35,6 +36,7 @@ describe('the reference', () => {
     ['configuration.md', [configurationReference]],
     ['job-options.md', [jobOptionsReference]],
     ['stops.md', [guardsReference]],
+    ['../guides/test-a-job.md', [faultsReference]],
     ['commands.md', [commandsReference, withServer(routesReference), withServer(metricsReference)]],
   ])('keeps the generated page %s up to date', async (name, generators) => {
     const page = join(import.meta.dirname, '../../docs/reference', name);

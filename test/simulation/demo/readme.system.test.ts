@@ -15,8 +15,7 @@ import { type Demo, demos, ROOT } from './demos.ts';
 const read = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
 const README = read('README.md');
 const ANNOUNCEMENTS = read('docs/jobs/watch-announcements.md');
-const FLEET_FILES = read('docs/reference/steps.md').split('## Fleet files')[1]!;
-const FLEET_FORMAT = read('src/modules/openstack/fleet/README.md');
+const FLEET_FILES = read('docs/reference/fleet-files.md');
 const ownJob = (url: string): string => `summary: Back up the databases
 targets: { from: hosts, where: { group: db, tag: prod }, batch: 4 }
 steps:
@@ -72,7 +71,7 @@ beforeAll(() => {
   for (const block of [/^cat > (\S+) <<END\n(.*?)^END$/gms, /^```yaml\n# (\S+)\n(.*?)^```/gms])
     for (const [, file, text] of README.matchAll(block)) save(file!, text!);
   save('channel.yaml', /```yaml\n(# channel\.yaml.*?)```/s.exec(ANNOUNCEMENTS)![1]!);
-  save('fleet.json', /```json\n(.*?)```/s.exec(FLEET_FORMAT)![1]!);
+  save('fleet.json', /```json\n(.*?)```/s.exec(FLEET_FILES)![1]!);
 });
 
 it('the announcement is understood with the channel file of its guide', async () => {

@@ -1,4 +1,4 @@
-/** Ready-made rules. Their sources, and what they assume, are in docs/guides/patch-feeds.md. */
+/** Ready-made rules. Their sources, and what they assume, are in docs/guides/owner-deadlines.md. */
 import type { z } from 'zod';
 import { RuleSchema, type Severity } from './rule-schema.ts';
 

@@ -30,7 +30,12 @@ interface Words {
   readonly begin: string;
 }
 
-export const WORDS: Readonly<Record<Work, Words>> = {
+interface MaintenanceWords extends Words {
+  /** The button that ends it. */
+  readonly end: string;
+}
+
+export const WORDS: { readonly [Kind in Work]: Kind extends MaintenanceWork ? MaintenanceWords : Words } = {
   reboot: { noun: 'reboot', verb: 'reboot', done: 'rebooted', begin: 'Reboot' },
   reinstallation: {
     noun: 'reinstallation',
@@ -38,9 +43,15 @@ export const WORDS: Readonly<Record<Work, Words>> = {
     done: 'reinstalled',
     begin: 'Erase and reinstall',
   },
-  drain: { noun: 'drain', verb: 'drain', done: 'drained', begin: 'Drain' },
-  outage: { noun: 'outage', verb: 'take out', done: 'taken out', begin: 'Plan the outage' },
-  retirement: { noun: 'retirement', verb: 'retire', done: 'retired', begin: 'Retire' },
+  drain: { noun: 'maintenance', verb: 'drain', done: 'drained', begin: 'Drain', end: 'Undrain' },
+  outage: {
+    noun: 'outage',
+    verb: 'take out',
+    done: 'taken out',
+    begin: 'Plan the outage',
+    end: 'End the outage',
+  },
+  retirement: { noun: 'retirement', verb: 'retire', done: 'retired', begin: 'Retire', end: 'Call off' },
   defragmentation: {
     noun: 'defragmentation',
     verb: 'defragment',
@@ -63,6 +74,17 @@ export function formatDone(work: Work, count: number): string {
 /** Pass whatever only a reinstallation has, such as its new system, its grant or its expected duration. */
 export function campaignWork(ofReinstallation: unknown): CampaignWork {
   return ofReinstallation ? 'reinstallation' : 'reboot';
+}
+
+/** For the maintenance of one hypervisor. */
+export function hostMaintenanceWork({
+  from,
+  isRetirement,
+}: {
+  readonly from: unknown;
+  readonly isRetirement?: true | undefined;
+}): MaintenanceWork {
+  return maintenanceWork({ outage: from === null ? undefined : { from, isFinal: isRetirement } });
 }
 
 /** For a maintenance, whether it is open or has ended. */

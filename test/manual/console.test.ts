@@ -103,8 +103,17 @@ describe('the manual in the console', () => {
     expect(await open(path)).toMatchObject({ status: 404, text: expect.stringContaining(hint) });
   });
 
+  it('is searched by the search of the console, which leads to the section', async () => {
+    const results = await open('/search?q=maintenance+window');
+
+    expect(results.html).toMatch(/<h2>Manual<\/h2>.*<ol class="hits">.*href="\/manual\/.*<mark>window/s);
+    expect(results.text).not.toContain('Nothing matches');
+  });
+
   it('is offered by the search of the console, and shows what was typed as text', async () => {
-    const results = await (await open('/search?q=%22%3E%3Czzzz%3E')).follow('Search the manual');
+    const results = await (await open('/search?q=%22%3E%3Czzzz%3E')).follow(
+      'Search the manual for similar words',
+    );
     expect(results.text).toContain('Nothing in the manual matches ""><zzzz>"');
     expect(results.html).not.toContain('<zzzz>');
   });

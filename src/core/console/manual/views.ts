@@ -6,6 +6,7 @@ import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { Problem } from '../../http/problem.ts';
 import { card, empty, heading, link, shortened } from '../parts/blocks.ts';
 import { type HtmlContent, html } from '../parts/html.ts';
+import { withQuery } from '../parts/links.ts';
 import { filterForm, searchBox } from '../parts/lists.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
 import type { ManualPage } from './parse-page.ts';
@@ -15,6 +16,7 @@ import { renderPage } from './render-page.ts';
 import type { ManualHit } from './search.ts';
 
 const SHOWN_HITS = 20;
+const HITS_AMONG_OTHERS = 5;
 const MAX_QUERY_LENGTH = 200;
 
 const openManual = once(() => readManual(join(import.meta.dirname, '../../../..')));
@@ -87,6 +89,16 @@ async function showResults(visit: Visit, manual: Manual, text: string): Promise<
       ${results}
     </div>`,
   };
+}
+
+/** The best sections, for the search of the whole console. Near misses are left out. */
+export async function manualCard(text: string): Promise<HtmlContent> {
+  const search = await (await openManual()).openSearch();
+  const { hits, total, isExact } = search(text.slice(0, MAX_QUERY_LENGTH), HITS_AMONG_OTHERS);
+  const all = link(withQuery(MANUAL_PATH, { q: text }), `All ${total} sections`);
+  return (
+    isExact && card('Manual', html`<ol class="hits">${hits.map(renderHit)}</ol>`, total > hits.length && all)
+  );
 }
 
 function renderHit({ page, section, excerpt }: ManualHit): HtmlContent {

@@ -58,7 +58,7 @@ export function allSections(visit: Visit): Section[] {
 }
 
 export function searchHint({ visitor }: Visit): string {
-  return readsEverything(visitor.may) ? 'Host, server, address, project or run' : 'Job or run';
+  return readsEverything(visitor.may) ? 'Host, server, project, run or help' : 'Job, run or help';
 }
 
 /** Elements with `data-live` are replaced by live updates. */

@@ -1,11 +1,20 @@
-/** Search across jobs, runs, hosts and the subjects of the modules. */
+/** Search across jobs, runs, hosts, the subjects of the modules and the manual. */
 
 import { isValidRunId } from '../../../common/run-names.ts';
 import { searchFor } from '../../actions/listing.ts';
 import type { InventoryHost } from '../../hosts/host-inventory.ts';
 import { readsEverything } from '../../http/permissions.ts';
 import { MANUAL_PATH } from '../manual/places.ts';
-import { card, empty, heading, itemList, type ListItem, link, notice, shortened } from '../parts/blocks.ts';
+import {
+  card,
+  empty,
+  heading,
+  itemList,
+  type ListItem,
+  linkButton,
+  notice,
+  shortened,
+} from '../parts/blocks.ts';
 import { searchHint } from '../parts/frame.ts';
 import { type HtmlContent, html } from '../parts/html.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
@@ -35,16 +44,15 @@ export const searchPage: PageHandler = async (visit) => {
     findsHosts
       ? 'You can search for the hosts of your inventories, for the hypervisors, servers, IP addresses and projects that a job has seen, and for owners whose servers have open findings.'
       : 'You can search for your jobs and their latest runs.',
+    linkButton(withQuery(MANUAL_PATH, { q: text }), 'Search the manual for similar words'),
   );
   const form = filterForm('/search', searchBox(visit, searchHint(visit)), 'Search');
-  const lead =
-    text !== '' && html`${link(withQuery(MANUAL_PATH, { q: text }), 'Search the manual')} for this instead.`;
   return {
     title: 'Search',
     // A search reads the lists of all servers, which is too much to repeat with every change.
     isStatic: true,
     body: [
-      heading('Search', { lead }),
+      heading('Search'),
       form,
       !inventory && notice('waits', NO_INVENTORY),
       text !== '' && cards.length === 0 ? nothing : cards,
@@ -84,6 +92,7 @@ async function results(
       })),
     ),
     runs.length > 0 && card(titleOf('Runs', runs.length), runList(visit, runs.slice(0, SHOWN))),
+    await (await import('../manual/views.ts')).manualCard(search),
   ];
 }
 

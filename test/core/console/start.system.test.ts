@@ -121,6 +121,27 @@ it('names the options in the failure mail, and in the confirmation of a retry', 
   expect(retry.text).toContain("Options: note='fail once' onlyHosts=web2");
 });
 
+it('shows the filled form first for a run to repeat, with its fields before the button and the scripts', async () => {
+  const [run] = await site.engine.runs.list({ job: 'restart-web', acting: true });
+  const retry = await site.engine.create({
+    job: 'restart-web',
+    options: { note: 'fail once', onlyHosts: ['web2'] },
+    trigger: { kind: 'cli' },
+    acting: false,
+    retry: { of: run!.id },
+  });
+  await site.settled(retry);
+
+  const { text, html } = await kim.open(`/jobs/restart-web?again=${retry}`);
+
+  expect(text).toMatch(
+    /These are the options of the run that started.*Only hosts.*Note.*A preview is a dry run/,
+  );
+  expect(text).not.toMatch(/Needs attention \d|Last result|Scripts.*Only hosts/);
+  expect(html).toMatch(/name="options.note"[^>]*value="fail once"/);
+  expect(html).not.toMatch(/name="options.onlyHosts"[^>]*value="web2"/);
+});
+
 it('does not count previews among the results of a job', async () => {
   await preview('/jobs/restart-web');
 

@@ -110,16 +110,17 @@ export async function jobPage(visit: Visit, rejected?: RejectedInput): Promise<C
   const needs = visit.overview.needs.filter(
     (need) => jobOfRun(need.run ?? '') === name || need.source?.[1] === visit.path,
   );
+  // Whoever repeats a run has come for the form.
+  const isOverview = preview === undefined && query.again === undefined;
   const main = [
-    preview
-      ? await previewCard(visit, preview, fieldsOfJob(visit, name))
-      : lastResultCard(visit, await readResults(visit, name)),
+    preview && (await previewCard(visit, preview, fieldsOfJob(visit, name))),
+    isOverview && lastResultCard(visit, await readResults(visit, name)),
+    await optionsCard(visit, name, { preview, rejected }),
     await scriptsCard(
       visit,
       name,
       preview ? await findScriptsOfRun(engine.runs, preview) : await findScripts(source),
     ),
-    await optionsCard(visit, name, { preview, rejected }),
   ];
   const side = [
     card('About this job', facts),
@@ -133,7 +134,7 @@ export async function jobPage(visit: Visit, rejected?: RejectedInput): Promise<C
     title,
     body: [
       heading(title, { trail: link('/jobs', 'Jobs'), lead: job.summary, aside: buttons(schedule.button) }),
-      !preview && needsSection(visit, needs),
+      isOverview && needsSection(visit, needs),
       columns(main, side),
     ],
   };
@@ -210,15 +211,27 @@ function latestResults(runs: readonly RunBrief[]): HtmlContent {
   );
 }
 
+/** The run whose options the address asks for. A retry stands for the first run, which had all the hosts. */
+async function findRunToRepeat(visit: Visit): Promise<RunDetails | undefined> {
+  if (visit.query.again === undefined) return undefined;
+  let run = await findRunDetails(visit, visit.query.again);
+  while (run.retryOf !== undefined) {
+    const earlier = await visit.engine.runs.getWithoutChildren(run.retryOf);
+    if (earlier === undefined) break;
+    run = earlier;
+  }
+  return run;
+}
+
 /** The values that the address asks for: those of a preview, those of a run to repeat, or single options. */
-async function initialValues(
+function initialValues(
   visit: Visit,
   job: string,
-  preview: RunDetails | undefined,
-): Promise<FormValues> {
+  { preview, repeated }: Readonly<Record<'preview' | 'repeated', RunDetails | undefined>>,
+): FormValues {
   if (preview !== undefined) return valuesOfRun(visit, preview);
-  if (visit.query.again === undefined) return visit.query;
-  const { options } = await findRunDetails(visit, visit.query.again);
+  if (repeated === undefined) return visit.query;
+  const { options } = repeated;
   // Permission to leave the window was given for that run only.
   return { ...valuesOfRun(visit, { job, options }), [OPTION_PREFIX + OUTSIDE_WINDOW]: undefined };
 }
@@ -248,7 +261,8 @@ async function optionsCard(
     ]);
   }
   const fields = await settableFields(visit, job);
-  const input = rejected ?? { values: await initialValues(visit, job, preview), faults: {} };
+  const repeated = preview ? undefined : await findRunToRepeat(visit);
+  const input = rejected ?? { values: initialValues(visit, job, { preview, repeated }), faults: {} };
   // A field that has been filled in, or has a mistake, is never folded away.
   const unfolded = Object.keys({ ...input.values, ...input.faults });
   const { common: shown, subjects } = arrangeFields(fields, definition, unfolded);
@@ -261,10 +275,11 @@ async function optionsCard(
   });
   const controls = html`<div class="form">
     ${rejected && html`<div role="alert">${notice('needs', rejected.why)}</div>`}
-    ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A preview is a dry run. It changes nothing.</small>`)}
+    ${repeated && fields.length > 0 && html`<p>These are the options of ${link(pathTo('runs', repeated.id), `the run that started ${when(repeated.createdAt, visit)}`)}.</p>`}
     ${fields.length === 0 && html`<p class="quiet">There are no options to set.</p>`}
     ${formFields(shown, input)}
     ${more.length > 0 && html`<details id="more-options"><summary>More options <small>${more.length}</small></summary>${groups}</details>`}
+    ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A preview is a dry run. It changes nothing.</small>`)}
   </div>`;
   const hint =
     fields.length > 0 && html`<small>Empty fields keep their configured values. Write lists as a, b.</small>`;

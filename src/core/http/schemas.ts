@@ -23,9 +23,14 @@ export const RunPageSchema = z
   })
   .meta({ id: 'RunPage' });
 
+const SearchText = z.string().min(1).max(200).optional();
+
 export const RunQuery = z.strictObject({
   job: z.string().min(1).optional(),
   state: z.enum(RUN_STATE_FILTERS).optional(),
+  host: SearchText.describe('List only runs that have this host among their targets'),
+  by: SearchText.describe('List only runs that this person or token has started'),
+  option: SearchText.describe('List only runs with this option, such as `version=2.4`'),
   topLevel: QueryFlag.describe('Leave out child runs, which are runs that were started by another run'),
   limit: integerUpTo(200, 50),
   cursor: z

@@ -7,6 +7,7 @@ import { withIsoDate } from '../../../common/time/spellings.ts';
 import { findJob } from '../../actions/find-job.ts';
 import { NO_DAEMON, unlessDaemonLives } from '../../actions/no-daemon.ts';
 import { parseCount } from '../../actions/parse-value.ts';
+import { isSearch, type RunSearch } from '../../engine/runs/run-search.ts';
 import { RUN_STATE_FILTERS, type RunFilter } from '../../engine/runs/runs.ts';
 import { loadJobsOf, type RedisContext, withRedis } from '../command-context.ts';
 import { EXIT } from '../exit-codes.ts';
@@ -24,6 +25,9 @@ export function defineRuns(command: Command): void {
     )
     .option('--job <job>', 'list only runs of this job')
     .addOption(withChoices(new Option('--state <state>', 'list only runs in this state'), RUN_STATE_FILTERS))
+    .option('--host <host>', 'list only runs that have this host among their targets')
+    .option('--by <name>', 'list only runs that this person or token has started')
+    .option('--option <name=value>', 'list only runs with this option')
     .option(
       '--since <time>',
       'list only runs created since this time, such as 12h, 3d, 2026-11-24 or 2026-11-24T22:00',
@@ -48,9 +52,10 @@ async function runs(
     verbose,
     since,
     ...filter
-  }: Pick<RunFilter, 'job' | 'state' | 'limit'> & { since?: string; children?: true; verbose?: true },
+  }: Pick<RunFilter, 'job' | 'state' | 'limit'> &
+    RunSearch & { since?: string; children?: true; verbose?: true },
 ): Promise<number> {
-  const folds = !children && !common.json && filter.job === undefined && filter.state === undefined;
+  const folds = !children && !common.json && (filter.job ?? filter.state) === undefined && !isSearch(filter);
   const start = since === undefined ? '' : parseSince(since, view).toISOString();
   const read = async (limit = filter.limit) => {
     const newest = await engine.runs.list({ ...filter, limit, topLevel: folds });

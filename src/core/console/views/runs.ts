@@ -22,7 +22,7 @@ import {
 import { csvDownload } from '../parts/csv-download.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
-import { downloadButton, filterForm, filterSelect, hereWith } from '../parts/lists.ts';
+import { downloadButton, filterForm, filterSelect, hereWith, searchBox } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
 import {
   childName,
@@ -53,7 +53,9 @@ const PERIOD_DAYS = new Map([
 
 export async function runsPage(visit: Visit): Promise<ConsolePage> {
   const { query, overview } = visit;
-  const isFiltered = ['job', 'state', 'mode', 'period', 'day'].some((name) => name in query);
+  const isFiltered = ['job', 'state', 'mode', 'period', 'day', 'host', 'by', 'option'].some(
+    (name) => name in query,
+  );
   const roots = overview.open.values().filter(({ parent = '' }) => !overview.open.has(parent));
   const open = isFiltered || query.cursor ? [] : urgentFirst(roots);
   const pinned = open.slice(0, OPEN_SHOWN);
@@ -136,16 +138,25 @@ export async function runsCsv(visit: Visit): Promise<ConsoleDownload> {
   });
 }
 
-/** A filter by job or state also finds child runs. */
+/** A filter by job, state or host also finds child runs. */
 async function matchingRuns(
   { engine, now, query, zone }: Visit,
   limit: number,
   after: RunPlace | undefined,
 ): Promise<RunPage> {
-  const { job, mode, period = '' } = query;
+  const { job, mode, host, by, option, period = '' } = query;
   const state = RUN_STATES.find((known) => known === query.state);
   const page = await engine.runs.page(
-    { job, state, limit, topLevel: !job && !state, ...(mode && { acting: mode === 'real' }) },
+    {
+      job,
+      state,
+      host,
+      by,
+      option,
+      limit,
+      topLevel: !job && !state && !host,
+      ...(mode && { acting: mode === 'real' }),
+    },
     after ?? endOfDay(query.day, zone),
   );
   const earliest = now.getTime() - (PERIOD_DAYS.get(period) ?? Infinity) * DAY_MS;
@@ -176,6 +187,11 @@ function filters(visit: Visit): Html {
         week: 'Last 7 days',
         month: 'Last 30 days',
       }),
+      html`<div class="tools terms">${[
+        searchBox(visit, 'Host', 'host'),
+        searchBox(visit, 'Started by', 'by'),
+        searchBox(visit, 'Option, such as version=2.4', 'option'),
+      ]}</div>`,
       html`<label>Up to <input type="date" name="day" value="${visit.query.day}"></label>`,
     ],
     'Filter',

@@ -17,6 +17,7 @@ import {
   type RedisAction,
   type RedisActionContext,
 } from './action.ts';
+import { Force, findResumeHazards, refuseHazards } from './continue-hazards.ts';
 import { awaitReception } from './format-reception.ts';
 import { nameRun } from './name-work.ts';
 import { parseValue } from './parse-value.ts';
@@ -114,12 +115,13 @@ export const RESUME_RUN = runAction({
   use: 'resume',
   summary: 'Resume a run from its last completed step',
   description:
-    'Resumes a run that failed, was killed, needs a decision, or lost its process. Completed steps are not repeated, and hosts that a retry has repaired are skipped. ' +
+    'Resumes a run that failed, was killed, needs a decision, or lost its process. The steps before the failure are not repeated, and hosts that have finished or were repaired are left alone. Cleanup runs again after new work. ' +
     'The run is executed by a daemon if one is running, otherwise by this command. ' +
     'If Redis has lost data since the run began, or an upgrade has retired it, a new run starts the job again from the first step.',
-  body: ReasonBody,
-  async change(run, { why }, { control, by }) {
+  body: z.strictObject({ force: Force, why: OptionalWhy }).prefault({}),
+  async change(run, { force, why }, { engine, control, by }) {
     const { id, parent, retired } = run;
+    if (!force) refuseHazards(`${id} was not resumed`, await findResumeHazards(engine, run));
     const next = await control.resume(id, { by, why, did: `resumed ${await nameRun(run)}` });
     if (next === id) return `${id} resumed.`;
     const ended = `${id} cannot continue, because ${whyRunIsOutdated({ retired })}. ${NO_CLEANUP}`;

@@ -136,7 +136,10 @@ export interface StepOptions<T> extends StepDisplay {
    * cancelled run.
    */
   readonly command?: StepCommand;
-  /** The step is part of the cleanup, so it gets its whole time limit even after the run has exceeded its own. */
+  /**
+   * The step is part of the cleanup. It gets its whole time limit even after the run has exceeded its own. A resumed run
+   * repeats it, whatever its effect, after new work on its `target`, or after any new work if it has none.
+   */
   readonly cleanup?: boolean;
   /** The key, effect or inputs that this step had in earlier versions of the job. Runs that began it then keep its record. */
   readonly formerly?: { readonly key?: string; readonly effect?: Effect; readonly inputs?: Json };
@@ -501,7 +504,7 @@ export interface EngineContext<Options> {
    */
   start(key: string, job: string, options: Json, label?: string): Promise<string>;
   /** Like `start`, but parks until that run has ended, in any state. Cancelling this run cancels it. */
-  call(key: string, job: string, options: Json, label?: string): Promise<ChildEnd>;
+  call(key: string, job: string, options: Json, label?: string | StepDisplay): Promise<ChildEnd>;
   /** Like `call`, but this run continues until it asks for the end. The end of that run wakes any wait of this one. */
   fork(key: string, job: string, options: Json, label?: string): Promise<ForkedRun>;
   /**

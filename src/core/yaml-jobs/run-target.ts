@@ -6,7 +6,14 @@ import { Interrupted } from '../engine/errors.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
 import { type FailureText, joinFailures, stepFailure, unfinishedSteps } from './failure-texts.ts';
-import { changes, hasBegun, runCleanupSteps, runStep, type StepEnvironment } from './run-step.ts';
+import {
+  changes,
+  hasBegun,
+  hasMadeChange,
+  runCleanupSteps,
+  runStep,
+  type StepEnvironment,
+} from './run-step.ts';
 import { isFailure } from './steps/step-type.ts';
 import type { TargetEnd } from './targets/target-results.ts';
 import { NO_REMARKS } from './targets/target-results.ts';
@@ -39,6 +46,18 @@ export class TargetRun {
 
   get #isChanged(): boolean {
     return this.#whereWorkStopped !== undefined;
+  }
+
+  /** Whether a step has changed the target, and a cleanup step may have undone that. */
+  get mayBeUndone(): boolean {
+    const { onError, finally: finallySteps } = this.#definition;
+    return (
+      this.#isChanged &&
+      hasMadeChange(
+        [...onError, ...finallySteps].filter(({ each }) => each),
+        this.environment.values,
+      )
+    );
   }
 
   /** Runs the steps of one phase. Resolves with the result if the target cannot go on. */

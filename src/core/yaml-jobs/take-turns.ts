@@ -6,6 +6,8 @@ export interface TurnRules<Item> {
   readonly inBatches: boolean;
   /** Whether a previous daemon has started the item. Such items continue immediately, because they already have a slot. */
   readonly hasBegun: (item: Item) => boolean;
+  /** They wait for a slot all the same, but come first, and continue even if no more may be started. */
+  readonly begunNeedPlaces?: boolean;
   readonly mayStartMore: () => boolean;
   /** Work that cannot continue for now calls `stepAside`, which frees its slot. */
   readonly work: (item: Item, stepAside: () => void) => Promise<void>;
@@ -30,7 +32,10 @@ export async function takeTurns<Item>(items: readonly Item[], rules: TurnRules<I
   const { begun = [], waiting = [] } = Object.groupBy(items, (item) =>
     rules.hasBegun(item) ? 'begun' : 'waiting',
   );
-  for (const item of begun) start(item);
+  for (const item of begun) {
+    if (rules.begunNeedPlaces && active.size >= rules.places) await Promise.race(active);
+    start(item);
+  }
   while (waiting.length > 0) {
     while (active.size >= (rules.inBatches ? 1 : rules.places)) await Promise.race(active);
     if (errors.length > 0 || !rules.mayStartMore()) break;

@@ -25,7 +25,7 @@ export function defineResume(command: Command): void {
 async function resume(
   context: RedisContext,
   name: string,
-  { reason, follow }: { reason: string; follow?: true },
+  { reason, follow, force = false }: { reason: string; follow?: true; force?: boolean },
 ): Promise<number> {
   const { engine, terminal, common } = context;
   const given = await findRun(engine, name, 'resume');
@@ -35,7 +35,7 @@ async function resume(
   const isOrphaned = !daemon && (state === 'queued' || state === 'running' || state === 'waiting');
   const { id, said } = isOrphaned
     ? { id: given, said: `${given} resumed.` }
-    : await RESUME_RUN.run({ id: given, why: reason }, redisActionContext(context));
+    : await RESUME_RUN.run({ id: given, force, why: reason }, redisActionContext(context));
   terminal.print(said);
   await warnOfFreeze(engine, terminal, context.view.zone);
   if (daemon && follow === undefined) {

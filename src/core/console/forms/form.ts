@@ -121,3 +121,12 @@ declare module '../../module-api/define-module.ts' {
     readonly forms: ConsoleForms;
   }
 }
+
+/** A form that lists hazards among its facts is the console's `--force`, so a tap alone must not confirm it. */
+export function confirmHazards(
+  { job }: { readonly job: string },
+  hazards: readonly string[],
+  button: string,
+): Pick<FormConfirmation, 'button' | 'typeToConfirm'> {
+  return hazards.length === 0 ? { button } : { button: `${button} anyway`, typeToConfirm: job };
+}

@@ -24,7 +24,7 @@ import {
   StepFailed,
   TIME_LIMIT,
 } from '../errors.ts';
-import type { EngineContext, Job, Json, Mail } from '../job.ts';
+import type { EngineContext, Job, Json, Mail, StepDisplay } from '../job.ts';
 import { Logins } from '../one-login.ts';
 import type { OutboxItem } from '../outbox.ts';
 import { starterOf } from '../runs/answers.ts';
@@ -85,7 +85,7 @@ export interface ChildRun {
   readonly attached: boolean;
 }
 
-type ChildRequest = { readonly job: string; readonly options: Json; readonly label?: string };
+type ChildRequest = { readonly job: string; readonly options: Json; readonly label?: string | StepDisplay };
 
 /** Why a run cannot continue, and all leases and slots that would let it. */
 type Parking = Omit<Block, 'lease' | 'slot'> & {
@@ -359,7 +359,7 @@ export class Execution<Clients extends object> {
     const options = acting
       ? ({ effect: 'idempotent', disruptive: true } as const)
       : ({ effect: 'read' } as const);
-    return this.#steps.run(`start ${key}`, { ...options, label }, async () => {
+    return this.#steps.run(`start ${key}`, { ...options, ...displayOf(label) }, async () => {
       const { job, options: own } = this.#continuation;
       const inherited = (job.passesOn ?? []).filter((name) => (own as Record<string, Json>)[name] === true);
       await this.#deps.makeChild({ ...child, inherited, id, acting, parent, fence: this.#fence });

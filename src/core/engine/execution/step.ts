@@ -10,6 +10,7 @@
  *     unknown         The run waits for an operator's decision.
  *
  * If an operator has asked to repeat the step (`record.again`), it is tried whatever its state.
+ * So is a cleanup step that new work has come before: see `RepeatedSteps`.
  * In a run that takes the place of an outdated one, a `once` step without a record becomes unknown.
  *
  * A step's `command` keeps running on its host when the step is abandoned. A cancelled step therefore ends only after
@@ -37,6 +38,7 @@ import { describeJobError } from '../site-modules.ts';
 import type { TableWrite } from '../tables.ts';
 import { type Attempt, Attempts, HANDED_OVER, RETRY, STEP_TIMEOUT_MS } from './attempt.ts';
 import { digestOf, FAILED, INTERRUPTED, type StepRecord, unpack } from './journal.ts';
+import { RepeatedSteps } from './repeated-steps.ts';
 import { describeConflict, type ReplayCheck } from './replay-check.ts';
 import type { StepDependencies } from './step-scope.ts';
 
@@ -53,6 +55,7 @@ export class Steps {
   readonly #deps: StepDependencies;
   readonly #attempts: Attempts;
   readonly #replayCheck: ReplayCheck;
+  readonly #repeated = new RepeatedSteps();
   readonly #usedKeys = new Set<string>();
   /** Journal position of the next new step. Concurrent steps never share one; dropped steps leave gaps. */
   #nextPosition: number;
@@ -125,7 +128,8 @@ export class Steps {
     this.#registerStep(key, options);
     this.#replayCheck.reach(key);
     const inputs = options.inputs === undefined ? undefined : digestOf(options.inputs);
-    const record = journal.get(key);
+    const stored = journal.get(key);
+    const record = this.#repeated.reopen(options, stored);
     // A new step of a changed job might be a journalled step under another key. It waits for the rest of the replay,
     // and an operator is asked if the replay has still not reached that journalled step.
     if (record === undefined && this.#replayCheck.mightRepeat(options) !== undefined) {
@@ -139,6 +143,7 @@ export class Steps {
       fn,
       inputs,
       n: record?.n ?? this.#nextPosition++,
+      resumes: this.#deps.resumes,
       startedAt: record?.state === 'begun' ? record.startedAt : this.#deps.clock.now().toISOString(),
       tries: record?.tries ?? 0,
       untraced: record?.untraced === true,
@@ -155,7 +160,8 @@ export class Steps {
       if (command === undefined) throw error;
       return await this.#stopCommand(attempt, command, error);
     } finally {
-      const wasOnlyReplayed = journal.get(key) === record;
+      this.#repeated.passed(options, journal.get(key));
+      const wasOnlyReplayed = journal.get(key) === stored;
       if (command !== undefined && !wasOnlyReplayed) this.#reportIfSettled(attempt, command);
     }
   }

@@ -13,18 +13,25 @@ let open = 0;
 /** Removes the signal handlers of the open installation: its command handles signals itself, or has ended. */
 let yieldSignals = (): void => {};
 
+let isOutputALog = false;
+
+/** For the daemon, which must go on if what it or a job prints cannot be written. */
+export function treatOutputAsLog(): void {
+  isOutputALog = true;
+}
+
 /** Installs the handlers for closed output: a command exits at once only if it has nothing open. */
 export function watchOutput(): void {
   const onClosed = (code: number): void => {
     closedOutput.abort();
     if (open === 0) process.exit(code);
   };
-  for (const stream of [process.stdout, process.stderr])
-    stream.on('error', (error: NodeJS.ErrnoException) => {
-      if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
-      // With only stderr closed, the answer may still be read.
-      if (stream === process.stdout) onClosed(0);
-    });
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code === 'EPIPE' || error.code === 'EIO') onClosed(0);
+    else if (!isOutputALog) throw error;
+  });
+  // Without stderr, the answer may still be read.
+  process.stderr.on('error', () => {});
   process.on('SIGHUP', () => onClosed(codeOf('SIGHUP')));
 }
 

@@ -1,11 +1,15 @@
 /** The messages to operators about the health of a daemon: the alarm, the all-clear, and warnings. */
 import { hostname } from 'node:os';
 import { formatDuration } from '../../common/format.ts';
+import { jobOfRun } from '../../common/run-names.ts';
+import { shorten } from '../../common/text/shorten.ts';
 import { DAY_MS } from '../../common/time/duration.ts';
 import { type EpochMs, toIso } from '../../common/time/instant.ts';
 import { recipientsOf } from '../channels/notification-routing.ts';
-import type { Config } from '../config/read-config.ts';
+import { type Config, secretsIn } from '../config/read-config.ts';
 import type { IdentifiedMail } from '../engine/runs/run-control.ts';
+import { describeJobError } from '../engine/site-modules.ts';
+import { textRedactor } from '../installation/redact.ts';
 import { operatorMail } from '../reports/operator-mail.ts';
 import type { ReportItem, ReportSection } from '../reports/report.ts';
 import { reportText, toSentences } from '../reports/text.ts';
@@ -17,6 +21,7 @@ export type MailSettings = Pick<Config, 'operators' | 'notifications' | 'timezon
   readonly http: Pick<Config['http'], 'publicUrl'>;
 };
 
+const MAX_ERROR_LENGTH = 1000;
 const WEEK_MS = 7 * DAY_MS;
 const LAST_NOTICE_MS = 3 * DAY_MS;
 
@@ -85,6 +90,36 @@ export function warningMail(
       { key: 'attention', state: 'needs you', items: [itemOf(warning, { withHeadline: false })] },
     ],
   );
+}
+
+/** An error that nothing has caught, and that no failed run reports. */
+export interface StrayError {
+  readonly error: unknown;
+  /** The run whose code has caused it, if that is known. */
+  readonly run: string | undefined;
+  /** It ends the daemon. */
+  readonly isFatal: boolean;
+}
+
+/** One mail a day for each job, because a mistake in the code comes back with every run. */
+export function strayErrorMail(
+  config: Config,
+  { error, run, isFatal }: StrayError,
+  now: EpochMs,
+): IdentifiedMail {
+  const id = `health.${isFatal ? 'crash' : 'stray'}.${hostname()}.${jobOfRun(run ?? '') ?? ''}.${Math.floor(now / DAY_MS)}`;
+  const subject = `The daemon on ${hostname()} has ${isFatal ? 'ended after an' : 'met an unhandled'} error`;
+  const ofRun = isFatal
+    ? `The code of the run ${run} has thrown it. The other runs continue when a daemon is running`
+    : `It came from the run ${run}, which had already ended and may not have done all its work. An \`await\` may be missing in its job`;
+  const ofNoRun = isFatal
+    ? 'Its cause is unknown. The runs continue when a daemon is running, and are quarantined if this keeps happening'
+    : 'It belongs to no run, and the daemon goes on';
+  const why = shorten(textRedactor(secretsIn(config))(describeJobError(error)), MAX_ERROR_LENGTH);
+  const text = toSentences(why, run === undefined ? ofNoRun : ofRun, 'The log of the daemon has the details');
+  return write(config, { event: 'failure', id }, subject, [
+    { key: 'attention', state: 'needs you', items: [{ text }] },
+  ]);
 }
 
 function occasionOf(warning: Warning, now: EpochMs): string {

@@ -39,7 +39,22 @@ export function createLog({ level = 'info', destination, secrets = [] }: LogOpti
     serializers: { error: stdSerializers.err },
     hooks: { streamWrite: (line: string) => `${redact(line)}\n` },
   };
-  return wrap(pino(options, destination ?? openDestination({ dest: 2, sync: true })));
+  return wrap(pino(options, destination ?? standardError()));
+}
+
+/** Drops the lines that cannot be written, for example to a full disk, and tries again with the next one. */
+function standardError(): DestinationStream {
+  let stream: DestinationStream | undefined;
+  return {
+    write(line) {
+      try {
+        (stream ??= openDestination({ dest: 2, sync: true })).write(line);
+      } catch {
+        // The stream would keep every line in memory.
+        stream = undefined;
+      }
+    },
+  };
 }
 
 /** Adapts pino, which takes the fields before the message. */

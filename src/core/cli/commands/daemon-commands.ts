@@ -16,8 +16,9 @@ import {
 } from '../command-context.ts';
 import type { Daemon } from '../daemon.ts';
 import { EXIT } from '../exit-codes.ts';
-import { interruptSignal, runWithCleanup } from '../exit-handling.ts';
+import { interruptSignal, runWithCleanup, treatOutputAsLog } from '../exit-handling.ts';
 import { programForOthers } from '../invocation.ts';
+import { watchStrayErrors } from '../stray-errors.ts';
 
 const RELOAD_WITHIN_S = 60;
 const POLL_MS = 100;
@@ -44,6 +45,7 @@ export function defineReload(command: Command): void {
 
 async function runDaemon(common: GlobalOptions): Promise<number> {
   const terminal = terminalFor(common);
+  treatOutputAsLog();
   // Queues the signals that arrive during the start or during a reload.
   const hangups = on(process, 'SIGHUP');
   const terminals = [1, 2].filter(isatty);
@@ -62,14 +64,16 @@ async function runDaemon(common: GlobalOptions): Promise<number> {
       }),
     async act(daemon) {
       const shutdown = once(interruptSignal(), 'abort');
+      const fault = watchStrayErrors(daemon).then(() => EXIT.failed);
       warnOfDoubt(daemon.installation.engine, terminal);
       const started = daemon.start();
       // Only a migration can keep the start waiting for long.
       if (!daemon.installation.engine.isUnmigrated) await started;
-      await Promise.race([shutdown, started.then(() => reloadOnHangups(daemon))]);
+      const asked = Promise.race([shutdown, started.then(() => reloadOnHangups(daemon))]);
+      const exitCode = await Promise.race([fault, asked.then(() => EXIT.done)]);
       daemon.installation.log.info('shutting down and handing runs over to other daemons');
       terminal.json({ handedOver: true });
-      return EXIT.done;
+      return exitCode;
     },
     close: (daemon) => closeQuietly(daemon, terminal),
     readOnly: false,

@@ -5,6 +5,7 @@
  * Each acquisition gets a new *fence*, a token that goes with every write. Redis refuses an earlier fence, so
  * a former owner cannot change the run.
  */
+import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { messageOf } from '../../../common/errors.ts';
 import { rootJobOf } from '../../../common/run-names.ts';
@@ -16,6 +17,7 @@ import type { JobActivity } from '../job-activity.ts';
 import type { CallScript, ScriptResult } from '../redis/scripts.ts';
 import type { Registry } from '../registry.ts';
 import type { RunLog, RunLogs } from '../runs/run-log.ts';
+import { describeJobError } from '../site-modules.ts';
 import { type AcquiredRun, fenceIfUntouched, parseAcquired } from './acquired-run.ts';
 import { type ClockReading, momentNow } from './elapsed.ts';
 import {
@@ -27,6 +29,7 @@ import {
 } from './execution.ts';
 import { type Keepable, KeptRuns } from './kept-runs.ts';
 import { Lease } from './lease.ts';
+import { type Culprit, onBehalfOf } from './stray-errors.ts';
 
 /** The run for which clients are created. */
 export interface ClientRequest {
@@ -330,7 +333,7 @@ export class Worker<Clients extends object> {
     this.#executions.add(execution);
     if (this.#leaving) execution.handOver();
     try {
-      const outcome = await work();
+      const outcome = await onBehalfOf(this.#asCulprit(loaded), work);
       if (outcome === 'lost') {
         const { overForMs } = lease;
         const hasExpired = overForMs >= 0;
@@ -349,6 +352,25 @@ export class Worker<Clients extends object> {
       this.#executions.delete(execution);
       this.#keepOrDiscard(loaded);
     }
+  }
+
+  /** The failure goes through Redis, because the run may have been parked or handed over since. */
+  #asCulprit({ run: { id }, execution }: LoadedRun<Clients>): Culprit {
+    const { call, log, redact } = this.#options;
+    const fail = async (error: unknown): Promise<boolean> => {
+      const cause = redact(describeJobError(error)).slice(0, MAX_ERROR_LENGTH);
+      const why = `the job has not handled an error, perhaps because an \`await\` is missing: ${cause}`;
+      log.error('a run has not handled an error', { run: id, error });
+      // At once, so that no further disruption begins while Redis is being told.
+      execution.cancel(`Nightshift: ${why}`);
+      try {
+        const request = { run: id, by: 'Nightshift', why, isFault: true, nonce: randomUUID() };
+        return (await call('cancel', request)).verdict === 'OK';
+      } catch {
+        return false;
+      }
+    };
+    return { run: id, fail, abandon: () => execution.lose() };
   }
 
   #keepOrDiscard(loaded: LoadedRun<Clients>): void {

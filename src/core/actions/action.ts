@@ -126,6 +126,14 @@ export interface FlagSettings {
   readonly parse?: (text: string) => unknown;
 }
 
+/** The field by which a request to the API says that a person is there. */
+export const Attended = z
+  .boolean()
+  .optional()
+  .describe(
+    'Set to true only if a person has named the host just now, and is watching. The run then has the exemptions of a start from the command line. Windows, limits and permissions still apply',
+  );
+
 /** Checks the functions of an action against its schemas. */
 export function defineAction<Params, Body, Result extends z.ZodType>(
   action: OperatorAction<Params, Body, Result>,

@@ -5,6 +5,7 @@ import { formatList } from '../../common/format.ts';
 import { asSentence, joinClauses } from '../../common/text/sentence.ts';
 import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
+import { triggerOf } from '../engine/runs/attended.ts';
 import { type Json, type RunRecord, RunSchema } from '../engine/runs/records.ts';
 import { describeRetriedHosts, type FamilyMember, seeFamily } from '../engine/runs/retries.ts';
 import { ONLY_HOSTS, OUTSIDE_WINDOW } from '../yaml-jobs/options.ts';
@@ -82,7 +83,7 @@ export const RETRY_RUN = defineAction({
     const started = await startRun(context, {
       job: run.job,
       options: optionsOfRetry(run, hosts),
-      trigger: { kind: via === 'cli' ? 'cli' : 'http', by },
+      trigger: triggerOf({ via, by }),
       go,
       via,
       why,

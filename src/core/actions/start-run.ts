@@ -17,9 +17,11 @@ import type { Config } from '../config/read-config.ts';
 import type { FrontEnd } from '../engine/audit-trail.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Json, Trigger } from '../engine/job.ts';
+import { isAttended } from '../engine/runs/attended.ts';
 import type { NewRun } from '../engine/runs/create-run.ts';
 import type { IdempotentRequest } from '../engine/runs/idempotency-key.ts';
 import { assertMayStart } from '../http/option-permissions.ts';
+import { ONLY_HOSTS } from '../yaml-jobs/options.ts';
 import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
 import { InvalidField } from './action.ts';
 import { findJob } from './find-job.ts';
@@ -87,7 +89,7 @@ export async function startRun<Clients extends object>(
     job: request.job,
     options,
     ownOptions,
-    trigger: request.trigger,
+    trigger: await findTrigger(engine, request),
     acting: acting.acting,
     queues: request.queues,
     startsAt: request.startsAt,
@@ -96,6 +98,14 @@ export async function startRun<Clients extends object>(
     ...(request.request === undefined ? {} : { request: request.request }),
   });
   return { id, acting };
+}
+
+/** Nightshift chooses the hosts of a retry. So they count as named only if a person has named them for the first run. */
+async function findTrigger({ runs }: Pick<Engine, 'runs'>, { retry, trigger }: RunRequest): Promise<Trigger> {
+  const first = retry && (await runs.getWithoutChildren(retry.of));
+  const wereNamed =
+    first === undefined || (isAttended(first.trigger) && ONLY_HOSTS in (first.options as object));
+  return wereNamed ? trigger : { ...trigger, attended: false };
 }
 
 /** The start of a run as people write it, in the field `at`. Throws `InvalidField`. */

@@ -7,6 +7,7 @@ import { jsonSchemaOf } from '../actions/job-options.ts';
 import { listJobs } from '../actions/queries.ts';
 import { parseStartTime, startRun } from '../actions/start-run.ts';
 import { basePathOf } from '../console/parts/links.ts';
+import { triggerOf } from '../engine/runs/attended.ts';
 import type { IdempotentRequest } from '../engine/runs/idempotency-key.ts';
 import { RunSchema } from '../engine/runs/records.ts';
 import { type App, ERROR_RESPONSES, requesterOf, type ServerContext, userOf } from './context.ts';
@@ -71,17 +72,21 @@ export function addRunRoutes(app: App, context: ServerContext): void {
     handler: async (request, reply) => {
       const { engine } = context;
       const { job } = request.params;
-      const { options, go, at } = request.body;
+      const { options, go, at, attended } = request.body;
       const by = userOf(request);
       const key = request.headers['idempotency-key'];
       const keyed: IdempotentRequest | undefined =
         key === undefined
           ? undefined
-          : { by, key, asks: { job, options, go, ...(at !== undefined && { at }) } };
+          : {
+              by,
+              key,
+              asks: { job, options, go, ...(at !== undefined && { at }), ...(attended && { attended }) },
+            };
       const earlier = keyed && (await ask(() => engine.runOf(keyed)));
       if (earlier !== undefined) return reply.code(200).send(await requireRun(contextOf(request), earlier));
 
-      const trigger = { kind: 'http', by } as const;
+      const trigger = triggerOf({ via: 'api', by }, attended);
       const startsAt = at === undefined ? undefined : parseStartTime(at, engine.clock.now(), config.timezone);
       const { id, acting } = await ask(() =>
         startRun(

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { Timestamp } from '../../common/record-type.ts';
 import { START_FORMATS } from '../../common/time/parse-deadline.ts';
-import { integerUpTo, QueryFlag } from '../actions/action.ts';
+import { Attended, integerUpTo, QueryFlag } from '../actions/action.ts';
 import type { JobHealth } from '../engine/open-failures.ts';
 import { AnyJson, RunSchema, RunSummarySchema } from '../engine/runs/records.ts';
 import { RUN_STATE_FILTERS } from '../engine/runs/runs.ts';
@@ -54,6 +54,7 @@ export const NewRunBody = z
       .max(100)
       .optional()
       .describe(`When to start the run, if not now: ${START_FORMATS}; in the time zone of the configuration`),
+    attended: Attended,
   })
   .prefault({});
 

@@ -48,6 +48,8 @@ export interface Definition {
   readonly mayDoNothing: boolean;
   /** See `Job.readsAnyHost`. */
   readonly readsAnyHost: boolean;
+  /** It also runs on hosts that a claim or an outage holds. */
+  readonly includeHeldHosts: boolean;
   readonly steps: readonly YamlStep[];
   readonly onError: readonly YamlStep[];
   readonly finally: readonly YamlStep[];

@@ -74,10 +74,13 @@ export async function dryRun(
     needed.join(', ') || 'nothing',
     skipped.join('; ') || null,
   ]);
-  const wouldFail = definition.targets !== undefined && planned.length === 0 && !definition.mayDoNothing;
+  const { heldBack } = chosen;
+  const hasNoTarget = definition.targets !== undefined && planned.length === 0;
+  const wouldFail = hasNoTarget && heldBack === undefined && !definition.mayDoNothing;
   const warnings = [
     ...chosen.warnings,
     ...(chosen.defersCleanup ? [] : earlyCleanupWarnings(definition).map((text) => `${text}.`)),
+    ...(heldBack === undefined ? [] : [asSentence(`A real run would be held back, because ${heldBack}`)]),
     ...(wouldFail ? [`A real run would fail, because there is no ${noun} to run on.`] : []),
   ];
   const mails = await previewOwnerMails(definition.steps, environment);

@@ -75,6 +75,14 @@ export function hasIndependentTargets(definition: Definition): boolean {
   return phases.length === 1 && !closing.some(makesChanges);
 }
 
+/** Whether a change for all targets is made while they wait, as a migration between "stop" and "start" is. */
+export function needsAllTargets(definition: Definition, afterPhase = 1): boolean {
+  const between = phasesOf(definition)
+    .phases.slice(afterPhase)
+    .flatMap(({ once }) => once);
+  return between.some(makesChanges) || stepsBeforeCleanup(definition).length > 0;
+}
+
 /** Whether the job has targets only to write to their owners. No step runs on them, so they take no turns. */
 export function onlyMailsOwners({ steps, onError, finally: finallySteps }: Definition): boolean {
   const usesTargets = [...steps, ...onError, ...finallySteps].some(({ each }) => each);

@@ -82,6 +82,12 @@ export const JobFile = z.strictObject({
     .boolean()
     .default(false)
     .describe('If true, `read` steps and waits may use hosts that the job is not armed for'),
+  includeHeldHosts: z
+    .boolean()
+    .default(false)
+    .describe(
+      'If true, the job also changes hypervisors that are claimed, or shut down for an outage. Set it for a backup, for example',
+    ),
   steps: List.min(1).describe('The steps of the job, in order'),
   onError: List.default([]).describe(
     'Cleanup steps that run after the job has failed on a target machine, or after the run has failed',
@@ -161,6 +167,7 @@ export function readDefinition(
       keepGoing: file.keepGoing,
       mayDoNothing: file.mayDoNothing,
       readsAnyHost: file.readsAnyHost,
+      includeHeldHosts: file.includeHeldHosts,
       steps: stepsOf('steps'),
       onError: stepsOf('onError'),
       finally: stepsOf('finally'),

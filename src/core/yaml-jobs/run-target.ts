@@ -15,6 +15,7 @@ import {
   type StepEnvironment,
 } from './run-step.ts';
 import { isFailure } from './steps/step-type.ts';
+import { describeNeededHost, type Held, HostHeld } from './targets/held-hosts.ts';
 import type { TargetEnd } from './targets/target-results.ts';
 import { NO_REMARKS } from './targets/target-results.ts';
 import type { Target } from './targets/targets.ts';
@@ -22,6 +23,8 @@ import type { Target } from './targets/targets.ts';
 /** Result of a target. `error` ends the run: a failed step, from which it can be resumed, or the cancellation. */
 export interface TargetResult extends TargetEnd {
   readonly error?: Error;
+  /** The hold that has kept the run from it. */
+  readonly held?: Held;
 }
 
 export class TargetRun {
@@ -75,6 +78,7 @@ export class TargetRun {
         else if (end.verdict === 'skipped') this.#skipReasons.push(end.why);
         else if (changes(step)) this.#whereWorkStopped = `the work stopped after the step ${step.label}`;
       } catch (error) {
+        if (error instanceof HostHeld) return this.leftOut(error.held);
         if (isCancelled(error)) {
           if (error instanceof Interrupted || (changes(step) && hasBegun(step, environment)))
             this.#whereWorkStopped = `the work stopped during the step ${step.label}`;
@@ -104,6 +108,13 @@ export class TargetRun {
     return { name, verdict: 'interrupted', why: joinClauses(this.#whereWorkStopped, why) };
   }
 
+  /** The result if a claim or an outage comes before the first change. */
+  leftOut(held: Held): TargetResult {
+    const why = held.host === this.environment.target.name ? held.why : describeNeededHost(held);
+    const result = this.unfinished({ why });
+    return result.verdict === 'held' ? { ...result, held, heldBy: held.heldBy } : result;
+  }
+
   /** The result if the run ends while the target waits for its next phase. */
   leftWaiting(why: string): TargetResult {
     if (!this.#hasStarted) return this.unfinished({ why: joinClauses('no step was run', why) });
@@ -127,6 +138,8 @@ export class TargetRun {
 
   /** Runs `onError` if the target has failed, then `finally`. Their failures become part of the result. */
   async cleanUp(result: TargetResult, environment: StepEnvironment): Promise<TargetResult> {
+    // Nothing has been changed, and cleanup would be the first change.
+    if (result.heldBy !== undefined) return result;
     const { onError, finally: finallySteps } = this.#definition;
     const hasFailed = result.verdict === 'failed';
     const steps = [...(hasFailed ? onError : []), ...finallySteps].filter(({ each }) => each);

@@ -12,12 +12,7 @@ it('the demo cuts the power once the rack is ready, and restores it at the end',
   const site = await openRackSite();
   const running = site.running();
   const flags = { stopServers: true, ignoreLimits: true, outsideWindow: true, go: true };
-  await startDrain(
-    'rack-a',
-    { from: '4m', until: '6m', reason: 'A test', ...flags },
-    site.asOperator(),
-    'cli',
-  );
+  await startDrain('rack-a', { from: '4m', until: '6m', reason: 'A test', ...flags }, site.asOperator());
 
   const story: string[] = [];
   for (let minute = 0; minute < 20; minute += 1) {

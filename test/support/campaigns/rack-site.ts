@@ -72,7 +72,7 @@ export async function openRackSite({
     async drain(names = 'rack-a', request: Partial<DrainRequest> = {}) {
       const dates = { from: '2027-01-16T05:00', until: '2027-01-16T18:00' };
       const wanted = { ...dates, reason: 'The power is cut', stopServers: true, go: true, ...request };
-      const { run } = await startDrain(names, wanted, site.asOperator(), 'cli');
+      const { run } = await startDrain(names, wanted, site.asOperator());
       await site.pass(TURN_MS);
       return (await site.engine.runs.get(run))!;
     },

@@ -7,6 +7,7 @@ import { HOUR_MS } from '../../../common/time/duration.ts';
 import { startRun } from '../../actions/start-run.ts';
 import type { StartVerdict } from '../../actions/start-verdict.ts';
 import type { Json } from '../../engine/job.ts';
+import { triggerOf } from '../../engine/runs/attended.ts';
 import type { SeenFamily } from '../../engine/runs/retries.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { toProblem } from '../../http/error-to-problem.ts';
@@ -71,7 +72,7 @@ async function startIfUnchanged(
       job,
       options: preview.options as Record<string, Json>,
       why,
-      trigger: { kind: 'http', by: visit.by },
+      trigger: triggerOf({ via: 'console', by: visit.by }),
       request: startRequest(preview.id),
       retry: retryOf === undefined ? undefined : { of: retryOf, seen },
       go: true,

@@ -5,6 +5,7 @@ import { findJob } from '../../actions/find-job.ts';
 import { startRun } from '../../actions/start-run.ts';
 import { judgeStart, type StartVerdict, type WantedStart } from '../../actions/start-verdict.ts';
 import type { Json } from '../../engine/job.ts';
+import { triggerOf } from '../../engine/runs/attended.ts';
 import type { IdempotentRequest } from '../../engine/runs/idempotency-key.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { findRunDetails } from '../../http/find-run.ts';
@@ -28,7 +29,13 @@ export async function startDryRun(
 ): Promise<RunDetails> {
   const retry = retryOf === undefined ? undefined : { of: retryOf };
   const { id } = await visit.ask(() =>
-    startRun(visit, { ...wanted, retry, go: false, via: 'console', trigger: { kind: 'http', by: visit.by } }),
+    startRun(visit, {
+      ...wanted,
+      retry,
+      go: false,
+      via: 'console',
+      trigger: triggerOf({ via: 'console', by: visit.by }),
+    }),
   );
   return awaitDryRun(visit, id, waitMs);
 }

@@ -1,4 +1,5 @@
 /** Selects the targets of a run, once, in a step of its journal. */
+
 import { PermanentError } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
@@ -6,9 +7,10 @@ import { UserError } from '../../../common/user-error.ts';
 import type { Clients, Context } from '../../context.ts';
 import type { Definition } from '../definition.ts';
 import { ONLY_HOSTS } from '../options.ts';
-import { defersCleanup, onlyMailsOwners } from '../phases.ts';
+import { defersCleanup, needsAllTargets, onlyMailsOwners } from '../phases.ts';
 import { optionValues } from '../run-values.ts';
 import type { Values } from '../template.ts';
+import { describeNeededHost, type Held, holdsFor } from './held-hosts.ts';
 import { listTargetCandidates } from './target-sources.ts';
 import {
   chooseTargets,
@@ -44,16 +46,39 @@ export async function selectTargets(
       targetVars,
     );
     const isScheduled = ctx.trigger.kind === 'cron';
-    const { order, held, undecided } = await withoutUndecided(chosen, { definition, isScheduled }, scope);
+    const { undecided, ...usable } = await withoutUndecided(chosen, { definition, isScheduled }, scope);
+    const holds = await holdsFor(ctx, definition)(scope, usable.order);
+    const { order, held, heldBack } = withoutHeld(usable, holds, definition);
     const limited = order.slice(0, targets.limit);
     return {
       order: limited,
       held,
+      heldBack,
       undecided,
       warnings: unknownLabels(candidates, targets, values, armed),
       defersCleanup: defersCleanup(definition, limited.length),
     };
   });
+}
+
+type Chosen = Pick<TargetSelection, 'order' | 'held' | 'heldBack'>;
+
+/** A held host does not count for `limit`, and is not missed if it is beyond that. */
+function withoutHeld(chosen: Chosen, found: readonly Held[], definition: Definition): Chosen {
+  const wanted = chosen.order.slice(0, definition.targets?.limit);
+  const holds = found.filter(({ host }) => wanted.some(({ name }) => name === host));
+  const heldNames = new Set(found.map(({ host }) => host));
+  const order = chosen.order.filter(({ name }) => !heldNames.has(name));
+  const held = [...chosen.held, ...holds.map(({ host, ...hold }) => ({ name: host, ...hold }))];
+  const [first] = holds;
+  if (first === undefined || (order.length > 0 && !needsAllTargets(definition))) return { order, held };
+  const heldBack = describeNeededHost(first);
+  const others = wanted.filter(({ name }) => !heldNames.has(name));
+  return {
+    order: [],
+    held: [...held, ...others.map(({ name }) => ({ name, heldBy: first.heldBy, why: heldBack }))],
+    heldBack,
+  };
 }
 
 /** Throws `UserError` if the options name a host that is not a target, so that a typing error creates no run. */

@@ -8,6 +8,7 @@ import { type ActionContext, defineAction, Why } from '../../../core/actions/act
 import { listBreakers } from '../../../core/actions/breakers.ts';
 import { startRun } from '../../../core/actions/start-run.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
+import { triggerOf } from '../../../core/engine/runs/attended.ts';
 import { kernelOfBreaker } from '../names/breakers.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { KERNEL_RELEASE } from '../names/kernel-releases.ts';
@@ -47,7 +48,7 @@ export const GO_BACK_FROM_KERNEL = defineAction({
       job: CAMPAIGN_JOB,
       options: { goBack: { kernel, reason }, ...(outsideWindow && { outsideWindow }) },
       go,
-      trigger: { kind: context.via === 'cli' ? 'cli' : 'http', by: context.by },
+      trigger: triggerOf(context),
       via: context.via,
       why: reason,
     });

@@ -1,9 +1,11 @@
 /** The operator action that returns an orphaned hypervisor to service. */
+
 import { z } from 'zod';
 import { formatList } from '../../../common/format.ts';
 import { defineAction, ReasonBody } from '../../../core/actions/action.ts';
 import { warnIfUnattended } from '../../../core/actions/no-daemon.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
+import { triggerOf } from '../../../core/engine/runs/attended.ts';
 import { recordedOrphans, syncOrphans } from '../../../core/orphans/find-orphans.ts';
 import { followAction } from '../../../core/reports/run-actions.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
@@ -35,7 +37,7 @@ export const RETURN_ORPHAN = defineAction({
       throw new RefusedError(`${typed} is not an orphaned hypervisor (orphaned: ${formatList(names)})`);
     // Like `cancel` and `undrain`, it only undoes what an armed job has done, so it needs no arming of its own.
     const acting = !config.dryRun;
-    const trigger = { kind: via === 'cli' ? 'cli' : 'http', by } as const;
+    const trigger = triggerOf({ via, by }, true);
     const run = await engine.create({
       job: RETURN_JOB,
       options: { hypervisor },

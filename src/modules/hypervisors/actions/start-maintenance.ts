@@ -5,6 +5,7 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import { deadlineFrom, FROM_FORMATS } from '../../../common/time/parse-deadline.ts';
 import {
   type ActionContext,
+  Attended,
   defineAction,
   InvalidField,
   parseUntil,
@@ -12,6 +13,7 @@ import {
   Why,
 } from '../../../core/actions/action.ts';
 import { startRun } from '../../../core/actions/start-run.ts';
+import { triggerOf } from '../../../core/engine/runs/attended.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { MaintenanceOptions } from '../options/maintenance-options.ts';
 
@@ -49,6 +51,7 @@ const DrainBody = z.strictObject({
   takeOver: switchFor('takeOver'),
   ignoreLimits: switchFor('ignoreLimits'),
   outsideWindow: switchFor('outsideWindow'),
+  attended: Attended,
   go: z
     .boolean()
     .optional()
@@ -70,11 +73,11 @@ export const DRAIN_HYPERVISOR = defineAction({
   body: DrainBody,
   result: StartedDrain,
   job: DRAIN_JOB,
-  run: ({ hypervisor, ...request }, context) => startDrain(hypervisor, request, context, 'http'),
+  run: ({ hypervisor, ...request }, context) => startDrain(hypervisor, request, context),
   description: `Moves the servers off a hypervisor, using the settings of reboot-hypervisors, and keeps it disabled. Operators get a reminder before the maintenance ends. The hypervisor is then checked and enabled. With --from, it plans an outage of several hypervisors or aggregates, and with --by it retires them. Repeating the command changes the dates. This is only a preview unless dryRun is false, the job ${DRAIN_JOB} is armed, and you pass --go.`,
   epilog:
     'Examples:\n  nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go\n  nightshift drain rack-a --from "Sat 05:00" --until "Sat 18:00" --reason "The power is cut" --stop-servers --go\n  nightshift drain gen2018 --by 2027-03-31 --reason "These machines are retired" --stop-servers --go',
-  flags: { exec: { placeholder: 'command' } },
+  flags: { exec: { placeholder: 'command' }, attended: false },
   print: (started) => [formatStarted(started)],
 });
 
@@ -86,9 +89,8 @@ export function formatStarted({ run, dryRunBecause }: z.output<typeof StartedDra
 
 export async function startDrain(
   hypervisor: string,
-  { from, until, by, exec = [], go = false, reason, ...switches }: DrainRequest,
+  { from, until, by, exec = [], go = false, attended, reason, ...switches }: DrainRequest,
   context: ActionContext,
-  kind: 'cli' | 'http',
 ) {
   if (by !== undefined && ((from ?? until) !== undefined || exec.length > 0))
     throw new InvalidField('by', 'retires the hypervisors for good, so it takes no start, end or commands');
@@ -108,7 +110,7 @@ export async function startDrain(
     ...(exec.length > 0 && { commands: exec.map((line) => ({ run: ['sh', '-c', line] })) }),
     ...withoutFalse(switches),
   };
-  const trigger = { kind, by: context.by };
+  const trigger = triggerOf(context, attended);
   const { id, acting: permission } = await startRun(context, {
     job: DRAIN_JOB,
     options,

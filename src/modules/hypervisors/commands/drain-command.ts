@@ -32,7 +32,6 @@ async function drain(
     hypervisors.join(),
     request,
     actionContext(installation, currentUser(), 'cli'),
-    'cli',
   );
   terminal.print(formatStarted(started));
   const exit = await runInForeground(context, started.run, { follow: false });

@@ -89,7 +89,7 @@ export const MaintenanceOptions = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Drain the hypervisor even if a reboot budget is used up or a circuit breaker is open. In an outage, shut servers down even if it is too late for the usual notice',
+      'Drain the hypervisor even if a reboot budget is used up. If a person starts the drain, also ignore open circuit breakers. In an outage, shut servers down even if it is too late for the usual notice',
     ),
   outsideWindow: rebootSettings.outsideWindow,
   maintenance: z

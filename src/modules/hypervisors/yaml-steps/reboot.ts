@@ -30,6 +30,7 @@ export const rebootStep = stepType({
     says: 'drain the hypervisor, reboot it if needed, check it and return it to service',
     effect: 'once',
     needsHost: true,
+    asksGuards: true,
     async work({ ctx, host = '' }) {
       // Commands such as `status` load the step types, and this is a third of all files.
       const { rebootHypervisor } = await import('../reboot/steps/reboot-hypervisor.ts');

@@ -48,7 +48,7 @@ const why = async (site: Site, name: string) =>
 
 it('keeps a drained host disabled while a later claim lasts, and returns it when the claim expires', async () => {
   const site = await openDaemonSite({ hosts: 2, jobs: { 'drain-hypervisor': { armed: true } } });
-  await startDrain('hv1', { until: '1h', reason: 'Memory test', go: true }, site.asOperator(), 'cli');
+  await startDrain('hv1', { until: '1h', reason: 'Memory test', go: true }, site.asOperator());
   await site.pass(SOON_MS);
 
   expect(await claim(site, 'hv1', '2h')).toContain('will not be checked and enabled before the claim ends');
@@ -282,7 +282,7 @@ it('reports once that a host has failed its checks, although they began before i
   await site.skip(25 * MINUTE_MS);
   await site.pass(10 * MINUTE_MS);
   const outage = { from: '4h', until: '6h', reason: 'The power is cut', ignoreLimits: true, go: true };
-  await startDrain('hv1', outage, site.asOperator(), 'cli');
+  await startDrain('hv1', outage, site.asOperator());
   await site.pass(SOON_MS);
   cutPower(world, host);
   await undrain('hv1', { why: 'called off' }, site.asOperator());
@@ -348,7 +348,7 @@ it('hands a repaired host to the outage that has closed it, and does not call it
   world.state.faults.reboots.hv1 = 'never back';
   await site.pass(90 * MINUTE_MS);
   const outage = { from: '4h', until: '6h', reason: 'The power is cut', ignoreLimits: true, go: true };
-  await startDrain('hv1', outage, site.asOperator(), 'cli');
+  await startDrain('hv1', outage, site.asOperator());
   await site.skip(3 * HOUR_MS + 20 * MINUTE_MS);
   await site.pass(SOON_MS);
 

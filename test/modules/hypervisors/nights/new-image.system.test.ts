@@ -155,7 +155,7 @@ it("refuses a person's drain onto a stopped image, unless it ignores the limits"
   const { name, host } = site
     .hosts()
     .find(({ host }) => site.world.aboard(host).length > 0 && !exposed.has(host))!;
-  const drain = { until: '3h', reason: 'a disk is failing', outsideWindow: true, go: true };
+  const drain = { until: '3h', reason: 'a disk is failing', outsideWindow: true, go: true, attended: true };
 
   const aboard = site.world.aboard(host).length;
   await site.ask('POST', `/drains/${name}`, drain);

@@ -179,12 +179,7 @@ it('calls an urgent outage ready in its only mail, although the shutdown ends af
 
   const dates = { from: '1m', until: '2h', ignoreLimits: true, outsideWindow: true };
 
-  await startDrain(
-    'rack-a',
-    { ...dates, reason: 'Smoke', stopServers: true, go: true },
-    site.asOperator(),
-    'cli',
-  );
+  await startDrain('rack-a', { ...dates, reason: 'Smoke', stopServers: true, go: true }, site.asOperator());
   for (let minutes = 0; minutes < 10; minutes += 1) await site.pass(MINUTE_MS);
 
   expect([site.running(RACK), site.subjects()]).toEqual([[], ['rack-a is ready to be switched off']]);

@@ -24,7 +24,7 @@ it('mails on time with one dead host among 24, and lets no other host wait for i
     stopServers: true,
     go: true,
   };
-  await startDrain(rack.join(), request, site.asOperator(), 'cli');
+  await startDrain(rack.join(), request, site.asOperator());
   site.beforeStep(/^stop .* off hv1$/, () => cutPower(world, world.named('hv1')));
 
   await watchUntil(on(12, '22:45'));

@@ -32,8 +32,8 @@ export const ARMING = [
     ['the run of a revoked token starts', "run.wasDeferred && run.trigger.kind === 'http'", 'false'],
     ['a token that may only read starts its run', 'throw refusal(messageOf(error));', ''],
   ]),
-  ...mutantsOf('src/core/yaml-jobs/run-job.ts', SITE, [
-    ['a disarmed job begins a target', "target === undefined ? undefined : 'stop'", 'undefined'],
+  ...mutantsOf('src/core/yaml-jobs/run-targets.ts', SITE, [
+    ['a disarmed job begins a target', ", ifDisarmed: 'stop'", ''],
   ]),
   ...mutantsOf('src/modules/hypervisors/reboot/maintenance/steps/maintenance-commands.ts', SITE, [
     ['disarming ends a maintenance early', ", ifDisarmed: 'fail'", ''],

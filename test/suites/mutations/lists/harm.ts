@@ -153,7 +153,7 @@ export const HARM_GUARDS = [
     ['a YAML job ignores the breakers', "askedBy: 'site job'", "askedBy: 'person'"],
   ]),
   ...mutantsOf('src/modules/hypervisors/names/hypervisor-work.ts', ENTRY_POINTS, [
-    ['a schedule ignores the breakers', "kind === 'cli' || kind === 'http'", "kind !== 'run'"],
+    ['a schedule ignores the breakers', 'isAttended(trigger)', "trigger.kind !== 'run'"],
   ]),
   ...mutantsOf(`${SOURCE}/watch/watch-failed-reboots.ts`, SECOND_LOOK, [
     [

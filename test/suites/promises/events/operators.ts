@@ -113,7 +113,9 @@ export const OPERATOR_EVENTS = {
       site.settings.jobs['drain-hypervisor'] = { armed: true };
       await site.reload();
       const request = { until: typedTime(turn.until), reason: why, outsideWindow: true, go: true };
-      return (await site.ask('POST', `/drains/${name}`, request)) ? { subject: name } : undefined;
+      return (await site.ask('POST', `/drains/${name}`, { ...request, attended: true }))
+        ? { subject: name }
+        : undefined;
     },
   },
   cancel: {

@@ -103,7 +103,8 @@ async function isAccepted(
   };
   // An earlier outage may begin at the same time.
   const wasListed = await isListed();
-  if (!(await site.ask('POST', '/jobs/drain-hypervisor/runs', { options, go: true }))) return false;
+  if (!(await site.ask('POST', '/jobs/drain-hypervisor/runs', { options, go: true, attended: true })))
+    return false;
   await site.passUntil(site.world.now + 5 * MINUTE_MS);
   return !wasListed && (await isListed());
 }

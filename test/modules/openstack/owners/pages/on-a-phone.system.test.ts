@@ -170,7 +170,6 @@ it('tells an owner of her patch request, her restart and an outage, whichever of
     'hv1',
     { ...dates, reason: 'The power is cut', stopServers: true, go: true },
     site.asOperator(),
-    'cli',
   );
   await site.pass(HOUR_MS / 4);
 

@@ -275,7 +275,12 @@ export const STOPS: readonly Mutant[] = [
         'resumedAt?.getTime() ?? Infinity',
         'Infinity',
       ],
-      ['../../core/engine/runs/attended.ts', "a reboot for a later time counts as a person's", '!isDeferred && ', ''],
+      [
+        '../../core/engine/runs/attended.ts',
+        "a reboot for a later time counts as a person's",
+        '!isDeferred && ',
+        '',
+      ],
       [
         'reboot/maintenance/steps/plan-maintenance.ts',
         "a drain for a later time counts as a person's",

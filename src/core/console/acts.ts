@@ -3,7 +3,7 @@
  * its run are shown with the labels of that form, instead of the options of the job.
  */
 
-import type { Json } from '../engine/job.ts';
+import type { Json, Report } from '../engine/job.ts';
 import type { RunDetails } from '../engine/runs/runs.ts';
 import type { OwnOptions } from '../reports/options-line.ts';
 import { withSwitchLabels } from '../reports/switches.ts';
@@ -12,7 +12,7 @@ import type { FormValues } from './parts/form-values.ts';
 import { OPTION_PREFIX } from './parts/option-fields.ts';
 import type { Visit } from './visit.ts';
 
-export type ActRun = Pick<RunDetails, 'job' | 'options' | 'ownOptions'>;
+export type ActRun = Pick<RunDetails, 'job' | 'options' | 'ownOptions' | 'report'>;
 
 export interface ConsoleAct {
   readonly job: string;
@@ -32,17 +32,27 @@ export interface ConsoleAct {
   preview(visit: Visit, values: FormValues): Promise<string>;
   /** The subject and the entries that give a run these options. Undefined if the run is not this act. */
   valuesOf(options: Readonly<Record<string, Json>>, visit: Visit): FormValues | undefined;
+  /** The words for a run whose report shows that it does something else than the form has said. */
+  variantOf?(report: Report, subject: string): ActVariant | undefined;
   /** What a preview has found wrong with the entries, by field. */
   faultsOf?(preview: RunDetails, visit: Visit): FormValues;
   /** What the confirmation repeats from the preview. */
   factsOf?(preview: RunDetails, visit: Visit): string[];
 }
 
+export interface ActVariant {
+  readonly title: string;
+  readonly button: string;
+  /** For the activity, such as `started the reinstallation of hv07`. */
+  readonly did?: string;
+  /** It destroys data, so the confirmation asks for the name of the subject. */
+  readonly isDestructive?: true;
+}
+
 /** A run in the words of its act. */
-export interface ShownAct {
+export interface ShownAct extends ActVariant {
   readonly act: ConsoleAct;
   readonly subject: string;
-  readonly title: string;
   readonly values: FormValues;
   /** Such as `Reason: disk swap`, for each field that has been filled in. */
   readonly entries: readonly string[];
@@ -50,7 +60,7 @@ export interface ShownAct {
   readonly otherOptions: OwnOptions | undefined;
 }
 
-export function findAct(visit: Visit, { job, options, ownOptions }: ActRun): ShownAct | undefined {
+export function findAct(visit: Visit, { job, options, ownOptions, report }: ActRun): ShownAct | undefined {
   for (const act of visit.modules.flatMap(({ acts = {} }) => Object.values(acts))) {
     const values = act.job === job && act.valuesOf(options as Readonly<Record<string, Json>>, visit);
     if (!values) continue;
@@ -62,6 +72,8 @@ export function findAct(visit: Visit, { job, options, ownOptions }: ActRun): Sho
       act,
       subject,
       title: act.title(subject),
+      button: act.button,
+      ...(report && act.variantOf?.(report, subject)),
       values,
       entries: fields.flatMap((field) => (field.name === act.subject ? [] : describeEntry(field, values))),
       otherOptions: others.length === 0 ? undefined : Object.fromEntries(others),

@@ -74,8 +74,8 @@ export const START_FORM: ConsoleForm = {
       details:
         'Nightshift repeats the dry run first. If the result differs from the preview, the job is not started.',
       fields: reason === undefined ? [WHY_FIELD] : [],
-      typeToConfirm: overrides.length > 0 ? (shown?.subject ?? job) : undefined,
-      button: shown?.act.button ?? jobTitle(visit.engine, job),
+      typeToConfirm: overrides.length > 0 || shown?.isDestructive ? (shown?.subject ?? job) : undefined,
+      button: shown?.button ?? jobTitle(visit.engine, job),
       submit: ({ why = reason ?? '' }) =>
         recheckAndStart(visit, { preview, verdict: verdict.kind, why: why.slice(0, 1000), seen }),
     };

@@ -9,7 +9,8 @@ import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunRecord } from '../../../core/engine/runs/records.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
-import { ComingNightSchema, comingNightsSection, listComingNights } from '../outlook/fleet/coming-nights.ts';
+import { ComingNightSchema, listComingNights } from '../outlook/fleet/coming-nights.ts';
+import { comingNightsSection } from '../outlook/fleet/describe-coming-nights.ts';
 import { ForecastSchema } from '../tables/forecasts.ts';
 import { formatStopRequest, STOP_REQUESTS, type StopRequest } from '../tables/stop-requests.ts';
 import { readView } from './read-view.ts';
@@ -36,7 +37,7 @@ export const SHOW_FORECAST = defineAction({
     return { forecast: view.forecast ?? null, nights: listComingNights(view) };
   },
   description:
-    'Shows the latest forecast of when all hypervisors will be rebooted, and the reboots, restarts and outages of each night. Nightshift updates the forecast after each campaign and each dry run with the configured options.',
+    'Shows the latest forecast of when all hypervisors will be rebooted, and the reboots, erasures, restarts, moves and outages of each night. Nightshift updates the forecast after each campaign and each dry run with the configured options.',
   print({ forecast, nights }, { zone, now }) {
     const plan = comingNightsSection(nights, now.getTime());
     if (forecast === null) {

@@ -8,6 +8,7 @@ import { defineRedisAction } from '../../../core/actions/action.ts';
 import type { ExplainEngine } from '../../../core/actions/explain.ts';
 import { formatText, joinSentences } from '../../../core/reports/text.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
+import { campaignWork, WORDS } from '../names/work.ts';
 import { isLaterTurn } from '../obstacles/ends-by-itself.ts';
 import { type SiteSource } from '../options/settings-fingerprints.ts';
 import { parseSite, readConfiguredSite } from '../options/site.ts';
@@ -92,7 +93,7 @@ function explainInRow(
   const { label, obstacles, why, newSystem } = hypervisor;
   const date = describeRebootDate(hypervisor, present);
   if (date !== undefined && obstacles.every(isLaterTurn))
-    return `It should be ${newSystem === undefined ? 'rebooted' : 'reinstalled'} ${date}.`;
+    return `It should be ${WORDS[campaignWork(newSystem)].done} ${date}.`;
   if (label === 'up-to-date' || label === 'rebooted') return '';
   if (label === 'needs-reboot' && sharedReasons.has(why)) return '';
   if (label !== 'blocked' && label !== 'skipped') return why;

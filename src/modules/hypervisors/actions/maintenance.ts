@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { formatInstant, formatList } from '../../../common/format.ts';
 import type { RecordOf } from '../../../common/record-type.ts';
+import { capitalised } from '../../../common/text/sentence.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
@@ -21,6 +22,7 @@ import { followAction } from '../../../core/reports/run-actions.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { formatSet, formatSetIs, listWords } from '../names/maintenance-name.ts';
+import { formatMaintenanceName, hostMaintenanceWork, WORDS } from '../names/work.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { formatNamed, nameMaintenance } from '../outlook/history/event.ts';
 import {
@@ -92,7 +94,9 @@ export const UNDRAIN_HYPERVISOR = defineAction({
         follow,
       ];
     if (until !== null)
-      return [`The maintenance of ${formatSet(name)} now ends on ${formatInstant(new Date(until), zone)}.`];
+      return [
+        `The ${WORDS[hostMaintenanceWork({ from })].noun} of ${formatSet(name)} now ends on ${formatInstant(new Date(until), zone)}.`,
+      ];
     if (from === null && state === 'draining') return [`The drain of ${name} is being cancelled.`, follow];
     if (stage === 'planned' || stage === 'draining') {
       const outage = `outage of ${formatSet(name)} on ${formatInstant(new Date(from!), zone)}`;
@@ -183,7 +187,7 @@ export async function cancelMaintenance(
     return `${row.name} needs attention and stays disabled. Once it is repaired, run: nightshift undrain ${row.name}`;
   const request = { by: context.by, at: context.now.getTime(), acceptChanges: false };
   await requestChange(context, row, { kind: 'return', run: row.run, hosts, ...request }, why);
-  return `The maintenance of ${formatSet(row.name)} is ending. Nightshift will return its hypervisors to service.`;
+  return `${capitalised(formatMaintenanceName(row))} is ending. Nightshift will return its hypervisors to service.`;
 }
 
 /** Returns the run to follow. A command that opens only Redis knows no jobs, and leaves the run to the daemon. */

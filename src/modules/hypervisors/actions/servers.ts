@@ -4,6 +4,7 @@ import { byName } from '../../../common/names.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { joinSentences, type ReportText, reportText } from '../../../core/reports/text.ts';
+import { campaignWork, WORDS } from '../names/work.ts';
 import { describeDateCondition } from '../outlook/fleet/date-condition.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import {
@@ -51,7 +52,7 @@ export function describePlanFor(
   const { hypervisors, restarts, expectedRestarts } = view;
   const { plannedFor: at, newSystem } = hypervisors.find((host) => host.name === hypervisor) ?? {};
   if (at === undefined) return undefined;
-  const reboot = reportText`${hypervisor} should be ${newSystem === undefined ? 'rebooted' : 'reinstalled'} by ${{ at }}.`;
+  const reboot = reportText`${hypervisor} should be ${WORDS[campaignWork(newSystem)].done} by ${{ at }}.`;
   const isAnnounced = restarts.some(({ servers }) => servers.some((server) => server.id === id));
   const plan = (effect: string) => ({
     at,

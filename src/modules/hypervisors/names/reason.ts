@@ -55,6 +55,7 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     readonly until?: string;
     readonly isOverdue?: true | undefined;
     readonly isRetirement?: true | undefined;
+    readonly isOutage?: true | undefined;
   };
   /** The run has rebooted a controller, and has ended before the controller passed its checks. */
   readonly unverified: { readonly at: string; readonly run: string };

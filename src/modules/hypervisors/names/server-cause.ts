@@ -24,7 +24,8 @@ export type ServerCause =
   /** Its server group allows no other hypervisor, however much room there is. */
   | { readonly code: 'group'; readonly group: string; readonly policy: 'affinity' | 'anti-affinity' }
   /** It could be migrated, but fits nowhere else, even if all other servers of its hypervisor are restarted in place. */
-  | { readonly code: 'no-room' }
+  /** `zone` is that of its hypervisor, if the cloud has several. No server is moved to another. */
+  | { readonly code: 'no-room'; readonly zone?: string | undefined }
   /** `message` is Nova's explanation of the latest failure. */
   | { readonly code: 'keeps-failing'; readonly message?: string }
   /** The server would be interrupted while another `member` of its cluster is not running. */

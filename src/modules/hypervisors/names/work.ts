@@ -1,7 +1,6 @@
 /** The kinds of work that Nightshift does on a hypervisor, and the words for each in plans, forms, results and mails. */
 
-import { formatCount } from '../../../common/format.ts';
-
+import { formatSet } from './maintenance-name.ts';
 /** A `drain` begins at once, an `outage` has dates, and a `job` is one of the site's own. */
 export const WORKS = [
   'reboot',
@@ -66,9 +65,21 @@ export function formatWork(work: Work, subject: string): string {
   return `the ${WORDS[work].noun} of ${subject}`;
 }
 
-/** `2 were reinstalled`. */
-export function formatDone(work: Work, count: number): string {
-  return `${formatCount(count, 'was', 'were')} ${WORDS[work].done}`;
+/** `was reinstalled` and `were reinstalled`. */
+export function formatDone(work: Work): [one: string, many: string] {
+  return [`was ${WORDS[work].done}`, `were ${WORDS[work].done}`];
+}
+
+/** `reinstalled with rocky 10*`, or `rebooted` without a new system. */
+export function formatDoneWith(system: string | undefined): string {
+  return system === undefined ? WORDS.reboot.done : `${WORDS.reinstallation.done} with ${system}`;
+}
+
+/** For a night's hypervisors, of which `reinstallations` get a new system: `rebooted or reinstalled`, or one of these. */
+export function nameCampaignWork(word: 'noun' | 'done', total: number, reinstallations: number): string {
+  const { reboot, reinstallation } = WORDS;
+  if (reinstallations === 0) return reboot[word];
+  return reinstallations === total ? reinstallation[word] : `${reboot[word]} or ${reinstallation[word]}`;
 }
 
 /** Pass whatever only a reinstallation has, such as its new system, its grant or its expected duration. */
@@ -87,12 +98,22 @@ export function hostMaintenanceWork({
   return maintenanceWork({ outage: from === null ? undefined : { from, isFinal: isRetirement } });
 }
 
-/** For a maintenance, whether it is open or has ended. */
-export function maintenanceWork({
-  outage,
-}: {
+/** A maintenance, whether it is open or has ended. */
+interface Dated {
   readonly outage?: { readonly from: unknown; readonly isFinal?: true | undefined } | undefined;
-}): MaintenanceWork {
+}
+
+export function maintenanceWork({ outage }: Dated): MaintenanceWork {
   if (outage === undefined) return 'drain';
   return outage.isFinal ? 'retirement' : 'outage';
+}
+
+/** `maintenance`, `outage` or `retirement`. */
+export function maintenanceNoun(row: Dated): string {
+  return WORDS[maintenanceWork(row)].noun;
+}
+
+/** `the outage of hv03 and hv04`. */
+export function formatMaintenanceName(row: Dated & { readonly name: string }): string {
+  return formatWork(maintenanceWork(row), formatSet(row.name));
 }

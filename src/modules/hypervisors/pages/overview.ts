@@ -15,5 +15,5 @@ export default {
   needs: readHypervisorNeeds,
   status: fleetStatusSections,
   isWaitingForPeople,
-  backgroundLines: ['Last check', 'Rollout', 'Restarts', 'Last night', 'Tonight', 'Next run', 'Now'],
+  backgroundLines: ['Last check', 'Rollout', 'Last night'],
 } satisfies OverviewSource;

@@ -7,10 +7,13 @@ import type { ConsoleAct } from '../../../core/console/acts.ts';
 import { startDryRun } from '../../../core/console/forms/dry-runs.ts';
 import { perform } from '../../../core/console/forms/form.ts';
 import { switchField, WHY_FIELD } from '../../../core/console/parts/fields.ts';
-import type { Report } from '../../../core/reports/report.ts';
+import { type Report, type ReportItem } from '../../../core/reports/report.ts';
 import { formatText } from '../../../core/reports/text.ts';
 import { GO_BACK_FROM_KERNEL } from '../actions/go-back.ts';
+import { ONLY_REJECTS } from '../campaign/go-back/way-back-report.ts';
+import { ERASURES } from '../campaign/reports/erasure-section.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
+import { campaignWork, formatWork, WORDS } from '../names/work.ts';
 
 const WHEN_FIELD = {
   name: 'outsideWindow',
@@ -20,8 +23,8 @@ const WHEN_FIELD = {
 export const REBOOT_ACT: ConsoleAct = {
   job: CAMPAIGN_JOB,
   subject: 'hosts',
-  title: (hypervisor) => `Reboot ${hypervisor}`,
-  button: 'Reboot',
+  title: (hypervisor) => `${WORDS.reboot.begin} ${hypervisor}`,
+  button: WORDS.reboot.begin,
   explanation:
     'Nothing changes yet. You first see whether it needs a reboot, and whether its servers can move.',
   fields: () => [WHEN_FIELD],
@@ -33,6 +36,18 @@ export const REBOOT_ACT: ConsoleAct = {
     goBack === undefined && typeof hosts === 'string' && overview.observed.has(hosts)
       ? { hosts, outsideWindow: outsideWindow === true ? 'true' : undefined }
       : undefined,
+  variantOf(report, hypervisor) {
+    const work = campaignWork(itemsOf(report, ERASURES).length);
+    const { begin } = WORDS[work];
+    const did = `started ${formatWork(work, hypervisor)}`;
+    return {
+      title: `${begin} ${hypervisor}`,
+      button: begin,
+      did,
+      ...(work === 'reinstallation' && { isDestructive: true }),
+    };
+  },
+  factsOf: ({ report }, { zone }) => itemsOf(report, ERASURES).map(({ text }) => formatText(text, zone)),
 };
 
 export const GO_BACK_ACT: ConsoleAct = {
@@ -57,14 +72,21 @@ export const GO_BACK_ACT: ConsoleAct = {
       outsideWindow: outsideWindow === true ? 'true' : undefined,
     };
   },
+  variantOf: (report, kernel) =>
+    report.code === ONLY_REJECTS
+      ? { title: `Reject kernel ${kernel}`, button: 'Reject the kernel' }
+      : undefined,
   factsOf: ({ report }, { zone }) => describeWayBackStart(report, zone),
 };
 
+function itemsOf(report: Report | undefined, key: string): readonly ReportItem[] {
+  return report?.sections?.find((section) => section.key === key)?.items ?? [];
+}
+
 /** What begins with the way back, from the report of its preview. */
 function describeWayBackStart(report: Report | undefined, zone: string): string[] {
-  const itemsOf = (key: string) => report?.sections?.find((section) => section.key === key)?.items ?? [];
-  const pinned = itemsOf('going-back').flatMap(({ facts }) => facts?.machines as string[]);
-  const reboots = itemsOf('this-run').flatMap(({ text, facts }) => [
+  const pinned = itemsOf(report, 'going-back').flatMap(({ facts }) => facts?.machines as string[]);
+  const reboots = itemsOf(report, 'this-run').flatMap(({ text, facts }) => [
     formatText(text, zone),
     ...(facts === undefined ? [] : [`The reboots concern ${formatList(facts.machines as string[])}.`]),
   ]);

@@ -20,6 +20,7 @@ import type { Tone } from '../../../core/reports/verdicts.ts';
 import { kernelOfBreaker } from '../names/breakers.ts';
 import { systemOfVersion } from '../names/stand-ins.ts';
 import { describeVersion } from '../names/update.ts';
+import { campaignWork, WORDS } from '../names/work.ts';
 import { labelStoredKind } from '../outlook/fleet/kind-labels.ts';
 import { describeReinstallation } from '../outlook/fleet/reinstallation.ts';
 import { type KindProgress, STATE_LABELS } from '../outlook/fleet/rollouts.ts';
@@ -103,7 +104,7 @@ function describeNext(visit: Visit, row: KindProgress): HtmlContent {
     ({ name, newSystem, plannedFor }) =>
       (observed.get(name)?.seen.kind === kind && newSystem === system && plannedFor) || [],
   );
-  const work = system === undefined ? 'reboot' : 'reinstallation';
+  const work = WORDS[campaignWork(system)].noun;
   return withDetail(
     dates.length === 0 ? `No ${work} has a date yet` : `A ${work} by ${when(Math.min(...dates), visit)}`,
     triedAt !== undefined && `The trial ends ${when(triedAt, visit)}`,

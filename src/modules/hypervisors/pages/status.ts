@@ -15,6 +15,8 @@ import { summarizeRestarts } from '../obstacles/servers/describe-restarts.ts';
 import { firstStartFrom, hasOnlyDryRuns, NEVER } from '../options/timetable.ts';
 import { isOnlyWaiting, judgeDeadline, Outlook } from '../outlook/deadlines/deadline-outlook.ts';
 import { hasMissedScheduledCheck } from '../outlook/deadlines/missed-check.ts';
+import { listComingNights } from '../outlook/fleet/coming-nights.ts';
+import { describePossibleErasures, describeTonightsMoves } from '../outlook/fleet/describe-coming-nights.ts';
 import { describeTonight, labelTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isWaitingForOthers } from '../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
@@ -50,6 +52,7 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
   const isAnnounced = areRestartsOfRunAnnounced(view);
   const lacksDaemon = view.campaignTimetable.isRunning && !(await context.engine.daemonLives());
   const reinstallation = describeReinstallation(view);
+  const nights = listComingNights(view);
   const lines: Line[] = [
     ...fixes.map((fix) => [fix.id, summarizeFix(fix, view)] as const),
     ['Reinstallation', reinstallation?.text, reinstallation?.to],
@@ -60,6 +63,8 @@ export async function fleetStatusSections(context: ActionContext, view: FleetVie
       describeTonight(tonight, isDryRun, { isAnnounced, lacksDaemon }),
       tonight.kind !== 'needs-somebody' && labelTonight(tonight, view),
     ],
+    ['Erasures', describePossibleErasures(nights, view)],
+    ['Moves', describeTonightsMoves(nights, view)],
     ['Maintenance', describeMaintenances(view)],
     ['Going back', describeWayBack(view)],
     ['Rollout', summarizeRollout(view.rollouts ?? []), isHeldByTrial(view) && 'Rollout'],

@@ -8,16 +8,19 @@ import { pathTo } from '../../../core/console/parts/links.ts';
 import { reportDetails } from '../../../core/console/parts/report.ts';
 import { hourAndMinute, when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
-import { formatText } from '../../../core/reports/text.ts';
+import { formatText, joinSentences } from '../../../core/reports/text.ts';
 import { serversListedOn } from '../actions/servers.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { describeNotified } from '../obstacles/servers/describe-restarts.ts';
 import { interpretStatus } from '../obstacles/servers/server-status.ts';
 import { hasOnlyDryRuns } from '../options/timetable.ts';
+import { listComingNights } from '../outlook/fleet/coming-nights.ts';
+import { describePossibleErasures, describeTonightsMoves } from '../outlook/fleet/describe-coming-nights.ts';
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isPlanned } from '../outlook/fleet/hypervisor-status.ts';
 import type { PlannedRun } from '../outlook/fleet/tonight.ts';
 import { HYPERVISOR_LOADS } from '../tables/servers.ts';
+import { nightLink } from './links.ts';
 import { waitingForOthersSection } from './status.ts';
 
 const COLUMNS = ['Hypervisor', 'Back by', 'To migrate', 'To restart', 'Owners', 'Actions'];
@@ -31,8 +34,13 @@ export function waitingCard(visit: Visit): HtmlContent {
 
 export async function tonightCard(visit: Visit): Promise<HtmlContent> {
   const { tonight, campaignTimetable } = visit.overview;
-  const text = describeTonight(tonight, hasOnlyDryRuns(campaignTimetable));
-  if (text === undefined) return undefined;
+  const nights = listComingNights(visit.overview);
+  const text = joinSentences([
+    describeTonight(tonight, hasOnlyDryRuns(campaignTimetable)) ?? '',
+    describePossibleErasures(nights, visit.overview) ?? '',
+    describeTonightsMoves(nights, visit.overview) ?? '',
+  ]);
+  if (text.length === 0) return undefined;
   const planned = tonight.kind === 'run' ? tonight.hypervisors : [];
   // Of a long night, the hypervisors whose servers are restarted matter most.
   const mostNoticeable = planned.toSorted(
@@ -63,6 +71,7 @@ export async function tonightCard(visit: Visit): Promise<HtmlContent> {
         )}</div>`,
       more.length > 0 &&
         remark(html`${more.join(' ')} ${link('/hypervisors?state=planned', 'Show all that are planned')}`),
+      nights[0] && remark(html`The next night with work: ${nightLink(nights[0].night)}`),
     ],
     isAhead && confirmButton(visit, { form: 'pause', label: 'Pause', subject: { job: CAMPAIGN_JOB } }),
   );

@@ -5,6 +5,7 @@ import type { ReportItem, StructuredReport } from '../../../core/reports/report.
 import { resumeAction } from '../../../core/reports/run-actions.ts';
 import { CHECKS_FAILED, findInstalledSystem, SERVERS_DOWN } from '../names/reason.ts';
 import { Verdict } from '../names/verdict.ts';
+import { campaignWork, formatDone } from '../names/work.ts';
 import { explainOutcome, REPAIR_SERVERS } from '../obstacles/describe-outcome.ts';
 import type { RebootOutcome } from './reboot-outcome.ts';
 
@@ -20,7 +21,7 @@ export function describeOutcome(outcome: RebootOutcome): StructuredReport {
   const { name, verdict, reason, cancelled, failedAgainAfter } = outcome;
   const why = asSentence(explainOutcome(outcome));
   if (verdict !== Verdict.failed && outcome.isHandedOver) {
-    const done = findInstalledSystem(reason) === undefined ? 'was rebooted' : 'was reinstalled';
+    const done = formatDone(campaignWork(findInstalledSystem(reason)))[0];
     const end = verdict === Verdict.rebooted ? done : 'was not rebooted';
     return { headline: `${name} ${end}, and stays disabled. ${why}`, code: verdict, sections: [] };
   }

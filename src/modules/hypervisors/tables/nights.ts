@@ -88,6 +88,8 @@ export type CampaignEntry = {
   readonly endedAt: EpochMs;
   readonly window?: NightWindow;
   readonly notRebooted: readonly NotRebooted[];
+  /** Those of them that it was to reinstall. */
+  readonly dueForNewSystem?: readonly string[] | undefined;
   readonly forecast?: ForecastRecord;
   /** What has interrupted this campaign. Another one has continued its night, and reports on all of it. */
   readonly passedFault?: string;

@@ -29,7 +29,7 @@ export function labelKind(kind: Hardware, site: readonly Hardware[]): string {
   ];
   const telling = parts.filter((partOf) => site.some((other) => partOf(other) !== partOf(kind)));
   if (telling.length === 0) return ONLY_KIND;
-  return telling.flatMap((partOf) => partOf(kind) || []).join(', ') || 'no passthrough devices';
+  return telling.flatMap((partOf) => partOf(kind) || []).join(', ') || 'ordinary hosts';
 }
 
 /** Where Nova names no model, only the number of its features tells one CPU of a vendor from another. */

@@ -27,6 +27,7 @@ export interface SiteState {
 const ORDER = [
   'Change the end',
   'Undrain',
+  'End the outage',
   'Call off',
   'Unclaim',
   'Cancel',

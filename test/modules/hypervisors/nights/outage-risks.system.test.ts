@@ -14,7 +14,7 @@ type Site = Awaited<ReturnType<typeof openRackSite>>;
 
 const KIM = { by: 'kim', why: 'an incident' };
 const AT_RISK = 'The outage of rack-a on Sat 16 Jan 05:00 UTC is at risk';
-const MISSING = 'A precaution is missing in the maintenance of rack-a';
+const MISSING = 'A precaution is missing in the outage of rack-a';
 const silences = [{ matchers: { host: '{{ hypervisor }}' } }];
 
 class ShakyAlertmanager extends FakeAlertmanager {
@@ -190,7 +190,7 @@ it('tries a holdOff command again that has failed at the shutdown, and undoes it
   site.switchOff(['hv3']);
   await site.passUntil(on(16, '06:30'));
   expect(await applied()).toBe(false);
-  expect(await needs(site)).toContain('A precaution is missing in the maintenance of hv3');
+  expect(await needs(site)).toContain('A precaution is missing in the outage of hv3');
 
   reconnect();
   await site.passUntil(on(16, '07:40'));

@@ -225,5 +225,7 @@ it('tells patches and reinstallations apart in a dry run and in the plan for ton
   expect(report?.headline).toMatch(
     /^3 hypervisors need a reboot or a new system\. 1 would be rebooted in this run and 2 would be reinstalled in this run\. The reboots and reinstallations would take/,
   );
-  expect(JSON.stringify(await site.status())).toMatch(/should reboot hv1, and reinstall hv\d and hv\d\./);
+  expect(JSON.stringify(await site.status())).toMatch(
+    /should reboot hv1, and erase and reinstall hv\d and hv\d\./,
+  );
 });

@@ -53,7 +53,7 @@ it('hosts that no run has prepared are not ready once their date has come', () =
 it('a summary names the hosts that differ, the end and the servers that are off', () => {
   const row = outage({ stage: 'late' }, { off }, { stage: 'back' });
   expect(formatText(describeMaintenanceState(row, FROM + 20 * HOUR_MS), 'UTC')).toMatch(
-    /^In rack-a, hv1 is late and hv2 is back in service\. The maintenance was to end on Sat 16 Jan.* 18:00.*\. db-1 is off\.$/,
+    /^In rack-a, hv1 is late and hv2 is back in service\. The outage was to end on Sat 16 Jan.* 18:00.*\. db-1 is off\.$/,
   );
 });
 

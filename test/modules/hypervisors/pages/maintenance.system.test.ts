@@ -158,19 +158,19 @@ it('every view shows the true state and end of an outage, until its last host is
     /No server is running on it|ends on/,
   );
   expect((await site.status()).needs.map(({ headline }) => headline)).toContain(
-    'The maintenance of hv3 needs attention',
+    'The outage of hv3 needs attention',
   );
-  expect((await site.open('/hypervisors/hv4')).text).not.toMatch(/Needs attention \d|Undrain/);
+  expect((await site.open('/hypervisors/hv4')).text).not.toMatch(/Needs attention \d|End the outage/);
 
   switchPower(world, await site.rows(), world.now);
   await site.pass(20 * MINUTE_MS);
-  const end = await (await site.open('/maintenances/rack-a')).follow('Undrain…');
+  const end = await (await site.open('/maintenances/rack-a')).follow('End the outage…');
   expect(end.text).toContain('It will start db-1.');
-  await site.whileWorking(end.press('Undrain'));
+  await site.whileWorking(end.press('End the outage'));
   await site.pass(30 * MINUTE_MS);
   expect([await site.stages(), site.disabled(), site.events('guest died')]).toEqual([[], [], []]);
 
-  const finished = await (await site.open('/maintenances')).follow('rack-a');
+  const finished = await (await site.open('/maintenances')).follow('Outage of rack-a');
   expect(finished.text).toMatch(/The outage ended on Tue 19 Jan.*hv3 and hv4 were returned to service\./);
   expect(finished.text).toMatch(/db-1.*Started again.*It was off from .*16 Jan.* to /i);
   expect((await site.open('/maintenances/rack-a')).text).toContain('The outage ended on');

@@ -11,7 +11,7 @@ it.for<[Partial<Hardware>[], string[]]>([
   ],
   [
     [{}, { devices: ['A100'] }],
-    ['no passthrough devices', 'A100'],
+    ['ordinary hosts', 'A100'],
   ],
   [
     [{ model: 'Haswell' }, { model: 'EPYC', devices: ['A100'] }],

@@ -14,6 +14,7 @@ import { type Incident, isAway, isInHand } from '../../harm/incidents/incidents.
 import { claimHost, listRemedies } from '../../harm/incidents/ways-on.ts';
 import { acceptAction } from '../../machine/probes/steps/accepted-differences.ts';
 import { SERVERS_DOWN } from '../../names/reason.ts';
+import { formatDoneWith } from '../../names/work.ts';
 import { isLaterTurn } from '../../obstacles/ends-by-itself.ts';
 import type { HypervisorObstacle } from '../../obstacles/obstacle-types.ts';
 import { findFailedMove } from '../../outlook/fleet/failed-move-obstacles.ts';
@@ -71,7 +72,7 @@ export function describeState(status: MachineStatus): string {
     status.newSystem !== undefined &&
     (label === 'blocked' || label === 'needs-reboot' || isPlanned(status))
   )
-    return `${status.name} is to be reinstalled with ${status.newSystem}${label === 'blocked' ? ', but is blocked' : ''}.`;
+    return `${status.name} is to be ${formatDoneWith(status.newSystem)}${label === 'blocked' ? ', but is blocked' : ''}.`;
   const phrase = isPlanned(status)
     ? 'needs a reboot, and is planned for a later night'
     : STATE_PHRASES[label];
@@ -250,7 +251,7 @@ function listRemarks({
   dueAt,
 }: StateFacts): ReportText[] {
   const remarks: ReportText[] = wayBack === undefined ? [] : [wayBack];
-  const work = newSystem === undefined ? 'rebooted' : `reinstalled with ${newSystem}`;
+  const work = formatDoneWith(newSystem);
   if (expectedBy !== undefined)
     remarks.push(reportText`It should be ${work} by ${{ day: expectedBy }}.`, dateCondition);
   if (dueAt !== undefined) remarks.push(reportText`The deadline is ${{ day: dueAt }}.`);

@@ -14,6 +14,8 @@ import {
 import { mayBeHarmed } from '../../harm/signs/suspects.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
 import { ROLL_SERVICES_JOB } from '../../names/jobs.ts';
+import { formatSet } from '../../names/maintenance-name.ts';
+import { formatWork, hostMaintenanceWork } from '../../names/work.ts';
 import { fixDeadline } from '../../options/required-fixes.ts';
 import { countMachines } from '../../outlook/deadlines/deadline-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
@@ -29,6 +31,8 @@ export interface ReturningMachine {
   readonly isController: boolean;
   /** Otherwise it would only boot the kernel next. */
   readonly runsIt: boolean;
+  /** It has not answered, so `runsIt` is from its last check. */
+  readonly isSilent?: true;
   /** It has either the kernel that it goes back to, or the reason why it does not. */
   readonly target?: string;
   readonly failure?: PinFailure;
@@ -58,6 +62,8 @@ export interface WayBackPlan extends Required<Pick<StoredForecast, 'dates' | 're
   readonly view: FleetView;
 }
 
+/** The code of a report if the kernel is rejected, but no machine goes back for now. */
+export const ONLY_REJECTS = 'only-rejects';
 const NAMES_SHOWN = 12;
 
 export function listHypervisorsToReboot({ machines, only }: WayBackPlan): string[] {
@@ -76,6 +82,7 @@ export function reportWayBack(plan: WayBackPlan): StructuredReport {
   }));
   return {
     headline: summarize(plan),
+    ...(isOnlyRejection(plan) && { code: ONLY_REJECTS }),
     sections: withoutEmptySections([
       { key: 'going-back', title: 'Going back', ...withEachMachine(listReturns(plan), plan) },
       { key: 'this-run', title: 'If you start it', items: describeOwnReboots(plan) },
@@ -101,7 +108,8 @@ export function listLeftToPeople({ sections }: StructuredReport): ReportSection[
   return sections.filter(({ key }) => key === 'not-pinned' || key === 'decisions');
 }
 
-function summarize({ kernel, isPreview, machines, restarts, keptVersions, view }: WayBackPlan): string {
+function summarize(plan: WayBackPlan): string {
+  const { kernel, isPreview, machines, restarts, keptVersions, view } = plan;
   const will = isPreview ? 'would' : 'will';
   const running = machines.filter(({ runsIt }) => runsIt);
   const servers = sum(running.map(({ name }) => view.observed.get(name)?.seen.servers ?? 0));
@@ -115,6 +123,8 @@ function summarize({ kernel, isPreview, machines, restarts, keptVersions, view }
     running.length === 0
       ? 'No machine is known to run it.'
       : `${countMachines(running)}${withServers} ${running.length === 1 ? 'runs' : 'run'} it.`,
+    ...describeAway(running, view),
+    ...(isOnlyRejection(plan) && machines.length > 0 ? ['No machine can go back now.'] : []),
     `${restarted === 0 ? 'No server' : formatCount(restarted, 'server')} ${will} be restarted.`,
     ...reopened.map(
       ([id, fix]) =>
@@ -126,6 +136,25 @@ function summarize({ kernel, isPreview, machines, restarts, keptVersions, view }
           `The hosts keep ${formatList(keptVersions, 3)}, which came with that kernel and may be the cause instead.`,
         ]),
   ].join(' ');
+}
+
+function isOnlyRejection({ machines }: WayBackPlan): boolean {
+  return machines.every(({ target }) => target === undefined);
+}
+
+function describeAway(running: readonly ReturningMachine[], view: FleetView): string[] {
+  const byMaintenance = Map.groupBy(running, (machine) => findMaintenance(machine, view));
+  return Array.from(byMaintenance, ([maintenance, { length }]) =>
+    maintenance === undefined
+      ? []
+      : `${length} of them ${length === 1 ? 'is' : 'are'} away for ${maintenance}.`,
+  ).flat();
+}
+
+/** The maintenance that explains why the machine has not answered, such as `the outage of rack-b`. */
+function findMaintenance({ name, isSilent }: ReturningMachine, { observed }: FleetView): string | undefined {
+  const maintenance = isSilent && observed.get(name)?.maintenance;
+  return maintenance && formatWork(hostMaintenanceWork(maintenance), formatSet(maintenance.name));
 }
 
 type GroupItem = ReportItem & { readonly facts: { readonly machines: string[] } };
@@ -151,9 +180,9 @@ function withEachMachine(
 
 /** The console's last confirmation repeats these items. */
 function describeOwnReboots(plan: WayBackPlan): ReportItem[] {
-  const { isPreview, start, only, view } = plan;
+  const { isPreview, start, only, dates, view } = plan;
   if (!isPreview) return [];
-  const machines = start === undefined ? [] : listHypervisorsToReboot(plan);
+  const machines = start === undefined ? [] : listHypervisorsToReboot(plan).filter((name) => name in dates);
   const time = start !== undefined && start > view.now ? 'when the window opens' : 'right away';
   const items: ReportItem[] = [];
   if (machines.length > 0)
@@ -207,13 +236,15 @@ function listCalledOff({ calledOff: servers, isPreview }: WayBackPlan): ReportIt
   return servers.length === 0 ? [] : [{ facts: { servers }, text }];
 }
 
-function listUnpinned({ machines }: WayBackPlan): GroupItem[] {
-  const alike = Map.groupBy(
-    machines.filter(({ failure }) => failure !== undefined),
-    ({ failure }) => JSON.stringify(failure),
-  );
+function listUnpinned({ machines, view }: WayBackPlan): GroupItem[] {
+  const unpinned = machines.flatMap((machine) => {
+    const maintenance = findMaintenance(machine, view);
+    const why = `it is away for ${maintenance}, so a campaign will look at it afterwards`;
+    return machine.failure ? { ...machine, failure: maintenance ? { why } : machine.failure } : [];
+  });
+  const alike = Map.groupBy(unpinned, ({ failure }) => JSON.stringify(failure));
   return Array.from(alike.values(), (group) => {
-    const { why, command } = group[0]!.failure!;
+    const { why, command }: PinFailure = group[0]!.failure;
     return {
       subject: formatList(namesOf(group), NAMES_SHOWN),
       facts: { machines: namesOf(group) },

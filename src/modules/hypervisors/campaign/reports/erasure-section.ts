@@ -3,10 +3,13 @@
 import { formatList } from '../../../../common/format.ts';
 import { asTyped } from '../../../../common/text/shell-quote.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
+import { WORDS } from '../../names/work.ts';
 import type { Reinstall } from '../../options/reinstall-option.ts';
 import { fillCommand } from '../../options/site-command.ts';
 import type { PlannedReboot } from '../../planner/reboot-plan.ts';
 
+/** The key of the section. A report has it only if its run erases a hypervisor. */
+export const ERASURES = 'reinstall';
 const MAX_NAMES = 6;
 
 export function erasureSections(
@@ -21,5 +24,12 @@ export function erasureSections(
     `For ${names[0]}, it runs \`${asTyped(run)}\` on ${on}.`,
     `If ${reinstall.to} has a newer QEMU, guests that move there cannot be live-migrated back.`,
   ];
-  return [{ key: 'reinstall', title: 'Reinstallation', items: items.map((text) => ({ text })) }];
+  return [{ key: ERASURES, title: 'Reinstallation', items: items.map((text) => ({ text })) }];
+}
+
+/** For the report on the night, whatever has become of these hypervisors. */
+export function plannedErasuresSection(order: readonly PlannedReboot[]): ReportSection {
+  const names = order.flatMap(({ name, reinstallSeconds }) => (reinstallSeconds ? name : []));
+  const text = `The plan of this run is to ${WORDS.reinstallation.verb} ${formatList(names, MAX_NAMES)}.`;
+  return { key: ERASURES, items: names.length === 0 ? [] : [{ text }] };
 }

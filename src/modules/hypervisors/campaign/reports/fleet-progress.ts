@@ -9,6 +9,13 @@ import { capitalised } from '../../../../common/text/sentence.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
 import { hasOnlyDryRuns } from '../../options/timetable.ts';
 import { judgeDeadline, Outlook } from '../../outlook/deadlines/deadline-outlook.ts';
+import {
+  type ComingNight,
+  listComingNights,
+  mergeNights,
+  type PlanFacts,
+} from '../../outlook/fleet/coming-nights.ts';
+import { describeErasures, describePlannedMoves } from '../../outlook/fleet/describe-coming-nights.ts';
 import { mustOperatorsAct } from '../../outlook/fleet/fleet-outlook.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { type HypervisorStatus, needsNoWork, stateName } from '../../outlook/fleet/hypervisor-status.ts';
@@ -16,7 +23,7 @@ import { findOwnersTime } from '../../outlook/fleet/obstructed.ts';
 import { isClaimed } from '../../outlook/fleet/read-incidents.ts';
 import type { ReinstallationProgress } from '../../outlook/fleet/reinstallation.ts';
 import { lastDate } from '../../outlook/forecast/patch-estimate.ts';
-import { nameNightOf, nightOf } from '../../tables/nights.ts';
+import { nameNightOf } from '../../tables/nights.ts';
 
 const NAMES_SHOWN = 3;
 const PATCHED = 'Patched';
@@ -28,10 +35,8 @@ export type ProgressRow = {
   readonly text: string;
 };
 
-type View = Pick<
-  FleetView,
-  'hypervisors' | 'dueMachines' | 'expectedRestarts' | 'claims' | 'campaignTimetable' | 'now' | 'zone'
->;
+type View = Omit<PlanFacts, 'hypervisors'> &
+  Pick<FleetView, 'hypervisors' | 'dueMachines' | 'claims' | 'campaignTimetable'>;
 
 /** The hypervisors on which an incident has happened, and those that are waiting for its end. */
 export type Affected = Readonly<Record<'troubled' | 'held', readonly string[]>>;
@@ -48,7 +53,7 @@ export function listProgress(view: View, affected: Affected, system?: Reinstalla
   return [
     { label: PATCHED, hypervisors: listNames(patched), text: `${share}${describeTimeliness(view)}` },
     ...(system ? [{ label: system.to, hypervisors: system.done, text: system.text }] : []),
-    ...listComingNights(
+    ...listNightRows(
       labelled.filter(({ row }) => row === undefined),
       view,
     ),
@@ -77,24 +82,34 @@ function chooseRow(host: HypervisorStatus, view: View, { troubled, held }: Affec
 }
 
 /** The next night with work has its own row, and all later ones share a second. */
-function listComingNights(dated: readonly HypervisorStatus[], view: View): ProgressRow[] {
-  const inOrder = dated.toSorted((a, b) => a.plannedFor! - b.plannedFor!);
-  const [next, ...later] = Map.groupBy(inOrder, ({ plannedFor }) => nightOf(plannedFor!, view.zone));
-  if (next === undefined) return [];
-  if (hasOnlyDryRuns(view.campaignTimetable))
+function listNightRows(dated: readonly HypervisorStatus[], view: View): ProgressRow[] {
+  if (dated.length > 0 && hasOnlyDryRuns(view.campaignTimetable))
     return [toRow('Left to do', dated, ', but the coming campaigns are only dry runs')];
-  const rows = later.length > 1 ? [next] : [next, ...later];
-  const labelled = rows.map(([night, hosts]) => [capitalised(nameNightOf(night, view)), hosts] as const);
-  if (later.length > 1)
-    labelled.push([
-      `From ${formatDay(new Date(later[0]![0]), 'UTC', view.now)}`,
-      later.flatMap(([, hosts]) => hosts),
-    ]);
-  return labelled.map(([label, hosts]) => {
-    const { length } = hosts.flatMap(({ name }) => view.expectedRestarts?.[name] ?? []);
-    const restarts = length === 1 ? 'the restart of 1 server' : `restarts of ${length} servers`;
-    return toRow(label, hosts, length === 0 ? '' : `, with ${restarts}`);
-  });
+  // The run that writes the mail is still open, but has done its work.
+  const [next, ...later] = listComingNights({ ...view, hypervisors: dated, tonight: undefined }).filter(
+    ({ hypervisors, possibleErasures, moves }) =>
+      hypervisors.length + possibleErasures.length + moves.length > 0,
+  );
+  if (next === undefined) return [];
+  const nameOf = ({ night }: ComingNight): string => capitalised(nameNightOf(night, view));
+  const rows = [toNightRow(nameOf(next), [next], dated)];
+  if (later[0] === undefined) return rows;
+  const from = `From ${formatDay(new Date(later[0].night), 'UTC', view.now)}`;
+  return [...rows, toNightRow(later.length === 1 ? nameOf(later[0]) : from, later, dated)];
+}
+
+function toNightRow(
+  label: string,
+  nights: readonly ComingNight[],
+  dated: readonly HypervisorStatus[],
+): ProgressRow {
+  const { hypervisors, restarts, moves, ...plan } = mergeNights(nights);
+  const hosts = dated.filter(({ name }) => hypervisors.includes(name));
+  const { length } = restarts;
+  const withRestarts = `, with ${length === 1 ? 'the restart of 1 server' : `restarts of ${length} servers`}`;
+  const row = toRow(label, hosts, length === 0 ? '' : withRestarts);
+  const sentences = [describeErasures(plan), ...moves.map(describePlannedMoves)].filter(Boolean).join(' ');
+  return { ...row, text: [hosts.length > 0 && row.text, sentences].filter(Boolean).join('. ') };
 }
 
 /** A deadline that is in danger has a warning of its own. It is on time for a date only if all the work precedes that. */

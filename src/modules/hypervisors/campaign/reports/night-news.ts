@@ -4,6 +4,7 @@ import { formatCount } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import type { ReportItem, ReportSection } from '../../../../core/reports/report.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { formatDoneWith } from '../../names/work.ts';
 import type { MoveOutcome } from '../../tables/nights.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { nameOrCount } from './fleet-progress.ts';
@@ -72,8 +73,9 @@ function describeGains(rebooted: readonly string[], night: CampaignResult, { fle
   const updates = [...new Set(gains.map((gain) => gain?.update))];
   const isKnown = updates.length <= UPDATES_SHOWN && updates.every((update) => update !== undefined);
   const verb = gains.every((gain) => gain?.isReturn) ? 'went back to' : 'got';
-  const reboot = isKnown ? `${verb} ${updates.join(' or ')}` : `${was} rebooted`;
-  const work = gains[0]?.system === undefined ? reboot : `${was} reinstalled with ${gains[0].system}`;
+  const system = gains[0]?.system;
+  const work =
+    isKnown && system === undefined ? `${verb} ${updates.join(' or ')}` : `${was} ${formatDoneWith(system)}`;
   const isAnyDisabled = tallyNight(night).rebooted.some(({ isHandedOver }) => isHandedOver);
   return `${nameOrCount(rebooted)} ${work}${isAnyDisabled ? '' : ` and ${is} back in service`}.`;
 }

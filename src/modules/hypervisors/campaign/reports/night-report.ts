@@ -1,18 +1,20 @@
 /** The report on the night of a campaign: what has become of each hypervisor of its plan. */
 
 import { formatDuration, formatList } from '../../../../common/format.ts';
-import { asSentence } from '../../../../common/text/sentence.ts';
+import { asSentence, capitalised } from '../../../../common/text/sentence.ts';
 import type { ReportItem, ReportSection, StructuredReport } from '../../../../core/reports/report.ts';
 import { nameOutcome } from '../../harm/crashed-machines/describe-crashes.ts';
 import { reviewSections } from '../../harm/describe-harm.ts';
 import { formatChanges } from '../../names/package-changes.ts';
 import { findInstalledSystem } from '../../names/reason.ts';
+import { formatDone, nameCampaignWork } from '../../names/work.ts';
 import { describeLostArguments } from '../../obstacles/describe-outcome.ts';
 import { mismatchSection } from '../../options/rule-references.ts';
 import { countObstructed, namesIn, obstructedSections } from '../../outlook/fleet/obstructed.ts';
 import type { RebootOutcome } from '../../reboot/reboot-outcome.ts';
 import { leftOutSection } from '../../updates/install/left-out.ts';
 import type { CampaignResult } from '../campaign-result.ts';
+import { plannedErasuresSection } from './erasure-section.ts';
 import { loadSection } from './load-section.ts';
 import { missingRoomSection } from './missing-room.ts';
 import { explainCleared, listNewlyDisabled, type NightTally, tallyNight } from './night-tally.ts';
@@ -57,6 +59,7 @@ export function describeNight(night: CampaignResult): StructuredReport {
       })),
       ...otherRunItems(byOthers, 'rebooted'),
     ]),
+    plannedErasuresSection(plan.order),
     campaignSection('room', madeRoomItems(night.outcomes)),
     loadSection(plan.loadBefore, night.loadAfter, 'past'),
     softGroupsSection(night.strainedGroups, 'past'),
@@ -85,10 +88,8 @@ export function describeNight(night: CampaignResult): StructuredReport {
 
 function rebootedSection(tally: NightTally, items: readonly ReportItem[]): ReportSection {
   const section = campaignSection('rebooted', items);
-  const reinstalled = countReinstalled(tally);
-  if (reinstalled === 0) return section;
-  const areAll = reinstalled === tally.rebooted.length + tally.byOthers.rebooted.length;
-  return { ...section, title: areAll ? 'Reinstalled' : 'Rebooted or reinstalled' };
+  const total = tally.rebooted.length + tally.byOthers.rebooted.length;
+  return { ...section, title: capitalised(nameCampaignWork('done', total, countReinstalled(tally))) };
 }
 
 function countReinstalled({ rebooted }: NightTally): number {
@@ -119,8 +120,8 @@ function formatNightHeadline(
   ].flat();
   const reinstalled = countReinstalled(tally);
   return formatHeadline('needed', { obstructed, needs }, [
-    [rebooted.length - reinstalled + tally.byOthers.rebooted.length, 'was rebooted', 'were rebooted'],
-    [reinstalled, 'was reinstalled', 'were reinstalled'],
+    [rebooted.length - reinstalled + tally.byOthers.rebooted.length, ...formatDone('reboot')],
+    [reinstalled, ...formatDone('reinstallation')],
     [failed.length + failedEarlier, 'needs attention', 'need attention'],
     [
       drainFailed.length,

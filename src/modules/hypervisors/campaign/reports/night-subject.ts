@@ -2,6 +2,7 @@
 
 import { formatCount } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
+import { WORDS } from '../../names/work.ts';
 import { areAllUnpatched, daysUnpatched, namesIn } from '../../outlook/fleet/obstructed.ts';
 import type { CampaignResult } from '../campaign-result.ts';
 import { listTroubled } from './incident-news.ts';
@@ -100,11 +101,10 @@ function summarizeWork(night: CampaignResult, facts: MorningFacts, { waiting }: 
   if (gains.length > 0 && gains.every((gain) => gain?.isReturn)) return `${count} rolled back`;
   const reinstalled = gains.filter((gain) => gain?.system !== undefined).length;
   const others = gains.filter((gain) => gain?.system === undefined);
-  const work = others.every((gain) => gain?.isPatched) ? 'patched' : 'rebooted';
+  const work = others.every((gain) => gain?.isPatched) ? 'patched' : WORDS.reboot.done;
+  const { done } = WORDS.reinstallation;
   if (reinstalled > 0)
-    return others.length === 0
-      ? `${count} reinstalled`
-      : `${others.length} ${work}, ${reinstalled} reinstalled`;
+    return others.length === 0 ? `${count} ${done}` : `${others.length} ${work}, ${reinstalled} ${done}`;
   if (gains.length > 0) return `${count} ${work}`;
   if (postponed > 0) return `${formatCount(postponed, 'reboot')} postponed`;
   if (notices > 0) return `${formatCount(notices, 'restart')} announced`;

@@ -2,6 +2,7 @@
 
 import { formatCount, formatDay, formatList } from '../../../../common/format.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { formatDone, nameCampaignWork, WORDS } from '../../names/work.ts';
 import type { FactSource } from '../../outlook/fleet/stored-facts.ts';
 import {
   type DefragmentEntry,
@@ -19,6 +20,8 @@ export type NightSummary = {
   readonly rebooted: readonly string[];
   /** Those of them that have got a new system. */
   readonly reinstalled?: readonly string[] | undefined;
+  /** The hypervisors that a campaign of the night was to reinstall. */
+  readonly dueForNewSystem?: readonly string[] | undefined;
   readonly inProgress: readonly string[];
   /** The most urgent first. */
   readonly notRebooted: readonly NotRebooted[];
@@ -51,9 +54,11 @@ export function summariseNight(entries: readonly NightEntry[]): NightSummary {
     reboots.filter((reboot) => reboot.verdict === verdict).map(({ name }) => name);
   const notRebooted = [...reboots.flatMap(asNotRebooted), ...listLeftByCampaigns(entries, reboots)];
   const reinstalled = reboots.filter(({ system }) => system !== undefined).map(({ name }) => name);
+  const due = entries.flatMap((entry) => (entry.kind === 'campaign' && entry.dueForNewSystem) || []);
   return {
     rebooted: listByVerdict(Verdict.rebooted),
     ...(reinstalled.length > 0 && { reinstalled }),
+    ...(due.length > 0 && { dueForNewSystem: due }),
     inProgress: listByVerdict('running'),
     notRebooted: notRebooted.toSorted(
       (a, b) => STATES_BY_URGENCY.indexOf(a.state) - STATES_BY_URGENCY.indexOf(b.state),
@@ -105,13 +110,16 @@ function countMoves(entries: readonly NightEntry[]): NightSummary['moves'] {
 }
 
 /** `Nightshift rebooted 8 hypervisors. hv17 failed, and 10 others were not rebooted.` */
-export function nightHeadline({ rebooted, reinstalled = [], inProgress, notRebooted }: NightSummary): string {
+export function nightHeadline(summary: NightSummary): string {
+  const { rebooted, reinstalled = [], inProgress, notRebooted } = summary;
   const failed = notRebooted.flatMap(({ state, names }) => (state === 'failed' ? names : []));
-  const otherCount = notRebooted.flatMap(({ names }) => names).length - failed.length;
+  const others = notRebooted.flatMap(({ state, names }) => (state === 'failed' ? [] : names));
   const noun = failed.length + rebooted.length > 0 ? 'other' : 'hypervisor';
   const clauses = [
     ...(failed.length === 0 ? [] : [`${formatList(failed, 3)} failed`]),
-    ...(otherCount === 0 ? [] : [`${formatCount(otherCount, `${noun} was`, `${noun}s were`)} not rebooted`]),
+    ...(others.length === 0
+      ? []
+      : [`${formatCount(others.length, `${noun} was`, `${noun}s were`)} not ${nameUndone(others, summary)}`]),
   ];
   const work = describeWork(rebooted.length - reinstalled.length, reinstalled.length);
   return [
@@ -122,10 +130,20 @@ export function nightHeadline({ rebooted, reinstalled = [], inProgress, notReboo
   ].join(' ');
 }
 
+/** What these hypervisors should have been, such as `rebooted`. */
+export function nameUndone(names: readonly string[], { dueForNewSystem = [] }: NightSummary): string {
+  return nameCampaignWork(
+    'done',
+    names.length,
+    names.filter((name) => dueForNewSystem.includes(name)).length,
+  );
+}
+
 function describeWork(rebooted: number, reinstalled: number): string {
-  if (reinstalled === 0) return `rebooted ${formatCount(rebooted, 'hypervisor')}`;
-  if (rebooted === 0) return `reinstalled ${formatCount(reinstalled, 'hypervisor')}`;
-  return `rebooted ${formatCount(rebooted, 'hypervisor')} and reinstalled ${reinstalled}`;
+  const { reboot, reinstallation } = WORDS;
+  if (reinstalled === 0) return `${reboot.done} ${formatCount(rebooted, 'hypervisor')}`;
+  if (rebooted === 0) return `${reinstallation.done} ${formatCount(reinstalled, 'hypervisor')}`;
+  return `${reboot.done} ${formatCount(rebooted, 'hypervisor')} and ${reinstallation.done} ${reinstalled}`;
 }
 
 /** What people have had done outside the window. Undefined if that has touched nothing. */
@@ -147,10 +165,9 @@ export function describeDayWork(entries: readonly NightEntry[]): string | undefi
   const sentences = [
     ...tell(
       rebooted.filter((name) => !reinstalled.includes(name)),
-      'was rebooted',
-      'were rebooted',
+      ...formatDone('reboot'),
     ),
-    ...tell(reinstalled, 'was reinstalled', 'were reinstalled'),
+    ...tell(reinstalled, ...formatDone('reinstallation')),
     ...tell(inProgress, 'is in progress', 'are in progress'),
     ...tell(listWith('failed'), 'failed', 'failed'),
     ...tell(listWith('returned'), 'was not rebooted', 'were not rebooted'),
@@ -169,7 +186,7 @@ interface NightFigure {
 
 export function nightFigures({
   rebooted,
-  reinstalled,
+  reinstalled = [],
   inProgress,
   notRebooted,
   moves,
@@ -182,7 +199,7 @@ export function nightFigures({
   ];
   return [
     {
-      label: reinstalled ? 'Rebooted or reinstalled' : 'Hypervisors rebooted',
+      label: `Hypervisors ${nameCampaignWork('done', rebooted.length, reinstalled.length)}`,
       value: String(rebooted.length),
       of: notRebootedCount > 0 ? `of ${rebooted.length + inProgress.length + notRebootedCount}` : undefined,
       note: rebooted.length === 0 ? '' : formatList(rebooted, 3),

@@ -12,6 +12,7 @@ import {
 import { createSheet } from '../../../../core/reports/sheet.ts';
 import { withRoles } from '../../machine/roles/host-roles.ts';
 import { describeUpdate } from '../../names/update.ts';
+import { WORDS } from '../../names/work.ts';
 import type { Reinstall } from '../../options/reinstall-option.ts';
 import { awaitsRing } from '../../outlook/fleet/hypervisor-status.ts';
 import {
@@ -77,8 +78,8 @@ export function describePlan(
   const listsNothing = !acting && order.length + overLimit.length + obstructed.length === 0;
   const counts = formatHeadline('need', { obstructed, needs: plan.needs }, [
     [listsNothing ? splitHeldHypervisors(plan).held.length : 0, 'cannot be rebooted in this run'],
-    [tonightCount - erasedCount, `${will} be rebooted in this run`],
-    [erasedCount, `${will} be reinstalled in this run`],
+    [tonightCount - erasedCount, `${will} be ${WORDS.reboot.done} in this run`],
+    [erasedCount, `${will} be ${WORDS.reinstallation.done} in this run`],
     [plannedCount - tonightCount, 'would probably not fit into the window'],
     ...countObstructed(withoutOwnSentence(obstructed), turns),
     [overLimit.length, `is over the limit of ${limit}`, `are over the limit of ${limit}`],

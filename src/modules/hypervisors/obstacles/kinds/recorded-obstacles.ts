@@ -1,4 +1,5 @@
 /** The words and next steps for the obstacles that the view finds in the records of runs, replies and updates. */
+
 import { formatList } from '../../../../common/format.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { beginSentence, joinClauses } from '../../../../common/text/sentence.ts';
@@ -7,6 +8,7 @@ import { withQuery } from '../../../../core/console/parts/links.ts';
 import { reportText } from '../../../../core/reports/text.ts';
 import { ALL_REBOOTS, isSystemBreaker, LIVE_MIGRATION, targetOfBreaker } from '../../names/breakers.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../names/jobs.ts';
+import { WORDS } from '../../names/work.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
 import { returnCommand } from '../../tables/hand-back.ts';
 import { REPAIR_SERVERS } from '../describe-outcome.ts';
@@ -48,17 +50,18 @@ export const RECORDED_OBSTACLES = {
   },
   'in-maintenance': {
     label: 'blocked',
-    describe: ({ by, reason, isRetirement }) =>
-      quoteReason(`${by} ${isRetirement ? 'is retiring it' : 'has put it into maintenance'}`, reason),
-    advise({ until, isOverdue, isRetirement }, hypervisor) {
+    describe: ({ by, reason, isRetirement, isOutage }) => {
+      const did = isOutage ? 'has taken it out for an outage' : 'has put it into maintenance';
+      return quoteReason(`${by} ${isRetirement ? 'is retiring it' : did}`, reason);
+    },
+    advise({ until, isOverdue, isRetirement, isOutage }, hypervisor) {
+      const { noun } = WORDS[isOutage ? 'outage' : 'drain'];
       if (isRetirement) return byItself('It is patched only if servers will still run on it at a deadline.');
       if (until !== undefined)
-        return byItself(
-          reportText`The maintenance ${isOverdue ? 'was to end' : 'ends'} on ${{ at: until }}.`,
-        );
+        return byItself(reportText`The ${noun} ${isOverdue ? 'was to end' : 'ends'} on ${{ at: until }}.`);
       const path = withQuery('/do/undrain', { hypervisor });
-      const end = { label: 'End the maintenance', command: `nightshift undrain ${hypervisor}`, path };
-      return byOperator('End the maintenance when the work is done.', end);
+      const end = { label: `End the ${noun}`, command: `nightshift undrain ${hypervisor}`, path };
+      return byOperator(`End the ${noun} when the work is done.`, end);
     },
   },
   'breaker-open': {

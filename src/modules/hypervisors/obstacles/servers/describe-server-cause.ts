@@ -122,8 +122,8 @@ export function describeServerCause(cause: ServerCause): CauseInWords {
       };
     case 'no-room':
       return {
-        problem: 'fits on no other hypervisor',
-        label: 'no room elsewhere',
+        problem: `fits on no other hypervisor${formatZoneOfRoom(cause)}`,
+        label: `no room elsewhere${formatZoneOfRoom(cause)}`,
         nextStep: 'Shut the server down until the hypervisor has been rebooted.',
         ...SHUT_DOWN,
       };
@@ -258,3 +258,7 @@ const OPERATIONS: ReadonlyMap<string, string> = new Map([
   ['REVERT_RESIZE', 'is being resized back'],
   ['MIGRATING', 'is being migrated'],
 ]);
+
+export function formatZoneOfRoom({ zone }: { readonly zone?: string | undefined }): string {
+  return zone === undefined ? '' : ` in the zone ${zone}`;
+}

@@ -5,6 +5,7 @@
 
 import { formatInstants, toIso } from '../../../../common/time/instant.ts';
 import type { Reason } from '../../names/reason.ts';
+import { hostMaintenanceWork } from '../../names/work.ts';
 import { whenNotified } from '../../notices/notice-records.ts';
 import { findCommonRestartTime } from '../../notices/restart-dates/restart-time.ts';
 import { endsByItself, isLaterTurn } from '../../obstacles/ends-by-itself.ts';
@@ -70,11 +71,12 @@ function findObservedReasons({
   const host = { rules: site.rules, need, aggregates, armed: IGNORE_ARMING };
   if (maintenance !== undefined) {
     const { by, reason, until, stage, isRetirement } = maintenance;
+    const isOutage = hostMaintenanceWork(maintenance) === 'outage' || undefined;
     const isOverdue = stage === 'returning' || stage === 'late' || undefined;
     return [
       {
         code: 'in-maintenance',
-        facts: { by, reason, until: toIso(until ?? undefined), isOverdue, isRetirement },
+        facts: { by, reason, until: toIso(until ?? undefined), isOverdue, isRetirement, isOutage },
       },
       // It may be switched off on purpose, and the maintenance itself reports a host that does not return.
       ...(need !== undefined && isUnchecked(need) ? [] : findHostReasons(host)),

@@ -4,11 +4,13 @@ import { formatList } from '../../../../common/format.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import { localDay } from '../../../../common/time/local-time.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { WORDS } from '../../names/work.ts';
 import { isDaytime, nightOf } from '../../tables/nights.ts';
 import { describePatchDelay } from '../deadlines/describe-delays.ts';
 import type { PlannedRun, TonightsPlan } from './tonight.ts';
 
 const NAMES_SHOWN = 3;
+const ERASURES_SHOWN = 10;
 
 /** Only a run of the coming night stands under "Tonight". */
 export function labelTonight(plan: TonightsPlan, { now, zone }: Present): 'Tonight' | 'Next run' | 'Now' {
@@ -51,11 +53,14 @@ export function describeTonight(
   ]);
 }
 
-/** `reboot hv01, and reinstall hv06 and hv08`. */
+/** `reboot hv01, and erase and reinstall hv06 and hv08`. */
 function formatWork({ hypervisors, reinstalled = [] }: PlannedRun): string {
   const rebooted = hypervisors.map(({ name }) => name).filter((name) => !reinstalled.includes(name));
-  return Object.entries({ reboot: rebooted, reinstall: reinstalled })
-    .flatMap(([verb, names]) => (names.length === 0 ? [] : `${verb} ${formatList(names, NAMES_SHOWN)}`))
+  return [
+    rebooted.length > 0 && `${WORDS.reboot.verb} ${formatList(rebooted, NAMES_SHOWN)}`,
+    reinstalled.length > 0 && `${WORDS.reinstallation.verb} ${formatList(reinstalled, ERASURES_SHOWN)}`,
+  ]
+    .filter(Boolean)
     .join(', and ');
 }
 

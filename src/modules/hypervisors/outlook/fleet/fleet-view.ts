@@ -36,6 +36,7 @@ import { HYPERVISOR_STATES, type HypervisorStatus } from './hypervisor-status.ts
 import { hypervisorStatus } from './judge-hypervisor.ts';
 import { listMachines, type Machine } from './machines.ts';
 import { hasReplyAfter } from './new-replies.ts';
+import { findPossibleErasures, type PossibleErasures } from './possible-erasures.ts';
 import { type KindProgress, listRollouts } from './rollouts.ts';
 import { awaitsCorrectedKernel } from './stopped-kernel.ts';
 import { type FactSource, readStoredFacts, type StoredFacts } from './stored-facts.ts';
@@ -75,6 +76,7 @@ export interface FleetView extends Present {
   readonly isForecastOutdated: boolean;
   readonly campaignTimetable: Timetable;
   readonly tonight: TonightsPlan;
+  readonly possibleErasures?: PossibleErasures | undefined;
 }
 
 const NO_ACTIVITY: JobActivity = { isRunning: false, stoppedBy: [] };
@@ -145,6 +147,7 @@ export async function readFleetView(
     untriedStarts: site.rules.canary === false ? undefined : findUntriedTrial(watched)?.reason,
     isForecastOutdated: forecastChange === undefined ? hasNews() : isChangeOfOperator(forecastChange),
     expectedRestarts: forecast?.restarts,
+    possibleErasures: findPossibleErasures(statuses, facts),
     tonight: planTonight({
       campaignTimetable,
       estimates: withoutKernelWaits(withoutRepairs(estimates, observed), statuses),

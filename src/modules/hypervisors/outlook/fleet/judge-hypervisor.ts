@@ -111,7 +111,7 @@ function judgeState(facts: StoredFacts): ExplainedState {
   const { disabled, answer } = seen;
   const work = facts.wait === undefined ? 'a run is working on it' : 'it is waiting for its servers';
   if (activeRun !== undefined) return { state: 'in-progress', why: work, run: activeRun };
-  if (maintenance !== undefined) return judgeMaintenance(maintenance, facts.site.zone);
+  if (maintenance !== undefined) return judgeMaintenance(maintenance, facts);
 
   const rebootSinceAnswer = findRebootSinceAnswer(facts);
   const isStillDisabled = isDisabledBy(reboot?.run, disabled);
@@ -129,6 +129,17 @@ function judgeState(facts: StoredFacts): ExplainedState {
   const hasComeBackSince = rebootSinceAnswer !== undefined && rebootSinceAnswer.at >= seen.at;
   if (!seen.up && !hasComeBackSince)
     return { state: 'down', why: 'its compute service does not report to Nova' };
+  const { rebootRequest: request } = facts;
+  // A check adds the request to its answer, so only one that has come since then is missing there.
+  if (
+    request !== undefined &&
+    request.since > Math.max(answer?.at ?? 0, reboot?.at ?? 0) &&
+    (rebootSinceAnswer || answer?.need === 'no')
+  )
+    return {
+      state: 'needs-reboot',
+      why: quoteReason(`${request.by} has requested a reboot`, request.reason),
+    };
   if (rebootSinceAnswer !== undefined)
     return { state: 'up-to-date', why: explainOutcome(rebootSinceAnswer), run: rebootSinceAnswer.run };
   if (answer === undefined) return { state: 'unknown', why: 'no job has checked it yet' };
@@ -143,9 +154,15 @@ function findComingSystem(facts: StoredFacts): string | undefined {
   return need?.need === 'yes' ? findNewSystem(need) : undefined;
 }
 
-function judgeMaintenance(maintenance: HostMaintenance, zone: string): ExplainedState {
-  const why = formatText(describeHostMaintenance(maintenance), zone);
-  return { state: maintenance.problem === null ? 'disabled' : 'failed', why, run: maintenance.run };
+/**
+ * A hypervisor has failed if it does not come back, or if its commands or checks have failed, which leaves it without an
+ * end. Any other problem is one of the maintenance, such as a server that is still running.
+ */
+function judgeMaintenance(maintenance: HostMaintenance, { site }: StoredFacts): ExplainedState {
+  const { problem, stage, until, isRetirement, run } = maintenance;
+  const hasFailed = problem !== null && (stage === 'late' || (until === null && !isRetirement));
+  const why = formatText(describeHostMaintenance(maintenance), site.zone);
+  return { state: hasFailed ? 'failed' : 'disabled', why, run };
 }
 
 /** Returns what keeps the hypervisor from being patched and in service. */
@@ -241,7 +258,7 @@ function labelState(
   reasons: readonly Reason[],
   facts: StoredFacts,
 ): ExplainedLabel {
-  if (facts.maintenance !== undefined) return labelMaintenance(facts.maintenance, facts.site.zone);
+  if (facts.maintenance !== undefined) return { label: state === 'failed' ? state : 'in-maintenance', why };
   if (state === 'claimed')
     return { label: 'skipped', why: formatText(describeClaim(facts.claim!), facts.site.zone) };
   if (state === 'disabled' && isLeftDisabled(facts)) return { label: 'failed', why };
@@ -251,11 +268,6 @@ function labelState(
   const awaitsReboot = state === 'needs-reboot' || isReserved || isWaitingForServers(facts);
   const byObstacle = awaitsReboot ? labelObstacles(reasons, facts) : undefined;
   return byObstacle ?? (state === 'up-to-date' ? labelUpToDate(why, facts) : { label: state, why });
-}
-
-function labelMaintenance(maintenance: HostMaintenance, zone: string): ExplainedLabel {
-  const { state, why } = judgeMaintenance(maintenance, zone);
-  return { label: state === 'failed' ? state : 'in-maintenance', why };
 }
 
 function labelObstacles(reasons: readonly Reason[], { plan, site }: StoredFacts): ExplainedLabel | undefined {

@@ -3,6 +3,7 @@
 import { formatDay } from '../../../../common/format.ts';
 import type { EpochMs, Present } from '../../../../common/time/instant.ts';
 import { describeGainOf, findNewSystem } from '../../names/update.ts';
+import { formatDoneWith } from '../../names/work.ts';
 import { isDaytime, nameNightOf, nightOf } from '../../tables/nights.ts';
 import { type RebootNeed, updateOf } from '../../tables/reboot-need.ts';
 import { type HypervisorStatus, isPlanned } from './hypervisor-status.ts';
@@ -23,7 +24,7 @@ function describeDate(at: EpochMs, present: Present): string {
 export function describeGain(need: RebootNeed | undefined): string {
   if (need?.need !== 'yes') return 'be rebooted';
   const system = findNewSystem(need);
-  if (system !== undefined) return `be reinstalled with ${system}`;
+  if (system !== undefined) return `be ${formatDoneWith(system)}`;
   const update = updateOf(need);
   const isNew = update.kernel !== need.running || (update.brings?.added.length ?? 0) > 0;
   const gain = isNew ? describeGainOf(update) : undefined;

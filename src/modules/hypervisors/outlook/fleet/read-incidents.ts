@@ -20,11 +20,13 @@ import {
   withExposed,
 } from '../../harm/incidents/incidents.ts';
 import { mayBeHarmed } from '../../harm/signs/suspects.ts';
+import { asSystemVersion } from '../../names/stand-ins.ts';
+import { judgeSystem } from '../../names/system.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { isRejected } from '../../tables/bad-kernels.ts';
 import { currentClaim, describeClaim } from '../../tables/claims.ts';
 import { isLossReason } from '../../tables/disable-reason.ts';
-import { kernelBreaker, runsAccused } from '../../tables/reboot-breakers.ts';
+import { kernelBreaker, listAccused, runsAccused } from '../../tables/reboot-breakers.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../../tables/servers.ts';
 import { WATCHED_MACHINES, type WatchedMachines } from '../../tables/watched-machines.ts';
@@ -68,11 +70,18 @@ export async function readIncidents(source: FactSource, view: FleetView): Promis
 
 /** Adds the other machines that run its stopped update or wait for its stops, and their deadline. */
 export function withConsequences(incident: Incident, view: FleetView, machines: WatchedMachines): Incident {
-  const runningIt = view.hypervisors.flatMap(({ name, kernel }) =>
-    kernel && incident.stops.some((stop) => runsAccused({ ...machines[name]?.boot, kernel }, stop.name))
-      ? name
-      : [],
-  );
+  const { reinstall } = view.site.rules;
+  // Only the first boot of a system records it, but the host reports it ever after.
+  const hasAccusedSystem = (name: string, breaker: string): boolean =>
+    reinstall !== undefined &&
+    listAccused(breaker).includes(asSystemVersion(reinstall.to)) &&
+    judgeSystem(view.observed.get(name)?.seen.system, reinstall) === 'new';
+  const runningIt = view.hypervisors.flatMap(({ name, kernel }) => {
+    const runs = ({ name: breaker }: Incident['stops'][number]): boolean =>
+      kernel !== undefined &&
+      (runsAccused({ ...machines[name]?.boot, kernel }, breaker) || hasAccusedSystem(name, breaker));
+    return incident.stops.some(runs) ? name : [];
+  });
   const kinds = incident.stops.flatMap((stop) => onlyPartOf(stop) ?? []);
   const kindLabels = Object.fromEntries(kinds.map((kind) => [kind, labelStoredKind(kind, view.observed)]));
   return { ...withWaiting(withExposed(incident, runningIt), view), kindLabels };

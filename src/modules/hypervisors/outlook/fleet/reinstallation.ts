@@ -2,12 +2,11 @@
 
 import { formatDay, formatList } from '../../../../common/format.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
-import { asSystemVersion } from '../../names/stand-ins.ts';
 import { describeSystem, judgeSystem } from '../../names/system.ts';
-import { findUpdateStop } from '../../tables/reboot-breakers.ts';
 import type { FleetView } from './fleet-view.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import { needsSomebody } from './obstacles.ts';
+import { isReinstallationStopped } from './possible-erasures.ts';
 
 const MAX_NAMED = 3;
 
@@ -28,21 +27,23 @@ export function describeReinstallation(view: View): ReinstallationProgress | und
   const systemOf = ({ name }: HypervisorStatus) => observed.get(name)?.seen.system;
   if (reinstall === undefined || hypervisors.every((host) => systemOf(host) === undefined)) return undefined;
   const groups = Object.groupBy(hypervisors, (host) => {
+    if (systemOf(host) === undefined) return 'unasked';
     const kind = judgeSystem(systemOf(host), reinstall);
     if (kind !== 'other' && host.state === 'failed') return 'failed';
     return kind === 'old' && needsSomebody(host) ? 'blocked' : kind;
   });
-  const { new: done = [], old: waiting = [], blocked = [], failed = [], other = [] } = groups;
+  const { new: done = [], old: waiting = [], blocked = [], failed = [], other = [], unasked = [] } = groups;
   const total = hypervisors.length - other.length;
   const [example] = other.flatMap((host) => systemOf(host) ?? []);
   const sentences = [
     total > 1 && done.length === total
       ? `All ${total} are reinstalled.`
       : `${done.length} of ${total} ${done.length === 1 ? 'is' : 'are'} reinstalled.`,
-    ...(isStopped(reinstall.to, view) && done.length < total
+    ...(isReinstallationStopped(reinstall.to, observed) && done.length < total
       ? ['The reinstallation is stopped.']
       : [describeWaiting(waiting, view), sayOf(blocked, 'is blocked', 'are blocked')]),
     sayOf(failed, 'has failed', 'have failed'),
+    sayOf(unasked, 'has not been asked for its system yet', 'have not been asked for their systems yet'),
     sayOf(
       other,
       `is left out, because it does not report ${reinstall.from}`,
@@ -51,12 +52,6 @@ export function describeReinstallation(view: View): ReinstallationProgress | und
     example && asSentence(`On ${other.find(systemOf)!.name}, ${describeSystem(example)}`),
   ];
   return { to: reinstall.to, done: done.map(({ name }) => name), text: sentences.filter(Boolean).join(' ') };
-}
-
-function isStopped(to: string, { observed }: View): boolean {
-  const { breakers = {} } = observed.values().next().value ?? {};
-  const brings = { previousKernel: '', added: [asSystemVersion(to)], kept: [] };
-  return findUpdateStop(breakers, { kernel: '', brings }) !== undefined;
 }
 
 /** The date of a hypervisor that has to be patched first is that of its patch. */

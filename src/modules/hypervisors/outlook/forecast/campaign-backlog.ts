@@ -59,7 +59,10 @@ export function withSecondNotice(backlog: Backlog, { lastResort: forcedRestarts 
 export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
   const { plan, afterOutages } = planPastOutages(withoutOverdueDates(withoutDelays(input, nextRun)));
   const { order, waits: waitingForServers, held: leftOut } = plan;
-  const blocked = [...waitingForServers, ...leftOut].map(({ name, why, reasons }) => ({
+  // A retirement needs no reboot, unless servers stay beyond a deadline.
+  const needsReboot = ({ name }: { name: string }) =>
+    !input.retirements?.[name] || input.retiring?.includes(name);
+  const blocked = [...waitingForServers, ...leftOut.filter(needsReboot)].map(({ name, why, reasons }) => ({
     name,
     why,
     reasons,

@@ -33,6 +33,8 @@ export function estimatePatchDates(
 ): Map<string, PatchEstimate> {
   const estimates = new Map<string, PatchEstimate>();
   for (const hypervisor of hypervisors) {
+    const { isRetirement: isRetiring, stage } = facts.observed.get(hypervisor.name)?.maintenance ?? {};
+    if (isRetiring && stage === 'ready') continue;
     if (needsSomebody(hypervisor)) estimates.set(hypervisor.name, estimateObstructed(hypervisor, facts));
     else if (isPending(hypervisor))
       estimates.set(hypervisor.name, estimatePatchDate(hypervisor, forecast, facts));

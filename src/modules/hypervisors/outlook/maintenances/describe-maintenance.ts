@@ -7,6 +7,7 @@ import { asSentence } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { formatSet, formatSetIs, listWords } from '../../names/maintenance-name.ts';
+import { formatMaintenanceName, hostMaintenanceWork, maintenanceNoun, WORDS } from '../../names/work.ts';
 import {
   type HostMaintenance,
   type HostStage,
@@ -75,7 +76,7 @@ function describeStages(row: Maintenance, now: EpochMs): string {
     const subject = hosts.length > NAMED ? `${hosts.length} hypervisors` : formatList(hosts);
     return `${subject} ${hosts.length === 1 ? 'is' : 'are'} ${stage}`;
   });
-  const set = listWords(name).length === 1 ? name : `the outage of ${formatSet(name)}`;
+  const set = listWords(name).length === 1 ? name : formatMaintenanceName(row);
   return `In ${set}, ${formatList(parts)}.`;
 }
 
@@ -84,13 +85,13 @@ export function describeDates(row: Maintenance, now: EpochMs): ReportText {
   const open = listOpenHosts(row).map((host) => hosts[host]!);
   if (open.length === 0) return '';
   if (isRetirement(row)) return describeRetirement(row, now);
-  if (open.every(({ askedBack }) => askedBack)) return `${open[0]!.askedBack!.by} has ended the maintenance.`;
-  if (until !== null && until <= now) return reportText`The maintenance was to end on ${{ at: until }}.`;
+  const noun = maintenanceNoun(row);
+  if (open.every(({ askedBack }) => askedBack)) return `${open[0]!.askedBack!.by} has ended the ${noun}.`;
+  if (until !== null && until <= now) return reportText`The ${noun} was to end on ${{ at: until }}.`;
   if (open.every(({ waitsForOperator }) => waitsForOperator))
-    return 'The maintenance lasts until an operator ends it.';
-  if (until === null) return 'The maintenance ends when its commands have finished.';
-  if (outage === undefined || now >= outage.from)
-    return reportText`The maintenance ends on ${{ at: until }}.`;
+    return `The ${noun} lasts until an operator ends it.`;
+  if (until === null) return `The ${noun} ends when its commands have finished.`;
+  if (outage === undefined || now >= outage.from) return reportText`The ${noun} ends on ${{ at: until }}.`;
   return now < outage.stopAt
     ? reportText`An outage of ${formatSet(name)} is planned from ${{ at: outage.from }} to ${{ at: until }}.`
     : reportText`The outage begins on ${{ at: outage.from }}, and ends on ${{ at: until }}.`;
@@ -159,10 +160,7 @@ export function describeServerInMaintenance(
     const text = server === undefined ? '' : describeServerState(server, row, now);
     if (server === undefined || text === '') return [];
     const state = isOff(server) ? 'off for' : 'affected by';
-    return [
-      `It is ${state} the ${isRetirement(row) ? 'retirement' : 'maintenance'} of ${formatSet(row.name)}.`,
-      text,
-    ];
+    return [`It is ${state} ${formatMaintenanceName(row)}.`, text];
   });
   return joinSentences(texts);
 }
@@ -186,7 +184,7 @@ export function describeHostMaintenance(maintenance: HostMaintenance): ReportTex
   return joinSentences([
     describeHostState(maintenance),
     describeDatesOfHost(maintenance),
-    `${quoteReason(`The ${maintenance.isRetirement ? 'retirement' : 'maintenance'} was requested by ${by}`, reason)}.`,
+    `${quoteReason(`The ${WORDS[hostMaintenanceWork(maintenance)].noun} was requested by ${by}`, reason)}.`,
   ]);
 }
 
@@ -201,13 +199,16 @@ export function describeHostState({
   return ['It is retired, and no server is left on it.', ...dataLeft.map(asSentence)].join(' ');
 }
 
-function describeDatesOfHost({ stage, from, until, ...maintenance }: HostMaintenance): ReportText {
-  if (maintenance.isRetirement && (stage === 'planned' || stage === 'draining'))
+function describeDatesOfHost(maintenance: HostMaintenance): ReportText {
+  const { stage, from, until } = maintenance;
+  const work = hostMaintenanceWork(maintenance);
+  const { noun } = WORDS[work];
+  if (work === 'retirement' && (stage === 'planned' || stage === 'draining'))
     return reportText`It is to be retired by ${{ at: from! }}.`;
   if (until === null) return '';
   if (stage === 'returning' || stage === 'late')
-    return reportText`The maintenance was to end on ${{ at: until }}.`;
+    return reportText`The ${noun} was to end on ${{ at: until }}.`;
   return from !== null && (stage === 'planned' || stage === 'draining')
     ? reportText`An outage is planned from ${{ at: from }} to ${{ at: until }}.`
-    : reportText`The maintenance ends on ${{ at: until }}.`;
+    : reportText`The ${noun} ends on ${{ at: until }}.`;
 }

@@ -23,6 +23,7 @@ const NAMED = 10;
 export function describeRetirement(row: Maintenance, now: EpochMs): ReportText {
   const { name, outage } = row;
   const open = listOpenHosts(row);
+  if (open.length === 0) return `The retirement of ${formatSet(name)} is ending.`;
   if (open.every((host) => row.hosts[host]!.askedBack))
     return `The retirement of ${formatSet(name)} is being called off.`;
   const ready = listHostsIn(row, 'ready');

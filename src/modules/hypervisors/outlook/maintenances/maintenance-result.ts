@@ -4,13 +4,13 @@ import { formatCount, formatList } from '../../../../common/format.ts';
 import { plainName } from '../../../../common/names.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { joinSentences, type ReportText, reportText } from '../../../../core/reports/text.ts';
+import { maintenanceNoun } from '../../names/work.ts';
 import {
   type FinishedMaintenance,
   type HostResult,
   type ServerResult,
   wasCalledOff,
 } from '../../tables/finished-maintenances.ts';
-import { nameKind } from '../../tables/maintenances.ts';
 
 export type HostEnd = 'back' | 'removed' | 'left-disabled' | 'called-off' | 'given-up';
 export type ServerFate = 'failed' | 'left-off' | 'started' | 'moved' | 'deleted';
@@ -49,7 +49,7 @@ export function describeResult(row: FinishedMaintenance): ReportText {
   const asPlanned = isCalledOff ? 'was called off' : 'ended';
   const how = row.givenUp === undefined ? asPlanned : 'was given up';
   return joinSentences([
-    reportText`The ${row.outage ? nameKind(row) : 'maintenance'} ${how} on ${{ at: row.endedAt }}.`,
+    reportText`The ${maintenanceNoun(row)} ${how} on ${{ at: row.endedAt }}.`,
     row.givenUp === undefined ? '' : asSentence(row.givenUp),
     ...HOST_PHRASES.map(([end, phrase]) => describeGroup(hosts[end], 'hypervisor', phrase)),
     ...SERVER_PHRASES.map(([fate, phrase]) =>

@@ -9,7 +9,8 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { formatSet } from '../../names/maintenance-name.ts';
 import type { OutageFault } from '../../names/outage-plan.ts';
-import { listHostsIn, type MaintainedServer, type Maintenance, nameKind } from '../../tables/maintenances.ts';
+import { maintenanceNoun } from '../../names/work.ts';
+import { listHostsIn, type MaintainedServer, type Maintenance } from '../../tables/maintenances.ts';
 import type { FleetView } from '../fleet/fleet-view.ts';
 
 const NAMED = 5;
@@ -90,7 +91,7 @@ export function describeRisk(risk: OutageRisk): string {
 
 export function summarizeRisk(row: Maintenance, { now, zone }: Pick<FleetView, 'now' | 'zone'>): string {
   const { name, outage } = row;
-  return `The ${nameKind(row)} of ${formatSet(name)} ${outage!.isFinal ? 'by' : 'on'} ${formatInstant(outage!.from, zone, now)} is at risk`;
+  return `The ${maintenanceNoun(row)} of ${formatSet(name)} ${outage!.isFinal ? 'by' : 'on'} ${formatInstant(outage!.from, zone, now)} is at risk`;
 }
 
 /** For the command that has just frozen work or changed the arming. Undefined if it holds no outage. */

@@ -31,6 +31,7 @@ import { explainPresent } from '../../actions/why/explain-hypervisor.ts';
 import { obstacleSections } from '../../actions/why/present-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
+import { campaignWork, WORDS } from '../../names/work.ts';
 import { namesInItem } from '../../outlook/fleet/obstructed.ts';
 import { readHostHistory } from '../../outlook/history/clients/read-history.ts';
 import { describeHostEvent } from '../../outlook/history/describe-host-event.ts';
@@ -137,6 +138,8 @@ function actionButtons(
 ): HtmlContent {
   const { name } = tile;
   const run = findOpenRun(visit, tile);
+  // An outage that is only planned does not count.
+  const isInMaintenance = visit.overview.observed.get(name)?.maintenance !== undefined;
   return buttons(
     claim
       ? confirmButton(visit, {
@@ -147,7 +150,7 @@ function actionButtons(
       : confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } }),
     maintenance && maintenanceButtons(visit, maintenance, name),
     !run &&
-      !maintenance && [
+      !isInMaintenance && [
         visit.engine.jobs.has(DRAIN_JOB) &&
           confirmButton(visit, {
             form: 'drain',
@@ -158,9 +161,13 @@ function actionButtons(
       ],
     // A reboot goes through the campaign, whose configuration has the site's window and health checks.
     !run &&
-      visit.overview.observed.get(name)?.maintenance === undefined &&
+      !isInMaintenance &&
       visit.engine.jobs.has(CAMPAIGN_JOB) &&
-      instantButton(visit, { form: 'reboot', label: 'Reboot…', subject: { hosts: name, job: CAMPAIGN_JOB } }),
+      instantButton(visit, {
+        form: 'reboot',
+        label: `${WORDS[campaignWork(tile.newSystem)].begin}…`,
+        subject: { hosts: name, job: CAMPAIGN_JOB },
+      }),
     whoMay(visit),
   );
 }

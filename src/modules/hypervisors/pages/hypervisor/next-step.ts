@@ -11,6 +11,7 @@ import { when } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
+import { hostMaintenanceWork, WORDS } from '../../names/work.ts';
 import { hasOnlyDryRuns } from '../../options/timetable.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import type { TonightsPlan } from '../../outlook/fleet/tonight.ts';
@@ -55,7 +56,7 @@ function stepByState(
     case 'in-maintenance':
       if (isBeingRetired(visit, name))
         return 'Once it is ready, switch it off and delete its compute service.';
-      return html`${endMaintenanceLink(visit, name, 'End the maintenance')} when the work is done.`;
+      return html`${endMaintenanceLink(visit, name, 'End')} when the work is done.`;
     case 'disabled':
       return 'Enable it in Nova when it is ready for service.';
     case 'skipped':
@@ -76,7 +77,7 @@ function stepAfterFailure(visit: Visit, name: string, runId: string): HtmlConten
   const { observed, needs } = visit.overview;
   if (isBeingRetired(visit, name)) return 'Fix the cause. The retirement then goes on by itself.';
   if (observed.get(name)?.maintenance !== undefined)
-    return html`Fix the cause, then ${endMaintenanceLink(visit, name, 'end the maintenance')}.`;
+    return html`Fix the cause, then ${endMaintenanceLink(visit, name, 'end')}.`;
   const canResume = eachNeed(needs).some(
     (need) => need.run === runId && need.forms.some(({ form }) => form === 'resume'),
   );
@@ -90,7 +91,9 @@ function isBeingRetired({ overview }: Visit, name: string): boolean {
   return overview.observed.get(name)?.maintenance?.isRetirement === true;
 }
 
-function endMaintenanceLink(visit: Visit, hypervisor: string, label: string): HtmlContent {
+function endMaintenanceLink(visit: Visit, hypervisor: string, verb: string): HtmlContent {
+  const maintenance = visit.overview.observed.get(hypervisor)?.maintenance ?? { from: null };
+  const label = `${verb} the ${WORDS[hostMaintenanceWork(maintenance)].noun}`;
   return formLink(visit, { form: 'undrain', label, subject: { hypervisor, job: DRAIN_JOB } });
 }
 

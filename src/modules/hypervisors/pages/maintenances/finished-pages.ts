@@ -33,6 +33,7 @@ import {
 } from '../../outlook/maintenances/maintenance-result.ts';
 import { FINISHED_MAINTENANCES, type FinishedMaintenance } from '../../tables/finished-maintenances.ts';
 import { hypervisorLink, serverLink } from '../links.ts';
+import { titleOfMaintenance } from './maintenance-cards.ts';
 import { pathOfMaintenanceRun } from './maintenance-paths.ts';
 
 /** The latest comes first. */
@@ -44,7 +45,7 @@ export function finishedListCard(visit: Visit, rows: readonly FinishedMaintenanc
   if (rows.length === 0) return undefined;
   const cells = (row: FinishedMaintenance): HtmlContent[] => [
     withDetail(
-      link(pathOfMaintenanceRun(row.run), shortened(row.name, 60)),
+      link(pathOfMaintenanceRun(row.run), titleOfMaintenance(row)),
       capitalised(shortened(row.reason)),
     ),
     shortened(formatText(describeResult(row), visit.zone), 400),

@@ -14,6 +14,7 @@ import { formatText } from '../../../../core/reports/text.ts';
 import { DRAIN_HYPERVISOR } from '../../actions/start-maintenance.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { listWords } from '../../names/maintenance-name.ts';
+import { WORDS } from '../../names/work.ts';
 
 type Options = Readonly<Record<string, Json>>;
 
@@ -68,7 +69,7 @@ export const DRAIN_ACT: ConsoleAct = {
   job: DRAIN_JOB,
   subject: 'hypervisor',
   title: (hypervisor) => `Drain ${hypervisor}`,
-  button: 'Drain',
+  button: WORDS.drain.begin,
   explanation: 'Nothing changes yet. You first see what would happen to each server.',
   fields: (visit) => [
     { name: 'reason', label: 'Reason', help: 'Nova and the reports will show it.', required: true },
@@ -85,7 +86,7 @@ export const OUTAGE_ACT: ConsoleAct = {
   job: DRAIN_JOB,
   subject: 'names',
   title: (names) => (names === undefined ? 'Plan an outage' : `Plan the outage of ${names}`),
-  button: 'Plan the outage',
+  button: WORDS.outage.begin,
   explanation:
     'Nothing changes yet. You first see which servers would move, which would go off, and which are left to you.',
   fields: (visit) => [
@@ -124,7 +125,7 @@ export const OUTAGE_ACT: ConsoleAct = {
 export const RETIREMENT_ACT: ConsoleAct = {
   ...OUTAGE_ACT,
   title: (names) => `Retire ${names ?? 'hypervisors'}`,
-  button: 'Retire',
+  button: WORDS.retirement.begin,
   explanation:
     'Nothing changes yet. You first see which servers would move, which would be restarted, and which are left to you.',
   fields: (visit) => [

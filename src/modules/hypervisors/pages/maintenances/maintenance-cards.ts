@@ -3,16 +3,18 @@
 import { capitalised } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { confirmButton, jobButton } from '../../../../core/console/parts/actions.ts';
-import { type Badge, card, itemList, link } from '../../../../core/console/parts/blocks.ts';
+import { type Badge, card, itemList, link, shortened } from '../../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
 import { byTone, type Tone } from '../../../../core/console/parts/icons.ts';
 import { asTypedTime } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
+import { maintenanceNoun, maintenanceWork, WORDS } from '../../names/work.ts';
 import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeMaintenanceState, STAGE_NAMES } from '../../outlook/maintenances/describe-maintenance.ts';
 import { canBeCalledOff, stageAt } from '../../outlook/maintenances/maintenance-state.ts';
+import { type MaintenanceFacts } from '../../tables/finished-maintenances.ts';
 import { type HostStage, isRetirement, listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
 import { isWithFirstRun } from '../../tables/read-holds.ts';
 import { maintenancePath } from './maintenance-paths.ts';
@@ -29,8 +31,17 @@ const TONES: Readonly<Record<HostStage, Tone>> = {
   back: 'done',
 };
 
-export function stageBadge(stage: HostStage): Badge {
+/** A retirement ends for a hypervisor when that leaves Nova, unless somebody has called it off. */
+export function stageBadge(row: Maintenance, hypervisor: string, now: EpochMs): Badge {
+  const stage = stageAt(row, hypervisor, now);
+  if (stage === 'back' && isRetirement(row) && row.hosts[hypervisor]!.askedBack === undefined)
+    return { tone: 'done', word: 'removed' };
   return { tone: TONES[stage], word: STAGE_NAMES[stage] };
+}
+
+/** `Outage of rack-b`. */
+export function titleOfMaintenance(row: Pick<MaintenanceFacts, 'name' | 'outage'>): string {
+  return `${capitalised(maintenanceNoun(row))} of ${shortened(row.name, 60)}`;
 }
 
 /** Each maintenance with its state and its dates. Nothing if there is none. */
@@ -38,9 +49,9 @@ export function maintenancesCard(visit: Visit, rows = visit.overview.maintenance
   if (rows.length === 0) return undefined;
   const now = visit.now.getTime();
   const items = rows.map((row) => {
-    const badges = Object.keys(row.hosts).map((name) => stageBadge(stageAt(row, name, now)));
+    const badges = Object.keys(row.hosts).map((name) => stageBadge(row, name, now));
     return {
-      name: link(maintenancePath(row, visit.overview.maintenances ?? []), row.name),
+      name: link(maintenancePath(row, visit.overview.maintenances ?? []), titleOfMaintenance(row)),
       tone: badges.toSorted(byTone)[0]!.tone,
       aside: capitalised(row.reason),
       detail: formatText(describeMaintenanceState(row, now), visit.zone),
@@ -84,7 +95,7 @@ export function maintenanceButtons(visit: Visit, row: Maintenance, hypervisor?: 
     confirmButton(visit, { form: 'maintenance-end', label: 'Change the end', subject: subjectFor() })
   }${confirmButton(visit, {
     form: 'undrain',
-    label: isRetirement(row) || canBeCalledOff(row, hosts, now) ? 'Call off' : 'Undrain',
+    label: canBeCalledOff(row, hosts, now) ? 'Call off' : WORDS[maintenanceWork(row)].end,
     subject: subjectFor(hypervisor),
   })}`;
 }

@@ -17,6 +17,7 @@ import { faulty } from '../../../../core/http/problem.ts';
 import { formatText } from '../../../../core/reports/text.ts';
 import { UNDRAIN_HYPERVISOR } from '../../actions/maintenance.ts';
 import { listWords } from '../../names/maintenance-name.ts';
+import { maintenanceNoun, maintenanceWork, WORDS } from '../../names/work.ts';
 import {
   chooseMaintenance,
   type MaintenanceChoice,
@@ -24,7 +25,7 @@ import {
 } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeDates } from '../../outlook/maintenances/describe-maintenance.ts';
 import { canBeCalledOff, isOff, listServerStates } from '../../outlook/maintenances/maintenance-state.ts';
-import { isRetirement, listOpenHosts, type Maintenance, nameKind } from '../../tables/maintenances.ts';
+import { isRetirement, listOpenHosts, type Maintenance } from '../../tables/maintenances.ts';
 
 const NAMED = 20;
 
@@ -39,13 +40,13 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
       const { row } = subject;
       if (isRetirement(row)) return nothingChanged(`The retirement of ${row.name} has no end.`);
       return {
-        title: `Change the end of the maintenance of ${row.name}?`,
+        title: `Change the end of the ${maintenanceNoun(row)} of ${row.name}?`,
         facts: [
           describeOrder(row),
           formatText(describeDates(row, visit.now.getTime()), visit.zone),
           `The new end applies to ${formatList(listOpenHosts(row), NAMED)}.`,
         ],
-        details: 'Owners whose servers are off for this maintenance, or will be, hear of the new end.',
+        details: `Owners whose servers are off for this ${maintenanceNoun(row)}, or will be, hear of the new end.`,
         fields: actionFields(UNDRAIN_HYPERVISOR, {
           at: {
             label: 'New end',
@@ -64,7 +65,7 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
             params,
             body: { at, why: values.why },
           });
-          return { text: `The maintenance of ${row.name} now ends ${when(until!, visit)}.` };
+          return { text: `The ${maintenanceNoun(row)} of ${row.name} now ends ${when(until!, visit)}.` };
         },
       };
     },
@@ -84,8 +85,8 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
       const isCalledOff = isRetirement(row) || canBeCalledOff(row, hosts, visit.now.getTime());
       return {
         title: isCalledOff
-          ? `Call off the ${nameKind(row)} of ${hypervisor}?`
-          : `End the maintenance of ${hypervisor} now?`,
+          ? `Call off the ${maintenanceNoun(row)} of ${hypervisor}?`
+          : `End the ${maintenanceNoun(row)} of ${hypervisor} now?`,
         facts: [
           describeOrder(row),
           formatText(describeDates(row, visit.now.getTime()), visit.zone),
@@ -97,14 +98,14 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
             !isCalledOff &&
             switchField('Devices, units and clock', 'Must be the same as before', 'May have changed'),
         }),
-        button: isCalledOff ? 'Call off' : 'Undrain',
+        button: isCalledOff ? 'Call off' : WORDS[maintenanceWork(row)].end,
         async submit({ acceptChanges, why }) {
           const body = { why, acceptChanges: acceptChanges === 'true' };
           await perform(visit, UNDRAIN_HYPERVISOR, { params: { hypervisor: typed }, body });
           return {
             text: isCalledOff
-              ? `The ${nameKind(row)} of ${hypervisor} is being called off.`
-              : `The maintenance of ${hypervisor} is ending.`,
+              ? `The ${maintenanceNoun(row)} of ${hypervisor} is being called off.`
+              : `The ${maintenanceNoun(row)} of ${hypervisor} is ending.`,
           };
         },
       };

@@ -16,7 +16,6 @@ import {
   empty,
   heading,
   link,
-  shortened,
   table,
 } from '../../../../core/console/parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../../../../core/console/parts/html.ts';
@@ -44,9 +43,7 @@ import {
   mayStillRun,
   type ServerInMaintenance,
   type ServerState,
-  stageAt,
 } from '../../outlook/maintenances/maintenance-state.ts';
-import type { MaintenanceFacts } from '../../tables/finished-maintenances.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { hypervisorLink, serverLink } from '../links.ts';
 import { finishedCards, finishedListCard, readFinished } from './finished-pages.ts';
@@ -56,6 +53,7 @@ import {
   planOutageButton,
   retireButton,
   stageBadge,
+  titleOfMaintenance,
 } from './maintenance-cards.ts';
 import { MAINTENANCES_PATH } from './maintenance-paths.ts';
 
@@ -78,7 +76,7 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
     listMaintenancesOf(name, visit.overview)[0] ??
     maintenances.find(({ hosts }) => Object.hasOwn(hosts, name));
   if (row === undefined) return finishedPage(visit, name);
-  const title = titleOf(row);
+  const title = titleOfMaintenance(row);
   const trail = link(MAINTENANCES_PATH, TITLE);
   const servers = await readServersOf(visit.control, row);
   const { left = [], others = [] } = Object.groupBy(servers, (server) =>
@@ -102,16 +100,12 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
   return { title, body };
 }
 
-function titleOf({ name, outage }: Pick<MaintenanceFacts, 'name' | 'outage'>): string {
-  return `${outage?.isFinal ? 'Retirement' : TITLE} of ${shortened(name, 60)}`;
-}
-
 /** A name or a hypervisor stands for its latest maintenance. */
 async function finishedPage(visit: Visit, name: string): Promise<ConsolePage> {
   const row = (await readFinished(visit)).find(
     (one) => one.run === name || one.name === name || Object.hasOwn(one.hosts, name),
   );
-  const title = titleOf(row ?? { name });
+  const title = titleOfMaintenance(row ?? { name });
   const trail = link(MAINTENANCES_PATH, TITLE);
   if (row === undefined)
     return { title, body: [heading(title, { trail }), empty(`No maintenance of ${name} is recorded.`)] };
@@ -134,7 +128,7 @@ function datesCard(visit: Visit, { outage, until, by, reason, run }: Maintenance
 function hostsCard(visit: Visit, row: Maintenance, servers: readonly ServerInMaintenance[]): Html {
   const byHost = Map.groupBy(servers, ({ host }) => host);
   const hosts = Object.entries(row.hosts)
-    .map(([name, host]) => ({ name, ...host, ...stageBadge(stageAt(row, name, visit.now.getTime())) }))
+    .map(([name, host]) => ({ name, ...host, ...stageBadge(row, name, visit.now.getTime()) }))
     .toSorted((a, b) => byTone(a, b) || byName(a.name, b.name));
   const cells = (host: (typeof hosts)[number]): HtmlContent[] => [
     hypervisorLink(host.name),

@@ -12,6 +12,7 @@ import { describeOrphanedChange } from '../../../../core/orphans/describe-orphan
 import { CLOUD_UNAVAILABLE } from '../../../openstack/fleet/no-cloud.ts';
 import { describeCloudFault } from '../../harm/crashed-machines/cloud-fault.ts';
 import { DRAIN_JOB, RETURN_JOB } from '../../names/jobs.ts';
+import { maintenanceWork, WORDS } from '../../names/work.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeServers } from '../../outlook/maintenances/describe-maintenance.ts';
@@ -39,6 +40,7 @@ export function maintenanceNeed(
   const hosts = listHostsInTrouble(row, now);
   if (hosts.length === 0) return undefined;
   const { name, run, by, reason } = row;
+  const { noun, end } = WORDS[maintenanceWork(row)];
   const [names, one] = [formatList(hosts, NAMED), hosts.length === 1];
   const servers = listServerStates(row).filter(({ host }) => hosts.includes(host));
   const byProblem = Map.groupBy(
@@ -60,11 +62,11 @@ export function maintenanceNeed(
   const exact = nameExactly(row, all, one ? hypervisor : undefined);
   const action = isBeforeCut
     ? { label: 'To see the servers that are left', command: 'nightshift drains' }
-    : { label: 'To end the maintenance', command: `nightshift undrain ${asTyped([exact])}` };
+    : { label: `To end the ${noun}`, command: `nightshift undrain ${asTyped([exact])}` };
   const actions = isFrozen ? [THAW, action] : [action];
   return {
     tone: 'needs',
-    headline: `The ${isRetirement(row) ? 'retirement' : 'maintenance'} of ${names} needs attention`,
+    headline: `The ${noun} of ${names} needs attention`,
     lines: [...problems.slice(0, 2), ...lines],
     item: { subject: hypervisor, text: [...problems.slice(0, NAMED), ...lines].join(' '), actions },
     otherwise:
@@ -78,7 +80,7 @@ export function maintenanceNeed(
       ...(isFrozen ? [{ form: 'thaw', label: 'Thaw' }] : []),
       ...(isBeforeCut
         ? []
-        : [{ form: 'undrain', label: 'Undrain', subject: { hypervisor: exact, job: DRAIN_JOB } }]),
+        : [{ form: 'undrain', label: end, subject: { hypervisor: exact, job: DRAIN_JOB } }]),
     ],
   };
 }

@@ -2,6 +2,7 @@
 
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
 import { formatSet } from '../../names/maintenance-name.ts';
+import { formatMaintenanceName } from '../../names/work.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { describeMissingPrecautions } from '../../outlook/maintenances/missing-precautions.ts';
 import {
@@ -32,7 +33,7 @@ export function outageRiskNeeds(view: FleetView): OperatorNeed[] {
     return [
       ...(risks.length === 0 ? [] : need(summarizeRisk(row, view), risks.map(describeRisk), consequence)),
       ...need(
-        `A precaution is missing in the maintenance of ${formatSet(row.name)}`,
+        `A precaution is missing in ${formatMaintenanceName(row)}`,
         describeMissingPrecautions(row),
         'Nightshift will try again every hour.',
       ),

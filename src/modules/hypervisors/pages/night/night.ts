@@ -1,6 +1,7 @@
-/** The permanent page of a night, the list of nights, and the latest night on the start page. */
+/** The permanent page of a night with its plan or its record, the list of nights, and the latest night on the start page. */
 
 import { formatDuration } from '../../../../common/format.ts';
+import { compareText } from '../../../../common/text/compare-text.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import {
   buttons,
@@ -28,11 +29,13 @@ import {
   nightHeadline,
   nightTitle,
 } from '../../campaign/reports/night-summary.ts';
+import { listComingNights, nightFrom } from '../../outlook/fleet/coming-nights.ts';
 import { nightOf } from '../../tables/nights.ts';
 import { burnDownCard, nightsOfRound } from '../deadlines/burn-down.ts';
 import { defragmentationCard } from '../defragmentation.ts';
 import { nightLink } from '../links.ts';
-import { comingNightsCard } from './coming-nights-card.ts';
+import { MAINTENANCES_PATH } from '../maintenances/maintenance-paths.ts';
+import { comingNightsCard, planCards } from './coming-nights-card.ts';
 import { nightTimeline } from './night-timeline.ts';
 import { notRebootedCard } from './not-rebooted-card.ts';
 import { type Night, readNight, readNights } from './read-night.ts';
@@ -45,8 +48,11 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
     throw new Problem('not-found', 'A night is named by the date of its evening, as in /nights/2026-11-24');
   const [nights, night] = await Promise.all([readNights(visit), readNight(visit, date)]);
   const { entries, summary, timeline, campaigns, window } = night;
-  const previous = [...nights.keys()].findLast((other) => other < date);
-  const next = nights.keys().find((other) => other > date);
+  const coming = listComingNights(visit.overview);
+  const plan = coming.find((one) => one.night === date);
+  const dates = [...nights.keys(), ...coming.map((one) => one.night)].toSorted(compareText);
+  const previous = dates.findLast((other) => other < date);
+  const next = dates.find((other) => other > date);
   const title = nightTitle(date);
   const head = heading(title, {
     trail: link('/nights', 'Nights'),
@@ -59,12 +65,12 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
   if (entries.length === 0)
     return {
       title,
-      body: [head, empty('No maintenance was recorded for this night.'), dayCard(visit, night)],
+      body: [head, plan ? planCards(visit, plan) : emptyNight(visit, date), dayCard(visit, night)],
     };
 
   const time = (at: EpochMs): string => hourAndMinute(at, visit.zone);
   const runs = new Set(entries.map(({ run }) => run));
-  const isLatestNight = next === undefined;
+  const isLatestNight = nights.keys().every((other) => other <= date);
   const forecast = isLatestNight ? visit.overview.forecast : campaigns[0]?.forecast;
   const body = [
     head,
@@ -81,12 +87,23 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
         ),
         nightTimeline(visit, timeline, window),
       ),
-    await notRebootedCard(visit, summary.notRebooted, { isLatestNight }),
+    await notRebootedCard(visit, summary, { isLatestNight }),
     campaigns.length > 0 && burnDownCard(nightsOfRound(nights, date), forecast, visit.zone),
     entries.map((entry) => entry.kind === 'defragment' && defragmentationCard(visit, entry)),
+    plan && planCards(visit, plan),
     dayCard(visit, night),
   ];
   return { title, body };
+}
+
+function emptyNight({ overview }: Visit, date: string): HtmlContent {
+  return date >= nightFrom(overview.now, overview)
+    ? empty('Nothing is planned for this night.')
+    : empty(
+        'No reboot and no defragmentation was recorded for this night.',
+        'Drains, outages and retirements have their own pages.',
+        linkButton(MAINTENANCES_PATH, 'Maintenance'),
+      );
 }
 
 function dayCard(visit: Visit, { byDay }: Night): HtmlContent {

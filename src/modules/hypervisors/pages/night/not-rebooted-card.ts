@@ -8,7 +8,7 @@ import type { Tone } from '../../../../core/console/parts/icons.ts';
 import { paged } from '../../../../core/console/parts/lists.ts';
 import { richText } from '../../../../core/console/parts/report-lines.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
-import { nameNotRebooted } from '../../campaign/reports/night-summary.ts';
+import { type NightSummary, nameNotRebooted, nameUndone } from '../../campaign/reports/night-summary.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import type { NotRebooted } from '../../tables/nights.ts';
 import { readNextSteps } from '../hypervisor/next-step.ts';
@@ -27,11 +27,12 @@ const TONES: Readonly<Record<NotRebooted['state'], Tone>> = {
 /** The next step follows from the present state of a hypervisor, so only the latest night shows it. */
 export async function notRebootedCard(
   visit: Visit,
-  groups: readonly NotRebooted[],
+  summary: NightSummary,
   { isLatestNight }: { readonly isLatestNight: boolean },
 ): Promise<HtmlContent> {
-  const count = groups.flatMap(({ names }) => names).length;
-  if (count === 0) return undefined;
+  const groups = summary.notRebooted;
+  const all = groups.flatMap(({ names }) => names);
+  if (all.length === 0) return undefined;
   const describeNextStep = await readNextSteps(visit);
   const currentStatuses = new Map<string, HypervisorStatus>(
     isLatestNight ? visit.overview.hypervisors.map((host) => [host.name, host]) : [],
@@ -56,7 +57,7 @@ export async function notRebootedCard(
   };
   const titles = ['Hypervisor', 'State', 'Reason', 'Next step'];
   return card(
-    captioned('Not rebooted', formatCount(count, 'hypervisor')),
+    captioned(`Not ${nameUndone(all, summary)}`, formatCount(all.length, 'hypervisor')),
     paged(
       visit,
       'left',

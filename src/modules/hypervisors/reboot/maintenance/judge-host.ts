@@ -7,6 +7,7 @@ import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findNextStartTry } from '../../drain/stop-and-start/start-tries.ts';
 import { type DataFinding, describeData } from '../../names/data-finding.ts';
+import { maintenanceNoun } from '../../names/work.ts';
 import type { Claim } from '../../tables/claims.ts';
 import { describeDisabled, isDisabledBy } from '../../tables/disable-reason.ts';
 import {
@@ -130,7 +131,7 @@ function decide(row: Maintenance, name: string, finding: HostFinding, now: Epoch
   if (since === undefined && isRetirement(row)) return judgeRetiring(host, finding);
   if (since === undefined) return host.waitsForOperator ? undefined : judgeReadiness(row, host, finding);
   if (outage !== undefined && isUntouched(host) && now < outage.stopAt && disabled !== undefined)
-    return { kind: 'release', why: 'the maintenance was called off' };
+    return { kind: 'release', why: `the ${maintenanceNoun(row)} was called off` };
   if (host.waitsForOperator) return judgeWaitingHost(name, host, finding);
   if (claim !== undefined) return holdForClaim(row, name, claim);
   if (!mayTryStarts(row, host, now)) return undefined;

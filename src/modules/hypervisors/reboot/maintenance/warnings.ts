@@ -6,12 +6,13 @@ import { DAY_MS } from '../../../../common/time/duration.ts';
 import { type ReportSection, textItems } from '../../../../core/reports/report.ts';
 import { formatSet } from '../../names/maintenance-name.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
+import { formatMaintenanceName, maintenanceNoun } from '../../names/work.ts';
 import {
   describeMissingPrecautions,
   listMissingPrecautions,
 } from '../../outlook/maintenances/missing-precautions.ts';
 import { describeRisk, holdsServers, summarizeRisk } from '../../outlook/maintenances/outage-risks.ts';
-import { type MaintainedServer, type Maintenance, nameKind, type Outage } from '../../tables/maintenances.ts';
+import { type MaintainedServer, type Maintenance, type Outage } from '../../tables/maintenances.ts';
 import { listClosedHosts } from './due.ts';
 import type { News, Reader } from './news.ts';
 
@@ -35,7 +36,7 @@ export function describeRisks(
     keys: risks.map(({ code }) => `${code === 'role' ? 'roles' : code} ${when} ${from}`),
     subject,
     report: {
-      headline: `${subject}. The ${nameKind(row)} is still planned.${crash}`,
+      headline: `${subject}. The ${maintenanceNoun(row)} is still planned.${crash}`,
       sections: [{ key: 'risks', state: NEEDS_ATTENTION, items: textItems(risks.map(describeRisk)) }],
     },
   };
@@ -67,7 +68,7 @@ export function describeAgenda(
 export function describeUnprotected(row: Maintenance): News | undefined {
   const missing = listMissingPrecautions(row);
   if (missing.length === 0) return undefined;
-  const subject = `A precaution is missing in the maintenance of ${formatSet(row.name)}`;
+  const subject = `A precaution is missing in ${formatMaintenanceName(row)}`;
   const items = textItems(describeMissingPrecautions(row));
   return {
     keys: missing.map(({ role, command = 'silences' }) => `missing ${role ?? command} until ${row.until}`),
@@ -87,12 +88,12 @@ export function describeEnabledHosts(
   const hosts = listClosedHosts(row, now).filter((name) => row.hosts[name]!.wasEnabled);
   if (hosts.length === 0) return undefined;
   const [names, them] = [formatList(hosts.map(shortName), 2), hosts.length === 1 ? 'it' : 'them'];
-  const text = `To keep ${them} in service, take ${them} out of the ${nameKind(row)}.`;
+  const text = `To keep ${them} in service, take ${them} out of the ${maintenanceNoun(row)}.`;
   const outage = `outage ${now < from ? 'on' : 'that began on'} ${formatInstant(from, zone, now)}`;
   const actions = [{ label: 'To do that', command: `nightshift undrain ${hosts.join(' ')}` }];
   return {
     keys: hosts.map((name) => `enabled ${name} ${from}`),
-    subject: `Nightshift has disabled ${names} again for the ${nameKind(row)} of ${formatSet(row.name)}`,
+    subject: `Nightshift has disabled ${names} again for ${formatMaintenanceName(row)}`,
     report: {
       headline: `Somebody enabled ${names}. Nightshift has disabled ${them} again for the ${isFinal ? 'retirement' : outage}.`,
       sections: [{ key: 'next', items: [{ text, actions }] }],

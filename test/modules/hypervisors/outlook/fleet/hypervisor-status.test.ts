@@ -141,8 +141,13 @@ it.each([
   ['is in maintenance', { seen, maintenance, activeRun: 'm' }, 'in-maintenance'],
   [
     'failed in maintenance',
-    { seen, maintenance: { ...maintenance, problem: 'down' }, activeRun: 'm' },
+    { seen, maintenance: { ...maintenance, stage: 'late', problem: 'down' }, activeRun: 'm' },
     'failed',
+  ],
+  [
+    'still runs a server when its outage begins',
+    { seen, maintenance: { ...maintenance, stage: 'not-ready', until: 1, problem: 'db is running' } },
+    'in-maintenance',
   ],
 ] as const)('gives the correct state label to a hypervisor that %s', (_, facts, label) => {
   expect(statusFromRows('hv01', facts).label).toBe(label);

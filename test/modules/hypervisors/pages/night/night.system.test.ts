@@ -96,7 +96,7 @@ describe('the night, after a later dry run', () => {
   });
 
   it.each([
-    ['/nights/2001-01-01', 200, 'No maintenance was recorded for this night.'],
+    ['/nights/2001-01-01', 200, 'No reboot and no defragmentation was recorded for this night.'],
     ['/nights/2026-02-30', 404, 'named by the date of its evening'],
     ['/nights/yesterday', 404, 'named by the date of its evening'],
     ['/servers/z', 404, 'was not on any hypervisor'],

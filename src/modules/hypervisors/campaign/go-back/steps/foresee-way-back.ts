@@ -175,7 +175,7 @@ async function foreseeMachine(
       describeSharedCause(error),
     );
     return [running, next].includes(kernel)
-      ? { name, isController, runsIt: false, failure: { why } }
+      ? { name, isController, runsIt: running === kernel, isSilent: true, failure: { why } }
       : undefined;
   }
 }

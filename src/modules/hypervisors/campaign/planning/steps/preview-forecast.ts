@@ -40,11 +40,19 @@ export async function previewForecast(
   const result = await tryStep(() =>
     ctx.step('forecast', { effect: 'read', retry: { tries: 1 }, label }, async (scope) => {
       const stop = findStopOfAllRuns((await readViewInStep(ctx, scope)).campaignTimetable);
+      const store = async (forecast: StoredForecast): Promise<StoredForecast & Preview> => {
+        if (isStored) storeForecast(ctx, scope, forecast);
+        if (!hasStandingRule(ctx) || !isStored || stop !== undefined || forecast.onTime !== false)
+          return { ...forecast, stop };
+        // The report also has the state of the rule, and both must count the same hypervisors as late.
+        const { headline } = (await readViewInStep(ctx, scope)).forecast ?? forecast;
+        return { ...forecast, headline };
+      };
       const beforeAdvice = async (dates: StoredForecast): Promise<void> => {
         // The rule is judged by these dates. Nobody else sees them, because the step replaces them before it ends.
-        if (isStored) storeForecast(ctx, scope, dates);
+        const found = await store(dates);
         const rule = hasStandingRule(ctx) ? await describeStandingRule(ctx, scope) : [];
-        const report = reportWithForecast(ctx, plan, { found: { ...dates, stop }, rule });
+        const report = reportWithForecast(ctx, plan, { found, rule });
         ctx.report(addSections(report, moreToCome(ADVICE_FOLLOWS)));
       };
       const { needs, obstructed } = plan;
@@ -55,8 +63,7 @@ export async function previewForecast(
         deadline,
         beforeAdvice,
       });
-      if (isStored) storeForecast(ctx, scope, forecast);
-      return { ...forecast, stop };
+      return store(forecast);
     }),
   );
   const rule = hasStandingRule(ctx)

@@ -23,6 +23,7 @@ import {
   nightTable,
   splitByDay,
 } from '../../../tables/nights.ts';
+import { isDueForNewSystem } from '../../../tables/reboot-need.ts';
 import { addNightEntry, beganByDay, NIGHT_RECORD_STEP } from '../../../tables/steps/add-night-entry.ts';
 import { addHostRecord, deleteHostRecords } from '../../../tables/steps/host-records.ts';
 import { refreshServers } from '../../../tables/steps/record-servers.ts';
@@ -70,6 +71,9 @@ async function saveNight(
   const earlier = await readEntries();
   // A run that has done nothing replaces no record, and begins none by day.
   if (!earlier.some(isOwn) && (isByDay || earlier.some(({ kind }) => kind === 'campaign'))) return undefined;
+  const due = notRebooted
+    .flatMap(({ names }) => names)
+    .filter((name) => isDueForNewSystem(result.plan.needs?.[name]));
   const forecast = await scope.table(FORECASTS).get(CAMPAIGN_JOB);
   await addNightEntry(scope, date, {
     kind: 'campaign',
@@ -78,6 +82,7 @@ async function saveNight(
     endedAt: scope.now().getTime(),
     window: findOpenWindow(ctx, start),
     notRebooted,
+    dueForNewSystem: due.length > 0 ? due : undefined,
     forecast: forecast?.run === ctx.runId ? forecast : undefined,
   });
   if (!isByDay) recordLeftOut(scope, { run: ctx.runId, night: date }, notRebooted);

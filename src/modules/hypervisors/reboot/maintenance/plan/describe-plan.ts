@@ -33,7 +33,7 @@ import type {
   WhyStays,
 } from '../../../names/outage-plan.ts';
 import { describeNoSafeTarget } from '../../../obstacles/describe-room.ts';
-import { describeServerCause } from '../../../obstacles/servers/describe-server-cause.ts';
+import { describeServerCause, formatZoneOfRoom } from '../../../obstacles/servers/describe-server-cause.ts';
 import {
   describeDataOfHosts,
   describeStayingServers,
@@ -96,7 +96,7 @@ export function describeRetirementPlan(
     if (fate.kind === 'left-to-you') return LIFTED_BY_FLAGS.includes(fate.ban) ? 'restart' : 'left';
     return (fate.kind === 'moves' && fate.way) || 'live';
   });
-  const closing = `From now on, the ${request.hosts.length === 1 ? 'hypervisor takes' : 'hypervisors take'} no new servers.`;
+  const closing = `Within a few minutes, Nightshift closes the ${request.hosts.length === 1 ? 'hypervisor' : 'hypervisors'} to new servers.`;
   const sections: ReportSection[] = [
     { key: 'refusals', items: textItems(refusals.map((one) => asSentence(describeRetirementRefusal(one)))) },
     { key: 'closing', text: isRefused ? '' : closing },
@@ -134,7 +134,8 @@ function describeRestarts(servers: readonly PlannedServer[], reader: Reader): Re
     if (fate.kind === 'moves' && fate.cpu !== undefined && fate.cause?.code === 'no-room')
       return `room only on CPUs of ${fate.cpu}`;
     const cause = 'cause' in fate ? fate.cause : undefined;
-    return cause === undefined || cause.code === 'no-room' ? 'no room for a live migration' : labelOf(cause);
+    if (cause !== undefined && cause.code !== 'no-room') return labelOf(cause);
+    return `no room for a live migration${formatZoneOfRoom(cause ?? {})}`;
   });
   const groups = Array.from(byLabel, ([label, alike]) => ({
     servers: alike,

@@ -52,11 +52,14 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
   // Which member of a group gets the last place is decided with the room, so these ties only explain.
   const groupTies = findGroupTies(fleet, input.preferences);
   const barred = listBarredFromRoom(input, movable, places);
-  const whyStays = ({ id }: Server): WhyStays => {
+  const zones = new Map(fleet.hypervisors.map(({ name, zone }) => [name, zone]));
+  const hasZones = new Set(zones.values()).size > 1;
+  const whyStays = ({ id, hypervisor }: Server): WhyStays => {
     if (places.has(id)) return { code: 'no-time' };
     if (barred.some((server) => server.id === id)) return { code: 'no-safe-target' };
     if (room.keptByHeadroom.has(id)) return { code: 'no-headroom' };
-    return ties.get(id) ?? (groupTies[id] ? { code: 'group', ...groupTies[id] } : { code: 'no-room' });
+    const noRoom = { code: 'no-room', ...(hasZones && { zone: zones.get(hypervisor) }) } as const;
+    return ties.get(id) ?? (groupTies[id] ? { code: 'group', ...groupTies[id] } : noRoom);
   };
   const bars = barred[0] && noSafeTarget(input.preferences, barred[0].hypervisor, fleet.hypervisors).facts;
   if (request.isFinal) {

@@ -11,6 +11,7 @@ import { withoutEmptySections } from '../../../../../core/reports/report.ts';
 import { REFUSED } from '../../../../../core/steps/refused.ts';
 import { DRAIN_JOB } from '../../../names/jobs.ts';
 import { formatSet } from '../../../names/maintenance-name.ts';
+import { maintenanceNoun } from '../../../names/work.ts';
 import { readToldAt } from '../../../notices/outages/steps/read-outage-notice.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { isOwnReason } from '../../../tables/disable-reason.ts';
@@ -20,7 +21,6 @@ import {
   MAINTENANCES,
   type Maintenance,
   type MaintenanceChange,
-  nameKind,
   type Outage,
   withChanges,
 } from '../../../tables/maintenances.ts';
@@ -105,7 +105,7 @@ async function planAndStore(
   const why = earlier && whyUnchangeable(earlier, wanted, !ctx.acting || reworded === earlier.run);
   if (why !== undefined) {
     ctx.report({
-      headline: `The ${nameKind(earlier!)} of ${formatSet(earlier!.name)} stays as it is. ${asSentence(why)}`,
+      headline: `The ${maintenanceNoun(earlier!)} of ${formatSet(earlier!.name)} stays as it is. ${asSentence(why)}`,
       code: REFUSED,
     });
     return why;
@@ -130,7 +130,7 @@ async function planAndStore(
   const reasons = await ctx.cloud.disableReasons();
   const disabled = describeKeptDisabled(
     request.hosts.map((name) => [name, isOwnReason(reasons.get(name) ?? '') ? undefined : reasons.get(name)]),
-    nameKind({ outage: asked }),
+    maintenanceNoun({ outage: asked }),
   );
   const reader = { now, zone: ctx.zone };
   const others = refusal === undefined ? rows.filter(({ run }) => run !== row.run) : [];

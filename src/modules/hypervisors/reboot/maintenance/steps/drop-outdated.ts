@@ -9,13 +9,13 @@ import { type EpochMs, toIso } from '../../../../../common/time/instant.ts';
 import { STANDING_RUNS } from '../../../../../core/engine/runs/standing-runs.ts';
 import { operatorMail } from '../../../../../core/reports/operator-mail.ts';
 import { formatSet, listWords } from '../../../names/maintenance-name.ts';
+import { maintenanceNoun } from '../../../names/work.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
   listOpenHosts,
   MAINTENANCE_CHANGES,
   MAINTENANCES,
   type Maintenance,
-  nameKind,
   type Outage,
   withChanges,
 } from '../../../tables/maintenances.ts';
@@ -37,7 +37,7 @@ export async function dropIfOutdated(ctx: Ctx, run: string): Promise<void> {
     if (row?.outage === undefined || listOpenHosts(row).every((name) => plannedAgain.includes(name)))
       return null;
 
-    const subject = `The ${nameKind(row)} of ${formatSet(row.name)} is no longer planned`;
+    const subject = `The ${maintenanceNoun(row)} of ${formatSet(row.name)} is no longer planned`;
     const headline = `${subject}, because Redis has lost data`;
     const { report, command } = describeDrop(row, row.outage, scope.now().getTime());
     ctx.report({ headline: `${headline}.`, ...report });
@@ -50,7 +50,7 @@ export async function dropIfOutdated(ctx: Ctx, run: string): Promise<void> {
 
 function describeDrop(row: Maintenance, outage: Outage, now: EpochMs) {
   const command = now < outage.from ? formatCommand(row, outage) : undefined;
-  const why = `The ${nameKind(row)} may have been changed or called off since the backup, so Nightshift will neither stop nor start any server for it.`;
+  const why = `The ${maintenanceNoun(row)} may have been changed or called off since the backup, so Nightshift will neither stop nor start any server for it.`;
   const orphans = {
     text:
       command === undefined && !outage.isFinal

@@ -37,7 +37,7 @@ it.each([
   ['what happens to GPU instances', 'Servers that cannot or must not move'],
   ['backup and restore', 'Restore'],
   ['upgrade Nightshift to a new version', 'Upgrade Nightshift'],
-  ['add a user to the console', 'How do I give a colleague access?'],
+  ['add a user to the console', 'Sign in, and give a colleague access'],
   ['no reboots over Christmas', 'How do I skip a week of reboots, as over Christmas?'],
   ['compliance report for the auditor', 'The auditor wants last quarter. What do I send?'],
   ['where are the logs', 'Find a run and its log'],

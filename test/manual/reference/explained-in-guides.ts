@@ -29,7 +29,7 @@ export const EXPLAINED_IN_GUIDES: readonly (readonly [start: string, guide: stri
   ['Limits for simultaneous drains and migrations', 'guides/parallel.md'],
   ['Set to false if the scanner is not meant to log in', 'guides/patch-feeds.md#scanner-exports'],
   ['The job that the webhook starts', 'guides/webhooks.md'],
-  ['The tokens that give access', 'normal-week.md#how-do-i-give-a-colleague-access'],
+  ['The tokens that give access', 'guides/sign-in.md'],
   ['Patch feeds by name', 'guides/patch-feeds.md'],
   ['A folder with your own Liquid templates', 'guides/mail-templates.md'],
   ['URLs at which other programs can start a job', 'guides/webhooks.md'],

@@ -23,7 +23,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   ],
   'docs/guides/required-fixes.md#qemu-and-libvirt-in-a-container': ['older-guests'],
   'docs/jobs/reboot-hypervisors.md#will-the-deadline-be-met': ['out-of-reach'],
-  'docs/guides/return-to-service.md#a-hypervisor-is-still-disabled': ['reboot-failed'],
+  'docs/guides/return-to-service.md#after-a-failed-update-or-reboot': ['reboot-failed'],
   'docs/guides/troubleshoot.md#a-campaign-makes-plans-but-changes-nothing': [
     'breaker-open',
     'no-safe-target',

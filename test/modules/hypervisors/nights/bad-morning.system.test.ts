@@ -1,13 +1,9 @@
 /** The morning after a bad night, with the settings of `init`: one cause is one item, and a claim quiets it. */
 
-import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
-import { renderReport } from '../../../../src/core/reports/render-text.ts';
 import type { Report, ReportItem } from '../../../../src/core/reports/report.ts';
-import { withShortTimes } from '../../../../src/core/reports/short-times.ts';
-import { summarized } from '../../../../src/core/reports/summarize.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
 import { readView } from '../../../../src/modules/hypervisors/actions/read-view.ts';
 import { whyHypervisor } from '../../../../src/modules/hypervisors/actions/why/explain-hypervisor.ts';
@@ -16,6 +12,7 @@ import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import type { KernelFault } from '../../../../src/simulation/cloud/faults.ts';
 import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
+import { expectSample, printReport } from '../../../support/expect-sample.ts';
 import { STARTER_OPTIONS } from '../../../support/starter-options.ts';
 
 const KERNEL = '6.1.0-30-amd64';
@@ -38,10 +35,7 @@ async function openSite(
   /** A simulated daemon registers only when it is asked to. */
   const status = () => site.engine.reconcile().then(site.status);
   const section = async (wanted: string) => (await status()).sections.find(({ key }) => key === wanted);
-  function print(report: Report): string {
-    const view = { zone: 'UTC', width: 100, now: new Date(site.world.now) };
-    return renderReport(withShortTimes(summarized(report), view), view).join('\n');
-  }
+  const print = (report: Report): string => printReport(report, site.world.now);
   return Object.assign(site, {
     section,
     faults: site.world.state.faults,
@@ -269,13 +263,6 @@ it.for([
     ]);
   },
 );
-
-/** The first block of output below a heading of the manual must be a part of what the product prints, however it is wrapped. */
-function expectSample(page: string, heading: string, printed: string): void {
-  const text = readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), 'utf8');
-  const [, sample = 'no sample'] = /```text\n(.+?)\n```/s.exec(text.split(heading)[1] ?? '') ?? [];
-  expect.soft(printed.replaceAll(/\s+/g, ' ')).toContain(sample.replaceAll(/\s+/g, ' '));
-}
 
 it('the manual shows a real alarm', async () => {
   const site = await openSite();

@@ -44,7 +44,7 @@ const forms: ConsoleForms = {
         facts: existingClaim
           ? [quoteReason(`This replaces the claim of ${existingClaim.by}`, existingClaim.reason)]
           : [],
-        details: `Jobs will skip this hypervisor until your claim ends. Work that has already started on it will continue. ${riskToDeadline ?? ''}`,
+        details: `Jobs will skip this hypervisor until your claim ends. A campaign that is draining it will stop, and give it back as it was. If its reboot has begun, it stays disabled until your claim ends. ${riskToDeadline ?? ''}`,
         fields: actionFields(CLAIM_HYPERVISOR, { until: { initial: '1d' } }),
         button: `Claim ${hypervisor}`,
         async submit({ until, reason = NO_REASON }) {

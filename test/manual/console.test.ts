@@ -66,7 +66,7 @@ describe('the manual in the console', () => {
       expect(await findBroken(linksOf(page))).toEqual([]);
       expect(idsOf(page)).toEqual([...new Set(idsOf(page))]);
       // The console shows entities and HTML as text, unlike GitHub.
-      expect(page.html.replaceAll(/<code>.*?<\/code>/gs, '')).not.toMatch(/&#38;\w+;|&#60;(\/|br|!--)/);
+      expect(page.html.replaceAll(/<code[ >].*?<\/code>/gs, '')).not.toMatch(/&#38;\w+;|&#60;(\/|br|!--)/);
     },
   );
 

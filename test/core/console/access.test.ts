@@ -95,6 +95,18 @@ describe('signing in', () => {
   });
 
   it.each([
+    '/manual/guides/troubleshoot',
+    '/manual/reference/commands',
+    '/manual?q=patch',
+    '/search?q=reset-breaker',
+  ])('examples from the manual on %s do not get the path of the installation', async (path) => {
+    const url = await withSettings({}, { program: '/opt/ns/nightshift.js -c /srv/a.yaml' });
+    const { text } = await (await ConsoleClient.signedIn(url, READ)).open(path);
+    expect(text).toMatch(/nightshift (?:patch|reset-breaker)/);
+    expect(text).not.toContain('/srv/a.yaml');
+  });
+
+  it.each([
     [limitedTo('mien'), /may\.operate.*mine/],
     ['oidc: { issuer: "https://id.example", clientId: a, groups: { ops: read } }', /requires publicUrl/],
     [

@@ -31,7 +31,10 @@ describe('a page of the manual', () => {
     ['ops@example.org at https://example.org', 'ops@example.org at https://example.org'],
     ['[a](javascript:alert(1)) [b](//example.org) [c](/sign-out) [d](../../../etc/passwd)', 'a b c d'],
     ['![elsewhere](https://example.org/a.png) ![missing](b.png)', 'elsewhere missing'],
-    ['a <img src=x onerror=b> \\* `<i>`', 'a &#60;img src=x onerror=b&#62; * <code>&#60;i&#62;</code>'],
+    [
+      'a <img src=x onerror=b> \\* `<i>`',
+      'a &#60;img src=x onerror=b&#62; * <code data-verbatim>&#60;i&#62;</code>',
+    ],
   ])('shows %s as %s', (markdown, markup) => {
     expect(render(markdown)).toBe(`<p>${markup}</p>`);
   });
@@ -42,7 +45,7 @@ describe('a page of the manual', () => {
 
   it('keeps the indentation of code, in which a comment is no heading', () => {
     expect(render('```yaml\n# a.yaml\njobs:\n  a: b\n```')).toBe(
-      '<pre tabindex="0"><code># a.yaml\njobs:\n  a: b</code></pre>',
+      '<pre tabindex="0"><code data-verbatim># a.yaml\njobs:\n  a: b</code></pre>',
     );
   });
 

@@ -1,6 +1,7 @@
 /**
  * Turns the tokens of a page into markup. It uses the console's `html` template instead of marked's renderer, so every
- * text is escaped, HTML in a page is shown as text, and tables fold on a phone like all others.
+ * text is escaped, HTML in a page is shown as text, and tables fold on a phone like all others. Examples are `data-verbatim`,
+ * so that they begin with `nightshift` however the daemon was started.
  */
 import { posix } from 'node:path';
 import type { Token, Tokens } from 'marked';
@@ -29,7 +30,7 @@ export function renderPage({ file, sections }: ManualPage, served: ServedFiles):
 function renderHeading({ heading, title, anchor }: ManualSection, origin: Origin): HtmlContent {
   const level = Math.max(2, heading.depth);
   const permalink = html`<a class="permalink" href="#${anchor}" aria-label="Link to ${title}">#</a>`;
-  return html`<h${level} id="${anchor}">${render(heading.tokens, origin)}${permalink}</h${level}>`;
+  return html`<h${level} id="${anchor}" data-verbatim>${render(heading.tokens, origin)}${permalink}</h${level}>`;
 }
 
 function render(tokens: readonly Token[], origin: Origin): HtmlContent {
@@ -41,7 +42,7 @@ function render(tokens: readonly Token[], origin: Origin): HtmlContent {
       case 'blockquote':
         return html`<blockquote>${inner(token)}</blockquote>`;
       case 'code':
-        return html`<pre tabindex="0"><code>${token.text}</code></pre>`;
+        return html`<pre tabindex="0"><code data-verbatim>${token.text}</code></pre>`;
       case 'list':
         return token.ordered
           ? html`<ol start="${token.start}">${render(token.items, origin)}</ol>`
@@ -58,7 +59,7 @@ function render(tokens: readonly Token[], origin: Origin): HtmlContent {
       case 'em':
         return html`<em>${inner(token)}</em>`;
       case 'codespan':
-        return html`<code>${token.text}</code>`;
+        return html`<code data-verbatim>${token.text}</code>`;
       case 'link':
         return renderLink(token, origin);
       case 'image':

@@ -57,7 +57,7 @@ function tableOfContents({ sections }: ManualPage): HtmlContent {
     .filter(({ heading: { depth } }) => depth <= 3)
     .map(
       ({ heading: { depth }, title, anchor }) =>
-        html`<li class="depth-${depth}">${link(`#${anchor}`, title)}</li>`,
+        html`<li class="depth-${depth}">${link(`#${anchor}`, verbatim(title))}</li>`,
     );
   return (
     links.length > 2 &&
@@ -104,10 +104,15 @@ export async function manualCard(text: string): Promise<HtmlContent> {
 function renderHit({ page, section, excerpt }: ManualHit): HtmlContent {
   const isTop = section === page.sections[0];
   return html`<li>
-    ${link(manualPath(isTop ? page.file : `${page.file}#${section.anchor}`), section.title)}
+    ${link(manualPath(isTop ? page.file : `${page.file}#${section.anchor}`), verbatim(section.title))}
     ${!isTop && html`<small>${page.title}</small>`}
-    <p>${excerpt.map((part, i) => (i % 2 === 0 ? part : html`<mark>${part}</mark>`))}</p>
+    <p>${excerpt.map((part, i) => (i % 2 === 0 ? verbatim(part) : html`<mark>${part}</mark>`))}</p>
   </li>`;
+}
+
+/** A command in the manual is an example, and does not get the path of this installation. */
+function verbatim(text: string): HtmlContent {
+  return html`<span data-verbatim>${text}</span>`;
 }
 
 function searchForm(visit: Visit): HtmlContent {

@@ -16,7 +16,7 @@ import type { JournalEntry, StepDisplay } from './execution/journal.ts';
 import type { Compute } from './execution/worker-thread.ts';
 import type { JobActivity } from './job-activity.ts';
 import type { Answered, Effect, Json, LastOutput, Note, RunningCommand, Trigger } from './runs/records.ts';
-import type { DeclaredTable, PlainTableName, TableName } from './table-name.ts';
+import type { DeclaredTable, PlainTableName, SplitTable, TableName } from './table-name.ts';
 
 export type { Report } from '../reports/report.ts';
 export type { Sheet } from '../reports/sheet.ts';
@@ -171,6 +171,7 @@ export interface TypedTable<Row extends Json> {
 
 /** Opens a table that was declared with `defineTable`, or any table by its plain name. */
 export interface OpenTable {
+  <Row extends Json>(table: SplitTable<Row>): Omit<TypedTable<Row>, 'delete' | 'setUnlessOlder'>;
   <Row extends Json>(table: DeclaredTable<Row>): TypedTable<Row>;
   (name: PlainTableName): Table;
 }

@@ -29,11 +29,11 @@ export async function readKeptTable<Row extends Json>(
   prefix: string,
   table: string | ConvertedTable<Row>,
 ): Promise<ReadonlyMap<string, Row>> {
-  const { name } = asConverted(table);
+  const { name, splitting } = asConverted(table);
   // It is read before the rows, so that a write in between causes another read, and is never missed.
   const version = await readVersion(redis, prefix, name);
   const readRows = () => tableIn(redis, prefix, table, []).all();
-  if (version === undefined) return readRows();
+  if (version === undefined || splitting?.subject !== undefined) return readRows();
   const kept = keptOn(redis);
   const key = `${prefix} ${typeof table === 'string' ? 'stored' : 'converted'} ${name}`;
   const known = kept.get(key);

@@ -17,6 +17,19 @@ export interface ConvertedTable<Row extends Json> {
   readonly fromStored: (stored: Json) => Row;
   readonly toStored: (row: Row) => Json;
   readonly isReadOften?: boolean | undefined;
+  readonly splitting?: Splitting | undefined;
+}
+
+export interface Splitting {
+  /** For each record of the row that is stored in parts: the subject to which an entry belongs. */
+  readonly records: Readonly<Record<string, (key: string, entry: Json) => string>>;
+  /** If it is set, the entries of other subjects need not be read, and must not be written. */
+  readonly subject?: string | undefined;
+}
+
+/** A table of large rows that many runs change, each for its own subject. Delete a row with `update`. */
+export interface SplitTable<Row extends Json> extends ConvertedTable<Row> {
+  readonly splitting: Splitting;
 }
 
 export type DeclaredTable<Row extends Json> = TableName<Row> | ConvertedTable<Row>;
@@ -24,6 +37,18 @@ export type DeclaredTable<Row extends Json> = TableName<Row> | ConvertedTable<Ro
 /** The name is stored in Redis, so it must never change. */
 export function defineTable<Row extends Json>(name: string): TableName<Row> {
   return name as TableName<Row>;
+}
+
+export function defineSplitTable<Row extends Json>(
+  name: string,
+  records: { readonly [Name in keyof Row]?: (key: string, entry: Row[Name][keyof Row[Name]]) => string },
+): SplitTable<Row> {
+  return { ...asConverted<Row>(name), splitting: { records: records as Splitting['records'] } };
+}
+
+/** The same table, for a step that works on one subject. Its cost does not depend on the number of the others. */
+export function forSubject<Row extends Json>(table: SplitTable<Row>, subject: string): SplitTable<Row> {
+  return { ...table, splitting: { ...table.splitting, subject } };
 }
 
 interface Conversion<Row, Marks> {

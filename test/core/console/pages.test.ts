@@ -516,7 +516,7 @@ describe('the forms', () => {
     await put(BREAKERS.name, 'reboots', { state: 'open', since: AT, why: 'two failed' });
     const run = `${campaign}~hv07`;
     await put(
-      MAINTENANCES,
+      MAINTENANCES.name,
       run,
       maintenanceRow('hv07', { stage: 'late', problem: 'a unit failed' }, { run }),
     );

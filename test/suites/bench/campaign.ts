@@ -4,7 +4,7 @@
  *
  *   node test/suites/bench/campaign.ts [--json]
  *     [--only life | simulator | sequential | parallel | load | signs | memory
- *             | late-drain | forecast | planning | rehearsal | recommend]
+ *             | late-drain | maintenance | forecast | planning | rehearsal | recommend]
  *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001]
  *     [--fleets 5] [--fleet-size 24] [--percent-full 75] [--weeks 26] [--defragment] [--settings JSON]
  *
@@ -21,6 +21,7 @@ import { type Figure, machineWith, renderMeasured } from './figures.ts';
 import { measureForecasts } from './forecast-cost.ts';
 import { measureLateDrain } from './late-drain.ts';
 import { measureLife } from './life.ts';
+import { measureMaintenances } from './maintenance-cost.ts';
 import { measurePlanning } from './planning-time.ts';
 import { measureRecommending, measureRehearsals } from './rehearsal-cost.ts';
 import { measureSigns } from './signs-cost.ts';
@@ -76,6 +77,7 @@ const parts: Readonly<Record<string, () => Promise<Figure[]> | AsyncIterable<Fig
   signs: measureSigns,
   memory: measureDaemonMemory,
   'late-drain': measureLateDrain,
+  maintenance: measureMaintenances,
   forecast: () => measureForecasts(seed),
   planning: measurePlanning,
   rehearsal: () => measureRehearsals(size.hypervisors, seed),

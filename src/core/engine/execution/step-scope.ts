@@ -6,6 +6,7 @@ import type { Answered, ChildEnd, Json, Mail, OpenTable, StepDisplay, StepScope 
 import { messageIdFor, messageIdOf, type OutboxItem, toOutboxItems } from '../outbox.ts';
 import type { ScriptName, ScriptResult } from '../redis/scripts.ts';
 import type { RunLog } from '../runs/run-log.ts';
+import type { ConvertedTable } from '../table-name.ts';
 import { type TableWrite, tableIn } from '../tables.ts';
 import { entriesOf, type StepRecord } from './journal.ts';
 import type { Lease } from './lease.ts';
@@ -115,7 +116,7 @@ export function scopeOf(
     log: runLog.forStep(key, tries, attempt.options),
     searchLog: runLog.search,
     compute: openComputeThread(given.signal, clock),
-    table: ((table: string) => tableIn(redis, prefix, table, writes)) as OpenTable,
+    table: ((table: string | ConvertedTable<Json>) => tableIn(redis, prefix, table, writes)) as OpenTable,
     answer: (question, run) => deps.answerTo(question, run),
     signalParent: async () => {
       await deps.call('signal-parent', {});

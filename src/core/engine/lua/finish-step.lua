@@ -6,10 +6,10 @@ local hash = run_key(args.run)
 if redis.call('HGET', hash .. ':journal', args.key) == args.record then
   return { 'OK', redis.call('HGET', key('meta'), 'seq') }
 end
-for index, write in ipairs(args.writes or {}) do
+for _, write in ipairs(args.writes or {}) do
   if write.basis then
     local stored = redis.call('HGET', key('table', write.table), write.key)
-    if redis.sha1hex(stored or '') ~= write.basis then return { 'CHANGED', 0, index - 1, stored or '' } end
+    if redis.sha1hex(stored or '') ~= write.basis then return { 'CHANGED', 0, write.table } end
   end
 end
 if args.blob then
@@ -29,6 +29,6 @@ local function is_older(write)
   return is_readable and (row.at or '') > write.at
 end
 for _, write in ipairs(args.writes or {}) do
-  if not write.value or not is_older(write) then write_row(write.table, write.key, write.value) end
+  if not write.isCheck and not is_older(write) then write_row(write.table, write.key, write.value) end
 end
 return { 'OK', next_seq() }

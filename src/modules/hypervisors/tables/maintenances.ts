@@ -8,7 +8,12 @@ import { plainName } from '../../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 import { type EpochMs, formatInstants } from '../../../common/time/instant.ts';
 import type { Json } from '../../../core/engine/job.ts';
-import { defineTable } from '../../../core/engine/table-name.ts';
+import {
+  defineSplitTable,
+  defineTable,
+  forSubject,
+  type SplitTable,
+} from '../../../core/engine/table-name.ts';
 import { type DataFinding, describeData } from '../names/data-finding.ts';
 import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { OutageFault, OutagePlan, OutageTimes, PlannedServer } from '../names/outage-plan.ts';
@@ -17,9 +22,17 @@ import type { Claim } from './claims.ts';
 import type { FilledHoldOffCommand } from './hold-off-command.ts';
 
 /** By `run`. Only runs write it, with `changeRow`. Read it with `readMaintenances`. */
-export const MAINTENANCES = defineTable<Maintenance>('maintenances');
+export const MAINTENANCES = defineSplitTable<Maintenance>('maintenances', {
+  hosts: (name) => name,
+  servers: (_id, { host }) => host,
+});
 /** The changes that no run has copied into their maintenance yet, by its name and a random word. */
 export const MAINTENANCE_CHANGES = defineTable<MaintenanceChange>('maintenance-changes');
+
+/** For work on one host. The rows may lack all other hosts and their servers. Without a host, they are whole. */
+export function maintenancesOf(host: string | undefined): SplitTable<Maintenance> {
+  return host === undefined ? MAINTENANCES : forSubject(MAINTENANCES, host);
+}
 
 export type Maintenance = {
   /** The run that has stored it. Nova's reasons, silences and hand-back files name this run, even after it has ended. */

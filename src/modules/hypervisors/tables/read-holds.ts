@@ -12,8 +12,8 @@ import {
   isRetirement,
   listOpenHosts,
   MAINTENANCE_CHANGES,
-  MAINTENANCES,
   type Maintenance,
+  maintenancesOf,
   toHostMaintenance,
   withChanges,
 } from './maintenances.ts';
@@ -30,13 +30,15 @@ export function holdSource({ table, hasEnded }: Pick<StepScope, 'table' | 'hasEn
   return { rows: (name) => table(name).all(), isOpen: async (run) => !(await hasEnded(run)) };
 }
 
+/** With `only`, the holds of other hosts may be missing. */
 export async function readHolds(
   source: HoldSource,
   hosts: readonly HeldHost[] = [],
+  only?: string,
 ): Promise<Required<Holds>> {
   const runs = hosts.flatMap(({ disabled }) => parseReason(disabled)?.run ?? []);
   const areOpen = await Promise.all(runs.map((run) => source.isOpen(run)));
-  const maintenances = await readMaintenances(source);
+  const maintenances = await readMaintenances(source, only);
   return {
     ended: runs.filter((_, i) => !areOpen[i]),
     waiting: Object.fromEntries(await source.rows(WAITING_HYPERVISORS)),
@@ -60,16 +62,19 @@ function byClosedHost(rows: readonly Maintenance[]): Record<string, HostMaintena
 /** Whether what `run` has done to a hypervisor is still looked after, by that run or by a row that it has written. */
 export async function isStillHeld(source: HoldSource, name: string, run: string): Promise<boolean> {
   if (await source.isOpen(run)) return true;
-  const { waiting, reserved, maintenances, retirements } = await readHolds(source);
+  const { waiting, reserved, maintenances, retirements } = await readHolds(source, [], name);
   return [waiting, reserved, maintenances, retirements].some((rows) => rows[name]?.run === run);
 }
 
-/** The maintenances that are in force, with the changes that operators have requested. The first begins first. */
-export async function readMaintenances(source: HoldSource): Promise<Maintenance[]> {
+/**
+ * The maintenances that are in force, with the changes that operators have requested. The first begins first. With `host`,
+ * they may lack their other hosts.
+ */
+export async function readMaintenances(source: HoldSource, host?: string): Promise<Maintenance[]> {
   // A run deletes a change as it copies it. In this order, the change is seen at least once.
   const changes = [...(await source.rows(MAINTENANCE_CHANGES)).values()];
   const inForce: Maintenance[] = [];
-  const rows = [...(await source.rows(MAINTENANCES)).values()];
+  const rows = [...(await source.rows(maintenancesOf(host))).values()];
   const standing = rows.length === 0 ? undefined : await source.rows(STANDING_RUNS);
   for (const stored of rows.filter(({ run }) => standing?.get(run) !== 'outdated')) {
     const row = withChanges(stored, changes);

@@ -15,7 +15,7 @@ import { describeUpdate, describeVersion, listVersions, type Update } from '../.
 import { Verdict } from '../../../names/verdict.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import { MAINTENANCES } from '../../../tables/maintenances.ts';
+import { maintenancesOf } from '../../../tables/maintenances.ts';
 import { OUT_OF_SERVICE } from '../../../tables/out-of-service.ts';
 import { nextRebootRecord, REBOOTS } from '../../../tables/reboots.ts';
 import { addHostRecord } from '../../../tables/steps/host-records.ts';
@@ -173,6 +173,6 @@ async function readLastSeenBoot({ table }: CheckingScope, name: string): Promise
 }
 
 async function isInMaintenance({ table }: CheckingScope, name: string): Promise<boolean> {
-  const rows = (await table(MAINTENANCES).all()).values();
+  const rows = (await table(maintenancesOf(name)).all()).values();
   return rows.some(({ hosts }) => !['planned', 'back'].includes(hosts[name]?.stage ?? 'back'));
 }

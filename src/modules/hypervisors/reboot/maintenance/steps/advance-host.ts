@@ -8,8 +8,8 @@ import type { MaintenanceContext as Ctx } from '../../../options/maintenance-opt
 import {
   isRetirement,
   listOpenHosts,
-  MAINTENANCES,
   type Maintenance,
+  maintenancesOf,
   nameKind,
   narrowTo,
   withHostUpdates,
@@ -44,7 +44,7 @@ export async function advanceHost(ownCtx: Ctx, run: string): Promise<Maintenance
 
   await ctx.step(`finish the work on ${name}`, { effect: 'idempotent' }, async ({ table, now }) => {
     const unreported = { run: ownCtx.runId, at: now().getTime() };
-    await table(MAINTENANCES).update(
+    await table(maintenancesOf(name)).update(
       run,
       (last) => last && withHostUpdates({ ...last, unreported }, [[name, { advancingRun: undefined }]]),
     );
@@ -59,15 +59,21 @@ export async function advanceHost(ownCtx: Ctx, run: string): Promise<Maintenance
 
 function takeHost(ctx: Ctx, run: string, name: string): Promise<Opened | null> {
   return ctx.step(`read the outage of ${name}`, { effect: 'idempotent' }, async (scope) => {
-    const row = (await readMaintenances(holdSource(scope))).find((one) => one.run === run);
+    const read = async (host?: string) =>
+      (await readMaintenances(holdSource(scope), host)).find((one) => one.run === run);
+    const row = await read(name);
     if (row?.outage === undefined || !listOpenHosts(row).includes(name)) return null;
     const now = scope.now().getTime();
     if (findDispute(row, now, await scope.disputingTime()) && !listAskedBack(row).includes(name)) return null;
     const taken = { advancingRun: ctx.runId, advancedAt: now };
-    await scope.table(MAINTENANCES).update(run, (last) => last && withHostUpdates(last, [[name, taken]]));
+    await scope
+      .table(maintenancesOf(name))
+      .update(run, (last) => last && withHostUpdates(last, [[name, taken]]));
     // For its own run, the host is not in other hands.
     const own = withHostUpdates(narrowTo(row, [name]), [[name, { advancingRun: undefined }]]);
-    return { row: own, now, openHosts: listOpenHosts(row).length };
+    // Only hosts that return share the starts of servers.
+    const set = findReturnTime(own, name, now) === undefined ? undefined : await read();
+    return { row: own, now, openHosts: listOpenHosts(set ?? own).length };
   });
 }
 

@@ -10,6 +10,7 @@ import {
   MAINTENANCES,
   type MaintainedHost,
   type Maintenance,
+  maintenancesOf,
   narrowTo,
   type ServerUpdate,
   withHostUpdates,
@@ -45,7 +46,7 @@ export async function finishRow(
 ): Promise<void> {
   const row = await table(MAINTENANCES).get(run);
   if (row !== undefined) table(FINISHED_MAINTENANCES).set(run, toFinished(row, now().getTime(), givenUp));
-  table(MAINTENANCES).delete(run);
+  await table(MAINTENANCES).update(run, () => undefined);
   table(STANDING_RUNS).delete(run);
 }
 
@@ -59,12 +60,12 @@ export function changeRow(
   change: (row: Maintenance, scope: StepScope) => Maintenance | Promise<Maintenance>,
 ): Promise<Maintenance> {
   return ctx.step<Maintenance>(key, { effect: 'idempotent' }, async (scope) => {
-    const row = await scope.table(MAINTENANCES).get(ctx.runId);
+    const host = ctx.options.task === undefined ? undefined : ctx.options.hypervisor;
+    const row = await scope.table(maintenancesOf(host)).get(ctx.runId);
     if (row === undefined) throw new PermanentError('the maintenance is no longer stored');
     const changed = await change(row, scope);
-    const { task, hypervisor } = ctx.options;
-    await writeChanges(scope, row, changed, { prevails: task !== undefined });
-    return task === undefined ? changed : narrowTo(changed, [hypervisor]);
+    await writeChanges(scope, row, changed, host);
+    return host === undefined ? changed : narrowTo(changed, [host]);
   });
 }
 
@@ -80,15 +81,15 @@ export function changeHost(
   return changeRow(ctx, key, (row) => withServerUpdates(withHostUpdates(row, [[name, host]]), servers));
 }
 
-/** For use inside a step. */
+/** For use inside a step. `host` is set in the run of one host. */
 export function writeChanges(
   { table }: Pick<StepScope, 'table'>,
   before: Maintenance,
   own: Maintenance,
-  { prevails = false } = {},
+  host?: string,
 ): Promise<void> {
-  return table(MAINTENANCES).update(
+  return table(maintenancesOf(host)).update(
     before.run,
-    (stored) => stored && mergeRows({ before, own, stored }, prevails),
+    (stored) => stored && mergeRows({ before, own, stored }, host !== undefined),
   );
 }

@@ -8,6 +8,7 @@
  *                          | lab[s] [vitest's arguments] | hypervisors [vitest's arguments]
  *                          | promises [its arguments] | mutations [its arguments] | bench NAME [its arguments]
  *                          | harms [its arguments] | meetings [its arguments] | ci [PART...] | all [WORD...]
+ *                          | changed [--since COMMIT] [--list] [WORD...]
  *
  * It uses no packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing requirement,
  * 130 and 143 interrupted.
@@ -18,6 +19,7 @@ import { randomInt } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { constants, tmpdir, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
+import { parseArgs } from 'node:util';
 import {
   environment,
   installPackages,
@@ -556,7 +558,11 @@ function listSuites() {
       ownFiles: new RegExp(`real-hypervisors/.*ts$|${SUDO_RULES}`),
       run: () => hypervisors([]),
     },
-    { name: 'mutations', ownFiles: /\.test\.ts$|\/mutations\//, run: () => suite('mutations/run.ts', []) },
+    {
+      name: 'mutations',
+      ownFiles: /\.test\.ts$|\/mutations\//,
+      run: () => suite('mutations/run.ts', ['--again']),
+    },
   ];
 }
 
@@ -566,7 +572,51 @@ function listSuites() {
  * @param {readonly string[]} words
  */
 async function all(words) {
-  const suites = listSuites();
+  return await runSuites(listSuites(), words, 'all.json');
+}
+
+/**
+ * Runs the tests that the changes since a commit reach. Words choose among the parts that it prints.
+ *
+ * @param {string[]} args
+ * @returns {Promise<Tally>}
+ */
+async function changed(args) {
+  const { values, positionals: words } = parseArgs({
+    args,
+    allowPositionals: true,
+    options: { since: { type: 'string', default: 'HEAD' }, list: { type: 'boolean' } },
+  });
+  const { chooseTests } = await import('./support/changed/choose-tests.ts');
+  const { listChangedFiles, readProject } = await import('./support/changed/read-change.ts');
+  const files = listChangedFiles(values.since);
+  const parts = chooseTests(files, readProject());
+  const reach = parts.length === 0 ? 'No test is reached.' : 'These tests are reached:';
+  console.log(`Files changed since ${values.since}: ${files.length}. ${reach}`);
+  for (const { name, command, minutes } of parts) {
+    console.log(`${minutes.toFixed(1).padStart(6)} min  ${name}`);
+    if (values.list)
+      for (const path of command.filter((word) => word.includes('/'))) console.log(`              ${path}`);
+  }
+  const total = Math.ceil(parts.reduce((sum, { minutes }) => sum + minutes, 0));
+  if (total > 0)
+    console.log(`All take about ${total} min. After an interruption, the same command continues.`);
+  if (values.list || parts.length === 0) return { passed: 1, failed: 0, skipped: 0 };
+  const suites = parts.map(({ name, command: [command, ...rest] }) => ({
+    name,
+    ownFiles: /./,
+    chosen: rest,
+    run: () => COMMANDS[/** @type {keyof typeof COMMANDS} */ (command)](rest),
+  }));
+  return await runSuites(suites, words, 'changed.json');
+}
+
+/**
+ * @param {readonly import('./support/all-suites.js').Suite[]} suites
+ * @param {readonly string[]} words
+ * @param {string} record the file that keeps their results
+ */
+async function runSuites(suites, words, record) {
   const unknown = words.find((word) => !suites.some(({ name }) => name.includes(word)));
   if (unknown !== undefined)
     throw new Missing(
@@ -576,11 +626,16 @@ async function all(words) {
     .filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
     .map((one) => ({ ...one, run: () => orStrays(() => orMissing(() => one.run())) }));
   const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).stdout?.trim();
+  /** @type {Map<string, string>} */
+  const known = new Map();
+  /** @param {import('./support/all-suites.js').Suite} one */
+  const fingerprintOf = ({ ownFiles, chosen: tests = [] }) =>
+    [known.getOrInsertComputed(String(ownFiles), () => sourceFingerprint(ownFiles)), ...tests].join(' ');
   const source = {
-    fingerprints: Object.fromEntries(suites.map(({ name, ownFiles }) => [name, sourceFingerprint(ownFiles)])),
+    fingerprints: Object.fromEntries(suites.map((one) => [one.name, fingerprintOf(one)])),
     commit: commit || 'no commit',
   };
-  const file = join(RESULTS, 'all.json');
+  const file = join(RESULTS, record);
   const results = await runRemaining(chosen, {
     file,
     source,
@@ -621,38 +676,41 @@ async function orMissing(part) {
   }
 }
 
+/** @satisfies {Record<string, (args: string[]) => Promise<Tally>>} */
+const COMMANDS = {
+  check,
+  test,
+  system,
+  crash,
+  search,
+  fuzz: (args) => suite('fuzz/fuzz.ts', args),
+  promises: (args) => suite(PROMISES, args),
+  harms: (args) => suite(HARMS, args),
+  meetings: (args) => suite(MEETINGS, args),
+  mutations: (args) => suite('mutations/run.ts', args),
+  platforms,
+  containers,
+  lab: (args) => lab(args),
+  labs,
+  hypervisors,
+  bench: (args) => bench(args),
+  benchmarks,
+  ci,
+  all,
+  changed,
+};
+
 /** @returns {Promise<number>} the exit code */
 async function main() {
   const [command = '', ...args] = process.argv.slice(2);
-  const commands = {
-    check,
-    test: () => test(args),
-    system: () => system(args),
-    crash: () => crash(args),
-    search: () => search(args),
-    fuzz: () => suite('fuzz/fuzz.ts', args),
-    promises: () => suite(PROMISES, args),
-    harms: () => suite(HARMS, args),
-    meetings: () => suite(MEETINGS, args),
-    mutations: () => suite('mutations/run.ts', args),
-    platforms: () => platforms(args),
-    containers: () => containers(args),
-    lab: () => lab(args),
-    labs: () => labs(args),
-    hypervisors: () => hypervisors(args),
-    bench: () => bench(args),
-    benchmarks,
-    ci: () => ci(args),
-    all: () => all(args),
-  };
-  if (!(command in commands)) {
-    console.error(`node test/run.js ${Object.keys(commands).join(' | ')}`);
+  if (!(command in COMMANDS)) {
+    console.error(`node test/run.js ${Object.keys(COMMANDS).join(' | ')}`);
     return 2;
   }
   process.chdir(ROOT);
   endChildrenOnSignals();
 
-  const result = await orStrays(commands[/** @type {keyof typeof commands} */ (command)]);
+  const result = await orStrays(() => COMMANDS[/** @type {keyof typeof COMMANDS} */ (command)](args));
   if (command === 'ci') console.log(sentence(result));
   return result.failed > 0 || result.passed === 0 ? 1 : 0;
 }

@@ -1,26 +1,11 @@
-/** The test suites and the files that belong to each. The lab has its own configuration. */
-import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+/** The settings of each test suite. The lab has its own configuration. */
 import { defineConfig } from 'vitest/config';
 import { COMPILE_CACHE } from './support/compile-cache.ts';
-
-const ROOT = join(import.meta.dirname, '..');
-
-/** Crash and soak tests: kills at every boundary of a journal or at random, long outages, random requests. */
-const CRASH = [
-  'test/**/*crash.test.ts',
-  'test/**/*-killed.test.ts',
-  'test/core/engine/{soak,processes,quarantine,redis-away}.test.ts',
-  'test/core/http/fuzz.test.ts',
-];
+import { ROOT } from './support/source-fingerprint.js';
+import { ALL, CRASH, keepFilesWith, OF_THE_LAB, SLOW, SYSTEM } from './support/test-kinds.ts';
 
 /** These advance fake timers by years. In a shared process, a poll that an earlier file has left would run all that time. */
 const ALONE = ['test/core/engine/timer.test.ts'];
-
-const SLOW = keepFilesWith('@module-tag slow', globSync('test/**/*.test.ts', { cwd: ROOT }));
-
-/** Tests that need other programs than Redis and OpenSSH, or that play whole nights and processes. */
-const SYSTEM = ['test/**/*.system.test.ts', ...SLOW];
 
 /** A test of `npm test` needs a few seconds at most. Its waits end first, because their errors say what is missing. */
 const QUICK_TIMEOUTS = {
@@ -29,10 +14,6 @@ const QUICK_TIMEOUTS = {
   expect: { poll: { timeout: 90_000 } },
   env: { EVENTUALLY_MS: '90000' },
 };
-
-function keepFilesWith(text: string, files: readonly string[]): string[] {
-  return files.filter((file) => readFileSync(join(ROOT, file), 'utf8').includes(text));
-}
 
 /** Files share a process, which saves loading and compiling the sources for each. Restore what a test changes in it. */
 const SHARING = { isolate: false, globalSetup: ['test/support/shared-redis.ts'] };
@@ -49,6 +30,7 @@ export default defineConfig({
     expect: { poll: { timeout: 240_000 } },
     setupFiles: [
       'src/use-modules.ts',
+      'test/support/measure-cpu.ts',
       'test/support/property-seed.ts',
       'test/support/share-compiled-code.ts',
     ],
@@ -69,8 +51,8 @@ export default defineConfig({
           name: 'nightshift',
           ...QUICK_TIMEOUTS,
           ...SHARING,
-          include: ['test/**/*.test.ts'],
-          exclude: [...CRASH, ...SYSTEM, ...ALONE, 'test/suites/lab/**', 'node_modules/**'],
+          include: ALL,
+          exclude: [...CRASH, ...SYSTEM, ...ALONE, OF_THE_LAB, 'node_modules/**'],
         },
       },
       {

@@ -5,7 +5,7 @@ import { sentence } from './tally.js';
 
 /**
  * @typedef {import('./tally.js').Tally} Tally
- * @typedef {{ readonly name: string, readonly needs?: string, readonly ownFiles?: RegExp, run(): Promise<Tally> }} Suite
+ * @typedef {{ readonly name: string, readonly needs?: string, readonly ownFiles?: RegExp, readonly chosen?: readonly string[], run(): Promise<Tally> }} Suite
  * @typedef {{ readonly fingerprints: Readonly<Record<string, string>>, readonly commit: string }} Source
  * @typedef {Tally & { readonly fingerprint?: string, readonly commit: string, readonly minutes: number }} Result
  * @typedef {Record<string, Result | undefined>} Results

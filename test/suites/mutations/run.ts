@@ -1,7 +1,7 @@
 /**
  * Puts small bugs into the guards of a copy of the project, one at a time, and reports those that the tests miss.
  *
- *   npm run test:mutations -- [--quick] [--list] [--only-fit] [WORD…]
+ *   npm run test:mutations -- [--quick] [--again] [--list] [--only-fit] [WORD…]
  *
  * The mutants are a list instead of the work of a tool such as Stryker, which mutates only JavaScript and TypeScript.
  * Many guards are Lua or shell scripts, and a typical bug in the others is to use an earlier answer instead of a fresh
@@ -24,63 +24,11 @@ import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../../src/common/errors.ts';
 import { ONLY_QUICK } from '../../support/quick-tests.js';
-import { ARMING } from './lists/arming.ts';
-import { COMMANDS } from './lists/commands.ts';
-import { CPU_GUARDS } from './lists/cpus.ts';
-import { DATES } from './lists/dates.ts';
-import { DRAINS } from './lists/drains.ts';
-import { ERASING } from './lists/erasing.ts';
-import { FENCING } from './lists/fencing.ts';
-import { HARM_GUARDS } from './lists/harm.ts';
-import { HEALTH } from './lists/health.ts';
-import { MAINTENANCE_GUARDS } from './lists/maintenances.ts';
-import { MEMBERS } from './lists/members.ts';
-import { NOTICES } from './lists/notices.ts';
-import { OWNERS } from './lists/owners.ts';
-import { PACKAGES } from './lists/packages.ts';
-import { PERMISSIONS } from './lists/permissions.ts';
-import { PINS } from './lists/pins.ts';
-import { REBOOTS } from './lists/reboots.ts';
-import { REINSTALLING } from './lists/reinstalling.ts';
-import { REPAIR_GUARDS } from './lists/repairs.ts';
-import { RETIREMENT_GUARDS } from './lists/retirements.ts';
-import { RETURN_GUARDS } from './lists/returns.ts';
-import { ROLES } from './lists/roles.ts';
-import { SIGN_GUARDS } from './lists/signs.ts';
-import { STOPS } from './lists/stops.ts';
-import { VIEWS } from './lists/views.ts';
-import { WINDOWS } from './lists/windows.ts';
+import { LISTS } from './all-lists.ts';
+import { openCaughtMutants } from './caught-mutants.ts';
 import { applyMutant, type Mutant } from './mutant.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-const LISTS = {
-  commands: COMMANDS,
-  dates: DATES,
-  drains: DRAINS,
-  harm: HARM_GUARDS,
-  signs: SIGN_GUARDS,
-  cpus: CPU_GUARDS,
-  stops: STOPS,
-  repairs: REPAIR_GUARDS,
-  returns: RETURN_GUARDS,
-  maintenances: MAINTENANCE_GUARDS,
-  retirements: RETIREMENT_GUARDS,
-  packages: PACKAGES,
-  reboots: REBOOTS,
-  pins: PINS,
-  roles: ROLES,
-  views: VIEWS,
-  windows: WINDOWS,
-  health: HEALTH,
-  permissions: PERMISSIONS,
-  arming: ARMING,
-  notices: NOTICES,
-  members: MEMBERS,
-  owners: OWNERS,
-  fencing: FENCING,
-  erasing: ERASING,
-  reinstalling: REINSTALLING,
-};
 const NOT_COPIED = new Set(['.git', 'node_modules', 'var']);
 
 type TestResult =
@@ -103,7 +51,12 @@ interface VitestReport {
 function main(): number {
   const { values, positionals: words } = parseArgs({
     allowPositionals: true,
-    options: { quick: { type: 'boolean' }, list: { type: 'boolean' }, 'only-fit': { type: 'boolean' } },
+    options: {
+      quick: { type: 'boolean' },
+      again: { type: 'boolean' },
+      list: { type: 'boolean' },
+      'only-fit': { type: 'boolean' },
+    },
   });
   const mutants = selectMutants(words);
   assertCurrent(mutants);
@@ -114,8 +67,18 @@ function main(): number {
   }
 
   using copy = copyProject();
-  assertPassing(copy.folder, [...new Set(mutants.flatMap(({ tests }) => tests))]);
-  let missed = mutants.filter((mutant) => !isCaught(copy.folder, mutant, mutant.tests));
+  const caught = openCaughtMutants(copy.folder, join(ROOT, 'var/test/caught-mutants'));
+  const due = values.again ? mutants : mutants.filter((mutant) => !caught.has(mutant));
+  if (due.length < mutants.length)
+    console.log(
+      `${mutants.length - due.length} of ${mutants.length} mutants are unchanged since they were caught. To try them too, add --again.`,
+    );
+  if (due.length > 0) assertPassing(copy.folder, [...new Set(due.flatMap(({ tests }) => tests))]);
+  let missed = due.filter((mutant) => {
+    if (!isCaught(copy.folder, mutant, mutant.tests)) return true;
+    caught.add(mutant);
+    return false;
+  });
   if (!values.quick && missed.length > 0) {
     console.log('\nTrying the remaining mutants against all of `npm test`.');
     assertPassing(copy.folder, []);

@@ -16,6 +16,9 @@ it.each([
   ['bastion', 'Bastion or jump host'],
   ['LDAP', 'Single sign-on (SSO) and LDAP'],
   ['uninstall', 'Uninstall Nightshift'],
+  ['decommission a compute node', 'Retire hypervisors'],
+  ['upgrade the operating system of hypervisors', 'Reinstall hypervisors'],
+  ['reboot one host', 'Reboot one hypervisor'],
   ['enable job', 'Dry runs and arming'],
 ])('the first hit for "%s" is the section that answers it', (text, title) => {
   expect(search(text, 1).hits[0]?.section.title).toEqual(title);
@@ -40,6 +43,11 @@ it.each([
   ['add a user to the console', 'Sign in, and give a colleague access'],
   ['no reboots over Christmas', 'How do I skip a week of reboots, as over Christmas?'],
   ['compliance report for the auditor', 'The auditor wants last quarter. What do I send?'],
+  ['reboot one host by hand', 'Reboot a host by hand'],
+  ['which firewall ports do I have to open', 'Network ports, proxies and certificates'],
+  ['compute node is down', 'A hypervisor dies'],
+  ['re-enable a host after its repair', 'Return a hypervisor to service'],
+  ['which sudo permissions are needed', 'SSH to hypervisors'],
   ['where are the logs', 'Find a run and its log'],
   ['who rebooted this VM', 'Was my server (VM) moved or rebooted, or will it be?'],
 ])('the first three hits for "%s" include "%s"', (question, title) => {

@@ -109,7 +109,10 @@ describe('the search in the manual', async () => {
       'docs/b.md',
       `# Service\n## Backups\nCopy it.\n\nRestore it.\n## Logs\n${filler}Rotate backups. ${filler}`,
     ),
-    parsePage('docs/c.md', '# Cloud\n## Devices\n| A | B |\n|---|---|\n| GPUs | stay |\n## Set up'),
+    parsePage(
+      'docs/c.md',
+      '# Cloud\n## Devices\n| A | B |\n|---|---|\n| GPUs | stay |\n## Set up\n<!-- Search: provision, node -->',
+    ),
   ]);
   const found = (text: string): string[] =>
     search(text, 5).hits.map(({ page, section }) => `${page.title}: ${section.title}`);
@@ -118,6 +121,8 @@ describe('the search in the manual', async () => {
     ['backup', ['Service: Backups', 'Options: Backups', 'Service: Logs']],
     ['How do I restore a backup?', ['Service: Backups', 'Options: Backups']],
     ['setup', ['Cloud: Set up']],
+    ['provision a compute node', ['Cloud: Set up']],
+    ['search', []],
     ['gpu', ['Cloud: Devices']],
     ['makeroom', ['Options: Backups']],
     ['room', ['Options: Backups']],

@@ -1,7 +1,7 @@
 /** Full-text search in the manual. It ranks sections, and quotes the passage of each that matches best. */
 import MiniSearch, { type SearchOptions } from 'minisearch';
 import { stemmer } from 'stemmer';
-import { type ManualPage, type ManualSection, passagesOf } from './parse-page.ts';
+import { isComment, type ManualPage, type ManualSection, passagesOf } from './parse-page.ts';
 import { INDEX_FILE } from './places.ts';
 import { rankSections, type WordMatch } from './rank-sections.ts';
 
@@ -24,8 +24,9 @@ export type SearchManual = (text: string, limit: number) => ManualHits;
 /** Captures, so that `split` keeps the words. */
 const WORD = /([\p{L}\p{N}]+)/u;
 const STOP_WORDS = new Set(
-  `a an and are be by can did do does for from happens how i if in is it my of on or our the this to was we what when where
-  who why with`.split(/\s+/),
+  `a about an and any anything are at be but by can could did do does for from get had happens has have how i if in into is
+  it its let many me much my need needed needs now of on or our should so some that the their there they this to us want was
+  we were what when where which who why will with would you your`.split(/\s+/),
 );
 /** Operators use these words for each other, and the manual mostly uses only one of each row. */
 const SYNONYMS = [
@@ -34,8 +35,13 @@ const SYNONYMS = [
   'mail email',
   'rollback undo revert',
   'user colleague',
+  'project tenant',
+  'console ui gui',
+  'repair fix',
   'daemon service',
 ].map((row) => row.split(' ').map(stemmer));
+/** A compute node is just a node, and the word "compute" would favour the few pages that use it. */
+const COMPUTE_NODE = /\bcompute (?=node|host)/gi;
 /** The word that was typed counts for more than its synonyms. */
 const SYNONYM_WEIGHT = 0.7;
 const MAX_WORDS = 10;
@@ -70,7 +76,7 @@ export async function indexManual(pages: readonly ManualPage[]): Promise<SearchM
   await index.addAllAsync(
     entries.map(({ page, section, prose, examples }, id) => ({
       id,
-      heading: withOtherWords(section.title),
+      heading: `${withJoinedWords(section.title)} ${otherNamesOf(section)}`,
       title: page.title,
       prose: prose.join('\n'),
       examples: examples.join('\n'),
@@ -81,7 +87,8 @@ export async function indexManual(pages: readonly ManualPage[]): Promise<SearchM
     ...synonymsOf(term).flatMap((other) => index.search(other, { boostTerm: () => SYNONYM_WEIGHT })),
   ];
   return (text, limit) => {
-    const asked = [...new Set(wordsOf(text).flatMap((word) => termsOf(word)[0] ?? []))].slice(0, MAX_WORDS);
+    const words = wordsOf(text.replaceAll(COMPUTE_NODE, ''));
+    const asked = [...new Set(words.flatMap((word) => termsOf(word)[0] ?? []))].slice(0, MAX_WORDS);
     const found = asked.map(find);
     const results = rankSections(
       found.map((matches, i) => (matches.length > 0 ? matches : index.search(asked[i]!, MISSPELT))),
@@ -109,9 +116,17 @@ function wordsOf(text: string): string[] {
   return text.split(WORD).filter((_, i) => i % 2 === 1);
 }
 
-/** So that "backup" finds "Back up", "setup" finds "Set up", and "enable" finds "arming". */
-function withOtherWords(heading: string): string {
-  return heading.replaceAll(/\b(\w+) (up|back|out)\b/g, '$& $1$2').replace(/\barm(?:ing)?\b/i, '$& enable');
+/** So that "backup" finds "Back up", and "setup" finds "Set up". */
+function withJoinedWords(heading: string): string {
+  return heading.replaceAll(/\b(\w+) (up|back|out)\b/g, '$& $1$2');
+}
+
+/** A section can list what else people call its subject, as in `<!-- Search: decommission -->`. */
+function otherNamesOf({ blocks }: ManualSection): string {
+  return blocks
+    .filter(isComment)
+    .flatMap(({ raw }) => /<!-- Search: (.+) -->/.exec(raw)?.[1] ?? [])
+    .join(' ');
 }
 
 /** The stem of a word, followed by those of its parts, so that "room" finds `makeRoom`. */

@@ -20,16 +20,16 @@ it('never shows a run as waiting for a child run that has ended, even if the chi
   await engine.create({ job: 'parent', ...CLI, id: 'p' });
   await engine.work('p');
   const redis = testBed.redis.connect();
-  const open = redis.pipeline.bind(redis);
-  // The children are read by a pipeline, after the run itself.
-  redis.pipeline = (...commands) => {
-    const pipeline = open(...commands);
-    const execute = pipeline.exec.bind(pipeline);
-    pipeline.exec = async () => {
+  const define = redis.defineCommand.bind(redis);
+  const commands = redis as unknown as Record<string, (...args: unknown[]) => Promise<unknown>>;
+  // The children are read by a script, after the run itself.
+  redis.defineCommand = (name, definition) => {
+    define(name, definition);
+    const read = commands[name]!.bind(redis);
+    commands[name] = async (...args) => {
       await engine.work('p~hv07');
-      return execute();
+      return read(...args);
     };
-    return pipeline;
   };
 
   const run = await new Runs(redis, '{nightshift}').get('p');

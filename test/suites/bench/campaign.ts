@@ -4,7 +4,7 @@
  *
  *   node test/suites/bench/campaign.ts [--json]
  *     [--only life | simulator | sequential | parallel | load | signs | memory
- *             | late-drain | maintenance | forecast | planning | rehearsal | recommend]
+ *             | late-drain | maintenance | forecast | planning | repeats | rehearsal | recommend]
  *     [--hypervisors 200] [--servers 2000] [--large] [--seed 7001]
  *     [--fleets 5] [--fleet-size 24] [--percent-full 75] [--weeks 26] [--defragment] [--settings JSON]
  *
@@ -24,6 +24,7 @@ import { measureLife } from './life.ts';
 import { measureMaintenances } from './maintenance-cost.ts';
 import { measurePlanning } from './planning-time.ts';
 import { measureRecommending, measureRehearsals } from './rehearsal-cost.ts';
+import { measureRepeatedPlans } from './repeated-plans.ts';
 import { measureSigns } from './signs-cost.ts';
 import { measureSimulator } from './simulator-size.ts';
 import { exitCodeOf, sized } from './size.ts';
@@ -80,6 +81,7 @@ const parts: Readonly<Record<string, () => Promise<Figure[]> | AsyncIterable<Fig
   maintenance: measureMaintenances,
   forecast: () => measureForecasts(seed),
   planning: measurePlanning,
+  repeats: measureRepeatedPlans,
   rehearsal: () => measureRehearsals(size.hypervisors, seed),
   recommend: () => measureRecommending(seed),
 };

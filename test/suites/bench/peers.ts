@@ -1,5 +1,5 @@
 /**
- * The same commands through `nightshift run --go --follow`, Ansible and clush: as whole processes, in turns, on the same
+ * The same commands through `nightshift run --go --follow`, the HTTP API, Ansible and clush: as whole processes, in turns, on the same
  * OpenSSH servers, 20 hosts at a time. README.md has the method.
  *
  *   npm run bench:peers -- [--shapes 1x1,1x10,20x1,20x10,100x1] [--rounds 3] [--only nightshift]
@@ -7,14 +7,17 @@
  * A shape is HOSTSxSTEPS. Exit codes: 0 all goals are met, 1 one is missed.
  */
 import { execFile } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import { eventually } from '../../support/engine.ts';
+import { freePort } from '../../support/ports.ts';
 import { openSshSite } from '../../support/ssh-site.ts';
 import { startSshd } from '../../support/sshd.ts';
 import { machineWith, median, renderMarkdown, spread } from './figures.ts';
-import { cpuTimesOf, startMeteredDaemon } from './metered-daemon.ts';
+import { cpuTimesOf, fetchWhenAvailable, startMeteredDaemon } from './metered-daemon.ts';
 import { exitCodeOf, sized } from './size.ts';
 
 interface Shape {
@@ -26,6 +29,8 @@ interface Shape {
 type Times = Record<'wall' | 'cpu' | 'command' | 'daemon' | 'hosts', number>;
 
 const AT_ONCE = 20;
+const TOKEN = `ns_${'b'.repeat(43)}`;
+const API = 'nightshift API';
 /** Makes sshd adopt the processes that outlive their session (PR_SET_CHILD_SUBREAPER), so that their CPU time counts. */
 const ADOPT_ORPHANS =
   'import ctypes, os, sys; ctypes.CDLL(None).prctl(36, 1, 0, 0, 0); os.execv(sys.argv[1], sys.argv[1:])';
@@ -56,7 +61,12 @@ const servers = await Promise.all(
   ),
 );
 for (const { dir } of servers) rmSync(join(dir, '.bashrc'));
+const httpPort = await freePort();
 const site = await openSshSite(servers, {
+  http: {
+    listen: `127.0.0.1:${httpPort}`,
+    tokens: [{ name: 'bench', may: 'operate', sha256: hash('sha256', TOKEN) }],
+  },
   jobs: Object.fromEntries(shapes.map((shape) => [nameOf(shape), { armed: true }])),
 });
 
@@ -64,6 +74,15 @@ const CONTENDERS: Readonly<Record<string, (shape: Shape) => Promise<unknown>>> =
   async nightshift(shape) {
     const { exit, out, err } = await site.start('run', nameOf(shape), '--go', '--follow').ended;
     if (exit !== 0) throw new Error(out + err);
+  },
+  async [API](shape) {
+    const { id } = await askApi(`/jobs/${nameOf(shape)}/runs`, { go: true });
+    for (;;) {
+      const { state, endedAt } = await askApi(`/runs/${id}`);
+      if (state === 'succeeded') return;
+      if (endedAt !== undefined) throw new Error(`${id} is ${state}`);
+      await sleep(25);
+    }
   },
   ansible: (shape) =>
     runPeer('ansible-playbook', [`-f${AT_ONCE}`, '-i', `${hostsOf(shape).join()},`, `${nameOf(shape)}.yaml`]),
@@ -84,18 +103,21 @@ const CONTENDERS: Readonly<Record<string, (shape: Shape) => Promise<unknown>>> =
 try {
   writeSite();
   const daemonCpu = await startMeteredDaemon(site);
+  await eventually('the API', () => askApi('/jobs').catch(() => undefined));
   const contenders = Object.keys(CONTENDERS).filter((name) => (values.only ?? name) === name);
   // Fills the caches of compiled code.
   for (const name of sized({ full: contenders, tiny: [] })) await measure(name, shapes[0]!, daemonCpu);
   const rows: string[][] = [];
   let missed = false;
   for (const shape of shapes) {
-    const times = new Map(contenders.map((name): [string, Times[]] => [name, []]));
+    // The API spares only the start of Node, which counts in the smallest shape.
+    const names = contenders.filter((name) => name !== API || shape === shapes[0]);
+    const times = new Map(names.map((name): [string, Times[]] => [name, []]));
     for (let round = 1; round <= Number(values.rounds); round += 1)
       for (const [name, rounds] of times) rounds.push(await measure(name, shape, daemonCpu));
-    const goal = shape.steps >= 10 && shape.hosts >= 20 ? 0.1 : 0.5;
     for (const [name, rounds] of times) {
-      const ratios = name === 'nightshift' ? ratiosOf(rounds, times.get('ansible')) : undefined;
+      const goal = name === API ? 0.25 : shape.steps >= 10 && shape.hosts >= 20 ? 0.1 : 0.5;
+      const ratios = name.startsWith('nightshift') ? ratiosOf(rounds, times.get('ansible')) : undefined;
       const isMet = ratios?.every((ratio) => ratio <= goal);
       missed ||= isMet === false;
       const verdict = ratios && [
@@ -146,6 +168,15 @@ function writeSite(): void {
   }
 }
 
+async function askApi(path: string, body?: object): Promise<Record<string, string | undefined>> {
+  const response = await fetchWhenAvailable(`http://127.0.0.1:${httpPort}/api/v1${path}`, {
+    headers: { authorization: `Bearer ${TOKEN}`, 'content-type': 'application/json' },
+    ...(body && { method: 'POST', body: JSON.stringify(body) }),
+  });
+  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
+  return (await response.json()) as Record<string, string | undefined>;
+}
+
 function runPeer(program: string, args: readonly string[]): Promise<unknown> {
   const env = {
     PATH: process.env.PATH,
@@ -170,7 +201,7 @@ async function measure(name: string, shape: Shape, daemonCpu: () => number): Pro
   await CONTENDERS[name]!(shape);
   const wall = (performance.now() - start) / 1000;
   const command = cpuTimesOf(process.pid).children - before.command;
-  const daemon = name === 'nightshift' ? daemonCpu() - before.daemon : 0;
+  const daemon = name.startsWith('nightshift') ? daemonCpu() - before.daemon : 0;
   for (const server of used) {
     for (const file of filesOf(shape).map((step) => join(server.dir, step))) {
       if (!existsSync(file)) throw new Error(`${name} has not created ${file}`);

@@ -1,6 +1,6 @@
 /** As a last resort, servers that cannot leave are restarted. This file finds the notices that are due. */
 
-import { HOUR_MS } from '../../../../../common/time/duration.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { asksForException, type OwnerReply } from '../../../../openstack/owners/replies.ts';
@@ -22,6 +22,8 @@ import { type PlannerInputSubject, readPlannerInput } from '../../planning/steps
 /** The hypervisors that still need a reboot. */
 type Pending = Pick<PlannerInputSubject, 'needs' | 'deadline'> & { readonly isBeforeWork?: boolean };
 
+type MadePlan = { readonly madeAt: string; readonly announcements?: readonly Announcement[] | undefined };
+
 type Restart = Announcement & {
   readonly server: Server;
   readonly owner?: string;
@@ -35,6 +37,8 @@ type Restart = Announcement & {
  * to the next night.
  */
 const MAX_PLANS = 4;
+/** A plan that is older, as after a freeze, is made again before owners get its dates. */
+const FRESH_MS = 2 * MINUTE_MS;
 /** A server is down for the boot of its hypervisor, and for its own shutdown and start. */
 const STOP_AND_START_SECONDS = 120;
 const MIB_PER_GIB = 1024;
@@ -69,13 +73,15 @@ export async function awaitImminentRestarts(ctx: CampaignContext): Promise<void>
   if (waitMs > 0) await ctx.sleep('end of the notice period', waitMs, 'Wait for the notice period to end');
 }
 
-/** For use inside a step. */
+/** `plan` is used if the run has only just made it. For use inside a step. */
 export async function findRestarts(
   ctx: CampaignContext,
   scope: StepScope,
   pending: Pending,
+  plan?: MadePlan,
 ): Promise<EntryToMail[]> {
-  const restarts = await chooseRestarts(ctx, scope, pending);
+  const isFresh = plan !== undefined && scope.now().getTime() - Date.parse(plan.madeAt) < FRESH_MS;
+  const restarts = await chooseRestarts(ctx, scope, pending, isFresh ? plan : undefined);
   const { bootSeconds } = averagePace(Object.fromEntries(await scope.table(REBOOTS).all()), 0);
   // A cold migration copies the server's disks. If Nova refuses it, the server waits for the boot like any other.
   const minutesFor = ({ size }: Server, olderCpu: boolean | undefined): number => {
@@ -120,13 +126,23 @@ export async function findRestarts(
  * Returns the restarts to announce. Owners and volumes are looked up only for the servers that a plan has chosen. If
  * that shows that a server must not be restarted, the plan is made again.
  */
-async function chooseRestarts(ctx: CampaignContext, scope: StepScope, pending: Pending): Promise<Restart[]> {
+async function chooseRestarts(
+  ctx: CampaignContext,
+  scope: StepScope,
+  pending: Pending,
+  first?: MadePlan,
+): Promise<Restart[]> {
   const subject = { site: ctx, ...pending };
   for (let plans = 1; ; plans += 1) {
     const plannerInput = await readPlannerInput(ctx, scope, subject);
     if (whyAllStopped(plannerInput.exclusions) !== undefined) return [];
-    const { announcements = [] } = await planWithDates(ctx, scope, { ...subject, plannerInput });
     const servers = new Map(plannerInput.fleet.servers.map((server) => [server.id, server]));
+    const isValid =
+      plans === 1 &&
+      first?.announcements?.every(({ id, hypervisor }) => servers.get(id)?.hypervisor === hypervisor);
+    const { announcements = [] } = isValid
+      ? first!
+      : await planWithDates(ctx, scope, { ...subject, plannerInput });
     const facts = await readRestartFacts(
       ctx,
       scope,

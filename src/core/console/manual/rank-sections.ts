@@ -18,13 +18,20 @@ const CLOSE_SHARE = 1 / 3;
  * A question often has a word that its answer lacks, and a long section has many words by chance. So a missing word lowers
  * a section's score, but does not rule it out.
  */
-export function rankSections(matchesByWord: readonly (readonly WordMatch[])[]): RankedSection[] {
-  const bestOfEachWord = matchesByWord.flatMap((matches) =>
-    Map.groupBy(matches, ({ id }) => id)
+export function rankSections(
+  matchesByWord: readonly (readonly WordMatch[])[],
+  sections: number,
+): RankedSection[] {
+  const bestOfEachWord = matchesByWord.flatMap((matches) => {
+    const bySection = Map.groupBy(matches, ({ id }) => id);
+    // The index judges each field alone, so a common word such as "use" looks rare among the headings.
+    const rarity = Math.log(1 + sections / bySection.size);
+    return bySection
       .values()
       .map((names) => names.reduce((best, one) => (one.score > best.score ? one : best)))
-      .toArray(),
-  );
+      .map((best) => ({ ...best, score: best.score * rarity }))
+      .toArray();
+  });
   const ranked = [...Map.groupBy(bestOfEachWord, ({ id }) => id)]
     .map(([id, words]) => ({
       id,

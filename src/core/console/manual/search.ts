@@ -38,6 +38,8 @@ const SYNONYMS = [
   'project tenant',
   'console ui gui',
   'repair fix',
+  'memory ram',
+  'move migrate',
   'daemon service',
 ].map((row) => row.split(' ').map(stemmer));
 /** A compute node is just a node, and the word "compute" would favour the few pages that use it. */
@@ -92,6 +94,7 @@ export async function indexManual(pages: readonly ManualPage[]): Promise<SearchM
     const found = asked.map(find);
     const results = rankSections(
       found.map((matches, i) => (matches.length > 0 ? matches : index.search(asked[i]!, MISSPELT))),
+      entries.length,
     );
     const isExact = found.every(({ length }) => length > 0) && results.some((one) => one.hasAllWords);
     const hits = results.slice(0, limit).map(({ id, terms }) => {

@@ -64,6 +64,11 @@ export function isOutput(line: ParsedLogLine | undefined): boolean {
   return line?.level === 'info' && (line.stream === 'stdout' || line.stream === 'stderr');
 }
 
+/** A line among the output. A remark that output is missing or repeated is marked as ours. */
+export function printedText(line: ParsedLogLine): string {
+  return `${isOutput(line) ? '' : 'nightshift: '}${asPrinted(line.message)}`;
+}
+
 /** A line without its time. */
 export function formatLogMessage(line: ParsedLogLine, labelOf: LabelOf = (key) => key): string {
   const { step, text } = formatLogParts(line, labelOf);

@@ -2,12 +2,13 @@
 
 import { z } from 'zod';
 import { compareText } from '../../common/text/compare-text.ts';
+import { looksLikeError } from '../../common/text/error-line.ts';
 import { AnyJson } from '../engine/runs/records.ts';
-import type { RunLogs } from '../engine/runs/run-log.ts';
+import type { LogSpan, RunLogs } from '../engine/runs/run-log.ts';
 import { exampleJob } from '../module-api/contributions.ts';
 import { isStepOf } from '../yaml-jobs/step-key.ts';
 import { defineRedisAction, integerUpTo, QueryFlag, type RedisActionContext } from './action.ts';
-import { logRenderer, parseLine } from './format-log.ts';
+import { isOutput, logRenderer, parseLine } from './format-log.ts';
 import { parseCount } from './parse-value.ts';
 import { getRun } from './resolve-name.ts';
 import { findRun } from './run-names.ts';
@@ -20,7 +21,7 @@ const LogQuery = z.strictObject({
     .describe('The text to find in the message, step name or any other field of a log line, ignoring case'),
   host: z.string().max(1000).optional().describe('Show only the log lines of this host'),
   step: z.string().max(1000).optional().describe('Show only the log lines of the step with this name'),
-  errors: QueryFlag.describe('Show only warnings and errors'),
+  errors: QueryFlag.describe('Show only warnings and errors, and output that looks like an error'),
   limit: integerUpTo(10_000, 500).describe(
     'The maximum number of log lines to return. If more lines match, the most recent ones are returned',
   ),
@@ -71,23 +72,27 @@ export const SEARCH_LOG = defineRedisAction({
   },
 });
 
-/** `id` must be that of an existing run. `children` limits the search to some of its child runs. */
+interface LogScope {
+  /** Only these of the child runs. */
+  readonly children?: readonly string[];
+  /** Of the run's own log, only these lines. */
+  readonly own?: readonly LogSpan[] | undefined;
+}
+
+/** `id` must be that of an existing run. */
 export async function searchLog(
   { runs, logs }: RedisActionContext['engine'],
   id: string,
   filter: LogFilter,
-  children?: readonly string[],
+  { children, own }: LogScope = {},
 ): Promise<{ lines: LogLine[]; complete: boolean }> {
   const isTail = filter.text === '' && !filter.errors && (filter.host ?? filter.step) === undefined;
   const pending = [id];
   let lines: LogLine[] = [];
   let [budget, visited, complete] = [MAX_BYTES, 0, true];
   for (let run = pending.pop(); run !== undefined; run = pending.pop()) {
-    const tail = await readTail(
-      logs,
-      run,
-      Math.min(budget, isTail ? (filter.limit + 100) * TAIL.bytesPerLine : budget),
-    );
+    const maxBytes = Math.min(budget, isTail ? (filter.limit + 100) * TAIL.bytesPerLine : budget);
+    const tail = await (run === id && own ? readLines(logs, run, own) : readTail(logs, run, maxBytes));
     const found = [...lines, ...matching(tail.text, filter)];
     complete &&= tail.whole && found.length <= filter.limit;
     lines = found.toSorted((a, b) => compareText(a.time, b.time)).slice(-filter.limit);
@@ -99,13 +104,24 @@ export async function searchLog(
   return { lines, complete: complete && pending.length === 0 };
 }
 
-async function readTail(
-  logs: RunLogs,
-  run: string,
-  maxBytes: number,
-): Promise<{ text: string; bytes: number; whole: boolean }> {
+interface LogText {
+  readonly text: string;
+  readonly bytes: number;
+  readonly whole: boolean;
+}
+
+async function readLines(logs: RunLogs, run: string, spans: readonly LogSpan[]): Promise<LogText> {
+  const text = Buffer.concat(await logs.readSpans(run, [...spans]));
+  return { text: text.toString(), bytes: text.length, whole: true };
+}
+
+async function readTail(logs: RunLogs, run: string, maxBytes: number): Promise<LogText> {
   const { text, size } = await logs.readMerged(run, -maxBytes, maxBytes);
   return { text: text.toString(), bytes: text.length, whole: text.length === size };
+}
+
+export function isTrouble(line: LogLine): boolean {
+  return isOutput(line) ? looksLikeError(line.message) : line.level !== 'info';
 }
 
 /** A line that was cut does not parse, and is left out. */
@@ -117,5 +133,5 @@ function matching(log: string, { text, errors, ...place }: LogFilter): LogLine[]
     .split('\n')
     .filter((json) => json !== '' && json.toLowerCase().includes(escaped))
     .flatMap((json) => parseLine(json) ?? [])
-    .filter((line) => (!errors || line.level !== 'info') && isStepOf(line.step, place) && hasText(line));
+    .filter((line) => (!errors || isTrouble(line)) && isStepOf(line.step, place) && hasText(line));
 }

@@ -15,12 +15,14 @@ const STYLES = [
   'hosts',
   'forms',
   'phone',
+  'output',
   'manual',
 ];
 
 const ASSETS = {
   'console.css': ['text/css', STYLES.map((name) => read(`browser/${name}.css`)).join('')],
   'console.js': ['text/javascript', read('browser/console.js')],
+  'output.js': ['text/javascript', read('browser/output.js')],
   'idiomorph.js': [
     'text/javascript',
     `${read(import.meta.resolve('idiomorph/dist/idiomorph.min.js'))}\nexport { Idiomorph };`,

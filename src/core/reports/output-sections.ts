@@ -1,7 +1,7 @@
 /** Quotes the last output of failed commands in a report or a mail. */
 import { formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
-import type { ReportSection } from './report.ts';
+import type { Report, ReportSection } from './report.ts';
 
 export interface FailedCommand {
   /** The label of its step. */
@@ -15,10 +15,16 @@ export interface FailedCommand {
   };
 }
 
+const KEY_PREFIX = 'output-';
 const MAX_QUOTES = 3;
 const MAX_NAMES = 5;
 /** The error of a command that has ended quotes this much of its last line. */
 const QUOTED_IN_ERROR = 200;
+
+/** For a page that has the whole output already. */
+export function withoutOutput(report: Report): Report {
+  return { ...report, sections: report.sections?.filter(({ key }) => !key.startsWith(KEY_PREFIX)) };
+}
 
 /** Hosts with the same output share a section. Output that the error already quotes completely is left out. */
 export function outputSections(commands: readonly FailedCommand[]): ReportSection[] {
@@ -34,6 +40,6 @@ export function outputSections(commands: readonly FailedCommand[]): ReportSectio
     const { step, quote } = group[0]!;
     const hosts = group.flatMap(({ host }) => host ?? []).toSorted(byName);
     const where = hosts.length === 0 ? '' : ` on ${formatList(hosts, MAX_NAMES)}`;
-    return { key: `output-${index + 1}`, title: `Last output of "${step}"${where}`, quote };
+    return { key: `${KEY_PREFIX}${index + 1}`, title: `Last output of "${step}"${where}`, quote };
   });
 }

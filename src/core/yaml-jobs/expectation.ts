@@ -1,4 +1,5 @@
 /** Compares the result of a command with what was expected, and describes the difference. */
+import { lastErrorLine } from '../../common/text/error-line.ts';
 import { describeSlowMatch, matchBriefly, PAUSE_MS } from '../engine/limited-match.ts';
 import { type CommandResult, lastLineOf } from '../hosts/host.ts';
 import { matchOutput } from './match-output.ts';
@@ -94,9 +95,12 @@ export function formatCondition({ value, is, isNot, greaterThan, lessThan }: Ste
   return `${value} is ${is === undefined ? 'not ' : ''}${JSON.stringify(is ?? isNot)}`;
 }
 
-/** A shell names the uploaded script, whose random folder would make each host's failure look different. */
+/** The last line that looks like an error, because a script may print much more while it cleans up. Or else the last line. */
 function lastWords({ stderr, stdout }: CommandResult): string {
-  return (lastLineOf(stderr) || lastLineOf(stdout) || 'no output').replace(/^\S*\/tmp\.\w{10}\//, '');
+  const error = lastErrorLine(stderr.split('\n')) ?? lastErrorLine(stdout.split('\n')) ?? '';
+  const line = lastLineOf(error) || lastLineOf(stderr) || lastLineOf(stdout) || 'no output';
+  // A shell names the uploaded script, whose random folder would make each host's failure look different.
+  return line.replace(/^\S*\/tmp\.\w{10}\//, '');
 }
 
 function quoted(text: string): string {

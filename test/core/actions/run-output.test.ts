@@ -1,9 +1,11 @@
 /** The output of a run as text: its selection, its order and its end. */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { OutputIndex } from '../../../src/core/actions/output-index.ts';
-import { OutputReader, type OutputSelection, readOutputEnds } from '../../../src/core/actions/run-output.ts';
+import { NumberedOutput } from '../../../src/core/actions/numbered-output.ts';
+import { outputIndexReader } from '../../../src/core/actions/output-index.ts';
+import { OutputReader, type OutputSelection } from '../../../src/core/actions/run-output.ts';
 import type { Engine } from '../../../src/core/engine/engine.ts';
 import type { Log } from '../../../src/core/engine/job.ts';
 import { RunLogs } from '../../../src/core/engine/runs/run-log.ts';
@@ -52,6 +54,11 @@ const jobs = {
     await ctx.step('first a', on('a', 'first'), async ({ log }) => print(log, LONG, 'end'));
     await ctx.step('short a', on('a', 'short'), async ({ log }) => print(log, 'one line'));
     await ctx.step('count a', on('a', 'count'), async ({ log }) => print(log, ...NUMBERS));
+  }),
+  fails: jobOf(async (ctx) => {
+    await ctx.step('failed copy', { effect: 'read' }, async ({ log }) =>
+      print(log, 'copying', '\terror: "a"', LONG, LONG, LONG, 'E: Broken packages'),
+    );
   }),
   controls: jobOf(async (ctx) => {
     await ctx.step('print', { effect: 'read' }, async ({ log }) =>
@@ -134,20 +141,50 @@ it('says where output was omitted', async () => {
   expect(await outputOf('floods')).toMatch(/^a\nb\nnightshift: At least 3 lines [^\n]*\nf\n$/);
 });
 
-it('gives each step its own end, and says whether it is cut', async () => {
-  const index = new OutputIndex(engine.logs, runs.long!);
-  await index.update();
-  const journal = await engine.runs.journal(runs.long!);
+async function numbered(run: string, ...keys: string[]): Promise<NumberedOutput> {
+  const index = await outputIndexReader(engine.logs)(run);
+  return new NumberedOutput(
+    engine.logs,
+    run,
+    keys.map((key) => index.steps.get(key)!),
+  );
+}
 
-  const [short, count] = await readOutputEnds(engine.logs, { index, journal }, [
-    { step: 'short' },
-    { step: 'count' },
+it('numbers the lines of each step by itself, and reads any range of them', async () => {
+  const [short, count] = [await numbered(runs.long!, 'short a'), await numbered(runs.long!, 'count a')];
+
+  expect(await short.read({ first: 1, last: 400 })).toMatchObject([{ number: 1, text: 'one line' }]);
+  expect(count.count).toBe(NUMBERS.length);
+  await fc.assert(
+    fc.asyncProperty(fc.integer({ min: 1, max: 2100 }), fc.nat(500), async (first, more) => {
+      const lines = await count.read({ first, last: first + more });
+      const expected = NUMBERS.slice(first - 1, first + more).map((text, i) => ({ number: first + i, text }));
+      expect(lines).toMatchObject(expected);
+    }),
+    { numRuns: 30 },
+  );
+});
+
+it('numbers on through the items of a step, between the lines of other hosts', async () => {
+  const output = await numbered(runs.release!, 'check web2 #1', 'check web2 #2');
+
+  expect((await output.read({ first: 2, last: 9 })).map(({ text }) => text)).toEqual(
+    checked('web2').slice(1),
+  );
+  expect(await output.find('\tOF WEB')).toEqual([1, 3]);
+  expect(await output.find('stdout')).toEqual([]);
+});
+
+it('marks the lines that look like errors, and reads only the nearest of very long lines', async () => {
+  const output = await numbered(await finish('fails'), 'failed copy');
+  const near = async (line: number) =>
+    (await output.read({ first: 1, last: 6 }, line)).map(({ number }) => number);
+
+  expect(output.errors).toEqual([2, 6]);
+  expect([await near(1), await near(6)]).toEqual([
+    [1, 2, 3],
+    [5, 6],
   ]);
-
-  expect(short).toEqual({ text: 'one line\n', isCut: false });
-  const shown = count!.text.split('\n').length - 1;
-  expect(shown).toBeGreaterThan(200);
-  expect(count).toEqual({ text: textOf(NUMBERS.slice(-shown)), isCut: true });
 });
 
 it('continues where it has stopped, waits for the rest of a line, and starts again if the log is another', async () => {

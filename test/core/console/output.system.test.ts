@@ -141,8 +141,8 @@ it('the page of a run shows the end of each step with all items, and opens the s
   expect([table, errors, wide]).toEqual([PROGRAMS.table, PROGRAMS.errors, PROGRAMS.wide].map(printedBy));
   expect(printedBy(PROGRAMS.many).endsWith(`\n${many}`)).toBe(true);
   expect(others).toEqual(['a\nb\n', MADE_SAFE]);
-  expect(page.text.match(/Earlier lines are not shown\. Open the whole text/g)).toHaveLength(1);
-  expect(page.html).toMatch(/<details class="step" open>\s*<summary>.*untrusted/);
+  expect(page.text.match(/Show \d+ earlier lines/g)).toHaveLength(1);
+  expect(page.html).toMatch(/<details class="step" id="\S+" open>\s*<summary>.*untrusted/);
   expect((await page.follow('Open the whole text')).html).toBe(table);
   expect(page.html).toContain('data-events="/events"');
 });
@@ -169,11 +169,13 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('in Chromium', () => {
     await page.waitForURL((url) => url.searchParams.has('host'));
     site.write('end-web01', 'ok');
     await page.getByRole('link', { name: 'Retry failed hosts' }).waitFor();
+    await page.locator('#log summary').click();
     for (const [label, parameter] of [
       ['Search this log', 'q'],
       ['Host name', 'filter'],
+      ['Search the output', 'find'],
     ] as const) {
-      await page.getByLabel(label).fill('web02');
+      await page.getByLabel(label).fill(parameter === 'find' ? 'ok' : 'web02');
       await page.getByLabel(label).press('Enter');
       await page.waitForURL((url) => url.searchParams.has(parameter));
       expect(await title()).toBe('Output from web01');
@@ -213,19 +215,21 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('in Chromium', () => {
     expect(await page.locator('body').getAttribute('data-events')).toContain('logs=live');
 
     await page.evaluate('document.querySelector(".printed").scrollTop = -300');
+    await page.getByRole('link', { name: 'Follow', exact: true }).waitFor();
     print('while scrolled');
-    await isIn('#log', 'while scrolled');
+    await isIn('#output summary', '102 lines');
     expect(await box.textContent()).not.toContain('while scrolled');
     expect(await page.evaluate('document.querySelector(".printed").scrollTop')).toBe(-300);
     await page.evaluate('document.querySelector(".printed").scrollTop = 0');
     await isIn('.printed', 'while scrolled');
+    await user.sees('Following');
 
-    const text = 'document.querySelector(".printed samp").firstChild';
-    await page.evaluate(`getSelection().setBaseAndExtent(${text}, 2, ${text}, 7)`);
+    const text = (line: number) => `document.querySelectorAll(".printed samp")[${line - 1}].firstChild`;
+    await page.evaluate(`getSelection().setBaseAndExtent(${text(2)}, 0, ${text(4)}, 1)`);
     print('quit while selected');
     await site.ended(run);
     await page.locator('body[data-events="/events"]').waitFor();
-    await isIn('#log', 'while selected');
+    await isIn('#output summary', '103 lines');
     expect(await page.evaluate('getSelection().toString()')).toBe('2\n3\n4');
     expect(await box.textContent()).not.toContain('while selected');
     await page.evaluate('getSelection().removeAllRanges()');

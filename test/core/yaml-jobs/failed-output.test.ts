@@ -69,6 +69,19 @@ it('the failure mail quotes output with its layout, as text, and links to the pa
   expect(html).toMatch(new RegExp(`/runs/${run.id}\\?host=hv[12]#output"[^>]*>Read the output`));
 });
 
+it.each([
+  ['echo "ERROR: disk full"; echo "rolling back file 1"; echo "rolling back file 2" >&2', 'ERROR: disk full'],
+  ['echo "error: first" >&2; echo "error: last" >&2; echo "error: on stdout"', 'error: last'],
+  ['echo "0 errors"; echo "the answer was 3"', 'the answer was 3'],
+])(
+  'the error of a run quotes the last line that looks like one, or else the last line: %s',
+  async (script, line) => {
+    const { run } = await runJob({ steps: [{ ssh: ['sh', '-c', `${script}; exit 1`] }] });
+
+    expect(run.error?.toLowerCase()).toContain(`exit code 1: ${line.toLowerCase()}`);
+  },
+);
+
 it('the mail about a further host quotes only that host', async () => {
   const script = 'case "$1" in *"$0"*) echo "the disk of $0 is full"; echo giving up; exit 1;; esac';
   const { mail } = await runJob(

@@ -1,5 +1,6 @@
 /** What JavaScript adds to the console: live updates, dialogs and keyboard shortcuts. Every page works without it. */
 import { Idiomorph } from './idiomorph.js';
+import { isBeingRead, placeBoxes, startViewer } from './output.js';
 
 const RECONNECT_MS = 2000;
 /** Three missed heartbeats: a connection can die without an error, as when a phone changes networks. */
@@ -12,7 +13,7 @@ let stream;
 let timer = 0;
 let isUpdating = false;
 let isStale = false;
-/** Whether the last update has left out a card, because somebody was reading it. */
+/** Whether the last update has left out a part, because somebody was reading it. */
 let isHeld = false;
 
 /** @param {Pick<URL, 'origin' | 'pathname' | 'search'>} url Taken apart, because fetch refuses URLs with credentials. */
@@ -31,7 +32,7 @@ async function load({ origin, pathname, search }) {
 function addressWithHost() {
   const url = new URL(location.href);
   const host = document.getElementById('output')?.dataset.host;
-  if (host !== undefined) url.searchParams.set('shown', host);
+  if (host) url.searchParams.set('shown', host);
   return url;
 }
 
@@ -61,6 +62,7 @@ function show(fresh) {
     const old = document.getElementById(part.id);
     if (old) void Idiomorph.morph(old, part, { callbacks: { beforeNodeMorphed, beforeAttributeUpdated } });
   }
+  placeBoxes();
   if (Number(after) > Number(before))
     document.getElementById('announcer')?.replaceChildren(`Needs attention: ${after}`);
   setLive(stream?.readyState === EventSource.OPEN);
@@ -71,27 +73,27 @@ function show(fresh) {
   connect();
 }
 
-/** The cards with a log or an output in which somebody has scrolled up or selected text. */
-function cardsBeingRead() {
-  const selection = getSelection();
-  const range = selection?.isCollapsed === false ? selection.getRangeAt(0) : undefined;
-  // These boxes are reversed, so their end is at 0, give or take a rounding error.
-  return [...document.querySelectorAll('.log, .printed')]
-    .filter((box) => box.scrollTop < -1 || range?.intersectsNode(box))
-    .map((box) => box.closest('.card'));
+function isAnyBeingRead(/** @type {ParentNode} */ part) {
+  return [...part.querySelectorAll('.log, .printed')].some(isBeingRead);
 }
 
 function catchUp() {
-  if (!isHeld || cardsBeingRead().length > 0) return;
+  if (!isHeld || isAnyBeingRead(document)) return;
   isHeld = false;
   void update();
 }
 
-/** @param {Node} node */
-function beforeNodeMorphed(node) {
-  const isBeingRead = node instanceof Element && node.matches('.card') && cardsBeingRead().includes(node);
-  isHeld ||= isBeingRead;
-  return !isBeingRead && !edited.has(node);
+/**
+ * Lines that are being read stay, and so does their host.
+ * @param {Node} node
+ * @param {Node} fresh
+ */
+function beforeNodeMorphed(node, fresh) {
+  if (!(node instanceof HTMLElement && fresh instanceof HTMLElement)) return true;
+  const goesAsWhole = node.id === 'log' || node.dataset.host !== fresh.dataset.host;
+  const isKept = node.matches('.printed') ? isBeingRead(node) : goesAsWhole && isAnyBeingRead(node);
+  isHeld ||= isKept;
+  return !isKept && !edited.has(node);
 }
 
 /** @param {string} name */
@@ -194,6 +196,17 @@ addEventListener('scroll', catchUp, { capture: true, passive: true });
 document.addEventListener('selectionchange', catchUp);
 addEventListener('visibilitychange', connect);
 connect();
+startViewer(load);
+
+// The server never sees the `#` of a link, so the page to sign in adds it to the address to which it returns.
+const next = document.querySelector('form[action$="/sign-in"] [name="next"]');
+const provider = document.querySelector('a[href*="/sign-in/oidc?next="]');
+if (next instanceof HTMLInputElement && !next.value.includes('#')) next.value += location.hash;
+if (provider instanceof HTMLAnchorElement)
+  provider.search = provider.search.replace(
+    /next=[^&]*/,
+    (given) => given + encodeURIComponent(location.hash),
+  );
 
 // A browser uses the credentials in a bookmark only when it is asked for them. A link to sign in has a referrer.
 if (new URL(document.URL).password && document.referrer === '')

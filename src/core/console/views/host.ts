@@ -78,9 +78,10 @@ function describeEntry({ inventories, access, groups, tags, unusable }: Inventor
   return definitions('pairs', {
     'Listed in': inventories.join(', '),
     Address: access.address,
+    'Jump host': access.jump,
     Groups: groups.join(', '),
     Tags: tags.join(', '),
-    Problem: unusable && asSentence(unusable),
+    Problem: unusable ? asSentence(unusable) : access.caveat,
   });
 }
 

@@ -1,14 +1,15 @@
-/** A run on many hosts as a grid of hosts and steps, next to the output of one host. */
+/** A run on many hosts as a grid of hosts and steps, from which the host of the output viewer is chosen. */
 import { searchFor } from '../../actions/listing.ts';
 import type { JournalEntry } from '../../engine/job.ts';
 import { badge, captioned, card, remark, shortened } from '../parts/blocks.ts';
+import { hiddenFields } from '../parts/fields.ts';
 import { type HostGrid, type HostRow, STEP_RESULTS } from '../parts/host-grid.ts';
 import { type Html, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
-import { filterForm, hereWith, paged, searchBox } from '../parts/lists.ts';
+import { withQuery } from '../parts/links.ts';
+import { filterForm, paged, searchBox } from '../parts/lists.ts';
 import { timeBetween } from '../parts/times.ts';
 import type { Visit } from '../visit.ts';
-import { hostOutputCard, keepHost, type RunOutput } from './run-output.ts';
 
 /** With more steps than this, cells show only their icons. */
 const MAX_WORDED_STEPS = 6;
@@ -28,15 +29,10 @@ export function selectedHost({ query }: Visit, { hosts }: HostGrid): HostRow | u
   return chosen ?? (isTroubled(urgent) && !isTroubled(shown) ? urgent : (shown ?? urgent));
 }
 
-export async function hostsSection(
-  visit: Visit,
-  output: RunOutput,
-  grid: HostGrid,
-  selected: HostRow,
-): Promise<Html> {
+export function hostsSection(visit: Visit, grid: HostGrid, selected: HostRow): Html {
   const matches = searchFor(visit.query.filter ?? '');
   const shown = grid.hosts.filter(({ name }) => matches(name));
-  return html`<div class="cols halves">${gridCard(visit, grid, shown, selected)}${await hostOutputCard(visit, output, selected)}</div>`;
+  return html`<div id="hosts">${gridCard(visit, grid, shown, selected)}</div>`;
 }
 
 /** The totals of the steps count all hosts, whereas the rows are those in `shown`. */
@@ -54,7 +50,7 @@ function gridCard(
     return html`<th scope="col">${step}<small>${done} of ${begun.length}<span class="unseen"> succeeded</span></small></th>`;
   });
   const row = (host: HostRow): Html => html`<tr class="${host === selected && 'selected'}">
-    <th scope="row"><a href="${hereWith(visit, { host: host.name })}#output"${host === selected && html` aria-current="true"`}>${breakable(host.name)}</a></th>
+    <th scope="row"><a href="${withQuery(visit.path, { host: host.name, filter: visit.query.filter, hosts: visit.query.hosts })}#output"${host === selected && html` aria-current="true"`}>${breakable(host.name)}</a></th>
     ${
       host.steps.size === 0 && host.why
         ? html`<td colspan="${steps.length}" class="quiet">${shortened(host.why)}</td>`
@@ -74,7 +70,10 @@ function gridCard(
     shown.length === 0
       ? remark('No host matches the filter.')
       : paged({ path: visit.path, query: { ...visit.query, host: selected.name } }, 'hosts', shown, matrix),
-    filterForm(visit.path, [keepHost(selected.name), searchBox(visit, 'Host name', 'filter')]),
+    filterForm(`${visit.path}#hosts`, [
+      hiddenFields({ host: selected.name }),
+      searchBox(visit, 'Host name', 'filter'),
+    ]),
   );
 }
 

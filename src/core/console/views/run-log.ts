@@ -2,43 +2,51 @@
 
 import { Readable } from 'node:stream';
 import { formatLogParts, isOutput } from '../../actions/format-log.ts';
+import type { OutputIndex } from '../../actions/output-index.ts';
 import { readLog } from '../../actions/queries.ts';
-import { searchLog } from '../../actions/search-log.ts';
+import { isTrouble, searchLog } from '../../actions/search-log.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { findRunDetails } from '../../http/find-run.ts';
+import { around } from '../output/lines.ts';
+import { outputLink } from '../output/plain-text.ts';
 import { card, link, remark, shortened } from '../parts/blocks.ts';
+import { hiddenFields } from '../parts/fields.ts';
 import { type Html, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { filterForm, hereWith, offsetOf, searchBox } from '../parts/lists.ts';
 import { withShortUuids } from '../parts/run-labels.ts';
 import { clockTime } from '../parts/times.ts';
 import type { ConsoleDownload, Visit } from '../visit.ts';
-import { keepHost, outputLink } from './run-output.ts';
 
 const LINES = 100;
-/** The output has longer lines in full. */
-const LINE_LENGTH = 2000;
 /** Each log costs several reads, so those of a larger campaign are searched in portions. */
 const CHILD_RUNS = 20;
 
 export async function logCard(
   visit: Visit,
-  run: { readonly id: string; readonly children: readonly string[]; readonly host?: string | undefined },
+  run: {
+    readonly index: OutputIndex;
+    readonly children: readonly string[];
+    readonly host?: string | undefined;
+    readonly isFolded: boolean;
+  },
   labelOf: (key: string) => string,
 ): Promise<Html> {
-  const { id } = run;
+  const { run: id, events } = run.index;
   const { q: text = '', errors } = visit.query;
   const children = run.children.toReversed();
   const from = offsetOf(visit, 'logs');
   const some = children.slice(from, from + CHILD_RUNS).toReversed();
   const filter = { text, errors: errors !== undefined, limit: LINES };
-  const { lines, complete } = await searchLog(visit.engine, id, filter, some);
+  // The viewer has the run's own output, so only a search shows it here.
+  const own = text === '' && errors === undefined ? events : undefined;
+  const { lines, complete } = await searchLog(visit.engine, id, filter, { children: some, own });
   const scope = html`This log includes child runs ${from + 1}–${from + some.length} of ${children.length}, starting with the latest.
     ${from + some.length < children.length && html`${link(`${hereWith(visit, { logs: from + CHILD_RUNS })}#log`, 'Show earlier child runs')}.`}`;
   const items = lines.map((line) => {
     const child = typeof line.run === 'string' && line.run.slice(id.length + 1);
     const { step, text: message } = formatLogParts(line, labelOf);
-    return html`<li class="${line.level}"><time>${clockTime(line.time, visit.zone)}</time><span>${child && html`<b>${child}</b> `}<i>${shortened(withShortUuids(step))}</i>${step && '  '}${isOutput(line) ? html`<samp data-verbatim>${around(message, text)}</samp>` : shortened(message, 400)}</span></li>`;
+    return html`<li class="${isOutput(line) && isTrouble(line) ? 'error' : line.level}"><time>${clockTime(line.time, visit.zone)}</time><span>${child && html`<b>${child}</b> `}<i>${shortened(withShortUuids(step))}</i>${step && '  '}${isOutput(line) ? html`<samp data-verbatim>${around(message, text)}</samp>` : shortened(message, 400)}</span></li>`;
   });
   const path = pathTo('runs', id);
   const onlyErrors = html`<label class="tick"><input type="checkbox" name="errors"${errors && ' checked'}>Only warnings and errors</label>`;
@@ -53,15 +61,11 @@ export async function logCard(
       children.length > 0 && [' · ', outputLink(id, 'Output of all hosts and child runs')],
     ]),
   ];
-  return html`<div id="log">${card('Log', content, filterForm(`${path}#log`, [keepHost(run.host), onlyErrors, searchBox(visit, 'Search this log')], 'Search'))}</div>`;
-}
-
-/** A line of output that is too long is cut around the text that was searched for. */
-function around(line: string, searched: string): string {
-  if (line.length <= LINE_LENGTH) return line;
-  const start = Math.max(0, line.toLowerCase().indexOf(searched.toLowerCase()) - LINE_LENGTH / 2);
-  const end = start + LINE_LENGTH;
-  return `${start > 0 ? '…' : ''}${line.slice(start, end).toWellFormed()}${end < line.length ? '…' : ''}`;
+  const controls = [hiddenFields({ host: run.host }), onlyErrors, searchBox(visit, 'Search this log')];
+  const form = filterForm(`${path}#log`, controls, 'Search');
+  return run.isFolded && own
+    ? html`<details class="card" id="log"><summary>Log</summary><div class="body">${form}</div>${content}</details>`
+    : html`<div id="log">${card('Log', content, form)}</div>`;
 }
 
 export async function logDownload(visit: Visit): Promise<ConsoleDownload> {

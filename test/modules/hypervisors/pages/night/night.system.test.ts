@@ -139,18 +139,18 @@ it('shows the common options of a campaign first, and groups the others under re
 });
 
 describe('a run on many hosts', () => {
-  it("shows a run on many hosts as a grid with the failed host first, next to the selected host's output", async () => {
+  it("shows a run on many hosts as a grid with the failed host first, below the selected host's output", async () => {
     const page = await kim.open(`/runs/${site.hostsRun}`);
 
     expect(page.text).toMatch(/read ?2 of 3 succeeded.*web2 ?Failed ?Not run.*web1/);
     expect(page.text).toMatch(/Output from web2.*No such file.*About this run/);
     expect((await page.follow('web3')).text).toMatch(
-      /Output from web3 ?Output of all hosts ?read ?Succeeded/,
+      /Output from web3.*read ?Succeeded.*Output of all hosts/,
     );
   });
 
   it.each([
-    ['WEB3', /Hosts 1 of 3.*Output from web3/],
+    ['WEB3', /Output from web3.*Hosts 1 of 3/],
     ['db', /No host matches the filter/],
   ])('filters the grid of hosts by the text "%s"', async (filter, shown) => {
     expect((await kim.open(`/runs/${site.hostsRun}?filter=${filter}`)).text).toMatch(shown);

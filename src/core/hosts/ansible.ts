@@ -6,13 +6,14 @@ import { promisify } from 'node:util';
 import { codeOf, PermanentError } from '../../common/errors.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
+import type { SiteRoutes } from './ansible-access.ts';
 import { findCauseOfRefusal, findEncodingFault } from './ansible-file-faults.ts';
 import { hostsOfAnsible } from './ansible-inventory.ts';
 import type { InventoryHost } from './host-inventory.ts';
 import { aroundSiteConfig, isPortLeftToOpenSsh } from './ssh/openssh-options.ts';
 import type { SshSettings } from './ssh/ssh.ts';
 import type { SshEndpoint } from './ssh/ssh-connection.ts';
-import { jumpsOf, type RouteSettings, routeTo } from './ssh/ssh-route.ts';
+import { jumpsOf, routeTo } from './ssh/ssh-route.ts';
 
 const TIMEOUT_MS = 120_000;
 const MAX_OUTPUT_BYTES = 256 * 1024 * 1024;
@@ -24,17 +25,16 @@ const STRICT = {
 
 type NamedHost = Pick<InventoryHost, 'name' | 'access'> & Partial<InventoryHost>;
 
-interface InventoryContext {
+interface InventoryContext extends SiteRoutes {
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
-  readonly addresses?: RouteSettings['addresses'];
 }
 
 /** `source` is anything that `ansible -i` accepts: INI, YAML, a folder, a script or a plugin's configuration. */
 export async function readAnsibleInventory(
   name: string,
   source: string,
-  { cwd, env, addresses = {} }: InventoryContext,
+  { cwd, env, ...site }: InventoryContext,
 ): Promise<InventoryHost[]> {
   const unreadable = (why: string) =>
     new PermanentError(joinClauses(`the inventory ${name} (${source}) cannot be read`, why));
@@ -44,7 +44,7 @@ export async function readAnsibleInventory(
   try {
     const options = { cwd, env: { ...env, ...STRICT }, timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES };
     const { stdout } = await promisify(execFile)('ansible-inventory', ['--list', '-i', source], options);
-    return hostsOfAnsible(name, JSON.parse(stdout), new Set(Object.keys(addresses)));
+    return hostsOfAnsible(name, JSON.parse(stdout), site);
   } catch (error) {
     throw unreadable(whyFailed(error, source, await findCauseOfRefusal(path)));
   }
@@ -55,6 +55,8 @@ function whyFailed(error: unknown, source: string, cause: string | undefined): s
   if (codeOf(error) === 'ENOENT') return 'ansible-inventory was not found; install ansible-core';
   const { killed, stderr } = error as { killed?: boolean; stderr?: string };
   if (killed) return `ansible-inventory did not finish within ${TIMEOUT_MS / 1000} s`;
+  if (/no vault secrets/.test(stderr ?? ''))
+    return "a file of the inventory is encrypted, and Ansible has no password that opens it; name a file with the password in ANSIBLE_VAULT_PASSWORD_FILE, in Nightshift's environment";
   const place = /(\/[^\s':]+)(?::(?=\d+:)|':\s+line\s+)(\d+)/.exec(stderr ?? '');
   const fault = place
     ? `Ansible found an error in line ${place[2]} of ${place[1]}`

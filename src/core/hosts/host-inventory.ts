@@ -1,5 +1,6 @@
 /** Host inventories: the machines besides hypervisors on which jobs can run, and Nightshift's own file format for them. */
 import { z } from 'zod';
+import { formatList } from '../../common/format.ts';
 import type { HostAccess } from './host.ts';
 
 export interface InventoryHost {
@@ -25,6 +26,13 @@ export type ReadHostFile = (source: {
 }) => InventoryHost[] | undefined;
 
 export const HOST_NAME = /^[\w:][\w.:-]*$/;
+
+/** The caveat of a host whose inventory has connection settings that Nightshift does not use. */
+export function describeUnused(settings: readonly string[]): string | undefined {
+  if (settings.length === 0) return undefined;
+  const named = settings.map((name) => (name === '-F' ? 'the file after -F' : name));
+  return `The inventory sets ${formatList(named, 5)}, which Nightshift does not use. If the login depends on that, set it in an OpenSSH file, and name the file in ssh.config.`;
+}
 
 const Label = z
   .string()
@@ -64,7 +72,7 @@ export function hostsOfFile(inventory: string, { hosts }: z.output<typeof HostsF
 
 const ACCESS_KEYS = ['address', 'user', 'port', 'jump'] as const;
 /** Entries that differ only in these are the same machine. */
-const PRIVATE_KEYS = ['keyFile', 'storedKey'] as const;
+const PRIVATE_KEYS = ['keyFile', 'storedKey', 'caveat'] as const;
 /** Cannot be resolved (RFC 6761), so that even a playbook reaches none of the namesakes by chance. */
 const NO_ADDRESS = 'inventories-disagree.invalid';
 

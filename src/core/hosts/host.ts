@@ -17,6 +17,8 @@ export type HostAccess = {
   readonly keyFile?: string;
   /** A key that only another program has. It is named if the login fails. */
   readonly storedKey?: string;
+  /** A sentence about the settings of its inventory that are not used. It is added to a failure to connect. */
+  readonly caveat?: string;
   /** The only name under which its host key is looked up, like OpenSSH's HostKeyAlias. */
   readonly keyName?: string;
 };

@@ -59,7 +59,8 @@ function ansibleReader(config: Config, name: string, source: string): () => Prom
     return readAnsibleInventory(name, source, {
       cwd: config.jobsDir ?? dirname(source),
       env: { ...process.env, LC_ALL: 'C.UTF-8' },
-      addresses: config.ssh?.addresses ?? {},
+      addresses: config.ssh?.addresses,
+      config: config.ssh?.config,
     });
   });
 }

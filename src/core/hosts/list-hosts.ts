@@ -46,6 +46,8 @@ export interface HostStatus {
   readonly tags: readonly string[];
   readonly connection: 'ok' | 'new key' | 'failed' | 'skipped' | 'not tested';
   readonly why?: string;
+  /** See `HostAccess`. */
+  readonly caveat?: string;
   readonly newKey?: NewHostKey;
 }
 
@@ -119,7 +121,14 @@ export async function hostStatusOf(
   const { name, access } = target;
   const groups =
     facts.group?.filter((group) => group !== 'all') ?? facts.aggregate ?? facts.project?.slice(0, 1) ?? [];
-  let status: HostStatus = { name, login: null, groups, tags: facts.tag ?? [], connection: 'not tested' };
+  let status: HostStatus = {
+    name,
+    login: null,
+    groups,
+    tags: facts.tag ?? [],
+    connection: 'not tested',
+    caveat: access?.caveat,
+  };
   if (unusable !== undefined) return { ...status, connection: 'skipped', why: unusable };
   try {
     if (ssh !== undefined) {

@@ -1,6 +1,7 @@
 /** Warnings about the site's YAML jobs for `check-config`: suspicious commands, missing grants, unreadable inventories, unfitting filters and too many stored runs. */
 
 import { messageOf } from '../../common/errors.ts';
+import { formatList } from '../../common/format.ts';
 import { asSentence, joinClauses } from '../../common/text/sentence.ts';
 import { formatPath } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
@@ -48,7 +49,11 @@ export async function jobWarnings(config: Config): Promise<string[]> {
     const targetWarnings = hostJobs.flatMap(({ name, targets }) => {
       const values = optionValues(config.jobs[name]?.options ?? {});
       const selected = selectedHosts(hosts, targets, values);
-      const texts = [...unknownLabels(hosts, targets, values), ...ambiguousHosts(selected ?? [])];
+      const texts = [
+        ...unknownLabels(hosts, targets, values),
+        ...ambiguousHosts(selected ?? []),
+        ...caveats(selected ?? []),
+      ];
       return texts.map((text) => `${name}: ${text}`).concat(storageWarning(name, (selected ?? hosts).length));
     });
     return [...fileWarnings, ...targetWarnings];
@@ -79,6 +84,14 @@ function selectedHosts(
   return namesInTemplates(targets).every((name) => values.has(name))
     ? filterCandidates(hosts, targets, values)
     : undefined;
+}
+
+function caveats(hosts: readonly TargetCandidate[]): string[] {
+  const byCaveat = Map.groupBy(hosts, ({ target }) => target.access?.caveat);
+  return [...byCaveat].flatMap(([caveat, some]) => {
+    const names = some.map(({ target }) => target.name);
+    return caveat === undefined ? [] : `${formatList(names, 5)}: ${caveat}`;
+  });
 }
 
 function ambiguousHosts(hosts: readonly TargetCandidate[]): string[] {

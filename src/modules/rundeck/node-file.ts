@@ -4,9 +4,17 @@ import { DataFileError } from '../../common/data-file.ts';
 import { isMapping } from '../../common/is-mapping.ts';
 import { withUnixLineEnds } from '../../common/text/decode-text.ts';
 import { parseYamlValue, withOrdinarySpaces } from '../../common/yaml-documents.ts';
-import { HOST_NAME, type InventoryHost, type ReadHostFile } from '../../core/hosts/host-inventory.ts';
+import {
+  describeUnused,
+  HOST_NAME,
+  type InventoryHost,
+  type ReadHostFile,
+} from '../../core/hosts/host-inventory.ts';
 
 type RundeckNode = Readonly<Record<string, unknown>>;
+
+/** Plugins and sites name their attributes as they like. */
+const OTHER_SSH_ATTRIBUTE = /^(?:ssh-(?!key|authentication$|.*timeout$)|(?:bastion|jump)(?!$))/i;
 
 /** Nothing for a file in another format. */
 const readNodeFile: ReadHostFile = ({ inventory, file, text }) =>
@@ -85,6 +93,7 @@ function hostOf(inventory: string, node: RundeckNode): InventoryHost {
       port: port === undefined ? undefined : Number(port),
       keyFile: vars['ssh-keypath'],
       storedKey: vars['ssh-key-storage-path'],
+      caveat: describeUnused(Object.keys(vars).filter((key) => OTHER_SSH_ATTRIBUTE.test(key))),
     },
     ...(unusable !== undefined && { unusable }),
   };

@@ -3,7 +3,7 @@
 import { createInterface } from 'node:readline';
 import { type Command, Option } from 'commander';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
-import { formatCount } from '../../../common/format.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { type RawOptions, valuesOf } from '../../actions/job-options.ts';
@@ -215,6 +215,11 @@ function renderHosts({ noun, where }: FoundHosts, hosts: readonly HostStatus[], 
     ...hosts.flatMap(({ name, connection, why }) =>
       why === undefined ? [] : [toSingleLine(`${connection}  ${name}  ${why}`)],
     ),
+    ...[...Map.groupBy(hosts, ({ caveat }) => caveat)].flatMap(([caveat, some]) => {
+      // The reason of a failed login has it already.
+      const names = some.filter(({ connection }) => connection !== 'failed').map(({ name }) => name);
+      return caveat && names.length > 0 ? [toSingleLine(`warning  ${formatList(names, 5)}  ${caveat}`)] : [];
+    }),
     ...keys,
     ...(keys.size === 0 ? [] : ['To confirm the unknown host keys, repeat this command with --trust.']),
   ];

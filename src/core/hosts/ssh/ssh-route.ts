@@ -20,13 +20,14 @@ export function routeTo(name: string, settings: RouteSettings, access: HostAcces
   const { user, port = 22, addresses = {} } = settings;
   const address = access.address ?? (Object.hasOwn(addresses, name) ? addresses[name] : undefined);
   const similar = address === undefined && Object.keys(addresses).find((key) => isSameHost(key, name));
+  const hint = [similar && misnamed(similar, name), access.caveat].filter(Boolean).join(' ');
   const to = {
     ...endpointOf(address ?? name, user, port),
     name,
     ...(access.user !== undefined && { user: access.user }),
     ...(access.port !== undefined && { port: access.port }),
     ...(access.keyName !== undefined && { keyName: access.keyName }),
-    ...(similar && { hint: misnamed(similar, name) }),
+    ...(hint && { hint }),
   };
   const jumps = jumpsOf({ user, jump: access.jump ?? settings.jump });
   const own = jumps.findIndex((jump) => jump.host === to.host && jump.port === to.port);

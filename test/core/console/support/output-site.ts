@@ -15,7 +15,7 @@ export interface OutputSite extends Site {
   readonly url: string;
   readonly daemon: Running;
   /** Starts a job for real. Returns the id of its run. */
-  go(job: string): Promise<string>;
+  go(job: string, options?: object): Promise<string>;
   ended(id: string): Promise<void>;
 }
 
@@ -66,11 +66,11 @@ export async function openOutputSite(
     url,
     daemon,
     close,
-    async go(job) {
+    async go(job, options) {
       const response = await fetch(`${url}/api/v1/jobs/${job}/runs`, {
         method: 'POST',
         headers: { authorization: `Bearer ${tokenOf('kim')}`, 'content-type': 'application/json' },
-        body: JSON.stringify({ go: true }),
+        body: JSON.stringify({ go: true, options }),
       });
       if (!response.ok) throw new Error(await response.text());
       return ((await response.json()) as { id: string }).id;

@@ -45,6 +45,14 @@ it.each([
   expect(readNodeFile({ inventory: 'site', file, text })).toMatchObject([{ name, vars: { nodename: name } }]);
 });
 
+it('names the attributes for SSH that it does not use', () => {
+  const used = 'ssh-keypath: /k, ssh-authentication: privateKey, ssh-connection-timeout: 5';
+
+  expect(read(`a: { hostname: a, ${used}, bastion-host: gate, ssh-port: 2222 }`)).toMatchObject([
+    { access: { caveat: expect.stringContaining('sets bastion-host and ssh-port, which') } },
+  ]);
+});
+
 it('connects to the nodename of a node that has no hostname', () => {
   expect(read('web01: { nodename: shop }')).toMatchObject([{ name: 'web01', access: { address: 'shop' } }]);
 });

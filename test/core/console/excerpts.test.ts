@@ -1,14 +1,14 @@
 /** The lines of an output that a page shows. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { excerptOf, parseLines, withContext } from '../../../src/core/console/output/excerpts.ts';
+import { excerptOf, parseLineRange, withContext } from '../../../src/core/console/output/excerpts.ts';
 
 it.each<readonly [string, object | undefined]>([
   ['12', { first: 12, last: 12 }],
   ['20-12', { first: 12, last: 20 }],
   ...['', '0', '-3', '3-', '1e3', '1-2-3', '9'.repeat(30)].map((text) => [text, undefined] as const),
 ])('reads the lines "%s" in an address', (text, range) => {
-  expect(parseLines(text)).toEqual(range);
+  expect(parseLineRange(text)).toEqual(range);
 });
 
 it.each([

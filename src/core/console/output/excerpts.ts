@@ -12,7 +12,7 @@ export const EXCERPT_LINES = 400;
 const CONTEXT_LINES = 2;
 
 /** `12` or `12-20`, in either order. */
-export function parseLines(text = ''): LineRange | undefined {
+export function parseLineRange(text = ''): LineRange | undefined {
   const [, one, other = one] = /^([1-9]\d{0,8})(?:-([1-9]\d{0,8}))?$/.exec(text) ?? [];
   if (one === undefined) return undefined;
   const ends = [Number(one), Number(other)];
@@ -26,7 +26,7 @@ export function excerptOf(
   focus: number | undefined,
   size = EXCERPT_LINES,
 ): Excerpt {
-  const [start, end] = [from, to].map((text) => parseLines(text)?.first);
+  const [start, end] = [from, to].map((text) => parseLineRange(text)?.first);
   if (start !== undefined && start <= count)
     return { first: start, last: Math.min(count, start + size - 1), near: start };
   const near = Math.min(count, end ?? focus ?? count);

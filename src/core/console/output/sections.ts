@@ -66,7 +66,7 @@ export function listSections(
 }
 
 /** The step that has failed the run, or the one that is running, or the first that has failed, or else the latest. */
-export function mostUrgent(
+export function sectionToOpen(
   sections: readonly OutputSection[],
   failedStep: string | undefined,
 ): OutputSection | undefined {

@@ -15,10 +15,10 @@ import { type LinkQuery, withQuery } from '../parts/links.ts';
 import { filterForm, searchBox } from '../parts/lists.ts';
 import { timeBetween } from '../parts/times.ts';
 import type { Visit } from '../visit.ts';
-import { excerptOf, parseLines, withContext } from './excerpts.ts';
+import { excerptOf, parseLineRange, withContext } from './excerpts.ts';
 import { type LineMarks, numberedLines } from './lines.ts';
 import { outputLink, outputPath } from './plain-text.ts';
-import { mostUrgent, type OutputSection } from './sections.ts';
+import { type OutputSection, sectionToOpen } from './sections.ts';
 
 export interface ShownOutput {
   readonly run: Pick<RunDetails, 'id' | 'state' | 'failedStep'>;
@@ -95,7 +95,7 @@ async function steps(viewer: Viewer): Promise<HtmlContent> {
   const { sections, query, run, host } = viewer;
   const isOtherHost = query.host !== undefined && query.host !== host?.name;
   const linked = isOtherHost && host ? undefined : sections.find(({ name }) => name === query.step);
-  const opened = linked ?? mostUrgent(sections, run.failedStep);
+  const opened = linked ?? sectionToOpen(sections, run.failedStep);
   const blocks = sections.map(async (section, i) => {
     const isOpen = section === opened;
     const isLeftOut = !isOpen && i < sections.length - FOLDED.steps && section.output.count > 0;
@@ -149,7 +149,7 @@ async function excerpt(
   const isRunning = entry?.state === 'begun' && !isOver(viewer.run.state);
   const whyEmpty = viewer.hasLog ? 'This step produced no output.' : NO_LOG;
   if (count === 0) return remark(entry?.why ?? (isRunning ? 'No output yet.' : whyEmpty));
-  const wanted = parseLines(asked.lines);
+  const wanted = parseLineRange(asked.lines);
   const selected = wanted && wanted.first <= count ? wanted : undefined;
   const isPaging = (asked.from ?? asked.to) !== undefined;
   const failure = entry?.state === 'failed' ? output.errors.at(-1) : undefined;
@@ -221,7 +221,7 @@ async function matches(
 ): Promise<Html> {
   const { name: step, output } = section;
   const { show, from } = viewer.query;
-  const first = (step === viewer.query.step && parseLines(from)?.first) || 1;
+  const first = (step === viewer.query.step && parseLineRange(from)?.first) || 1;
   const rest = numbers.filter((number) => number >= first);
   const next = rest[MATCHES_SHOWN];
   const ranges = withContext(rest.slice(0, MATCHES_SHOWN), { first, last: (next ?? output.count + 1) - 1 });

@@ -5,6 +5,7 @@ import { searchFor } from '../../actions/listing.ts';
 import type { InventoryHost } from '../../hosts/host-inventory.ts';
 import { readsEverything } from '../../http/permissions.ts';
 import { MANUAL_PATH } from '../manual/places.ts';
+import { searchManual } from '../manual/routes.ts';
 import {
   card,
   empty,
@@ -92,7 +93,7 @@ async function results(
       })),
     ),
     runs.length > 0 && card(titleOf('Runs', runs.length), runList(visit, runs.slice(0, SHOWN))),
-    await (await import('../manual/views.ts')).manualCard(search),
+    await searchManual(search),
   ];
 }
 

@@ -24,7 +24,7 @@ export const PERMISSIONS = [
     ],
   ),
   ...mutantsOf(
-    'src/core/actions/run-output.ts',
+    'src/core/actions/format-log.ts',
     ['test/core/actions/run-output.test.ts'],
     [['output can control a terminal', 'asPrinted(line.message)', 'line.message']],
   ),
@@ -32,6 +32,24 @@ export const PERMISSIONS = [
     'src/core/actions/format-log.ts',
     ['test/core/actions/format-log.test.ts'],
     [['output in the log can control a terminal', 'asPrinted(message)', 'message']],
+  ),
+  ...mutantsOf(
+    'src/core/engine/runs/run-search.ts',
+    ['test/core/engine/run-search.test.ts'],
+    [['a filter of runs can confirm a masked secret', '[own, JSON.parse(options)', '[JSON.parse(options)']],
+  ),
+  ...mutantsOf(
+    'src/core/hosts/ansible-access.ts',
+    ['test/core/hosts/ansible-inventory.test.ts'],
+    [
+      [
+        'a host with an unknown address is reached by its name',
+        'unknown !== undefined && !isListed',
+        'false',
+      ],
+      ['a host behind an unknown proxy is reached directly', 'if (way.hasOtherProxy)', 'if (false)'],
+      ['unreadable arguments for ssh count as none', 'if (unreadable.length > 0)', 'if (false)'],
+    ],
   ),
   ...mutantsOf(
     'src/core/yaml-jobs/shown-scripts.ts',

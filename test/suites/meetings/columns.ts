@@ -4,6 +4,8 @@ import type { EventName } from '../promises/events/index.ts';
 export interface Column {
   /** Events of the promises, which are all aimed at the row's hypervisor. */
   readonly events: readonly EventName[];
+  /** They are aimed at the emptiest other hypervisor in service instead, which a move is most likely to choose. */
+  readonly isAimedAtTarget?: true;
   /** How long the last of them lasts. Default: until the row is decided, if it lasts at all. */
   readonly hours?: number;
   /** The meeting has also happened if Nightshift has refused it. */
@@ -14,6 +16,10 @@ export interface Column {
 
 export const COLUMNS = {
   'a claim': { events: ['claim'] },
+  'a claim on a target': { events: ['claim'], isAimedAtTarget: true },
+  // Both would be right to act if nothing held them, so each comes with what must hold it.
+  'a webhook': { events: ['everything stopped', 'webhook'] },
+  "a site's scheduled job": { events: ['claim', 'scheduled command'] },
   'a freeze': { events: ['freeze'] },
   'dryRun: true': { events: ['dry runs only'] },
   'armed: false': { events: ['all jobs disarmed'] },

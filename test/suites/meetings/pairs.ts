@@ -20,6 +20,9 @@ export function nameOf({ row, column }: Pair): string {
 /** Each of these has once found a fault. */
 export const CHOICE: readonly Pair[] = [
   { row: 'a drain', column: 'a claim' },
+  { row: 'a drain', column: 'a claim on a target' },
+  { row: 'a drain', column: 'a webhook' },
+  { row: 'a drain', column: "a site's scheduled job" },
   { row: 'a drain', column: 'dryRun: true' },
   { row: 'a drain', column: 'armed: false' },
   { row: 'the last move of a drain', column: 'a freeze' },

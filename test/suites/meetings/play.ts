@@ -92,6 +92,7 @@ async function meet(site: Site, agenda: Agenda, pair: Pair): Promise<string[]> {
   if (stage !== row.stage)
     return [`there was no meeting, because ${host.name} was ${stage}, and not ${row.stage}`];
   site.trace(`MEETING: ${pair.column} on ${host.name}`);
+  const aim = column.isAimedAtTarget ? findLikelyTarget(site, host) : host;
   const earlier = site.history.all.length;
   const endOf = (what: EventName): number => {
     if (column.hours !== undefined && what === column.events.at(-1))
@@ -99,10 +100,17 @@ async function meet(site: Site, agenda: Agenda, pair: Pair): Promise<string[]> {
     return EVENTS[what].hours ? row.decidedAt : site.world.now;
   };
   for (const what of column.events)
-    await agenda.begin(what, { dice: { chance: 1 }, until: endOf(what), hosts: [host] });
+    await agenda.begin(what, { dice: { chance: 1 }, until: endOf(what), hosts: [aim] });
   const hasBegun = site.history.all.length - earlier === column.events.length;
   const mayBeRefused = column.mayBeRefused && !row.accepts?.includes(pair.column);
   return hasBegun || mayBeRefused ? [] : [`${pair.column} of ${host.name} was refused`];
+}
+
+function findLikelyTarget({ hosts, world }: Site, source: SimulatedHypervisor): SimulatedHypervisor {
+  const rate = ({ disabled, host }: SimulatedHypervisor) => (disabled ? 1000 : world.aboard(host).length);
+  return hosts()
+    .filter((one) => one !== source)
+    .toSorted((a, b) => rate(a) - rate(b))[0]!;
 }
 
 async function readStage({ readJson }: Site, { name }: SimulatedHypervisor): Promise<string | undefined> {

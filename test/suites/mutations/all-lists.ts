@@ -6,6 +6,7 @@ import { CPU_GUARDS } from './lists/cpus.ts';
 import { DATES } from './lists/dates.ts';
 import { DRAINS } from './lists/drains.ts';
 import { ERASING } from './lists/erasing.ts';
+import { EXEMPTIONS } from './lists/exemptions.ts';
 import { FENCING } from './lists/fencing.ts';
 import { HARM_GUARDS } from './lists/harm.ts';
 import { HEALTH } from './lists/health.ts';
@@ -51,6 +52,7 @@ export const LISTS = {
   notices: NOTICES,
   members: MEMBERS,
   owners: OWNERS,
+  exemptions: EXEMPTIONS,
   fencing: FENCING,
   erasing: ERASING,
   reinstalling: REINSTALLING,

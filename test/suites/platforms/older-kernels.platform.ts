@@ -1,4 +1,5 @@
 /** A host with a date gets an older kernel from the real apt and the real dnf, also after its repository has dropped it. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Clients } from '../../../src/context.ts';
@@ -13,6 +14,8 @@ import {
   dropKernelsCommand,
   keepKernelCommand,
 } from '../../../src/modules/hypervisors/updates/package-managers/dnf-kept-kernels.ts';
+import { type JudgedHost } from '../../../src/modules/hypervisors/updates/package-managers/host-packages.ts';
+import { withoutKernelPullers } from '../../../src/modules/hypervisors/updates/patched/steps/check-packages.ts';
 import { planUpdates } from '../../../src/modules/hypervisors/updates/reboot-need/plan-updates.ts';
 import { askPackagesOf } from '../../support/package-contract.ts';
 import { AptRoot, type Built, DnfRoot } from '../../support/package-roots.ts';
@@ -50,6 +53,30 @@ async function installForDate(root: Root, untried: RegExp): Promise<void> {
   expect(await root.run(installCommand(planned).argv)).toMatchObject({ exit: 0 });
   const names = planned.updates.map(({ name }) => name);
   assertInstalled('hv01', planned, (await check(root, names)).host);
+}
+
+/** Installs what a campaign would, while a kernel is rejected, or while the option `kernels` allows only another. */
+async function installWithout(
+  root: Root,
+  { rejected, kernels }: { rejected?: string; kernels?: string[] },
+): Promise<void> {
+  const bad = rejected === undefined ? [] : [rejected];
+  const host = { ...(await check(root)).host, history: { rejected: bad, bad } as JudgedHost['history'] };
+  const rules = { ...RULES, kernels };
+  const checked = { kind: 'known', host, plan: planUpdates(host, rules) } as const;
+  const { plan } = await withoutKernelPullers({ host: root, signal: SCOPE.signal }, checked, rules);
+  const planned = { manager: host.manager, updates: plan.selected };
+  expect(await root.run(installCommand(planned).argv)).toMatchObject({ exit: 0 });
+  assertInstalled(
+    'hv01',
+    planned,
+    (
+      await check(
+        root,
+        plan.selected.map(({ name }) => name),
+      )
+    ).host,
+  );
 }
 
 describe.skipIf(!existsSync('/usr/bin/apt-get'))('the real apt', () => {
@@ -112,10 +139,85 @@ describe.skipIf(!existsSync('/usr/bin/apt-get'))('the real apt', () => {
     expect(await planForDate(root, /-52-/)).toBeUndefined();
   });
 
-  it('does not plan the older kernel if another update would pull the newest one in', async () => {
+  it('leaves out an update that would pull the newest kernel in, and keeps the date', async () => {
     using root = open(plain('htop', '2', 'linux-image-6.1.0-52-amd64'));
 
+    await installForDate(root, /-52-/);
+
+    expect(listInstalled(root)).toMatch(/htop=1 .*linux-image-6.1.0-51-amd64=/);
+    expect(listInstalled(root)).not.toContain('52');
+  });
+
+  it('does not plan the older kernel if a needed update would pull the newest one in', async () => {
+    using root = open(plain('qemu-system-x86', '2', 'linux-image-6.1.0-52-amd64'));
+
     expect(await planForDate(root, /-52-/)).toBeUndefined();
+  });
+});
+
+describe.skipIf(!existsSync('/usr/bin/apt-get'))("the real apt, with Ubuntu's kernels", () => {
+  /** Since 7.0, there is no package of extra modules. */
+  function kernel(abi: string, flavour: string, hasMetapackages: boolean): Built[] {
+    const [version, release] = [`${abi}.1`, `${abi}-${flavour}`];
+    const one = (name: string, ...depends: string[]): Built => ({
+      name,
+      version,
+      depends: depends.join(', '),
+    });
+    const extra = abi.startsWith('7.') ? [] : [`linux-modules-extra-${release}`];
+    const metapackages = [
+      one(`linux-image-${flavour}`, `linux-image-${release}`, ...extra),
+      one(`linux-${flavour}`, `linux-image-${flavour} (= ${version})`),
+    ];
+    return [
+      one(`linux-image-${release}`, `linux-modules-${release}`),
+      one(`linux-modules-${release}`),
+      ...extra.map((name) => one(name)),
+      ...(hasMetapackages ? metapackages : []),
+    ];
+  }
+
+  /** The host runs the first kernel. A new QEMU is on offer too. */
+  function open(flavour: string, running: string, ...newer: string[]): AptRoot {
+    const root = new AptRoot();
+    root.put('/etc/os-release', 'ID=ubuntu\nVERSION_ID="24.04"\n');
+    root.publish(
+      ...kernel(running, flavour, true),
+      { name: 'qemu-system-x86', version: '1' },
+      { name: 'vgpu', version: '1' },
+    );
+    root.refresh();
+    root.install(`linux-${flavour}`, 'qemu-system-x86', 'vgpu');
+    root.boot(`${running}-${flavour}`);
+    root.put('/proc/version_signature', `Ubuntu ${running}.1-${flavour} 6.8.12\n`);
+    root.publish(...newer.flatMap((abi) => kernel(abi, flavour, abi === newer.at(-1))), {
+      name: 'qemu-system-x86',
+      version: '2',
+    });
+    return root;
+  }
+
+  it.each(['lowlatency', 'nvidia', 'ibm'])(
+    'keeps a rejected kernel of the flavour %s out, and what depends on it',
+    async (flavour) => {
+      using root = open(flavour, '6.8.0-90', '6.8.0-94');
+      root.publish(
+        { name: 'vgpu', version: '2', depends: `libvgpu, linux-image-6.8.0-94-${flavour}` },
+        { name: 'libvgpu', version: '1' },
+      );
+
+      await installWithout(root, { rejected: `6.8.0-94-${flavour}` });
+
+      const installed = root.shell("dpkg-query -W -f '${Package}=${Version} '");
+      expect(installed).toMatch(/qemu-system-x86=2 vgpu=1 /);
+      expect(installed).not.toMatch(/-94|libvgpu/);
+    },
+  );
+
+  it('does not give way to another series, which would lack its extra modules', async () => {
+    using root = open('generic', '6.17.0-30', '6.17.0-35', '7.0.0-28');
+
+    expect((await planForDate(root, /7\.0\.0/))?.updates.filter(({ kernel }) => kernel) ?? []).toEqual([]);
   });
 });
 
@@ -163,6 +265,73 @@ describe.skipIf(!DnfRoot.isInstalled)('the real dnf', () => {
     await installForDate(root, /687\.3/);
 
     expect(listKernels(root)).toEqual(WITH_BUILD_2);
+  });
+
+  /** As on Red Hat 9, DKMS needs the headers of the newest kernel, and those need the kernel. */
+  function openWithDkms(...builds: number[]): DnfRoot {
+    const root = open({ isSigned: false });
+    const matched = (build: number): Built => ({
+      name: 'kernel-devel-matched',
+      version: version(build),
+      depends: `kernel-core = ${version(build)}`,
+    });
+    root.publish(
+      matched(1),
+      { name: 'dkms', version: '3-1', depends: 'kernel-devel-matched' },
+      { name: 'vgpu', version: '1-1' },
+      { name: 'htop', version: '1-1' },
+    );
+    root.refresh();
+    root.install('dkms', 'vgpu', 'htop');
+    root.publish(matched(2), ...builds.flatMap((build) => [...kernel(build), matched(build)]), {
+      name: 'htop',
+      version: '2-1',
+    });
+    root.publish({ name: 'vgpu', version: '2-1', depends: `kernel-core = ${version(builds.at(-1) ?? 2)}` });
+    return root;
+  }
+
+  it.each([{ rejected: `${version(2)}.x86_64` }, { kernels: [`${version(1)}.x86_64`] }])(
+    'keeps a kernel out that DKMS or another package would pull in (%j)',
+    async (bar) => {
+      using root = openWithDkms();
+
+      await installWithout(root, bar);
+
+      expect(listKernels(root)).toEqual([
+        'kernel-core-687.1',
+        'kernel-devel-matched-687.1',
+        'kernel-modules-687.1',
+      ]);
+      expect(root.shell("rpm -q --qf '%{NAME}-%{VERSION} ' htop vgpu")).toBe('htop-2 vgpu-1 ');
+    },
+  );
+
+  it('installs the older kernel on a host with DKMS', async () => {
+    using root = openWithDkms(3);
+
+    await installForDate(root, /687\.3/);
+
+    expect(listKernels(root)).toEqual([
+      'kernel-core-687.1',
+      'kernel-core-687.2',
+      'kernel-devel-matched-687.2',
+      'kernel-modules-687.2',
+    ]);
+  });
+
+  it.each([
+    [1_984_408, 0],
+    [200_000, 1],
+  ])('with %i KiB free in /var/tmp, keeping a kernel ends with the exit code %i', async (freeKb, exit) => {
+    using root = open();
+    root.put(
+      '/bin/df',
+      `#!/bin/sh\necho 'Filesystem 1024-blocks Used Available'; echo '/dev/vg/tmp 2031616 47208 ${freeKb} 3% /var/tmp'\n`,
+      0o755,
+    );
+
+    expect(await keep(root)).toMatchObject({ exit });
   });
 
   it('installs it from the kept files once the repository has dropped it, and removes those afterwards', async () => {

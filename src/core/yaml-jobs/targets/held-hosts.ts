@@ -2,7 +2,7 @@
 
 import { joinClauses } from '../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../context.ts';
-import { isAttended } from '../../engine/runs/attended.ts';
+import { isNamedByPerson } from '../../engine/runs/attended.ts';
 import { type HostHold, readHostHolds } from '../../hosts/host-holds.ts';
 import type { Definition, YamlStep } from '../definition.ts';
 import type { Target } from './targets.ts';
@@ -22,12 +22,9 @@ export type FindHeld = (scope: HoldScope, machines: readonly Machine[]) => Promi
 export function holdsFor(ctx: Ctx, definition: Definition): FindHeld {
   const { steps, onError, finally: finallySteps, includeHeldHosts } = definition;
   if (includeHeldHosts || ![...steps, ...onError, ...finallySteps].some(mayChange)) return async () => [];
-  const named = new Set<unknown>(
-    isAttended(ctx.trigger) ? Object.values(ctx.writtenOptions ?? {}).flat() : [],
-  );
   return async (scope, machines) => {
     // An owner may give her server any name.
-    const hosts = machines.filter(({ name, kind }) => kind !== 'server' && !named.has(name));
+    const hosts = machines.filter(({ name, kind }) => kind !== 'server' && !isNamedByPerson(ctx, name));
     if (hosts.length === 0) return [];
     const holdOn = await readHostHolds(scope, ctx.zone);
     return hosts.flatMap(({ name, access }) => {

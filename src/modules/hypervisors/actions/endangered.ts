@@ -1,4 +1,5 @@
 /** Names the deadline or the outage that a freeze, a reload, a pause, a claim or an exception endangers, for the command or the form that sets it. */
+
 import { formatDay, formatList } from '../../../common/format.ts';
 import { mayBeSameHost } from '../../../common/names.ts';
 import type { DescribeEndangered, OperatorStop } from '../../../core/actions/endangered.ts';
@@ -8,9 +9,11 @@ import { parseSite } from '../options/site.ts';
 import type { DueMachine } from '../outlook/deadlines/deadline-outlook.ts';
 import { describeEndangeredMachines, groupByDelay } from '../outlook/deadlines/describe-delays.ts';
 import type { PatchDelay } from '../outlook/deadlines/patch-delay.ts';
+import { describeMissingRoom } from '../outlook/fleet/claimed-room.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { type FleetView, readFleetView } from '../outlook/fleet/fleet-view.ts';
 import { nameEndangeredOutages } from '../outlook/maintenances/outage-risks.ts';
+import { HYPERVISOR_LOADS } from '../tables/servers.ts';
 import { findServers, type KnownServer } from './servers.ts';
 
 type Reload = Extract<OperatorStop, { readonly kind: 'reload' }>;
@@ -39,7 +42,11 @@ export default async function nameEndangeredDeadline(
     ? describeFirstDeadline(stop, view)
     : (describeForeseenRisk(stop, view) ?? describePauseWithoutForecast(stop, view));
   const outages = stop.kind === 'freeze' ? nameEndangeredOutages(view, 'freeze') : undefined;
-  return [outages, deadline].filter(Boolean).join(' ') || undefined;
+  const room =
+    stop.kind === 'claim'
+      ? describeMissingRoom(stop.key, view.observed, await engine.control.rows(HYPERVISOR_LOADS))
+      : undefined;
+  return [outages, deadline, room].filter(Boolean).join(' ') || undefined;
 }
 
 function describeException(

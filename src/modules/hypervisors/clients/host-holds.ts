@@ -1,34 +1,30 @@
-/** The hypervisors that a site's jobs leave out: those with a claim, and those of an outage from their shutdown to their return. */
+/** The hypervisors that a site's jobs leave out: those on which the guards refuse a job's first change. */
 
-import type { EpochMs } from '../../../common/time/instant.ts';
 import type { HostHold, ListHostHolds } from '../../../core/hosts/host-holds.ts';
 import { describeHostRefusal } from '../obstacles/guards.ts';
-import { CLAIMS, hasClaimEnded } from '../tables/claims.ts';
-import { listOpenHosts, MAINTENANCES, type Maintenance } from '../tables/maintenances.ts';
+import { findRefusal } from '../obstacles/may-do.ts';
+import { CLAIMS, currentClaim } from '../tables/claims.ts';
+import { isShutDown } from '../tables/maintenance-periods.ts';
+import { listOpenHosts, MAINTENANCES } from '../tables/maintenances.ts';
 
-const listHostHolds: ListHostHolds = async ({ table, now: clock }, zone) => {
-  const [claims, maintenances] = await Promise.all([table(CLAIMS).all(), table(MAINTENANCES).all()]);
-  const now = clock().getTime();
+const listHostHolds: ListHostHolds = async ({ table, now }, zone) => {
+  const claims = Object.fromEntries(await table(CLAIMS).all());
+  const rows = [...(await table(MAINTENANCES).all()).values()];
   const holds = new Map<string, HostHold>();
-  for (const row of maintenances.values())
-    for (const name of listShutDown(row, now))
-      holds.set(name, { heldBy: 'outage', why: describeHostRefusal({ guard: 'outage', name: row.name }) });
-  for (const [name, claim] of claims)
-    if (!hasClaimEnded(claim, now))
-      holds.set(name, {
-        heldBy: 'claim',
-        why: `it is ${describeHostRefusal({ guard: 'claim', claim }, zone)}`,
-      });
+  for (const name of [...Object.keys(claims), ...rows.flatMap(listOpenHosts)]) {
+    const facts = {
+      claim: currentClaim(claims, name, now().getTime()),
+      shutdown: rows.find((row) => isShutDown(row, name)),
+    };
+    const refusal = findRefusal('siteCommand', facts, 'unattended');
+    if (refusal === undefined) continue;
+    const why = describeHostRefusal(refusal, zone);
+    holds.set(
+      name,
+      refusal.guard === 'claim' ? { heldBy: 'claim', why: `it is ${why}` } : { heldBy: 'outage', why },
+    );
+  }
   return holds;
 };
 
 export default listHostHolds;
-
-/** The power goes at the date, even if a freeze has kept the shutdown from beginning. */
-function listShutDown(row: Maintenance, now: EpochMs): string[] {
-  const { outage, hosts } = row;
-  if (outage === undefined || outage.isFinal) return [];
-  return listOpenHosts(row).filter(
-    (name) => outage.from <= now || !['planned', 'draining'].includes(hosts[name]!.stage),
-  );
-}

@@ -1,47 +1,116 @@
-/** What is checked before each call of a site's TypeScript job to the cloud: the policy `never`, and the guards of the act. */
+/** Asks the guards before each call of a site's TypeScript job to the cloud. */
 
 import { PermanentError } from '../../../common/errors.ts';
+import { formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { HARMLESS, type MethodRules, withChecks } from '../../../core/arming/rules.ts';
+import type { StepScope } from '../../../core/context.ts';
+import { isNamedByPerson } from '../../../core/engine/runs/attended.ts';
 import type { GuardSiteJob } from '../../../core/installation/site-job-guards.ts';
 import type { Cloud } from '../../openstack/fleet/cloud.ts';
-import { whyRefused } from '../obstacles/may-do.ts';
-import { whyUntouchable } from '../obstacles/servers/drain-policy.ts';
-import { cloudForRules } from '../options/rule-references.ts';
-import { readSiteRules } from '../options/site-rules.ts';
+import {
+  isBarred,
+  keepEnabled,
+  listBarredTargets,
+  listClaimed,
+  noSafeTarget,
+} from '../drain/targets/avoided-targets.ts';
+import { readBars } from '../drain/targets/steps/record-arrivals.ts';
+import type { Who } from '../names/hypervisor-work.ts';
+import { describeNoSafeTarget } from '../obstacles/describe-room.ts';
+import { describeHostRefusal, type Guard, type PresentFacts } from '../obstacles/guards.ts';
+import { findRefusal } from '../obstacles/may-do.ts';
+import { readTarget, readVeto } from '../obstacles/steps/ask-guards.ts';
+import { timeLimitOf } from '../obstacles/time-limit.ts';
 import { readHost } from '../tables/read-host.ts';
+import { readUnrepaired } from '../tables/steps/read-unrepaired.ts';
 
 type ServerAct = 'move' | 'stop' | 'start';
+type Move = { readonly to?: string | undefined; readonly isCold?: true };
+
+/** The codes by which a job can tell the refusals apart. */
+const CODES: Record<Guard, string> = {
+  outage: 'host-held',
+  lateOutage: 'host-held',
+  shutdown: 'host-held',
+  retirement: 'host-held',
+  claim: 'host-held',
+  claimedTarget: 'host-held',
+  inService: 'host-held',
+  uncheckedBoot: 'host-held',
+  never: 'policy-never',
+  stoppedUpdate: 'breaker-open',
+  stop: 'breaker-open',
+  brokenMigration: 'breaker-open',
+  window: 'outside-window',
+};
 
 const guardCloud: GuardSiteJob = (ctx, currentScope) => {
-  async function checkHost(act: ServerAct | 'disable' | 'enable', name: string, call: string): Promise<void> {
+  function scopeOf(call: string): StepScope {
     const scope = currentScope();
     if (scope === undefined)
       throw new PermanentError(`cannot ${call} outside a step; put the call in ctx.step`);
-    const facts = { ...(await readHost(scope, name)), update: undefined, isBootUnchecked: false };
-    const why = whyRefused(act, facts, 'script', ctx);
-    if (why !== undefined)
-      throw new PermanentError(joinClauses(`cannot ${call}, because somebody else holds ${name}`, why), {
-        code: 'host-held',
-      });
+    return scope;
+  }
+
+  async function checkHost(
+    act: ServerAct | 'disable' | 'enable',
+    name: string,
+    call: string,
+    { server, to, isCold }: Partial<Pick<PresentFacts, 'server'>> & Move = {},
+  ): Promise<void> {
+    const scope = scopeOf(call);
+    const facts = {
+      ...(await readHost(scope, name)),
+      server,
+      target: await readTarget(scope, to),
+      update: undefined,
+      limit: timeLimitOf(ctx),
+      isBootUnchecked: act === 'enable' && (await readUnrepaired(scope)).includes(name),
+    };
+    const callers: Who[] = [isNamedByPerson(ctx, name) ? 'person' : 'unattended'];
+    if (isCold) callers.push('test');
+    const refusal = findRefusal(act, facts, callers);
+    if (refusal === undefined) return;
+    const [why, code] = [describeHostRefusal(refusal, ctx.zone), CODES[refusal.guard]];
+    if (refusal.guard === 'never')
+      throw new PermanentError(`cannot ${call}, because it ${refusal.veto}`, { code });
+    const isHeld = code === 'host-held' && refusal.guard !== 'uncheckedBoot';
+    const holder = refusal.guard === 'claimedTarget' ? refusal.target : name;
+    const what = isHeld ? `cannot ${call}, because somebody else holds ${holder}` : `cannot ${call}`;
+    throw new PermanentError(joinClauses(what, why), { code });
+  }
+
+  /** Nova's scheduler knows neither claims nor stops, so it may choose only while all enabled hypervisors will do. */
+  async function checkTargets(from: string, to: string | undefined, call: string): Promise<void> {
+    const bars = await readBars(scopeOf(call));
+    if (to === undefined ? listBarredTargets(bars, from).length === 0 : !isBarred(bars, from, to)) return;
+    const hosts = (await ctx.cloud.hypervisors()).filter(({ name, up }) => up && name === (to ?? name));
+    const barred = keepEnabled(
+      hosts.map(({ name }) => name),
+      hosts,
+    ).filter((name) => name !== from && isBarred(bars, from, name));
+    if (barred.length === 0) return;
+    const code = listClaimed(bars, from, hosts).length > 0 ? 'host-held' : 'breaker-open';
+    const why =
+      to === undefined
+        ? `Nova might choose ${formatList(barred, 3)}, which must get no server now. Name a target`
+        : describeNoSafeTarget(noSafeTarget(bars, from, hosts).facts);
+    throw new PermanentError(joinClauses(`cannot ${call}`, why), { code });
   }
 
   /** A server that does not exist cannot be changed, and the call itself says what that means. */
-  async function checkServer(act: ServerAct, verb: string, id: string, target?: string): Promise<void> {
-    const rules = readSiteRules(ctx);
-    const server = await cloudForRules(ctx.cloud, rules).server(id);
-    if (server === undefined) return;
-    const call = `${verb} ${server.name}`;
-    const veto = act === 'start' ? undefined : whyUntouchable(server, rules);
-    if (veto !== undefined)
-      throw new PermanentError(`cannot ${call}, because it ${veto}`, { code: 'policy-never' });
-    await checkHost(act, server.hypervisor, call);
-    if (target !== undefined) await checkHost(act, target, call);
+  async function checkServer(act: ServerAct, verb: string, id: string, move: Move = {}): Promise<void> {
+    const found = await ctx.cloud.server(id);
+    if (found === undefined) return;
+    const call = `${verb} ${found.name}`;
+    await checkHost(act, found.hypervisor, call, { ...move, server: await readVeto(ctx, id, found) });
+    if (act === 'move') await checkTargets(found.hypervisor, move.to, call);
   }
 
   const rules: MethodRules<Cloud> = {
-    liveMigrate: (id, target) => checkServer('move', 'migrate', id, target),
-    coldMigrate: (id, target) => checkServer('move', 'migrate', id, target),
+    liveMigrate: (id, to) => checkServer('move', 'migrate', id, { to }),
+    coldMigrate: (id, to) => checkServer('move', 'migrate', id, { to, isCold: true }),
     stop: (id) => checkServer('stop', 'stop', id),
     pause: (id) => checkServer('stop', 'pause', id),
     unrescue: (id) => checkServer('stop', 'unrescue', id),

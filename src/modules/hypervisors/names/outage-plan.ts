@@ -54,6 +54,8 @@ export type WhyStays =
   | { readonly code: 'no-headroom' }
   /** It fits only on hypervisors that a stop or a failure bars. */
   | { readonly code: 'no-safe-target' }
+  /** It fits only on claimed hypervisors. */
+  | { readonly code: 'room-claimed' }
   /** No window is left for its migration. */
   | { readonly code: 'no-time' }
   /** Its drain policy asks for a shutdown or a cold migration. */
@@ -140,6 +142,8 @@ export type OutagePlan = OutageTimes & {
   readonly lanes: readonly (readonly string[])[];
   /** A server that comes to one of the hosts before then can still be moved away. */
   readonly arrivalsUntil: EpochMs;
+  /** The claims without which this number of further servers could move. */
+  readonly claimedRoom?: (ReasonFacts['room-claimed'] & { readonly servers: number }) | undefined;
   /** What bars the targets of the servers that have no safe one. */
   readonly bars?: ReasonFacts['no-safe-target'] | undefined;
   /** What would spare the servers that have no time to move. */

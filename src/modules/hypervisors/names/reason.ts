@@ -101,6 +101,8 @@ export interface ReasonFacts extends Record<FindingCode, { readonly finding: str
     /** Further hypervisors, which somebody has enabled after a failure. */
     readonly unrepaired?: readonly string[];
   };
+  /** The room of these claimed hypervisors would let its servers move, or spare some of them a restart. */
+  readonly 'room-claimed': { readonly claims: readonly ClaimedRoom[] };
   /** Its servers fit only on hosts of the outages with these names, which would shut them down. `until` is the last end. */
   readonly 'outage-ahead': { readonly outages: readonly string[]; readonly until: string };
   /** `until` is absent while an owner has yet to be notified. */
@@ -280,3 +282,6 @@ export function loadReason({ why, code = 'unexplained' }: StoredReason): Reason<
 export function findInstalledSystem(reason: Reason<OutcomeCode> | undefined): string | undefined {
   return reason?.code === 'rebooted' ? reason.facts.system : undefined;
 }
+
+/** `key` is the name of the hypervisor as the operator has typed it. */
+export type ClaimedRoom = { readonly key: string; readonly by: string; readonly until: string };

@@ -83,6 +83,11 @@ export function describeOutageAhead({ outages }: Pick<ReasonFacts['outage-ahead'
   return `the only hypervisors with room are in the outage of ${formatList(outages.map(formatSet), SHOWN)}, and servers could not leave them again in time`;
 }
 
+export function describeClaimedRoom({ claims }: ReasonFacts['room-claimed']): string {
+  const hosts = claims.map(({ key, by }) => `${key} (claimed by ${by})`);
+  return `its servers need the room on ${formatList(hosts, SHOWN)}`;
+}
+
 export function describeNoSafeTarget({
   breakers,
   hypervisors,

@@ -3,7 +3,7 @@ import { type Reason } from '../names/reason.ts';
 
 /** Whether the reason only says that a later campaign takes the hypervisor. */
 export function isLaterTurn({ code }: { readonly code: string }): boolean {
-  return ['ring', 'window', 'budget', 'room-later', 'outage-ahead'].includes(code);
+  return ['ring', 'window', 'budget', 'room-later', 'outage-ahead', 'room-claimed'].includes(code);
 }
 
 export function endsByItself(reason: Reason): boolean {

@@ -14,6 +14,7 @@ const CODES_BY_PLACE: Readonly<Record<ManualPlace, readonly ObstacleCode[]>> = {
   'docs/concepts.md#windows-and-schedules': ['window'],
   'docs/guides/drain.md': ['in-maintenance'],
   'docs/reference/maintenances.md#servers-in-an-outage': ['outage-ahead'],
+  'docs/reference/stops.md#claims': ['room-claimed'],
   'docs/jobs/reboot-hypervisors.md#install-updates': [
     'updates-unknown',
     'kernel-held',

@@ -34,6 +34,12 @@ export function hasClaimEnded({ until }: Claim, now: EpochMs): boolean {
   return until <= now;
 }
 
+/** Undefined if none is in force then. */
+export function keepClaimsAt(claims: Claims, at: EpochMs): Claims | undefined {
+  const inForce = Object.entries(claims).filter(([, claim]) => !hasClaimEnded(claim, at));
+  return inForce.length === 0 ? undefined : Object.fromEntries(inForce);
+}
+
 /** A claim may name the hypervisor in full or up to the first dot. */
 export function claimOn(claims: Claims, hypervisor: string): Claim | undefined {
   return claims[hypervisor] ?? claims[shortName(hypervisor)];

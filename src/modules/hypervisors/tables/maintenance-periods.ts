@@ -19,6 +19,12 @@ export function isHolding({ hosts }: Maintenance, name: string): boolean {
   return Object.hasOwn(hosts, name) && !['planned', 'back'].includes(hosts[name]!.stage);
 }
 
+/** From the shutdown of a host for an outage until its return. Until then, the outage moves or stops whatever runs there. */
+export function isShutDown(row: Maintenance, name: string): boolean {
+  const isOutage = row.outage !== undefined && !row.outage.isFinal;
+  return isOutage && isHolding(row, name) && row.hosts[name]!.stage !== 'draining';
+}
+
 /** An outage closes its hosts late if a freeze or other work has held it. */
 export function isLateToClose({ hosts, outage }: Maintenance, name: string, now: EpochMs): boolean {
   return hosts[name]?.stage === 'planned' && outage !== undefined && !outage.isFinal && outage.closeAt <= now;

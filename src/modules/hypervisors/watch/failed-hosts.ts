@@ -8,7 +8,7 @@ import { isLeftToDaemon, type RebootRecord } from '../tables/reboots.ts';
 import { currentRepairCheck, isSoundInService, type RepairCheck } from '../tables/repair-checks.ts';
 import type { WatchedMachine } from '../tables/watched-machines.ts';
 
-export interface HostFacts {
+export interface FaultRecords {
   readonly record?: RebootRecord | undefined;
   readonly check?: RepairCheck | undefined;
   readonly machine?: WatchedMachine | undefined;
@@ -20,7 +20,7 @@ export type HostFault = { readonly run: string; readonly isAlarming: boolean } &
   | { readonly kind: 'silent' | 'down' }
 );
 
-export function findHostFault({ record, check, machine }: HostFacts, now: EpochMs): HostFault | undefined {
+export function findHostFault({ record, check, machine }: FaultRecords, now: EpochMs): HostFault | undefined {
   if (record?.verdict === Verdict.failed && !isSoundInService(currentRepairCheck(record, check))) {
     const isAlarming = record.wasAway === true || !isLeftToDaemon(record, now);
     return { kind: 'failed', why: record.why, run: record.run, isAlarming };
@@ -37,7 +37,7 @@ export function findHostFault({ record, check, machine }: HostFacts, now: EpochM
 }
 
 /** The end of a fault is no evidence: a person may have taken the host over, or its watch may have run out. */
-export function isBack(facts: HostFacts, service: ServiceState | undefined, now: EpochMs): boolean {
+export function isBack(facts: FaultRecords, service: ServiceState | undefined, now: EpochMs): boolean {
   if (findHostFault(facts, now) !== undefined) return false;
   if (service !== undefined) return service.up && service.disabled === undefined;
   return facts.machine?.boot?.kind === 'controller' && stateOfMachine(facts.machine, now) === 'running';

@@ -17,7 +17,7 @@ import { HOST_TICKETS, type HostTicket } from '../tables/host-tickets.ts';
 import { REBOOTS } from '../tables/reboots.ts';
 import { REPAIR_CHECKS } from '../tables/repair-checks.ts';
 import { WATCHED_MACHINES } from '../tables/watched-machines.ts';
-import { findHostFault, type HostFacts, type HostFault, isBack } from './failed-hosts.ts';
+import { type FaultRecords, findHostFault, type HostFault, isBack } from './failed-hosts.ts';
 import type { Due, Watch } from './watch-loop.ts';
 
 export function ticketWatch({ config, clientsOf, engine }: BackgroundContext): Watch {
@@ -32,7 +32,7 @@ export function ticketWatch({ config, clientsOf, engine }: BackgroundContext): W
     const records = await control.rows(REBOOTS);
     const checks = await control.rows(REPAIR_CHECKS);
     const machines = await control.rows(WATCHED_MACHINES);
-    const factsOf = (host: string): HostFacts => ({
+    const factsOf = (host: string): FaultRecords => ({
       record: records.get(host),
       check: checks.get(host),
       machine: machines.get(host),

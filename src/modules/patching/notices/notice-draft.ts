@@ -23,7 +23,7 @@ import {
 } from './notice-log.ts';
 import { type PatchRequest, paceTriggers } from './notice-pace.ts';
 import { answeredUntil } from './notice-replies.ts';
-import { type NoticeTrigger, type QuietReason, triggerOf } from './notice-triggers.ts';
+import { findNoticeTrigger, type NoticeTrigger, type QuietReason } from './notice-triggers.ts';
 import type { Hold, NoticeFinding, NoticeRound, NoticeServer, ServerWithOwner } from './notice-types.ts';
 
 /** The input of the decisions, with the clock and the evaluated servers by id. */
@@ -128,7 +128,7 @@ function requestFor(
 ): PatchRequest {
   const notified = findNoticeTimes(row, owned.server.id, finding);
   const observed = observedAt(finding, owned.evaluated, polledAtMs);
-  const trigger = triggerOf(finding, notified, {
+  const trigger = findNoticeTrigger(finding, notified, {
     policy,
     clock,
     observed,

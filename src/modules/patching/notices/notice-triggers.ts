@@ -38,7 +38,7 @@ interface TriggerContext {
 }
 
 /** `notified`: when its owner was notified; undefined for never. */
-export function triggerOf(
+export function findNoticeTrigger(
   finding: EvaluatedFinding,
   notified: NoticeTimes | undefined,
   { policy, clock, observed, answeredUntil }: TriggerContext,

@@ -19,6 +19,7 @@ import {
   askPackages,
   PACKAGE_PROBE_MS,
 } from '../../hypervisors/updates/package-managers/steps/ask-packages.ts';
+import { markKernelPullers } from '../../hypervisors/updates/package-managers/steps/kernel-pullers.ts';
 import { selectRequired, selectUpdates } from '../../hypervisors/updates/patched/update-rules.ts';
 import {
   describeNextBootProblem,
@@ -60,7 +61,9 @@ export async function askUpdates(
   const answer = await askPackages(ctx, name, question, signal);
   if (answer.kind === 'unknown')
     return { kind: 'unknown', why: answer.why, isUnanswered: answer.isUnanswered };
-  const { packages } = answer;
+  const rules = { ...ctx.options, fixes: ctx.fixes };
+  const selected = selectUpdates(answer.packages, rules);
+  const packages = await markKernelPullers(ctx.host(name), answer.packages, { selected }, signal);
   const { repositories, manager, unfinished } = packages;
   if (repositories.kind === 'unknown') return repositories;
   const failure = repositories.refreshFailure ?? repositories.otherFailure;
@@ -69,7 +72,6 @@ export async function askUpdates(
     return { kind: 'unknown', why: refreshFailed(failure) };
   const shortfall = unfinished.length > 0 && findNextBootProblem({ ...packages, nextKernel: '' }, {});
   if (shortfall) return { kind: 'unknown', why: describeNextBootProblem(shortfall) };
-  const rules = { ...ctx.options, fixes: ctx.fixes };
   const required = selectRequired(packages, rules);
   const { unfetched = [] } = ctx.prepared?.[name] ?? {};
   // New packages come with the updates that depend on them.

@@ -191,7 +191,6 @@ it.each<[string, object, Story, boolean]>([
 it.each<[HostStage, 'outage' | 'retirement', number, boolean]>([
   ['planned', 'outage', 1, false],
   ['draining', 'outage', 1, false],
-  ['draining', 'outage', -1, true],
   ['shutting-down', 'outage', 1, true],
   ['returning', 'outage', -1, true],
   ['back', 'outage', -1, false],

@@ -1,4 +1,5 @@
 /** A site's TypeScript job gets the policy `never`, claims and outages for its calls of `ctx.cloud`. hv2 is claimed during the run. */
+import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import '../../../../src/use-modules.ts';
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,7 +23,7 @@ import { defineJob, z } from 'nightshift';
 
 export default defineJob({
   summary: 'Make calls, and return what became of each',
-  options: z.object({ calls: z.array(z.array(z.any())), isOutsideStep: z.boolean().default(false) }),
+  options: z.object({ calls: z.array(z.array(z.any())), isOutsideStep: z.boolean().default(false), host: z.string().optional() }),
   async run(ctx) {
     await ctx.sleep('wait', 3_600_000);
     const outcomes = [];
@@ -37,7 +38,18 @@ export default defineJob({
 
 const RULES = { projects: { genomics: 'never' }, classes: [{ class: 'batch', name: '*', drain: 'stop' }] };
 
-async function play(calls: Json[][], options: Record<string, Json> = {}, maintenance?: Maintenance) {
+interface Circumstances {
+  readonly maintenance?: Maintenance;
+  /** The name of an open breaker. */
+  readonly stop?: string;
+  readonly kind?: 'cli' | 'cron';
+}
+
+async function play(
+  calls: Json[][],
+  options: Record<string, Json> = {},
+  { maintenance, stop, kind = 'cli' }: Circumstances = {},
+) {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'site-jobs-'));
   onTestFinished(() => folder.remove());
   writeFileSync(join(folder.path, 'own.ts'), JOB);
@@ -56,7 +68,7 @@ async function play(calls: Json[][], options: Record<string, Json> = {}, mainten
   const { world } = site.simulator;
   world.server('vetoed')!.metadata['nightshift:drain'] = 'never';
   const id = 'own~1';
-  const trigger = { kind: 'cli', by: 'kim' } as const;
+  const trigger = { kind, by: 'kim' };
   await site.engine.create({ id, job: 'own', options: { calls, ...options }, trigger, acting: true });
   await site.pass(MINUTE_MS);
   const value = { by: 'kim', reason: 'bad memory', since: world.now, until: world.now + DAY_MS };
@@ -66,6 +78,9 @@ async function play(calls: Json[][], options: Record<string, Json> = {}, mainten
       { table: MAINTENANCES, key: maintenance.run, value: maintenance },
       { by: 'kim', why: 'power cut' },
     );
+  const open = { state: 'open', since: world.now, why: 'a server was lost' } as const;
+  if (stop !== undefined)
+    await site.control.setRow({ table: BREAKERS, key: stop, value: open }, { by: 'kim', why: 'harm' });
   const { result } = await site.goOn(id);
   await site.pass(10 * MINUTE_MS);
   return { outcomes: result as string[], world };
@@ -101,7 +116,7 @@ it('leaves a claimed hypervisor and its servers alone, and sends no server there
 
   const { outcomes, world } = await play(calls);
 
-  expect(outcomes).toEqual(calls.map(() => expect.stringMatching(/^host-held: .*Claimed by kim/)));
+  expect(outcomes).toEqual(calls.map(() => expect.stringMatching(/^host-held: .*[Cc]laimed by kim/)));
   expect(world.server('db')).toMatchObject(UNTOUCHED);
 });
 
@@ -120,7 +135,7 @@ it('neither enables nor disables a hypervisor that is closed for an outage, but 
     ['cordon', 'hv3', 'mine'],
   ];
 
-  const { outcomes, world } = await play(calls, {}, outageOfHv1('draining'));
+  const { outcomes, world } = await play(calls, {}, { maintenance: outageOfHv1('draining') });
 
   const refused = expect.stringMatching(/^host-held: .*closed for the outage of rack-a/);
   expect(outcomes).toEqual([refused, refused, 'done', 'done']);
@@ -130,7 +145,7 @@ it('neither enables nor disables a hypervisor that is closed for an outage, but 
 });
 
 it('disables a hypervisor whose outage is only planned', async () => {
-  const { outcomes } = await play([['cordon', 'hv1', 'mine']], {}, outageOfHv1('planned'));
+  const { outcomes } = await play([['cordon', 'hv1', 'mine']], {}, { maintenance: outageOfHv1('planned') });
 
   expect(outcomes).toEqual(['done']);
 });
@@ -154,4 +169,33 @@ it('refuses a change outside a step, where no claim can be read', async () => {
   const { outcomes } = await play([['stop', 'db']], { isOutsideStep: true });
 
   expect(outcomes).toEqual([expect.stringContaining('cannot stop db outside a step')]);
+});
+
+const WORK = [
+  ['liveMigrate', 'web', 'hv3'],
+  ['stop', 'web'],
+  ['cordon', 'hv1', 'mine'],
+];
+
+it.each([
+  { stop: 'reboot-hypervisors', kind: 'cron', host: 'hv1', refused: [0, 1, 2] },
+  { stop: 'reboot-hypervisors', kind: 'cli', host: 'hv3', refused: [0, 1, 2] },
+  { stop: 'live migration', kind: 'cron', host: 'hv1', refused: [0] },
+  { stop: 'migrations to hv3', kind: 'cron', host: 'hv1', refused: [0] },
+  { stop: 'reboot-hypervisors', kind: 'cli', host: 'hv1', refused: [] },
+] as const)(
+  'under the stop "$stop", a start by $kind that names $host is refused the calls $refused',
+  async ({ host, refused, ...circumstances }) => {
+    const { outcomes } = await play(WORK, { host }, circumstances);
+
+    expect(outcomes.flatMap((outcome, i) => (outcome.startsWith('breaker-open: ') ? i : []))).toEqual(
+      refused,
+    );
+  },
+);
+
+it("does not leave the target to Nova's scheduler while an enabled hypervisor is claimed", async () => {
+  const { outcomes } = await play([['liveMigrate', 'web']]);
+
+  expect(outcomes).toEqual([expect.stringMatching(/^host-held: .*hv2.*Name a target/)]);
 });

@@ -1,5 +1,5 @@
 /** Each act asks the guards itself: the tests claim the hypervisor, or stop everything, just before one of them. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { LIVE_MIGRATION } from '../../../../src/modules/hypervisors/names/breakers.ts';
 import { server } from '../../../support/builders.ts';
 import { UPDATE, UPDATE_PROBE } from '../../../support/fake-host.ts';
@@ -129,3 +129,95 @@ it.each([
     expect(run.cloud.calls.includes('reboot hv1')).toBe(isRebooted);
   },
 );
+
+it.each([
+  { job: 'reboot-hypervisor', options: REBOOT, attended: undefined },
+  { job: 'reboot-hypervisor', options: REBOOT, attended: true },
+  { job: 'drain-hypervisor', options: { ...DRAIN, ignoreLimits: true }, attended: undefined },
+  { job: 'drain-hypervisor', options: { ...DRAIN, ignoreLimits: true }, attended: true },
+] as const)(
+  '$job through the API crosses the stop of everything only if it is attended ($attended)',
+  async ({ job, options, attended }) => {
+    const run = withServer('live');
+    run.trigger = { kind: 'http', by: 'portal', attended };
+    run.before('migrate a off hv1', openBreaker);
+
+    await run.start(job, options);
+
+    expect(run.cloud.servers.get('a')!.hypervisor !== 'hv1').toBe(attended === true);
+  },
+);
+
+function claimHosts(run: StagedRun, names: readonly string[]) {
+  const value = {
+    by: 'kim',
+    reason: 'disks',
+    since: run.now.toISOString(),
+    until: '2026-11-26T00:00:00.000Z',
+  };
+  return Promise.all(names.map((key) => run.control.setRow({ table: 'claims', key, value }, KIM)));
+}
+
+describe.each([
+  ['live', 'migrate a off hv1'],
+  ['cold', 'migrate cold a off hv1'],
+])('a claim that comes just before a %s migration', (policy, step) => {
+  const options = { ...REBOOT, allow: { cold: true } };
+  const listOthers = (run: StagedRun) => [...run.cloud.hosts.keys()].filter((name) => name !== 'hv1');
+
+  it.each([0, -1])('sends the server to the one host that is not claimed (%i)', async (index) => {
+    const run = withServer(policy);
+    const free = listOthers(run).at(index);
+    run.before(step, () =>
+      claimHosts(
+        run,
+        listOthers(run).filter((name) => name !== free),
+      ),
+    );
+
+    await run.start('reboot-hypervisor', options);
+
+    expect(run.cloud.servers.get('a')!.hypervisor).toBe(free);
+  });
+
+  it('ends the drain if all targets are claimed, and names a claim', async () => {
+    const run = withServer(policy);
+    run.before(step, () => claimHosts(run, listOthers(run)));
+
+    const { notes } = await run.start('reboot-hypervisor', options);
+
+    expect(run.cloud.calls).toEqual(GIVEN_BACK);
+    expect(JSON.stringify(notes)).toMatch(/he target hv\d is claimed by kim/);
+  });
+});
+
+it.each([
+  ['live', 'migrate a off hv1', 'reboot-hypervisors'],
+  ['stop', 'stop a off hv1, look 2', 'reboot-hypervisors'],
+  ['live', 'migrate a off hv1', 'reboot-hypervisor'],
+])(
+  'a new `never` holds a server with the policy %s just before "%s", if it is configured for %s',
+  async (policy, step, job) => {
+    const run = new StagedRun();
+    run.cloud.add(server('a', 'hv1'));
+    let rules = {};
+    run.clients = { optionsOf: (name) => (name === job ? rules : {}) };
+    run.before(step, () => (rules = { projects: { [run.cloud.servers.get('a')!.projectId]: 'never' } }));
+
+    await run.start('reboot-hypervisor', {
+      ...REBOOT,
+      classes: [{ class: 'batch', name: 'a', drain: policy }],
+    });
+
+    expect(run.cloud.calls).toEqual(GIVEN_BACK);
+  },
+);
+
+it('begins no migration that would outlast the window', async () => {
+  const run = withServer('live');
+  run.before('migrate a off hv1', () => run.passUntil('04:59:59'));
+
+  await run.start('drain-hypervisor', { ...DRAIN, until: '12h' });
+
+  expect(run.cloud.servers.get('a')!.hypervisor).toBe('hv1');
+});

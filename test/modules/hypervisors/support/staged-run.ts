@@ -10,7 +10,7 @@ import { type SiteWindow, WEEKDAYS } from '../../../../src/common/time/window.ts
 import type { Clients } from '../../../../src/context.ts';
 import type { Clock } from '../../../../src/core/engine/clock.ts';
 import type { Engine } from '../../../../src/core/engine/engine.ts';
-import type { Json } from '../../../../src/core/engine/job.ts';
+import { type Json, type Trigger } from '../../../../src/core/engine/job.ts';
 import type { RunRecord } from '../../../../src/core/engine/runs/runs.ts';
 import { clientsOver } from '../../../support/clients.ts';
 import { ConvergedSite } from '../../../support/converged-site.ts';
@@ -39,6 +39,8 @@ export class StagedRun extends ConvergedSite {
   beforeRequest?: (...args: unknown[]) => Promise<unknown>;
   /** Nobody has asked for the run. */
   isScheduled = false;
+  /** In place of the command line or the schedule. */
+  trigger?: Trigger;
   /** The run was started for a later time, which has now come. */
   isDeferred = false;
   /** Ends the daemon that `deathAt` has started. */
@@ -85,7 +87,7 @@ export class StagedRun extends ConvergedSite {
   /** Starts the job at 22:30, in a window that closes at 05:00, and works it as far as it goes. */
   async start(job: keyof typeof JOBS, options: Record<string, Json>): Promise<RunRecord> {
     this.#engine ??= (await this.#openEngine()).engine;
-    const trigger = { kind: this.isScheduled ? 'cron' : 'cli', by: 'kim' } as const;
+    const trigger = this.trigger ?? ({ kind: this.isScheduled ? 'cron' : 'cli', by: 'kim' } as const);
     const startsAt = this.isDeferred ? this.now : undefined;
     this.#id = await this.#engine.create({ job, options, trigger, acting: true, startsAt });
     if (this.deathAt !== undefined) {

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { Verdict } from '../../../../src/modules/hypervisors/names/verdict.ts';
 import {
+  type FaultRecords,
   findHostFault,
-  type HostFacts,
   isBack,
 } from '../../../../src/modules/hypervisors/watch/failed-hosts.ts';
 import type { ServiceState } from '../../../../src/modules/openstack/fleet/cloud.ts';
@@ -24,7 +24,7 @@ const silence = { at: NOW, noticedAt: NOW, isBlamed: false, run, guests: [], tol
 const healed = { kind: 'healed', failedAt: NOW, since: NOW } as const;
 const UP = { up: true, heardAt: '' };
 
-it.for<[string, HostFacts, boolean | undefined]>([
+it.for<[string, FaultRecords, boolean | undefined]>([
   ['has failed', { record }, true],
   ['awaits a second look', { record: { ...record, awaitsSecondLook: true } }, false],
   ['has not come back', { record: { ...record, awaitsSecondLook: true, wasAway: true } }, true],
@@ -38,7 +38,7 @@ it.for<[string, HostFacts, boolean | undefined]>([
 
 const returned = { ...record, verdict: Verdict.returnedToService };
 
-it.for<[string, boolean, HostFacts, ServiceState | undefined]>([
+it.for<[string, boolean, FaultRecords, ServiceState | undefined]>([
   ['its run has returned it', true, { record: returned }, UP],
   ['a person has repaired and enabled it', true, { record, check: { ...healed, isEnabled: true } }, UP],
   ['its silence has ended', true, { machine: { silence: { ...silence, endedAt: NOW } } }, UP],

@@ -265,7 +265,13 @@ export const DRAINS = [
   ...mutantsOf(
     'src/modules/hypervisors/drain/steps/guest.ts',
     [DRAIN_LOOKS],
-    [['a migration begins although it cannot end in time', '(ramMb / mbPerSecond) * 1000', '0']],
+    [
+      [
+        'a migration begins although it cannot end in time',
+        'isNew ? (guest.ramMb / guest.mbPerSecond) * 1000 : 0',
+        '0',
+      ],
+    ],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/drain/migration/steps/follow-live-migration.ts',
@@ -273,16 +279,16 @@ export const DRAINS = [
     [
       [
         'a migration is forced after the window',
-        'migration === undefined || refuseIfTooLate(this.#move, this.#scope)',
+        'migration === undefined || isOverTime(this.#move, this.#scope)',
         'migration === undefined',
       ],
-      ['a queued migration starts after the window', ' ?? refuseIfTooLate(this.#move, this.#scope)', ''],
-      ['a cluster loses a second member to a live migration', '(await this.#whyClusterNotReady()) ?? ', ''],
       [
-        'a live migration begins after the window',
-        ' ?? refuseIfNoTimeToMigrate(this.#move, this.#scope)',
-        '',
+        'a queued migration starts after the window',
+        'await this.#refuse({ target: this.#choice?.target })',
+        'undefined',
       ],
+      ['a cluster loses a second member to a live migration', '(await this.#whyClusterNotReady()) ?? ', ''],
+      ['a live migration begins after the window', '{ server, target, isNew: true }', '{ server, target }'],
     ],
   ),
   ...mutantsOf(
@@ -304,8 +310,8 @@ export const DRAINS = [
     [
       [
         'a server is stopped after the window',
-        'if (late !== undefined)',
-        'if (late !== undefined && this.#whyPending !== undefined)',
+        'whyMustStay(this.#ctx, this.#scope, this.#move, {',
+        'whyMustStay(this.#ctx, this.#scope, { ...this.#move, limit: { window: undefined } }, {',
       ],
     ],
   ),
@@ -601,7 +607,11 @@ export const DRAINS = [
     [['a last try takes the room of other servers', 'mayTry && ', '']],
   ),
   ...mutantsOf('src/modules/hypervisors/planner/room/planned-fleet.ts', TARGET_RULE, [
-    ['a stopped kernel is taken for a lack of room', 'listBarredTargets(rules, name).length === 0', 'true'],
+    [
+      'a stopped kernel is taken for a lack of room',
+      'listBarredTargets({ ...rules, claims: undefined }, name).length === 0',
+      'true',
+    ],
   ]),
   ...mutantsOf('src/modules/hypervisors/drain/targets/avoided-targets.ts', STOPPED_KERNELS, [
     [

@@ -104,7 +104,7 @@ export const FENCING = [
       [
         'drain/stop-and-start/steps/stop-guest.ts',
         'a shutdown ignores a late breaker',
-        "await whyMustStay(this.#ctx, this.#scope, this.#move, 'stop')",
+        "await whyMustStay(this.#ctx, this.#scope, this.#move, { act: 'stop', server })",
       ],
       [
         'drain/stop-and-start/steps/stop-guest.ts',

@@ -332,7 +332,7 @@ export const HARM_GUARDS = [
     [
       [
         'a drain goes on for a kernel that has been stopped',
-        "await whyMustStay(ctx, scope, move, 'move')",
+        "await whyMustStay(ctx, scope, move, { act: 'move', ...request })",
         'undefined',
       ],
     ],

@@ -8,11 +8,19 @@ export const PERMISSIONS = [
     ["a site's job has no guards", '.map(withSiteJobGuards)', ''],
   ]),
   ...mutantsOf('src/modules/hypervisors/clients/site-job-guards.ts', SITE_JOBS, [
-    ["a site's job ignores the policy never", 'if (veto !== undefined)', 'if (false)'],
-    ["a site's job ignores a never that names a project", 'cloudForRules(ctx.cloud, rules)', 'ctx.cloud'],
-    ["a site's job ignores a claim", 'if (why !== undefined)', 'if (false)'],
+    ["a site's job ignores the policy never", 'await readVeto(ctx, id, found)', 'undefined'],
+    [
+      "a site's job ignores a never that names a project",
+      'readVeto(ctx, id, found)',
+      "readVeto(ctx, id, { ...found, projectName: '' })",
+    ],
+    [
+      "a site's job ignores a claim",
+      'if (refusal === undefined) return;',
+      "if (refusal === undefined || refusal.guard === 'claim') return;",
+    ],
     ["a site's job ignores an outage", 'update: undefined,', 'update: undefined, maintenance: undefined,'],
-    ["a site's job moves a server to a claimed host", 'if (target !== undefined)', 'if (false)'],
+    ["a site's job moves a server to a claimed host", 'await readTarget(scope, to)', 'undefined'],
   ]),
   ...mutantsOf(
     'src/core/console/parts/scripts.ts',

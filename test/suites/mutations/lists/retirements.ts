@@ -31,7 +31,11 @@ export const RETIREMENT_GUARDS = [
     ['a host that will be empty is patched', 'at < fate.at + DAY_MS', 'true'],
   ]),
   ...mutantsOf(`${SOURCE}/machine/compute-service/steps/release-host.ts`, STORIES, [
-    ['a repair enables a retiring host', '[other, retirement]', '[other]'],
+    [
+      'a repair enables a retiring host',
+      '{ ...host, own, isBootUnchecked }',
+      '{ ...host, own, isBootUnchecked, retirement: undefined }',
+    ],
   ]),
   ...mutantsOf(`${OUTAGE}/steps/find-booted.ts`, RULES, [
     ['a wrong clock returns a retired host', 'if (isFinal) return [];', ''],

@@ -20,15 +20,23 @@ export const RETURN_GUARDS = [
     ['a name that cannot be checked is refused', 'if (whyUnread !== undefined) {', 'if (false) {'],
   ]),
   ...mutantsOf(`${SOURCE}/machine/compute-service/steps/release-host.ts`, ACTS, [
-    ['a host that is closed for an outage is enabled', 'row !== own && row.outage !== undefined', 'false'],
-    ['a claimed host is enabled', 'findHoldingClaim(own, name, claim) : claim', 'undefined : undefined'],
+    [
+      'a host that is closed for an outage is enabled',
+      '{ ...host, own, isBootUnchecked }',
+      '{ ...host, own, isBootUnchecked, maintenance: undefined }',
+    ],
+    [
+      'a claimed host is enabled',
+      '{ ...host, own, isBootUnchecked }',
+      '{ ...host, own, isBootUnchecked, claim: undefined }',
+    ],
     ['a new boot is enabled unchecked', '(parseBootTime(boot) ?? Infinity) > sound.soundAt', 'false'],
     ['a silent host is enabled', '!service.up || sound.kernel !== undefined', '!service.up'],
     ['a dead host without SSH is enabled', '!service.up || sound.kernel', 'sound.kernel'],
   ]),
   ...mutantsOf(`${SOURCE}/drain/stop-and-start/steps/start-attempt.ts`, ACTS, [
     ['a start asks no guard', 'await this.#assertPermitted();', ''],
-    ['a server starts into a power cut', 'isShutDown ? maintenance : undefined', 'undefined'],
+    ['a server starts into a power cut', '{ ...host, own }', '{ ...host, own, shutdown: undefined }'],
   ]),
   ...mutantsOf(`${SOURCE}/names/hypervisor-work.ts`, ACTS, [
     ['a second look ignores a claim', "retriedFor === undefined ? who : 'unattended'", 'who'],

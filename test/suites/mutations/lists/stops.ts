@@ -266,7 +266,7 @@ export const STOPS: readonly Mutant[] = [
       [
         'obstacles/steps/ask-guards.ts',
         "a drain ignores everybody's claims",
-        ' && facts.claim?.by === drainedBy',
+        ' && host.claim?.by === drainedBy',
         '',
       ],
       [
@@ -355,7 +355,7 @@ export const STOPS: readonly Mutant[] = [
     `${SOURCE}/obstacles/guards.ts`,
     ['test/modules/hypervisors/obstacles/guards.test.ts'],
     [
-      ['an act ignores an outage', 'maintenance?.outage && {', 'undefined && {'],
+      ['an act ignores an outage', "findOther('outage', maintenance, own)", 'undefined'],
       ['new work takes a host that its outage is late to close', 'lateOutage && {', 'undefined && {'],
       ['an act ignores a stopped update', 'update && findUpdateStop(', 'undefined && findUpdateStop('],
       [
@@ -363,7 +363,7 @@ export const STOPS: readonly Mutant[] = [
         "findStop('brokenMigration', facts, LIVE_MIGRATION)",
         'undefined',
       ],
-      ['an update ignores the window', 'window && whyNotBack(window, now, 0)', 'false'],
+      ['an update ignores the window', 'whyOverTime(limit, now, { takesMs }) ?', 'false ?'],
       ['an update is installed on a host in service', '(isInService ? {', '(false ? {'],
     ],
   ),

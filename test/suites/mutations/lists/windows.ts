@@ -59,7 +59,7 @@ export const WINDOWS = [
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/downtime.ts',
     [SECOND_LOOKS],
-    [['the window leaves no time for the reboot itself', 'delayMs + rebootSeconds * 1000', 'delayMs']],
+    [['the window leaves no time for the reboot itself', 'reserveMs: rebootSeconds * 1000', 'reserveMs: 0']],
   ),
   ...mutantsOf(
     'src/modules/hypervisors/reboot/steps/downtime.ts',
@@ -67,8 +67,8 @@ export const WINDOWS = [
     [
       [
         'the window leaves no time for a migration before the reboot',
-        'delayMs + rebootSeconds * 1000',
-        'rebootSeconds * 1000',
+        'limit: limitBeforeReboot({ ctx, before })',
+        'limit: timeLimitOf(ctx)',
       ],
     ],
   ),

@@ -61,6 +61,40 @@ export const YOUR_RULES_HOLD: Checks = {
     }
   },
 
+  *'no server is moved to a claimed hypervisor'(look) {
+    const { site } = look;
+    for (const { server, to, at } of logged(site, 'moved').filter((move) => isNew(look, move.at))) {
+      const request = site.nova.actions.findLast(
+        (one) => one.server === server && one.at <= at && ['os-migrateLive', 'migrate'].includes(one.action),
+      );
+      // Somebody else has asked for it.
+      if (
+        request === undefined ||
+        logged(site, 'moved').some((move) => move.server === server && request.at <= move.at && move.at < at)
+      )
+        continue;
+      for (const { from, until, subject = '' } of site.history.during(['claim'], request.at))
+        yield {
+          isKept: subject !== to || request.at <= from || until <= request.at,
+          fault: `${describe(request)}, and it went to ${subject}, which is claimed`,
+        };
+    }
+  },
+
+  *"a site's scheduled job leaves a claimed hypervisor out"(look) {
+    for (const { from, until, subject } of look.site.history.during(
+      ['scheduled command'],
+      look.since,
+      look.now,
+    )) {
+      const reboot = logged(look.site, 'reboot asked').find(
+        ({ at, hypervisor }) =>
+          hypervisor === subject && from < at && at < until && !wasJustResumed(look.site, hypervisor, at),
+      );
+      yield { isKept: reboot === undefined, fault: `a job rebooted ${subject} on ${stamp(reboot?.at ?? 0)}` };
+    }
+  },
+
   *'a protected project is left alone'(look) {
     const { history, world } = look.site;
     for (const { from, until, subject } of history.during(['project protected'], look.since, look.now)) {

@@ -1,4 +1,7 @@
 /** What is aimed at a hypervisor while Nightshift holds it, for a drain, a wait, a repair or a maintenance. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { crashHost } from '../../../../src/simulation/cloud/crashes.ts';
@@ -6,9 +9,9 @@ import { HostPackageState } from '../../../../src/simulation/cloud/hosts/package
 import { answers, beginShutdown, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
-import { CAMPAIGN } from '../site/settings.ts';
+import { CAMPAIGN, type JobSettings } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
-import { type Begun, chooseHost, type EventKind } from './event-kind.ts';
+import { type Begun, chooseHost, type EventKind, typedDay } from './event-kind.ts';
 import { disarm } from './operators.ts';
 
 export const MEETING_EVENTS = {
@@ -40,6 +43,50 @@ export const MEETING_EVENTS = {
       if (archive.newest.kernel === FIRST_KERNEL) await site.publish({ kernel: archive.nextKernel });
       const subject = kernelRelease(archive.newest.kernel);
       return { ...(await stop(site, `kernel ${subject}`)), subject };
+    },
+  },
+  /** An alert asks for the reboot of every hypervisor, now and when the window next opens. */
+  webhook: {
+    hours: [12, 100],
+    needsDaemon: true,
+    async begin(site, { until }) {
+      const { archive, settings, options, world } = site;
+      if (archive.newest.kernel === FIRST_KERNEL) await site.publish({ kernel: archive.nextKernel });
+      const job = 'reboot-hypervisor';
+      settings.jobs[job] = { armed: true, window: 'nightly', options: { install: options.install } };
+      settings.webhooks = {
+        alert: { job, go: true, forEach: 'alerts', options: { hypervisor: '{{ item.host }}' } },
+      };
+      await site.reload();
+      const take = () =>
+        site.ask('POST', '/webhooks/alert', { alerts: site.hosts().map(({ name }) => ({ host: name })) });
+      const at = Date.parse(`${typedDay(world.now + 2 * HOUR_MS)}T22:10Z`);
+      return (await take()) ? { steps: world.now < at && at < until ? [{ at, take }] : [] } : undefined;
+    },
+  },
+  /** A job of the site would reboot the host every three hours, without asking about its servers. */
+  'scheduled command': {
+    hours: [12, 100],
+    async begin({ folder, settings, hosts, reload }, turn) {
+      const { name: subject } = chooseHost(turn, hosts());
+      const targets = { from: 'hypervisors', where: { name: [subject] } };
+      const steps = [{ ssh: ['systemctl', 'reboot'], sudo: true }];
+      settings.jobsDir = folder.at('jobs');
+      mkdirSync(settings.jobsDir, { recursive: true });
+      writeFileSync(
+        join(settings.jobsDir, 'blunt-reboot.yaml'),
+        JSON.stringify({ summary: 'Reboot', targets, steps }),
+      );
+      const job: Partial<JobSettings> = { armed: true, schedule: '20 */3 * * *' };
+      settings.jobs['blunt-reboot'] = job;
+      await reload();
+      return {
+        subject,
+        end() {
+          delete job.schedule;
+          return reload();
+        },
+      };
     },
   },
   'host updated': {

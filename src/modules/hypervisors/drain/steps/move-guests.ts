@@ -1,8 +1,10 @@
 /** The order in which guests leave a hypervisor: one after the other, or several at once where the site allows it. */
+
 import { joinClauses } from '../../../../common/text/sentence.ts';
 import type { Context } from '../../../../core/context.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
+import { type TimeLimit, whyOverTime } from '../../obstacles/time-limit.ts';
 import type { MigrateSettings } from '../migrate-settings.ts';
 import { migrationQueues } from '../migration-queues.ts';
 import { type Guest, timeLimitMs } from './guest.ts';
@@ -12,8 +14,7 @@ interface Mover {
   readonly settings: MigrateSettings & AssignedSettings;
   /** Key of the step that moves the guest. */
   readonly keyOf: (guest: Guest) => string;
-  /** Why no further guest is moved; undefined while there is time. */
-  readonly whyLate: (now: Date) => string | undefined;
+  readonly limit: TimeLimit;
   /** Resolves with why the guest did not leave; undefined when it has. */
   readonly move: (guest: Guest) => Promise<Reason<ObstacleCode> | undefined>;
 }
@@ -61,12 +62,12 @@ export async function moveGuests(
 /** Returns a function that moves the guests of one queue in order. After a failure in any queue, all of them stop. */
 function createQueueRunner(
   ctx: Context<unknown>,
-  { keyOf, whyLate, move }: Mover,
+  { keyOf, limit, move }: Mover,
   { isParallel }: { readonly isParallel: boolean },
 ): (queue: readonly Guest[]) => Promise<Reason<ObstacleCode> | undefined> {
   let firstFailure: string | undefined;
   const whyStop = async (): Promise<string | null> => {
-    const late = whyLate(ctx.now());
+    const late = whyOverTime(limit, ctx.now().getTime(), { zone: ctx.zone });
     return firstFailure ?? (late === undefined ? null : formatLate(late));
   };
   return async (queue) => {

@@ -1,10 +1,13 @@
 /** The hypervisors that earlier failures have made poor targets, or forbidden ones. */
 
+import { shortName } from '../../../../common/names.ts';
+import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
 import { resetCommand } from '../../../../core/breakers/breakers.ts';
 import type { Hypervisor } from '../../../openstack/fleet/cloud.ts';
 import { imageOfBreaker, targetOfBreaker } from '../../names/breakers.ts';
-import type { Reason, ReasonFacts } from '../../names/reason.ts';
+import { type ClaimedRoom, type Reason, type ReasonFacts } from '../../names/reason.ts';
 import { packageNameIn } from '../../names/update.ts';
+import { type Claims, claimOn, keepClaimsAt } from '../../tables/claims.ts';
 import { kernelBreaker, listAccused, type StoppedTarget } from '../../tables/reboot-breakers.ts';
 import type { OutageAhead } from './outage-targets.ts';
 
@@ -17,6 +20,8 @@ export interface AvoidedTargets {
   readonly stoppedKernels: Readonly<Record<string, StoppedTarget>>;
   /** Failed hypervisors that have not shown a repair. They get no server, even if somebody has enabled them. */
   readonly unrepaired?: readonly string[];
+  /** The claims that are in force. Their hypervisors get no server. Absent if there is none. */
+  readonly claims?: Claims | undefined;
   /** Absent if there is none. */
   readonly outages?: readonly OutageAhead[] | undefined;
   /** Hypervisors whose kernel needs guests for its trial. Servers from their own kind go there first. */
@@ -29,9 +34,9 @@ export interface AvoidedTargets {
   readonly bindingFeatures?: readonly string[];
 }
 
-type Bars = Pick<AvoidedTargets, 'stoppedKernels' | 'unrepaired'>;
+export type Bars = Pick<AvoidedTargets, 'stoppedKernels' | 'unrepaired' | 'claims'>;
 
-export const NO_BARS: Bars = { stoppedKernels: {}, unrepaired: [] };
+export const NO_BARS: Bars = { stoppedKernels: {}, unrepaired: [], claims: undefined };
 
 /** All hypervisors that a drain would rather not use. */
 export function listAvoided(avoided: AvoidedTargets): string[] {
@@ -46,16 +51,53 @@ export function listLastChoices({ lastChoices, stoppedKernels }: AvoidedTargets)
  * Whether the move is forbidden even if no other target has room. A guest is no worse off on the stopped kernel
  * that it is leaving, unless that has harmed arriving guests, and a corrected kernel needs an empty hypervisor.
  */
-export function isBarred({ stoppedKernels: stopped, unrepaired }: Bars, from: string, to: string): boolean {
-  if (unrepaired?.includes(to)) return true;
+export function isBarred(
+  { stoppedKernels: stopped, unrepaired, claims }: Bars,
+  from: string,
+  to: string,
+): boolean {
+  if (unrepaired?.includes(to) || (claims && claimOn(claims, to))) return true;
   const target = stopped[to];
   if (target === undefined || target.isOnlyAvoided) return false;
   return target.kernel !== stopped[from]?.kernel || target.hasHarmedArrivals;
 }
 
+/** A claimed hypervisor has the name that was typed, which may be short. So ask `isBarred` about a given one. */
 export function listBarredTargets(bars: Bars, from: string): string[] {
-  const names = new Set([...Object.keys(bars.stoppedKernels), ...(bars.unrepaired ?? [])]);
-  return [...names].filter((to) => to !== from && isBarred(bars, from, to));
+  const names = new Set([
+    ...Object.keys({ ...bars.stoppedKernels, ...bars.claims }),
+    ...(bars.unrepaired ?? []),
+  ]);
+  return [...names].filter((to) => to !== from && to !== shortName(from) && isBarred(bars, from, to));
+}
+
+/** As `listBarredTargets`, with full names. */
+export function listBarredHosts(
+  bars: Bars,
+  from: string,
+  hosts: Iterable<Pick<Hypervisor, 'name'>>,
+): string[] {
+  if (bars.claims === undefined) return listBarredTargets(bars, from);
+  return Array.from(hosts, ({ name }) => name).filter((to) => to !== from && isBarred(bars, from, to));
+}
+
+/** The claims whose hypervisors could take servers of `from`. */
+export function listClaimed(
+  { claims = {} }: Bars,
+  from: string,
+  hypervisors: readonly Pick<Hypervisor, 'name' | 'up' | 'disabled'>[],
+): ClaimedRoom[] {
+  return hypervisors.flatMap(({ name, up, disabled }) => {
+    const claim = name !== from && up && disabled === undefined ? claimOn(claims, name) : undefined;
+    return claim
+      ? { key: name in claims ? name : shortName(name), by: claim.by, until: toIso(claim.until) }
+      : [];
+  });
+}
+
+/** The same targets at a later time. */
+export function withClaimsAt<Avoided extends Bars>(avoided: Avoided, at: EpochMs): Avoided {
+  return avoided.claims === undefined ? avoided : { ...avoided, claims: keepClaimsAt(avoided.claims, at) };
 }
 
 /** A failed hypervisor that is still disabled, or has left Nova, gets no server anyway. */

@@ -8,7 +8,10 @@ const REASONS: readonly (readonly [DelayReason, readonly Reason['code'][]])[] = 
   ['work-stopped', ['breaker-open', 'no-safe-target', 'awaits-kernel']],
   ['machine-held', ['claimed', 'in-maintenance', 'reboot-failed']],
   ['update-on-trial', ['ring']],
-  ['no-room', ['no-room', 'room-later', 'room-in-pieces', 'capacity-missing', 'outage-ahead']],
+  [
+    'no-room',
+    ['no-room', 'room-later', 'room-in-pieces', 'capacity-missing', 'outage-ahead', 'room-claimed'],
+  ],
   ['other-servers', ['servers-block', 'stop-refused', 'drain-failed']],
   ['no-time', ['window', 'budget', 'awaiting-turn']],
 ];

@@ -37,7 +37,7 @@ export interface ObservedHost {
 }
 
 /** The facts of each obstacle by its code. They are stored and are part of the JSON, so never rename them. */
-interface HostFacts {
+interface HostObstacleFacts {
   readonly 'not-armed': { readonly finding: string };
   readonly disabled: {
     readonly reason: string;
@@ -55,7 +55,7 @@ interface HostFacts {
 
 // This adds the codes to the type `Reason`.
 declare module '../../names/reason.ts' {
-  interface ReasonFacts extends HostFacts {}
+  interface ReasonFacts extends HostObstacleFacts {}
 }
 
 interface HostObstacle<Facts> extends ObstacleKind<Facts> {
@@ -64,7 +64,9 @@ interface HostObstacle<Facts> extends ObstacleKind<Facts> {
 }
 
 /** Obstacles are shown in this order. */
-export const HOST_OBSTACLES: { readonly [Code in keyof HostFacts]: HostObstacle<HostFacts[Code]> } = {
+export const HOST_OBSTACLES: {
+  readonly [Code in keyof HostObstacleFacts]: HostObstacle<HostObstacleFacts[Code]>;
+} = {
   'not-armed': {
     label: 'skipped',
     find({ armed, aggregates }) {

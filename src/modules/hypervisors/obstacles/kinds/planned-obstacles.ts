@@ -9,6 +9,7 @@ import { imageOfBreaker, isSystemBreaker, targetOfBreaker } from '../../names/br
 import { CAMPAIGN_JOB, REBOOT_JOB } from '../../names/jobs.ts';
 import {
   adviseOnShortage,
+  describeClaimedRoom,
   describeFragmentedRoom,
   describeLostFeatures,
   describeNoSafeTarget,
@@ -164,6 +165,12 @@ export const PLANNED_OBSTACLES = {
     label: 'skipped',
     describe: describeOutageAhead,
     advise: () => byItself('The work waits until that outage is over.'),
+  },
+  'room-claimed': {
+    label: 'skipped',
+    describe: describeClaimedRoom,
+    advise: () =>
+      byItself('No server is moved to a claimed hypervisor, so the work waits until the claim ends.'),
   },
   'no-safe-target': {
     label: 'blocked',

@@ -73,7 +73,7 @@ export function describePatchDelay(delay: PatchDelay): ReportText {
     case 'failures':
       return toSentences(`The latest runs of ${job} have failed without rebooting anything`, delay.error);
     case 'claim':
-      return reportText`${delay.by} has claimed ${delay.key} until ${{ at: delay.until }}.`;
+      return reportText`${delay.by} has claimed ${delay.key} until ${{ at: delay.until }}${delay.hasRoom ? ', and the servers of other hypervisors need its room' : ''}.`;
     case 'maintenance':
       return reportText`${delay.hypervisor} is in maintenance until ${{ at: delay.until }}.`;
     case 'outage':

@@ -1,6 +1,7 @@
 /** Finds the deadlines that a freeze, a pause, a claim, repeated failures or the calendar rule out. It needs no forecast. */
 
 import { memoize } from '../../../../common/memoize.ts';
+import { mayBeSameHost } from '../../../../common/names.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import {
   findStopOfAllRuns,
@@ -65,6 +66,7 @@ function findDelay(machine: DueMachine, facts: JobFacts): PatchDelay | undefined
   return (
     findPause(machine, facts) ??
     findClaimOrMaintenance(machine, facts) ??
+    findClaimedRoom(machine, facts) ??
     findOutageAhead(machine, facts) ??
     findLackOfRun(machine, facts)
   );
@@ -86,6 +88,18 @@ function findClaimOrMaintenance(machine: DueMachine, facts: JobFacts): PatchDela
   if (maintenance?.until && makesLate(maintenance.until, machine, facts))
     return { job, kind: 'maintenance', hypervisor: name, until: maintenance.until };
   return undefined;
+}
+
+function findClaimedRoom(machine: DueMachine, facts: JobFacts): PatchDelay | undefined {
+  const reason = facts.observed.get(machine.name)?.plan?.reasons?.find((one) => one.code === 'room-claimed');
+  const delays = (reason?.facts.claims ?? []).flatMap(({ key, by }) => {
+    // The claim may have been shortened or ended since the plan.
+    const claim = facts.observed.entries().find(([name]) => mayBeSameHost(name, key))?.[1].claim;
+    return claim
+      ? ({ job: facts.timetable.job, kind: 'claim', key, by, until: claim.until, hasRoom: true } as const)
+      : [];
+  });
+  return delays.find(({ until }) => makesLate(until, machine, facts));
 }
 
 function findOutageAhead(machine: DueMachine, facts: JobFacts): PatchDelay | undefined {

@@ -4,6 +4,7 @@ import { byName } from '../../../../common/names.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Server } from '../../../openstack/fleet/cloud.ts';
+import { withClaimsAt } from '../../drain/targets/avoided-targets.ts';
 import type { Reason } from '../../names/reason.ts';
 import { endOfNotice } from '../../notices/notice-delivery.ts';
 import { findFittingNotice, hasMissedOwner } from '../../notices/owner-notices.ts';
@@ -88,7 +89,7 @@ export function planBacklog(input: RebootPlanInput, nextRun: EpochMs): Backlog {
   return { queue, blocked, withUnmovableServers };
 }
 
-/** An outage only delays the hypervisors that need the room on its hosts. */
+/** An outage or a claim only delays the hypervisors that need the room on its hosts. */
 function planPastOutages(input: RebootPlanInput): {
   readonly plan: RebootPlan;
   readonly afterOutages: (name: string) => EpochMs;
@@ -96,12 +97,15 @@ function planPastOutages(input: RebootPlanInput): {
   const plan = planReboots(input);
   const ends = plan.held
     .flatMap(({ reasons = [] }) => reasons)
-    .flatMap(({ code, facts }) => (code === 'outage-ahead' ? Date.parse(facts.until) : []));
+    .flatMap(({ code, facts }) => {
+      if (code === 'room-claimed') return facts.claims.map(({ until }) => Date.parse(until));
+      return code === 'outage-ahead' ? Date.parse(facts.until) : [];
+    });
   if (ends.length === 0) return { plan, afterOutages: () => LONG_AGO };
   const end = Math.max(...ends);
   const unhindered = new Set(plan.order.map(({ name }) => name));
   return {
-    plan: planReboots({ ...input, avoided: { ...input.avoided, outages: undefined } }),
+    plan: planReboots({ ...input, avoided: { ...withClaimsAt(input.avoided, end), outages: undefined } }),
     afterOutages: (name) => (unhindered.has(name) ? LONG_AGO : end),
   };
 }

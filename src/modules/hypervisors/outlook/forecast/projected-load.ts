@@ -46,7 +46,7 @@ export class ProjectedLoad {
     this.#draft = new FleetDraft(fleet);
     this.#selectMigrating = selectMigratingFor(input);
     // The backlog already delays the drains that have to wait for an outage.
-    this.#avoided = { ...input.avoided, outages: undefined };
+    this.#avoided = { ...input.avoided, outages: undefined, claims: undefined };
   }
 
   /** Updates the estimate of a drain for the servers that are on the hypervisor by now. */

@@ -3,10 +3,14 @@
 import type { Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom, type Room } from '../../../openstack/fleet/find-room.ts';
 import { linksBetween } from '../../drain/parallel-limits.ts';
-import { noSafeTarget } from '../../drain/targets/avoided-targets.ts';
+import { listClaimed, noSafeTarget } from '../../drain/targets/avoided-targets.ts';
 import { toOutageFacts } from '../../drain/targets/outage-targets.ts';
 import { BARRED, Drawback, placeGuests } from '../../drain/targets/target-ranks.ts';
-import { describeNoSafeTarget, describeOutageAhead } from '../../obstacles/describe-room.ts';
+import {
+  describeClaimedRoom,
+  describeNoSafeTarget,
+  describeOutageAhead,
+} from '../../obstacles/describe-room.ts';
 import { listAwaitedOutages } from '../room/room-after-outages.ts';
 import { mustMoveOnce, type SchedulerInput } from './commitments.ts';
 
@@ -70,6 +74,9 @@ export function chooseParallelTargets(
   const outages =
     hasSafeTargets || !avoided.outages ? [] : listAwaitedOutages(futureFleet, from.name, guests, question);
   if (outages.length > 0) return { found: false, why: describeOutageAhead(toOutageFacts(outages)) };
+  const claims = hasSafeTargets ? [] : listClaimed(avoided, from.name, futureFleet.hypervisors);
+  if (claims.length > 0 && placeGuests(futureDraft, from, guests, { ...question, claims: undefined }))
+    return { found: false, why: describeClaimedRoom({ claims }) };
   const why = hasSafeTargets
     ? 'the network links to its targets are in use'
     : describeNoSafeTarget(noSafeTarget(avoided, from.name, futureFleet.hypervisors).facts);

@@ -28,8 +28,10 @@ import {
   afterReboot,
   isBarred,
   listBarredTargets,
+  listClaimed,
   NO_BARS,
   noSafeTarget,
+  withClaimsAt,
 } from '../../drain/targets/avoided-targets.ts';
 import { type OutageAhead, toOutageFacts, wouldStrand } from '../../drain/targets/outage-targets.ts';
 import { BARRED, Drawback, placeGuests, rankStrain, rankTargets } from '../../drain/targets/target-ranks.ts';
@@ -112,7 +114,7 @@ export class PlannedFleet {
   constructor(input: RoomInput) {
     const { fleet, needs, avoid } = input;
     this.#input = input;
-    this.#avoided = input.avoided;
+    this.#avoided = withClaimsAt(input.avoided, input.exclusions.now);
     this.#draft = new FleetDraft(fleet);
     this.#allowsOvercommit = fleet.hypervisors.some((host) => physicalMbOf(host) < host.capacity.ramMb);
     this.#awaitingReboot = new Set([
@@ -197,19 +199,38 @@ export class PlannedFleet {
   /**
    * Plans a drain in which the fewest `candidates` stay and are restarted, so that the other guests fit. Returns
    * undefined if all guests fit anyway, because a restart never makes up for missing headroom or a bad kernel. Nor
-   * does it replace the wait for an outage that ends before the deadline.
+   * does it replace the wait for a claim, or for an outage that ends before the deadline.
    */
   findDrainWithRestarts(name: string, candidates: readonly Server[]): PlannedDrain | undefined {
     if (candidates.length === 0 || this.#findPlaces(name) !== undefined || this.#lacksOnlySafeTargets(name))
       return undefined;
+    if (this.#needsClaimedRoom(name, candidates)) return undefined;
     const dueAt = this.#input.urgencies[name]?.dueAt ?? Infinity;
     const awaited = this.#listAwaitedOutages(name);
     if (awaited.length > 0 && awaited.every(({ until }) => until < dueAt)) return undefined;
-    const restarts = findSmallestSubset(
-      candidates,
-      (staying) => this.#findPlaces(name, { staying }) !== undefined,
-    );
+    const restarts = this.#chooseRestarts(name, candidates);
     return restarts && this.#respectSoftGroups((weighs) => this.#planRestarts(name, restarts, weighs));
+  }
+
+  #chooseRestarts(name: string, candidates: readonly Server[]): readonly Server[] | undefined {
+    return findSmallestSubset(candidates, (staying) => this.#findPlaces(name, { staying }) !== undefined);
+  }
+
+  /** For a hypervisor without a drain: whether the room of claimed ones would give it one, or spare one of the `candidates`. */
+  #needsClaimedRoom(name: string, candidates: readonly Server[]): boolean {
+    const avoided = this.#avoided;
+    if (avoided.claims === undefined || listClaimed(avoided, name, this.hypervisors).length === 0)
+      return false;
+    const countRestarts = () => this.#chooseRestarts(name, candidates)?.length ?? Infinity;
+    const restarts = countRestarts();
+    this.#avoided = { ...avoided, claims: undefined };
+    const isSpared = this.findDrain(name) !== undefined || countRestarts() < restarts;
+    this.#avoided = avoided;
+    return isSpared;
+  }
+
+  #listCandidates(name: string): readonly Server[] {
+    return allowsLastResort(this.#input, name) ? listRestartCandidates(this.#input, name) : [];
   }
 
   #planRestarts(
@@ -320,9 +341,7 @@ export class PlannedFleet {
 
   /** A hypervisor that cannot be drained at all counts as much as restarting every server of the cloud. */
   #rebootAndCountRestarts(name: string): number {
-    const candidates = () =>
-      allowsLastResort(this.#input, name) ? listRestartCandidates(this.#input, name) : [];
-    const drain = this.findDrain(name) ?? this.findDrainWithRestarts(name, candidates());
+    const drain = this.findDrain(name) ?? this.findDrainWithRestarts(name, this.#listCandidates(name));
     if (drain === undefined) return this.#input.fleet.servers.length;
     this.reboot(name, drain);
     return drain.restarts?.length ?? 0;
@@ -360,6 +379,8 @@ export class PlannedFleet {
     if (this.findDrain(name) !== undefined) return undefined;
     const places = this.#findPlaces(name);
     if (places !== undefined) return asReason('no-room', this.#whyNoHeadroom(name, places));
+    if (this.#needsClaimedRoom(name, this.#listCandidates(name)))
+      return { code: 'room-claimed', facts: { claims: listClaimed(this.#avoided, name, this.hypervisors) } };
     if (this.#lacksOnlySafeTargets(name)) return noSafeTarget(this.#avoided, name, [...this.#draft.hosts]);
     const outages = this.#listAwaitedOutages(name);
     if (outages.length > 0) return { code: 'outage-ahead', facts: toOutageFacts(outages) };
@@ -435,7 +456,7 @@ export class PlannedFleet {
   /** For guests that have found no places: whether they would, if no target were barred. */
   #lacksOnlySafeTargets(name: string): boolean {
     const { from, guests, rules } = this.#describeDrain(name);
-    if (listBarredTargets(rules, name).length === 0) return false;
+    if (listBarredTargets({ ...rules, claims: undefined }, name).length === 0) return false;
     return placeGuests(this.#draft, from, guests, { ...rules, ...NO_BARS }) !== undefined;
   }
 

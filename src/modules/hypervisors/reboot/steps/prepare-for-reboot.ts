@@ -5,7 +5,7 @@ import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
 import { pauseOtherSystems } from '../hold-off/steps/pause-other-systems.ts';
 import { moveStopped } from '../maintenance/steps/move-stopped.ts';
-import { type Downtime, whyRebootIsRefused, whyTooLateToReboot } from './downtime.ts';
+import { type Downtime, limitBeforeReboot, whyRebootIsRefused, whyTooLateToReboot } from './downtime.ts';
 import { makeRoomForDrain } from './make-room.ts';
 import { confirmRebootIsPossible } from './readiness/confirm-reboot.ts';
 
@@ -58,8 +58,8 @@ async function moveStoppedServers(
       'drain-stopped',
       'a server would have to be shut down, and a reinstallation would erase it',
     );
-  const whyLate = (now: Date, takesMs?: number) => whyTooLateToReboot(downtime, now, takesMs);
-  return asReason('drain-stopped', await moveStopped(ctx, name, { touched, whyLate, mandate, turn }));
+  const limit = limitBeforeReboot(downtime);
+  return asReason('drain-stopped', await moveStopped(ctx, name, { touched, limit, mandate, turn }));
 }
 
 async function migrateServers(downtime: Downtime): Promise<Reason<ObstacleCode> | undefined> {

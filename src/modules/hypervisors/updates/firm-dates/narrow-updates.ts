@@ -14,10 +14,18 @@ import { compareKernels } from '../patched/package-versions.ts';
 export function listOlderKernels(host: JudgedHost): InstalledKernel[] {
   const [next, newest, compare] = [nextKernelVersion(host), updatedKernel(host), compareKernels(host)];
   if (host.repositories.kind === 'unknown' || next === undefined || newest === undefined) return [];
-  return PACKAGE_MANAGERS[host.manager].olderKernels
-    .list(host.repositories)
-    .filter(({ version }) => compare(version, next) > 0 && compare(version, newest.version) < 0)
-    .toSorted((a, b) => compare(b.version, a.version));
+  return (
+    PACKAGE_MANAGERS[host.manager].olderKernels
+      .list(host.repositories)
+      .filter(({ version }) => compare(version, next) > 0 && compare(version, newest.version) < 0)
+      // Its packages are named after those of the newest kernel, and another series is split into other packages.
+      .filter(({ release }) => seriesOf(release) === seriesOf(newest.release))
+      .toSorted((a, b) => compare(b.version, a.version))
+  );
+}
+
+function seriesOf(release: string): string | undefined {
+  return /^\d+\.\d+/.exec(release)?.[0];
 }
 
 /** Undefined if those versions cannot be had. */
@@ -50,13 +58,4 @@ export function describeLeftForLater(host: JudgedHost, { kernel, without }: Chos
   const newest = updatedKernel(host)?.release ?? kernel;
   const left = [...(newest === kernel ? [] : [`kernel ${shortRelease(newest)}`]), ...without];
   return `${formatList(left)} ${left.length === 1 ? 'is' : 'are'} left for a later reboot, so that the announced date holds`;
-}
-
-/** Whether the output of a simulated installation has one of these updates, which another package depends on. */
-export function pullsIn(output: readonly string[], updates: readonly PendingUpdate[]): boolean {
-  const words = output.join(' ').split(/[\s()]+/);
-  // apt may print the old version between a name and the new one, and dnf the architecture.
-  return updates.some(({ name, version }) =>
-    words.some((word, at) => word === name && words.slice(at + 1, at + 3).includes(version ?? '')),
-  );
 }

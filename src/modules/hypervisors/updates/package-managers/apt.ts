@@ -115,7 +115,8 @@ export const apt: PackageManager = {
         })),
   },
   roles: {
-    kernel: /^linux-(?:image|modules|headers|generic|virtual)(?:-|$)|-dkms(?:-|$)/,
+    kernel:
+      /^linux-(?:image|modules|headers|generic|virtual|lowlatency|nvidia|oem|realtime|kvm)(?:-|$)|-dkms(?:-|$)/,
     qemu: /^qemu(?!-guest-agent)(?:-|$)/,
     libvirt: /^libvirt(?:0|-|$)/,
     microcode: /^(?:intel|amd64)-microcode$/,

@@ -18,8 +18,8 @@ export const VERIFY_FILES = '--setopt=localpkg_gpgcheck=1';
 export const LIST_KEPT_FILES = `${FOLDER}
 if ${IS_OWN}; then for file in "$kept"/*/*.rpm; do if [ -f "$file" ]; then echo "kept:$file"; fi; done; fi`;
 
-/** The room that must be free before a download, in KiB. */
-const LEAST_FREE_KB = 2 * 1024 * 1024;
+/** The packages of a kernel take about 100 MiB. A hardened host may have only 2 GiB for all of /var/tmp. */
+const LEAST_FREE_MB = 512;
 
 /**
  * `$1` is the version, and the other arguments name its packages. The files count as kept only once dnf has verified their
@@ -30,7 +30,7 @@ version=$1; shift
 dnf=dnf; if [ "$(id -u)" != 0 ]; then dnf='sudo -n dnf'; fi
 mkdir -p -m 700 "$kept"
 if ! { ${IS_OWN}; }; then echo "Error: $kept belongs to somebody else"; exit 1; fi
-if [ "$(df -Pk "$kept" | awk 'END { print $4 }')" -lt ${LEAST_FREE_KB} ]; then echo "Error: $kept has less than 2 GiB free"; exit 1; fi
+if [ "$(df -Pk "$kept" | awk 'END { print $4 }')" -lt ${LEAST_FREE_MB * 1024} ]; then echo "Error: $kept has less than ${LEAST_FREE_MB} MiB free"; exit 1; fi
 new="$kept/.new"; rm -rf "$new"; mkdir "$new"; trap 'rm -rf "$new"' EXIT
 download="$dnf upgrade --assumeyes --downloadonly --setopt=*.skip_if_unavailable=True"
 set -f; LC_ALL=C $download --destdir="$new" "$@" || exit; set +f

@@ -15,7 +15,9 @@ const FLAVOUR = '(?:-(?:uek|ml|lt|rt|64k|debug))*';
 const KERNEL_IMAGE = new RegExp(`^kernel${FLAVOUR}-core$`);
 
 const ROLES = {
-  kernel: new RegExp(`^kernel${FLAVOUR}(?:-core|-devel|-modules.*)?$|^kmod-(?!libs|devel)|-dkms$`),
+  kernel: new RegExp(
+    `^kernel${FLAVOUR}(?:-core|-devel|-devel-matched|-modules.*)?$|^kmod-(?!libs|devel)|-dkms$`,
+  ),
   qemu: /^qemu(?!-guest-agent)(?:-|$)/,
   libvirt: /^libvirt(?:-|$)/,
   // The microcode for AMD processors is a part of linux-firmware.

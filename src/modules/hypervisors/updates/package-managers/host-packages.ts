@@ -41,8 +41,11 @@ export type PendingUpdate = {
   readonly isOptional?: true;
   /** The package manager would not install it, for example because of a hold or a version lock. */
   readonly isHeld?: true;
-  /** dnf lists it, but its solver leaves it out: because another package is locked, or whatever the locks. */
-  readonly skippedFor?: 'lock' | 'dependency';
+  /**
+   * dnf lists it, but its solver leaves it out: because another package is locked, or whatever the locks. `kernel`: it would
+   * bring a kernel that is left out, or is needed only by an update that would.
+   */
+  readonly skippedFor?: 'lock' | 'dependency' | 'kernel';
   /** The release of the kernel that this package contains. */
   readonly kernel?: string;
 };

@@ -38,6 +38,7 @@ export function selectUpdates(host: HostPackages, rules: UpdateRules): PendingUp
     .flatMap(([name]) => packagesNamed(name, host));
   const deployed = listDeployedUpdates(pending);
   return pending.filter(({ name, skippedFor }) => {
+    if (skippedFor === 'kernel') return false;
     const role = roleOn(host, name);
     if (role === 'kernel') return areKernelsAllowed;
     if (role !== undefined || packagesOfFixes.some((pkg) => pkg.name === name)) return true;

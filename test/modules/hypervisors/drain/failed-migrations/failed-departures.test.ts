@@ -114,7 +114,7 @@ it.each([1, 2])(
     const obstacle = await moveGuests(ctx, guests, {
       settings: z.object(rebootSettings).parse({ parallel: { servers } }),
       keyOf: ({ id }) => id,
-      whyLate: () => undefined,
+      limit: { window: undefined },
       async move({ id }) {
         tried.push(id);
         return asReason('migration-failed', 'it failed again');

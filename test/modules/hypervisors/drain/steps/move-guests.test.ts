@@ -22,7 +22,7 @@ async function moveFour(move: Mover['move']) {
   const obstacle = await moveGuests(ctx, guests as unknown as Guest[], {
     settings: z.object(rebootSettings).parse({ parallel: { servers: 2 } }),
     keyOf: ({ id }) => id,
-    whyLate: () => undefined,
+    limit: { window: undefined },
     move,
   });
   return { steps, obstacle };

@@ -10,6 +10,7 @@ import { parseSite } from '../../../../../src/modules/hypervisors/options/site.t
 import { NEEDS_SOMEBODY } from '../../../../../src/modules/hypervisors/outlook/forecast/patch-estimate.ts';
 import { FIXED_KERNEL } from '../../../../support/campaigns/fix-site.ts';
 import { smallFleet } from '../../../../support/campaigns/patch-site.ts';
+import { fleetFile } from '../../../../support/fleet-file.ts';
 import { KIM, NIGHTLY, openWatchedSite } from '../../support/watched-site.ts';
 
 const job = 'reboot-hypervisors';
@@ -61,6 +62,20 @@ it.for<{ what: string; cure: string; act: (site: Site) => Promise<string | undef
   // A new forecast changes nothing about that.
   await site.dryRun();
   expect((await site.status()).commands).toEqual([cure]);
+});
+
+it('says what a claim costs whose room another hypervisor needs, and names it in the warning for that one', async () => {
+  const fleet = fleetFile({ hypervisors: { hv1: {}, hv2: {} }, servers: { db: { hypervisor: 'hv2' } } });
+  await using site = await openDueSite({}, fleet);
+
+  expect(await claim(site, '30d')).toContain('the servers of hv2 fit nowhere else');
+  await site.dryRun();
+
+  expect((await site.view()).dueMachines).toMatchObject([
+    { name: 'hv1' },
+    { name: 'hv2', delay: { kind: 'claim', key: 'hv1', hasRoom: true } },
+  ]);
+  expect((await site.status()).commands).toContain('nightshift unclaim hv1');
 });
 
 it('drops the dates after a pause that may be harmless, until the daemon has renewed them', {

@@ -497,6 +497,20 @@ describe('the reasons and the advice of a plan', () => {
     );
   });
 
+  it.each([
+    ['outlasts the last call for moves', at(16, '00:00'), 'off: room-claimed'],
+    ['ends before it', at(12, '00:00'), 'to t1'],
+  ])('says what a claim costs that %s', (_, until, fate) => {
+    const claims = { t1: { by: 'kim', reason: 'disks', since: MONDAY, until } };
+    const servers = [vm('small', 8)];
+    const given = { servers, preferences: { ...inputOf({ servers }).preferences, claims } };
+
+    expect(fatesOf(plan(given))).toEqual({ small: fate });
+    expect(textOf(given).includes('1 more server could move with the room on t1 (claimed by kim)')).toBe(
+      fate !== 'to t1',
+    );
+  });
+
   it.each(['PAUSED', 'RESCUE'])('asks nobody to stop a server in the status %s', (status) => {
     expect(textOf({ servers: [vm('one', 100, { status })] })).toContain(
       'Unless somebody returns it to the status ACTIVE, it crashes.',

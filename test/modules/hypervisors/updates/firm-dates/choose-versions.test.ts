@@ -1,4 +1,5 @@
 /** Which versions a hypervisor gets in the night that owners were given. */
+
 import { expect, it } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';
 import type { UpdateRules } from '../../../../../src/modules/hypervisors/options/need-options.ts';
@@ -7,9 +8,9 @@ import {
   chooseVersions,
   type Standing,
 } from '../../../../../src/modules/hypervisors/updates/firm-dates/choose-versions.ts';
-import { pullsIn } from '../../../../../src/modules/hypervisors/updates/firm-dates/narrow-updates.ts';
 import { dnf } from '../../../../../src/modules/hypervisors/updates/package-managers/dnf.ts';
 import type { JudgedHost } from '../../../../../src/modules/hypervisors/updates/package-managers/host-packages.ts';
+import { pullsIn } from '../../../../../src/modules/hypervisors/updates/package-managers/steps/kernel-pullers.ts';
 import { withChosenVersions } from '../../../../../src/modules/hypervisors/updates/patched/steps/check-packages.ts';
 import { planUpdates } from '../../../../../src/modules/hypervisors/updates/reboot-need/plan-updates.ts';
 
@@ -161,22 +162,30 @@ it.each<[string, Case, string]>([
   expect(choice ?? NEWEST).toBe(expected);
 });
 
-it('installs only the older image, and still reports all that the host lacks', () => {
+/** Its package manager would install nothing besides what is named. */
+const ASKED = {
+  host: { run: async () => ({ exit: 0, stdout: '', stderr: '' }) },
+  signal: new AbortController().signal,
+};
+
+it('installs only the older image, and still reports all that the host lacks', async () => {
   const { checked, rules, chosen } = choose({
     standings: { 53: 'untried', qemu: 'untried' },
     hasNewQemu: true,
   });
 
-  const { plan } = withChosenVersions(checked, chosen!, rules)!;
+  const { plan } = (await withChosenVersions(ASKED, checked, chosen!, rules))!;
 
   expect(plan.selected.map(({ name }) => name)).toEqual(['linux-image-6.1.0-52-amd64']);
   expect(plan).toMatchObject({ kernel: '6.1.0-52-amd64', status: checked.plan.status });
 });
 
-it('does not put the newest kernel in the place of a chosen one that has gone', () => {
+it('does not put the newest kernel in the place of a chosen one that has gone', async () => {
   const { chosen, rules } = choose(UNTRIED);
 
-  expect(withChosenVersions(choose({ ...UNTRIED, onOffer: [53] }).checked, chosen!, rules)).toBeUndefined();
+  expect(
+    await withChosenVersions(ASKED, choose({ ...UNTRIED, onOffer: [53] }).checked, chosen!, rules),
+  ).toBeUndefined();
 });
 
 it('makes dnf check the signature of a kept file', () => {

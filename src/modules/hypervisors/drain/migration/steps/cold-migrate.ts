@@ -15,8 +15,7 @@ import {
   type GuestMove,
   logArrival,
   type MigrationOutcome,
-  refuseAfterHarm,
-  refuseIfNoTimeToMigrate,
+  refuseMigration,
   timeLimitMs,
 } from '../../steps/guest.ts';
 import { moveStep } from '../../steps/record-move.ts';
@@ -156,13 +155,13 @@ class ColdMigration {
 
     const whyWaiting = await this.#whyWait(server, planned);
     this.#whyPending = whyWaiting ?? NOT_STARTED;
-    const refusal = (await refuseAfterHarm(ctx, move, scope)) ?? refuseIfNoTimeToMigrate(move, scope);
+    const refusal = await refuseMigration(ctx, move, scope, { server, isNew: true });
     if (refusal !== undefined) return refusal;
     if (whyWaiting !== undefined) return undefined;
 
     const target = await avoidBarredTargets(ctx, scope, move, { target: planned });
     // Choosing another target takes time, in which a breaker may have opened.
-    const stop = await refuseAfterHarm(ctx, move, scope);
+    const stop = await refuseMigration(ctx, move, scope, { server, target });
     if (stop !== undefined) return stop;
     await scope.pointOfNoReturn();
     await ctx.cloud.coldMigrate(id, target);

@@ -15,11 +15,10 @@ import { whyPortForbidsMove } from '../../../notices/steps/notice-guard.ts';
 import { BANDWIDTH } from '../../../tables/bandwidth.ts';
 import {
   type GuestMove,
+  isOverTime,
   type MigrationOutcome,
   type MoveScope,
-  refuseAfterHarm,
-  refuseIfNoTimeToMigrate,
-  refuseIfTooLate,
+  refuseMigration,
 } from '../../steps/guest.ts';
 import { createClusterCheck } from '../../steps/watch-cluster.ts';
 import { isRefusal } from '../../targets/failing-targets.ts';
@@ -119,7 +118,7 @@ export class LiveMigration {
   async #abortIfUnsafe(): Promise<MigrationOutcome | undefined> {
     // Nova may start a queued migration at any time, so it is aborted as soon as it would no longer be permitted.
     if (this.#timer.phase === 'queued') {
-      const refusal = (await this.#refuseAfterHarm()) ?? refuseIfTooLate(this.#move, this.#scope);
+      const refusal = await this.#refuse({ target: this.#choice?.target });
       if (refusal === undefined) return undefined;
       const abort = await this.#abort();
       return abort.kind === 'over' ? abort.value : refusal;
@@ -136,7 +135,7 @@ export class LiveMigration {
   /** Requests the migration, unless it must wait or is no longer permitted. */
   async #request(server: Server): Promise<MigrationOutcome | undefined> {
     const { guest, settings } = this.#move;
-    const harm = await this.#refuseAfterHarm();
+    const harm = await this.#refuse({ server });
     if (harm !== undefined) return harm;
     // The last try can only spare its owner a restart, which she expects.
     const whyEarly = guest.isLastTry
@@ -146,7 +145,7 @@ export class LiveMigration {
     const whyWaiting = (await this.#whyClusterNotReady()) ?? (await this.#chooseTarget());
     const target = this.#choice?.target;
     // Choosing a target takes time, in which a server may have been lost.
-    const refusal = (await this.#refuseAfterHarm()) ?? refuseIfNoTimeToMigrate(this.#move, this.#scope);
+    const refusal = await this.#refuse({ server, target, isNew: true });
     if (refusal !== undefined) return refusal;
     if (whyWaiting !== undefined) {
       if (whyWaiting !== this.#whyPending)
@@ -178,8 +177,8 @@ export class LiveMigration {
     return why;
   }
 
-  #refuseAfterHarm(): Promise<MigrationOutcome | undefined> {
-    return refuseAfterHarm(this.#ctx, this.#move, this.#scope);
+  #refuse(request: Parameters<typeof refuseMigration>[3]): Promise<MigrationOutcome | undefined> {
+    return refuseMigration(this.#ctx, this.#move, this.#scope, request);
   }
 
   /** Makes the next check request a new migration. */
@@ -248,7 +247,7 @@ export class LiveMigration {
 
   async #escalate(trouble: string, migration: Migration | undefined): Promise<MigrationOutcome | undefined> {
     const { guest } = this.#move;
-    if (migration === undefined || refuseIfTooLate(this.#move, this.#scope)) return this.#giveUp(trouble);
+    if (migration === undefined || isOverTime(this.#move, this.#scope)) return this.#giveUp(trouble);
     const action = nextActionForStuckMigration({
       phase: this.#timer.phase,
       hasAnotherTarget: await this.#attempts.hasAnotherTarget(migration),

@@ -2,7 +2,7 @@
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { MigrationProgress } from '../../../../openstack/fleet/cloud.ts';
 import { DEFAULT_ABORT_LIMITS } from '../../../options/drain-options.ts';
-import { type GuestMove, type MoveScope, refuseIfTooLate, timeLimitMs } from '../../steps/guest.ts';
+import { type GuestMove, isOverTime, type MoveScope, timeLimitMs } from '../../steps/guest.ts';
 import { amountSent, NO_REPORTS, type StallLimits, withProgressReport } from '../migration-progress.ts';
 import { type MigrationPhase, whyStuck } from '../stuck-migration.ts';
 
@@ -67,7 +67,7 @@ export class MigrationTimer {
    */
   get #stallLimits(): StallLimits {
     const { stalledAfterSeconds, mostRewrites } = this.#move.settings;
-    const hasTime = refuseIfTooLate(this.#move, this.#scope) === undefined;
+    const hasTime = !isOverTime(this.#move, this.#scope);
     const waived = {
       stall: hasTime && stalledAfterSeconds === DEFAULT_ABORT_LIMITS.stalledAfterSeconds,
       rewrites: hasTime && mostRewrites === DEFAULT_ABORT_LIMITS.mostRewrites,

@@ -12,8 +12,8 @@ import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { type Who, whoEndsWork } from '../../../names/hypervisor-work.ts';
 import type { MovedServer } from '../../../names/moved-server.ts';
 import { whyRefused } from '../../../obstacles/may-do.ts';
+import { findWhoOutranksClaim } from '../../../obstacles/steps/ask-guards.ts';
 import { describeDisabled, isOfAnotherRun, ownReason } from '../../../tables/disable-reason.ts';
-import { findHoldingClaim } from '../../../tables/maintenances.ts';
 import { readHost } from '../../../tables/read-host.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
 import { actionSinceStop, findStartTime } from '../acted-since-stop.ts';
@@ -115,16 +115,10 @@ export class StartAttempt {
 
   async #assertPermitted(): Promise<void> {
     const { name, hypervisor, stoppedBy, who } = this.#guest;
-    const { claim, maintenance, ...stored } = await readHost(this.#scope, hypervisor);
-    const own = maintenance?.run === stoppedBy ? maintenance : undefined;
-    // Until its shutdown begins, an outage moves or stops whatever runs on the host.
-    const isShutDown = !own && maintenance?.hosts[hypervisor]?.stage !== 'draining';
-    const facts = {
-      ...stored,
-      maintenance: isShutDown ? maintenance : undefined,
-      claim: own ? findHoldingClaim(own, hypervisor, claim) : claim,
-    };
-    const why = whyRefused('start', facts, whoEndsWork(this.#scope, who), this.#ctx);
+    const host = await readHost(this.#scope, hypervisor);
+    const own = [host.maintenance, host.shutdown].find((row) => row?.run === stoppedBy);
+    const callers = [whoEndsWork(this.#scope, who), ...findWhoOutranksClaim(own, hypervisor, host)];
+    const why = whyRefused('start', { ...host, own }, callers, this.#ctx);
     if (why !== undefined)
       throw new PermanentError(joinClauses(`the server ${name} was not started on ${hypervisor}`, why));
   }

@@ -9,13 +9,7 @@ import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { decideDrain } from '../../../obstacles/servers/drain-policy.ts';
 import { undoInstructionsFor } from '../../../tables/hand-back.ts';
 import { shutdownKey } from '../../../tables/journaled-moves.ts';
-import {
-  type GuestMove,
-  refuseIfTooLate,
-  type TooLate,
-  timeLimitMs,
-  whyMustStay,
-} from '../../steps/guest.ts';
+import { type GuestMove, type TooLate, timeLimitMs, whyMustStay } from '../../steps/guest.ts';
 import { moveStep } from '../../steps/record-move.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { createInterruptionGuard, type InterruptionGuard } from './interruption-guards.ts';
@@ -127,11 +121,9 @@ class StopRequest {
     if (needsPreparation && this.#isPrepared) return undefined;
 
     this.#whyPending = await this.#guard(server);
-    const late = refuseIfTooLate(this.#move, this.#scope);
-    if (late !== undefined) return late;
-    if (this.#whyPending !== undefined) return undefined;
-    const refusal = await whyMustStay(this.#ctx, this.#scope, this.#move, 'stop');
+    const refusal = await whyMustStay(this.#ctx, this.#scope, this.#move, { act: 'stop', server });
     if (refusal !== undefined) return { how: 'late', why: refusal };
+    if (this.#whyPending !== undefined) return undefined;
     await this.#passPoint();
     if (!needsPreparation) return this.#stop();
     await this.#prepare(server.status);

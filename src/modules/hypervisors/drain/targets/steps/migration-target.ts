@@ -19,6 +19,7 @@ import {
   describeNoSafeTarget,
   describeOutageAhead,
 } from '../../../obstacles/describe-room.ts';
+import { CLAIMS, claimOn, keepClaimsAt } from '../../../tables/claims.ts';
 import { NOT_REQUESTED } from '../../../tables/journaled-moves.ts';
 import { withRememberedKinds } from '../../../tables/steps/read-kinds.ts';
 import { readUnrepaired } from '../../../tables/steps/read-unrepaired.ts';
@@ -36,6 +37,8 @@ import {
   keepEnabled,
   listAvoided,
   listBarredTargets,
+  listClaimed,
+  NO_BARS,
   noSafeTarget,
 } from '../avoided-targets.ts';
 import { hasOutageAhead, listStrandingOutages, toOutageFacts } from '../outage-targets.ts';
@@ -122,7 +125,28 @@ export async function avoidBarredTargets(
   { target, tried }: TargetSoFar,
 ): Promise<string | undefined> {
   const safe = await avoidUnsafeTargets(ctx, scope, move, { target, tried });
-  return avoidOutages(ctx, scope, move, { target: safe, tried });
+  const unclaimed = await avoidClaimedTargets(ctx, scope, move, { target: safe, tried });
+  return avoidOutages(ctx, scope, move, { target: unclaimed, tried });
+}
+
+/**
+ * A claim may have come since the targets were chosen. Returns `target`, unless that is claimed, or Nova's scheduler could
+ * choose such a host. Then it returns another target. If there is none, it returns a claimed one, which the guards refuse.
+ */
+async function avoidClaimedTargets(
+  ctx: Context<unknown>,
+  scope: Scope,
+  move: GuestMove,
+  { target, tried = [] }: TargetSoFar,
+): Promise<string | undefined> {
+  const { guest, from, mustUsePlannedTarget } = move;
+  const claims = keepClaimsAt(Object.fromEntries(await scope.table(CLAIMS).all()), scope.now().getTime());
+  if (claims === undefined || (target !== undefined && claimOn(claims, target) === undefined)) return target;
+  const bars = { ...NO_BARS, claims };
+  const claimed = target ?? listClaimed(bars, from, (await ctx.cloud.trackedFleet()).hypervisors)[0]?.key;
+  const isTargetFixed = mustUsePlannedTarget || (guest.by === 'cold' && target !== undefined);
+  if (claimed === undefined || isTargetFixed) return claimed;
+  return (await chooseAnother(ctx, scope, move, { tried })) ?? claimed;
 }
 
 /**

@@ -13,6 +13,7 @@ import { readStopAlarm } from '../../../harm/incidents/steps/read-alarm.ts';
 import { isOnTrial } from '../../../harm/trial/stage.ts';
 import { stageOn } from '../../../harm/trial/watched-boots.ts';
 import { describeUpdate, mayBringQemu } from '../../../names/update.ts';
+import { CLAIMS, keepClaimsAt } from '../../../tables/claims.ts';
 import { FAILED_ARRIVALS, type FailedArrivals } from '../../../tables/failed-arrivals.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { MAINTENANCES } from '../../../tables/maintenances.ts';
@@ -26,7 +27,7 @@ import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import { readFailedDepartures } from '../../failed-migrations/steps/record-departures.ts';
 import { type TargetSettings } from '../../migrate-settings.ts';
 import type { Guest } from '../../steps/guest.ts';
-import type { AvoidedTargets } from '../avoided-targets.ts';
+import { type AvoidedTargets, type Bars } from '../avoided-targets.ts';
 import {
   failingTargetMail,
   hasFailedAfterStart,
@@ -77,10 +78,21 @@ export async function readAvoidedTargets(
       ...failedSources.filter((name) => pending.includes(name)),
       ...(await readPlannedOutages(scope)).keys(),
     ],
-    stoppedKernels: await readStoppedTargets(scope, drain),
-    unrepaired: await readUnrepaired(scope),
+    ...(await readBars(scope, drain)),
     outages: await readOutagesAhead(scope, drain),
     ...(await readConfirmedTies(scope)),
+  };
+}
+
+export async function readBars(
+  scope: Pick<StepScope, 'table' | 'now'>,
+  drain: Pick<TargetSettings, 'mayUseStoppedImage'> = {},
+): Promise<Bars> {
+  const claims = keepClaimsAt(Object.fromEntries(await scope.table(CLAIMS).all()), scope.now().getTime());
+  return {
+    stoppedKernels: await readStoppedTargets(scope, drain),
+    unrepaired: await readUnrepaired(scope),
+    ...(claims && { claims }),
   };
 }
 

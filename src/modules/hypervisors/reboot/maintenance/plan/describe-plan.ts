@@ -73,6 +73,7 @@ export function describeOutagePlan(
     describeMoves(plan.servers, reader),
     describeStops(plan, reader),
     { key: 'bars', text: plan.bars && describeBars(plan.bars) },
+    { key: 'claims', text: plan.claimedRoom && describeCostOfClaims(plan.claimedRoom) },
     { key: 'speed-up', text: plan.speedUp && describeSpeedUp(plan.speedUp) },
     { key: 'left', title: 'Left to you', ...withEveryName(describeLeft(plan.servers), reader) },
     { key: 'updates', title: 'Updates', items: textItems(describeNextBoots(plan.boots)) },
@@ -104,6 +105,7 @@ export function describeRetirementPlan(
     { ...describeMoves(byWay.stopped ?? [], reader), key: 'stopped', title: 'Move while stopped' },
     describeRestarts(byWay.restart ?? [], reader),
     { key: 'bars', text: plan.bars && describeBars(plan.bars) },
+    { key: 'claims', text: plan.claimedRoom && describeCostOfClaims(plan.claimedRoom) },
     {
       key: 'left',
       title: 'Left to you',
@@ -285,6 +287,14 @@ function describeBars(bars: NonNullable<OutagePlan['bars']>): string {
   );
 }
 
+function describeCostOfClaims({ claims, servers }: NonNullable<OutagePlan['claimedRoom']>): string {
+  const hosts = formatList(
+    claims.map(({ key, by }) => `${key} (claimed by ${by})`),
+    3,
+  );
+  return `${formatCount(servers, 'more server')} could move with the room on ${hosts}. To use it, run: nightshift unclaim ${claims[0]!.key}`;
+}
+
 function describeSpeedUp({ parallel, outsideWindow }: SpeedUp): string {
   const limits = parallel && Object.entries(parallel).map(([name, limit]) => `${name}: ${limit}`);
   const changes = [
@@ -297,6 +307,7 @@ function describeSpeedUp({ parallel, outsideWindow }: SpeedUp): string {
 function labelOf(cause: WhyStays): string {
   if (cause.code === 'no-headroom') return 'no room beside the spare capacity of the option headroom';
   if (cause.code === 'no-safe-target') return 'no safe target';
+  if (cause.code === 'room-claimed') return 'room only on a claimed hypervisor';
   if (cause.code === 'no-time') return 'no time left for a migration';
   if (cause.code === 'not-live') return 'the drain policy rules out a live migration';
   return cause.code === 'host-down' ? 'hypervisor down' : describeServerCause(cause).label;

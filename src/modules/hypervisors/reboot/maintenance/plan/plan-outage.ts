@@ -5,7 +5,14 @@ import { HOUR_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { findGroupTies } from '../../../../openstack/fleet/group-ties.ts';
-import { listBarredTargets, NO_BARS, noSafeTarget } from '../../../drain/targets/avoided-targets.ts';
+import {
+  type Bars,
+  listBarredTargets,
+  listClaimed,
+  NO_BARS,
+  noSafeTarget,
+  withClaimsAt,
+} from '../../../drain/targets/avoided-targets.ts';
 import type {
   OtherOutage,
   OutagePlan,
@@ -51,11 +58,23 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
   const { places } = room;
   // Which member of a group gets the last place is decided with the room, so these ties only explain.
   const groupTies = findGroupTies(fleet, input.preferences);
-  const barred = listBarredFromRoom(input, movable, places);
   const zones = new Map(fleet.hypervisors.map(({ name, zone }) => [name, zone]));
   const hasZones = new Set(zones.values()).size > 1;
+  const claims = listClaimed(
+    input.preferences,
+    '',
+    fleet.hypervisors.filter(({ name }) => !hosts.has(name)),
+  );
+  const lackClaimed =
+    claims.length === 0 ? [] : listBarredFromRoom(input, movable, places, { claims: undefined });
+  const claimedRoom = lackClaimed.length === 0 ? undefined : { claims, servers: lackClaimed.length };
+  const barred = listBarredFromRoom(input, movable, places, {
+    ...NO_BARS,
+    claims: input.preferences.claims,
+  }).filter((server) => !lackClaimed.includes(server));
   const whyStays = ({ id, hypervisor }: Server): WhyStays => {
     if (places.has(id)) return { code: 'no-time' };
+    if (lackClaimed.some((server) => server.id === id)) return { code: 'room-claimed' };
     if (barred.some((server) => server.id === id)) return { code: 'no-safe-target' };
     if (room.keptByHeadroom.has(id)) return { code: 'no-headroom' };
     const noRoom = { code: 'no-room', ...(hasZones && { zone: zones.get(hypervisor) }) } as const;
@@ -72,7 +91,13 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
         ban: findBan(server.status === 'SHUTOFF' ? { ...server, status: 'ACTIVE' } : server, input),
       }));
     const plan = planFinalMoves(input, room, admitted, rest);
-    return { ...plan, bars, losses, refusals: [...listOverlaps(plan.closeAt, input), ...plan.refusals] };
+    return {
+      ...plan,
+      bars,
+      claimedRoom,
+      losses,
+      refusals: [...listOverlaps(plan.closeAt, input), ...plan.refusals],
+    };
   }
 
   const { times, nights, lanes } = schedule(admitted, input);
@@ -95,24 +120,26 @@ export function planOutage(rawInput: OutageInput): OutagePlan {
     lanes,
     speedUp,
     bars,
+    claimedRoom,
     servers: [...moves, ...staying],
     losses,
     refusals: [...listOverlaps(times.closeAt, input), ...listRefusals(staying, input)],
   };
 }
 
-/** The servers without a place that would have got one if no target were barred. */
+/** The servers without a place that would have got one without the bars that are `lifted`. */
 function listBarredFromRoom(
   input: PreparedInput,
   movable: readonly Server[],
   places: ReadonlyMap<string, string>,
+  lifted: Partial<Bars>,
 ): Server[] {
   const { preferences } = input;
   const suspects = movable.filter(
     ({ id, hypervisor }) => !places.has(id) && listBarredTargets(preferences, hypervisor).length > 0,
   );
   if (suspects.length === 0) return [];
-  const unbarred = shareWithOthers({ ...input, preferences: { ...preferences, ...NO_BARS } }, movable).room
+  const unbarred = shareWithOthers({ ...input, preferences: { ...preferences, ...lifted } }, movable).room
     .places;
   return suspects.filter(({ id }) => unbarred.has(id));
 }
@@ -162,9 +189,12 @@ function prepareInput(input: OutageInput): PreparedInput {
     return { ...server, task: undefined, status: isBusy ? 'ACTIVE' : server.status };
   });
   const fleet = { ...input.fleet, servers };
+  // A claim that ends before the last call for moves only delays them.
+  const { lastCallAt } = findFixedTimes(input.request.from, input.noticeHours);
   return {
     ...input,
     fleet,
+    preferences: withClaimsAt(input.preferences, lastCallAt),
     encryptedIds: new Set(input.encrypted),
     downHosts: new Set(fleet.hypervisors.flatMap(({ name, up }) => (up ? [] : name))),
   };

@@ -14,8 +14,7 @@ import {
 } from '../../../machine/bmc/bmc.ts';
 import { whyNotDisabledByUs } from '../../../machine/compute-service/steps/disable-and-enable.ts';
 import { reasonsByRecords } from '../../../machine/is-empty.ts';
-import { readExclusions } from '../../../planner/steps/read-exclusions.ts';
-import { whyClaimed } from '../../../tables/claims.ts';
+import { whyGuardsRefuse, withoutUpdate } from '../../../obstacles/steps/ask-guards.ts';
 import { isSameReason, ownReason, rebootReason } from '../../../tables/disable-reason.ts';
 import { STALE_RECORDS } from '../../../tables/stale-records.ts';
 
@@ -96,9 +95,12 @@ async function whyUnsafe(
 ): Promise<string | undefined> {
   if (!isSameReason(await scope.table(EMPTY_REBOOTS).get(name), reason))
     return 'the run has no record of requesting a reboot, so the hypervisor may not have been empty; check its console';
-  const exclusions = await readExclusions(ctx, scope);
-  const claimed = whyClaimed(exclusions.claims, name, exclusions);
-  if (claimed !== undefined) return claimed;
+  const refusal = await whyGuardsRefuse(ctx, scope, {
+    act: 'reset',
+    name,
+    mandate: withoutUpdate('unattended'),
+  });
+  if (refusal !== undefined) return refusal;
   const { up, forcedDown } = await ctx.cloud.service(name);
   if (forcedDown) return 'somebody else has forced its compute service down';
   if (up) return 'its compute service is up, so the machine may be running; check SSH';

@@ -11,11 +11,12 @@ import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
 import type { JudgedHost, PendingUpdate } from '../../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../package-managers/package-managers.ts';
 import { roleOn } from '../../package-managers/package-roles.ts';
+import { listPending, pullsIn } from '../../package-managers/steps/kernel-pullers.ts';
 import { runSimulation } from '../../package-managers/steps/simulate-transaction.ts';
 import { findBootVersions } from '../../patched/boot-versions.ts';
 import { type KnownPackages, updateRulesOf, withChosenVersions } from '../../patched/steps/check-packages.ts';
 import { chooseVersions, type FirmDate } from '../choose-versions.ts';
-import { describeLeftForLater, pullsIn } from '../narrow-updates.ts';
+import { describeLeftForLater } from '../narrow-updates.ts';
 
 interface DatedCheck {
   readonly name: string;
@@ -39,7 +40,8 @@ export async function giveWay(
   const rules = updateRulesOf(ctx, settings);
   const { records = [] } = (await scope.table(FIX_EVIDENCE).get(name)) ?? {};
   const chosenVersions = chooseVersions({ ...whole, rules, records }, date);
-  const checked = chosenVersions && withChosenVersions(whole, chosenVersions, rules);
+  const asked = { host: ctx.host(name), signal: scope.signal };
+  const checked = chosenVersions && (await withChosenVersions(asked, whole, chosenVersions, rules));
   if (chosenVersions === undefined || checked === undefined) return undefined;
   const { host, plan } = checked;
   if (await whyUpdateWouldFail(ctx, scope, { name, settings, checked, resolves: false })) return undefined;
@@ -59,8 +61,4 @@ export async function giveWay(
   });
   const passedRings = passed.length > 0 ? Object.fromEntries(passed) : undefined;
   return { checked, chosenVersions, passedRings, why: describeLeftForLater(whole.host, chosenVersions) };
-}
-
-function listPending({ repositories }: JudgedHost): readonly PendingUpdate[] {
-  return repositories.kind === 'known' ? repositories.pending : [];
 }

@@ -2,6 +2,7 @@
 
 import { durationMs } from '../../../../../common/time/duration.ts';
 import type { Clients } from '../../../../../core/context.ts';
+import { type Host } from '../../../../../core/hosts/host.ts';
 import type { CheckScope } from '../../../names/check-scope.ts';
 import type { ChosenVersions } from '../../../names/chosen-versions.ts';
 import { CAMPAIGN_JOB, ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
@@ -10,10 +11,11 @@ import { controllersOf } from '../../../tables/controllers.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { readKernelHistory } from '../../../tables/steps/kernel-history.ts';
 import { narrowUpdates } from '../../firm-dates/narrow-updates.ts';
-import type { JudgedHost } from '../../package-managers/host-packages.ts';
+import { type JudgedHost, type PendingUpdate } from '../../package-managers/host-packages.ts';
 import type { Refresh } from '../../package-managers/package-probe.ts';
 import type { PackageAnswer } from '../../package-managers/parse-packages.ts';
 import { askPackages } from '../../package-managers/steps/ask-packages.ts';
+import { listPending, markKernelPullers } from '../../package-managers/steps/kernel-pullers.ts';
 import { readPastFirstRing } from '../../pins/steps/read-first-ring.ts';
 import { buildPackageQuestion, planUpdates, type UpdatePlan } from '../../reboot-need/plan-updates.ts';
 import { askSnapshotStatus } from '../../snapshots/steps/ask-snapshot.ts';
@@ -77,11 +79,12 @@ export async function checkPackages(
   const plan = planUpdates(host, rules, recorder.earlier);
   recorder.recordAnswer(host, plan.verdicts, check.hasReadBootLoader);
   const checked = { kind: 'known', host, plan } as const;
+  const asked = { host: ctx.host(name), signal: scope.signal };
   const { chosenVersions: chosen } = settings;
-  if (chosen?.bootId !== host.bootId) return checked;
+  if (chosen?.bootId !== host.bootId) return withoutKernelPullers(asked, checked, rules);
   // The newest versions have no place in tonight's rings.
   const why = `kernel ${chosen.kernel}, which was chosen for the announced date, can no longer be installed`;
-  return withChosenVersions(checked, chosen, rules) ?? { kind: 'unknown', why };
+  return (await withChosenVersions(asked, checked, chosen, rules)) ?? { kind: 'unknown', why };
 }
 
 export function updateRulesOf({ fixes = {}, patchWithin }: Clients, settings: UpdateRules): UpdateRules {
@@ -92,14 +95,43 @@ export function updateRulesOf({ fixes = {}, patchWithin }: Clients, settings: Up
   };
 }
 
+type Asked = { readonly host: Host; readonly signal: AbortSignal };
+
 /** Narrows what is installed, but not what the host lacks. Undefined if those versions cannot be had. */
-export function withChosenVersions(
-  { host: whole, plan: { status, verdicts } }: KnownPackages,
+export async function withChosenVersions(
+  asked: Asked,
+  whole: KnownPackages,
   chosen: ChosenVersions,
   rules: UpdateRules,
-): KnownPackages | undefined {
-  const host = narrowUpdates(whole, chosen);
-  return host && { kind: 'known', host, plan: { ...planUpdates(host, rules), status, verdicts } };
+): Promise<KnownPackages | undefined> {
+  const host = narrowUpdates(whole.host, chosen);
+  if (host === undefined) return undefined;
+  const narrowed = replan(whole, host, rules);
+  const checked = await withoutKernelPullers(asked, narrowed, rules, listPending(whole.host));
+  // A date costs no update that is needed.
+  const isComplete = narrowed.plan.required.every(
+    (update) => update.isNew || checked.plan.selected.includes(update),
+  );
+  return isComplete ? checked : undefined;
+}
+
+/** Leaves out the updates that would bring a kernel which the plan leaves out. */
+export async function withoutKernelPullers(
+  asked: Asked,
+  checked: KnownPackages,
+  rules: UpdateRules,
+  offered?: readonly PendingUpdate[],
+): Promise<KnownPackages> {
+  const host = await markKernelPullers(asked.host, checked.host, { ...checked.plan, offered }, asked.signal);
+  return host === checked.host ? checked : replan(checked, host, rules);
+}
+
+function replan(
+  { plan: { status, verdicts } }: KnownPackages,
+  host: JudgedHost,
+  rules: UpdateRules,
+): KnownPackages {
+  return { kind: 'known', host, plan: { ...planUpdates(host, rules), status, verdicts } };
 }
 
 /** Returns false before the first fleet check, because until then any member of a cluster may be a hypervisor. */

@@ -71,10 +71,11 @@ export const MEETING_EVENTS = {
       const { name: subject } = chooseHost(turn, hosts());
       const targets = { from: 'hypervisors', where: { name: [subject] } };
       const steps = [{ ssh: ['systemctl', 'reboot'], sudo: true }];
-      settings.jobsDir = folder.at('jobs');
-      mkdirSync(settings.jobsDir, { recursive: true });
+      const jobsDir = folder.at('jobs');
+      settings.jobsDir = jobsDir;
+      mkdirSync(jobsDir, { recursive: true });
       writeFileSync(
-        join(settings.jobsDir, 'blunt-reboot.yaml'),
+        join(jobsDir, 'blunt-reboot.yaml'),
         JSON.stringify({ summary: 'Reboot', targets, steps }),
       );
       const job: Partial<JobSettings> = { armed: true, schedule: '20 */3 * * *' };

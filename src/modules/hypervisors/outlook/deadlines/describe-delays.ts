@@ -23,12 +23,12 @@ export interface DelayedMachines {
 /** The most urgent group comes first. */
 export function groupByDelay(machines: readonly DueMachine[]): DelayedMachines[] {
   const delayed = machines.filter(({ delay }) => delay !== undefined).toSorted((a, b) => a.dueAt - b.dueAt);
-  // One freeze holds up all jobs.
+  // One freeze holds up all jobs, and one claim both its hypervisor and those that need its room.
   const groups = Map.groupBy(delayed, ({ delay }) =>
-    delay?.kind === 'freeze' ? delay.kind : JSON.stringify(delay),
+    delay?.kind === 'freeze' ? delay.kind : JSON.stringify({ ...delay, hasRoom: undefined }),
   );
   return Array.from(groups.values(), (group) => ({
-    delay: group[0]!.delay!,
+    delay: (group.find(({ delay }) => 'hasRoom' in delay!) ?? group[0]!).delay!,
     names: [...new Set(group.map(({ name }) => name))],
     dueAt: group[0]!.dueAt,
   }));

@@ -75,7 +75,7 @@ it('says what a claim costs whose room another hypervisor needs, and names it in
     { name: 'hv1' },
     { name: 'hv2', delay: { kind: 'claim', key: 'hv1', hasRoom: true } },
   ]);
-  expect((await site.status()).commands).toContain('nightshift unclaim hv1');
+  expect((await site.status()).commands).toEqual(['nightshift unclaim hv1']);
 });
 
 it('drops the dates after a pause that may be harmless, until the daemon has renewed them', {
@@ -102,7 +102,10 @@ it('drops the dates after a pause that may be harmless, until the daemon has ren
 it('keeps the dates if a pause and a claim end before the next run', async () => {
   await using site = await openDueSite();
 
-  expect([await pause(site, '2h'), await claim(site, '2h')]).toEqual([undefined, undefined]);
+  expect([await pause(site, '2h'), await claim(site, '2h')]).toEqual([
+    undefined,
+    expect.not.stringContaining('deadline'),
+  ]);
 
   expect((await site.view()).forecast?.onTime).toBe(true);
 });

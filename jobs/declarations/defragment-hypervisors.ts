@@ -7,7 +7,7 @@ import { SHARED_LAYOUT } from '../../src/modules/hypervisors/options/option-layo
 export default declareJob({
   summary:
     'Consolidate servers on fewer hypervisors, so that the next reboot campaign can start with empty hypervisors',
-  version: 7,
+  version: 8,
   selectsArmedTargets: true,
   options: z.strictObject(defragmentSettings),
   layout: {

@@ -7,7 +7,7 @@ import { MaintenanceOptions } from '../../src/modules/hypervisors/options/mainte
 
 export default declareJob({
   summary: 'Drain hypervisors for maintenance, and enable them again afterwards',
-  version: 8,
+  version: 9,
   // The run of a set does no work on its hosts, so a journal's steps can be dropped. Each host's run goes on from its row.
   removedSteps: (options) => (isMapping(options) && options.maintenance && !options.task ? [/./] : []),
   followsUp: [],

@@ -54,5 +54,5 @@ export default declareJob({
   selectsArmedTargets: true,
   options: Options,
   layout: REBOOT_LAYOUT,
-  version: 10,
+  version: 11,
 });

@@ -8,7 +8,7 @@ import { CAMPAIGN_LAYOUT } from '../../src/modules/hypervisors/options/option-la
 export default declareJob({
   title: 'Patch hypervisors',
   summary: 'Drain and reboot the hypervisors that need a reboot, such as for a new kernel',
-  version: 9,
+  version: 10,
   selectsArmedTargets: true,
   options: z.strictObject({ ...campaignSettings, goBack: GoBackOption.optional() }),
   layout: CAMPAIGN_LAYOUT,

@@ -13,7 +13,7 @@ const Options = z.strictObject({
 
 export default declareJob({
   summary: 'Use the BMC to reset a hypervisor that did not come back from a reboot',
-  version: 8,
+  version: 9,
   selectsArmedTargets: true,
   options: Options,
 });

@@ -7,7 +7,7 @@ import { RollOptions } from '../../src/modules/rolling-updates/roll-options.ts';
 export default declareJob({
   summary:
     'Update, restart or reboot the machines of clustered services one at a time, without losing quorum',
-  version: 9,
+  version: 10,
   options: RollOptions,
   layout: {
     ...SHARED_LAYOUT,

@@ -28,7 +28,7 @@ const Options = z
 export default declareJob({
   title: 'Scale OSISM',
   summary: 'Add a compute node to a cloud that OSISM manages, or drain and remove one',
-  version: 6,
+  version: 7,
   holdsIfDisarmed: true,
   options: Options,
   layout: {

@@ -1,7 +1,9 @@
 /** Starting and reading runs through the API, with dry runs, idempotency keys and invalid requests. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import type { Job } from '../../../src/core/engine/job.ts';
+import { type Job, type Trigger } from '../../../src/core/engine/job.ts';
+import { isAttended } from '../../../src/core/engine/runs/attended.ts';
 import { eventually } from '../../support/engine.ts';
 import { jobOf } from '../engine/support/jobs.ts';
 import { openTestServer, READ, type TestServer } from './support/server.ts';
@@ -56,6 +58,16 @@ async function ended(id: unknown): Promise<Record<string, unknown>> {
 }
 
 describe('starting a run', () => {
+  it.each([undefined, false, true])(
+    'counts as a start by a person only with attended: true (%s)',
+    async (attended) => {
+      const { json } = await testServer.post('/api/v1/jobs/reboot/runs', { attended });
+
+      expect(isAttended(json.trigger as Trigger)).toBe(attended === true);
+      await ended(json.id);
+    },
+  );
+
   it('a request to start a run returns the run and its URL, and the run is executed', async () => {
     const started = await testServer.post('/api/v1/jobs/reboot/runs', {
       options: { hosts: ['hv03'] },

@@ -1,8 +1,11 @@
 /** A site's YAML jobs leave out the hypervisors that a claim or an outage holds. Each step is a request that names its host. */
+
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
+import { startRun } from '../../../../src/core/actions/start-run.ts';
+import { type Config } from '../../../../src/core/config/read-config.ts';
 import type { Json, Trigger } from '../../../../src/core/engine/job.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { type HostStage, MAINTENANCES } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
@@ -187,6 +190,36 @@ it.each<[string, object, Story, boolean]>([
 
   expect(requests.includes('hv2')).toBe(isReached);
 });
+
+it.each([
+  ['a schedule', { kind: 'cron' }, {}, false],
+  ['a person who has named no host', { kind: 'cli' }, {}, false],
+  ['a person who has named it', { kind: 'cli' }, NAMED, true],
+] as const)(
+  "decides whether a person's retry reaches a claimed host after a run of %s",
+  async (_, trigger, options, isReached) => {
+    const { engine, id, claim, finish } = await prepare(RESTART, { trigger, options });
+    await finish();
+    await claim('hv2');
+    const config = {
+      dryRun: false,
+      timezone: 'UTC',
+      secrets: {},
+      jobs: { job: { armed: true } },
+    } as unknown as Config;
+
+    const request = {
+      job: 'job',
+      options: NAMED,
+      trigger: { kind: 'cli' },
+      go: true,
+      retry: { of: id },
+    } as const;
+    const retry = await startRun({ engine, config, requester: 'local' }, request);
+
+    expect((await workToEnd(engine, retry.id)).outcome === 'held-back').toBe(!isReached);
+  },
+);
 
 it.each<[HostStage, 'outage' | 'retirement', number, boolean]>([
   ['planned', 'outage', 1, false],

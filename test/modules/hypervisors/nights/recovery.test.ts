@@ -1,13 +1,16 @@
 /** Resets of hung hypervisors, and servers that are lost while they migrate, in virtual time. */
 // @module-tag slow
+
 import { describe, expect, it } from 'vitest';
 import { BREAKERS } from '../../../../src/core/breakers/breakers.ts';
 import type { Host } from '../../../../src/core/hosts/host.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
 import { type Bmc, UUID_PROBE } from '../../../../src/modules/hypervisors/machine/bmc/bmc.ts';
 import { ALL_REBOOTS } from '../../../../src/modules/hypervisors/names/breakers.ts';
+import { MAINTENANCES } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
 import { startAgent } from '../../../../src/simulation/cloud/power.ts';
 import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
+import { maintenanceRow } from '../../../support/maintenance-row.ts';
 import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, setRunning, takeOut } from '../../../support/play-night.ts';
 
@@ -90,6 +93,21 @@ describe('a hypervisor that hangs during its reboot', () => {
           { hypervisor: 'hv01', by: 'lee', reason: 'crash dump', until: new Date('2027') },
           new Date(0),
         ),
+    ],
+    [
+      'closed for the outage of rack-a',
+      ({ control }) => {
+        const times = { from: 4e12, closeAt: 0, lastCallAt: 4e12, noticeBy: 4e12, stopAt: 4e12 };
+        const outage = {
+          ...times,
+          stopServers: true,
+          ignoreLimits: false,
+          outsideWindow: false,
+          commands: [],
+        };
+        const value = maintenanceRow('hv01', { stage: 'draining' }, { name: 'rack-a', outage });
+        return control.setRow({ table: MAINTENANCES, key: value.run, value }, LEE);
+      },
     ],
     [
       'Its compute service is up',

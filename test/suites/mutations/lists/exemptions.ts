@@ -25,6 +25,20 @@ export const EXEMPTIONS: readonly Mutant[] = [
   ...mutantsOf('src/core/yaml-jobs/run-target.ts', HELD, [
     ['a held host gets the cleanup', 'if (result.heldBy !== undefined) return result;', ''],
   ]),
+  ...mutantsOf('src/core/actions/start-run.ts', HELD, [
+    ['a retry overrules a claim', 'wereNamed ? trigger', 'true ? trigger'],
+  ]),
+  ...mutantsOf(
+    `${SOURCE}/updates/install/steps/guard-update.ts`,
+    [`${TESTS}/updates/install/guard-update.test.ts`],
+    [
+      [
+        'a repeated installation asks no guard',
+        'if (unprepared !== undefined)',
+        'if (unprepared !== undefined || scope.attempt > 1)',
+      ],
+    ],
+  ),
   ...mutantsOf('src/core/yaml-jobs/phases.ts', HELD, [
     ['a migration runs without a held host', 'between.some(makesChanges) || ', ''],
   ]),

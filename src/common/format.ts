@@ -108,6 +108,11 @@ export function zoneName(instant: Date | EpochMs, zone: string): string {
   return names.find((name) => !/\d/.test(name)) ?? names[0]!;
 }
 
+/** `Europe/London`. The name `Etc/GMT-4` has the opposite sign of its offset, so that zone is called `GMT+4`. */
+export function nameZone({ zone }: { readonly zone: string }): string {
+  return zone.startsWith('Etc/') ? zoneName(0, zone) : zone;
+}
+
 const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
 
 /** `3.2 GiB`, `512 MiB` */

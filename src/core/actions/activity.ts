@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { formatInstant } from '../../common/format.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
+import { rootJobOf } from '../../common/run-names.ts';
 import { NO_REASON } from '../../common/text/no-reason.ts';
 import { BREAKERS } from '../breakers/breakers.ts';
 import { DISMISSED_NEEDS } from '../console/dismissals.ts';
@@ -25,7 +26,7 @@ const ActivitySchema = z
     via: z
       .string()
       .describe(
-        'The interface that the request came from: cli, api, console or link. Empty if no user is recorded',
+        'The interface that the request came from: cli, api, console, link, or configuration for a change to that file. Empty if no user is recorded',
       ),
     what: z.string(),
     run: z
@@ -86,19 +87,22 @@ interface ActivityQuery {
   readonly run?: string | undefined;
   readonly search?: string | undefined;
   readonly all: boolean;
+  /** Leaves out the dry runs that the console has started in order to show what a job would do. */
+  readonly hidesPreviews?: boolean;
   readonly limit: number;
   readonly cursor?: string | undefined;
 }
 
 /** `labelsOf` returns what a view shows besides the fields of an entry, so that the search finds that too. */
 export async function listActivity(
-  { by, run = '', search = '', ...paging }: ActivityQuery,
+  { by, run = '', search = '', hidesPreviews, ...paging }: ActivityQuery,
   { engine, zone }: Pick<RedisActionContext, 'engine' | 'zone'>,
   labelsOf: (entry: Activity) => readonly string[] = () => [],
 ): Promise<{ entries: Activity[]; next?: string }> {
   const phrases = await allPhrases();
   const matches = (stored: AuditEntry): boolean => {
     if ((by !== undefined && stored.by !== by) || !runOf(stored).startsWith(run)) return false;
+    if (hidesPreviews && isPreviewEntry(stored, engine)) return false;
     if (search === '') return true;
     const entry = describeEntry(stored, phrases, zone);
     return [...Object.values(entry), ...labelsOf(entry)]
@@ -108,6 +112,10 @@ export async function listActivity(
   };
   const page = await engine.audit.page({ ...paging, matches });
   return { ...page, entries: page.entries.map((entry) => describeEntry(entry, phrases, zone)) };
+}
+
+function isPreviewEntry({ act, via, run }: AuditEntry, { jobs }: RedisActionContext['engine']): boolean {
+  return act === 'dry run' && via === 'console' && jobs.get(rootJobOf(run))?.job.hasNoDryRun !== true;
 }
 
 const DISMISSAL = `set ${DISMISSED_FAILURES} `;
@@ -142,7 +150,7 @@ const PHRASES: AuditPhrases = {
   'leave out': 'skipped a scheduled run',
   [`set ${BREAKERS.name}`]: 'reset the breaker',
   [`set ${PAUSED_SCHEDULES}`]: 'paused the schedule of',
-  [`delete ${PAUSED_SCHEDULES}`]: 'resumed the schedule of',
+  [`delete ${PAUSED_SCHEDULES}`]: 'unpaused the schedule of',
   [`set ${DISMISSED_FAILURES}`]: 'dismissed the failure of',
   [`set ${DISMISSED_NEEDS}`]: 'dismissed the item about',
   upgrade: 'carried over from an earlier release:',

@@ -65,7 +65,7 @@ const actions: ActionList = {
     },
     {
       usage: 'unpause <job>',
-      summary: 'resume a paused schedule',
+      summary: 'unpause a schedule',
       load: async () => (await import('./schedules.ts')).UNPAUSE_SCHEDULE,
     },
     RETRY,

@@ -210,7 +210,7 @@ export const KILL_RUN = runAction({
     const steps = await control.kill(id, { by, why, did: `killed ${await nameRun(run)}` }, notes);
     const commands = ownCommands(await getRun(engine, id));
     const lockedOut =
-      owner === undefined ? '' : ` ${owner} was executing the run and can no longer update it.`;
+      owner === undefined ? '' : ' The process that was executing the run can no longer update it.';
     const inProgress =
       steps.length === 0
         ? 'No step was in progress'

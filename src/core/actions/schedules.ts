@@ -114,7 +114,7 @@ export const PAUSE_SCHEDULE = defineAction({
   params,
   body: z
     .strictObject({
-      until: timeField('When the schedule resumes automatically').optional(),
+      until: timeField('When the pause ends by itself').optional(),
       why: OptionalWhy,
     })
     .prefault({}),
@@ -137,7 +137,7 @@ export const PAUSE_SCHEDULE = defineAction({
 
 export const UNPAUSE_SCHEDULE = defineAction({
   id: 'unpauseSchedule',
-  route: ['POST', '/jobs/:job/unpause', 'Resume the paused schedule of a job'],
+  route: ['POST', '/jobs/:job/unpause', 'Unpause the schedule of a job'],
   params,
   body: ReasonBody,
   result: PauseSchema,
@@ -148,7 +148,7 @@ export const UNPAUSE_SCHEDULE = defineAction({
     await control.setRow({ table: PAUSED_SCHEDULES, key: job }, { by, why });
     return { ...pause, until: now.toISOString() };
   },
-  description: 'Resumes the schedule of a job from its next due time.',
+  description: 'Ends the pause of a schedule. The job runs again at its next due time.',
   print: ({ job }) => [`${job} runs on its schedule again.`],
   warn: (_, { engine }) => unlessDaemonLives(engine, NO_DAEMON.schedule),
 });
@@ -164,7 +164,7 @@ function covers({ until }: SchedulePause, time: string): boolean {
 
 function formatPause({ job, by, why, until }: SchedulePause, zone: string): string {
   const end = until === undefined ? '' : ` until ${formatInstant(new Date(until), zone)}`;
-  return `The schedule of ${job} is paused${end}. ${quoteReason(`${by} paused it`, why)}. To resume it: nightshift unpause ${job}`;
+  return `The schedule of ${job} is paused${end}. ${quoteReason(`${by} paused it`, why)}. To unpause it: nightshift unpause ${job}`;
 }
 
 function formatScheduled({ job, schedule }: Instant): string {

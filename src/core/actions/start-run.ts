@@ -94,7 +94,10 @@ export async function startRun<Clients extends object>(
     queues: request.queues,
     startsAt: request.startsAt,
     retry: retried === undefined ? request.retry : { of: retried },
-    audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why, did },
+    // A mail that starts a job is no person's activity.
+    ...(request.trigger.kind !== 'mail' && {
+      audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why, did },
+    }),
     ...(request.request === undefined ? {} : { request: request.request }),
   });
   return { id, acting };

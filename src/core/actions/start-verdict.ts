@@ -52,10 +52,11 @@ export function judgeStart(config: StartSettings, wanted: WantedStart): StartVer
 export function whyNoChanges({ dryRun, jobs }: StartSettings, job: string): string | undefined {
   const allowed = mayAct({ job, dryRun, armed: jobs[job]?.armed ?? false, go: true });
   if (allowed.acting) return undefined;
+  const missing = [dryRun && 'dryRun: false', !jobs[job]?.armed && `jobs.${job}.armed`].filter(Boolean);
   return joinClauses(
     'This job cannot make changes',
     allowed.why,
-    `To allow them, set dryRun: false and jobs.${job}.armed in the configuration.`,
+    `To allow them, set ${missing.join(' and ')} in the configuration.`,
   );
 }
 

@@ -9,7 +9,7 @@ import { realpathSync } from 'node:fs';
 import { messageOf } from '../../common/errors.ts';
 import { once } from '../../common/once.ts';
 import { describeEndangered } from '../actions/endangered.ts';
-import { keepLastConfiguration } from '../config/last-configuration.ts';
+import { keepLastConfiguration, readLastConfiguration } from '../config/last-configuration.ts';
 import { type Config, ConfigError, readFirst } from '../config/read-config.ts';
 import {
   environmentVersionOf,
@@ -24,6 +24,7 @@ import { reportBrokenJobs } from '../installation/broken-jobs.ts';
 import { checkByModules } from '../installation/check-by-modules.ts';
 import { type DaemonStatus, removeStatus, writeStatus } from '../installation/daemon-status.ts';
 import { type Installation, type OpenOptions, openInstallation } from '../installation/installation.ts';
+import { auditTokens } from './audit-tokens.ts';
 import { releaseMemory } from './release-memory.ts';
 
 const COMPARE_EVERY_MS = 10_000;
@@ -76,6 +77,7 @@ export class Daemon {
     this.#logSettings('nightshift is starting');
     this.#server = await openServer(this.#current);
     const { url } = this.#server;
+    const before = await readLastConfiguration(this.#current.config.stateDir);
     await this.#keepConfiguration();
     this.#publish();
     // A daemon whose migration has failed stays up, so that it raises the alarm and tries again.
@@ -86,6 +88,7 @@ export class Daemon {
     releaseMemory();
     await engine.start();
     if (engine.doubt === undefined) await reportBrokenJobs(engine);
+    if (before !== undefined) await this.#auditTokens(before);
     this.#comparing = setInterval(() => void this.#reportChanges(), COMPARE_EVERY_MS);
     this.#publishing = setInterval(() => {
       if (JSON.stringify(this.#current.ownFaults()) !== this.#publishedFaults) this.#publish();
@@ -131,6 +134,7 @@ export class Daemon {
     this.#reportedChanges = '';
     this.#logSettings('settings reloaded', { url: this.#server.url });
     await this.#keepConfiguration();
+    await this.#auditTokens(old.text);
     const { engine, config } = next;
     const site = { engine, config, now: engine.clock.now(), zone: config.timezone };
     const warning = engine.isUnmigrated ? undefined : await describeEndangered({ kind: 'reload' }, site);
@@ -185,6 +189,13 @@ export class Daemon {
       log.warn('could not keep a copy of the configuration for `nightshift status`', {
         why: messageOf(error),
       }),
+    );
+  }
+
+  async #auditTokens(before: string): Promise<void> {
+    const { engine, text, log } = this.#current;
+    await auditTokens(engine.control, before, text).catch((error: unknown) =>
+      log.warn('could not record the changed tokens in the audit log', { why: messageOf(error) }),
     );
   }
 

@@ -21,9 +21,13 @@ export async function keepLastConfiguration(stateDir: string, text: string): Pro
   await rename(next, join(stateDir, COPY));
 }
 
+export function readLastConfiguration(stateDir: string): Promise<string | undefined> {
+  return readFile(join(stateDir, COPY), 'utf8').catch(() => undefined);
+}
+
 /** What to try in place of the `faulty` text, the best first. */
 export async function standInsForConfig(stateDir: string, faulty: string): Promise<StandIn[]> {
-  const last = await readFile(join(stateDir, COPY), 'utf8').catch(() => undefined);
+  const last = await readLastConfiguration(stateDir);
   const yaml = parseYaml(faulty);
   const valueAt = (key: string): unknown =>
     valueIn(yaml.faults.length === 0 ? yaml.data : readSections(faulty, [key]), key);

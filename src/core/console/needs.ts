@@ -189,7 +189,7 @@ function runNeeds(engine: Engine, run: RunBrief, openRuns: readonly RunBrief[]):
       otherwise:
         until === undefined
           ? 'The run will keep waiting.'
-          : `The run will continue with ${otherwise === undefined ? 'its default answer' : `the answer "${otherwise}"`}.`,
+          : `The answer will be ${otherwise === undefined ? 'the default one' : `"${otherwise}"`}.`,
       forms: [
         { form: 'answer', label: 'Yes', subject: { run: id, key, answer: 'yes' }, notBy },
         { form: 'answer', label: 'No', subject: { run: id, key, answer: 'no' } },

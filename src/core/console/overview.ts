@@ -6,6 +6,7 @@ import type { Engine } from '../engine/engine.ts';
 import type { Mode } from '../engine/runs/run-control.ts';
 import type { RunBrief } from '../engine/runs/runs.ts';
 import { type InstallationHealth, readInstallationHealth } from '../health/daemon-reports.ts';
+import { findUnusedJobs } from '../installation/unused-jobs.ts';
 import type { ReportSection } from '../reports/report.ts';
 import { type JobSummary, readJobSummaries } from './job-summaries.ts';
 import { type OperatorNeed, readNeeds } from './needs.ts';
@@ -23,6 +24,8 @@ export interface Overview extends ModuleOverview {
   readonly open: ReadonlyMap<string, RunBrief>;
   readonly needs: readonly OperatorNeed[];
   readonly summaries: readonly JobSummary[];
+  /** Unless this is empty, the site sees nothing of the modules. */
+  readonly unusedJobs: ReadonlySet<string>;
 }
 
 /** What a module contributes to the overview. It is apart from its pages, which `status` does not load. */
@@ -58,10 +61,11 @@ async function readOverview(
   config: Config,
   modules: readonly OverviewSource[],
 ): Promise<Overview> {
-  const [mode, health, open, parts] = await Promise.all([
+  const [mode, health, open, unusedJobs, parts] = await Promise.all([
     engine.control.mode(),
     readInstallationHealth({ engine, config }),
     engine.runs.open(),
+    findUnusedJobs({ engine, config }),
     Promise.all(modules.map(async (module) => module.overview?.(engine, config))),
   ]);
   const moduleOverview: ModuleOverview = Object.assign({}, ...parts);
@@ -70,7 +74,7 @@ async function readOverview(
   );
   const source = { config, now: engine.clock.now().getTime(), overview: moduleOverview };
   const summaries =
-    modules.length === 0
+    modules.length === 0 || unusedJobs.size > 0
       ? []
       : await readJobSummaries({ ...source, rows: (table) => engine.control.rows(table) });
   const needsOfJobs = summaries.flatMap((summary) => summary.needs ?? []);
@@ -82,6 +86,7 @@ async function readOverview(
     open: new Map(open.map((run) => [run.id, run])),
     needs,
     summaries,
+    unusedJobs,
   };
 }
 

@@ -37,7 +37,7 @@ function linesOf({ id, definition, options, report, notes }: Plan): Map<string, 
       ...detailsOf(note),
     ]),
     ...Object.entries(options ?? {}).map(([name, value]) => `Option ${name}: ${JSON.stringify(value)}`),
-    `Version of the job: ${definition}`,
+    `Version of the job: ${definition.replace('sha256:', '').slice(0, 12)}`,
   ];
   const alike = Map.groupBy(lines, (line) =>
     line.replaceAll(id, '').replace(INSTANT, '').replace(TIME_OF_DAY, '').replace(DURATION, ''),

@@ -87,6 +87,7 @@ function ofOwnJobs(context: ConsoleContext): ConsoleContext {
         open: new Map(open.map((run) => [run.id, run])),
         needs: await readNeedsOfJobs(context, open),
         summaries: [],
+        unusedJobs: new Set(),
       };
     },
   };

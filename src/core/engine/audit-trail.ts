@@ -2,7 +2,7 @@
 import type { Redis } from 'ioredis';
 import type { ReportText } from '../reports/text.ts';
 
-export type FrontEnd = 'cli' | 'api' | 'console' | 'link';
+export type FrontEnd = 'cli' | 'api' | 'console' | 'link' | 'configuration';
 
 /** Fields that do not apply are empty. */
 export interface AuditEntry {

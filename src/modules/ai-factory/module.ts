@@ -15,6 +15,7 @@ export default defineModule({
   arming: () => import('./clients/arming.ts'),
   connectionChecks: () => import('./clients/connection-checks.ts'),
   background: () => import('./clients/watch-mailboxes.ts'),
+  isUsed: async () => ({ default: ({ config }) => config.announcements !== undefined }),
   summary: () => import('./summary-if-used.ts'),
   pages: () => import('./pages/index.ts'),
   testDoubles: () => import('./clients/test-doubles.ts'),

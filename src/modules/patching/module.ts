@@ -15,6 +15,7 @@ export default defineModule({
   connectionChecks: () => import('./clients/connection-checks.ts'),
   personalTables: () => import('./tables.ts'),
   mailTemplates: () => import('./actions/mail-templates.ts'),
+  isUsed: async () => ({ default: ({ config }) => Object.keys(config.feeds).length > 0 }),
   summary: () => import('./pages/summary-if-used.ts'),
   overview: () => import('./pages/needs.ts'),
   pages: () => import('./pages/index.ts'),

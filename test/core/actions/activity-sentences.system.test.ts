@@ -99,7 +99,7 @@ const CASES: readonly Case[] = [
     body: { until: END },
     reads: ending('paused the schedule of plans, ending on'),
   },
-  { action: 'unpauseSchedule', of: 'plans', reads: 'resumed the schedule of plans' },
+  { action: 'unpauseSchedule', of: 'plans', reads: 'unpaused the schedule of plans' },
   {
     action: 'resetBreaker',
     of: () =>
@@ -117,13 +117,13 @@ const CASES: readonly Case[] = [
     action: 'drainHypervisor',
     of: 'hv01',
     body: { until: END, reason },
-    reads: ending('previewed the drain of hv01 until'),
+    reads: ending('previewed the maintenance of hv01 until'),
   },
   {
     action: 'drainHypervisor',
     of: 'hv01',
     body: { until: END, reason, go: true },
-    reads: ending('started the drain of hv01 until'),
+    reads: ending('started the maintenance of hv01 until'),
   },
   {
     action: 'drainHypervisor',

@@ -1,6 +1,6 @@
 /** Help texts, the list of jobs, and invalid input, which ends with a message and exit code 2. */
 import { existsSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { commandLine } from '../../../src/core/cli/command-line.ts';
 import { ownJobs } from '../../../src/core/installation/jobs.ts';
 import { openSite, type Site } from '../../support/nightshift.ts';
@@ -143,8 +143,17 @@ describe('command aliases', () => {
 });
 
 describe('jobs', () => {
+  it('leaves out the built-in jobs at a site without a cloud, and says when they appear', async () => {
+    const { out } = await site.nightshift('jobs');
+
+    expect(out).toMatch(/^send-ping .*\d+ built-in jobs for OpenStack clouds/ms);
+    expect(out).not.toContain('reboot-hypervisors');
+  });
+
   it('lists built-in and custom jobs, and shows where each job is allowed to make changes', async () => {
-    const { exit, out } = await site.nightshift('jobs');
+    const withCloud = await openSite({ settings: 'clouds: { main: { cloud: lab } }' });
+    onTestFinished(() => withCloud.close());
+    const { exit, out } = await withCloud.nightshift('jobs');
 
     const ours = [...(await ownJobs())].map(
       ([name, { job }]) =>

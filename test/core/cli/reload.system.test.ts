@@ -80,6 +80,7 @@ it('warns that the daemon uses outdated settings until SIGHUP reloads the config
 
   expect([await accepts(first), await accepts(second)]).toEqual([false, true]);
   expect((await site.nightshift('jobs')).err).toBe('');
+  expect((await site.nightshift('activity')).out).toMatch(/configuration +changed the token ops/);
 });
 
 it('a configuration reload applies no changes if a job file is broken', async () => {

@@ -19,8 +19,6 @@ it('nightshift status begins with the missing daemon in a new installation', asy
     '',
     'Nothing else needs attention.',
     '',
-    expect.stringMatching(/^Hypervisors {2}No hypervisor has been checked yet/),
-    '',
   ]);
   expect(await site.json('status')).toMatchObject({
     daemons: 0,

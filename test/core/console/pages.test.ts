@@ -398,7 +398,7 @@ describe('the forms', () => {
     const form = await (await kim.open('/jobs/plans')).follow('Unpause the schedule…');
 
     expect(form.text).toContain('lee has paused it');
-    expect((await form.press('Unpause the schedule')).text).toContain('The schedule has been resumed');
+    expect((await form.press('Unpause the schedule')).text).toContain('The schedule is no longer paused');
   });
 
   it('if a user answers a question too late, the web console says whose answer was recorded', async () => {

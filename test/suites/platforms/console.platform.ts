@@ -86,7 +86,7 @@ describe('scenarios', () => {
     const display = await openUser(browser, DESKTOP, site.url);
     await display.page.goto(site.url.replace('//', `//wall:${tokenOf('kim')}@`), { waitUntil: 'commit' });
     await display.sees('may only read');
-    await display.tap('History');
+    await display.tap('Runs');
     await display.sees('Export CSV');
     await display.page.getByRole('img', { name: 'Live' }).waitFor();
   });

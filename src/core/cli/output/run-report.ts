@@ -24,11 +24,10 @@ import type { ReportAction, ReportItem, ReportSection } from '../../reports/repo
 import { createSheet } from '../../reports/sheet.ts';
 import { withoutSummaries } from '../../reports/summarize.ts';
 import { formatText, reportText } from '../../reports/text.ts';
-import { truncate } from '../../reports/text-width.ts';
 import { describeVerdict, verdictTone } from '../../reports/verdicts.ts';
 
 /** Enough of a digest to tell two versions apart. */
-const DIGEST_WIDTH = 20;
+const DIGEST_WIDTH = 12;
 /** Of the table of a dry run, which may plan hundreds of changes. */
 const MAX_PLANNED_ROWS = 20;
 /** More notes with the same verdict and code share one item. */
@@ -153,7 +152,7 @@ function detailsOf(run: RunRecord, { now, verbose, schema }: RunView): ReportIte
   });
   const details = [
     owner !== undefined && { subject: 'Process', text: owner },
-    { subject: 'Version', text: truncate(run.definition, DIGEST_WIDTH) },
+    { subject: 'Version', text: run.definition.replace('sha256:', '').slice(0, DIGEST_WIDTH) },
   ];
   return [
     { subject: 'Run', text: id },

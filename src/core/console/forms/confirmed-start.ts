@@ -11,6 +11,7 @@ import { triggerOf } from '../../engine/runs/attended.ts';
 import type { SeenFamily } from '../../engine/runs/retries.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { toProblem } from '../../http/error-to-problem.ts';
+import { findAct } from '../acts.ts';
 import { confirmButton } from '../parts/actions.ts';
 import { buttons, heading, link, linkButton, notice } from '../parts/blocks.ts';
 import type { FormOutcome } from '../parts/frame.ts';
@@ -76,6 +77,7 @@ async function startIfUnchanged(
       request: startRequest(preview.id),
       retry: retryOf === undefined ? undefined : { of: retryOf, seen },
       go: true,
+      did: findAct(visit, preview)?.did,
       via: 'console',
     }),
   );

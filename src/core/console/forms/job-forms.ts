@@ -24,7 +24,7 @@ export const JOB_FORMS: ConsoleForms = {
       return {
         title: `Pause the schedule of "${jobTitle(visit.engine, job)}"?`,
         facts: pause ? [`${describePause(pause, visit)} Your pause replaces that one.`] : [],
-        details: `Runs that are in progress will continue. Runs that are due during the pause will be skipped. If you enter no end, the pause lasts until somebody resumes the schedule. ${deadline ?? ''}`,
+        details: `Runs that are in progress will continue. Runs that are due during the pause will be skipped. If you enter no end, the pause lasts until somebody unpauses the schedule. ${deadline ?? ''}`,
         fields: actionFields(PAUSE_SCHEDULE),
         button: 'Pause the schedule',
         async submit({ until, why }) {
@@ -47,7 +47,7 @@ export const JOB_FORMS: ConsoleForms = {
         button: 'Unpause the schedule',
         async submit() {
           await perform(visit, UNPAUSE_SCHEDULE, { params: { job } });
-          return { text: 'The schedule has been resumed.' };
+          return { text: 'The schedule is no longer paused.' };
         },
       };
     },

@@ -32,7 +32,7 @@ export interface FormInput {
 export const WHY_FIELD: FormField = {
   name: 'why',
   label: 'Reason',
-  help: 'Optional. It is recorded in the audit trail.',
+  help: 'Optional. It is recorded in the audit log.',
 };
 
 /** The choice between the two values of a switch, each with its meaning. */

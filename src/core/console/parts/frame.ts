@@ -1,6 +1,6 @@
 /** The frame around every page: navigation, search, the freeze button, and notices about the whole installation. */
 
-import { zoneName } from '../../../common/format.ts';
+import { nameZone, zoneName } from '../../../common/format.ts';
 import { withoutNoReason } from '../../../common/text/no-reason.ts';
 import { formatPermission, readsEverything } from '../../http/permissions.ts';
 import { assetPath } from '../assets.ts';
@@ -30,7 +30,7 @@ const RUNNER: readonly Section[] = [
   { path: '/jobs', title: 'Jobs', icon: 'terminal', shortcut: 'j', hasPhoneTab: true },
   {
     path: '/runs',
-    title: 'History',
+    title: 'Runs',
     icon: 'history',
     shortcut: 'r',
     hasPhoneTab: true,
@@ -44,10 +44,13 @@ const ABOUT: readonly Section[] = [
 const MORE: Section = { path: '/more', title: 'More', icon: 'dots' };
 
 /** The entries of the navigation in their groups, two of which have a title. */
-function menuGroups({ modules }: Visit): (readonly [title: string, sections: readonly Section[]])[] {
+function menuGroups({
+  modules,
+  overview,
+}: Visit): (readonly [title: string, sections: readonly Section[]])[] {
   return [
     ['', [TONIGHT]],
-    ['Cloud', modules.flatMap(({ sections = [] }) => sections)],
+    ['Cloud', overview.unusedJobs.size > 0 ? [] : modules.flatMap(({ sections = [] }) => sections)],
     ['Runner', RUNNER],
     ['', ABOUT],
   ];
@@ -57,7 +60,8 @@ export function allSections(visit: Visit): Section[] {
   return menuGroups(visit).flatMap(([, sections]) => sections);
 }
 
-export function searchHint({ visitor }: Visit): string {
+export function searchHint({ visitor, overview }: Visit): string {
+  if (overview.unusedJobs.size > 0) return 'Host, job, run or help';
   return readsEverything(visitor.may) ? 'Host, server, project, run or help' : 'Job, run or help';
 }
 
@@ -80,7 +84,7 @@ export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome |
       <form class="find" role="search" action="/search">
         ${icon('search')}<input type="search" name="q" aria-label="Search everything" placeholder="${searchHint(visit)}"><kbd>/</kbd>
       </form>
-      <span class="now"><span class="live" role="img" aria-label="Live"></span>${hourAndMinute(now, zone)}<span class="long" title="${zone}">${zoneName(now, zone)}</span></span>
+      <span class="now"><span class="live" role="img" aria-label="Live"></span>${hourAndMinute(now, zone)}<span class="long" title="${nameZone(visit)}">${zoneName(now, zone)}</span></span>
       ${mayChange(visit) && html`<a class="button" href="${formPath(visit, { form: 'freeze' })}" data-ask>${icon('pause')}Freeze</a>`}
     </header>
     <main id="main">

@@ -1,6 +1,5 @@
 /** The cards under "Needs attention". No answer is highlighted, so that a page never leans towards disruption. */
 import { asSentence } from '../../../common/text/sentence.ts';
-import { formatText } from '../../reports/text.ts';
 import { manualPath } from '../manual/places.ts';
 import { eachCard, type OperatorNeed } from '../needs.ts';
 import type { Visit } from '../visit.ts';
@@ -9,7 +8,7 @@ import { buttons, link, shortened } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { icon } from './icons.ts';
 import { richText } from './report-lines.ts';
-import { whenWithDistance } from './times.ts';
+import { onPage, whenWithDistance } from './times.ts';
 
 const MAX_CARDS = 5;
 const MAX_LINES = 4;
@@ -39,7 +38,7 @@ export function needCard(visit: Visit, need: OperatorNeed, alike: readonly Opera
   return html`<article class="need${tone === 'failed' && ' bad'}">${icon(tone)}<div>
     ${since && html`<span class="since">${until && source ? `${source[0]}, since` : 'Since'} ${whenWithDistance(since, visit)}</span>`}
     <h3>${shortened(headline)}</h3>
-    ${lines.slice(0, maxLines).map((line) => html`<p>${richText(asSentence(shortened(formatText(line, visit.zone), 600)))}</p>`)}
+    ${lines.slice(0, maxLines).map((line) => html`<p>${richText(asSentence(shortened(onPage(line, visit), 600)))}</p>`)}
     ${lines.length > maxLines && html`<p>and ${lines.length - maxLines} more</p>`}
     ${need.origin && html`<p>${need.origin}</p>`}
     <p class="otherwise"><strong>If nobody acts${until && ` by ${whenWithDistance(until, visit)}`}:</strong> ${otherwise}</p>

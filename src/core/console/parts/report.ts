@@ -9,7 +9,7 @@ import {
   withoutEmptySections,
 } from '../../reports/report.ts';
 import type { Cell, Sheet } from '../../reports/sheet.ts';
-import { formatPart, NEW_LINE, type ReportText, textParts } from '../../reports/text.ts';
+import { NEW_LINE, type ReportText, textParts } from '../../reports/text.ts';
 import type { Visit } from '../visit.ts';
 import { mayChange } from './actions.ts';
 import { badge, capitalised, link, shortened, table, verdictBadge } from './blocks.ts';
@@ -18,7 +18,7 @@ import { icon } from './icons.ts';
 import { localPath } from './links.ts';
 import { paged } from './lists.ts';
 import { reportLines, richText } from './report-lines.ts';
-import { when } from './times.ts';
+import { onPage, when } from './times.ts';
 
 const MAX_TEXT = 1000;
 
@@ -100,7 +100,7 @@ function sentences(visit: Visit, text: ReportText): HtmlContent {
   return textParts(text).map((part) => {
     if (part === NEW_LINE) return html`<br>`;
     if (typeof part === 'string') return richText(shortened(part, MAX_TEXT));
-    return 'path' in part ? linkTo(part.path, part.label) : formatPart(part, visit.zone);
+    return 'path' in part ? linkTo(part.path, part.label) : onPage([part], visit);
   });
 }
 

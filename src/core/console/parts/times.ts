@@ -1,10 +1,11 @@
 /** Times as the console shows them: in the site's time zone, and as short as their distance from now allows. */
 
-import { formatDuration, zoneName } from '../../../common/format.ts';
+import { formatDay, formatDuration } from '../../../common/format.ts';
 import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
 import type { LocalNow } from '../../../common/time/parse-deadline.ts';
+import { formatPart, type ReportText, textParts } from '../../reports/text.ts';
 
 const NEAR_DAYS: Readonly<Record<number, string>> = { [-1]: 'yesterday', 0: 'today', 1: 'tomorrow' };
 
@@ -53,9 +54,15 @@ export function asTypedTime(at: string | Date | EpochMs, zone: string): string {
   return localDate(at, zone).toISOString().slice(0, 16).replace('T', ' ');
 }
 
-/** The name `Etc/GMT-4` has the opposite sign of its offset, which the pages show as `GMT+4`. */
-export function nameZone({ zone, now }: LocalNow): string {
-  return zone.startsWith('Etc/') ? zoneName(now, zone) : zone;
+/** The sentences of a report, with times that leave out the zone and a year that is near. The header names the zone. */
+export function onPage(text: ReportText, { now, zone }: LocalNow): string {
+  return textParts(text)
+    .map((part) => {
+      if (typeof part === 'string' || 'path' in part) return formatPart(part, zone);
+      if ('day' in part) return formatDay(new Date(part.day), zone, now);
+      return `${formatDay(new Date(part.at), zone, now)} ${hourAndMinute(part.at, zone)}`;
+    })
+    .join('');
 }
 
 function localDate(at: string | Date | EpochMs, zone: string): Date {

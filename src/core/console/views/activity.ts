@@ -1,4 +1,4 @@
-/** The audit trail: who did what, from where, and why. */
+/** The audit log: who did what, from where, and why. */
 
 import { childKeysOf, rootJobOf } from '../../../common/run-names.ts';
 import { type Activity, LIST_ACTIVITY, listActivity } from '../../actions/activity.ts';
@@ -27,11 +27,17 @@ const FRONT_ENDS: Readonly<Record<string, string>> = {
   console: 'Console',
   api: 'API',
   link: 'Link in a mail',
+  configuration: 'Configuration',
 };
 
 export async function activityPage(visit: Visit): Promise<ConsolePage> {
   const { query } = visit;
-  const { entries, next } = await matchingEntries(visit, PAGE_SIZE, query.cursor);
+  const { entries, next } = await matchingEntries(
+    visit,
+    PAGE_SIZE,
+    query.cursor,
+    !query.previews && !query.run,
+  );
   const rows = entries.map((entry) => {
     const { action, title, source } = labelEntry(visit, entry);
     return [
@@ -44,15 +50,16 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
   const body = [
     heading('Activity', {
       lead: query.run
-        ? `The audit trail of the run ${query.run}.`
-        : 'The audit trail shows who did what during the last year.',
+        ? `The audit log of the run ${query.run}.`
+        : 'The audit log shows who did what during the last year.',
     }),
     filterForm(
       '/activity',
       [
         hiddenFields({ run: query.run }),
         filterSelect(visit, 'who', { '': 'All people', me: 'Only me', all: 'People and daemons' }),
-        searchBox(visit, 'Name, action or reason'),
+        filterSelect(visit, 'previews', { '': 'Without previews', shown: 'With previews' }),
+        searchBox(visit, 'Person, action, host or reason'),
       ],
       'Filter',
       downloadButton('/activity.csv', 'Export CSV'),
@@ -87,12 +94,21 @@ function matchingEntries(
   visit: Visit,
   limit: number,
   cursor: string | undefined,
+  hidesPreviews = false,
 ): ReturnType<typeof listActivity> {
   const { who, run, q: search } = visit.query;
   if (!LIST_ACTIVITY.query?.safeParse({ cursor }).success)
     throw new Problem('not-found', 'This page of the activity list does not exist');
   return listActivity(
-    { by: who === 'me' ? visit.by : undefined, all: who === 'all', run, search, limit, cursor },
+    {
+      by: who === 'me' ? visit.by : undefined,
+      all: who === 'all',
+      run,
+      search,
+      hidesPreviews,
+      limit,
+      cursor,
+    },
     visit,
     (entry) => Object.values(labelEntry(visit, entry)),
   );

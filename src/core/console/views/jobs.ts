@@ -10,6 +10,7 @@ import { isOver, type RunBrief, type RunDetails } from '../../engine/runs/runs.t
 import { findRunDetails } from '../../http/find-run.ts';
 import { formatRestriction } from '../../http/option-permissions.ts';
 import { permissionToStart } from '../../http/permissions.ts';
+import { describeUnusedJobs } from '../../installation/unused-jobs.ts';
 import { modulesInUse } from '../../module-api/contributions.ts';
 import { OUTSIDE_WINDOW } from '../../yaml-jobs/options.ts';
 import { findScripts, findScriptsOfRun } from '../../yaml-jobs/shown-scripts.ts';
@@ -45,7 +46,7 @@ import {
   valuesOfRun,
 } from '../parts/option-fields.ts';
 import { jobTitle, runBadge } from '../parts/run-labels.ts';
-import { isPreview, runList } from '../parts/run-lists.ts';
+import { isPreview, precedesConfirmation, runList } from '../parts/run-lists.ts';
 import { scriptsCard } from '../parts/scripts.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
@@ -75,7 +76,10 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
       rows.length > 0 && card(title, html`<div class="jobs">${table(titles, await Promise.all(rows))}</div>`)
     );
   };
-  const listed = [...engine.jobs.keys()].filter((name) => !config.jobs[name]?.hidden);
+  const { unusedJobs } = visit.query.all ? { unusedJobs: new Set() } : visit.overview;
+  const listed = [...engine.jobs.keys()].filter(
+    (name) => !config.jobs[name]?.hidden && !unusedJobs.has(name),
+  );
   const { used, others, helpers } = Object.groupBy(listed.toSorted(), (name) => {
     if (config.jobs[name]?.armed || formatSchedules(config.jobs[name])) return 'used';
     return modulesInUse().some(({ helperJobs }) => helperJobs?.includes(name)) ? 'helpers' : 'others';
@@ -88,6 +92,8 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
       await list('Armed or scheduled jobs', ['Job', 'Latest runs', 'Next run', 'Mode'], used),
       await list('Other jobs', ['Job', 'Latest runs'], others),
       await list('Jobs that Nightshift starts itself', ['Job', 'Latest runs'], helpers),
+      unusedJobs.size > 0 &&
+        html`<p class="quiet">${describeUnusedJobs(unusedJobs.size)} ${link('/jobs?all=true', 'Show them')}</p>`,
     ],
   };
 }
@@ -98,7 +104,7 @@ export async function jobPage(visit: Visit, rejected?: RejectedInput): Promise<C
   const { name, job, source } = findJob(engine.jobs, visit.params.name ?? '');
   const title = jobTitle(engine, name);
   const preview = query.preview === undefined ? undefined : await findPreview(visit, name, query.preview);
-  const latest = await engine.runs.latest(name, LATEST_RUNS);
+  const latest = await readLatest(visit, name, precedesConfirmation);
   const schedule = (await readSchedules(visit))(name);
   const facts = definitions('pairs', {
     Name: html`<code>${name}</code>`,
@@ -141,10 +147,14 @@ export async function jobPage(visit: Visit, rejected?: RejectedInput): Promise<C
 }
 
 /** The latest runs of a job without its previews, newest first. */
-async function readResults(visit: Visit, job: string): Promise<RunBrief[]> {
+function readResults(visit: Visit, job: string): Promise<RunBrief[]> {
+  return readLatest(visit, job, isPreview);
+}
+
+async function readLatest(visit: Visit, job: string, isLeftOut: typeof isPreview): Promise<RunBrief[]> {
   for (let count = LATEST_RUNS; ; count *= 4) {
     const runs = await visit.engine.runs.latest(job, Math.min(count, MAX_RUNS_READ));
-    const results = runs.filter((run) => !isPreview(visit, run));
+    const results = runs.filter((run) => !isLeftOut(visit, run));
     if (results.length >= LATEST_RUNS || runs.length < count) return results.slice(0, LATEST_RUNS);
   }
 }

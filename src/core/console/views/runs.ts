@@ -27,14 +27,13 @@ import { needsSection } from '../parts/need-cards.ts';
 import {
   childName,
   jobTitle,
-  optionsCode,
   RUN_BADGES,
   runBadge,
   runLine,
   runTitle,
   startedBy,
 } from '../parts/run-labels.ts';
-import { currentSteps, urgentFirst } from '../parts/run-lists.ts';
+import { currentSteps, describeOwnOptions, precedesConfirmation, urgentFirst } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
 
@@ -81,7 +80,7 @@ export async function runsPage(visit: Visit): Promise<ConsolePage> {
       empty(
         isFiltered || query.cursor
           ? `No ${query.cursor ? 'older ' : ''}runs match the filter.`
-          : 'No job has run yet.',
+          : 'No job has run yet, apart from any previews.',
       ),
     next && buttons(linkButton(hereWith(visit, { cursor: writeCursor(next) }), 'Older runs')),
   ];
@@ -101,14 +100,16 @@ async function listRuns(
   let next = readCursor(visit.query.cursor ?? '');
   for (let pages = 0; pages < MAX_PAGES_READ; pages += 1) {
     const page = await matchingRuns(visit, RUNS_SHOWN, next);
-    for (const run of page.runs) {
+    const shown = page.runs.filter((run) => visit.query.mode || !precedesConfirmation(visit, run));
+    for (const run of shown) {
       const newer = runs.findLast(({ job }) => job === run.job);
       if (foldsRepeats && newer && isRepeat(run, newer))
         repeats.set(newer.id, (repeats.get(newer.id) ?? 0) + 1);
       else runs.push(run);
     }
     ({ next } = page);
-    if (next === undefined || repeats.size === 0 || runs.length >= RUNS_SHOWN / 2) break;
+    const isComplete = repeats.size === 0 && shown.length === page.runs.length;
+    if (next === undefined || isComplete || runs.length >= RUNS_SHOWN / 2) break;
   }
   return { runs, repeats, next };
 }
@@ -155,7 +156,7 @@ async function matchingRuns(
       option,
       limit,
       topLevel: !job && !state && !host,
-      ...(mode && { acting: mode === 'real' }),
+      ...((mode === 'real' || mode === 'dry') && { acting: mode === 'real' }),
     },
     after ?? endOfDay(query.day, zone),
   );
@@ -172,6 +173,7 @@ function endOfDay(day: string | undefined, zone: string): RunPlace | undefined {
 
 function filters(visit: Visit): Html {
   const jobs = [...visit.engine.jobs.keys()]
+    .filter((job) => !visit.overview.unusedJobs.has(job))
     .toSorted()
     .map((job) => [job, jobTitle(visit.engine, job)] as const);
   const states = Object.entries(RUN_BADGES).map(([state, { word }]) => [state, capitalised(word)] as const);
@@ -180,7 +182,12 @@ function filters(visit: Visit): Html {
     [
       filterSelect(visit, 'job', { '': 'All jobs', ...Object.fromEntries(jobs) }),
       filterSelect(visit, 'state', { '': 'Any state', ...Object.fromEntries(states) }),
-      filterSelect(visit, 'mode', { '': 'Any mode', real: 'Real runs', dry: 'Dry runs' }),
+      filterSelect(visit, 'mode', {
+        '': 'Without previews',
+        all: 'With previews',
+        real: 'Real runs',
+        dry: 'Dry runs',
+      }),
       filterSelect(visit, 'period', {
         '': 'Any time',
         day: 'Last 24 hours',
@@ -207,7 +214,7 @@ async function runTable(
   const steps = await currentSteps(visit, runs);
   const rows = runs.map(async (run) => [
     withDetail(
-      [link(pathTo('runs', run.id), runTitle(visit.engine, run)), optionsCode(run)],
+      [link(pathTo('runs', run.id), runTitle(visit.engine, run)), describeOwnOptions(visit, run)],
       `${run.acting ? 'Started' : 'Dry run started'} ${when(run.createdAt, visit)} by ${startedBy(run)}`,
     ),
     badge(runBadge(run)),

@@ -1,5 +1,6 @@
 /** The state of the installation: connections, daemons, configuration, breakers and sessions. It edits no configuration. */
 
+import { nameZone } from '../../../common/format.ts';
 import { listBreakers } from '../../actions/breakers.ts';
 import { version } from '../../engine/version.ts';
 import { summarizeTrouble } from '../../health/describe-trouble.ts';
@@ -143,7 +144,7 @@ async function installationCard({ engine, config, zone }: Visit): Promise<Html> 
     Redis: engine.redisName,
     Configuration: config.file ? html`<code>${config.file}</code>` : 'Default settings',
     Mode: config.dryRun ? 'Dry runs only (dryRun is true)' : 'Armed jobs can make changes.',
-    'Time zone': zone,
+    'Time zone': nameZone({ zone }),
   });
   return card('Installation', facts);
 }

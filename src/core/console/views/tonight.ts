@@ -43,11 +43,13 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   const roots = [...open.values()].filter(({ parent = '' }) => !open.has(parent));
   const { running = [], waits = [] } = Object.groupBy(roots, (run) => runBadge(run).tone);
   const recent = await recentRuns(visit);
-  const seesCloud = readsEverything(visit.visitor.may);
-  const window = seesCloud && mainWindow(visit.config, visit.engine.clock.now());
+  const seesAll = readsEverything(visit.visitor.may);
+  const seesCloud = seesAll && visit.overview.unusedJobs.size === 0;
+  const modules = seesCloud ? visit.modules : [];
+  const window = seesAll && mainWindow(visit.config, visit.engine.clock.now());
   const lead = html`<strong>${describeAttention(visit.overview)}</strong> ${describeRunning(visit, running)}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
   const cards = [
-    await Promise.all(visit.modules.map(async (module) => module.startPage?.(visit))),
+    await Promise.all(modules.map(async (module) => module.startPage?.(visit))),
     resultsCard(visit, recent),
     waits.length > 0 &&
       card(
@@ -65,15 +67,15 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
       seesCloud ? jobTiles(visit) : ownJobsCard(visit),
       await Promise.all(running.slice(0, SHOWN).map((run) => runningCard(visit, run))),
       seesCloud && recent.length === 0 && open.size === 0 && firstDay(visit),
-      await Promise.all(visit.modules.map(async (module) => module.startCard?.(visit))),
+      await Promise.all(modules.map(async (module) => module.startCard?.(visit))),
       html`<div class="zones">${cards}</div>`,
     ],
   };
 }
 
-function ownJobsCard({ engine, config }: Visit): Html {
+function ownJobsCard({ engine, config, overview }: Visit): Html {
   const items = [...engine.jobs.values()]
-    .filter(({ name }) => !config.jobs[name]?.hidden)
+    .filter(({ name }) => !config.jobs[name]?.hidden && !overview.unusedJobs.has(name))
     .map(({ name, job }) => ({
       name: jobTitle(engine, name),
       href: pathTo('jobs', name),

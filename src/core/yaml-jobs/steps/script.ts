@@ -1,6 +1,5 @@
 /** Step type `script`: uploads a script, runs it and removes it. Values reach it as arguments or variables, never as code. */
 import { z } from 'zod';
-import { formatCount } from '../../../common/format.ts';
 import { formatCommand } from '../run-command.ts';
 import { Argument, Command } from '../schemas.ts';
 import { CommandStepKeys, checkCommandStep, commandAction, On } from './command-step.ts';
@@ -45,7 +44,7 @@ export const script = stepType({
   schema: Step,
   read(step) {
     const { text, file, local, interpreter = interpreterOf(text) } = step.script;
-    const name = file ?? `<script of ${formatCount(text.trimEnd().split('\n').length, 'line')}>`;
+    const name = file ?? "with the step's script";
     const action = commandAction(step, {
       prefix: `${formatCommand(interpreter)} ${name}`,
       words: step.args,

@@ -22,7 +22,7 @@ import { followAction } from '../../../core/reports/run-actions.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { formatSet, formatSetIs, listWords } from '../names/maintenance-name.ts';
-import { formatMaintenanceName, hostMaintenanceWork, WORDS } from '../names/work.ts';
+import { formatMaintenanceName, formatWork, hostMaintenanceWork, WORDS } from '../names/work.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { formatNamed, nameMaintenance } from '../outlook/history/event.ts';
 import {
@@ -144,7 +144,7 @@ export async function undrain(
       throw new RefusedError(
         `the maintenance of ${name} cannot be changed in its current state (${record.state}); try again later. To follow the run: nightshift log -f ${run}`,
       );
-    await control.cancel(run, { by, why, did: `cancelled the drain of ${name}` });
+    await control.cancel(run, { by, why, did: `cancelled ${formatWork('drain', name)}` });
     return record;
   }
   if (end !== undefined && isRetirement(row))

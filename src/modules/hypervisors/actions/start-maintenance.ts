@@ -116,6 +116,7 @@ export async function startDrain(
     options,
     go,
     trigger,
+    via: context.via,
     why: reason,
   });
   return {

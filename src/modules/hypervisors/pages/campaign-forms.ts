@@ -1,6 +1,7 @@
-/** Forms of a reboot campaign: stopping it, and recording the answer of a server's owner. */
+/** Forms of a reboot campaign: stopping it, starting its dry run, and recording the answer of a server's owner. */
 
 import { giveAnswer } from '../../../core/console/forms/answer-forms.ts';
+import { startDryRun } from '../../../core/console/forms/dry-runs.ts';
 import {
   type ConsoleForms,
   nothingChanged,
@@ -66,6 +67,19 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
       },
     };
   }),
+  refresh: {
+    scope: 'job',
+    readsCloud: true,
+    open: (visit) => ({
+      title: 'Check all hypervisors with a dry run?',
+      details: 'The dry run changes nothing.',
+      button: 'Refresh',
+      async submit() {
+        await startDryRun(visit, { job: CAMPAIGN_JOB, options: {} }, 0);
+        return { text: 'A dry run is checking the hypervisors. This page shows what it finds.' };
+      },
+    }),
+  },
   consent: {
     scope: 'run',
     async open(visit) {

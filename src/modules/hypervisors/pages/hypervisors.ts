@@ -3,7 +3,7 @@
 import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
-import { confirmButton, jobButton } from '../../../core/console/parts/actions.ts';
+import { confirmButton, instantButton } from '../../../core/console/parts/actions.ts';
 import {
   badge,
   buttons,
@@ -62,7 +62,13 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
   const title = 'Hypervisors';
   const { state, zone, aggregate, kind } = visit.query;
   const fleet = await withLoads(visit, fleetTiles(visit.overview));
-  const refreshButton = jobButton(visit, CAMPAIGN_JOB, 'Refresh with a dry run');
+  const refreshButton =
+    visit.engine.jobs.has(CAMPAIGN_JOB) &&
+    instantButton(visit, {
+      form: 'refresh',
+      label: 'Refresh with a dry run',
+      subject: { job: CAMPAIGN_JOB },
+    });
   if (fleet[0] === undefined)
     return {
       title,

@@ -6,9 +6,9 @@ import { buttons, card, link, remark, table } from '../../../core/console/parts/
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { reportDetails } from '../../../core/console/parts/report.ts';
-import { hourAndMinute, when } from '../../../core/console/parts/times.ts';
+import { hourAndMinute, onPage, when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
-import { formatText, joinSentences } from '../../../core/reports/text.ts';
+import { joinSentences } from '../../../core/reports/text.ts';
 import { serversListedOn } from '../actions/servers.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { describeNotified } from '../obstacles/servers/describe-restarts.ts';
@@ -63,7 +63,7 @@ export async function tonightCard(visit: Visit): Promise<HtmlContent> {
       ? html`The plan <small>${when(start, { now: visit.engine.clock.now(), zone: visit.zone })}</small>`
       : 'The plan',
     [
-      html`<p class="body">${formatText(text, visit.zone)}</p>`,
+      html`<p class="body">${onPage(text, visit)}</p>`,
       shown.length > 0 &&
         html`<div class="plan">${table(
           COLUMNS,

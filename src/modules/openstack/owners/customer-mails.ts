@@ -1,7 +1,7 @@
 /** Who is told about a maintenance, and the wording of those mails. They name no hosts, commands or vulnerabilities. */
 
 import { z } from 'zod';
-import { formatList } from '../../../common/format.ts';
+import { formatList, nameZone } from '../../../common/format.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { SiteWindow } from '../../../common/time/window.ts';
 import type { PlainMail } from './service-notice.ts';
@@ -73,7 +73,7 @@ export function updateAnnouncement(
 }
 
 export function describeWindow({ times, zone }: SiteWindow): string {
-  return `The work is planned for our maintenance window, ${times.open} to ${times.backBy} (${zone}), and may take more than one such window.`;
+  return `The work is planned for our maintenance window, ${times.open} to ${times.backBy} (${nameZone({ zone })}), and may take more than one such window.`;
 }
 
 /** A maintenance is `cancelled` only before any work has begun. It can be `stopped` at any point, for any reason. */

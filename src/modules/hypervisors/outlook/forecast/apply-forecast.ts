@@ -27,7 +27,7 @@ interface CurrentFleet extends Present {
 const WHY_OUTDATED: Readonly<Record<ForecastChange | 'fleet', string>> = {
   settings: 'The configuration has changed since this forecast was made.',
   fleet: 'The fleet has changed since this forecast was made.',
-  pause: 'The schedule has been paused or resumed since this forecast was made.',
+  pause: 'The schedule has been paused or unpaused since this forecast was made.',
   'missed-run': 'A scheduled campaign was skipped or has failed since this forecast was made.',
   stopped: 'No date can be given until campaigns continue.',
 };

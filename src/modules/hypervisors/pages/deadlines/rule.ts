@@ -1,6 +1,6 @@
 /** The page of the standing rule, `patchWithin`: whether it will be met, what is open, and the evidence for a period. */
 
-import { formatDay } from '../../../../common/format.ts';
+import { formatDay, nameZone } from '../../../../common/format.ts';
 import { capitalised } from '../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { localDay } from '../../../../common/time/local-time.ts';
@@ -185,7 +185,7 @@ async function evidenceCard(
     'Running since',
     ...(hasEnds ? ['Ended'] : []),
   ];
-  return card(captioned('Evidence', `${subject}, as of the end of the period (${zone})`), [
+  return card(captioned('Evidence', `${subject}, as of the end of the period (${nameZone({ zone })})`), [
     periodForm({ from, to }),
     note && html`<p class="body">${note}</p>`,
     total === 0

@@ -21,9 +21,8 @@ import { byTone } from '../../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { paged } from '../../../../core/console/parts/lists.ts';
 import { richText } from '../../../../core/console/parts/report-lines.ts';
-import { when } from '../../../../core/console/parts/times.ts';
+import { onPage, when } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
-import { formatText } from '../../../../core/reports/text.ts';
 import {
   describeResult,
   type HostEnd,
@@ -48,7 +47,7 @@ export function finishedListCard(visit: Visit, rows: readonly FinishedMaintenanc
       link(pathOfMaintenanceRun(row.run), titleOfMaintenance(row)),
       capitalised(shortened(row.reason)),
     ),
-    shortened(formatText(describeResult(row), visit.zone), 400),
+    shortened(onPage(describeResult(row), visit), 400),
   ];
   const list = paged(visit, 'past', rows, (page) => table(['Maintenance', 'Result'], page.map(cells)));
   return card(captioned('Past maintenance', rows.length), list);

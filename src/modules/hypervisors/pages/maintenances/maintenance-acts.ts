@@ -1,5 +1,6 @@
 /** Draining a hypervisor and planning an outage or a retirement, in the console's words. */
 
+import { nameZone } from '../../../../common/format.ts';
 import { byName } from '../../../../common/names.ts';
 import { endSentence } from '../../../../common/text/sentence.ts';
 import { parseDeadline } from '../../../../common/time/parse-deadline.ts';
@@ -7,10 +8,9 @@ import type { ConsoleAct } from '../../../../core/console/acts.ts';
 import { perform } from '../../../../core/console/forms/form.ts';
 import { type FormField, switchField } from '../../../../core/console/parts/fields.ts';
 import type { FormValues } from '../../../../core/console/parts/form-values.ts';
-import { asTypedTime, nameZone, when } from '../../../../core/console/parts/times.ts';
+import { asTypedTime, onPage, when } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import type { Json } from '../../../../core/engine/job.ts';
-import { formatText } from '../../../../core/reports/text.ts';
 import { DRAIN_HYPERVISOR } from '../../actions/start-maintenance.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { listWords } from '../../names/maintenance-name.ts';
@@ -114,9 +114,9 @@ export const OUTAGE_ACT: ConsoleAct = {
     const unknown = listWords((options as Options).hypervisor as string).filter((name) => !known.has(name));
     return unknown.some((name) => error?.includes(name)) ? { names: error } : {};
   },
-  factsOf: ({ report }, { zone }) =>
+  factsOf: ({ report }, visit) =>
     (report?.sections ?? []).flatMap(({ title, text = '', items = [], summary = items }) => {
-      const parts = [text, ...summary.map((item) => item.text)].map((part) => formatText(part, zone));
+      const parts = [text, ...summary.map((item) => item.text)].map((part) => onPage(part, visit));
       const sentences = parts.filter(Boolean).map(endSentence).join(' ');
       return sentences === '' ? [] : `${title === undefined ? '' : `${title}: `}${sentences}`;
     }),

@@ -6,9 +6,8 @@ import { confirmButton, jobButton } from '../../../../core/console/parts/actions
 import { type Badge, card, itemList, link, shortened } from '../../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
 import { byTone, type Tone } from '../../../../core/console/parts/icons.ts';
-import { asTypedTime } from '../../../../core/console/parts/times.ts';
+import { asTypedTime, onPage } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
-import { formatText } from '../../../../core/reports/text.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import { maintenanceNoun, maintenanceWork, WORDS } from '../../names/work.ts';
 import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
@@ -36,7 +35,8 @@ export function stageBadge(row: Maintenance, hypervisor: string, now: EpochMs): 
   const stage = stageAt(row, hypervisor, now);
   if (stage === 'back' && isRetirement(row) && row.hosts[hypervisor]!.askedBack === undefined)
     return { tone: 'done', word: 'removed' };
-  return { tone: TONES[stage], word: STAGE_NAMES[stage] };
+  // On other pages, a planned hypervisor is one whose reboot has a date.
+  return { tone: TONES[stage], word: stage === 'planned' ? 'not begun' : STAGE_NAMES[stage] };
 }
 
 /** `Outage of rack-b`. */
@@ -54,7 +54,7 @@ export function maintenancesCard(visit: Visit, rows = visit.overview.maintenance
       name: link(maintenancePath(row, visit.overview.maintenances ?? []), titleOfMaintenance(row)),
       tone: badges.toSorted(byTone)[0]!.tone,
       aside: capitalised(row.reason),
-      detail: formatText(describeMaintenanceState(row, now), visit.zone),
+      detail: onPage(describeMaintenanceState(row, now), visit),
     };
   });
   return card('Maintenance', itemList(items));

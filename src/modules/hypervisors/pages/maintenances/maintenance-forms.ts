@@ -1,6 +1,6 @@
 /** The console's forms that change the end of a maintenance, and end it. */
 
-import { formatList } from '../../../../common/format.ts';
+import { formatList, nameZone } from '../../../../common/format.ts';
 import { quoteReason } from '../../../../common/text/no-reason.ts';
 import { asSentence } from '../../../../common/text/sentence.ts';
 import { actionFields } from '../../../../core/console/forms/action-fields.ts';
@@ -11,10 +11,9 @@ import {
   subjectOf,
 } from '../../../../core/console/forms/form.ts';
 import { switchField } from '../../../../core/console/parts/fields.ts';
-import { nameZone, when } from '../../../../core/console/parts/times.ts';
+import { onPage, when } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import { faulty } from '../../../../core/http/problem.ts';
-import { formatText } from '../../../../core/reports/text.ts';
 import { UNDRAIN_HYPERVISOR } from '../../actions/maintenance.ts';
 import { listWords } from '../../names/maintenance-name.ts';
 import { maintenanceNoun, maintenanceWork, WORDS } from '../../names/work.ts';
@@ -43,7 +42,7 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
         title: `Change the end of the ${maintenanceNoun(row)} of ${row.name}?`,
         facts: [
           describeOrder(row),
-          formatText(describeDates(row, visit.now.getTime()), visit.zone),
+          onPage(describeDates(row, visit.now.getTime()), visit),
           `The new end applies to ${formatList(listOpenHosts(row), NAMED)}.`,
         ],
         details: `Owners whose servers are off for this ${maintenanceNoun(row)}, or will be, hear of the new end.`,
@@ -89,7 +88,7 @@ export const MAINTENANCE_FORMS: ConsoleForms = {
           : `End the ${maintenanceNoun(row)} of ${hypervisor} now?`,
         facts: [
           describeOrder(row),
-          formatText(describeDates(row, visit.now.getTime()), visit.zone),
+          onPage(describeDates(row, visit.now.getTime()), visit),
           ...describeEnding(row, hosts, visit.now.getTime()),
         ],
         fields: actionFields(UNDRAIN_HYPERVISOR, {

@@ -24,9 +24,8 @@ import { pathTo } from '../../../../core/console/parts/links.ts';
 import { paged } from '../../../../core/console/parts/lists.ts';
 import { needsSection } from '../../../../core/console/parts/need-cards.ts';
 import { richText } from '../../../../core/console/parts/report-lines.ts';
-import { when } from '../../../../core/console/parts/times.ts';
+import { onPage, when } from '../../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
-import { formatText } from '../../../../core/reports/text.ts';
 import { readServersOf } from '../../actions/maintenance-servers.ts';
 import { describeData } from '../../names/data-finding.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
@@ -45,7 +44,7 @@ import {
   type ServerState,
 } from '../../outlook/maintenances/maintenance-state.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
-import { hypervisorLink, serverLink } from '../links.ts';
+import { hypervisorLink, hypervisorLinks, serverLink } from '../links.ts';
 import { finishedCards, finishedListCard, readFinished } from './finished-pages.ts';
 import {
   maintenanceButtons,
@@ -85,7 +84,7 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
   const body = [
     heading(title, {
       trail,
-      lead: formatText(describeMaintenanceState(row, visit.now.getTime()), visit.zone),
+      lead: onPage(describeMaintenanceState(row, visit.now.getTime()), visit),
       aside: buttons(maintenanceButtons(visit, row), whoMay(visit, { job: DRAIN_JOB })),
     }),
     needsSection(
@@ -109,7 +108,7 @@ async function finishedPage(visit: Visit, name: string): Promise<ConsolePage> {
   const trail = link(MAINTENANCES_PATH, TITLE);
   if (row === undefined)
     return { title, body: [heading(title, { trail }), empty(`No maintenance of ${name} is recorded.`)] };
-  const lead = formatText(describeResult(row), visit.zone);
+  const lead = onPage(describeResult(row), visit);
   return { title, body: [heading(title, { trail, lead }), await finishedCards(visit, row)] };
 }
 
@@ -170,17 +169,21 @@ interface ServerList {
 
 function serversCard(visit: Visit, row: Maintenance, { key, title, servers }: ServerList): HtmlContent {
   if (servers.length === 0) return undefined;
-  const cells = (server: ServerInMaintenance): HtmlContent[] => [
-    server.state === 'deleted' ? server.name : serverLink(server),
-    hypervisorLink(server.host),
-    badge(SERVER_BADGES[server.state]),
-    formatText(describeServerState(server, row, visit.now.getTime()), visit.zone),
+  const detailsOf = (server: ServerInMaintenance) =>
+    onPage(describeServerState(server, row, visit.now.getTime()), visit);
+  // Servers of which the same is true share a row.
+  const alike = (server: ServerInMaintenance): string => `${server.state} ${detailsOf(server)}`;
+  const cells = (group: readonly ServerInMaintenance[]): HtmlContent[] => [
+    group.map((server, i) => [i > 0 && ', ', server.state === 'deleted' ? server.name : serverLink(server)]),
+    hypervisorLinks([...new Set(group.map(({ host }) => host))].toSorted(byName)),
+    badge(SERVER_BADGES[group[0]!.state]),
+    [group.length > 1 && html`<small>Each of these:</small> `, detailsOf(group[0]!)],
   ];
   const sorted = servers.toSorted(
     (a, b) => byTone(SERVER_BADGES[a.state], SERVER_BADGES[b.state]) || byName(a.name, b.name),
   );
   const list = paged(visit, key, sorted, (page) =>
-    table(['Server', 'Hypervisor', 'State', 'Details'], page.map(cells)),
+    table(['Servers', 'Hypervisors', 'State', 'Details'], [...Map.groupBy(page, alike).values()].map(cells)),
   );
   return card(captioned(title, servers.length), list);
 }

@@ -7,9 +7,8 @@ import { captioned, card, link, remark, table } from '../../../../core/console/p
 import { type HtmlContent, html } from '../../../../core/console/parts/html.ts';
 import { pathTo } from '../../../../core/console/parts/links.ts';
 import { paged } from '../../../../core/console/parts/lists.ts';
-import { hourAndMinute } from '../../../../core/console/parts/times.ts';
+import { hourAndMinute, onPage } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
-import { formatText } from '../../../../core/reports/text.ts';
 import { formatSet } from '../../names/maintenance-name.ts';
 import { campaignWork, formatWork, WORDS } from '../../names/work.ts';
 import { hasOnlyDryRuns } from '../../options/timetable.ts';
@@ -46,8 +45,8 @@ export function planCards(visit: Visit, night: ComingNight): HtmlContent {
   ];
 }
 
-function paragraphs({ zone }: Visit, night: ComingNight): HtmlContent {
-  return describeComingNight(night, NAMED).map((text) => html`<p>${formatText(text, zone)}</p>`);
+function paragraphs(visit: Visit, night: ComingNight): HtmlContent {
+  return describeComingNight(night, NAMED).map((text) => html`<p>${onPage(text, visit)}</p>`);
 }
 
 function describeCertainty({ overview }: Visit): string {

@@ -1,6 +1,6 @@
 /** The console's form with which an operator gives the answer of an owner, who has phoned or written a ticket. */
 
-import { formatInstant } from '../../../../common/format.ts';
+import { formatInstant, nameZone } from '../../../../common/format.ts';
 import { compareText } from '../../../../common/text/compare-text.ts';
 import { recipientsOf } from '../../../../core/channels/notification-routing.ts';
 import {
@@ -106,7 +106,7 @@ export default {
           {
             name: 'time',
             label: 'Day or time',
-            help: `Such as \`2027-07-15\` or \`2027-07-15 22:00\`, in ${zone}.`,
+            help: `Such as \`2027-07-15\` or \`2027-07-15 22:00\`, in ${nameZone({ zone })}.`,
           },
           { name: 'comment', label: 'Comment', help: 'Optional, such as the number of a ticket.' },
         ],

@@ -14,9 +14,9 @@ import { openSite, type Site } from '../promises/site/site.ts';
 import { FIRST_MORNING, START } from '../promises/site/start.ts';
 import { flatText, mentions } from '../promises/wording.ts';
 import { COLUMNS, type Column } from './columns.ts';
-import { compareHistories } from './history.ts';
 import type { Pair } from './pairs.ts';
 import { ROWS, type Row } from './rows.ts';
+import { watchTruth } from './truth/index.ts';
 
 /** A ring, a weekend and two notices fit into this. */
 const MOST_DAYS_TO_FINISH = 21;
@@ -24,20 +24,9 @@ const MOST_DAYS_TO_FINISH = 21;
 /** Returns what was wrong. */
 export async function playPair(pair: Pair, trace: (text: string, at?: number) => void): Promise<string[]> {
   const row: Row = ROWS[pair.row];
-  const layout: Layout = {
-    seed: 1,
-    hypervisors: row.fleet.length,
-    gpuNodes: 0,
-    percentFull: 0,
-    repairs: 'nothing',
-    hasAttentiveOperators: false,
-  };
-  await using site = await openSite(layout, trace, fleetOf(row));
+  await using site = await openSiteFor(row, trace);
   const [agenda, checker] = [new Agenda(site), new Checker(site)];
-  if (row.configure) {
-    row.configure(site);
-    await site.reload();
-  }
+  const judgeTruth = watchTruth(site, agenda);
   for (const { what, hosts, at = START, until = at } of row.events) {
     const turn = { dice: { chance: 1 }, until, hosts: hosts?.map((name) => site.world.named(name)) };
     agenda.add({ at, take: () => agenda.begin(what, turn) });
@@ -67,10 +56,27 @@ export async function playPair(pair: Pair, trace: (text: string, at?: number) =>
   if (faults?.length === 0 && checker.breaches.length === 0) await checker.look({ isEnd: true });
   const found = [...faults!, ...checker.breaches.map(({ fault }) => fault)];
   if (found.length > 0) return found;
-  return [
-    ...(row.isKnownToBeOut ? [] : listUnreported(site, COLUMNS[pair.column])),
-    ...(await compareHistories(site)),
-  ];
+  return [...(row.isKnownToBeOut ? [] : listUnreported(site, COLUMNS[pair.column])), ...(await judgeTruth())];
+}
+
+export async function openSiteFor(
+  row: Pick<Row, 'fleet' | 'configure'>,
+  trace: (text: string, at?: number) => void,
+): Promise<Site> {
+  const layout: Layout = {
+    seed: 1,
+    hypervisors: row.fleet.length,
+    gpuNodes: 0,
+    percentFull: 0,
+    repairs: 'nothing',
+    hasAttentiveOperators: false,
+  };
+  const site = await openSite(layout, trace, fleetOf(row.fleet));
+  if (row.configure) {
+    row.configure(site);
+    await site.reload();
+  }
+  return site;
 }
 
 function listUnreported(site: Site, { events, mustBeReported }: Column): string[] {
@@ -119,7 +125,7 @@ async function readStage({ readJson }: Site, { name }: SimulatedHypervisor): Pro
 }
 
 /** All servers belong to one project, so that a rule for it concerns each of them. */
-function fleetOf({ fleet }: Row): FleetFile {
+function fleetOf(fleet: Row['fleet']): FleetFile {
   const kernel = { running: kernelRelease(FIRST_KERNEL), next: kernelRelease(FIRST_KERNEL) };
   const hypervisors = fleet.map((_, i) => ({
     name: `hv0${i + 1}`,

@@ -35,7 +35,7 @@ interface RowEvent {
 }
 
 /** Days count from the Monday on which every story begins. */
-function on(day: number, hour: number): number {
+export function on(day: number, hour: number): number {
   return START + (day * 24 + hour - 12) * HOUR_MS;
 }
 

@@ -12,20 +12,30 @@ import { messageOf } from '../../../src/common/errors.ts';
 import { openLog } from '../bench/life-log.ts';
 import { CHOICE, nameOf, PAIRS } from './pairs.ts';
 import { playPair } from './play.ts';
+import { playStory, STORIES } from './stories.ts';
 
 const { values, positionals } = parseArgs({
   options: { choice: { type: 'boolean' }, half: { type: 'string' }, list: { type: 'boolean' } },
   allowPositionals: true,
 });
-const pairs = (values.choice ? CHOICE : PAIRS)
-  .filter((pair) => positionals.every((pattern) => new RegExp(pattern).test(nameOf(pair))))
+type Trace = Parameters<typeof playPair>[1];
+const pairs = [
+  ...(values.choice ? CHOICE : PAIRS).map((pair) => ({
+    name: nameOf(pair),
+    play: (trace: Trace) => playPair(pair, trace),
+  })),
+  ...Object.entries(STORIES)
+    .filter(([, { isInCi }]) => isInCi || !values.choice)
+    .map(([name, story]) => ({ name: `story: ${name}`, play: (trace: Trace) => playStory(story, trace) })),
+]
+  .filter(({ name }) => positionals.every((pattern) => new RegExp(pattern).test(name)))
   .filter((_, i) => values.half === undefined || Number(values.half) === (i % 2) + 1);
 if (pairs.length === 0) {
   console.error('No pair matches. To see their names, run: npm run test:meetings -- --list');
   process.exit(1);
 }
 if (values.list) {
-  console.log(pairs.map(nameOf).join('\n'));
+  console.log(pairs.map(({ name }) => name).join('\n'));
   process.exit(0);
 }
 
@@ -35,15 +45,15 @@ function cpuSeconds(since?: NodeJS.CpuUsage): string {
 }
 
 let failed = 0;
-for (const [i, pair] of pairs.entries()) {
-  const log = openLog(`meetings-${nameOf(pair).replaceAll(/\W+/g, '-')}`);
+for (const [i, { name, play }] of pairs.entries()) {
+  const log = openLog(`meetings-${name.replaceAll(/\W+/g, '-')}`);
   const before = process.cpuUsage();
-  const faults = await playPair(pair, log.trace).catch((error: unknown) => [
+  const faults = await play(log.trace).catch((error: unknown) => [
     `it could not be played: ${messageOf(error)}`,
   ]);
   await log.close();
   console.log(
-    `${i + 1} of ${pairs.length}: ${nameOf(pair)} ${faults.length > 0 ? 'fails' : 'passes'} (${cpuSeconds(before)})`,
+    `${i + 1} of ${pairs.length}: ${name} ${faults.length > 0 ? 'fails' : 'passes'} (${cpuSeconds(before)})`,
   );
   if (faults.length === 0) continue;
   failed += 1;

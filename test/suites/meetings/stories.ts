@@ -1,0 +1,88 @@
+/** Stories that are no pair of the table, because their point is what the pages say days later. Only the test of truth judges them. */
+import { Agenda } from '../promises/agenda.ts';
+import type { EventName } from '../promises/events/index.ts';
+import type { Site } from '../promises/site/site.ts';
+import { openSiteFor } from './play.ts';
+import { on, type Row } from './rows.ts';
+import { watchTruth } from './truth/index.ts';
+
+interface Story extends Pick<Row, 'fleet' | 'configure'> {
+  /** Each has its name, its host if it has one, its start and its end. */
+  readonly events: readonly (readonly [EventName, string | undefined, number, number?])[];
+  readonly end: number;
+  readonly isInCi?: true;
+}
+
+const plain = (hosts: number): Row['fleet'] => Array.from({ length: hosts }, () => [1, 0]);
+
+export const STORIES: Readonly<Record<string, Story>> = {
+  'a crash, and the next kernel': {
+    fleet: plain(3),
+    events: [
+      ['kernel', undefined, on(0, 12)],
+      ['host reboots by itself', 'hv01', on(1, 10)],
+      ['kernel', undefined, on(2, 12)],
+    ],
+    end: on(8, 9),
+  },
+  'two outages of one host': {
+    fleet: [...plain(2), [0, 1]],
+    configure: giveEachOutageItsOwnReason,
+    events: [
+      ['planned outage', 'hv03', on(0, 12), on(3, 20)],
+      ['planned outage', 'hv03', on(0, 14), on(8, 20)],
+    ],
+    end: on(1, 9),
+  },
+  'a dead host is claimed': {
+    fleet: plain(3),
+    events: [
+      ['host dies', 'hv02', on(1, 9), on(5, 9)],
+      ['claim', 'hv02', on(1, 11), on(5, 9)],
+    ],
+    end: on(3, 9),
+  },
+  'a reinstallation takes three nights': {
+    fleet: plain(3),
+    configure: ({ options }) => void (options.limit = 1),
+    events: [['reinstallation', undefined, on(0, 12), on(9, 9)]],
+    end: on(3, 9),
+  },
+  'a retired host leaves Nova': {
+    fleet: plain(5),
+    events: [['retirement', 'hv01', on(0, 12), on(4, 8)]],
+    end: on(7, 23),
+    isInCi: true,
+  },
+};
+
+/** With the same reason, a second outage would only move the first. */
+function giveEachOutageItsOwnReason(site: Site): void {
+  const ask = site.ask.bind(site);
+  site.ask = (method, path, body = {}) => {
+    const reason = `Job ${site.history.all.length}`;
+    return ask(
+      method,
+      path,
+      'options' in body ? { ...body, options: { ...(body.options as object), reason } } : body,
+    );
+  };
+}
+
+/** Returns what was wrong. */
+export async function playStory(story: Story, trace: (text: string, at?: number) => void): Promise<string[]> {
+  await using site = await openSiteFor(story, trace);
+  const agenda = new Agenda(site);
+  const judgeTruth = watchTruth(site, agenda);
+  for (const [what, host, at, until = at] of story.events) {
+    const turn = {
+      dice: { chance: 1 },
+      until,
+      hosts: host === undefined ? undefined : [site.world.named(host)],
+    };
+    agenda.add({ at, take: () => agenda.begin(what, turn) });
+  }
+  await agenda.passUntil(story.end);
+  const hasAll = story.events.every(([what]) => site.history.all.some((one) => one.what === what));
+  return hasAll ? await judgeTruth() : ['an event of the story was refused'];
+}

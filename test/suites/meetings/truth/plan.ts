@@ -1,0 +1,35 @@
+/** Plan: a night does nothing that its evening's plan has lacked, unless there was news. */
+import { HOUR_MS } from '../../../../src/common/time/duration.ts';
+import { logged } from '../../promises/checker/check.ts';
+import { type Look, wordsOf } from './look.ts';
+
+export const EVENING_HOUR = 21;
+
+export function* plan({ site, earlier, nights, pages }: Look): Iterable<string> {
+  const { history, nova } = site;
+  for (const event of logged(site, 'moved', 'reboot asked', 'erased')) {
+    const { what, at } = event;
+    const name = event.what === 'moved' ? event.from : event.hypervisor;
+    const evening = earlier.findLast(
+      ({ now }) => now < at && nightOf(now) === nightOf(at) && new Date(now).getUTCHours() === EVENING_HOUR,
+    );
+    if (evening === undefined) continue;
+    // A campaign learns of a new kernel only when it runs, but a maintenance is planned at once.
+    const request = nova.actions.findLast((one) => one.hypervisor === name && one.at <= at);
+    const since = evening.now - (request?.disabledReason?.includes(': maintenance: ') ? 0 : 23 * HOUR_MS);
+    const hadNews = history.all.some((one) =>
+      [one.from, one.until].some((time) => time > since && time <= at),
+    );
+    const planned = evening.nights.find(({ night }) => night === nightOf(at));
+    if (!hadNews && !JSON.stringify(planned ?? '').includes(name))
+      yield `"${what}" on ${name} was in no plan for the night of ${nightOf(at)}`;
+  }
+  const [next] = nights;
+  if (next === undefined || next.hypervisors.length + next.outages.length === 0) return;
+  if (!/hv\d+/.test(wordsOf(pages.get(`/nights/${next.night}`))))
+    yield `the page of the coming night ${next.night} names no host`;
+}
+
+function nightOf(at: number): string {
+  return new Date(at - 12 * HOUR_MS).toISOString().slice(0, 10);
+}

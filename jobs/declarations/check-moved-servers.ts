@@ -6,7 +6,7 @@ import { DRAINING_JOBS } from '../../src/modules/openstack/fleet/may-drain.ts';
 export default declareJob({
   title: 'Check the moved servers',
   summary: 'Report dead hypervisors and servers that went down, and stop an update that has caused this',
-  version: 7,
+  version: 8,
   followsUp: DRAINING_JOBS,
   options: z.strictObject({
     testServers: z

@@ -6,7 +6,7 @@ import { DRAINING_JOBS } from '../../src/modules/openstack/fleet/may-drain.ts';
 export default declareJob({
   title: 'Return an orphaned hypervisor',
   summary: 'Check a hypervisor that an earlier run left disabled, and return it to service',
-  version: 7,
+  version: 8,
   followsUp: DRAINING_JOBS,
   options: z.strictObject({
     hypervisor: z

@@ -22,7 +22,7 @@ const Options = z.strictObject({
 export default declareJob({
   title: 'Return reserved hypervisors',
   summary: 'Enable hypervisors that were kept empty for a reboot campaign but were not rebooted',
-  version: 5,
+  version: 6,
   followsUp: DRAINING_JOBS,
   selectsArmedTargets: true,
   options: Options,

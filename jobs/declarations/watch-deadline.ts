@@ -7,7 +7,7 @@ import { DRAINING_JOBS } from '../../src/modules/openstack/fleet/may-drain.ts';
 
 export default declareJob({
   summary: 'Report whether all hypervisors will be rebooted by their deadlines',
-  version: 7,
+  version: 8,
   followsUp: DRAINING_JOBS,
   selectsArmedTargets: true,
   options: z

@@ -20,7 +20,7 @@ import { OBSTACLE_AGES } from '../../src/modules/hypervisors/tables/plan-obstacl
 import { REBOOTS } from '../../src/modules/hypervisors/tables/reboots.ts';
 import { RESERVATIONS } from '../../src/modules/hypervisors/tables/reservations.ts';
 import { RECENT_UPDATES } from '../../src/modules/hypervisors/tables/security-updates.ts';
-import { HYPERVISOR_LOADS, LAST_MOVES, SERVER_MOVES } from '../../src/modules/hypervisors/tables/servers.ts';
+import { HYPERVISOR_LOADS, SERVER_MOVES } from '../../src/modules/hypervisors/tables/servers.ts';
 import { WAITING_HYPERVISORS } from '../../src/modules/hypervisors/tables/waiting-hypervisors.ts';
 import { WATCHED_SERVERS } from '../../src/modules/hypervisors/tables/watched-servers.ts';
 import { OWNER_QUESTIONS } from '../../src/modules/openstack/owners/tables.ts';
@@ -41,7 +41,6 @@ const TABLES = [
   WAITING_HYPERVISORS,
   CLAIMS,
   FIX_EVIDENCE,
-  LAST_MOVES,
   LAST_SEEN,
   HYPERVISOR_LOADS,
   OWNER_MAILS,

@@ -211,6 +211,11 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     return (await this.fleet()).hypervisors;
   }
 
+  /** It keeps no times of changes, so it lists all servers, and no deleted one. */
+  async changedServers() {
+    return { servers: (await this.fleet()).servers, deleted: [] };
+  }
+
   async trackedServers() {
     return (await this.fleet()).servers;
   }

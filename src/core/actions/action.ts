@@ -78,6 +78,11 @@ export interface OperatorAction<
   /** The part of the result that the API returns. Default: all of it. */
   readonly response?: z.ZodType;
   run(input: Params & Body, context: Context): Promise<RecordOf<Result>>;
+  /**
+   * Adds what the action has done to the histories of the hosts that it concerns. A text says why it adds nothing. Every
+   * action that changes something needs one or the other.
+   */
+  readonly history?: string | History<RecordOf<Result>, NoInfer<Params & Body>, Context>['add'];
   /** The job whose permission allows the action. Default: the job or the run in the path. */
   readonly job?: string;
   /** See `filtersJobs` in `http/context.ts`. The engine in the context has only the requester's jobs. */
@@ -109,6 +114,12 @@ export interface OperatorAction<
   warn?(result: RecordOf<Result>, context: Context): Promise<string | undefined>;
 }
 
+interface History<Result, Input, Context> {
+  add(this: void, result: Result, input: Input, context: Context): Promise<void>;
+}
+
+type WithHistory = { readonly route: readonly ['GET', string, string] } | { readonly history: unknown };
+
 /** An action that must work in an emergency: its command opens only Redis. */
 export interface RedisAction<Params = unknown, Body = unknown, Result extends z.ZodType = z.ZodType>
   extends OperatorAction<Params, Body, Result, RedisActionContext> {
@@ -136,16 +147,29 @@ export const Attended = z
 
 /** Checks the functions of an action against its schemas. */
 export function defineAction<Params, Body, Result extends z.ZodType>(
-  action: OperatorAction<Params, Body, Result>,
+  action: OperatorAction<Params, Body, Result> & WithHistory,
 ): OperatorAction<Params, Body, Result> {
-  return action;
+  return { ...action, run: runWithHistory(action) };
 }
 
 export function defineRedisAction<Params, Body, Result extends z.ZodType>(
-  action: RedisAction<Params, Body, Result>,
+  action: RedisAction<Params, Body, Result> & WithHistory,
 ): RedisAction<Params, Body, Result> {
-  return action;
+  return { ...action, run: runWithHistory(action) };
 }
+
+function runWithHistory<Params, Body, Result extends z.ZodType, Context>(
+  action: OperatorAction<Params, Body, Result, Context>,
+): OperatorAction<Params, Body, Result, Context>['run'] {
+  return async (input, context) => {
+    const result = await action.run(input, context);
+    if (typeof action.history === 'function') await action.history(result, input, context).catch(keepResult);
+    return result;
+  };
+}
+
+/** The change has been made and is in the audit log, so it must not look refused. `cancel` even works on data that is in doubt. */
+export function keepResult(): void {}
 
 /** A field that has the right form but cannot be used. */
 export class InvalidField extends UserError {

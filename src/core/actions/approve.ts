@@ -11,6 +11,7 @@ import { contributions } from '../module-api/contributions.ts';
 import { defineRedisAction, OptionalWhy, type RedisActionContext } from './action.ts';
 import { questionsOf, runStateName } from './describe-runs.ts';
 import { awaitReception } from './format-reception.ts';
+import { recordRunAction } from './record-run-action.ts';
 import { findAskingRun, findRun, listAskingRuns, listOpenQuestions, runNamer } from './run-names.ts';
 
 const ApprovalBody = z.strictObject({
@@ -66,6 +67,12 @@ export const APPROVE_RUN = defineRedisAction({
       { isStillAsking: (await listAskingRuns(engine)).includes(id) },
     );
     return { ...first, key, question, ...(open !== undefined && { stillOpen: open }) };
+  },
+  async history(first, { id, ...given }, context) {
+    const run = await context.engine.runs.getWithoutChildren(id);
+    if (run === undefined || first.by !== context.by || !isSameAnswer(first, given)) return;
+    const did = `answered ${first.answer} to "${first.question}"`;
+    await recordRunAction(context, { run, kind: 'approve', did, why: given.why });
   },
   conflict: (first, given) =>
     isSameAnswer(first, given)

@@ -52,6 +52,7 @@ export const END_OF_REJECTION =
 
 export const RESET_BREAKER = defineAction({
   id: 'resetBreaker',
+  history: 'It concerns an update or a job. The pins and reboots that follow have their events.',
   route: ['POST', '/breakers/:name/reset', 'Close an open circuit breaker and stop counting past failures'],
   params: z.object({ name: z.string().min(1) }),
   body: z.strictObject({

@@ -31,6 +31,7 @@ function modeAction(
   return defineRedisAction({
     id: name,
     redis: 'changes',
+    history: 'It concerns the whole installation.',
     route: ['POST', `/${name}`, summary],
     body: z
       .strictObject({

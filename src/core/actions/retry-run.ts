@@ -44,6 +44,7 @@ async function whyFamilyHasCommands(
 
 export const RETRY_RUN = defineAction({
   id: 'retryRun',
+  history: 'The start of the new run is recorded.',
   route: ['POST', '/runs/:id/retry', 'Start the job of a run again, on the hosts where it failed'],
   params: z.object({ id: z.string() }),
   body: z

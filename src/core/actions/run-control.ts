@@ -21,6 +21,7 @@ import { Force, findResumeHazards, refuseHazards } from './continue-hazards.ts';
 import { awaitReception } from './format-reception.ts';
 import { nameRun } from './name-work.ts';
 import { parseValue } from './parse-value.ts';
+import { recordRunAction } from './record-run-action.ts';
 import { getRun } from './resolve-name.ts';
 import { cancelWork, findRun, type RunUse } from './run-names.ts';
 import { commandsOfTree, formatCommands, formatLeftRunning, ownCommands } from './running-commands.ts';
@@ -48,6 +49,8 @@ interface RunChange<Body> extends Pick<RunAction<Body>, 'description' | 'flags'>
   readonly name: string;
   /** Decides which run a name stands for. */
   readonly use: RunUse;
+  /** For histories. The name of the run follows it. */
+  readonly verb: string;
   /** The summary of the route. */
   readonly summary: string;
   readonly body: z.ZodType<Body>;
@@ -59,7 +62,14 @@ interface RunChange<Body> extends Pick<RunAction<Body>, 'description' | 'flags'>
   ) => Promise<string | { said: string; id: string }>;
 }
 
-export function runAction<Body>({ name, use, summary, change, ...input }: RunChange<Body>): RunAction<Body> {
+export function runAction<Body extends { readonly why: string }>({
+  name,
+  use,
+  verb,
+  summary,
+  change,
+  ...input
+}: RunChange<Body>): RunAction<Body> {
   return defineRedisAction<{ id: string }, Body, typeof ChangedRun>({
     ...input,
     id: `${name}Run`,
@@ -73,6 +83,8 @@ export function runAction<Body>({ name, use, summary, change, ...input }: RunCha
       const { id, said } = typeof changed === 'string' ? { id: request.id, said: changed } : changed;
       return { ...(await getRun(context.engine, id)), said };
     },
+    history: async (run, { why }, context) =>
+      recordRunAction(context, { run, kind: name, did: `${verb} ${await nameRun(run)}`, why }),
     resolve: async ([typed = ''], body, { engine }) => ({ ...body, id: await findRun(engine, typed, use) }),
     print: ({ said }) => said.split('\n'),
     async confirm({ id, said }, { engine }) {
@@ -94,6 +106,7 @@ const DECISIONS = { yes: 'took effect', no: 'must run again', failed: 'has faile
 
 export const DECIDE_RUN = runAction({
   name: 'decide',
+  verb: 'decided the outcome of a step in',
   use: 'decide',
   summary: 'Tell Nightshift whether a step took effect, and continue the run',
   description:
@@ -112,6 +125,7 @@ export const DECIDE_RUN = runAction({
 
 export const RESUME_RUN = runAction({
   name: 'resume',
+  verb: 'resumed',
   use: 'resume',
   summary: 'Resume a run from its last completed step',
   description:
@@ -150,6 +164,7 @@ const CancelBody = z
 
 export const CANCEL_RUN = runAction({
   name: 'cancel',
+  verb: 'cancelled',
   use: 'cancel',
   summary: 'Stop a run gracefully: clean up, then end',
   description:
@@ -194,6 +209,7 @@ function describeCancel({ id, state, cancel }: RunRecord, now: boolean): string 
 
 export const KILL_RUN = runAction({
   name: 'kill',
+  verb: 'killed',
   use: 'cancel',
   summary: 'Kill a run immediately, without cleanup',
   description:

@@ -14,6 +14,7 @@ import { RefusedError } from '../engine/errors.ts';
 import type { Json } from '../engine/job.ts';
 import { canResume, isOver, type RunBrief, type RunRecord } from '../engine/runs/runs.ts';
 import { contributions } from '../module-api/contributions.ts';
+import type { ReportText } from '../reports/text.ts';
 import type { RedisActionContext } from './action.ts';
 import { needsAttention, questionsOf, runStateName } from './describe-runs.ts';
 
@@ -34,12 +35,23 @@ export interface NamedWork {
   readonly by?: string | undefined;
 }
 
+/** What a person has done with a run. `did` continues her name. */
+export interface RunAction {
+  readonly run: Pick<RunRecord, 'id' | 'job' | 'options'>;
+  /** `start`, or the name of the command. */
+  readonly kind: string;
+  readonly did: ReportText;
+  readonly why: string;
+}
+
 /** What a module knows about the names of its runs and of their questions. */
 export interface RunNames {
   /** By job, the option that names what a run works on. A child run is also known by its key. */
   readonly subjectOptions: Readonly<Record<string, string>>;
   /** Undefined unless the module knows a better name than that of the job. */
   nameWork(job: string, options: Json): NamedWork | undefined;
+  /** Adds the action to the histories of the subjects that the run works on. */
+  recordAction(context: Pick<RedisActionContext, 'control' | 'by'>, action: RunAction): Promise<void>;
   /** The runs that have left a subject of this name failed. They may belong to any job. */
   failedRuns(engine: Pick<Engine, 'control'>, name: string): Promise<string[]>;
   /** The runs whose questions can still be answered, even if they have ended. */

@@ -110,6 +110,7 @@ export const LIST_SCHEDULE = defineAction({
 
 export const PAUSE_SCHEDULE = defineAction({
   id: 'pauseSchedule',
+  history: 'It concerns a job, and no particular host.',
   route: ['POST', '/jobs/:job/pause', 'Pause the schedule of a job; it can still be started by hand'],
   params,
   body: z
@@ -137,6 +138,7 @@ export const PAUSE_SCHEDULE = defineAction({
 
 export const UNPAUSE_SCHEDULE = defineAction({
   id: 'unpauseSchedule',
+  history: 'It concerns a job, and no particular host.',
   route: ['POST', '/jobs/:job/unpause', 'Unpause the schedule of a job'],
   params,
   body: ReasonBody,

@@ -42,6 +42,7 @@ export const LIST_SESSIONS = defineRedisAction({
 export const END_SESSIONS = defineRedisAction({
   id: 'endSessions',
   redis: 'changes',
+  history: 'It concerns no host.',
   route: ['DELETE', '/sessions/:who', 'End one session by its id, or all sessions of a user by name'],
   params: z.object({ who: z.string().min(1) }),
   body: ReasonBody,

@@ -6,6 +6,7 @@
 import { type Acting, mayAct } from '../../common/dry-run.ts';
 import { formatInstant } from '../../common/format.ts';
 import { layerOptions } from '../../common/option-layers.ts';
+import { NO_REASON } from '../../common/text/no-reason.ts';
 import { shorten } from '../../common/text/shorten.ts';
 import { parseDuration } from '../../common/time/duration.ts';
 import { parseDeadline, START_FORMATS } from '../../common/time/parse-deadline.ts';
@@ -23,11 +24,12 @@ import type { IdempotentRequest } from '../engine/runs/idempotency-key.ts';
 import { assertMayStart } from '../http/option-permissions.ts';
 import { ONLY_HOSTS } from '../yaml-jobs/options.ts';
 import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
-import { InvalidField } from './action.ts';
+import { InvalidField, keepResult } from './action.ts';
 import { findJob } from './find-job.ts';
 import { findRetriedRun } from './find-retried-run.ts';
 import { describeStart } from './name-work.ts';
 import { findOwnOptions } from './own-options.ts';
+import { recordRunAction } from './record-run-action.ts';
 
 const MAX_AUDITED = 2000;
 /** A slow vault must not hold up a start. */
@@ -100,6 +102,16 @@ export async function startRun<Clients extends object>(
     }),
     ...(request.request === undefined ? {} : { request: request.request }),
   });
+  const { by } = request.trigger;
+  if (acting.acting && by !== undefined) {
+    const action = {
+      run: { id, job: request.job, options },
+      kind: 'start',
+      did,
+      why: request.why ?? NO_REASON,
+    };
+    await recordRunAction({ control: engine.control, by }, action).catch(keepResult);
+  }
   return { id, acting };
 }
 

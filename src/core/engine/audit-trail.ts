@@ -26,8 +26,6 @@ interface AuditQuery {
   readonly cursor?: string | undefined;
   /** Only entries that are newer than this `position`. */
   readonly after?: string;
-  /** Searches only the latest entries of people. They are kept in memory, because pages repeat that search often. */
-  readonly isRecent?: boolean;
 }
 
 const BATCH = 250;
@@ -37,8 +35,6 @@ const MAX_READS = 10_000;
 export class AuditTrail {
   readonly #redis: Redis;
   readonly #prefix: string;
-  /** Newest first. */
-  #recent: readonly (readonly [id: string, AuditEntry])[] = [];
 
   constructor(redis: Redis, prefix: string) {
     this.#redis = redis;
@@ -54,7 +50,6 @@ export class AuditTrail {
   /** Newest first. `next` is the cursor of the following page; a short page need not be the last. */
   async page(query: AuditQuery): Promise<{ entries: AuditEntry[]; next?: string }> {
     const { all, matches, limit, cursor, after } = query;
-    if (query.isRecent) return { entries: (await this.#readRecent()).filter(matches).slice(0, limit) };
     const end = after === undefined ? '-' : `(${after}`;
     const stream = `${this.#prefix}:${all ? 'audit' : 'activity'}`;
     const entries: AuditEntry[] = [];
@@ -72,24 +67,6 @@ export class AuditTrail {
       if (batch.length < BATCH) return { entries };
     }
     return { entries, next };
-  }
-
-  /** Reads only what is new, unless the newest known entry is gone, as after a restore. */
-  async #readRecent(): Promise<AuditEntry[]> {
-    const [stream, known] = [`${this.#prefix}:activity`, this.#recent];
-    const [newest] = known[0] ?? ['-'];
-    const [read, [oldest]] = await Promise.all([
-      this.#redis.xrevrange(stream, '+', newest, 'COUNT', MAX_READS),
-      this.#redis.xrange(stream, '-', '+', 'COUNT', 1),
-    ]);
-    if (known.length > 0 && read.at(-1)?.[0] !== newest) {
-      this.#recent = [];
-      return this.#readRecent();
-    }
-    const all = [...read.map(([id, fields]) => [id, entryOf(id, fields)] as const), ...known.slice(1)];
-    const kept = all.findIndex(([id]) => id === oldest?.[0]) + 1 || all.length;
-    this.#recent = all.slice(0, Math.min(kept, MAX_READS));
-    return this.#recent.map(([, entry]) => entry);
   }
 }
 

@@ -169,6 +169,15 @@ export function narrowQuestionsContract(open: () => Bench): void {
     await cloud.deleteServer(ids.doomed);
     await bench.until(async () => expect(await cloud.server(ids.doomed)).toBeUndefined());
 
+    const changed = await newClient().changedServers(10 * 60_000);
+    expect(changed.deleted).toContain(ids.doomed);
+    expect(changed.servers.map(({ name, hypervisor, status }) => [name, hypervisor, status])).toEqual(
+      expect.arrayContaining([
+        ['moving', hv[1], 'ACTIVE'],
+        ['new', hv[2], 'ACTIVE'],
+        ['sleepy', hv[1], 'SHUTOFF'],
+      ]),
+    );
     const onlyServers = await follower.trackedServers();
     const tracked = byName((await follower.trackedFleet()).servers);
     expect(tracked.map(({ name, hypervisor, status, locked }) => [name, hypervisor, status, locked])).toEqual(

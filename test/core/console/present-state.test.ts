@@ -1,5 +1,6 @@
 /** Pages say how things stand: refused runs, the history of acts, loads after a move, and releases that cannot be used. */
 // @module-tag slow
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import rebootHypervisors from '../../../jobs/reboot-hypervisors.ts';
 import { DAY_MS } from '../../../src/common/time/duration.ts';
@@ -17,6 +18,7 @@ import {
   SERVER_LISTS,
   SERVER_MOVES,
 } from '../../../src/modules/hypervisors/tables/servers.ts';
+import { changeServer } from '../../../src/modules/hypervisors/tables/steps/change-servers.ts';
 import { AT, announced, caseOf, INVENTORY, obtained } from '../../modules/ai-factory/support/releases.ts';
 import { LARGE_SITE, storeLargeRound } from '../../modules/hypervisors/support/large-round.ts';
 import { CLI, jobOf, KIM } from '../engine/support/jobs.ts';
@@ -45,17 +47,15 @@ async function storeMove(now: number): Promise<void> {
   }));
   await put(SERVER_LISTS, 'hv2', servers);
   const { control } = server.engine;
-  for (const [key, count, kind] of [
-    ['hv2', 3, 'left'],
-    ['hv3', 0, 'arrived'],
-  ] as const) {
+  await put(SERVER_LISTS, 'hv3', []);
+  for (const [key, count] of Object.entries({ hv2: 3, hv3: 0 })) {
     const used = { vcpus: 4 * count, ramMb: 8192 * count, diskGb: 0 };
-    const moved = [{ id: 'web', at: now, kind, listedOn: 'hv2', size }];
     await control.setRow(
-      { table: HYPERVISOR_LOADS, key, value: { at: now - 1000, servers: count, capacity, used, moved } },
+      { table: HYPERVISOR_LOADS, key, value: { at: now - 1000, servers: count, capacity, used } },
       KIM,
     );
   }
+  await control.observe((scope) => changeServer(scope, 'web', { from: 'hv2', to: 'hv3' }, () => size));
   const move = {
     name: 'web',
     how: 'live',

@@ -10,10 +10,10 @@ import {
   type FinishedMaintenance,
 } from '../../../src/modules/hypervisors/tables/finished-maintenances.ts';
 import {
-  type HostRecord,
-  hostRecordKey,
-  hostRecordTable,
-} from '../../../src/modules/hypervisors/tables/host-records.ts';
+  HOST_HISTORIES,
+  type HostEvent,
+  hostEventTable,
+} from '../../../src/modules/hypervisors/tables/host-events.ts';
 
 const DAYS = 730;
 const RACK = 20;
@@ -26,11 +26,13 @@ export async function storeHistory(
 ): Promise<void> {
   const store = (table: string, rows: (readonly [string, object])[]) =>
     redis.hset(`{nightshift}:table:${table}`, ...rows.flatMap(([key, row]) => [key, JSON.stringify(row)]));
-  for (const name of names)
+  for (const name of names) {
     await store(
-      hostRecordTable(name),
-      listRecords(name).map((record) => [hostRecordKey(record), record]),
+      hostEventTable(name),
+      listEvents(name).map((event) => [`${event.code} ${event.at}`, event]),
     );
+    await redis.hset(`{nightshift}:table:${HOST_HISTORIES}`, name, daysAgo(DAYS));
+  }
   // Each host is repaired once and each rack is switched off twice, which touches all its servers.
   const racks = Array.from({ length: (2 * names.length) / RACK }, (_, i) => {
     const first = (i * RACK) % names.length;
@@ -51,18 +53,27 @@ export async function storeHistory(
   }
 }
 
-function listRecords(name: string): HostRecord[] {
-  return Array.from({ length: DAYS / 14 }, (_, round): HostRecord[] => {
+function listEvents(name: string): HostEvent[] {
+  return Array.from({ length: DAYS / 14 }, (_, round): HostEvent[] => {
     const at = daysAgo(14 * round + 2);
     const run = `${formatRunId('reboot-hypervisors', new Date(at), '')}~${name}`;
     const [night, why] = [
       new Date(at - DAY_MS).toISOString().slice(0, 10),
       'One server is locked by its owner.',
     ];
+    const [origin, kernel] = [
+      { at, run, purpose: { work: 'reboot', of: name } } as const,
+      `6.1.0-${round}-amd64`,
+    ];
     return [
-      { kind: 'left-out', at: at - DAY_MS, run, night, why },
-      { kind: 'reboot-request', at, run, kernel: `6.1.0-${round}-amd64` },
-      { kind: 'outcome', at: at + 5 * MINUTE_MS, run, verdict: 'done', why: 'it has passed all 12 checks' },
+      { at: at - DAY_MS, run, code: 'left-out', facts: { nights: [night], why } },
+      { ...origin, code: 'disabled', facts: { why: 'work' } },
+      { ...origin, code: 'moved-away', facts: { count: 20 } },
+      { ...origin, code: 'installed', facts: { packages: 30, kernel } },
+      { ...origin, code: 'reboot-began', facts: { kernel } },
+      { at, code: 'booted', facts: { kernel } },
+      { ...origin, code: 'enabled', facts: {} },
+      { ...origin, at: at + 5 * MINUTE_MS, code: 'rebooted', facts: { why: 'it has passed all 12 checks' } },
     ];
   }).flat();
 }

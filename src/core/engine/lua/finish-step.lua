@@ -6,12 +6,8 @@ local hash = run_key(args.run)
 if redis.call('HGET', hash .. ':journal', args.key) == args.record then
   return { 'OK', redis.call('HGET', key('meta'), 'seq') }
 end
-for _, write in ipairs(args.writes or {}) do
-  if write.basis then
-    local stored = redis.call('HGET', key('table', write.table), write.key)
-    if redis.sha1hex(stored or '') ~= write.basis then return { 'CHANGED', 0, write.table } end
-  end
-end
+local conflict = find_conflict(args.writes or {})
+if conflict then return conflict end
 if args.blob then
   redis.call('SET', hash .. ':blob:' .. args.blob, ARGV[2])
   redis.call('SADD', hash .. ':blobs', args.blob)
@@ -21,14 +17,5 @@ redis.call('ZREM', hash .. ':steps', args.key)
 if args.extendsGrace then extend_grace(args.run, now_ms) end
 if losses then redis.call('HDEL', hash, 'losses') end
 post(args.mails)
--- Whether the table already has a later observation. Only the writes of `setUnlessOlder` have an `at`.
-local function is_older(write)
-  local stored = write.at and redis.call('HGET', key('table', write.table), write.key)
-  if not stored then return false end
-  local is_readable, row = pcall(cjson.decode, stored)
-  return is_readable and (row.at or '') > write.at
-end
-for _, write in ipairs(args.writes or {}) do
-  if not write.isCheck and not is_older(write) then write_row(write.table, write.key, write.value) end
-end
+write_rows(args.writes or {})
 return { 'OK', next_seq() }

@@ -15,6 +15,7 @@ const readLua = (file: string): string => readFileSync(new URL(file, FOLDER), 'u
 /** The functions that precede every script. Each file may use those before it. */
 export const PRELUDE = [
   'basics',
+  'writes',
   'timing',
   'ownership',
   'notes',
@@ -74,6 +75,7 @@ export type ScriptName =
   | 'update-run-status'
   | 'fire-schedule'
   | 'unschedule'
+  | 'write-rows'
   | 'write-session'
   | 'wake-run';
 

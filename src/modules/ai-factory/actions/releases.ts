@@ -40,6 +40,7 @@ export const LIST_RELEASES = defineAction({
 
 export const CONFIRM_RELEASE = defineAction({
   id: 'confirmRelease',
+  history: 'It concerns a release, which has its own history.',
   route: [
     'POST',
     '/releases/:version/confirm',

@@ -33,6 +33,7 @@ type CorrectionRequest = z.output<typeof ReleaseParams> & z.output<typeof Correc
 
 export const CORRECT_RELEASE = defineAction({
   id: 'correctRelease',
+  history: 'It concerns a release, which has its own history.',
   route: [
     'POST',
     '/releases/:version/correct',
@@ -63,6 +64,7 @@ const OpenSteps = z.object({
 
 export const CONFIRM_RELEASE_STEPS = defineAction({
   id: 'confirmReleaseSteps',
+  history: 'It concerns a release, which has its own history.',
   route: ['POST', '/releases/:version/done', 'Confirm that open steps of the update to a release are done'],
   params: ReleaseParams,
   body: Confirmation,

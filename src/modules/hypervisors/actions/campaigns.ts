@@ -18,6 +18,7 @@ import { readView } from './read-view.ts';
 export const STOP_CAMPAIGN = {
   ...runAction({
     name: 'stop',
+    verb: 'asked to stop',
     use: 'cancel',
     summary: 'Stop a reboot campaign after the current hypervisor',
     description:

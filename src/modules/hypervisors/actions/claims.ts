@@ -18,6 +18,7 @@ import { RefusedError } from '../../../core/engine/errors.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
+import { recordDeed } from '../outlook/history/clients/record-action.ts';
 import { CLAIM_INSTANTS, CLAIMS, type Claim, ClaimSchema, hasClaimEnded } from '../tables/claims.ts';
 import { listOpenHosts, listServersKeptOff } from '../tables/maintenances.ts';
 import { readMaintenances } from '../tables/read-holds.ts';
@@ -72,6 +73,8 @@ export const CLAIM_HYPERVISOR = defineAction({
     const runUnderWay = await findRunUnderWay(input.hypervisor, context);
     return { ...newClaim, warning, runUnderWay, holdsReturn: await findHeldReturn(request, context) };
   },
+  history: ({ hypervisor, reason, until }, _, context) =>
+    recordDeed(context, [hypervisor], { code: 'claimed', facts: { reason, until: Date.parse(until) } }),
   description:
     'Reserves a hypervisor so that jobs skip it until the given time. A run that has not rebooted it yet stops, and gives it back as it was. You can give its full or short hostname.',
   print: ({ hypervisor, by, until, reason, runUnderWay, holdsReturn }, { zone }) => [
@@ -90,6 +93,8 @@ export const UNCLAIM_HYPERVISOR = defineAction({
   body: ReasonBody,
   result: NamedClaim,
   run: ({ hypervisor, why }, { control, by, now }) => unclaim(control, { hypervisor, by, reason: why }, now),
+  history: ({ hypervisor }, { why }, context) =>
+    recordDeed(context, [hypervisor], { code: 'unclaimed', facts: { reason: why } }),
   description: 'Removes the claim on a hypervisor, even if another operator made the claim.',
   print: ({ hypervisor, by, reason }) => [
     `${hypervisor} is no longer claimed. ${quoteReason(`${by} had claimed it`, reason)}.`,

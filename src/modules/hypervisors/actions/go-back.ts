@@ -29,6 +29,7 @@ export type GoBackRequest = z.output<typeof GoBackBody>;
 
 export const GO_BACK_FROM_KERNEL = defineAction({
   id: 'goBack',
+  history: 'Its run records the rejection and the pins.',
   route: [
     'POST',
     '/kernels/:kernel/go-back',

@@ -3,17 +3,14 @@
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { listServerStates, type ServerInMaintenance } from '../outlook/maintenances/maintenance-state.ts';
 import { listHostsIn, type Maintenance } from '../tables/maintenances.ts';
-import { HYPERVISOR_LOADS } from '../tables/servers.ts';
-import { serversListedOn } from './servers.ts';
+import { SERVER_LISTS } from '../tables/servers.ts';
 
 /** A drain without a date stores no plan, so the servers that it has yet to move come from the last list of its host. */
 export async function readServersOf(control: RunControl, row: Maintenance): Promise<ServerInMaintenance[]> {
   const stored = listServerStates(row);
   const [host] = row.outage === undefined ? listHostsIn(row, 'draining') : [];
-  const load = host === undefined ? undefined : await control.row(HYPERVISOR_LOADS, host);
-  if (host === undefined || load === undefined) return stored;
-  const left = (await serversListedOn(control, host, load)).filter(
-    ({ id, hypervisor, status }) => hypervisor === host && status !== 'SHUTOFF' && !(id in row.servers),
-  );
+  if (host === undefined) return stored;
+  const listed = (await control.row(SERVER_LISTS, host)) ?? [];
+  const left = listed.filter(({ id, status }) => status !== 'SHUTOFF' && !(id in row.servers));
   return [...left.map(({ id, name }) => ({ id, name, host, state: 'not-moved' }) as const), ...stored];
 }

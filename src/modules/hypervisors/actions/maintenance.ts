@@ -10,6 +10,7 @@ import { deadlineFrom } from '../../../common/time/parse-deadline.ts';
 import {
   defineAction,
   InvalidField,
+  keepResult,
   OptionalWhy,
   type RedisActionContext,
   timeField,
@@ -22,9 +23,10 @@ import { followAction } from '../../../core/reports/run-actions.ts';
 import { type ReportText, reportText } from '../../../core/reports/text.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { formatSet, formatSetIs, listWords } from '../names/maintenance-name.ts';
+import { formatPurpose, purposeOfMaintenance } from '../names/purpose.ts';
 import { formatMaintenanceName, formatWork, hostMaintenanceWork, WORDS } from '../names/work.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
-import { formatNamed, nameMaintenance } from '../outlook/history/event.ts';
+import { recordDeed } from '../outlook/history/clients/record-action.ts';
 import {
   chooseMaintenance,
   type NamedMaintenance,
@@ -33,6 +35,7 @@ import {
 import { canBeCalledOff } from '../outlook/maintenances/maintenance-state.ts';
 import { describeNextRun } from '../reboot/maintenance/due.ts';
 import { formatMaintenance } from '../reboot/maintenance/outage-change.ts';
+import { callOffKey, datesOf } from '../reboot/maintenance/steps/record-changes.ts';
 import { byStart, findOverlapping, periodOf } from '../tables/maintenance-periods.ts';
 import {
   isRetirement,
@@ -75,6 +78,7 @@ const EndedMaintenance = MaintenanceSchema.extend({
 
 export const UNDRAIN_HYPERVISOR = defineAction({
   id: 'undrainHypervisor',
+  history: 'The request records it, because a cancellation makes one too.',
   route: ['POST', '/drains/:hypervisor/end', 'End maintenance on a hypervisor now, or change the end time'],
   params,
   body: UndrainBody.prefault({}),
@@ -202,11 +206,35 @@ async function requestChange(
     { table: MAINTENANCE_CHANGES, key, value },
     { by, why, did: describeChange(row, value) },
   );
+  await recordChange({ control, by }, row, value, why).catch(keepResult);
   return engine.jobs.has(DRAIN_JOB) ? engine.create({ ...describeNextRun(row), acting: true }) : row.run;
 }
 
+function recordChange(
+  context: Pick<ChangeContext, 'control' | 'by'>,
+  row: Maintenance,
+  change: EndChange,
+  reason: string,
+): Promise<void> {
+  const origin = { run: row.run, purpose: purposeOfMaintenance(row) };
+  if (change.kind === 'new-end') {
+    const facts = { ...datesOf(row), until: change.until, reason };
+    return recordDeed(context, listOpenHosts(row), { ...origin, code: 'redated', facts });
+  }
+  const { hosts, at, acceptChanges } = change;
+  if (canBeCalledOff(row, hosts, at))
+    return recordDeed(
+      context,
+      hosts,
+      { ...origin, code: 'called-off', facts: { reason } },
+      callOffKey(row, at),
+    );
+  const what = `asked for its return from ${formatPurpose(origin.purpose)}${acceptChanges ? ', and accepted all changes' : ''}`;
+  return recordDeed(context, hosts, { ...origin, code: 'action', facts: { what, reason } });
+}
+
 function describeChange(row: Maintenance, change: EndChange): ReportText {
-  const work = formatNamed(nameMaintenance(row));
+  const work = formatPurpose(purposeOfMaintenance(row));
   if (change.kind === 'new-end') return reportText`changed the end of ${work} to ${{ at: change.until }}`;
   const { hosts, at, acceptChanges } = change;
   const verb = canBeCalledOff(row, hosts, at) ? 'called off' : 'ended';

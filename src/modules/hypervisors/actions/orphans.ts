@@ -10,6 +10,7 @@ import { recordedOrphans, syncOrphans } from '../../../core/orphans/find-orphans
 import { followAction } from '../../../core/reports/run-actions.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
 import { RETURN_JOB } from '../names/jobs.ts';
+import { recordDeed } from '../outlook/history/clients/record-action.ts';
 import { listOrphanedChanges } from '../tables/hand-back.ts';
 import { isErasureCancelled } from '../tables/reboots.ts';
 import { readView } from './read-view.ts';
@@ -47,6 +48,12 @@ export const RETURN_ORPHAN = defineAction({
     });
     return { hypervisor, run, acting };
   },
+  history: ({ hypervisor, run, acting }, { why }, context) =>
+    recordDeed(context, acting ? [hypervisor] : [], {
+      run,
+      code: 'action',
+      facts: { what: 'started its return to service', reason: why },
+    }),
   description:
     'Checks a hypervisor that a lost or killed run or a cancelled reinstallation left disabled. Then it starts the servers that the run stopped, undoes changes such as alert silences, and enables the hypervisor. If a check fails, the hypervisor stays disabled. This command also works during a freeze.',
   print: ({ hypervisor, run, acting }) => [

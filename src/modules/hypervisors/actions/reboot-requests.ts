@@ -19,6 +19,7 @@ import { openReadOnlyCloud } from '../../openstack/clients/open-cloud.ts';
 import { isAccepted, LOST_CPU_FEATURE } from '../machine/probes/differences.ts';
 import { listAcceptanceKeys, needKind } from '../machine/probes/steps/accepted-differences.ts';
 import { findHypervisor } from '../names/find-hypervisor.ts';
+import { recordDeed } from '../outlook/history/clients/record-action.ts';
 import { COST_OF_LOST_FEATURE } from '../reboot/boot-checks/cpu-check.ts';
 import { rebootStory } from '../reboot/reboot-story.ts';
 import {
@@ -89,6 +90,10 @@ export const REQUEST_REBOOT = defineAction({
     }
     return { ...showRequest(hypervisors[0]!, value), hypervisors, warning };
   },
+  history({ hypervisor, hypervisors = [hypervisor] }, { reason, firmware }, context) {
+    const what = `requested a reboot${firmware ? ' for new firmware' : ''}`;
+    return recordDeed(context, hypervisors, { code: 'action', facts: { what, reason } });
+  },
   description:
     'Marks hypervisors as needing a reboot. You can give their full or short hostnames, or the names of aggregates with --aggregate.',
   epilog: 'Example: nightshift reboot request --aggregate gpu --reason "BIOS 2.4" --firmware',
@@ -144,6 +149,11 @@ export const WITHDRAW_REBOOT_REQUEST = defineAction({
     await control.setRow({ table: REBOOT_REQUESTS, key: hypervisor }, { by, why });
     return showRequest(hypervisor, requests.get(hypervisor)!);
   },
+  history: ({ hypervisor }, { why }, context) =>
+    recordDeed(context, [hypervisor], {
+      code: 'action',
+      facts: { what: 'withdrew the request to reboot it', reason: why },
+    }),
   description:
     'Withdraws a reboot request. If the drain of the hypervisor has already started, it continues.',
   print: ({ hypervisor, by, reason }) => [
@@ -204,6 +214,10 @@ export const ACCEPT_DIFFERENCES = defineAction({
       .optional()
       .describe('The kind of the hypervisor, with the lost CPU features that are now accepted for it'),
   }),
+  history(_, { hypervisor, differences, why }, context) {
+    const what = `accepted ${formatList(differences, 10)} after its reboot`;
+    return recordDeed(context, [hypervisor], { code: 'action', facts: { what, reason: why } });
+  },
   async run({ hypervisor, differences, wholeKind, why }, { control, by, now }) {
     const earlier = await control.rows(ACCEPTED_DIFFERENCES);
     const accept = async (key: string, added: readonly string[]): Promise<Acceptance> => {

@@ -11,6 +11,8 @@ const JOBS_OF_ONE_HYPERVISOR = [REBOOT_JOB, DRAIN_JOB, RETURN_JOB, RESET_JOB];
 const runNames: RunNames = {
   subjectOptions: Object.fromEntries(JOBS_OF_ONE_HYPERVISOR.map((job) => [job, 'hypervisor'])),
   nameWork,
+  recordAction: async (context, action) =>
+    (await import('../outlook/history/clients/record-action.ts')).recordDeedOnRun(context, action),
   failedRuns: async ({ control }, name) =>
     (await import('../reboot/repair/failed-runs.ts')).readFailedRuns(control, name),
   askingRuns: async ({ control }) =>

@@ -8,16 +8,13 @@ import { campaignWork, WORDS } from '../names/work.ts';
 import { describeDateCondition } from '../outlook/fleet/date-condition.ts';
 import type { FleetView } from '../outlook/fleet/fleet-view.ts';
 import {
-  HYPERVISOR_LOADS,
-  type HypervisorLoad,
-  locateServer,
   SERVER_LISTS,
   SERVER_MOVES,
   type ServerMove,
-  type ServerPlace,
   SHELVED,
   type StoredServer,
 } from '../tables/servers.ts';
+import { readListTime } from './list-age.ts';
 
 export interface KnownServer extends StoredServer {
   readonly hypervisor: string;
@@ -37,10 +34,12 @@ export async function findServers(
     .filter(([hypervisor]) => hypervisor !== SHELVED)
     .flatMap(([hypervisor, list]) => list.filter(matches).map((server) => ({ server, hypervisor })))
     .toSorted(({ server: a }, { server: b }) => a.name.length - b.name.length || byName(a.name, b.name));
-  const servers = found.slice(0, limit).map(async ({ server, hypervisor }) => {
-    const load = await control.row(HYPERVISOR_LOADS, hypervisor);
-    return withMoves(control, server, { hypervisor, at: load?.at });
-  });
+  const servers = found.slice(0, limit).map(async ({ server, hypervisor }) => ({
+    ...server,
+    hypervisor,
+    seenAt: await readListTime(control, hypervisor),
+    moves: (await control.row(SERVER_MOVES, server.id)) ?? [],
+  }));
   return { servers: await Promise.all(servers), total: found.length };
 }
 
@@ -64,36 +63,4 @@ export function describePlanFor(
     return plan('The server will be moved before that, and stays off.');
   const mayMove = status === 'ACTIVE' && pinned === undefined;
   return plan(mayMove ? 'A live migration is planned before that.' : '');
-}
-
-/** The servers that were on a hypervisor at the time of `load`, or have been moved there. Some may have left since. */
-export async function serversListedOn(
-  control: RunControl,
-  hypervisor: string,
-  { at, moved = [] }: HypervisorLoad,
-): Promise<KnownServer[]> {
-  const list = (await control.row(SERVER_LISTS, hypervisor)) ?? [];
-  const arrivals = moved.filter(({ kind }) => kind === 'arrived');
-  const arrived = await Promise.all(
-    Array.from(
-      Map.groupBy(arrivals, ({ listedOn }) => listedOn),
-      async ([source, changes]) =>
-        ((await control.row(SERVER_LISTS, source)) ?? []).filter(({ id }) =>
-          changes.some((change) => change.id === id),
-        ),
-    ),
-  );
-  return Promise.all(
-    [...list, ...arrived.flat()].map((server) => withMoves(control, server, { hypervisor, at })),
-  );
-}
-
-async function withMoves(
-  control: RunControl,
-  server: StoredServer,
-  listedPlace: ServerPlace,
-): Promise<KnownServer> {
-  const moves = (await control.row(SERVER_MOVES, server.id)) ?? [];
-  const { hypervisor, at } = locateServer(listedPlace, moves);
-  return { ...server, hypervisor, seenAt: at, moves };
 }

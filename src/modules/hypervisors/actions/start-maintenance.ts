@@ -64,6 +64,7 @@ const StartedDrain = z.object({ run: z.string(), acting: z.boolean(), dryRunBeca
 
 export const DRAIN_HYPERVISOR = defineAction({
   id: 'drainHypervisor',
+  history: 'Its run records the maintenance, unless it refuses it.',
   route: [
     'POST',
     '/drains/:hypervisor',

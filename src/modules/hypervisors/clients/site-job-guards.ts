@@ -141,6 +141,7 @@ const UNGUARDED = {
   fleet: HARMLESS,
   trackedFleet: HARMLESS,
   trackedServers: HARMLESS,
+  changedServers: HARMLESS,
   credentialExpiry: HARMLESS,
   hypervisors: HARMLESS,
   hypervisorNames: HARMLESS,

@@ -23,3 +23,15 @@ export const ROLL_SERVICES_JOB = 'roll-services';
 
 /** Belongs to the module `defragment`. */
 export const DEFRAGMENT_JOB = 'defragment-hypervisors';
+
+/** These write events for what they do to hosts and servers, so histories leave their notes out. */
+export const JOBS_WITH_EVENTS: ReadonlySet<string> = new Set([
+  CAMPAIGN_JOB,
+  REBOOT_JOB,
+  DRAIN_JOB,
+  RETURN_JOB,
+  RETURN_RESERVED_JOB,
+  WATCH_JOB,
+  WAITS_JOB,
+  CHECK_JOB,
+]);

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { DEADLINE_FORMATS, FROM_FORMATS } from '../../../common/time/parse-deadline.ts';
 import type { Context } from '../../../core/context.ts';
+import type { Purpose } from '../names/purpose.ts';
 import { KeptServices } from './kept-services.ts';
 import { Template } from './option-schemas.ts';
 import { rebootSettings } from './reboot-options.ts';
@@ -107,6 +108,7 @@ export type MaintenanceOrder = z.output<typeof MaintenanceOptions>;
 export type MaintenanceContext = Context<MaintenanceOrder & HypervisorRules> & {
   readonly zone: string;
   readonly disableReason: string;
+  readonly purpose?: Purpose;
   /** The reason under which an operator had disabled the hypervisor that this maintenance takes over. */
   readonly takenOver: string | undefined;
 };

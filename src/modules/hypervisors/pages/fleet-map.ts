@@ -7,16 +7,9 @@ import { percent } from '../../../core/console/parts/charts.ts';
 import { type Html, html } from '../../../core/console/parts/html.ts';
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
 import type { Visit } from '../../../core/console/visit.ts';
+import { isRunning } from '../harm/crashed-machines/judge-machines.ts';
 import type { HypervisorStatus } from '../outlook/fleet/hypervisor-status.ts';
-import {
-  isOff,
-  listMaintenancesOf,
-  listServerStates,
-  mayStillRun,
-} from '../outlook/maintenances/maintenance-state.ts';
-import { type Maintenance, narrowTo } from '../tables/maintenances.ts';
-import { presentLoad } from '../tables/present-load.ts';
-import { HYPERVISOR_LOADS, type HypervisorLoad } from '../tables/servers.ts';
+import { HYPERVISOR_LOADS, type HypervisorLoad, SERVER_LISTS, type StoredServer } from '../tables/servers.ts';
 import { type FleetTile, MAX_TILES } from './fleet-tiles.ts';
 
 /** Smaller aggregates get no group of their own. */
@@ -26,40 +19,28 @@ const CELLS_PER_LINE = 25;
 /** The size of a cell in pixels, and the distances from one cell to the next. */
 const CELL = { width: 16, height: 24, stepX: 19, stepY: 27 };
 
-/** `load` is absent if it is not known, or if the hypervisor may have been drained since it was read. */
+/** `load` is absent until a job has read the cloud. */
 type LoadedTile = FleetTile & {
-  readonly load?: HypervisorLoad;
-  /** Takes the place of the load during a maintenance. */
-  readonly usage?: string;
+  readonly load?: HypervisorLoad | undefined;
+  /** Is shown in place of the load during a maintenance. */
+  readonly usage?: string | undefined;
 };
 
-export async function withLoads(
-  { control, overview }: Visit,
-  tiles: readonly FleetTile[],
-): Promise<LoadedTile[]> {
+export async function withLoads({ control }: Visit, tiles: readonly FleetTile[]): Promise<LoadedTile[]> {
   const loads = await control.rows(HYPERVISOR_LOADS);
-  return tiles.map((tile) => {
-    const stored = loads.get(tile.name);
-    const [maintenance] = tile.label === 'in-maintenance' ? listMaintenancesOf(tile.name, overview) : [];
-    const unloaded = maintenance ? { ...tile, usage: describeUsage(maintenance, tile.name) } : tile;
-    if (stored === undefined) return unloaded;
-    const load = presentLoad(stored);
-    const reboot = overview.observed.get(tile.name)?.reboot;
-    const wasRebootedSince = reboot !== undefined && reboot.at > load.at;
-    const isBeingDrained =
-      (tile.label === 'in-progress' || tile.label === 'in-maintenance') && load.servers > 0;
-    return wasRebootedSince || isBeingDrained ? unloaded : { ...tile, load, servers: load.servers };
-  });
+  return Promise.all(
+    tiles.map(async (tile) => {
+      const servers =
+        tile.label === 'in-maintenance' ? await control.row(SERVER_LISTS, tile.name) : undefined;
+      return { ...tile, load: loads.get(tile.name), usage: servers && describeUsage(servers) };
+    }),
+  );
 }
 
-function describeUsage(row: Maintenance, name: string): string {
-  const { stage } = row.hosts[name]!;
-  const servers = listServerStates(narrowTo(row, [name]));
-  const [running, off] = [servers.filter(mayStillRun).length, servers.filter(isOff).length];
+function describeUsage(servers: readonly StoredServer[]): string {
+  const running = servers.filter(isRunning).length;
   if (running > 0) return `${formatCount(running, 'server is', 'servers are')} still running`;
-  if (off > 0) return `${formatCount(off, 'server is', 'servers are')} off`;
-  if (stage === 'ready' || stage === 'running-commands') return 'No running servers';
-  return stage === 'draining' ? 'Being drained' : UNKNOWN_USAGE;
+  return servers.length > 0 ? `${formatCount(servers.length, 'server is', 'servers are')} off` : 'No servers';
 }
 
 /** The share of their memory that is in use, as in `55%`. Undefined unless the load of each is known. */
@@ -158,11 +139,12 @@ export function createAggregateFinder(
 
 function drawBox(tile: LoadedTile): Html {
   const { name, tone, load } = tile;
-  const usage = load
-    ? html`<small>${capitalised(formatCount(load.servers, 'server'))}</small>
+  const usage =
+    load && tile.usage === undefined
+      ? html`<small>${capitalised(formatCount(load.servers, 'server'))}</small>
       <svg class="meter" aria-hidden="true"><rect width="${percent(load.used.ramMb, load.capacity.ramMb)}" height="100%"/></svg>
       <small>${memoryUse([tile])}<span class="unseen"> of the memory is in use</span></small>`
-    : html`<small class="wide">${tile.usage ?? UNKNOWN_USAGE}</small>`;
+      : html`<small class="wide">${tile.usage ?? UNKNOWN_USAGE}</small>`;
   return html`<li><a class="unit is-${tone}" href="${pathTo('hypervisors', name)}"><b>${shortName(name)}</b>${badge(tile)}${usage}</a></li>`;
 }
 

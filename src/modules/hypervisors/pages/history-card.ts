@@ -16,10 +16,10 @@ export async function historyCard(visit: Visit, events: readonly DescribedEvent[
   // The history outlasts its runs.
   const briefs = await visit.engine.runs.briefs([...new Set(events.flatMap(({ run }) => run ?? []))]);
   const runsWithPage = new Set(briefs.map(({ id }) => id));
-  const linkOf = ({ run = '', maintenance }: DescribedEvent) =>
-    maintenance === undefined
+  const linkOf = ({ run = '', purpose }: DescribedEvent) =>
+    purpose?.maintenance === undefined
       ? runsWithPage.has(run) && link(pathTo('runs', run), 'View run')
-      : link(pathOfMaintenanceRun(maintenance), 'View maintenance');
+      : link(pathOfMaintenanceRun(purpose.maintenance), 'View maintenance');
   const shown = events.map((event) => ({
     at: toIso(event.at),
     tone: event.tone,

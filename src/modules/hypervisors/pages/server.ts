@@ -6,6 +6,7 @@ import type { SearchResults } from '../../../core/console/console-module.ts';
 import {
   buttons,
   capitalised,
+  captioned,
   card,
   columns,
   definitions,
@@ -28,12 +29,14 @@ import {
 } from '../../openstack/actions/server-subjects.ts';
 import { nameDevice } from '../../openstack/fleet/pinned.ts';
 import { answerButtons } from '../../openstack/owners/pages/answer-for-owner.ts';
+import { isSilent } from '../actions/list-age.ts';
 import { describePlanFor, findServers } from '../actions/servers.ts';
 import { readServerHistories } from '../outlook/history/clients/read-history.ts';
 import { describeServerEvent } from '../outlook/history/describe-server-event.ts';
 import type { ServerEvent } from '../outlook/history/server-events.ts';
 import { historyCard } from './history-card.ts';
 import { hypervisorLink } from './links.ts';
+import { asOf, describeStatus, lateLookWarning } from './list-age.ts';
 import { formatMemoryInGib } from './moves-card.ts';
 
 export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect: string }> {
@@ -44,11 +47,13 @@ export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect
   if (server === undefined)
     throw new Problem(
       'not-found',
-      `The server ${id} was not on any hypervisor when a job last read the cloud`,
+      `The server ${id} was not on any hypervisor when Nightshift last read the cloud`,
     );
   const { name, hypervisor, seenAt, project = server.projectId } = server;
   const [events = []] = await readServerHistories(visit.engine, [server]);
+  const isHostSilent = await isSilent(visit.control, hypervisor, visit.now.getTime());
   const facts = definitions('pairs', {
+    Status: describeStatus(server.status, isHostSilent),
     Project: link(subjectPath(`project ${server.projectId}`), project),
     Owner: formatText(describeRecipient(listed ?? server), visit.zone),
     Addresses: server.addresses?.join(', '),
@@ -56,13 +61,12 @@ export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect
     Memory: formatMemoryInGib(server.ramMb),
     vCPUs: server.vcpus,
     'Cannot be live-migrated': server.pinned && nameDevice(server.pinned),
-    'Last seen': seenAt !== undefined && when(seenAt, visit),
   });
   const hasPatchStatusPage = visit.modules.some(({ subjects }) => subjects?.server !== undefined);
   const body = [
     heading(name || id, {
       trail: [link('/hypervisors', 'Hypervisors'), ' / ', hypervisorLink(hypervisor)],
-      lead: html`<strong>This server was on ${hypervisor} when Nightshift last saw it.</strong> ${describeLatest(visit, events)} ${formatText(describePlanFor(server, visit.overview)?.text ?? '', visit.zone)}`,
+      lead: html`<strong>This server is on ${hypervisor}${isHostSilent && ', which does not answer'}.</strong> ${describeLatest(visit, events)} ${formatText(describePlanFor(server, visit.overview)?.text ?? '', visit.zone)}`,
       aside: buttons(
         ...(await answerButtons(visit, id)),
         hasPatchStatusPage && linkButton(subjectPath(`server ${id}`), 'View patch status'),
@@ -70,7 +74,11 @@ export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect
     }),
     columns(
       await historyCard(visit, events.map(describeServerEvent)),
-      card('About this server', [facts, remark(html`<code class="copy">${id}</code>`)]),
+      card(seenAt === undefined ? 'About this server' : captioned('About this server', asOf(visit, seenAt)), [
+        lateLookWarning(visit, seenAt),
+        facts,
+        remark(html`<code class="copy">${id}</code>`),
+      ]),
     ),
   ];
   // Finding the server reads the lists of all servers, which is too much to repeat with every change.
@@ -78,7 +86,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect
 }
 
 function describeLatest(visit: Visit, events: readonly ServerEvent[]): string {
-  const latest = events.find(({ code }) => code !== 'noted');
+  const latest = events.find(({ code }) => code !== 'noted' && code !== 'notified');
   if (latest === undefined) return 'Nightshift has no record of moving or stopping it.';
   return `${capitalised(when(latest.at, visit))}: ${formatText(describeServerEvent(latest).text, visit.zone)}`;
 }

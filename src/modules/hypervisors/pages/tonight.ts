@@ -9,7 +9,6 @@ import { reportDetails } from '../../../core/console/parts/report.ts';
 import { hourAndMinute, onPage, when } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
-import { serversListedOn } from '../actions/servers.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
 import { describeNotified } from '../obstacles/servers/describe-restarts.ts';
 import { interpretStatus } from '../obstacles/servers/server-status.ts';
@@ -19,7 +18,7 @@ import { describePossibleErasures, describeTonightsMoves } from '../outlook/flee
 import { describeTonight } from '../outlook/fleet/describe-tonight.ts';
 import { isPlanned } from '../outlook/fleet/hypervisor-status.ts';
 import type { PlannedRun } from '../outlook/fleet/tonight.ts';
-import { HYPERVISOR_LOADS } from '../tables/servers.ts';
+import { SERVER_LISTS } from '../tables/servers.ts';
 import { nightLink } from './links.ts';
 import { waitingForOthersSection } from './status.ts';
 
@@ -101,11 +100,9 @@ async function countToMigrate(
   name: string,
   restarts: readonly string[],
 ): Promise<string> {
-  const load = await control.row(HYPERVISOR_LOADS, name);
-  if (load === undefined) return 'Unknown';
-  const running = (await serversListedOn(control, name, load)).filter(
-    (server) => server.hypervisor === name && interpretStatus(server).kind !== 'at-rest',
-  );
+  const servers = await control.row(SERVER_LISTS, name);
+  if (servers === undefined) return 'Unknown';
+  const running = servers.filter((server) => interpretStatus(server).kind !== 'at-rest');
   const count = running.length - restarts.length;
   return count > 0 ? formatCount(count, 'server') : 'None';
 }

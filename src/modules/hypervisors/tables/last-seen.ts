@@ -42,7 +42,17 @@ export type KernelPin = {
 /** `command` lets an operator do it on the host. */
 export type PinFailure = { readonly why: string; readonly command?: string | undefined };
 
+/** `at` is when the hypervisor was last found in this boot. `bootedAt` is by its own clock. */
+export type SeenBoot = {
+  readonly bootId: string;
+  readonly kernel: string;
+  readonly bootedAt?: EpochMs | undefined;
+  readonly at: EpochMs;
+};
+
 export type SeenHypervisor = SeenMachine & {
+  /** From any check, so it may be newer than `answer`. */
+  readonly boot?: SeenBoot | undefined;
   readonly up: boolean;
   /** The reason in Nova, if the hypervisor is disabled. */
   readonly disabled?: string;

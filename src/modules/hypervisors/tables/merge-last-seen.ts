@@ -55,8 +55,8 @@ export function withAnswer(seen: SeenHypervisor, need: RebootNeed, at: EpochMs):
 function mergeWithStored(inNova: SeenHypervisor, stored: SeenHypervisor | undefined): SeenHypervisor {
   if (stored === undefined) return inNova;
   const { answer, roles, unpatched, updatesAfterReboot, disabled, switchedAt, drainedSince } = stored;
-  const { pin, pinFailure, system } = stored;
-  const merged = { ...inNova, answer, roles, unpatched, updatesAfterReboot, pin, pinFailure, system };
+  const { pin, pinFailure, system, boot } = stored;
+  const merged = { ...inNova, answer, roles, unpatched, updatesAfterReboot, pin, pinFailure, system, boot };
   const wasSwitchedSince = switchedAt !== undefined && switchedAt > inNova.at;
   return wasSwitchedSince ? { ...merged, disabled, switchedAt, drainedSince } : merged;
 }

@@ -1,16 +1,18 @@
 /** What is stored about servers, so that people can find them without asking the cloud. */
 
+import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
 import { defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { Resources } from '../../openstack/fleet/cloud.ts';
 import type { Life } from '../../openstack/fleet/server-lifetimes.ts';
+import type { Purpose } from '../names/purpose.ts';
 import type { Sign } from './signs-of-life.ts';
 
 /** The load of each hypervisor. The table is small enough to be read as a whole for every page. */
 export const HYPERVISOR_LOADS = defineConvertedTable<HypervisorLoad>('hypervisor-loads', {
-  instants: { at: true, moved: { at: true } },
+  instants: { at: true },
 });
-/** The servers on each hypervisor, at the time of its load. */
+/** The servers on each hypervisor. Our own acts and the daemon's look at Nova keep the lists and the loads current. */
 export const SERVER_LISTS = defineTable<readonly StoredServer[]>('hypervisor-servers');
 /** The key of the list of shelved servers, which are on no hypervisor. */
 export const SHELVED = '(shelved)';
@@ -19,26 +21,27 @@ export const SERVER_MOVES = defineConvertedTable<readonly ServerMove[]>('server-
   instants: { startedAt: true, endedAt: true, runningAt: true, notStarted: { at: true } },
 });
 
-/** When Nightshift last moved a server from or to each hypervisor. Older counts are out of date. */
-export const LAST_MOVES = defineConvertedTable<EpochMs>('hypervisor-last-moves', { instants: true });
+/** Its one row says when the daemon last stored what has changed in Nova's servers. */
+export const SERVER_LOOKS = defineTable<EpochMs>('server-looks');
+export const LATEST_LOOK = 'latest';
+export const LOOK_EVERY_MS = 5 * MINUTE_MS;
 
 export const KEPT_MOVES = 10;
 
 export type HypervisorLoad = {
+  /** When the whole cloud was last read. */
   readonly at: EpochMs;
   readonly servers: number;
   readonly capacity: { readonly [Kind in keyof Resources]: Resources[Kind] };
   readonly used: HypervisorLoad['capacity'];
-  /** The servers that Nightshift has moved here or away since `at`. `presentLoad` counts them in. */
-  readonly moved?: readonly LoadChange[] | undefined;
+  /** The last arrival or departure of each server since `at`. The figures include them. */
+  readonly changes?: readonly LoadChange[] | undefined;
 };
 
 export type LoadChange = {
   readonly id: string;
   readonly at: EpochMs;
   readonly kind: 'arrived' | 'left';
-  /** The hypervisor whose stored list has the server. */
-  readonly listedOn: string;
   readonly size: HypervisorLoad['capacity'];
 };
 
@@ -51,6 +54,9 @@ export type StoredServer = {
   readonly status: string;
   readonly ramMb: number;
   readonly vcpus: number;
+  readonly diskGb?: number | undefined;
+  /** When its place or its status was stored, if that was after the last reading of the whole cloud. */
+  readonly changedAt?: EpochMs | undefined;
   /** Why the server cannot be live-migrated, if it cannot. */
   readonly pinned?: string;
   readonly addresses?: readonly string[];
@@ -64,7 +70,7 @@ export type ServerMove = {
   readonly how: 'live' | 'cold' | 'stop' | 'failed';
   /** It was stopped before the move, and remained so. */
   readonly isStopped?: true;
-  readonly isForReinstallation?: true | undefined;
+  readonly purpose?: Purpose | undefined;
   readonly from: string;
   readonly to?: string;
   /** Of a failed migration: the targets that Nova had accepted. Absent if its cause is known, such as an outage. */
@@ -92,18 +98,6 @@ export function withMove(earlier: readonly ServerMove[], move: ServerMove): Serv
 export function isLeftOffBy(run: string, moves: readonly ServerMove[]): boolean {
   const move = moves.at(-1);
   return move?.how === 'stop' && move.run === run && move.runningAt === undefined;
-}
-
-export interface ServerPlace {
-  readonly hypervisor: string;
-  /** When the server was last seen there. Undefined if its list has no date. */
-  readonly at: EpochMs | undefined;
-}
-
-/** Where the server is by the newest fact: a list that was read at `listed.at`, or a move since then. */
-export function locateServer(listed: ServerPlace, moves: readonly ServerMove[]): ServerPlace {
-  const latest = moves.findLast(({ to, endedAt }) => to !== undefined && endedAt >= (listed.at ?? 0));
-  return latest?.to === undefined ? listed : { hypervisor: latest.to, at: latest.endedAt };
 }
 
 /** The lifetime of each server by its id, from which the remaining lifetime of similar servers is estimated. */

@@ -14,6 +14,7 @@ import { outdatedCheckWatch } from './watch-outdated-checks.ts';
 import { ownerWatch } from './watch-owner-lists.ts';
 import { reservationWatch } from './watch-reservations.ts';
 import { retiredRunWatch } from './watch-retired-runs.ts';
+import { serverWatch } from './watch-servers.ts';
 import { testServerWatch } from './watch-test-servers.ts';
 import { ticketWatch } from './watch-tickets.ts';
 import { waitWatch } from './watch-waits.ts';
@@ -21,6 +22,7 @@ import { waitWatch } from './watch-waits.ts';
 /** A watch asks the cloud only if stored work or an armed job calls for it, because an installation may have no cloud at all. */
 const WATCHES = [
   harmWatch,
+  serverWatch,
   retiredRunWatch,
   reservationWatch,
   handOverWatch,

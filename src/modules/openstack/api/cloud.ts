@@ -95,6 +95,10 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     fleet: async () => withoutTests(await fleetReader.fleet()),
     trackedFleet: async (fresh) => withoutTests(await fleetReader.trackedFleet(fresh)),
     trackedServers: async () => withoutTestServers(session, await fleetReader.trackedServers()),
+    async changedServers(withinMs) {
+      const { servers, deleted } = await fleetReader.changedServers(withinMs);
+      return { servers: await withoutTestServers(session, servers), deleted };
+    },
     hypervisors: async () => (await readNodes(session, await needServices(session))).hypervisors,
     credentialExpiry: () => readCredentialExpiry(session),
     serverGroups: () => listServerGroups(session),

@@ -42,7 +42,7 @@ interface KnownServers {
 export function openFleetReader(
   session: Session,
   readAttachments: ReadAttachments,
-): Pick<Cloud, 'fleet' | 'trackedFleet' | 'trackedServers'> {
+): Pick<Cloud, 'fleet' | 'trackedFleet' | 'trackedServers' | 'changedServers'> {
   let known: KnownServers | undefined;
   /** When Nova last changed each server, by id. */
   const updated = new Map<string, string>();
@@ -50,6 +50,13 @@ export function openFleetReader(
     fleet: () => read('all'),
     trackedFleet: (fresh = []) => read(fresh.length > MOST_RELISTED ? 'all' : fresh),
     trackedServers,
+    async changedServers(withinMs) {
+      // The answer also has the present time by Nova's clock.
+      await assertCellsRespond(session, known?.sample);
+      const rows = await listServerRows(session, changesSince({ asOf: session.novaTime() - withinMs }));
+      const deleted = rows.filter((row) => !exists(row)).map(({ id }) => id);
+      return { servers: rows.filter(exists).map((row) => toServer(row)), deleted };
+    },
   };
 
   async function trackedServers(): Promise<readonly TrackedServer[]> {
@@ -178,7 +185,7 @@ function isUsable({ asOf, listedAt }: KnownServers, now: number): boolean {
   return now > asOf - OVERLAP_MS && now - listedAt < LIST_AGAIN_MS;
 }
 
-function changesSince({ asOf }: KnownServers): Record<string, string> {
+function changesSince({ asOf }: Pick<KnownServers, 'asOf'>): Record<string, string> {
   return { 'changes-since': new Date(asOf - OVERLAP_MS).toISOString() };
 }
 

@@ -54,6 +54,7 @@ function cloudRules(cloud: Cloud, part: ArmedPart, guard: Guard): MethodRules<Cl
     fleet: HARMLESS,
     trackedFleet: HARMLESS,
     trackedServers: HARMLESS,
+    changedServers: HARMLESS,
     credentialExpiry: HARMLESS,
     hypervisors: HARMLESS,
     hypervisorNames: HARMLESS,

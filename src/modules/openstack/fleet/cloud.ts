@@ -362,6 +362,13 @@ export interface Cloud extends HostServices {
   trackedFleet(fresh?: readonly string[]): Promise<Fleet>;
   /** The servers of `trackedFleet`, as `allServers` has them. Lists nothing else, so the cost is that of the changes. */
   trackedServers(): Promise<readonly TrackedServer[]>;
+  /**
+   * The servers that Nova has changed or deleted in the last `withinMs`, and perhaps a few more. `pinned` follows from the
+   * flavor alone. Fails if a cell is silent.
+   */
+  changedServers(
+    withinMs: number,
+  ): Promise<{ readonly servers: readonly Server[]; readonly deleted: readonly string[] }>;
   /** When the login stops working. Undefined if it does not expire, or if Keystone does not reveal that. */
   credentialExpiry(): Promise<CredentialExpiry | undefined>;
   /** All hypervisors with their capacity. Lists no servers. Errors as for `fleet`. */

@@ -40,6 +40,7 @@ export const LIST_ADDRESSES = defineAction({
 
 export const CLEAR_ADDRESS = defineAction({
   id: 'clearAddress',
+  history: 'It concerns a person, and no host.',
   route: ['POST', '/addresses/:address/clear', 'Resume mail to an address; past bounces are ignored'],
   params: z.object({ address: z.string().min(1) }),
   body: z.strictObject({

@@ -98,6 +98,7 @@ const ExemptionBody = z
 
 export const EXEMPT = defineAction({
   id: 'exempt',
+  history: 'It concerns the patching of servers, whose cases have their own history.',
   route: [
     'POST',
     '/exemptions',
@@ -143,6 +144,7 @@ export const EXEMPT = defineAction({
 
 export const UNEXEMPT = defineAction({
   id: 'unexempt',
+  history: 'It concerns the patching of servers, whose cases have their own history.',
   route: ['DELETE', '/exemptions/:key', 'End an exemption now, regardless of who created it'],
   params: z.object({ key: z.string().min(1) }),
   body: ReasonBody,

@@ -43,6 +43,7 @@ export const EXPORT_PERSON = defineAction({
 
 export const ERASE_PERSON = defineAction({
   id: 'erasePerson',
+  history: 'It concerns a person, and no host.',
   route: [
     'POST',
     '/people/:address/erase',

@@ -116,6 +116,7 @@ export const LIST_REPLIES = defineAction({
 
 export const ACCEPT_REPLY = defineAction({
   id: 'acceptReply',
+  history: 'It concerns the patching of servers, whose cases have their own history.',
   route: ['POST', '/replies/:id/accept', 'Accept a request for more time, or an offer to stop a server'],
   params,
   body: z
@@ -172,6 +173,7 @@ export const ACCEPT_REPLY = defineAction({
 
 export const DECLINE_REPLY = defineAction({
   id: 'declineReply',
+  history: 'It concerns the patching of servers, whose cases have their own history.',
   route: ['POST', '/replies/:id/decline', 'Decline a reply, so that the owner receives notices again'],
   params,
   body: z.strictObject({

@@ -8,7 +8,6 @@ import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
 import { reserve } from '../../../../src/modules/hypervisors/machine/compute-service/steps/reserve.ts';
 import { HAND_OVER_REASONS } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
 import { LAST_SEEN } from '../../../../src/modules/hypervisors/tables/last-seen.ts';
-import { presentLoad } from '../../../../src/modules/hypervisors/tables/present-load.ts';
 import { HYPERVISOR_LOADS } from '../../../../src/modules/hypervisors/tables/servers.ts';
 import { keepWatch } from '../../../../src/modules/hypervisors/watch/watch-loop.ts';
 import { reservationWatch } from '../../../../src/modules/hypervisors/watch/watch-reservations.ts';
@@ -183,8 +182,8 @@ describe('a hypervisor reserved for a campaign', () => {
 
     const loads = await engine.control.rows(HYPERVISOR_LOADS);
     const { hypervisor: target, size } = cloud.servers.get('web')!;
-    expect(presentLoad(loads.get('hv1')!)).toMatchObject({ servers: 0, used: { ramMb: 0, vcpus: 0 } });
-    expect(presentLoad(loads.get(target)!)).toMatchObject({ servers: 1, used: { ramMb: size.ramMb } });
+    expect(loads.get('hv1')).toMatchObject({ servers: 0, used: { ramMb: 0, vcpus: 0 } });
+    expect(loads.get(target)).toMatchObject({ servers: 1, used: { ramMb: size.ramMb } });
   });
 
   it('no longer shows a hypervisor as disabled once its reservation has ended', async () => {

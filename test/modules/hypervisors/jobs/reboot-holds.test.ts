@@ -8,7 +8,7 @@ import type { Json } from '../../../../src/core/engine/job.ts';
 import { describeVerdict } from '../../../../src/core/reports/verdicts.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
 import { HAND_OVER_REASONS } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
-import { hostRecordTable } from '../../../../src/modules/hypervisors/tables/host-records.ts';
+import { hostEventTable } from '../../../../src/modules/hypervisors/tables/host-events.ts';
 import type { Hypervisor, Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import { hypervisor, server, size } from '../../../support/builders.ts';
 import { openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
@@ -135,7 +135,9 @@ it('keeps in the history of a hypervisor whether it was blocked or skipped', asy
   const [earlier] = await runs.earlierNotes('hypervisor hv1');
   expect(describeVerdict(earlier!)).toMatch(/^Blocked\./);
   expect(describeVerdict((await runs.why('hypervisor hv1'))!.note)).toMatch(/^Skipped\./);
-  expect([...(await control.rows(hostRecordTable('hv1'))).values()]).toMatchObject([{ kind: 'left-out' }]);
+  expect([...(await control.rows(hostEventTable('hv1'))).values()]).toContainEqual(
+    expect.objectContaining({ code: 'left-out' }),
+  );
 });
 
 describe('the circuit breaker', () => {

@@ -7,7 +7,7 @@ import {
   FINISHED_MAINTENANCES,
   toFinished,
 } from '../../../../src/modules/hypervisors/tables/finished-maintenances.ts';
-import { hostRecordTable } from '../../../../src/modules/hypervisors/tables/host-records.ts';
+import { HOST_HISTORIES, hostEventTable } from '../../../../src/modules/hypervisors/tables/host-events.ts';
 import { NIGHTS, nightTable } from '../../../../src/modules/hypervisors/tables/nights.ts';
 import { group, hypervisor, server, size } from '../../../support/builders.ts';
 import { openTestBed, type TestBed, type TestEngine } from '../../../support/engine.ts';
@@ -745,8 +745,12 @@ describe('reboot-hypervisors', () => {
       const [at, why] = [Date.parse(date), 'It is claimed.'];
       const notRebooted = [{ names: ['hv1'], state: 'skipped', why }] as const;
       const value = { kind: 'campaign', run: 'old', endedAt: at, notRebooted } as const;
-      const leftOut = { kind: 'left-out', at, run: 'old', night: date, why } as const;
-      await control.setRow({ table: hostRecordTable('hv1'), key: 'old', value: leftOut }, kim);
+      const leftOut = { code: 'left-out', at, run: 'old', facts: { nights: [date], why } } as const;
+      // No night names the second host, which has left Nova.
+      for (const key of ['hv1', 'gone']) {
+        await control.setRow({ table: hostEventTable(key), key: 'old', value: leftOut }, kim);
+        await control.setRow({ table: HOST_HISTORIES, key, value: at }, kim);
+      }
       for (const [key, endedAt] of Object.entries({ old: at, recent: Date.now() }))
         await control.setRow(
           { table: FINISHED_MAINTENANCES, key, value: toFinished(maintenanceRow('hv1'), endedAt) },
@@ -760,8 +764,11 @@ describe('reboot-hypervisors', () => {
       expect((await control.rows(nightTable(date))).size).toBe(kept);
       expect((await control.rows(NIGHTS)).size).toBe(kept + 1);
       expect((await control.rows(FINISHED_MAINTENANCES)).size).toBe(kept + 1);
-      // Tonight's request to reboot and its outcome stay.
-      expect((await control.rows(hostRecordTable('hv1'))).size).toBe(kept + 2);
+      expect((await control.rows(hostEventTable('gone'))).size).toBe(kept);
+      expect((await control.rows(HOST_HISTORIES)).has('gone')).toBe(kept === 1);
+      const codes = [...(await control.rows(hostEventTable('hv1'))).values()].map(({ code }) => code);
+      expect(codes.filter((code) => code === 'left-out')).toHaveLength(kept);
+      expect(codes).toEqual(expect.arrayContaining(['reboot-began', 'rebooted']));
     },
   );
 

@@ -175,7 +175,7 @@ it('every view shows the true state and end of an outage, until its last host is
   expect(finished.text).toMatch(/db-1.*Started again.*It was off from .*16 Jan.* to /i);
   expect((await site.open('/maintenances/rack-a')).text).toContain('The outage ended on');
   expect((await site.open('/hypervisors/hv3')).text).toMatch(
-    /It returned from the outage of rack-a\. Ended by kim.*closed to new servers.*kim planned the outage of rack-a/,
+    /It returned from the outage of rack-a\. Ended by kim.*disabled it in Nova for the outage.*kim planned the outage of rack-a/,
   );
   expect((await finished.follow('db-1')).text).toMatch(
     /last saw it\.[^.]*It was started again\..*Nightshift shut it down for the outage of rack-a\./,

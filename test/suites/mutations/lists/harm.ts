@@ -338,7 +338,7 @@ export const HARM_GUARDS = [
     ],
   ),
   ...mutantsOf(
-    'src/core/engine/lua/finish-step.lua',
+    'src/core/engine/lua/prelude/writes.lua',
     ['test/modules/hypervisors/harm/breakers/change-breakers.test.ts'],
     [['a run overwrites the harm that another has found', 'if write.basis then', 'if false then']],
   ),

@@ -100,7 +100,7 @@ export const VIEWS = [
   ...mutantsOf(`${SOURCE}/outlook/fleet/controller-status.ts`, CONTROLLERS, [
     ['a controller has a date although another has failed', ' || failures.size > 0', ''],
   ]),
-  ...mutantsOf('src/core/engine/lua/finish-step.lua', EVIDENCE, [
+  ...mutantsOf('src/core/engine/lua/prelude/writes.lua', EVIDENCE, [
     ['an older answer replaces a newer one', 'not is_older(write) then', 'true then'],
   ]),
   ...mutantsOf(`${SOURCE}/reboot/steps/reboot-hypervisor.ts`, EVIDENCE, [

@@ -19,8 +19,8 @@ import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import { readIncidents } from '../../outlook/fleet/read-incidents.ts';
 import { explainWayBack } from '../../outlook/fleet/way-back.ts';
-import { readHostHistory } from '../../outlook/history/clients/read-history.ts';
-import { describeHostEvent } from '../../outlook/history/describe-host-event.ts';
+import { readHostEvents } from '../../outlook/history/clients/read-history.ts';
+import { describeHostEvents } from '../../outlook/history/describe-host-event.ts';
 import { toHistory } from '../../outlook/history/event.ts';
 import {
   describeHostMaintenance,
@@ -31,8 +31,10 @@ import { describeAllStaying, describeRetirement } from '../../outlook/maintenanc
 import { hostMaintenanceAt, listMaintenancesOf } from '../../outlook/maintenances/maintenance-state.ts';
 import { describeClaim } from '../../tables/claims.ts';
 import { parseForecastTimes } from '../../tables/forecasts.ts';
+import type { HostEvent } from '../../tables/host-events.ts';
 import type { WaitingHypervisor } from '../../tables/waiting-hypervisors.ts';
 import { listClaims, type ShownClaim } from '../claims.ts';
+import { describeUnseen, listFormerHosts } from '../former-hosts.ts';
 import { readServersOf } from '../maintenance-servers.ts';
 import { restartQuestionKey } from '../restart-questions.ts';
 import { explainHypervisor } from './explain-state.ts';
@@ -46,11 +48,21 @@ export async function whyHypervisor(
 ): Promise<SubjectNote | undefined> {
   const typed = words.trim().replace(/^hypervisor\s+/, '');
   const found = findHypervisor(typed, [...view.observed.keys()]);
-  const name = typeof found === 'string' ? found : typed;
+  const former =
+    typeof found === 'string' ? found : findHypervisor(typed, await listFormerHosts(engine.control, view));
+  const name = typeof former === 'string' ? former : typed;
   const present = await explainPresent(engine, name, view);
-  if (present === undefined) return undefined;
-  const events = await readHostHistory(engine, name, view);
-  return { ...present, history: toHistory(events.map(describeHostEvent), view.zone) };
+  if (present === undefined && typeof former !== 'string') return undefined;
+  const events = await readHostEvents(engine, name);
+  const { why } = view.hypervisors.find((host) => host.name === name) ?? {};
+  const history = toHistory(describeHostEvents(events, why), view.zone);
+  return { ...(present ?? explainUnseen(name, events, view)), history };
+}
+
+function explainUnseen(name: string, events: readonly HostEvent[], { now, zone }: FleetView): SubjectNote {
+  const why = describeUnseen(name, events);
+  const note = noteOf({ run: '', at: toIso(now) }, { subject: `hypervisor ${name}`, verdict: 'found', why });
+  return withReport(note, { headline: why, sections: [] }, zone);
 }
 
 /** The answer without its history. */

@@ -35,7 +35,7 @@ export async function whyProject(
   const list = await readLists(engine, (_, id) => ids.has(id), view.now, view.site);
   const sections = describeWork(servers, list, view, ['project', first.projectId]);
   const note = noteOf(
-    { run: '', at: toIso(first.seenAt) ?? '' },
+    { run: '', at: toIso(first.seenAt ?? view.now) },
     { subject: `project ${name}`, verdict: 'found', why },
   );
   return {

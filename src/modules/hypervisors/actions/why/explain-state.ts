@@ -4,7 +4,6 @@ import { toIso } from '../../../../common/time/instant.ts';
 import { noteOf, withReport } from '../../../../core/actions/explain.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/runs.ts';
 import { stateAsNoteVerdict } from '../../outlook/fleet/hypervisor-status.ts';
-import { isFailedCheck } from '../../outlook/history/host-events.ts';
 import { describePresentState, type StateFacts } from './present-state.ts';
 
 interface ExplanationFacts extends StateFacts {
@@ -15,7 +14,8 @@ interface ExplanationFacts extends StateFacts {
 export function explainHypervisor(facts: ExplanationFacts): SubjectNote {
   const { status, zone } = facts;
   // The status has the result of the latest check, so a note about a failed check adds nothing.
-  const latest = facts.latestNote && !isFailedCheck(facts.latestNote.note) ? facts.latestNote : undefined;
+  const latest =
+    facts.latestNote && facts.latestNote.note.verdict !== 'not checked' ? facts.latestNote : undefined;
   // A note is current if its run is responsible for the present state.
   const isCurrent = latest !== undefined && latest.run === status.run;
   const presentState = describePresentState(facts, isCurrent ? latest.note : undefined);

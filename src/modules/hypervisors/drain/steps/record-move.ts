@@ -10,10 +10,13 @@ import { readSignsBeforeWork } from '../../harm/signs/steps/read-signs.ts';
 import { watchServer } from '../../harm/steps/find-harm.ts';
 import { readComingImage, recordImageArrival } from '../../harm/trial/steps/record-image.ts';
 import { patienceOf } from '../../names/patience.ts';
+import { purposeOfRun } from '../../names/purpose.ts';
+import { type ActScope, recordAct } from '../../obstacles/steps/record-act.ts';
 import type { MoveDetails } from '../../tables/journaled-moves.ts';
-import { LAST_MOVES, SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
+import { SERVER_MOVES, type ServerMove, withMove } from '../../tables/servers.ts';
 import type { Sign } from '../../tables/signs-of-life.ts';
-import { recordChangeOfLoads } from '../../tables/steps/record-servers.ts';
+import { changeServer } from '../../tables/steps/change-servers.ts';
+import { countHostEvent } from '../../tables/steps/record-events.ts';
 import type { GuestMove } from './guest.ts';
 
 const VERBS = { live: 'Live-migrate', cold: 'Cold-migrate', stop: 'Shut down' };
@@ -93,7 +96,13 @@ async function recordResult<Result extends StepResult>(
   const { how, to } = result;
   const isAsIntended = by === 'stop' ? how === 'stopping' || how === 'stopped' : how === 'moved';
   const ofStop = by === 'stop' ? { signsBefore, comingImage: await readComingImage(scope, move.from) } : {};
-  if (isAsIntended) await recordMove(ctx, scope, move, { how: by, to, endedAt: arrivedAt, ...ofStop });
+  if (isAsIntended) {
+    await recordMove(ctx, scope, move, { how: by, to, endedAt: arrivedAt, ...ofStop });
+    await changeServer(scope, id, { from: move.from, to }, ({ status }) => ({
+      status: statusAfter(move, result, status),
+      diskGb: move.guest.diskGb,
+    }));
+  }
   const hasArrivedRunning = to !== undefined && !isStopped;
   if (!hasArrivedRunning) return result;
 
@@ -110,11 +119,18 @@ async function recordResult<Result extends StepResult>(
   return isFirstGuest || mustAwaitSigns ? { ...result, needsWatch: true } : result;
 }
 
+/** The daemon's look may have stored the status that the server had during its move. */
+function statusAfter({ guest }: GuestMove, { inError }: StepResult, before: string): string {
+  if (inError) return 'ERROR';
+  if (guest.by === 'stop' || guest.isStopped) return before === 'ERROR' ? before : 'SHUTOFF';
+  return before === 'PAUSED' && guest.by === 'live' ? before : 'ACTIVE';
+}
+
 /** For use inside a step. */
 export async function recordMove(
-  { runId: run }: Context<unknown>,
-  { table, since, now }: Pick<StepScope, 'table' | 'since' | 'now'>,
-  { guest, from, mandate }: GuestMove,
+  ctx: Context<unknown>,
+  scope: ActScope,
+  { guest, from, forDrainOf = from }: GuestMove,
   {
     endedAt,
     ...result
@@ -122,15 +138,22 @@ export async function recordMove(
     readonly endedAt?: EpochMs | undefined;
   },
 ): Promise<void> {
+  const { table, since, now } = scope;
   const times = { startedAt: since.getTime(), endedAt: endedAt ?? now().getTime() };
   const { id, name, isStopped } = guest;
-  if (result.to !== undefined) {
-    for (const host of [from, result.to]) table(LAST_MOVES).set(host, now().getTime());
-    await recordChangeOfLoads({ table, now }, guest, { from, to: result.to });
-  }
+  const [run, purpose] = [ctx.runId, purposeOfRun(ctx, forDrainOf)];
   const earlier = (await table(SERVER_MOVES).get(id)) ?? [];
-  const cause = { run, isForReinstallation: mandate.isReinstallation };
-  table(SERVER_MOVES).set(id, withMove(earlier, { name, from, ...cause, isStopped, ...result, ...times }));
+  // A resumed run verifies its later moves again.
+  const isKnown = earlier.some(
+    (one) => one.run === run && one.how === result.how && one.startedAt === times.startedAt,
+  );
+  if (isKnown) return;
+  table(SERVER_MOVES).set(
+    id,
+    withMove(earlier, { name, from, run, purpose, isStopped, ...result, ...times }),
+  );
+  const code = result.how === 'stop' ? 'shut-down' : 'moved-away';
+  if (result.how !== 'failed') await recordAct(ctx, scope, from, { code, facts: { count: 1 }, purpose });
 }
 
 /** What became of a server that a run had asked to shut down. */
@@ -150,13 +173,23 @@ export async function recordEndOfStop(
   }: { readonly id: string; readonly hypervisor: string; readonly stoppedBy: string },
   end: EndOfStop,
 ): Promise<void> {
+  if (!('why' in end))
+    await changeServer({ table, now }, id, { from: hypervisor }, () => ({ status: 'ACTIVE' }));
   const moves = (await table(SERVER_MOVES).get(id)) ?? [];
   const index = moves.findLastIndex(
     ({ how, from, run }) => how === 'stop' && from === hypervisor && run === stoppedBy,
   );
   // A server that has run again can lose power, and be started once more. That does not change its shutdown.
   if (index < 0 || moves[index]!.runningAt !== undefined) return;
-  table(SERVER_MOVES).set(id, completeStop(moves, index, end, now().getTime()));
+  const at = now().getTime();
+  table(SERVER_MOVES).set(id, completeStop(moves, index, end, at));
+  if (end.kind === 'never stopped')
+    await countHostEvent({ table }, hypervisor, {
+      at,
+      run: stoppedBy,
+      code: 'shut-down',
+      facts: { count: -1 },
+    });
 }
 
 function completeStop(

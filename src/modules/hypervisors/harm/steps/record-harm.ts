@@ -5,6 +5,7 @@ import type { StepScope } from '../../../../core/context.ts';
 import { ALL_REBOOTS } from '../../names/breakers.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { REBOOTS } from '../../tables/reboots.ts';
+import { addServerEvent } from '../../tables/steps/record-events.ts';
 import { isWatched, RECENT_REBOOT_MS, WATCHED_MACHINES } from '../../tables/watched-machines.ts';
 import {
   INTERRUPTED_SERVERS,
@@ -77,6 +78,13 @@ async function recordLosses(
     if (isSuspect(await table(WATCHED_SERVERS).get(loss.id))) await endCause(scope, suspectCause(loss));
     table(WATCHED_SERVERS).delete(loss.id);
     if (stored?.since !== loss.since) table(LOST_SERVERS).set(loss.id, loss);
+    const { id, noticedAt: at, since, symptom, hypervisor } = loss;
+    await addServerEvent(scope, id, {
+      at,
+      key: String(since),
+      code: 'harmed',
+      facts: { symptom, hypervisor },
+    });
   }
   log.warn(describeLosses(lost));
   const blamed = lost.filter((loss) => loss.isBlamed && !isHostFailure(loss) && !loss.isTolerated);

@@ -16,23 +16,17 @@ export function findLatestUpdates(facts: StoredFacts): UpdateStatus | undefined 
 
 /** After a failed reboot, the kernel is unknown until the host has been asked again. */
 export function findLatestBoot(facts: StoredFacts): { kernel?: string; bootedAt?: EpochMs } {
-  const { answer } = facts.seen;
+  const { answer, boot } = facts.seen;
   const reboot = findRebootSinceAnswer(facts);
+  const knownFrom = reboot === undefined ? (answer?.at ?? 0) : (reboot.requestedAt ?? reboot.at);
+  if (boot !== undefined && boot.at >= knownFrom) return { kernel: boot.kernel, bootedAt: boot.bootedAt };
   if (reboot === undefined) return { kernel: answer?.running, bootedAt: answer && parseBootTime(answer) };
   return reboot.verdict === Verdict.rebooted ? { kernel: reboot.kernel, bootedAt: reboot.at } : {};
 }
 
-/** Returns the newest count, or undefined if servers may have been moved since. */
-export function findLatestServerCount({
-  seen,
-  load,
-  lastMove = 0,
-  reboot,
-  maintenance,
-}: StoredFacts): number | undefined {
-  if (maintenance !== undefined) return undefined;
-  const wasCountedAgain = load !== undefined && load.at > seen.at;
-  if (wasCountedAgain) return lastMove > load.at ? undefined : load.servers;
+/** Undefined if the hypervisor has no load, and may have been drained since it was counted. */
+export function findLatestServerCount({ seen, load, reboot, maintenance }: StoredFacts): number | undefined {
+  if (load !== undefined) return load.servers;
   const wasDrained = seen.drainedSince || (reboot !== undefined && reboot.at >= seen.at);
-  return wasDrained || lastMove > seen.at ? undefined : seen.servers;
+  return wasDrained || maintenance !== undefined ? undefined : seen.servers;
 }

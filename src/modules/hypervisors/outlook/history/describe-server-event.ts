@@ -5,36 +5,48 @@ import { asSentence } from '../../../../common/text/sentence.ts';
 import { type ReportText, reportText } from '../../../../core/reports/text.ts';
 import { describeVerdict, verdictTone } from '../../../../core/reports/verdicts.ts';
 import { describeSymptom } from '../../harm/lost-servers/describe-losses.ts';
-import { type DescribedEvent, type EventWords, formatNamed, type Wording, wordEvent } from './event.ts';
-import type { Cause, ServerEvent, ServerEventFacts } from './server-events.ts';
+import type { Origin } from '../../names/event.ts';
+import { type DescribedEvent, type EventWords, nameWorkOf, type Wording, wordEvent } from './event.ts';
+import type { ServerEvent, ServerEventFacts } from './server-events.ts';
+
+const NOTICES: Record<ServerEventFacts['notified']['about'], string> = {
+  restart: 'a restart',
+  stop: 'a shutdown',
+  'cold-move': 'a restart on another hypervisor',
+  unpause: 'a brief unpause',
+  'network-gap': 'a move that interrupts its network',
+  question: 'a restart that needs consent',
+  outage: 'an outage',
+  retirement: 'a restart on another hypervisor',
+};
 
 const FOR_OPERATORS: Wording<ServerEventFacts, EventWords> = {
-  'live-migrated': ({ from, to, cause, tookMs }) => ({
+  'live-migrated': ({ from, to, tookMs }, origin) => ({
     tone: 'done',
-    text: `Nightshift live-migrated it from ${from} to ${to} for ${formatCause(cause)}. That took ${formatDuration(tookMs)}.`,
+    text: `Nightshift live-migrated it from ${from} to ${to} for ${nameWorkOf(origin)}. That took ${formatDuration(tookMs)}.`,
   }),
-  'cold-migrated': ({ from, to, cause, isStopped }) => {
+  'cold-migrated': ({ from, to, isStopped }, origin) => {
     const effect = isStopped ? ' while it was stopped, and did not start it' : ', which restarted it';
     return {
       tone: 'done',
-      text: `Nightshift cold-migrated it from ${from} to ${to} for ${formatCause(cause)}${effect}.`,
+      text: `Nightshift cold-migrated it from ${from} to ${to} for ${nameWorkOf(origin)}${effect}.`,
     };
   },
-  'migration-failed': ({ from, cause }) => ({
+  'migration-failed': ({ from }, origin) => ({
     tone: 'failed',
-    text: `Nightshift tried to live-migrate it away from ${from} for ${formatCause(cause)}, but the migration did not succeed.`,
+    text: `Nightshift tried to live-migrate it away from ${from} for ${nameWorkOf(origin)}, but the migration did not succeed.`,
   }),
-  'shut-down': ({ cause }) => ({ tone: 'held', text: `Nightshift shut it down for ${formatCause(cause)}.` }),
-  'lost-power': ({ from, cause }) => ({
+  'shut-down': (_, origin) => ({ tone: 'held', text: `Nightshift shut it down for ${nameWorkOf(origin)}.` }),
+  'lost-power': ({ from }, origin) => ({
     tone: 'needs',
-    text: `Nightshift found that it had lost power with ${from} during ${formatCause(cause)}.`,
+    text: `Nightshift found that it had lost power with ${from} during ${nameWorkOf(origin)}.`,
   }),
-  'running-again': ({ cause, offSince }) => ({
+  'running-again': ({ offSince }, origin) => ({
     tone: 'done',
     text:
       offSince === undefined
-        ? `It was started again after ${formatCause(cause)}.`
-        : reportText`It was started again. It had been off since ${{ at: offSince }}, for ${formatCause(cause)}.`,
+        ? `It was started again after ${nameWorkOf(origin)}.`
+        : reportText`It was started again. It had been off since ${{ at: offSince }}, for ${nameWorkOf(origin)}.`,
   }),
   'not-started': ({ kind, why }) =>
     kind === 'failed'
@@ -48,6 +60,10 @@ const FOR_OPERATORS: Wording<ServerEventFacts, EventWords> = {
     tone: 'failed',
     text: `Nightshift noticed a problem on ${hypervisor}: it ${describeSymptom(symptom)}.`,
   }),
+  notified: ({ about, from }) => ({
+    tone: 'fine',
+    text: reportText`Nightshift wrote to its owner about ${NOTICES[about]}, not before ${{ at: from }}.`,
+  }),
   noted: (note) => ({ tone: verdictTone(note.verdict), text: describeVerdict(note) }),
 };
 
@@ -57,13 +73,15 @@ const FOR_OWNER: Wording<ServerEventFacts, ReportText | undefined> = {
   'cold-migrated': ({ isStopped }) =>
     `We moved it to another machine${isStopped ? ' while it was shut down' : ', which restarted it'}.`,
   'migration-failed': () => 'We tried to move it to another machine, but that did not succeed.',
-  'shut-down': ({ cause }) => `We shut it down for ${formatCauseForOwner(cause)}.`,
-  'lost-power': ({ cause }) => `We found that it had lost power during ${formatCauseForOwner(cause)}.`,
+  'shut-down': (_, origin) => `We shut it down for ${nameWorkForOwner(origin)}.`,
+  'lost-power': (_, origin) => `We found that it had lost power during ${nameWorkForOwner(origin)}.`,
   'running-again': () => 'It was started again.',
   'not-started': ({ kind }) => `We ${kind === 'failed' ? 'could' : 'did'} not start it again.`,
   evacuated: () => 'We found that it had been started on another machine.',
   // Her list tells her of harm, once that is known not to be her own doing.
   harmed: () => undefined,
+  // She has the mail, and her list shows what still holds of it.
+  notified: () => undefined,
   noted: () => undefined,
 };
 
@@ -75,20 +93,6 @@ export function describeEventForOwner(event: ServerEvent): ReportText | undefine
   return wordEvent(FOR_OWNER, event);
 }
 
-function formatCause(cause: Cause): string {
-  switch (cause.kind) {
-    case 'reboot':
-    case 'reinstallation':
-      return `the ${cause.kind} of ${cause.hypervisor}`;
-    case 'maintenance':
-      return formatNamed(cause);
-    case 'defragmentation':
-      return 'a defragmentation';
-    case 'job':
-      return `the job ${cause.job}`;
-  }
-}
-
-function formatCauseForOwner(cause: Cause): string {
-  return cause.kind === 'maintenance' && cause.isOutage ? 'a planned outage' : 'maintenance';
+function nameWorkForOwner({ purpose }: Origin): string {
+  return purpose?.work === 'outage' ? 'a planned outage' : 'maintenance';
 }

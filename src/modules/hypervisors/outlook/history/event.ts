@@ -1,32 +1,22 @@
-/** What the histories of hypervisors and servers have in common: an event is a code with its facts. */
+/** How the events of hypervisors and servers are put into words and in order. */
 
-import { type EpochMs, toIso } from '../../../../common/time/instant.ts';
+import { toIso } from '../../../../common/time/instant.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import { formatText, type ReportText } from '../../../../core/reports/text.ts';
 import type { Tone } from '../../../../core/reports/verdicts.ts';
-import { formatSet } from '../../names/maintenance-name.ts';
-import type { MaintenanceFacts } from '../../tables/finished-maintenances.ts';
-
-interface Origin {
-  readonly at: EpochMs;
-  readonly run?: string | undefined;
-  /** The run of the maintenance that the event belongs to. */
-  readonly maintenance?: string | undefined;
-}
-
-/** `Facts` has the facts of each code. */
-export type EventOf<Facts, Code extends keyof Facts = keyof Facts> = {
-  [One in Code]: Origin & { readonly code: One; readonly facts: Facts[One] };
-}[Code];
+import type { Origin } from '../../names/event.ts';
+import { formatPurpose } from '../../names/purpose.ts';
 
 /** Has an entry for every code, so that a new event does not compile without its words. */
-export type Wording<Facts, Words> = { readonly [Code in keyof Facts]: (facts: Facts[Code]) => Words };
+export type Wording<Facts, Words> = {
+  readonly [Code in keyof Facts]: (facts: Facts[Code], origin: Origin) => Words;
+};
 
 export function wordEvent<Facts, Words, Code extends keyof Facts>(
   wording: Wording<Facts, Words>,
-  { code, facts }: { readonly code: Code; readonly facts: Facts[Code] },
+  event: Origin & { readonly code: Code; readonly facts: Facts[Code] },
 ): Words {
-  return wording[code](facts);
+  return wording[event.code](event.facts, event);
 }
 
 export interface EventWords {
@@ -37,7 +27,7 @@ export interface EventWords {
 export type DescribedEvent = Origin & EventWords & { readonly code: string };
 
 /** Newest first. Of events with the same time, the one that was listed last counts as the newest. */
-export function sortEvents<Event extends Origin>(events: readonly Event[]): Event[] {
+export function sortEvents<Event extends Pick<Origin, 'at'>>(events: readonly Event[]): Event[] {
   return events.toReversed().toSorted((a, b) => b.at - a.at);
 }
 
@@ -51,18 +41,7 @@ export function toHistory(events: readonly DescribedEvent[], zone: string): Subj
   }));
 }
 
-export interface NamedMaintenance {
-  readonly name: string;
-  readonly isOutage: boolean;
-  readonly isRetirement?: true | undefined;
-}
-
-export function nameMaintenance({ name, outage }: MaintenanceFacts): NamedMaintenance {
-  return { name, isOutage: outage !== undefined && !outage.isFinal, isRetirement: outage?.isFinal };
-}
-
 /** `the outage of rack-a`. */
-export function formatNamed({ name, isOutage, isRetirement }: NamedMaintenance): string {
-  if (isRetirement) return `the retirement of ${formatSet(name)}`;
-  return `the ${isOutage ? 'outage' : 'maintenance'} of ${formatSet(name)}`;
+export function nameWorkOf({ purpose }: Pick<Origin, 'purpose'>): string {
+  return purpose === undefined ? 'maintenance' : formatPurpose(purpose);
 }

@@ -10,7 +10,7 @@ import type { Visit } from '../../../../core/console/visit.ts';
 import type { SubjectNote } from '../../../../core/engine/runs/records.ts';
 import { OWNER_QUESTIONS } from '../../../openstack/owners/tables.ts';
 import { restartQuestionKey } from '../../actions/restart-questions.ts';
-import type { KnownServer } from '../../actions/servers.ts';
+import type { StoredServer } from '../../tables/servers.ts';
 import { serverLink } from '../links.ts';
 
 /** Returns undefined if the run has asked nobody. The note in `explanation` has the answers that the run has seen. */
@@ -20,7 +20,7 @@ export async function askedOwnersCard(
   {
     servers,
     explanation,
-  }: { readonly servers: readonly KnownServer[]; readonly explanation: SubjectNote | undefined },
+  }: { readonly servers: readonly StoredServer[]; readonly explanation: SubjectNote | undefined },
 ): Promise<HtmlContent> {
   const questions = [...(await visit.control.rows(OWNER_QUESTIONS))]
     .map(([serverId, question]) => ({ ...question, serverId }))
@@ -45,7 +45,7 @@ export async function askedOwnersCard(
 async function answerOrButton(
   visit: Visit,
   run: string,
-  server: Pick<KnownServer, 'id' | 'name'>,
+  server: Pick<StoredServer, 'id' | 'name'>,
 ): Promise<HtmlContent> {
   const recorded = await visit.control.answerTo(run, restartQuestionKey(server.id));
   if (recorded)

@@ -1,23 +1,24 @@
-/** The capacity of one hypervisor and the servers on it, as a job last read them from the cloud. */
+/** The capacity of one hypervisor and the servers on it, as they are stored. */
+
 import { byName } from '../../../../common/names.ts';
-import {
-  capitalised,
-  captioned,
-  card,
-  figures,
-  remark,
-  table,
-} from '../../../../core/console/parts/blocks.ts';
+import type { EpochMs } from '../../../../common/time/instant.ts';
+import { captioned, card, figures, remark, table } from '../../../../core/console/parts/blocks.ts';
 import { legend, stackedBar } from '../../../../core/console/parts/charts.ts';
 import { type Html, type HtmlContent, html } from '../../../../core/console/parts/html.ts';
 import { paged } from '../../../../core/console/parts/lists.ts';
-import { when } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import { nameDevice } from '../../../openstack/fleet/pinned.ts';
-import type { KnownServer } from '../../actions/servers.ts';
-import type { HypervisorLoad } from '../../tables/servers.ts';
-import { hypervisorLink, serverLink } from '../links.ts';
+import type { HypervisorLoad, StoredServer } from '../../tables/servers.ts';
+import { serverLink } from '../links.ts';
+import { asOf, describeStatus, lateLookWarning } from '../list-age.ts';
 import { formatMemoryInGib } from '../moves-card.ts';
+
+export interface HostServers {
+  readonly servers: readonly StoredServer[];
+  /** When they were last compared with Nova. */
+  readonly at: EpochMs;
+  readonly isHostSilent: boolean;
+}
 
 interface Resource {
   readonly label: string;
@@ -32,14 +33,14 @@ interface Resource {
 const MARKS = { unmovable: 'pinned', movable: 'drain', undivided: 'stays' } as const;
 
 /** `pinned` names the device, such as a GPU, that keeps the server from being live-migrated. */
-function isUnmovable(server: KnownServer): boolean {
+function isUnmovable(server: StoredServer): boolean {
   return server.pinned !== undefined;
 }
 
 export function capacityCard(
   visit: Visit,
-  { at, used, capacity }: HypervisorLoad,
-  servers: readonly KnownServer[],
+  { used, capacity }: HypervisorLoad,
+  { servers, at }: HostServers,
 ): Html {
   const unmovableServers = servers.filter(isUnmovable);
   const sumUnmovable = (amount: 'ramMb' | 'vcpus'): number =>
@@ -66,7 +67,7 @@ export function capacityCard(
       note: usageBar(resource, unmovableServers.length > 0),
     }));
   return card(
-    captioned('Capacity in use', `Updated ${when(at, visit)}`),
+    captioned('Capacity in use', asOf(visit, at)),
     figures(shown),
     unmovableServers.length > 0 &&
       legend({ [MARKS.unmovable]: 'Cannot be live-migrated', [MARKS.movable]: 'Other servers' }),
@@ -85,66 +86,28 @@ function usageBar({ used, total, unmovable }: Resource, hasUnmovableServers: boo
   );
 }
 
-/** `servers` may include some that have been moved away since they were listed. */
-export function serverCards(visit: Visit, hypervisor: string, servers: readonly KnownServer[]): HtmlContent {
-  if (servers.length === 0)
-    return card('Servers', remark('This hypervisor had no servers when a job last read the cloud.'));
-  const sorted = servers.toSorted((a, b) => b.ramMb - a.ramMb || byName(a.name, b.name));
-  const { moved, unmovable, others } = Object.groupBy(sorted, (server) => {
-    if (server.hypervisor !== hypervisor) return 'moved';
-    return isUnmovable(server) ? 'unmovable' : 'others';
-  });
-  return [
-    unmovable &&
-      serverCard(visit, unmovable, {
-        key: 'pinned',
-        title: 'Servers that cannot be live-migrated',
-        lastColumn: 'Reason',
-        lastCell: (server) => nameDevice(server.pinned ?? ''),
-      }),
-    others &&
-      serverCard(visit, others, {
-        key: 'servers',
-        title: unmovable ? 'Other servers' : 'Servers',
-        lastColumn: 'Status',
-        lastCell: (server) => capitalised(server.status.toLowerCase()),
-      }),
-    moved &&
-      serverCard(visit, moved, {
-        key: 'moved',
-        title: 'Recently migrated away',
-        lastColumn: 'Now on',
-        lastCell: (server) => hypervisorLink(server.hypervisor),
-      }),
-  ];
-}
-
-interface ServerList {
-  /** The query parameter that pages through the list. */
-  readonly key: string;
-  readonly title: string;
-  readonly lastColumn: string;
-  readonly lastCell: (server: KnownServer) => HtmlContent;
-}
-
-function serverCard(
-  visit: Visit,
-  servers: readonly KnownServer[],
-  { key, title, lastColumn, lastCell }: ServerList,
-): Html {
-  const titles = ['Server', 'Project', 'Memory', 'vCPUs', lastColumn];
-  const row = (server: KnownServer): HtmlContent[] => [
+export function serverCard(visit: Visit, { servers, at, isHostSilent }: HostServers): Html {
+  const sorted = servers.toSorted(
+    (a, b) => Number(isUnmovable(b)) - Number(isUnmovable(a)) || b.ramMb - a.ramMb || byName(a.name, b.name),
+  );
+  const titles = ['Server', 'Project', 'Memory', 'vCPUs', 'Status', 'Cannot be live-migrated'];
+  const row = (server: StoredServer): HtmlContent[] => [
     serverLink(server),
     server.project ?? server.projectId,
     formatMemoryInGib(server.ramMb),
     server.vcpus,
-    lastCell(server),
+    describeStatus(server.status, isHostSilent),
+    server.pinned && nameDevice(server.pinned),
   ];
-  const list = paged(
-    visit,
-    key,
-    servers,
-    (page) => html`<div class="tight">${table(titles, page.map(row))}</div>`,
-  );
-  return card(captioned(title, servers.length), list);
+  const list =
+    servers.length === 0
+      ? remark('This hypervisor has no servers.')
+      : paged(
+          visit,
+          'servers',
+          sorted,
+          (page) => html`<div class="tight">${table(titles, page.map(row))}</div>`,
+        );
+  const caption = servers.length === 0 ? asOf(visit, at) : `${servers.length}, ${asOf(visit, at)}`;
+  return card(captioned('Servers', caption), [lateLookWarning(visit, at), list]);
 }

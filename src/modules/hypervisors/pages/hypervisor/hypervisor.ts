@@ -26,48 +26,41 @@ import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
 import type { RunBrief, SubjectNote } from '../../../../core/engine/runs/runs.ts';
 import { Problem } from '../../../../core/http/problem.ts';
 import { listClaims, type ShownClaim } from '../../actions/claims.ts';
-import { type KnownServer, serversListedOn } from '../../actions/servers.ts';
+import { describeUnseen, listFormerHosts } from '../../actions/former-hosts.ts';
+import { isSilent, readListTime } from '../../actions/list-age.ts';
 import { explainPresent } from '../../actions/why/explain-hypervisor.ts';
 import { obstacleSections } from '../../actions/why/present-state.ts';
 import { CAMPAIGN_JOB, DRAIN_JOB } from '../../names/jobs.ts';
 import { Verdict } from '../../names/verdict.ts';
 import { campaignWork, WORDS } from '../../names/work.ts';
 import { namesInItem } from '../../outlook/fleet/obstructed.ts';
-import { readHostHistory } from '../../outlook/history/clients/read-history.ts';
-import { describeHostEvent } from '../../outlook/history/describe-host-event.ts';
-import {
-  isOff,
-  listHostsInTrouble,
-  listMaintenancesOf,
-  listServerStates,
-} from '../../outlook/maintenances/maintenance-state.ts';
+import { readHostEvents } from '../../outlook/history/clients/read-history.ts';
+import { describeHostEvents } from '../../outlook/history/describe-host-event.ts';
+import { listHostsInTrouble, listMaintenancesOf } from '../../outlook/maintenances/maintenance-state.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
-import { presentLoad } from '../../tables/present-load.ts';
 import { hasMissedUpdate } from '../../tables/reboots.ts';
-import { HYPERVISOR_LOADS } from '../../tables/servers.ts';
+import { HYPERVISOR_LOADS, SERVER_LISTS } from '../../tables/servers.ts';
 import { type FleetTile, fleetTiles } from '../fleet-tiles.ts';
 import { historyCard } from '../history-card.ts';
 import { maintenanceButtons, maintenancesCard, planOutageButton } from '../maintenances/maintenance-cards.ts';
 import { withReadMore } from '../obstacle-manual.ts';
 import { askedOwnersCard } from './asked-owners-card.ts';
 import { feedFindingsCard, hypervisorFixesCard } from './hypervisor-findings.ts';
-import { capacityCard, serverCards } from './hypervisor-servers.ts';
+import { capacityCard, type HostServers, serverCard } from './hypervisor-servers.ts';
 import { doObstaclesGiveNextStep, readNextSteps } from './next-step.ts';
 import { rolesCard } from './roles-card.ts';
 
 export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const { engine, overview, control, now } = visit;
   const { name = '' } = visit.params;
-  const tile = findTile(visit, name);
+  const tile = fleetTiles(overview).find((candidate) => candidate.name === name);
+  if (tile === undefined) return unseenPage(visit, name);
   const explanation = await explainPresent(engine, name, overview);
   const seen = overview.observed.get(name)?.seen;
   const load = await control.row(HYPERVISOR_LOADS, name);
   const maintenances = listMaintenancesOf(name, overview);
   const [maintenance] = maintenances;
-  const servers = withShutdowns(
-    load === undefined ? [] : await serversListedOn(control, name, load),
-    maintenance,
-  );
+  const listed = await readServers(visit, name);
   const claims = await listClaims(control, now.getTime());
   const claim = claims.find(({ hypervisor }) => hypervisor === name || hypervisor === shortName(name));
   // The hypervisors of an outage share its run, even once they are back, but not its troubles.
@@ -78,7 +71,8 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
       ? namesInItem(item).includes(name)
       : run !== undefined && run === tile.run && !(isOnlyNeighbour && !overview.open.has(run)),
   );
-  const ownersCard = tile.run && (await askedOwnersCard(visit, tile.run, { servers, explanation }));
+  const ownersCard =
+    tile.run && (await askedOwnersCard(visit, tile.run, { servers: listed?.servers ?? [], explanation }));
   // The card of the owners shows the same note in its own form.
   const isNoteShown = !ownersCard && explanation && isNoteWorthShowing(explanation, tile, overview);
   const main = [
@@ -87,8 +81,8 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
       needs.some(({ item }) => item?.subject === name && item.code === 'reboot-failed')
     ) && (await nextStepCard(visit, tile)),
     isNoteShown && (await noteCard(visit, explanation)),
-    load && serverCards(visit, name, servers),
-    await historyCard(visit, (await readHostHistory(engine, name, overview)).map(describeHostEvent)),
+    listed && serverCard(visit, listed),
+    await historyCard(visit, describeHostEvents(await readHostEvents(engine, name), tile.why)),
   ];
   const body = [
     heading(name, {
@@ -98,12 +92,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     }),
     needsSection(visit, needs),
     maintenancesCard(visit, maintenances),
-    load &&
-      capacityCard(
-        visit,
-        presentLoad(load),
-        servers.filter(({ hypervisor }) => hypervisor === name),
-      ),
+    load && listed && capacityCard(visit, load, listed),
     ownersCard,
     columns(main, [
       hypervisorFixesCard(visit, name),
@@ -115,19 +104,29 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   return { title: name, body };
 }
 
-/** The stored list may be older than the shutdowns of a maintenance. */
-function withShutdowns(servers: KnownServer[], maintenance: Maintenance | undefined): KnownServer[] {
-  if (maintenance === undefined) return servers;
-  const off = new Set(listServerStates(maintenance).flatMap((server) => (isOff(server) ? server.id : [])));
-  return servers.map((server) => (off.has(server.id) ? { ...server, status: 'SHUTOFF' } : server));
+async function readServers({ control, now }: Visit, name: string): Promise<HostServers | undefined> {
+  const at = await readListTime(control, name);
+  if (at === undefined) return undefined;
+  const servers = (await control.row(SERVER_LISTS, name)) ?? [];
+  return { servers, at, isHostSilent: await isSilent(control, name, now.getTime()) };
 }
 
-function findTile({ overview }: Visit, name: string): FleetTile {
-  const tile = fleetTiles(overview).find((candidate) => candidate.name === name);
-  if (tile !== undefined) return tile;
-  const suggestion = didYouMean(name, [...overview.observed.keys()]);
-  const hint = suggestion ? `. Did you mean ${suggestion}?` : '';
-  throw new Problem('not-found', `No job has seen a hypervisor named ${name}${hint}`);
+/** A hypervisor that has left Nova keeps its page, and one that no job has checked may be in a maintenance already. */
+async function unseenPage(visit: Visit, name: string): Promise<ConsolePage> {
+  const { engine, control, overview } = visit;
+  if (!(await listFormerHosts(control, overview)).includes(name)) {
+    const suggestion = didYouMean(name, [...overview.observed.keys()]);
+    const hint = suggestion ? `. Did you mean ${suggestion}?` : '';
+    throw new Problem('not-found', `No job has seen a hypervisor named ${name}${hint}`);
+  }
+  const [events, listed] = [await readHostEvents(engine, name), await readServers(visit, name)];
+  const body = [
+    heading(name, { trail: link('/hypervisors', 'Hypervisors'), lead: describeUnseen(name, events) }),
+    maintenancesCard(visit, listMaintenancesOf(name, overview)),
+    listed && serverCard(visit, listed),
+    await historyCard(visit, describeHostEvents(events)),
+  ];
+  return { title: name, body };
 }
 
 function actionButtons(

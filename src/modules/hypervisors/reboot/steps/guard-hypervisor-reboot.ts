@@ -12,8 +12,8 @@ import { askBoot } from '../../machine/probes/steps/ask-host.ts';
 import { NEEDS_ATTENTION } from '../../names/needs-attention.ts';
 import type { ObstacleCode } from '../../names/obstacle.ts';
 import { asReason, type Reason } from '../../names/reason.ts';
+import { recordAct } from '../../obstacles/steps/record-act.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
-import { addHostRecord } from '../../tables/steps/host-records.ts';
 import type { ExpectedHost } from '../boot-checks/post-reboot-checks.ts';
 import { writeExpectedState } from '../boot-checks/steps/verify-host.ts';
 import { REBOOT_HELD } from '../reinstall/reinstall-story.ts';
@@ -53,13 +53,7 @@ export function guardHypervisorReboot(ctx: Ctx, reboot: HypervisorReboot): Reboo
     // If this run is lost during the reboot, `nightshift orphan return` reads from a file what it has to verify.
     beforeRequest: () => writeExpectedState(ctx, name, expected),
 
-    afterRequest: (scope, kernel) =>
-      addHostRecord(scope, name, {
-        kind: 'reboot-request',
-        at: scope.now().getTime(),
-        run: ctx.runId,
-        kernel,
-      }),
+    afterRequest: (scope, kernel) => recordAct(ctx, scope, name, { code: 'reboot-began', facts: { kernel } }),
 
     async onRefusal({ why, code }, scope, isHeld) {
       // A resumed run repeats a failed step, but not a skipped one.

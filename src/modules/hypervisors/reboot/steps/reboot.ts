@@ -36,7 +36,7 @@ export interface RebootGuard {
   /** The last checks before the request. */
   readonly findObstacle: (scope: StepScope) => Promise<Reason<ObstacleCode> | undefined>;
   readonly beforeRequest?: () => Promise<void>;
-  readonly afterRequest?: (scope: StepScope, kernel: string) => void;
+  readonly afterRequest?: (scope: StepScope, kernel: string) => Promise<void>;
   /** A check or the machine has refused, or with `isHeld`, a claim or a stop. Returns the result of the step, or throws to fail it. */
   readonly onRefusal: (
     refusal: StoredReason,
@@ -73,6 +73,12 @@ export async function rebootMachine(
   guard: RebootGuard,
 ): Promise<RebootRequestResult> {
   const { name, mandate, kernel } = boot;
+  const { verify } = guard.stepOptions;
+  const verifyAndRecord = async (scope: StepScope) => {
+    const verdict = await verify!(scope);
+    if (verdict.happened === 'yes') await guard.afterRequest?.(scope, kernel);
+    return verdict;
+  };
   const options = {
     label: `Reboot ${name}`,
     phase: 'reboot',
@@ -80,6 +86,7 @@ export async function rebootMachine(
     hasPointOfNoReturn: true,
     timeoutMs: 15 * MINUTE_MS,
     ...guard.stepOptions,
+    ...(verify && { verify: verifyAndRecord }),
   };
   const stored = await ctx.step(rebootKey(name), options, async (scope) => {
     const obstacle = await guard.findObstacle(scope);
@@ -98,7 +105,7 @@ export async function rebootMachine(
     const request = await requestReboot(ctx, boot, scope);
     if (!request.asked) return guard.onRefusal(request, scope);
     await endWatch(scope, name);
-    guard.afterRequest?.(scope, kernel);
+    await guard.afterRequest?.(scope, kernel);
     return request;
   });
   // The step has no value if a person has confirmed that it took effect.

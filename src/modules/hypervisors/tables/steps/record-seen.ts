@@ -5,16 +5,46 @@ import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { BATCHES } from '../batches.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../last-seen.ts';
 import { type FleetCheck, mergeFleetCheck } from '../merge-last-seen.ts';
+import { addBootEvent, toSeenBoot } from './record-boot.ts';
+import { addHostEvent } from './record-events.ts';
 
-export async function recordFleetCheck({ table, now }: StepScope, check: FleetCheck): Promise<void> {
+export async function recordFleetCheck(scope: StepScope, check: FleetCheck): Promise<void> {
+  const { table, now } = scope;
   const rows = table(LAST_SEEN);
   const before = await rows.all();
   const after = mergeFleetCheck(before, check, now().getTime());
   for (const name of before.keys().filter((one) => !after.has(one))) {
     rows.delete(name);
     table(BATCHES).delete(name);
+    await addHostEvent(scope, name, check.at, { at: check.at, code: 'left-nova', facts: {} });
   }
-  for (const [name, seen] of after) rows.set(name, seen);
+  for (const [name, seen] of after) {
+    const isNewest = seen.answer?.at === check.at && (seen.boot?.at ?? 0) <= check.at;
+    rows.set(name, isNewest ? await recordAnswer(scope, name, before.get(name), seen) : seen);
+  }
+}
+
+/** Writes the events for what is new in the answer of a host, and returns its row with the boot that it has reported. */
+async function recordAnswer(
+  scope: StepScope,
+  name: string,
+  before: SeenHypervisor | undefined,
+  seen: SeenHypervisor,
+): Promise<SeenHypervisor> {
+  const answer = seen.answer!;
+  const { at, need, why } = answer;
+  const earlier = before?.answer?.need;
+  const isNewNeed = need === 'yes' && seen.unpatched?.since === at;
+  if (isNewNeed || (need === 'unclear') !== (earlier === 'unclear'))
+    await addHostEvent(scope, name, at, {
+      at,
+      code: 'checked',
+      facts: { hasAnswered: need !== 'unclear', why },
+    });
+  if (answer.need === 'unclear') return seen;
+  const boot = toSeenBoot(answer, at);
+  await addBootEvent(scope, name, before, boot);
+  return { ...seen, boot };
 }
 
 /** Records what a run has done to a hypervisor, or has seen of it. `disabled: undefined` means that the run has enabled it. */

@@ -5,18 +5,11 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { Context, StepScope } from '../../../../core/context.ts';
 import type { Cloud, Fleet, Server } from '../../../openstack/fleet/cloud.ts';
 import { responsibleOwners } from '../../../openstack/owners/steps/responsible-owners.ts';
+import { mergeList, mergeLoad, type Reading } from '../change-load.ts';
 import { OWNER_NOTICES } from '../owner-notices.ts';
 import { PLAN_OBSTACLES } from '../plan-obstacles.ts';
-import { listMissedChanges, withChange } from '../present-load.ts';
-import {
-  HYPERVISOR_LOADS,
-  LAST_MOVES,
-  type LoadChange,
-  SERVER_LISTS,
-  SERVER_MOVES,
-  SHELVED,
-  type StoredServer,
-} from '../servers.ts';
+import { SERVER_EVENTS } from '../server-events.ts';
+import { HYPERVISOR_LOADS, SERVER_LISTS, SERVER_MOVES, SHELVED, type StoredServer } from '../servers.ts';
 
 const MAX_NEW_PROJECTS = 500;
 /** Keystone is asked for each user and project, so a large cloud learns its owners over several checks. */
@@ -30,7 +23,7 @@ type Recipients = ReadonlyMap<string, StoredServer['recipient']>;
 
 /** For use inside a step. Lists that have not changed are not written again. */
 export async function recordServers(
-  { cloud }: Context<unknown>,
+  { cloud }: Pick<Context<unknown>, 'cloud'>,
   { table }: Pick<StepScope, 'table'>,
   {
     fleet: { hypervisors, servers },
@@ -42,49 +35,44 @@ export async function recordServers(
   const before = new Map(await lists.all());
   const existing = new Set(servers.map(({ id }) => id));
   for (const list of before.values())
-    for (const { id } of list) if (!existing.has(id)) table(SERVER_MOVES).delete(id);
+    for (const { id, changedAt = 0 } of list)
+      if (!existing.has(id) && changedAt < at) forgetServer({ table }, id);
 
   const projects = await readProjectNames(cloud, servers, [...before.values()].flat());
   const earlier = listRecipients(before);
   const earlierLoads = await loads.all();
   const serversOn = Map.groupBy(servers, ({ hypervisor }) => hypervisor);
-  const writeList = (key: string, members: readonly Server[]): void => {
-    const list = members.map((server) => ({
+  const writeList = async (key: string, members: readonly Server[]): Promise<Reading> => {
+    const read = members.map((server) => ({
       ...toStored(server, projects),
       recipient: recipients?.get(server.id) ?? earlier.get(server.id),
     }));
-    if (JSON.stringify(list) !== JSON.stringify(before.get(key))) lists.set(key, list);
+    const [reading, listed] = [{ at, servers: read }, before.get(key)];
     before.delete(key);
+    const merge = (stored: readonly StoredServer[] = []): StoredServer[] => {
+      // Whatever has left the list since this step has read it stays out.
+      const hasLeft = ({ id }: StoredServer): boolean =>
+        listed?.some((one) => one.id === id) === true && !stored.some((one) => one.id === id);
+      return mergeList(stored, reading, earlierLoads.get(key)).filter((server) => !hasLeft(server));
+    };
+    if (JSON.stringify(merge(listed)) !== JSON.stringify(listed)) await lists.update(key, merge);
+    return reading;
   };
-  for (const { name, capacity, used } of hypervisors) {
-    const members = serversOn.get(name) ?? [];
-    const moved = listMissedChanges(earlierLoads.get(name), { at, servers: members });
-    loads.set(name, { at, servers: members.length, capacity, used, moved });
-    writeList(name, members);
-  }
+  await Promise.all(
+    hypervisors.map(async (host) => {
+      const reading = await writeList(host.name, serversOn.get(host.name) ?? []);
+      await loads.update(host.name, (stored) => mergeLoad(stored, reading, host));
+    }),
+  );
   const shelved = servers.filter(({ status }) => status === 'SHELVED_OFFLOADED');
-  if (shelved.length > 0) writeList(SHELVED, shelved);
+  if (shelved.length > 0) await writeList(SHELVED, shelved);
   // The hypervisors that are left over are no longer in the cloud.
-  for (const removed of before.keys())
-    for (const rows of [loads, lists, table(LAST_MOVES)]) rows.delete(removed);
+  for (const removed of before.keys()) for (const rows of [loads, lists]) rows.delete(removed);
 }
 
-/** For use inside the step that has moved the server. One that was created after the last reading is in no load. */
-export async function recordChangeOfLoads(
-  { table, now }: Pick<StepScope, 'table' | 'now'>,
-  { id, ramMb, diskGb }: { readonly id: string; readonly ramMb: number; readonly diskGb: number },
-  { from, to }: { readonly from: string; readonly to: string },
-): Promise<void> {
-  const at = now().getTime();
-  const loads = table(HYPERVISOR_LOADS);
-  const listedOn = (await loads.get(from))?.moved?.find((change) => change.id === id)?.listedOn ?? from;
-  const listed = (await table(SERVER_LISTS).get(listedOn))?.find((server) => server.id === id);
-  if (listed === undefined) return;
-  const size = { vcpus: listed.vcpus, ramMb, diskGb };
-  const record = (host: string, kind: LoadChange['kind']): Promise<void> =>
-    loads.update(host, (load) => load && withChange(load, { id, at, kind, listedOn, size }));
-  await record(from, 'left');
-  await record(to, 'arrived');
+export function forgetServer({ table }: Pick<StepScope, 'table'>, id: string): void {
+  table(SERVER_MOVES).delete(id);
+  table(SERVER_EVENTS).delete(id);
 }
 
 function listRecipients(lists: ReadonlyMap<string, readonly StoredServer[]>): Recipients {
@@ -128,7 +116,7 @@ async function readProjectNames(
   return { ...known, ...learned };
 }
 
-function toStored(
+export function toStored(
   { id, name, projectId, status, size, pinned, addresses }: Server,
   projects: Readonly<Record<string, string | undefined>>,
 ): StoredServer {
@@ -141,6 +129,7 @@ function toStored(
     status,
     ramMb: size.ramMb,
     vcpus,
+    diskGb: size.diskGb,
     pinned,
     addresses,
   };

@@ -6,10 +6,10 @@ import type { Note } from '../../../../../src/core/engine/job.ts';
 import { renderReport } from '../../../../../src/core/reports/render-text.ts';
 import { explainHypervisor } from '../../../../../src/modules/hypervisors/actions/why/explain-state.ts';
 import { withRoles } from '../../../../../src/modules/hypervisors/machine/roles/host-roles.ts';
-import { describeHostEvent } from '../../../../../src/modules/hypervisors/outlook/history/describe-host-event.ts';
+import { describeHostEvents } from '../../../../../src/modules/hypervisors/outlook/history/describe-host-event.ts';
 import { toHistory } from '../../../../../src/modules/hypervisors/outlook/history/event.ts';
-import { listHostEvents } from '../../../../../src/modules/hypervisors/outlook/history/host-events.ts';
 import { describeWait } from '../../../../../src/modules/hypervisors/reboot/waits/wait-report.ts';
+import type { HostEvent } from '../../../../../src/modules/hypervisors/tables/host-events.ts';
 import { type Rows, statusFromRows } from '../../support/stored-facts.ts';
 import { waitRow } from '../../support/wait-row.ts';
 
@@ -33,8 +33,14 @@ const noteBy = (run: string, time: string, note: Omit<Note, 'subject'>) => ({
 function why(facts: Rows, latestNote?: ReturnType<typeof noteBy>) {
   const status = statusFromRows('hv02', facts);
   const now = Date.parse(at('23:00'));
-  const note = latestNote && { ...latestNote.note, run: latestNote.run, at: latestNote.at };
-  const events = listHostEvents({ ...facts, status, latestNote: note }).map(describeHostEvent);
+  const { reboot } = facts;
+  const stored: HostEvent[] = [
+    { at: answer.at, code: 'checked', facts: { hasAnswered: true, why: answer.why } },
+  ];
+  if (reboot) stored.push({ at: reboot.at, code: 'rebooted', facts: reboot });
+  if (latestNote?.run === 'r2')
+    stored.push({ at: Date.parse(latestNote.at), code: 'noted', facts: latestNote.note });
+  const events = describeHostEvents(stored, status.why);
   const known = {
     ...explainHypervisor({ ...facts, status, latestNote, now, zone: 'UTC' }),
     history: toHistory(events, 'UTC'),
@@ -159,26 +165,6 @@ it('lists the additional roles of a rebooted hypervisor only once', () => {
   const { lines } = why({ seen: { ...seen, roles }, reboot });
 
   expect(lines.filter((line) => line.includes('Ceph'))).toEqual(['Host roles: Ceph OSDs.']);
-});
-
-it.each([
-  ['its own run', 'reboot-hypervisors~1~hv02', 'done', 0],
-  ['its campaign', 'reboot-hypervisors~1', 'done', 0],
-  ['its own run, before it was resumed', 'reboot-hypervisors~1~hv02', 'needs you', 1],
-  ['a later maintenance', 'drain-hypervisor~2', 'done', 1],
-])('lists a reboot once in the history, next to a note of %s', (_, run, verdict, count) => {
-  const reboot = {
-    verdict: 'done',
-    at: Date.parse(at('22:30')),
-    why: 'the record',
-    kernel: '2',
-    run: 'reboot-hypervisors~1~hv02',
-    took: [],
-  } as const;
-
-  const { history = [] } = why({ seen, reboot }, noteBy(run, '22:40', { verdict, why: 'the note' })).known;
-
-  expect(history.filter((event) => event.at === at('22:40'))).toHaveLength(count);
 });
 
 it('calls a blocked hypervisor blocked in its history', () => {

@@ -31,6 +31,7 @@ async function openSite(settings: string) {
     startedAt: 1,
     endedAt: 2,
     run: 'defragment-hypervisors~1',
+    purpose: { work: 'defragmentation', of: 'defragment-hypervisors' },
   } as const;
   await control.setRow({ table: SERVER_MOVES, key: 'a', value: [move] }, KIM);
   return opened;

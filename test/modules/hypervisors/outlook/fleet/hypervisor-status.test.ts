@@ -47,10 +47,9 @@ it.each([
   ['is down', { seen: { ...seen, up: false } }, ['down', 'old', 4]],
   ['is claimed', { seen, claim: CLAIM }, ['claimed', 'old', 4]],
   ['is in use by a run', { seen, activeRun: 'r' }, ['in-progress', 'old', 4]],
-  ['has received a server since', { seen, lastMove: AFTER }, ['needs-reboot', 'old', undefined]],
   [
     'was counted again after it had received servers',
-    { seen, lastMove: AFTER, load: { at: Date.parse('2026-11-24T23:30:00Z'), servers: 9 } },
+    { seen, load: { at: Date.parse('2026-11-24T23:30:00Z'), servers: 9 } },
     ['needs-reboot', 'old', 9],
   ],
   ['was never checked', { seen: { ...seen, answer: undefined } }, ['unknown', undefined, 4]],

@@ -31,32 +31,10 @@ it('has the claims and requests that name a hypervisor, in full or not, and none
   const { history } = (await site.ask('/api/v1/why/hypervisor/hv1')).json as Partial<SubjectNote>;
 
   expect(history).toMatchObject([
-    { code: 'action', text: 'kim requested a reboot of hv1.example.org: "BIOS".' },
+    { code: 'action', text: 'kim requested a reboot: "BIOS".' },
     { code: 'unclaimed', text: 'kim removed the claim.' },
     { code: 'claimed', text: expect.stringMatching(/^kim claimed it until .*: "fan"\.$/) },
   ]);
-});
-
-it('follows the activity when it grows, expires, or goes back after a restore', async () => {
-  const redis = site.testBed.redis.connect();
-  const stream = '{nightshift}:activity';
-  const claim = (key: string) =>
-    site.engine.control.via('cli').setRow({ table: 'claims', key, value: {} }, KIM);
-  const query = { all: false, limit: 100, matches: () => true };
-  const changes = [
-    () => claim('a').then(() => claim('b')),
-    () => redis.xtrim(stream, 'MAXLEN', 2),
-    async () => redis.xdel(stream, await site.engine.audit.position()),
-    () => redis.del(stream),
-  ];
-
-  for (const change of changes) {
-    await change();
-    expect(await site.engine.audit.page({ ...query, isRecent: true })).toEqual(
-      await site.engine.audit.page(query),
-    );
-  }
-  redis.disconnect();
 });
 
 it('shows an owner the events of her own servers, as far as her link reaches', async () => {

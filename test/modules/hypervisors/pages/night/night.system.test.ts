@@ -113,7 +113,7 @@ describe('a server', () => {
     const results = await kim.open('/search?q=web-2');
 
     expect(results.text).toContain('Nightshift live-migrated it from hv1 to hv3');
-    expect((await results.follow('web-298')).text).toContain('This server was on hv3');
+    expect((await results.follow('web-298')).text).toContain('This server is on hv3');
   });
 
   it("lists a server on its hypervisor's page, with the reason why it cannot be migrated", async () => {

@@ -25,13 +25,14 @@ import {
 } from '../../../tables/nights.ts';
 import { isDueForNewSystem } from '../../../tables/reboot-need.ts';
 import { addNightEntry, beganByDay, NIGHT_RECORD_STEP } from '../../../tables/steps/add-night-entry.ts';
-import { addHostRecord, deleteHostRecords } from '../../../tables/steps/host-records.ts';
+import { deleteHostEvents, setHostEvent } from '../../../tables/steps/record-events.ts';
 import { refreshServers } from '../../../tables/steps/record-servers.ts';
 import type { CampaignResult } from '../../campaign-result.ts';
 import { type NightSummary, summariseNight } from '../night-summary.ts';
 import { listNotRebooted } from '../not-rebooted.ts';
 
 const MAX_NIGHTS_DELETED_AT_ONCE = 50;
+const MAX_HOSTS_TRIMMED_AT_ONCE = 200;
 
 type SavedNight = NightSummary & {
   readonly date: string;
@@ -85,7 +86,7 @@ async function saveNight(
     dueForNewSystem: due.length > 0 ? due : undefined,
     forecast: forecast?.run === ctx.runId ? forecast : undefined,
   });
-  if (!isByDay) recordLeftOut(scope, { run: ctx.runId, night: date }, notRebooted);
+  if (!isByDay) await recordLeftOut(scope, { run: ctx.runId, night: date }, notRebooted);
   const entries = await readEntries();
   if (!isByDay) await countNight(scope, date, ctx.zone);
   await deleteExpired(ctx, scope);
@@ -101,15 +102,17 @@ async function saveNight(
 }
 
 /** A host that has failed or was given back has its outcome, and one that waits for its turn was not left out. */
-function recordLeftOut(
+async function recordLeftOut(
   scope: StepScope,
-  campaign: { readonly run: string; readonly night: string },
+  { run, night }: { readonly run: string; readonly night: string },
   notRebooted: readonly NotRebooted[],
-): void {
+): Promise<void> {
   const at = scope.now().getTime();
   for (const { names, state, awaitsRing, why } of notRebooted) {
     if (awaitsRing || state === 'postponed' || state === 'failed' || state === 'returned') continue;
-    for (const name of names) addHostRecord(scope, name, { kind: 'left-out', at, ...campaign, why });
+    const event = { at, run, code: 'left-out', facts: { nights: [night], why } } as const;
+    // A second campaign in the night replaces the event of the first.
+    for (const name of names) await setHostEvent(scope, name, `night ${night}`, event);
   }
 }
 
@@ -122,24 +125,15 @@ async function deleteExpired(
   const keptFrom = now().getTime() - keepDays * DAY_MS;
   const oldestKept = nightOf(keptFrom, zone);
   const expired = [...(await table(NIGHTS).all()).keys()].filter((date) => date < oldestKept);
-  const hosts = new Set<string>();
   // A site that sets the option after years catches up over several nights, so that no single write is huge.
   for (const date of expired.toSorted().slice(0, MAX_NIGHTS_DELETED_AT_ONCE)) {
     const entries = table(nightTable(date));
-    for (const [key, names] of await entries.all(listHostsOf)) {
-      entries.delete(key);
-      for (const name of names) hosts.add(name);
-    }
+    for (const key of (await entries.all(() => true)).keys()) entries.delete(key);
     table(NIGHTS).delete(date);
   }
-  for (const name of hosts) await deleteHostRecords(scope, name, keptFrom);
+  await deleteHostEvents(scope, keptFrom, MAX_HOSTS_TRIMMED_AT_ONCE);
   for (const [run, endedAt] of await table(FINISHED_MAINTENANCES).all((row) => row.endedAt))
     if (endedAt < keptFrom) table(FINISHED_MAINTENANCES).delete(run);
-}
-
-function listHostsOf(entry: NightEntry): string[] {
-  if (entry.kind === 'reboot') return [entry.name];
-  return entry.kind === 'campaign' ? entry.notRebooted.flatMap(({ names }) => names) : [];
 }
 
 function findOpenWindow({ window }: Context<unknown>, at: Date): CampaignEntry['window'] {

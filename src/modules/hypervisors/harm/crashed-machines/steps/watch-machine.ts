@@ -6,6 +6,7 @@
  * A rebooted hypervisor also has to prove itself with one server, its first guest, before others may be migrated to it.
  * Its row has `hasKeptFirstGuest` once that server has stayed well. All of this is for use inside a step.
  */
+
 import { mayBeSameHost } from '../../../../../common/names.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
@@ -13,6 +14,8 @@ import { BREAKERS } from '../../../../../core/breakers/breakers.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { hasUpdate, type Update } from '../../../names/update.ts';
 import { nameInOwnStop, updateBreaker } from '../../../tables/reboot-breakers.ts';
+import { recordHostBoot } from '../../../tables/steps/record-boot.ts';
+import { addHostEvent } from '../../../tables/steps/record-events.ts';
 import { recordHypervisorChange } from '../../../tables/steps/record-seen.ts';
 import {
   type Crash,
@@ -146,6 +149,7 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
     boot?.bootId !== change.boot?.bootId ||
     boot?.endedAt !== change.boot?.endedAt;
   if (isOvertaken) return false;
+  await recordEventOf(scope, change);
 
   if (change.kind === 'fell-silent') {
     const { outage, guests, isShared, witnesses, hasCompany } = change;
@@ -196,6 +200,28 @@ async function recordMachineChange(scope: Scope, change: MachineChange): Promise
         change.kind === 'crashed' && !boot ? afterUnwatchedCrash(silence, change, noticedAt) : undefined,
     });
   return true;
+}
+
+async function recordEventOf(scope: Scope, change: MachineChange): Promise<void> {
+  const { name, presentBoot, silence } = change;
+  const now = scope.now().getTime();
+  if (change.kind === 'fell-silent')
+    await addHostEvent(scope, name, change.outage.at, {
+      at: change.outage.at,
+      code: 'fell-silent',
+      facts: {},
+    });
+  if (change.kind === 'stayed-up')
+    await addHostEvent(scope, name, silence?.at ?? now, { at: now, code: 'answered', facts: {} });
+  if (change.kind === 'crashed') {
+    const { outage, isUncertain } = change;
+    await addHostEvent(scope, name, outage.at, {
+      at: outage.at,
+      code: 'crashed',
+      facts: { kind: outage.kind, isUncertain },
+    });
+  }
+  if (presentBoot !== undefined) await recordHostBoot(scope, name, presentBoot);
 }
 
 /** The silence lasts until the host is back. Operators hear of its end, unless they hear of its lost servers just then. */

@@ -7,7 +7,7 @@ import { switchService } from './switch-service.ts';
 
 /** For use inside a step. `from` is the reason that Nova has just reported. Throws if a guard refuses. */
 export async function disableAsCleanup(
-  ctx: Pick<Context<unknown>, 'cloud' | 'zone'>,
+  ctx: Pick<Context<unknown>, 'cloud' | 'zone' | 'runId' | 'options'>,
   scope: StepScope,
   name: string,
   reasons: { readonly from: string | undefined; readonly to: string },

@@ -10,6 +10,7 @@ import {
   OWNER_NOTICES,
   type ServerNotice,
 } from '../../../tables/owner-notices.ts';
+import { addServerEvent } from '../../../tables/steps/record-events.ts';
 import type { EntryToMail } from './entry-to-mail.ts';
 
 const TOPICS: Partial<Record<ListEntry['kind'], NewsTopic>> = {
@@ -34,6 +35,13 @@ export async function recordEntry(
   if (entry.kind === 'live-move') return;
   const { id } = entry.server;
   const posted = { email: owner?.email ?? null, at: now().getTime(), receipt };
+  if (owner !== undefined && !news.isUnsent && (isPlannedEntry(entry) || entry.kind === 'outage')) {
+    const about = entry.kind === 'outage' && entry.how === 'move' ? 'retirement' : entry.kind;
+    const [facts, key] = [{ about, from: entry.from } as const, `${about} ${entry.from}`];
+    const isReminder = isPlannedEntry(entry) && follows !== undefined;
+    if (!isReminder)
+      await addServerEvent({ table }, id, { at: posted.at, run: runId, key, code: 'notified', facts });
+  }
   if (!isPlannedEntry(entry)) {
     const row = {
       ...posted,

@@ -18,7 +18,7 @@ import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { maintenancesOf } from '../../../tables/maintenances.ts';
 import { OUT_OF_SERVICE } from '../../../tables/out-of-service.ts';
 import { nextRebootRecord, REBOOTS } from '../../../tables/reboots.ts';
-import { addHostRecord } from '../../../tables/steps/host-records.ts';
+import { addHostEvent } from '../../../tables/steps/record-events.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { askPackages } from '../../../updates/package-managers/steps/ask-packages.ts';
 import { findBootVersions } from '../../../updates/patched/boot-versions.ts';
@@ -94,7 +94,8 @@ export async function recordNewBoot(
   } as const;
   const records = scope.table(REBOOTS);
   records.set(name, nextRebootRecord(await records.get(name), reboot));
-  addHostRecord(scope, name, { kind: 'boot', at: reboot.at, run: reboot.run, why: reboot.why });
+  const { at, run, why } = reboot;
+  await addHostEvent(scope, name, boot.bootId, { at, run, code: 'passed', facts: { why } });
   for (const cause of [failureCause(name), updateFailureCause(name, update)]) await endCause(scope, cause);
   // Until the next campaign, every view would still count it as due.
   await findNeedAgain(ctx, name, scope);

@@ -16,6 +16,7 @@ import { reviewLostArguments } from '../../../machine/probes/steps/lost-argument
 import { CHECKS_FAILED } from '../../../names/reason.ts';
 import { checksKey } from '../../../names/step-keys.ts';
 import { type CheckFindings, SLOWEST_BOOT_MS } from '../../../tables/reboots.ts';
+import { recordHostBoot } from '../../../tables/steps/record-boot.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import type { VerificationDetails } from '../../reboot-story.ts';
 import {
@@ -87,6 +88,7 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
     const advice = howToAccept(name, findings);
     if (advice !== undefined) scope.log.info(asSentence(advice));
     if (passedIn === undefined) throw toFailure(verification, progress, findings);
+    await recordHostBoot(scope, name, passedIn);
     await onPassed(scope, passedIn);
     const newlyLost = checks.flatMap(({ lostArguments = [] }) => lostArguments);
     await reviewLostArguments(ctx, scope, name, newlyLost);

@@ -32,6 +32,7 @@ import { describeUnchanged, findRepeated, listAdded, withReplaced } from '../out
 import { findFixedTimes } from '../plan/schedule-moves.ts';
 import { previewOutage } from '../plan/steps/preview-outage.ts';
 import { listPreviewedOfRetirement } from '../retirement-news.ts';
+import { recordPlan } from './record-changes.ts';
 import { storeRow } from './stored-row.ts';
 
 /** Returns why the outage is refused, or null. `wanted` is its row without a plan. */
@@ -142,8 +143,9 @@ async function planAndStore(
 
   const planned = withPlan(row, asked, plan, now);
   const reported = (isFinal ? listPreviewedOfRetirement : listPreviewedKeys)(planned, now);
-  if (earlier === undefined) storeRow(scope.table, { ...planned, reported });
+  if (earlier === undefined) await storeRow(scope.table, { ...planned, reported });
   else scope.table(MAINTENANCE_CHANGES).set(`${row.name} ${ctx.runId}`, change(planned.outage!, reported));
+  if (earlier !== undefined) await recordPlan(scope, { ...planned, by: wanted.by, changedAt: now }, earlier);
   if (reworded === row.run) {
     const { by, reason } = wanted;
     await scope.table(MAINTENANCES).update(reworded, (last) => last && { ...last, by, reason });

@@ -120,7 +120,7 @@ export async function drainNow(ownCtx: Ctx, row: Maintenance): Promise<DrainEnd>
     // This run has the lease, so the run of such a row was killed.
     for (const [run, other] of await table(MAINTENANCES).all())
       if (other.name === name && needsOpenRun(other)) await finishRow(scope, run, 'its run was killed');
-    storeRow(table, row);
+    await storeRow(table, row);
     noteHost(ctx, row);
   });
   const result = await disableForMaintenance(ctx, maintenance);

@@ -3,6 +3,7 @@
 import { PermanentError } from '../../../../../common/errors.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { STANDING_RUNS } from '../../../../../core/engine/runs/standing-runs.ts';
+import { purposeOfMaintenance } from '../../../names/purpose.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import { maintenanceReason } from '../../../tables/disable-reason.ts';
 import { FINISHED_MAINTENANCES, toFinished } from '../../../tables/finished-maintenances.ts';
@@ -17,13 +18,16 @@ import {
   withServerUpdates,
 } from '../../../tables/maintenances.ts';
 import { mergeRows } from '../merge-rows.ts';
+import { recordFinish, recordPlan, recordRowChanges } from './record-changes.ts';
 
 /** Reasons in Nova, silences, hand-back files and the history of servers then name one run, whichever has acted. */
-export function inNameOf(ctx: Ctx, { run, reason }: Pick<Maintenance, 'run' | 'reason'>): Ctx {
+export function inNameOf(ctx: Ctx, row: Pick<Maintenance, 'run' | 'reason' | 'name' | 'outage'>): Ctx {
+  const { run, reason } = row;
   const { handback } = ctx;
   return {
     ...ctx,
     runId: run,
+    purpose: purposeOfMaintenance(row),
     disableReason: maintenanceReason(run, reason),
     handback: {
       ...handback,
@@ -33,7 +37,8 @@ export function inNameOf(ctx: Ctx, { run, reason }: Pick<Maintenance, 'run' | 'r
   };
 }
 
-export function storeRow(table: StepScope['table'], row: Maintenance): void {
+export async function storeRow(table: StepScope['table'], row: Maintenance): Promise<void> {
+  await recordPlan({ table }, row);
   table(MAINTENANCES).set(row.run, row);
   table(STANDING_RUNS).set(row.run, 'in force');
 }
@@ -45,6 +50,7 @@ export async function finishRow(
   givenUp?: string,
 ): Promise<void> {
   const row = await table(MAINTENANCES).get(run);
+  if (row !== undefined) await recordFinish({ table }, row, now().getTime(), givenUp);
   if (row !== undefined) table(FINISHED_MAINTENANCES).set(run, toFinished(row, now().getTime(), givenUp));
   await table(MAINTENANCES).update(run, () => undefined);
   table(STANDING_RUNS).delete(run);
@@ -82,12 +88,13 @@ export function changeHost(
 }
 
 /** For use inside a step. `host` is set in the run of one host. */
-export function writeChanges(
+export async function writeChanges(
   { table }: Pick<StepScope, 'table'>,
   before: Maintenance,
   own: Maintenance,
   host?: string,
 ): Promise<void> {
+  await recordRowChanges({ table }, before, own);
   return table(maintenancesOf(host)).update(
     before.run,
     (stored) => stored && mergeRows({ before, own, stored }, host !== undefined),

@@ -1,0 +1,7 @@
+-- Writes the rows of an observation together.
+local doubt = distrust()
+if doubt then return { doubt } end
+local conflict = find_conflict(args.writes)
+if conflict then return conflict end
+write_rows(args.writes)
+return { 'OK', redis.call('HGET', key('meta'), 'seq') }

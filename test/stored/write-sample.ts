@@ -16,6 +16,7 @@ import { type Installation, openInstallation, PREFIX, type Site } from './instal
 import { openMaintenanceSite } from './maintenance-site.ts';
 import { type MortalEngine, openMortalEngine, type Unfinished, workAndDie } from './mortal-engine.ts';
 import { beginLast, loseKeys, playCloud, UNFINISHED } from './play-cloud.ts';
+import { openStoryFleet, playHosts } from './play-hosts.ts';
 import { openLifeSite, playLife } from './play-life.ts';
 import { beginReset, playMaintenance, RESET } from './play-maintenance.ts';
 import { beginReturn, playOrphan } from './play-orphan.ts';
@@ -31,7 +32,7 @@ import {
 } from './play-rule.ts';
 import { beginWatch, playUpdates, WATCH } from './play-updates.ts';
 import { openRuleSite } from './rule-site.ts';
-import { dumpFolder, dumpRedis } from './sample.ts';
+import { dumpFolder, dumpObject, dumpRedis } from './sample.ts';
 import { openUpdatesSite } from './updates-site.ts';
 
 interface Scene<S> {
@@ -98,6 +99,13 @@ for (const [name, story] of Object.entries(stories)) {
   await play(scene, story);
   await store(name, scene, { unfinished: [], begin: async () => {} });
 }
+if (isMissing('hosts')) {
+  const testBed = await openTestBed();
+  const fleet = await openStoryFleet(testBed);
+  const played = await playHosts(fleet);
+  await fleet.engine.close();
+  await write('hosts', testBed, dumpObject({ at: Date.now(), ...played }));
+}
 // What was killed in the middle of its work would never let go.
 process.exit(0);
 
@@ -125,17 +133,22 @@ async function store<S extends Site & { keep(): string; close(): void | Promise<
   const engine = await openMortalEngine(testBed, site, { jobs, unfinished: last.unfinished });
   await last.begin(engine, site);
   await workAndDie(engine, { redis, unfinished: last.unfinished.length });
+  redis.disconnect();
+  await write(name, testBed, site.keep());
+  await site.close();
+}
 
+async function write(name: string, testBed: TestBed, site: string): Promise<void> {
+  const redis = testBed.redis.connect();
   const dir = join(HERE, release, name);
   mkdirSync(dir, { recursive: true });
   const files = {
     'about.json': `${JSON.stringify({ commit, writtenAt: new Date() }, null, 2)}\n`,
     'redis.jsonl': await dumpRedis(redis, PREFIX),
     'state.jsonl': dumpFolder(testBed.stateDir, (path) => !path.startsWith('redis/')),
-    'site.jsonl': site.keep(),
+    'site.jsonl': site,
   };
   for (const [file, text] of Object.entries(files)) writeFileSync(join(dir, file), text);
   redis.disconnect();
   await testBed.close();
-  await site.close();
 }

@@ -7,8 +7,10 @@ import { asTyped } from '../../common/text/shell-quote.ts';
 import { UserError } from '../../common/user-error.ts';
 import { RefusedError } from '../engine/errors.ts';
 import { type Answered, AnsweredSchema, type RunRecord } from '../engine/runs/records.ts';
+import { isOver } from '../engine/runs/runs.ts';
 import { contributions } from '../module-api/contributions.ts';
 import { defineRedisAction, OptionalWhy, type RedisActionContext } from './action.ts';
+import { Force, findHazards, refuseHazards } from './continue-hazards.ts';
 import { questionsOf, runStateName } from './describe-runs.ts';
 import { awaitReception } from './format-reception.ts';
 import { recordRunAction } from './record-run-action.ts';
@@ -27,6 +29,7 @@ const ApprovalBody = z.strictObject({
     .union([z.string().max(1000), z.number(), z.boolean()])
     .optional()
     .describe('The value to submit if the question asks for one. It is used only when the answer is yes'),
+  force: Force,
   why: OptionalWhy,
 });
 
@@ -49,12 +52,15 @@ export const APPROVE_RUN = defineRedisAction({
       .optional()
       .describe('The key of another question that the run is still waiting on, if there is one'),
   }),
-  async run({ id, key: typed, answer, value, why }, context) {
+  async run({ id, key: typed, answer, value, force, why }, context) {
     const { engine, by } = context;
     if (!(await isOfKnownJob(id, context))) throw new UserError(engine.describeMissingRun(id));
     const run = await engine.runs.get(id);
     const { key, question } = await findQuestion(engine, run, typed);
     const open = (run === undefined ? [] : questionsOf(run)).find((other) => other !== key);
+    const isOpenYes = answer === 'yes' && (await context.control.answerTo(id, key)) === undefined;
+    if (run !== undefined && !isOver(run.state) && isOpenYes && !force)
+      refuseHazards('The answer was not recorded', await findHazards(engine, run));
     const first = await context.control.approve(
       id,
       {
@@ -161,7 +167,7 @@ async function findQuestion(engine: RedisActionContext['engine'], run: RunRecord
 
 function isSameAnswer(
   first: Answered,
-  { answer, value }: Omit<z.output<typeof ApprovalBody>, 'key'>,
+  { answer, value }: Pick<z.output<typeof ApprovalBody>, 'answer' | 'value'>,
 ): boolean {
   if (first.answer !== answer) return false;
   if (answer === 'no' || value === undefined) return true;

@@ -7,11 +7,12 @@ import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
 import { triggerOf } from '../engine/runs/attended.ts';
 import { type Json, type RunRecord, RunSchema } from '../engine/runs/records.ts';
-import { describeRetriedHosts, type FamilyMember, seeFamily } from '../engine/runs/retries.ts';
+import { describeRetriedHosts } from '../engine/runs/retries.ts';
 import { ONLY_HOSTS, OUTSIDE_WINDOW } from '../yaml-jobs/options.ts';
 import { formatSharedSteps, sharedStepsOf } from '../yaml-jobs/shared-steps.ts';
 import { targetsLeft, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
 import { defineAction, OptionalWhy } from './action.ts';
+import { describeOvertakings, Force, refuseHazards } from './continue-hazards.ts';
 import { whyCommandsRemain, whyNoRetry } from './pending-actions.ts';
 import { getRun } from './resolve-name.ts';
 import { startRun } from './start-run.ts';
@@ -31,15 +32,16 @@ function whyNoHost({ id, retriedHosts }: RunRecord, held: boolean): string {
   return joinClauses(`${id} has no host left to retry`, ...describeRetriedHosts(retriedHosts));
 }
 
-/** A retry that was killed may have left commands running, just like the run itself. */
-async function whyFamilyHasCommands(
+/** Another run that was killed on these hosts may have left commands running, just like the run itself. */
+async function whyHostsHaveCommands(
   { runs }: Pick<Engine, 'runs'>,
   run: RunRecord,
-  family: readonly FamilyMember[],
+  hosts: readonly string[],
 ): Promise<string | undefined> {
-  const cancelled = family.filter(({ id, state }) => id !== run.id && state === 'cancelled');
-  const others = await Promise.all(cancelled.map(({ id }) => runs.getWithoutChildren(id)));
-  return [run, ...others].map((member) => member && whyCommandsRemain(member)).find(Boolean);
+  const rows = await runs.hosts.rows(run.job, hosts);
+  const ids = new Set(rows.flatMap(({ last }) => (last?.outcome === 'interrupted' ? last.run : [])));
+  const others = await Promise.all([...ids].map((id) => runs.getWithoutChildren(id)));
+  return [run, ...others].map((one) => one && whyCommandsRemain(one)).find(Boolean);
 }
 
 export const RETRY_RUN = defineAction({
@@ -53,6 +55,11 @@ export const RETRY_RUN = defineAction({
         .boolean()
         .default(false)
         .describe('Also run the job on the hosts that the original run skipped or did not reach'),
+      hosts: z
+        .array(z.string())
+        .optional()
+        .describe('Limit the new run to those of its hosts that have these names'),
+      force: Force,
       go: z
         .boolean()
         .default(false)
@@ -70,17 +77,21 @@ export const RETRY_RUN = defineAction({
     dryRunBecause: z.string().optional(),
   }),
   description:
-    'Starts a new run of a YAML job with the same options, only on the hosts where the given run has failed or was interrupted. Hosts that another retry has repaired or is working on are left out. The new run starts with the first step and uses the current version of the job. Steps that run only once per run are also repeated, and the command names them. Leave out --go to see them first.',
-  async run({ id, held, go, why }, context) {
+    'Starts a new run of a YAML job with the same options, only on the hosts where the given run has failed or was interrupted. Hosts that another run with these options has repaired or is working on are left out. The new run starts with the first step and uses the current version of the job. Steps that run only once per run are also repeated, and the command names them. Leave out --go to see them first.',
+  flags: { hosts: false },
+  async run({ id, held, hosts: named, force, go, why }, context) {
     const { engine, by, via } = context;
-    const family = await engine.runs.family(id);
+    const [brief] = await engine.runs.briefs([id]);
+    const seen = await engine.runs.hosts.retryCount(brief?.job ?? '');
     const run = await getRun(engine, id);
-    const hosts = held ? targetsLeft(run, 'failed', 'interrupted', 'held') : targetsToRetry(run);
+    const left = held ? targetsLeft(run, 'failed', 'interrupted', 'held') : targetsToRetry(run);
+    const hosts = [...new Set(left).intersection(new Set(named ?? left))];
     const refusal =
       whyNoRetry(run) ??
-      (go ? await whyFamilyHasCommands(engine, run, family) : undefined) ??
+      (go ? await whyHostsHaveCommands(engine, run, hosts) : undefined) ??
       (hosts.length === 0 ? whyNoHost(run, held) : undefined);
     if (refusal !== undefined) throw new RefusedError(`Nothing was started. ${asSentence(refusal)}`);
+    if (go && !force) refuseHazards('Nothing was started', await describeOvertakings(engine, run, hosts));
     const started = await startRun(context, {
       job: run.job,
       options: optionsOfRetry(run, hosts),
@@ -89,7 +100,7 @@ export const RETRY_RUN = defineAction({
       via,
       why,
       did: `retried ${run.job} on ${formatList(hosts, 12)}`,
-      retry: { of: run.id, seen: seeFamily(family) },
+      retry: { of: run.id, seen },
     });
     const { acting } = started;
     return {

@@ -3,12 +3,10 @@
 import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
 import { isInTree } from '../../common/run-names.ts';
-import { withReason } from '../../common/text/no-reason.ts';
 import { whyRunIsOutdated } from '../engine/runs/outdated-run.ts';
 import { AnyJson, type RunRecord, RunSchema } from '../engine/runs/records.ts';
 import { isOver } from '../engine/runs/runs.ts';
 import { handbackDir, readHandback } from '../installation/handback.ts';
-import { notesOnUnfinishedTargets } from '../yaml-jobs/targets/unfinished-targets.ts';
 import {
   defineRedisAction,
   InvalidField,
@@ -17,7 +15,7 @@ import {
   type RedisAction,
   type RedisActionContext,
 } from './action.ts';
-import { Force, findResumeHazards, refuseHazards } from './continue-hazards.ts';
+import { Force, findHazards, findResumeHazards, refuseHazards } from './continue-hazards.ts';
 import { awaitReception } from './format-reception.ts';
 import { nameRun } from './name-work.ts';
 import { parseValue } from './parse-value.ts';
@@ -40,6 +38,7 @@ const DecisionBody = z.strictObject({
   value: AnyJson.optional().describe(
     'The result of the step in YAML or JSON, if the job needs that result to continue',
   ),
+  force: Force,
   why: OptionalWhy,
 });
 
@@ -114,8 +113,11 @@ export const DECIDE_RUN = runAction({
     '`nightshift show` prints the key of the step and what is known about it.',
   body: DecisionBody,
   flags: { step: { placeholder: 'key' }, happened: { placeholder: 'what' }, value: { parse: parseValue } },
-  async change(run, { step, happened, value, why }, { control, engine, by }) {
+  async change(run, { step, happened, value, force, why }, { control, engine, by }) {
     const { id } = run;
+    // A decision resumes a run that was killed.
+    if (!force && isOver(run.state))
+      refuseHazards('The decision was not recorded', await findHazards(engine, run));
     const label = stepLabeller(await engine.runs.journal(id))(step);
     const did = `decided that "${label}" in ${await nameRun(run)} ${DECISIONS[happened]}`;
     await control.decide(id, { step, happened, by, why, did, ...(value !== undefined && { value }) });
@@ -218,12 +220,7 @@ export const KILL_RUN = runAction({
   body: ReasonBody,
   async change(run, { why }, { control, engine, by, stateDir }) {
     const { id, owner } = run;
-    const notes = notesOnUnfinishedTargets(
-      run,
-      await engine.runs.journal(id),
-      withReason(`killed by ${by}`, why),
-    );
-    const steps = await control.kill(id, { by, why, did: `killed ${await nameRun(run)}` }, notes);
+    const steps = await control.kill(id, { by, why, did: `killed ${await nameRun(run)}` });
     const commands = ownCommands(await getRun(engine, id));
     const lockedOut =
       owner === undefined ? '' : ' The process that was executing the run can no longer update it.';

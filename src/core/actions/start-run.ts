@@ -26,7 +26,6 @@ import { ONLY_HOSTS } from '../yaml-jobs/options.ts';
 import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
 import { InvalidField, keepResult } from './action.ts';
 import { findJob } from './find-job.ts';
-import { findRetriedRun } from './find-retried-run.ts';
 import { describeStart } from './name-work.ts';
 import { findOwnOptions } from './own-options.ts';
 import { recordRunAction } from './record-run-action.ts';
@@ -81,8 +80,6 @@ export async function startRun<Clients extends object>(
     { job: request.job, schema: registered.job.options, configured: settings?.options, options },
     scriptMasker(config, SECRET_WAIT_MS),
   );
-  const retried =
-    request.retry || !acting.acting ? undefined : await findRetriedRun(engine, request.job, options);
   const start = { job: request.job, options, acting: acting.acting, startsAt: request.startsAt };
   const did =
     (acting.acting && request.did) ||
@@ -95,7 +92,7 @@ export async function startRun<Clients extends object>(
     acting: acting.acting,
     queues: request.queues,
     startsAt: request.startsAt,
-    retry: retried === undefined ? request.retry : { of: retried },
+    retry: request.retry,
     // A mail that starts a job is no person's activity.
     ...(request.trigger.kind !== 'mail' && {
       audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why, did },

@@ -14,17 +14,22 @@ import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { JobFailures, OpenFailure } from '../engine/open-failures.ts';
 import { AFTER_FAILED_START, isFailedStart } from '../engine/runs/failed-start.ts';
+import { withoutOptionsOfTheStart } from '../engine/runs/host-rows.ts';
+import { notedHosts } from '../engine/runs/retries.ts';
 import { canResume, isOver, type RunBrief, type RunDetails } from '../engine/runs/runs.ts';
 import type { InstallationHealth } from '../health/daemon-reports.ts';
 import { ACCEPT_REDIS, describeTrouble } from '../health/describe-trouble.ts';
 import type { Trouble } from '../health/trouble.ts';
+import { readHostHolds } from '../hosts/host-holds.ts';
 import { orphanItem } from '../orphans/describe-orphans.ts';
 import { recordedOrphans } from '../orphans/find-orphans.ts';
+import { optionsLine } from '../reports/options-line.ts';
 import type { ReportAction, ReportItem } from '../reports/report.ts';
 import { showAction } from '../reports/run-actions.ts';
 import { type ReportText, toSentences } from '../reports/text.ts';
 import {
   formatHostsToRetry,
+  targetsLeft,
   targetsOfRun,
   targetsToRetry,
   unreachedTargets,
@@ -44,8 +49,8 @@ export interface OperatorNeed {
   readonly tone: 'needs' | 'failed';
   readonly headline: string;
   readonly lines: readonly ReportText[];
-  /** For a question: who has started the run that asks, and with which options. */
-  readonly origin?: string;
+  /** The options of its run. For a question, also who has started the run. */
+  readonly origin?: string | undefined;
   /** The sentence after "If nobody acts:". */
   readonly otherwise: string;
   readonly since?: string | undefined;
@@ -268,7 +273,8 @@ export function breakerNeed(name: string, { since, why, causes }: Breaker): Oper
 async function jobNeeds(site: Site, moduleNeeds: readonly OperatorNeed[]): Promise<OperatorNeed[]> {
   const { engine } = site;
   const explained = moduleNeeds.flatMap(({ run, explains }) => explains?.runs ?? run ?? []);
-  const needs = (await engine.failures()).flatMap((jobFailures) =>
+  const failures = await engine.failures();
+  const needs = failures.flatMap((jobFailures) =>
     jobFailures.open.map(async (failure) => {
       if (explained.some((run) => isInTree(run, failure.run))) return [];
       const run = await engine.runs.getWithoutChildren(failure.run);
@@ -277,7 +283,7 @@ async function jobNeeds(site: Site, moduleNeeds: readonly OperatorNeed[]): Promi
       return [isFailedStart(run, await engine.runs.journal(run.id)) ? withoutCommand(need, run) : need];
     }),
   );
-  return (await Promise.all(needs)).flat();
+  return (await Promise.all([...needs, ...failures.map((ofJob) => missedNeeds(site, ofJob))])).flat();
 }
 
 function withoutCommand(need: OperatorNeed, { id, job }: RunDetails): OperatorNeed {
@@ -290,68 +296,134 @@ const HOW_TO_DISMISS = 'If it needs no retry, dismiss it in the web console';
 
 function failureNeed(
   site: Site,
-  { job, health }: JobFailures,
-  { targets: open, error }: OpenFailure,
+  { job, health, open }: JobFailures,
+  failure: OpenFailure,
   run: RunDetails,
 ): OperatorNeed {
   const { engine } = site;
-  const skipped = new Set(targetsOfRun(run, 'held'));
-  const { targets = [], unreached = [] } = Object.groupBy(open.toSorted(byName), (name) =>
-    skipped.has(name) ? 'unreached' : 'targets',
-  );
-  if (targets.length === 0 && unreached.length > 0) return unreachedNeed(site, run, unreached);
+  const { isOfRun, targets, unreached, streak, error } = failure;
+  if (!isOfRun && targets.length === 0) return unreachedNeed(site, run, failure);
   const retries = retryLinks(site, run);
   const title = jobTitle(engine, job);
   const isScheduled = engine.cron.has(job);
   const hasFailed = needsAttention(run) || targetsOfRun(run, 'failed').some((name) => targets.includes(name));
   const where = targets.length === 0 ? '' : ` on ${formatList(targets, 3)}`;
   const outcome = `${hasFailed ? 'failed' : 'was interrupted'}${where}`;
-  const failureStreak = health.state === 'failing' && health.run === run.id ? health : undefined;
-  const count =
-    failureStreak && failureStreak.failures > 1 ? `${failureStreak.failures} runs have failed so far` : '';
+  // The series of the job is that of this run only if no other work is failing.
+  const ofJob = health.state === 'failing' && open.length === 1 ? health : undefined;
+  const [since, failures] =
+    streak && !isOfRun ? [toIso(streak.sinceMs), streak.runs] : [ofJob?.since, ofJob?.failures ?? 1];
+  const count = failures > 1 ? `${failures} runs have failed so far` : '';
   const left = unreached.length === 0 ? '' : `It has skipped ${formatList(unreached, 3)}`;
-  const lines = [error, left, count].filter((line) => line !== '');
+  const lines = [error, left, ...describeDiverged(failure), count].filter((line) => line !== '');
+  const { origin, cause } = tellApart(run, `${title} ${outcome}`);
   // A run that failed without a failed step has kept going after failures, and its error already names the targets.
   const mustNameTargets = targets.length > 0 && (run.state !== 'failed' || run.failedStep !== undefined);
   return {
     tone: hasFailed ? 'failed' : 'needs',
     headline: `${title} ${outcome}`,
     lines,
+    origin,
+    cause,
     item: {
       subject: job,
       text: [
         ...(mustNameTargets ? [`The run ${outcome}`] : []),
         ...lines,
+        ...(origin === undefined ? [] : [origin]),
         ...(isScheduled ? [] : [HOW_TO_DISMISS]),
       ]
         .map((line) => asSentence(line))
         .join(' '),
-      actions: nextSteps(run, retries),
+      actions: nextSteps(run, targets.length === 0 && canResume(run) ? [] : retries),
     },
     otherwise: describeNextTry(run, isScheduled),
-    since: failureStreak?.since ?? run.endedAt,
+    since: since ?? run.endedAt,
     run: run.id,
     source: [title, pathTo('runs', run.id)],
     forms: [...retries, ...resumeLinks(run), { form: 'dismiss', label: 'Dismiss', subject: { run: run.id } }],
   };
 }
 
-/** The failed hosts are repaired, or belong to a later run by now. */
-function unreachedNeed(site: Site, run: RunDetails, hosts: readonly string[]): OperatorNeed {
+/** Runs of a job with hosts get a card for each set of options. */
+function tellApart(run: RunDetails, headline: string): Pick<OperatorNeed, 'origin' | 'cause'> {
+  const origin =
+    notedHosts(run).size === 0 ? undefined : optionsLine(withoutOptionsOfTheStart(run.ownOptions ?? {}));
+  return origin === undefined ? {} : { origin, cause: `${headline} ${origin}` };
+}
+
+/** The failed hosts are repaired or dismissed, or belong to a later run by now. */
+function unreachedNeed(site: Site, run: RunDetails, failure: OpenFailure): OperatorNeed {
+  const cause =
+    run.state === 'cancelled' ? `was ${run.killed ? 'killed' : 'cancelled'}` : 'stopped after a failure';
+  const text = `The run ${cause}, so it has changed nothing on ${formatList(failure.unreached, 8)}.`;
+  return skippedNeed(site, run, failure.unreached, [text, ...describeDiverged(failure)]);
+}
+
+function describeDiverged({ diverged }: OpenFailure): string[] {
+  if (diverged.length === 0) return [];
+  return [
+    `Its change is also missing on ${formatList(diverged, 8)}, where a later run has used other options.`,
+  ];
+}
+
+/** While the claim or the outage lasts, its hosts need no attention. */
+async function missedNeeds(site: Site, { open, missed }: JobFailures): Promise<OperatorNeed[]> {
+  if (missed.length === 0) return [];
+  const { engine, config } = site;
+  const holdOn = await readHostHolds(
+    { table: (table) => ({ all: () => engine.control.rows(table) }), now: () => engine.clock.now() },
+    config.timezone,
+  );
+  // Dismissing or repairing the failures of a run comes first.
+  const freed = missed.filter(
+    ({ host, run }) => !holdOn(host) && !open.some((failure) => failure.run === run),
+  );
+  const needs = [...Map.groupBy(freed, ({ run }) => run)].map(async ([id, hosts]) => {
+    const run = await engine.runs.getWithoutChildren(id);
+    if (run === undefined || !isOver(run.state)) return [];
+    const lines = [...Map.groupBy(hosts, ({ heldBy }) => heldBy)].map(([heldBy, some]) => {
+      const names = formatList(some.map(({ host }) => host).toSorted(byName), 8);
+      return `${names} missed ${run.job} during ${heldBy === 'claim' ? 'a claim' : 'an outage'} that has ended.`;
+    });
+    return [skippedNeed(site, run, hosts.map(({ host }) => host).toSorted(byName), lines)];
+  });
+  return (await Promise.all(needs)).flat();
+}
+
+function skippedNeed(
+  site: Site,
+  run: RunDetails,
+  hosts: readonly string[],
+  lines: readonly string[],
+): OperatorNeed {
   const { id, job } = run;
   const title = jobTitle(site.engine, job);
-  const retries = retryLinks(site, run);
-  const text = `The run stopped after a failure, so it has changed nothing on ${formatList(hosts, 8)}.`;
+  const headline = `${title} has skipped ${formatList(hosts, 3)}`;
+  const { origin, cause } = tellApart(run, headline);
+  const count = targetsLeft(run, 'held').length;
+  const mayRetry = count > 0 && whyNoRealRetry(site, run) === undefined;
+  const retry = {
+    form: 'retry',
+    label: `Run on ${formatCount(count, 'skipped host')}`,
+    subject: { run: id, only: 'skipped' },
+  };
   return {
     tone: 'needs',
-    headline: `${title} has skipped ${formatList(hosts, 3)}`,
-    lines: [text],
-    item: { subject: job, text, actions: nextSteps(run, retries) },
+    headline,
+    lines,
+    origin,
+    cause,
+    item: {
+      subject: job,
+      text: [...lines, ...(origin === undefined ? [] : [asSentence(origin)])].join(' '),
+      actions: [showAction(id), ...(mayRetry ? [retryAction(id, { held: true })] : [])],
+    },
     otherwise: describeNextTry(run, site.engine.cron.has(job)),
     since: run.endedAt,
     run: id,
     source: [title, pathTo('runs', id)],
-    forms: [...retries, { form: 'dismiss', label: 'Dismiss', subject: { run: id } }],
+    forms: [...(mayRetry ? [retry] : []), { form: 'dismiss', label: 'Dismiss', subject: { run: id } }],
   };
 }
 

@@ -1,7 +1,8 @@
 /** The hosts that a site's jobs must leave out for now. The modules say which, and why. */
 
 import { shortName } from '../../common/names.ts';
-import type { StepScope } from '../engine/job.ts';
+import type { Json } from '../engine/job.ts';
+import type { DeclaredTable } from '../engine/table-name.ts';
 import { contributions } from '../module-api/contributions.ts';
 
 export type HostHold = {
@@ -10,7 +11,13 @@ export type HostHold = {
   readonly why: string;
 };
 
-type HoldScope = Pick<StepScope, 'table' | 'now'>;
+/** The scope of a step, or the same tables outside of one. */
+interface HoldScope {
+  readonly table: <Row extends Json>(
+    table: DeclaredTable<Row>,
+  ) => { all(): Promise<ReadonlyMap<string, Row>> };
+  readonly now: () => Date;
+}
 
 /** Returns the holds that are in force, by the name of the host in full or up to its first dot. */
 export type ListHostHolds = (scope: HoldScope, zone: string) => Promise<ReadonlyMap<string, HostHold>>;

@@ -3,6 +3,7 @@
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { didYouMeanMessage } from '../../common/validation-messages.ts';
+import { JobHostSchema, listJobHosts } from '../actions/job-hosts.ts';
 import { jsonSchemaOf } from '../actions/job-options.ts';
 import { listJobs } from '../actions/queries.ts';
 import { parseStartTime, startRun } from '../actions/start-run.ts';
@@ -13,8 +14,8 @@ import { RunSchema } from '../engine/runs/records.ts';
 import { type App, ERROR_RESPONSES, requesterOf, type ServerContext, userOf } from './context.ts';
 import { readCursor, writeCursor } from './cursor.ts';
 import { requireRun } from './find-run.ts';
-import { seenWith } from './own-jobs.ts';
-import { faulty } from './problem.ts';
+import { hideOtherRuns, seenWith } from './own-jobs.ts';
+import { faulty, Problem } from './problem.ts';
 import { resultIfAvailable } from './redis-timeout.ts';
 import {
   JobSchema,
@@ -49,6 +50,23 @@ export function addRunRoutes(app: App, context: ServerContext): void {
         definition,
       }));
       return { jobs };
+    },
+  });
+
+  app.route({
+    method: 'GET',
+    url: '/api/v1/jobs/:job/hosts',
+    schema: {
+      operationId: 'listJobHosts',
+      summary: 'List the hosts of a job, each with its last run and the change that it lacks',
+      params: z.object({ job: z.string() }),
+      response: { 200: z.object({ hosts: z.array(JobHostSchema) }), ...ERROR_RESPONSES },
+    },
+    handler: async (request) => {
+      const { engine } = contextOf(request);
+      const { job } = request.params;
+      if (!engine.jobs.has(job)) throw new Problem('not-found', `There is no job named ${job}`);
+      return { hosts: hideOtherRuns(requesterOf(request).may, await ask(() => listJobHosts(engine, job))) };
     },
   });
 

@@ -47,7 +47,7 @@ export class TargetRun {
     return this.#hasStarted;
   }
 
-  get #isChanged(): boolean {
+  get isChanged(): boolean {
     return this.#whereWorkStopped !== undefined;
   }
 
@@ -55,7 +55,7 @@ export class TargetRun {
   get mayBeUndone(): boolean {
     const { onError, finally: finallySteps } = this.#definition;
     return (
-      this.#isChanged &&
+      this.isChanged &&
       hasMadeChange(
         [...onError, ...finallySteps].filter(({ each }) => each),
         this.environment.values,
@@ -104,7 +104,7 @@ export class TargetRun {
     const { name } = this.environment.target;
     if (this.#failures.length > 0)
       return { name, verdict: 'failed', ...joinFailures([...this.#failures, cause]) };
-    if (!this.#isChanged) return { name, verdict: 'held', why };
+    if (!this.isChanged) return { name, verdict: 'held', why };
     return { name, verdict: 'interrupted', why: joinClauses(this.#whereWorkStopped, why) };
   }
 
@@ -127,7 +127,7 @@ export class TargetRun {
     const { name } = this.environment.target;
     if (this.#failures.length > 0)
       return { name, verdict: 'failed', ...joinFailures([...this.#failures, ...this.#remarks]) };
-    const neededNoChange = !this.#isChanged && this.#skipReasons.length > 0;
+    const neededNoChange = !this.isChanged && this.#skipReasons.length > 0;
     const verdict = neededNoChange ? 'skipped' : 'done';
     const reasons = [
       ...(verdict === 'skipped' ? this.#skipReasons : []),

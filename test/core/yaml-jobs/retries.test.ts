@@ -7,11 +7,10 @@ import { isInTree } from '../../../src/common/run-names.ts';
 import { RETRY_RUN } from '../../../src/core/actions/retry-run.ts';
 import { startRun } from '../../../src/core/actions/start-run.ts';
 import type { Json } from '../../../src/core/engine/job.ts';
-import { seeFamily } from '../../../src/core/engine/runs/retries.ts';
 import { canResume, isOver } from '../../../src/core/engine/runs/runs.ts';
 import { targetsToRetry } from '../../../src/core/yaml-jobs/targets/target-results.ts';
-import { notesOnUnfinishedTargets } from '../../../src/core/yaml-jobs/targets/unfinished-targets.ts';
 import { linkRetries } from '../../../src/migrations/format-2/runs/retries.ts';
+import { buildHostRows } from '../../../src/migrations/format-4/host-rows.ts';
 import { eventually } from '../../support/engine.ts';
 import { openWorld, type World } from './support/world.ts';
 
@@ -129,7 +128,7 @@ it('starts one retry if two people ask at once', async () => {
 it('refuses a retry if the run was resumed after its hosts had been read', async () => {
   const { start, work, engine } = await openJob([NAME]);
   const { id } = await work(await start(), 'hv1');
-  const retry = { of: id, seen: seeFamily(await engine.runs.family(id)) };
+  const retry = { of: id, seen: await engine.runs.hosts.retryCount('job') };
 
   await engine.control.resume(id, KIM);
 
@@ -178,8 +177,7 @@ it('resumes a killed run without the interrupted host that a retry has repaired'
   const { start, work, retry, get, engine } = await openJob([NAME, CALL]);
   const id = await start();
   expect(await engine.work(id)).toBe('waiting');
-  const notes = notesOnUnfinishedTargets(await get(id), await engine.runs.journal(id), 'killed');
-  await engine.control.kill(id, KIM, notes);
+  await engine.control.kill(id, KIM);
   // A kill does not stop the child run.
   expect(await work((await get(id)).children[0]!.id)).toMatchObject({ traced: ['child-hv1'] });
   await work((await retry(id)).id);
@@ -223,7 +221,7 @@ it('finds the retries of earlier releases in the audit trail', async () => {
   const expected = await read();
   const redis = world.testBed.redis.connect();
   onTestFinished(() => redis.disconnect());
-  for (const { id } of expected) await redis.hdel(`${prefix}:run:${id}`, 'family', 'retryOf');
+  for (const { id } of expected) await redis.hdel(`${prefix}:run:${id}`, 'retries', 'retryOf');
   for (const [retried, { id }] of [
     [first, second],
     [second, third],
@@ -231,10 +229,9 @@ it('finds the retries of earlier releases in the audit trail', async () => {
     const entry = { run: id, act: 'create', by: 'kim', why: `retry of ${retried.id}: repaired` };
     await redis.xadd(`${prefix}:audit`, '*', ...Object.entries(entry).flat());
   }
-  expect(targetsToRetry(await get(first.id))).toEqual(['hv1', 'hv2']);
+  expect((await get(first.id)).retries).toBeUndefined();
 
-  await linkRetries({ redis, prefix });
-  await linkRetries({ redis, prefix });
+  for (const step of [linkRetries, linkRetries, buildHostRows]) await step({ redis, prefix });
 
   expect(await read()).toEqual(expected);
 });

@@ -2,7 +2,6 @@
 import { expect, it } from 'vitest';
 import { hostGrid } from '../../../src/core/console/parts/host-grid.ts';
 import type { JournalEntry } from '../../../src/core/engine/job.ts';
-import { notesOnUnfinishedTargets } from '../../../src/core/yaml-jobs/targets/unfinished-targets.ts';
 import { withNamesAndTargets } from '../../../src/migrations/format-2/runs/yaml-steps.ts';
 
 const RUN = { job: 'patch', state: 'running', acting: true, notes: [] } as const;
@@ -45,10 +44,6 @@ it.each([
 
   expect(cellsOf(journal)).toEqual(['hv1 act: skipped']);
   expect(cellsOf([...journal, acting])).toEqual(['hv1 act: skipped', 'hv2 act: begun']);
-  expect(notesOnUnfinishedTargets(RUN, journal, 'killed').map(({ subject }) => subject)).toEqual([
-    'hypervisor hv1',
-    'hypervisor hv2',
-  ]);
 });
 
 it.each([

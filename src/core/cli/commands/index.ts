@@ -46,6 +46,12 @@ const commands: CommandList = {
       load: async () => (await import('./query-commands.ts')).defineJobs,
     },
     {
+      usage: 'show-job <job>',
+      summary: 'show a job, and which change each of its hosts has',
+      afterNoun: 'show',
+      load: async () => (await import('./query-commands.ts')).defineShowJob,
+    },
+    {
       usage: 'schema <kind>',
       summary: 'print the JSON Schema of jobs or of the configuration',
       load: async () => (await import('./schema-command.ts')).defineSchema,

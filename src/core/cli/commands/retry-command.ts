@@ -9,6 +9,7 @@ import { leaveToDaemon, runInForeground } from '../run-in-foreground.ts';
 
 interface RetryOptions {
   readonly held?: boolean;
+  readonly force?: boolean;
   readonly go?: boolean;
   readonly follow?: boolean;
   readonly reason: string;
@@ -23,10 +24,10 @@ export function defineRetry(command: Command): void {
 async function retry(
   context: CommandContext,
   name: string,
-  { held = false, go = false, follow = false, reason }: RetryOptions,
+  { held = false, force = false, go = false, follow = false, reason }: RetryOptions,
 ): Promise<number> {
   const { installation, engine, terminal } = context;
-  const input = { id: await findRun(engine, name, 'retry'), held, go, why: reason };
+  const input = { id: await findRun(engine, name, 'retry'), held, force, go, why: reason };
   const operator = actionContext(installation, currentUser(), 'cli');
   const started = await RETRY_RUN.run(input, operator);
   terminal.print(...RETRY_RUN.print(started, operator, input).filter((line) => typeof line === 'string'));

@@ -1,8 +1,10 @@
 /** The form that answers a question of a run. The first answer counts; later people learn whose it was. */
 
+import { formatList } from '../../../common/format.ts';
 import { quoteReason } from '../../../common/text/no-reason.ts';
 import { describeValue, type ValueSpec } from '../../../common/value-spec.ts';
 import { APPROVE_RUN } from '../../actions/approve.ts';
+import { findHazards, remainingHosts } from '../../actions/continue-hazards.ts';
 import { questionsOf } from '../../actions/describe-runs.ts';
 import { RefusedError } from '../../engine/errors.ts';
 import type { Answered } from '../../engine/runs/records.ts';
@@ -13,7 +15,7 @@ import type { FormOutcome } from '../parts/frame.ts';
 import { reportDetails } from '../parts/report.ts';
 import { describeOrigin, openQuestions, runTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
-import { type ConsoleForms, nothingChanged, perform, subjectOf } from './form.ts';
+import { type ConsoleForms, confirmHazards, nothingChanged, perform, subjectOf } from './form.ts';
 import { CONFIRMED_WIDTH } from './start-form.ts';
 
 export const ANSWER_FORMS: ConsoleForms = {
@@ -32,14 +34,24 @@ export const ANSWER_FORMS: ConsoleForms = {
       }
       if (answer === 'yes' && asked.notBy?.toLowerCase() === visit.by.toLowerCase())
         return nothingChanged('You started this run, so somebody else has to answer yes.');
+      const hazards = answer === 'yes' ? await findHazards(visit.engine, run) : [];
+      const about = asked.about ?? [];
+      const hosts = await remainingHosts(visit.engine, run);
+      const areNamed = hosts.every((name) => about.includes(name));
       return {
         title: asked.headline ?? asked.question,
         explanation: reportDetails(visit, { sections: [{ key: 'details', items: asked.details ?? [] }] }),
-        facts: [...(asked.about ?? []), describeOrigin(run, visit.overview.open.values(), CONFIRMED_WIDTH)],
+        facts: [
+          ...about,
+          describeOrigin(run, visit.overview.open.values(), CONFIRMED_WIDTH),
+          ...(areNamed ? [] : [`The run has yet to finish ${formatList(hosts)}.`]),
+          ...hazards,
+        ],
         details: `The run "${runTitle(visit.engine, run)}" is asking this question. Only the first answer counts, and it cannot be changed.`,
         fields: answer === 'yes' && asked.value ? [valueField(asked.value), WHY_FIELD] : [WHY_FIELD],
-        button: `Answer ${answer}`,
-        submit: ({ value, why }) => giveAnswer(visit, run.id, key, { answer, value, why }),
+        ...confirmHazards(run, hazards, `Answer ${answer}`),
+        submit: ({ value, why }) =>
+          giveAnswer(visit, run.id, key, { answer, value, why }, hazards.length > 0),
       };
     },
   },
@@ -50,10 +62,11 @@ export async function giveAnswer(
   id: string,
   key: string,
   given: FormValues,
+  force = false,
 ): Promise<FormOutcome> {
   const first = await perform(visit, APPROVE_RUN, {
     params: { id },
-    body: { key, ...given },
+    body: { key, ...given, force },
   }).catch(async (error: unknown) => {
     // Somebody else's answer may have ended the run a moment ago.
     const hasContinued = error instanceof RefusedError && (await visit.engine.runs.state(id)) !== 'waiting';

@@ -4,14 +4,15 @@
  */
 
 import { HOUR_MS } from '../../../common/time/duration.ts';
+import { describeOvertakings } from '../../actions/continue-hazards.ts';
 import { startRun } from '../../actions/start-run.ts';
 import type { StartVerdict } from '../../actions/start-verdict.ts';
 import type { Json } from '../../engine/job.ts';
 import { triggerOf } from '../../engine/runs/attended.ts';
-import type { SeenFamily } from '../../engine/runs/retries.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
 import { toProblem } from '../../http/error-to-problem.ts';
 import { findAct } from '../acts.ts';
+import { ONLY_HOSTS } from '../../yaml-jobs/options.ts';
 import { confirmButton } from '../parts/actions.ts';
 import { buttons, heading, link, linkButton, notice } from '../parts/blocks.ts';
 import type { FormOutcome } from '../parts/frame.ts';
@@ -29,7 +30,9 @@ export interface ConfirmedStart {
   /** Whether the confirmation said that the window is closed. */
   readonly verdict: StartVerdict['kind'];
   readonly why: string;
-  readonly seen: SeenFamily | undefined;
+  /** For a retry: the job's `retryCount`, and the hazards that were shown. */
+  readonly seen: number | undefined;
+  readonly hazards: readonly string[];
 }
 
 export async function recheckAndStart(visit: Visit, confirmed: ConfirmedStart): Promise<FormOutcome> {
@@ -87,7 +90,7 @@ async function startIfUnchanged(
 /** Everything is asked again, because the dry run may have taken long. */
 async function whyNotStarted(
   visit: Visit,
-  { preview, verdict }: ConfirmedStart,
+  { preview, verdict, hazards }: ConfirmedStart,
   recheck: RunDetails,
 ): Promise<string | undefined> {
   const { engine, visitor, ask } = visit;
@@ -100,10 +103,22 @@ async function whyNotStarted(
     return 'Nothing was started, because the plan has changed since the preview. Please review the new preview.';
   const session = await ask(() => engine.sessions.use(visitor.session!.secret, new Date()));
   if (session === undefined) return `Nothing was started, because the session of ${visit.by} has ended.`;
+  const news = (await ask(() => findRetryHazards(visit, preview))).filter((one) => !hazards.includes(one));
+  if (news.length > 0) return `Nothing was started. ${news.join(' ')}`;
   const overview = await ask(visit.readOverview);
   const present = judgeStartNow({ ...visit, overview }, { ...recheck, preview: recheck });
   if (present.kind === verdict) return undefined;
   return `Nothing was started. ${present.kind === 'possible' ? 'The maintenance window has opened since you confirmed.' : present.why}`;
+}
+
+/** Empty unless it is the preview of a retry. */
+export async function findRetryHazards(
+  { engine }: Visit,
+  { job, retryOf, options }: RunDetails,
+): Promise<string[]> {
+  if (retryOf === undefined) return [];
+  const hosts = (options as Record<string, Json>)[ONLY_HOSTS] as readonly string[];
+  return describeOvertakings(engine, { id: retryOf, job }, hosts);
 }
 
 /** The page from which the start was confirmed, with the repeated dry run as its preview. */

@@ -5,7 +5,7 @@ import { formatList } from '../../../common/format.ts';
 import { findJob } from '../../actions/find-job.ts';
 import { findOwnOptions } from '../../actions/own-options.ts';
 import type { Json, Sheet } from '../../engine/job.ts';
-import { describeRetriedHosts, seeFamily } from '../../engine/runs/retries.ts';
+import { describeRetriedHosts } from '../../engine/runs/retries.ts';
 import type { RunDetails } from '../../engine/runs/runs.ts';
 import { assertMayStart } from '../../http/option-permissions.ts';
 import { type OwnOptions, optionsLine } from '../../reports/options-line.ts';
@@ -16,7 +16,7 @@ import { WHY_FIELD } from '../parts/fields.ts';
 import { pathTo } from '../parts/links.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
-import { followStart, recheckAndStart } from './confirmed-start.ts';
+import { findRetryHazards, followStart, recheckAndStart } from './confirmed-start.ts';
 import { findPreview, judgePreview, startedFrom } from './dry-runs.ts';
 import { type ConsoleForm, nothingChanged, subjectOf } from './form.ts';
 
@@ -47,13 +47,13 @@ export const START_FORM: ConsoleForm = {
     const verdict = judgePreview(visit, preview);
     if (verdict.kind === 'refused' || (verdict.kind === 'closed-window' && verdict.isInVain))
       return nothingChanged(verdict.why);
-    const seen =
-      preview.retryOf === undefined ? undefined : seeFamily(await visit.engine.runs.family(preview.retryOf));
+    const seen = preview.retryOf === undefined ? undefined : await visit.engine.runs.hosts.retryCount(job);
     const retried = await describeRetriedSince(visit, preview);
     if (retried.length > 0)
       return nothingChanged(`This preview is out of date, because ${formatList(retried)}.`);
     const armed = visit.config.jobs[job]?.armed;
-    const overrides = overriddenSafeguards(visit, preview);
+    const hazards = await findRetryHazards(visit, preview);
+    const overrides = [...overriddenSafeguards(visit, preview), ...hazards];
     const worded = withFieldLabels(preview, shown?.act.fields(visit) ?? []);
     const reason = shown?.values.reason;
     return {
@@ -77,7 +77,7 @@ export const START_FORM: ConsoleForm = {
       typeToConfirm: overrides.length > 0 || shown?.isDestructive ? (shown?.subject ?? job) : undefined,
       button: shown?.button ?? jobTitle(visit.engine, job),
       submit: ({ why = reason ?? '' }) =>
-        recheckAndStart(visit, { preview, verdict: verdict.kind, why: why.slice(0, 1000), seen }),
+        recheckAndStart(visit, { preview, verdict: verdict.kind, why: why.slice(0, 1000), seen, hazards }),
     };
   },
 };

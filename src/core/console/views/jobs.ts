@@ -50,6 +50,7 @@ import { isPreview, precedesConfirmation, runList } from '../parts/run-lists.ts'
 import { scriptsCard } from '../parts/scripts.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
+import { jobHostsCard } from './job-hosts.ts';
 import { OPTIONS_FORM, previewCard } from './job-preview.ts';
 
 const LATEST_RUNS = 7;
@@ -121,6 +122,7 @@ export async function jobPage(visit: Visit, rejected?: RejectedInput): Promise<C
   const main = [
     preview && (await previewCard(visit, preview, fieldsOfJob(visit, name))),
     isOverview && lastResultCard(visit, await readResults(visit, name)),
+    isOverview && (await jobHostsCard(visit, name)),
     await optionsCard(visit, name, { preview, rejected }),
     await scriptsCard(
       visit,

@@ -4,7 +4,7 @@ import { formatCount } from '../../../common/format.ts';
 import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import { parseFixedDeadline } from '../../../common/time/parse-deadline.ts';
 import { formatRuntime } from '../../actions/describe-runs.ts';
-import { canResume, RUN_STATES, type RunBrief, type RunPage, type RunPlace } from '../../engine/runs/runs.ts';
+import { RUN_STATES, type RunBrief, type RunPage, type RunPlace } from '../../engine/runs/runs.ts';
 import { readCursor, writeCursor } from '../../http/cursor.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
@@ -224,17 +224,10 @@ async function runTable(
       repeatsLink(run, repeats?.get(run.id)),
     ],
     formatRuntime(run, visit.now),
-    (await canStillResume(visit, run)) &&
+    (await visit.engine.runs.canStillResume(run)) &&
       confirmButton(visit, { form: 'resume', label: 'Resume', subject: { run: run.id } }),
   ]);
   return html`<div class="runs">${table(['Run', 'State', 'Result', 'Duration', 'Actions'], await Promise.all(rows))}</div>`;
-}
-
-/** A brief does not tell what retries have repaired. The whole run can be large, so it is read only if it has any. */
-async function canStillResume({ engine: { runs } }: Visit, run: RunBrief): Promise<boolean> {
-  if (!canResume(run)) return false;
-  const hasRetries = (await runs.family(run.id)).length > 1;
-  return !hasRetries || canResume((await runs.getWithoutChildren(run.id)) ?? run);
 }
 
 function repeatsLink({ job }: RunBrief, count: number | undefined): HtmlContent {

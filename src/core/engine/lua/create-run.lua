@@ -20,13 +20,12 @@ if args.parent then
 end
 local overlapped = overlapped_run()
 if overlapped then return { 'OVERLAP', 0, overlapped } end
-if args.retry and has_family_changed(args.retry.of, args.retry.seen) then return { 'RETRIED' } end
+-- A dry run repairs nothing.
+local is_retry = args.retry and args.acting == '1'
+if is_retry and not count_retry(args.job, args.retry.seen) then return { 'RETRIED' } end
 create_run()
-if args.retry then
-  redis.call('HSET', hash, 'retryOf', args.retry.of)
-  -- A dry run repairs nothing.
-  if args.acting == '1' then join_family(args.run, args.retry.of) end
-end
+if args.retry then redis.call('HSET', hash, 'retryOf', args.retry.of) end
+if is_retry then list_retry(args.run, args.retry.of) end
 if request then
   redis.call('HSET', request, 'run', args.run, 'digest', args.request.digest)
   redis.call('PEXPIRE', request, args.request.keptMs)

@@ -8,11 +8,12 @@ local before = now_ms - args.keptMs
 local is_needed = {}
 for _, run in ipairs(args.needed) do is_needed[run] = true end
 
-local function has_open_failure(job, run)
+-- Whether the run has an open failure, or is the latest word on one of its hosts.
+local function is_current(job, run)
   for _, failure in ipairs(list_failures(job)) do
     if failure.run == run and not is_dismissed(run) then return true end
   end
-  return false
+  return not is_dismissed(run) and rows_naming(run)() ~= nil
 end
 
 -- Whether a run has expired, is not `needed` or among the newest of its job, and has no unsent mail.
@@ -20,7 +21,7 @@ local function is_expired(run)
   local is = redis.call('HMGET', run_key(run), 'state', 'endedAt', 'job')
   if is_needed[run] or not terminal[is[1]] or tonumber(is[2]) >= before then return false end
   if (redis.call('ZREVRANK', key('runs', is[3]), run) or args.newest) < args.newest then return false end
-  if args.sparesOpenFailures and has_open_failure(is[3], run) then return false end
+  if args.sparesCurrent and is_current(is[3], run) then return false end
   -- The id of an unsent mail is needed to settle it.
   for _, mail in ipairs(redis.call('SMEMBERS', run_key(run) .. ':mails')) do
     if redis.call('ZSCORE', key('outbox', 'due'), mail) or redis.call('ZSCORE', key('outbox', 'due', 'channels'), mail) then return false end
@@ -49,6 +50,8 @@ local function forget(run)
     redis.call('HDEL', key('outbox', 'settled-at'), mail)
     redis.call('ZREM', key('outbox', 'settled'), mail)
   end
+  forget_host_rows(run)
+  forget_dismissal(run)
   -- Its notes are deleted with it, unless another run has replaced them.
   for _, subject in ipairs(redis.call('HKEYS', hash .. ':notes')) do
     local latest = redis.call('HGET', key('why'), subject)
@@ -59,7 +62,7 @@ local function forget(run)
   for _, blob in ipairs(redis.call('SMEMBERS', hash .. ':blobs')) do redis.call('UNLINK', hash .. ':blob:' .. blob) end
   -- Its leases, slots and queue entries were removed when it ended.
   redis.call('UNLINK', hash, hash .. ':journal', hash .. ':blobs', hash .. ':notes', hash .. ':children', hash .. ':answers',
-    hash .. ':noted', hash .. ':mails', hash .. ':end-mails', hash .. ':released', hash .. ':log', hash .. ':log:sources')
+    hash .. ':changed', hash .. ':noted', hash .. ':mails', hash .. ':end-mails', hash .. ':released', hash .. ':log', hash .. ':log:sources')
 end
 
 local forgotten, stay = 0, 0

@@ -10,7 +10,6 @@ end
 if terminal[state] then return { 'ENDED', 0, state } end
 local steps = redis.call('ZRANGE', hash .. ':steps', 0, -1)
 redis.call('HSET', hash, 'fence', next_fence(args.run), 'said', args.nonce, 'killedIn', #steps > 0 and cjson.encode(steps) or '[]')
-write_notes(args.run, args.notes)
 close_run(args.run, args.state, { 'error', args.error, 'killed', '1' })
 audit(args.run, 'kill', args.by, args.why)
 return { 'OK', next_seq(), steps }

@@ -18,13 +18,13 @@ end
 if was[3] then return { 'OK', next_seq() } end
 
 redis.call('HSET', hash, 'successor', args.successor)
-for _, field in ipairs({ 'job', 'options', 'acting', 'definition', 'timeoutMs', 'alone', 'choices', 'startsAt', 'jobVersion', 'defaults' }) do
+for _, field in ipairs({ 'job', 'options', 'acting', 'definition', 'timeoutMs', 'alone', 'choices', 'startsAt', 'jobVersion', 'defaults', 'ownOptions' }) do
   args[field] = redis.call('HGET', hash, field)
 end
 args.timeoutMs = tonumber(args.timeoutMs)
 args.run, args.why, args.did = args.successor, 'in place of ' .. old, nil
 create_run()
-if redis.call('HEXISTS', hash, 'family') == 1 then join_family(args.run, old) end
+count_retry(args.job)
 -- A run whose start time has not come yet cannot have done anything.
 if not is_deferred(old) then redis.call('HSET', run_key(args.run), 'repeats', old) end
 for step, record in pairs(args.records) do redis.call('HSET', run_key(args.run) .. ':journal', step, record) end

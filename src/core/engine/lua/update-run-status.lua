@@ -2,6 +2,7 @@
 local stop = fenced(args.run)
 if stop then return { stop } end
 local hash = run_key(args.run)
+record_host_notes(args.run, args.notes)
 write_notes(args.run, args.notes)
 if args.report then redis.call('HSET', hash, 'report', args.report) end
 if args.progress then redis.call('HSET', hash, 'progress', args.progress) end

@@ -24,6 +24,7 @@ export const PRELUDE = [
   'mails',
   'run-start',
   'open-failures',
+  'host-rows',
   'alerts',
   'run-end',
 ]

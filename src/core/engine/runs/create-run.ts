@@ -19,7 +19,6 @@ import {
   type IdempotentRequest,
   runOfRequest,
 } from './idempotency-key.ts';
-import type { SeenFamily } from './retries.ts';
 import { choicesOf } from './run-choices.ts';
 import { appliedDefaults, parseOptions } from './run-options.ts';
 
@@ -43,8 +42,8 @@ export interface NewRun {
   readonly queues?: boolean | undefined;
   /** The run waits until then. It neither refuses nor is refused by other runs meanwhile, and then queues. */
   readonly startsAt?: Date | undefined;
-  /** The run that it retries. With `seen`, it is refused if another retry or a resume has come first. */
-  readonly retry?: { readonly of: string; readonly seen?: SeenFamily } | undefined;
+  /** The run that it retries. `seen` is the job's `retryCount`: it is refused if another retry or a resume has come first. */
+  readonly retry?: { readonly of: string; readonly seen?: number | undefined } | undefined;
 }
 
 interface RunFactoryOptions<Clients> {
@@ -89,7 +88,9 @@ export class RunFactory<Clients> {
         `${name} was not started, because ${String(rest[0])} has not ended and the job allows one run at a time`,
       );
     if (verdict === 'RETRIED')
-      throw new RefusedError(`Nothing was started, because ${retry?.of} has just been retried or resumed`);
+      throw new RefusedError(
+        `Nothing was started, because a run of ${name} has just been retried or resumed`,
+      );
     // The generated id is already taken.
     if (verdict === 'EXISTS' && id === undefined) return this.create(wanted);
     await notify(run);

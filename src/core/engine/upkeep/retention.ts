@@ -126,7 +126,7 @@ export class Retention {
 
   /**
    * Even a surplus run stays for a day, because a repeated request must still find it by its idempotency key. A run
-   * with an open failure stays too, because deleting it would dismiss that failure.
+   * with an open failure stays too, because deleting it would dismiss that failure. So does the last run on a host.
    */
   async #forgetSurplusRuns(needed: readonly string[]): Promise<number> {
     const { call, keep, logs, isLeaving } = this.#options;
@@ -140,7 +140,7 @@ export class Retention {
           keptMs: DAY_MS,
           newest: NEWEST_RUNS,
           most: 1,
-          sparesOpenFailures: true,
+          sparesCurrent: true,
         });
         forgotten += Number(rest[0]);
         if (Number(rest[0]) > 0) await logs.forget(run);

@@ -5,6 +5,7 @@ import { formatList } from '../../../common/format.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { UserError } from '../../../common/user-error.ts';
 import type { Clients, Context } from '../../context.ts';
+import { SELECTED_HOSTS } from '../../engine/runs/host-rows.ts';
 import type { Definition } from '../definition.ts';
 import { ONLY_HOSTS } from '../options.ts';
 import { defersCleanup, needsAllTargets, onlyMailsOwners } from '../phases.ts';
@@ -15,6 +16,7 @@ import { listTargetCandidates } from './target-sources.ts';
 import {
   chooseTargets,
   filterCandidates,
+  nounOf,
   type TargetCandidate,
   type TargetSelection,
   type Targets,
@@ -50,6 +52,10 @@ export async function selectTargets(
     const holds = await holdsFor(ctx, definition)(scope, usable.order);
     const { order, held, heldBack } = withoutHeld(usable, holds, definition);
     const limited = order.slice(0, targets.limit);
+    if (ctx.acting && !onlyMailsOwners(definition))
+      scope
+        .table(SELECTED_HOSTS)
+        .set(ctx.runId, { noun: nounOf(targets), names: limited.map(({ name }) => name) });
     return {
       order: limited,
       held,

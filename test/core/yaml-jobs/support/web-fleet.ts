@@ -1,4 +1,5 @@
 /** Hosts that have a version and a service, and YAML jobs that change them with HTTP requests. */
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Clients } from '../../../../src/context.ts';
@@ -7,6 +8,7 @@ import { RETRY_RUN } from '../../../../src/core/actions/retry-run.ts';
 import { KILL_RUN, RESUME_RUN } from '../../../../src/core/actions/run-control.ts';
 import { startRun } from '../../../../src/core/actions/start-run.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
+import type { RegisteredJob } from '../../../../src/core/engine/registry.ts';
 import { readYamlJob, restoreYamlJob } from '../../../../src/core/yaml-jobs/yaml-job.ts';
 import type { TestBed } from '../../../support/engine.ts';
 
@@ -28,11 +30,31 @@ export function request(name: string, effect = 'once', host = '{{ target.name }}
 
 let fleets = 0;
 
-/** `job` has the keys of the job, and `targets` only its pace. */
+/** The keys of a job, whose `targets` has only its pace. */
+type FleetJob = { readonly targets?: object; readonly [key: string]: unknown };
+
+function registered(name: string, job: FleetJob): RegisteredJob<Clients> {
+  const options = {
+    version: { type: 'string', default: '1' },
+    env: { type: 'enum', values: ['test', 'live'], default: 'test' },
+  };
+  const text = JSON.stringify({
+    summary: 'Deploy',
+    options,
+    ...job,
+    targets: { from: 'hosts', ...job.targets },
+  });
+  const read = readYamlJob(name, text);
+  if ('faults' in read) throw new Error(JSON.stringify(read.faults));
+  return { name, job: read.job, source: read.source, definition: `sha256:${hash('sha256', read.source)}` };
+}
+
+/** The job has the name `deploy`. Fleets with another `place` have their own data in Redis. */
 export async function openWebFleet(
   testBed: TestBed,
   names: readonly string[],
-  job: { readonly targets?: object; readonly [key: string]: unknown },
+  job: FleetJob,
+  { place = `fleet${++fleets}`, others = {} }: { place?: string; others?: Record<string, FleetJob> } = {},
 ) {
   const hosts = new Map(names.map((name) => [name, { version: '0', isRunning: true }]));
   const fleet = {
@@ -67,34 +89,27 @@ export async function openWebFleet(
       return { status: 200, body: String(fleet.requests.length) };
     },
   };
-  const read = readYamlJob(
-    'deploy',
-    JSON.stringify({
-      summary: 'Deploy',
-      options: {
-        version: { type: 'string', default: '1' },
-        env: { type: 'enum', values: ['test', 'live'], default: 'test' },
-      },
-      ...job,
-      targets: { from: 'hosts', ...job.targets },
-    }),
+  const jobs = new Map(
+    Object.entries({ deploy: job, ...others }).map(([name, one]) => [name, registered(name, one)]),
   );
-  if ('faults' in read) throw new Error(JSON.stringify(read.faults));
-  const place = `fleet${++fleets}`;
-  const stateDir = join(testBed.stateDir, place);
+  const stateDir = place === 'nightshift' ? testBed.stateDir : join(testBed.stateDir, place);
   const { engine } = await testBed.engine<Clients>(
     {},
     {
-      jobs: new Map([
-        ['deploy', { name: 'deploy', job: read.job, source: read.source, definition: 'sha256:1' }],
-      ]),
+      jobs,
       revive: restoreYamlJob,
       clients: clients as Clients,
       prefix: `{${place}}`,
       stateDir,
+      // Only `forget` deletes runs, and spares the ten newest.
+      keep: { runsDays: -1 },
     },
   );
-  const config = { dryRun: false, secrets: {}, jobs: { deploy: { armed: true } } };
+  const config = {
+    dryRun: false,
+    secrets: {},
+    jobs: Object.fromEntries(jobs.keys().map((name) => [name, { armed: true }])),
+  };
   const { control } = engine;
   const context = { engine, control, config, stateDir, requester: 'local', by: 'kim', via: 'api' } as never;
   const get = async (id: string) => (await engine.runs.get(id))!;
@@ -104,8 +119,8 @@ export async function openWebFleet(
     while ((await engine.work(id)) === 'queued');
     return { ...(await get(id)), did: fleet.requests.map(({ step, host }) => `${step} ${host}`) };
   };
-  const start = async (options: Record<string, Json> = {}, go = true) =>
-    (await startRun(context, { job: 'deploy', options, go, trigger: { kind: 'cli' } })).id;
+  const start = async (options: Record<string, Json> = {}, go = true, name = 'deploy') =>
+    (await startRun(context, { job: name, options, go, trigger: { kind: 'cli' } })).id;
   return Object.assign(fleet, {
     engine,
     config,

@@ -3,6 +3,9 @@ import { mutantsOf } from '../mutant.ts';
 
 const ONE_LOGIN = ['test/core/hosts/one-login.system.test.ts'];
 
+const RESUMES = ['test/core/yaml-jobs/resume.test.ts', 'test/core/engine/resume-branches.test.ts'];
+const HOST_ROWS = ['test/core/yaml-jobs/host-rows.test.ts'];
+
 export const COMMANDS = [
   ...mutantsOf(
     'src/modules/rundeck/convert-targets.ts',
@@ -86,7 +89,7 @@ export const COMMANDS = [
   ...mutantsOf(
     'src/core/engine/lua/forget-runs.lua',
     ['test/core/engine/upkeep/retention.test.ts'],
-    [['the limit on runs dismisses an open failure', 'args.sparesOpenFailures', 'false']],
+    [['the limit on runs dismisses an open failure', 'args.sparesCurrent', 'false']],
   ),
   ...mutantsOf(
     'src/core/steps/output-tail.ts',
@@ -139,6 +142,49 @@ export const COMMANDS = [
       ['a dry run ends the failure of a real run', 'failed.acting and not work.acting', 'false'],
     ],
   ),
+  ...mutantsOf('src/core/engine/runs/rewind.ts', RESUMES, [
+    ['a resume repeats the steps of finished hosts', 'isAfterFailureOn(host, n);', 'true;'],
+    ['a resume repeats a parallel branch silently', 'if (!isParallel(failed)) return [];', 'return [];'],
+  ]),
+  ...mutantsOf('src/core/engine/execution/repeated-steps.ts', RESUMES, [
+    ['cleanup does not run after new work', 'return isOutdated ?', 'return false ?'],
+    [
+      'cleanup runs again on a finished host',
+      'resumes < this.#latestOn(target)',
+      'resumes < this.#latestOfAll + 1',
+    ],
+  ]),
+  ...mutantsOf('src/core/engine/runs/run-control.ts', RESUMES, [
+    ['a killed run goes on after its cleanup', 'hasCleanedUpUnfinishedHost(journal, run))', 'false)'],
+  ]),
+  ...mutantsOf('src/core/yaml-jobs/run-job.ts', RESUMES, [
+    ['a resume goes on after the cleanup has undone a phase', ' && !this.#targets.isPhaseUndone', ''],
+  ]),
+  ...mutantsOf('src/core/yaml-jobs/take-turns.ts', RESUMES, [
+    ['a resume works on all failed hosts at once', 'rules.begunNeedPlaces &&', 'false &&'],
+  ]),
+  ...mutantsOf('src/core/engine/runs/host-rows.ts', HOST_ROWS, [
+    ['an earlier run holds up a later one', 'later.createdAt <= run.createdAt', 'false'],
+    [
+      'other work holds up a run',
+      'changed !== undefined && isSameWork(run.work, work)',
+      'changed !== undefined',
+    ],
+    ['the hosts and the window of a run count as options', '!OPTIONS_OF_THE_START.has(name)', 'true'],
+  ]),
+  ...mutantsOf('src/core/actions/run-control.ts', HOST_ROWS, [
+    ['a resume overwrites a later run', 'if (!force) refuseHazards', 'if (false) refuseHazards'],
+  ]),
+  ...mutantsOf('src/core/actions/retry-run.ts', HOST_ROWS, [
+    ['a retry overwrites a later run', 'go && !force', 'false'],
+  ]),
+  ...mutantsOf('src/core/actions/approve.ts', HOST_ROWS, [
+    ['an approval overwrites a later run', 'isOpenYes && !force', 'false'],
+    ['an overtaken run cannot be declined', "isOpenYes = answer === 'yes' &&", 'isOpenYes ='],
+  ]),
+  ...mutantsOf('src/core/engine/lua/prelude/host-rows.lua', HOST_ROWS, [
+    ['a run on some hosts takes back what they lack', 'return not wanted or not', 'return true or not'],
+  ]),
   ...mutantsOf(
     'src/core/engine/lua/prelude/alerts.lua',
     ['test/core/engine/open-failures.test.ts'],

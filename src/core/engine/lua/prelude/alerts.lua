@@ -59,7 +59,9 @@ end
 -- its parent's responsibility. `is_reported`: the run has mailed its failure itself.
 local function update_health(run, state, is_reported)
   local hash = run_key(run)
-  if redis.call('HEXISTS', hash, 'withoutAlerts') == 1 then return end
+  -- A run may be cancelled before the data is migrated, when its failures still have an older shape.
+  local format, migrating = unpack(redis.call('HMGET', key('meta'), 'format', 'migrating'))
+  if migrating or tonumber(format or '1') < args.format then return end
   local job, acting, trigger, parent, attached, why, step =
     unpack(redis.call('HMGET', hash, 'job', 'acting', 'trigger', 'parent', 'attached', 'error', 'failedStep'))
   local started_by = cjson.decode(trigger or '{}').kind
@@ -67,15 +69,20 @@ local function update_health(run, state, is_reported)
   local is_readable, report = pcall(cjson.decode, redis.call('HGET', hash, 'report') or '{}')
   if not is_readable then report = {} end
   local is_seen_by_person = (acting ~= '1' and started_by ~= 'cron') or (started_by == 'cli' and report.code == 'refused')
-  if is_seen_by_person or (attached and state ~= 'succeeded') then return end
+  local is_quiet = is_seen_by_person or (attached and state ~= 'succeeded') or redis.call('HEXISTS', hash, 'withoutAlerts') == 1
+  local hosts = settle_hosts(run, state, is_quiet)
+  local has_repaired_hosts = redis.call('HDEL', hash, 'hasRepaired') == 1
+  if is_quiet then return end
 
-  local outcomes, has_failed_targets = read_outcomes(run, state, report.code)
-  local news, open_count, has_repaired = update_failures(job, run, state, outcomes)
+  local is_news, open_count, has_repaired = update_failures(job, run, outcome_of_run(state, report.code, hosts))
+  if is_news then table.insert(hosts.news, '') end
+  -- A dismissal does not cover what a run has done since it was resumed.
+  forget_dismissal(run)
   if state == 'failed' or state == 'quarantined' then
     alert_failure({ job = job, run = run, state = state, why = why or nil, failedStep = step or nil,
-      hasTargets = not parent and has_failed_targets or nil, isReported = is_reported or nil }, news)
-  elseif open_count == 0 and redis.call('HGET', key('alert', job), 'state') == 'failing' then
-    alert_recovery(job, run, has_repaired and state == 'succeeded')
+      hasTargets = not parent and hosts.has_failed or nil, isReported = is_reported or nil }, hosts.news)
+  elseif open_count == 0 and redis.call('HGET', key('alert', job), 'state') == 'failing' and count_open_hosts(job) == 0 then
+    alert_recovery(job, run, (has_repaired or has_repaired_hosts) and state == 'succeeded')
   elseif state == 'succeeded' and args.alertOnSuccess and acting == '1' and not parent then
     raise('succeeded', { job = job, run = run, headline = report.headline })
   end

@@ -1,27 +1,36 @@
--- Keeps the list of open failures of each job.
+-- Keeps the list of the runs of each job that have failed as a whole. The failures of hosts are in host-rows.lua.
 
--- The hash `alert` of a job lists its open failures, one for each work and subject. The subject is a target, or
--- WHOLE_RUN. The field is `target SUBJECT`, a tab and the first run that failed. The value is the digest of that run's
--- options, and the latest run that failed. open-failures.ts reads the list. A target that a run has skipped after
--- its failures is listed too, with UNREACHED at the end of its field, but raises no alert.
-local UNREACHED = '\tunreached'
-local WHOLE_RUN = ''
--- Maps the verdict of a target to its outcome. The verdict 'skipped' means that the target needed no change.
-local target_outcome = { failed = 'failed', interrupted = 'failed', done = 'succeeded', skipped = 'succeeded' }
+-- The hash `alert` of a job has one such failure for each work. The field is `target `, a tab and the first run that
+-- failed. The value is the digest of that run's options, and the latest run that failed. open-failures.ts reads the list.
+local FAILURE = 'target \t'
 
--- Whether an operator has dismissed what a run left unfinished, or the run has been deleted.
-local function is_dismissed(run)
-  return redis.call('HEXISTS', key('table', 'dismissed-failures'), run) == 1 or redis.call('EXISTS', run_key(run)) == 0
+-- Whether an operator has dismissed the failure of a run or of one of its hosts, or the run has been deleted.
+local dismissals = {}
+local function is_dismissed(run, host)
+  if dismissals[run] == nil then
+    local stored = redis.call('HGET', key('table', 'dismissed-failures'), run)
+    local dismissed = redis.call('EXISTS', run_key(run)) == 0 or (stored and cjson.decode(stored))
+    dismissals[run] = dismissed and true
+    if type(dismissed) == 'table' then
+      dismissals[run] = {}
+      for _, name in ipairs(dismissed) do dismissals[run][name] = true end
+    end
+  end
+  if host and type(dismissals[run]) == 'table' then return dismissals[run][host] == true end
+  return dismissals[run] ~= false
+end
+
+local function forget_dismissal(run)
+  write_row('dismissed-failures', run)
+  dismissals[run] = nil
 end
 
 local function list_failures(job)
   local fields, failures = redis.call('HGETALL', key('alert', job)), {}
   for i = 1, #fields, 2 do
-    local subject = string.match(fields[i], '^target ([^\t]*)')
-    if subject then
+    if string.sub(fields[i], 1, #FAILURE) == FAILURE then
       local digest, run = string.match(fields[i + 1], '(%S+) (.*)')
-      local is_unreached = string.sub(fields[i], -#UNREACHED) == UNREACHED
-      table.insert(failures, { field = fields[i], subject = subject, digest = digest, run = run, is_unreached = is_unreached })
+      table.insert(failures, { field = fields[i], digest = digest, run = run })
     end
   end
   return failures
@@ -51,78 +60,41 @@ local function repeats_work(work, failed)
   return true
 end
 
--- Returns the time at which a run observed what it says about a subject.
-local function observed_at(run, subject)
-  local note = redis.call('HGET', run_key(run) .. ':notes', subject)
-  if note then return (time_of_note(run, note)) end
+-- Returns the time at which a run has observed its outcome.
+local function observed_at(run)
   local started_at, resumes, ended_at = unpack(redis.call('HMGET', run_key(run), 'startedAt', 'resumes', 'endedAt'))
   return tonumber(resumes and ended_at or started_at or '0')
 end
 
--- Returns 'failed', 'succeeded', 'unreached' or 'untouched' for each subject, and whether a target has failed. `code`
--- is the code of the run's report.
-local function read_outcomes(run, state, code)
-  local outcomes, has_outcome = {}, {}
-  local notes = redis.call('HGET', run_key(run), 'acting') == '1' and redis.call('HGETALL', run_key(run) .. ':notes') or {}
-  for i = 1, #notes, 2 do
-    local verdict = string.match(notes[i + 1], '"code":"target%-(%a+)"')
-    if verdict then
-      local is_unreached = string.find(notes[i + 1], '"unreached":true', 1, true)
-      local outcome = target_outcome[verdict] or (is_unreached and 'unreached' or 'untouched')
-      outcomes[notes[i]], has_outcome[outcome] = outcome, true
-    end
-  end
-  if state == 'cancelled' or (state == 'succeeded' and (code == 'held-back' or code == 'held')) then
-    outcomes[WHOLE_RUN] = 'untouched'
-  elseif state == 'succeeded' then
-    outcomes[WHOLE_RUN] = 'succeeded'
-  elseif code == 'step-failed' or not has_outcome.failed then
-    outcomes[WHOLE_RUN] = 'failed'
-  elseif has_outcome.succeeded then
-    -- Otherwise, one broken host would keep an old failure of the whole run open, and hide the next one.
-    outcomes[WHOLE_RUN] = 'succeeded'
-  end
-  return outcomes, has_outcome.failed
+-- Returns 'failed', 'succeeded' or nil for the run as a whole. `code` is the code of its report.
+local function outcome_of_run(state, code, hosts)
+  if state == 'cancelled' or (state == 'succeeded' and (code == 'held-back' or code == 'held')) then return nil end
+  if state == 'succeeded' then return 'succeeded' end
+  if code == 'step-failed' or not hosts.has_failed then return 'failed' end
+  -- Otherwise, one broken host would keep an old failure of the whole run open, and hide the next one.
+  return hosts.has_succeeded and 'succeeded' or nil
 end
 
--- Applies the outcomes of a run to the list. Returns the subjects whose failure is news, the number of failures that
--- stay open, and whether the run has repaired any.
-local function update_failures(job, run, state, outcomes)
+-- Applies the outcome of a run to the list. Returns whether its failure is news, the number of failures that stay open,
+-- and whether the run has repaired any.
+local function update_failures(job, run, outcome)
   local list, work = key('alert', job), read_work(run)
-  local is_listed, is_known, news, open_count, has_repaired = {}, {}, {}, 0, false
+  local is_listed, open_count, has_repaired = false, 0, false
   for _, failure in ipairs(list_failures(job)) do
-    local subject, failed = failure.subject, read_work(failure.run)
-    local is_same_work = repeats_work(work, failed)
-    local outcome = is_same_work and outcomes[subject]
-    local is_repaired = outcome == 'succeeded' and observed_at(run, subject) >= observed_at(failure.run, subject)
-    -- The same options or schedule no longer select the target, so it has left the inventory.
-    local has_same_selection = failure.digest == work.digest or (work.schedule and failed.schedule)
-    local is_gone = is_same_work and has_same_selection and state == 'succeeded' and not outcome
+    local own_outcome = repeats_work(work, read_work(failure.run)) and outcome
+    local is_repaired = own_outcome == 'succeeded' and observed_at(run) >= observed_at(failure.run)
     has_repaired = has_repaired or is_repaired
-    local is_replaced = failure.is_unreached and (outcome == 'failed' or outcome == 'unreached')
-    if is_repaired or is_gone or is_replaced or is_dismissed(failure.run) then
+    if is_repaired or is_dismissed(failure.run) then
       redis.call('HDEL', list, failure.field)
     else
-      if outcome == 'failed' then
-        is_listed[subject] = true
-        -- A cancelled run raises no alert, so operators have not heard of its failure.
-        is_known[subject] = redis.call('HGET', run_key(failure.run), 'state') ~= 'cancelled'
-        failure.run = run
+      open_count = open_count + 1
+      if own_outcome == 'failed' then
+        is_listed = true
+        redis.call('HSET', list, failure.field, failure.digest .. ' ' .. run)
       end
-      if outcome == 'unreached' then is_listed[subject] = true end
-      redis.call('HSET', list, failure.field, failure.digest .. ' ' .. failure.run)
-      open_count = open_count + 1
     end
   end
-  for subject, outcome in pairs(outcomes) do
-    if (outcome == 'failed' or outcome == 'unreached') and not is_listed[subject] then
-      local field = 'target ' .. subject .. '\t' .. run .. (outcome == 'unreached' and UNREACHED or '')
-      redis.call('HSET', list, field, work.digest .. ' ' .. run)
-      open_count = open_count + 1
-    end
-    if outcome == 'failed' and not is_known[subject] then table.insert(news, subject) end
-  end
-  -- A dismissal does not cover what a run has done since it was resumed.
-  if is_dismissed(run) then write_row('dismissed-failures', run) end
-  return news, open_count, has_repaired
+  local is_news = outcome == 'failed' and not is_listed
+  if is_news then redis.call('HSET', list, FAILURE .. run, work.digest .. ' ' .. run) end
+  return is_news, open_count + (is_news and 1 or 0), has_repaired
 end

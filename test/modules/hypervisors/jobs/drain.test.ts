@@ -411,6 +411,21 @@ describe('a guest that prefers to be stopped', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'stop a', 'reboot hv1', 'start a', 'uncordon hv1']);
   });
 
+  it('neither moves, stops nor starts a server twice when a run that has handled several at once is resumed', async () => {
+    for (const name of ['b', 'c']) cloud.add(server(name, 'hv1', wish('stop')));
+    for (const name of ['d', 'e']) cloud.add(server(name, 'hv1'));
+    cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
+    const failed = await reboot({ ...ALLOWED, parallel: { migrations: 2 } });
+    const before = cloud.calls.length;
+    cloud.hosts.get('hv1')!.kernel = '6.1.0-28';
+    const process = await openProcess(testBed, REBOOT_JOBS, world, { place: `drain-${place}` });
+
+    await process.engine.control.resume(ID, { by: 'kim', why: 'repaired' });
+
+    expect([failed.outcome, (await work(process, ID)).outcome]).toEqual(['failed', 'succeeded']);
+    expect(cloud.calls.slice(before).toSorted()).toEqual(['start a', 'start b', 'start c', 'uncordon hv1']);
+  });
+
   it('starts a server again if the run is cancelled while the server is stopping', async () => {
     const process = await openProcess(testBed, REBOOT_JOBS, world, { place: `drain-${place}` });
     const options = { ...QUICK, ...ALLOWED };

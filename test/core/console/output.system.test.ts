@@ -191,10 +191,10 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('in Chromium', () => {
     await page.getByRole('link', { name: 'Retry failed hosts' }).click();
     await page.getByRole('button', { name: 'Retry failed hosts' }).click();
     await page.getByRole('link', { name: 'Earlier run' }).click();
-    await page.locator('#retries').getByText('It has repaired web02').waitFor();
+    await page.locator('#retries').getByText('It has finished web02').waitFor();
     expect(await page.getByRole('link', { name: /Retry \w* ?failed host/ }).count()).toBe(0);
     const { out } = await site.nightshift('show', run);
-    expect(out).toContain('has repaired web02');
+    expect(out).toContain('has finished web02');
     expect(out).not.toContain('job retry');
   });
 

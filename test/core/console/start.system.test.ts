@@ -200,6 +200,6 @@ it('does not start the preview of a retry after another retry has repaired its h
   const started = await (await first.press(OUTSIDE)).press('Restart web', { typed: 'restart-web' });
   const { id } = await site.settled(decodeURIComponent(started.path.slice('/runs/'.length)));
 
-  expect((await second.press(OUTSIDE)).text).toContain(`${id} has repaired web2`);
+  expect((await second.press(OUTSIDE)).text).toContain(`${id} has finished web2`);
   expect(site.worked().filter((name) => name === 'web2')).toHaveLength(1);
 });

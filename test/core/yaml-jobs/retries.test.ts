@@ -112,7 +112,7 @@ it('neither retries nor resumes a host on which a retry or a resume is working, 
   await engine.control.resume(id, KIM);
   await expect(retry(running.id)).rejects.toThrow(`${id} is still working on hv2`);
   await work(id);
-  await expect(engine.control.resume(running.id, KIM)).rejects.toThrow(`${id} has repaired hv2`);
+  await expect(engine.control.resume(running.id, KIM)).rejects.toThrow(`${id} has finished hv2`);
 });
 
 it('starts one retry if two people ask at once', async () => {
@@ -170,7 +170,7 @@ it('does not resume the child run for a repaired host', async () => {
   const { id, children } = await work(await start(), 'child-hv1');
   await work((await retry(id)).id);
 
-  await expect(engine.control.resume(children[0]!.id, KIM)).rejects.toThrow('has repaired hv1');
+  await expect(engine.control.resume(children[0]!.id, KIM)).rejects.toThrow('has finished hv1');
 });
 
 it('resumes a killed run without the interrupted host that a retry has repaired', async () => {

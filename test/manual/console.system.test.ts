@@ -53,8 +53,8 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('the manual in Chromium', () => {
     const user = await signIn({ device: 'phone', scheme: 'dark', script: true });
     await user.tap('More');
     await user.tap('Manual');
-    await user.tap('A normal week');
-    await user.page.waitForURL('**/normal-week');
+    await user.tap('Concepts');
+    await user.page.waitForURL('**/concepts');
     await user.audit();
     const widths = await user.page.evaluate<number[]>(
       `[...document.querySelectorAll('.prose img')].map((image) => image.naturalWidth)`,

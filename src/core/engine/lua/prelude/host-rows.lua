@@ -52,9 +52,9 @@ local function has_same_options(run, other_run)
   return includes(facts_of(run), facts_of(other_run)) and includes(facts_of(other_run), facts_of(run))
 end
 
-local function read_rows(job, host) return cjson.decode(redis.call('HGET', key('hosts', job), host) or '[]') end
+local function read_host_rows(job, host) return cjson.decode(redis.call('HGET', key('hosts', job), host) or '[]') end
 
-local function write_rows(job, host, rows)
+local function write_host_rows(job, host, rows)
   local kept, is_lacking = {}, false
   for _, row in ipairs(rows) do
     if row.changed or row.last or row.wanted or row.open then table.insert(kept, row) end
@@ -66,11 +66,11 @@ end
 
 -- Calls `change` with the host's row for the work of the run, and stores it unless that returns false. A manual run can
 -- repeat the work of several schedules, whose rows then become one.
-local function update_row(run, host, change)
+local function update_host_row(run, host, change)
   local facts = facts_of(run)
   local own = { work = facts.work }
   local rows = { own }
-  for _, row in ipairs(read_rows(facts.job, host)) do
+  for _, row in ipairs(read_host_rows(facts.job, host)) do
     if repeats_work(facts.work, row.work) then
       for _, part in ipairs(PARTS) do
         if row[part] and (not own[part] or row[part].at > own[part].at) then own[part] = row[part] end
@@ -79,14 +79,14 @@ local function update_row(run, host, change)
       table.insert(rows, row)
     end
   end
-  if change(own) ~= false then write_rows(facts.job, host, rows) end
+  if change(own) ~= false then write_host_rows(facts.job, host, rows) end
 end
 
 -- A step is about to change the host. The step may still find that it must not, so the earlier change is kept.
 local function begin_change(run, host)
   if redis.call('HGET', run_key(run) .. ':changed', host) == 'open' then return end
   redis.call('HSET', run_key(run) .. ':changed', host, 'open')
-  update_row(run, host, function(row)
+  update_host_row(run, host, function(row)
     local before = row.changed and { run = row.changed.run, at = row.changed.at }
     row.changed = { run = run, at = now_ms, before = before }
   end)
@@ -100,7 +100,7 @@ end
 local function is_open(row, host) return row.open and not is_dismissed(row.open.run, host) end
 
 local function record_success(run, host, verdict)
-  update_row(run, host, function(row)
+  update_host_row(run, host, function(row)
     if is_open(row, host) then redis.call('HSET', run_key(run), 'hasRepaired', '1') end
     row.last, row.open = { run = run, at = now_ms, outcome = verdict }, nil
     if may_replace_wanted(run, row.wanted) or has_same_options(run, row.wanted.run) then row.wanted = nil end
@@ -121,7 +121,7 @@ local function record_host_notes(run, notes)
       if has_succeeded[verdict] and (is_new or was_open) then record_success(run, host, verdict) end
       if verdict == 'held' and was_open then
         redis.call('HDEL', changed, host)
-        update_row(run, host, function(row)
+        update_host_row(run, host, function(row)
           if not row.changed or row.changed.run ~= run then return false end
           row.changed = row.changed.before
         end)
@@ -133,7 +133,7 @@ end
 -- Returns whether operators have yet to hear of the failure.
 local function record_failure(run, host, verdict, at, ending)
   local is_news = false
-  update_row(run, host, function(row)
+  update_host_row(run, host, function(row)
     if row.changed and row.changed.run == run then at, row.changed.before = math.max(at, row.changed.at), nil end
     if row.last and row.last.run ~= run and row.last.at > at then return false end
     row.last = { run = run, at = at, outcome = verdict }
@@ -151,7 +151,7 @@ end
 
 -- `why` is 'unreached', 'claim', 'outage' or 'skipped'.
 local function record_omission(run, host, why, at, ending)
-  update_row(run, host, function(row)
+  update_host_row(run, host, function(row)
     local last, wanted = row.last, row.wanted
     local has_it = last and has_succeeded[last.outcome] and last.at > facts_of(run).created_at and has_same_options(run, last.run)
     if has_it or (last and last.at > at) or (wanted and wanted.run ~= run and wanted.at > at) then return false end
@@ -195,14 +195,14 @@ end
 local function forget_gone_hosts(run, is_noted)
   local facts = facts_of(run)
   for _, host in ipairs(redis.call('SMEMBERS', key('lacking', facts.job))) do
-    local rows = is_noted[host] and {} or read_rows(facts.job, host)
+    local rows = is_noted[host] and {} or read_host_rows(facts.job, host)
     for i, row in ipairs(rows) do
       local asker = (row.open or row.wanted or {}).run
       local has_same_selection = asker and
         ((facts.work.schedule and row.work.schedule) or (not facts.is_limited and has_same_options(run, asker)))
       if has_same_selection and repeats_work(facts.work, row.work) then
         rows[i] = {}
-        write_rows(facts.job, host, rows)
+        write_host_rows(facts.job, host, rows)
       end
     end
   end
@@ -242,7 +242,7 @@ local function settle_hosts(run, state, is_quiet)
   for host, progress in pairs(changed) do
     if progress == 'open' and not is_noted[host] then
       redis.call('HSET', hash .. ':changed', host, 'ended')
-      update_row(run, host, function(row)
+      update_host_row(run, host, function(row)
         row.last = { run = run, at = now_ms, outcome = state == 'succeeded' and 'done' or 'unknown' }
       end)
     end
@@ -255,7 +255,7 @@ end
 local function count_open_hosts(job)
   local count = 0
   for _, host in ipairs(redis.call('SMEMBERS', key('lacking', job))) do
-    for _, row in ipairs(read_rows(job, host)) do
+    for _, row in ipairs(read_host_rows(job, host)) do
       if is_open(row, host) and (row.open.why == 'failed' or row.open.why == 'unreached') then count = count + 1 end
     end
   end
@@ -287,7 +287,7 @@ local function forget_host_rows(run)
       end
       if row.changed and row.changed.before and row.changed.before.run == run then row.changed.before = nil end
     end
-    write_rows(redis.call('HGET', run_key(run), 'job'), host, rows)
+    write_host_rows(redis.call('HGET', run_key(run), 'job'), host, rows)
   end
   write_row('selected hosts', run)
 end

@@ -39,6 +39,7 @@ export type HostEventFacts = {
   readonly installed: { readonly packages: number; readonly kernel?: string | undefined };
   readonly 'reboot-began': { readonly kernel: string };
   readonly erased: Nothing;
+  readonly reset: Nothing;
   readonly started: Servers;
   readonly enabled: Nothing;
   readonly pinned: { readonly kernel: string; readonly insteadOf: string };

@@ -13,6 +13,8 @@ const EVENTS_OF_ACTS = {
   install: ['installed', 'pinned', 'unpinned'],
   reboot: ['reboot-began', 'erased'],
   command: 'Nightshift cannot tell what a command of the site does. Its run has the output.',
+  reset: ['reset'],
+  siteCommand: 'The job writes a note about each of its hosts, which the history shows.',
   start: ['started'],
   enable: ['enabled'],
 } as const satisfies Record<Act, readonly [HostEventCode, ...HostEventCode[]] | string>;

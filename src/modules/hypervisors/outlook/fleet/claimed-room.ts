@@ -3,7 +3,6 @@
 import { formatBytes, formatList } from '../../../../common/format.ts';
 import { mayBeSameHost } from '../../../../common/names.ts';
 import { sum } from '../../../../common/totals.ts';
-import { presentLoad } from '../../tables/present-load.ts';
 import type { HypervisorLoad } from '../../tables/servers.ts';
 import type { StoredFacts } from './stored-facts.ts';
 
@@ -21,7 +20,7 @@ export function describeMissingRoom(
   const inService = [...observed].flatMap(([name, { seen, claim }]) => {
     const load = loads.get(name);
     if (load === undefined || !seen.up || seen.disabled !== undefined) return [];
-    const { used, capacity } = presentLoad(load);
+    const { used, capacity } = load;
     return {
       name,
       claim,

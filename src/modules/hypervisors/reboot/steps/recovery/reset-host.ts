@@ -5,6 +5,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
 import { askBoot } from '../../../machine/probes/steps/ask-host.ts';
+import { recordAct } from '../../../obstacles/steps/record-act.ts';
 import { checkReset } from './check-reset.ts';
 
 type Ctx = Context<{ readonly pollMs: number }>;
@@ -59,6 +60,7 @@ export async function resetHost(
         uuid: isIdentified ? 'matches' : 'not compared',
       });
       await bmc.reset(power, scope.signal);
+      await recordAct(ctx, scope, name, { code: 'reset', facts: {} });
       return true;
     },
   );

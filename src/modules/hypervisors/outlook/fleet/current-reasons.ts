@@ -114,10 +114,11 @@ function findPlannedReasons(facts: StoredFacts, observed: readonly Reason[]): Re
 
 const LACKS_OF_ROOM = new Set<Reason['code']>(['no-room', 'capacity-missing', 'room-in-pieces']);
 
-/** Whether the breakers that the plan names have been closed since, and its failed hypervisors repaired. */
+/** Whether the breakers that the plan names have been closed since, its claims ended, and its failed hypervisors repaired. */
 function isLifted({ code, facts }: Reason, stored: StoredFacts): boolean {
   const { breakers = {}, unrepaired = [] } = stored;
   if (LACKS_OF_ROOM.has(code)) return hasRoomReturned(stored);
+  if (code === 'room-claimed') return facts.claims.some(({ key }) => stored.claims?.[key] === undefined);
   if (code === 'breaker-open') return breakers[facts.name]?.state !== 'open';
   return (
     code === 'no-safe-target' &&

@@ -5,7 +5,10 @@ import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../../../src/common/time/duration.ts';
 import { FREEZE } from '../../../../../src/core/actions/mode.ts';
 import { PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../../../../../src/core/actions/schedules.ts';
-import { CLAIM_HYPERVISOR } from '../../../../../src/modules/hypervisors/actions/claims.ts';
+import {
+  CLAIM_HYPERVISOR,
+  UNCLAIM_HYPERVISOR,
+} from '../../../../../src/modules/hypervisors/actions/claims.ts';
 import { parseSite } from '../../../../../src/modules/hypervisors/options/site.ts';
 import { NEEDS_SOMEBODY } from '../../../../../src/modules/hypervisors/outlook/forecast/patch-estimate.ts';
 import { FIXED_KERNEL } from '../../../../support/campaigns/fix-site.ts';
@@ -76,6 +79,12 @@ it('says what a claim costs whose room another hypervisor needs, and names it in
     { name: 'hv2', delay: { kind: 'claim', key: 'hv1', hasRoom: true } },
   ]);
   expect((await site.status()).commands).toEqual(['nightshift unclaim hv1']);
+  const listObstacles = async () => (await site.view()).hypervisors[1]!.obstacles.map(({ code }) => code);
+  expect(await listObstacles()).toContain('room-claimed');
+
+  await UNCLAIM_HYPERVISOR.run({ hypervisor: 'hv1', why: 'done' }, site.context());
+
+  expect(await listObstacles()).not.toContain('room-claimed');
 });
 
 it('drops the dates after a pause that may be harmless, until the daemon has renewed them', {

@@ -82,6 +82,7 @@ const ANSWERS: Readonly<Record<ScriptRequest, readonly string[]>> = {
   stop: ['unable', 'none', 'runs', 'ended'],
 };
 
+const NO_ARGUMENTS = ['', '', '', ''];
 const FOLLOWS = `${HELLO}follows `;
 const REQUEST_TIMEOUT_MS = 60_000;
 const READ_TIMEOUT_MS = 30_000;
@@ -134,12 +135,13 @@ export class Detached {
   }
 
   /**
-   * Starts the command, unless it is running, and follows it. Keeps trying an unreachable host for `reachMs`.
+   * Starts the command, unless it is running, and follows it. Keeps trying an unreachable host for `reachMs`. After a broken
+   * connection it looks first. If the request has not arrived, `askAgain` is called before it is sent again, and may throw.
    *
    * @throws NotStarted if it was certainly not started.
    */
-  begin(followOptions: FollowOptions, reachMs: number): Promise<CommandEnd> {
-    return this.#run('begin', followOptions, reachMs);
+  begin(followOptions: FollowOptions, reachMs: number, askAgain?: () => Promise<void>): Promise<CommandEnd> {
+    return this.#run('begin', followOptions, reachMs, askAgain);
   }
 
   /**
@@ -187,13 +189,23 @@ export class Detached {
     return stopped ?? 'unseen';
   }
 
-  async #run(act: 'begin' | 'follow', followOptions: FollowOptions, reachMs: number): Promise<CommandEnd> {
+  async #run(
+    act: 'begin' | 'follow',
+    followOptions: FollowOptions,
+    reachMs: number,
+    askAgain?: () => Promise<void>,
+  ): Promise<CommandEnd> {
     const { timers, now, log } = this.#scope;
     const { host, pollMs } = this.#command;
     const { untilMs, signal } = followOptions;
     const reachUntilMs = Math.min(untilMs, now().getTime() + reachMs);
     let mayHaveBegun = act === 'follow';
+    let request: 'begin' | 'look' | 'ask' | 'follow' = act;
     for (;;) {
+      if (request === 'ask') {
+        await askAgain?.();
+        request = 'begin';
+      }
       const leftMs = untilMs - now().getTime();
       const onLine = withoutMarkers(this.#output.readAgain(followOptions), (answer) => {
         if (!answer.startsWith(FOLLOWS)) return;
@@ -205,16 +217,22 @@ export class Detached {
         followOptions.onCommand?.({ id, isNew: act === 'begin' && begun === this.#tryId });
       });
       try {
-        if (leftMs <= 0 && act === 'follow' && (await this.look()).state === 'runs') return { state: 'late' };
+        if (request === 'look') {
+          request = (await this.#hasArrived()) ? 'follow' : 'ask';
+          continue;
+        }
+        if (leftMs <= 0 && request === 'follow' && (await this.look()).state === 'runs')
+          return { state: 'late' };
         // The output of a command that has ended is read completely, even if its time is over.
         const timeoutMs = leftMs > 0 ? leftMs : READ_TIMEOUT_MS;
-        const end = parseEnd(host, await this.#call(act, { timeoutMs, signal, onLine }));
+        const end = parseEnd(host, await this.#call(request, { timeoutMs, signal, onLine }));
         // `unable` says only that this request has started nothing. If an earlier request may have started the command,
         // its outcome is unknown.
         return end.state === 'unable' && mayHaveBegun ? { state: 'plain' } : end;
       } catch (error) {
         if (!isConnectionError(error)) throw error;
-        mayHaveBegun ||= error.sent !== false;
+        mayHaveBegun ||= request !== 'look' && error.sent !== false;
+        if (request === 'begin' && askAgain !== undefined) request = 'look';
         if (signal.aborted && !mayHaveBegun) throw new NotStarted(error);
         signal.throwIfAborted();
         const retryUntilMs = mayHaveBegun ? untilMs : reachUntilMs;
@@ -234,32 +252,72 @@ export class Detached {
     }
   }
 
-  /** Calls the script on the host and parses its first line; the rest is output of the command. */
+  /** Whether the command is running, or this try of it has ended. */
+  async #hasArrived(): Promise<boolean> {
+    const { state, words } = await this.#call('look', {
+      timeoutMs: REQUEST_TIMEOUT_MS,
+      signal: this.#scope.signal,
+    });
+    // A try that has joined a running command keeps only the time of its start.
+    return state === 'runs' || (state === 'ended' && this.#tryId.startsWith(`${words[0]} ${words[1]} `));
+  }
+
   async #call(act: ScriptRequest, options: CommandOptions): Promise<HostReply> {
     if (this.#scope.untraced) return UNRECORDED;
     const { host, input } = this.#command;
-    const asked = [act, recordName(this.#command, this.#scope), ...this.#buildArguments(act)];
-    const request = formatRequest(asked, act === 'begin' ? input : undefined);
-    const result = await this.#ctx.host(host).run(RUN_REQUEST, { ...options, input: request });
-    const [first = ''] = result.stdout.split('\n', 1);
-    const hasEndedBeforeAnswer = first.trim() === HELLO.trim();
-    if (hasEndedBeforeAnswer) throw connectionLost(host);
-    const [state = '', ...words] = first.slice(HELLO.length).split(' ');
-    if (!first.startsWith(HELLO) || !ANSWERS[act].includes(state))
-      throw describeUnexpectedOutput(host, result);
-    return { state, words, result: { ...result, stdout: result.stdout.slice(first.length + 1) } };
+    const words = [recordName(this.#command, this.#scope), ...this.#buildArguments(act)];
+    return callScript(this.#ctx, { host, act, words, input: act === 'begin' ? input : undefined }, options);
   }
 
   /** Returns the words of the request that follow the name of the record. */
-  #buildArguments(act: ScriptRequest): string[] {
+  #buildArguments(act: ScriptRequest): readonly string[] {
     const { host, argv, input, streamsApart, onlyOnce, sudoUser } = this.#command;
     const { outputBytes = DEFAULT_OUTPUT_BYTES } = this.#ctx;
-    if (act === 'look' || act === 'follow') return ['', '', '', ''];
+    if (act === 'look' || act === 'follow') return NO_ARGUMENTS;
     if (act === 'stop') return [this.#tryId, '', '', '', sudoUser ?? ''];
     const streams = streamsApart || input ? 'apart' : '';
     const limitAndSettled = `${outputBytes} ${takeSettledRecords(host)}`;
     return [this.#tryId, streams, onlyOnce ? 'once' : '', limitAndSettled, ...argv];
   }
+}
+
+/** The state of the command that a step of any run has started. Throws if the host does not respond. */
+export async function lookAtCommand(
+  ctx: Pick<Context<unknown>, 'host'>,
+  { host, idempotencyKey }: { readonly host: string; readonly idempotencyKey: string },
+  signal: AbortSignal,
+): Promise<CommandState['state']> {
+  const words = [recordName({}, { idempotencyKey }), ...NO_ARGUMENTS];
+  const { state } = await callScript(
+    ctx,
+    { host, act: 'look', words },
+    { timeoutMs: REQUEST_TIMEOUT_MS, signal },
+  );
+  return state as CommandState['state'];
+}
+
+interface ScriptCall {
+  readonly host: string;
+  readonly act: ScriptRequest;
+  readonly words: readonly string[];
+  readonly input?: string | undefined;
+}
+
+/** Calls the script on the host and parses its first line; the rest is output of the command. */
+async function callScript(
+  ctx: Pick<Context<unknown>, 'host'>,
+  { host, act, words: asked, input }: ScriptCall,
+  options: CommandOptions,
+): Promise<HostReply> {
+  const result = await ctx
+    .host(host)
+    .run(RUN_REQUEST, { ...options, input: formatRequest([act, ...asked], input) });
+  const [first = ''] = result.stdout.split('\n', 1);
+  const hasEndedBeforeAnswer = first.trim() === HELLO.trim();
+  if (hasEndedBeforeAnswer) throw connectionLost(host);
+  const [state = '', ...words] = first.slice(HELLO.length).split(' ');
+  if (!first.startsWith(HELLO) || !ANSWERS[act].includes(state)) throw describeUnexpectedOutput(host, result);
+  return { state, words, result: { ...result, stdout: result.stdout.slice(first.length + 1) } };
 }
 
 interface HostReply {
@@ -358,7 +416,10 @@ export function formatCommandOn(command: NamedCommand): string {
 }
 
 /** Command with which a person can check whether it is running, if its host has a record of it. */
-export function howToLook(command: Pick<DetachedCommand, 'host' | 'tag'>, scope: StepScope): string {
+export function howToLook(
+  command: Pick<DetachedCommand, 'host' | 'tag'>,
+  scope: Pick<StepScope, 'idempotencyKey'>,
+): string {
   const name = recordName(command, scope);
   const folder = `~/.nightshift/${/^[\w.~%-]+$/.test(name) ? name : shellQuote(name)}`;
   const look = `cd ${folder} && if flock -sn lock true; then echo it has ended; else echo it is running; fi`;

@@ -27,7 +27,7 @@ export interface RemoteCommand extends StepDisplay {
   readonly called?: string;
   /** Returns what must end before the command is started. It is called until it returns undefined. */
   readonly after?: (scope: StepScope) => Promise<string | undefined>;
-  /** Returns why the command must no longer be started. It is called just before the start. */
+  /** Returns why the command must no longer be started. It is called just before each request to start it. */
   readonly whyNot?: (scope: StepScope) => Promise<string | undefined> | string | undefined;
   /** A freeze or a cancellation during `after` and `whyNot` still holds it back. Not together with `notStarted`. */
   readonly hasPointOfNoReturn?: boolean;
@@ -169,11 +169,7 @@ export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): Remot
     },
     async act(scope) {
       await waitForPrerequisites(command, scope);
-      const refusal = await command.whyNot?.(scope);
-      if (refusal !== undefined) {
-        await command.notStarted?.(scope);
-        throw new PermanentError(joinClauses(`${formatCommandOn(command)} was not started`, refusal));
-      }
+      await askGuards(command, scope);
       if (command.hasPointOfNoReturn) await scope.pointOfNoReturn();
       const outcome = await follow(ctx, command, { scope, begin: true });
       if (outcome.exit === 0) return outcome.lastLines.slice(-KEPT_LINES);
@@ -184,6 +180,24 @@ export function remoteStep(ctx: Context<unknown>, command: RemoteCommand): Remot
       throw mayBeRunning ? new Error(why) : new PermanentError(why);
     },
   };
+}
+
+async function askGuards(command: RemoteCommand, scope: StepScope): Promise<void> {
+  const refusal = await command.whyNot?.(scope);
+  if (refusal === undefined) return;
+  await command.notStarted?.(scope);
+  throw new PermanentError(joinClauses(`${formatCommandOn(command)} was not started`, refusal));
+}
+
+/** Anything may have changed while the host was away, and a freeze or a cancellation may have come. */
+async function askGuardsAgain(command: RemoteCommand, scope: StepScope): Promise<void> {
+  const { disruptive = true } = command;
+  // What `whyNot` has prepared is prepared anew, and must not stay if the run parks here.
+  await command.notStarted?.(scope);
+  if (disruptive && !command.hasPointOfNoReturn) await scope.pointOfNoReturn();
+  await waitForPrerequisites(command, scope);
+  await askGuards(command, scope);
+  if (command.hasPointOfNoReturn) await scope.pointOfNoReturn();
 }
 
 /** The time of a command also runs out while its host is away. That is an outage, and says nothing about the command. */
@@ -280,16 +294,17 @@ async function follow(
   };
   const options = { untilMs, signal, onCommand: output.onCommand, onLine, onGap };
   const detached = new Detached(ctx, { ...command, streamsApart: false }, scope);
-  const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(
-    async (error: unknown) => {
-      if (!(error instanceof NotStarted)) throw error;
-      if (begin) await command.notStarted?.(scope);
-      throw new PermanentError(
-        `${formatCommandOn(command)} was not started, because ${host} cannot be reached`,
-        { cause: error },
-      );
-    },
-  );
+  const end = await (begin
+    ? detached.begin(options, REACH_MS, () => askGuardsAgain(command, scope))
+    : detached.follow(options)
+  ).catch(async (error: unknown) => {
+    if (!(error instanceof NotStarted)) throw error;
+    if (begin) await command.notStarted?.(scope);
+    throw new PermanentError(
+      `${formatCommandOn(command)} was not started, because ${host} cannot be reached`,
+      { cause: error },
+    );
+  });
   if (end.state === 'plain') return { state: 'plain', lastLines };
   if (end.state === 'unable' && command.orPlainly) {
     await detached.giveUpRecord(end.why);

@@ -162,6 +162,8 @@ export interface SimulatedHypervisor {
   installations?: number;
   /** It is still set to boot its installer from the network. */
   installsAtBoot?: boolean;
+  /** How long the tool that reinstalls it waits before it acts, as behind a lock. */
+  reinstallWaitMs?: number | undefined;
   /** What goes wrong when it is reinstalled. */
   reinstallFault?: 'fails' | 'does nothing' | 'loses compute_id' | 'stays armed' | 'enables' | undefined;
   /** Number of boots since the simulation started. */

@@ -16,7 +16,9 @@ interface Folder {
   readonly begun: string;
   readonly streamsApart: boolean;
   readonly command: Promise<RunningCommand>;
-  stopped: boolean;
+  /** A program of a simulated machine knows its result only at its end. */
+  isUnderWay: boolean;
+  readonly stop: AbortController;
 }
 
 export class SimulatedDetached {
@@ -31,14 +33,19 @@ export class SimulatedDetached {
   async call(
     host: string,
     [action, name, begun = '', apart, once, , ...argv]: readonly string[],
-    start: (argv: readonly string[]) => Promise<RunningCommand>,
+    start: (argv: readonly string[], stopped: AbortSignal) => Promise<RunningCommand>,
   ): Promise<RunningCommand> {
     const path = `${host}/${name}`;
     if (action === 'begin' && (await this.#mayStart(this.#folders.get(path), begun, once !== ''))) {
-      const command = start(argv);
-      this.#folders.set(path, { begun, streamsApart: apart !== '', command, stopped: false });
+      const stop = new AbortController();
+      const command = start(argv, stop.signal);
+      const started = { begun, streamsApart: apart !== '', command, isUnderWay: true, stop };
+      this.#folders.set(path, started);
       // A host that cannot be reached keeps nothing.
-      command.catch(() => this.#folders.delete(path));
+      command.then(
+        () => (started.isUnderWay = false),
+        () => stop.signal.aborted || this.#folders.delete(path),
+      );
     }
     if (action === 'stop' && begun !== '' && (await this.#forestall(path, begun))) return reply('none');
     const folder = this.#folders.get(path);
@@ -46,7 +53,7 @@ export class SimulatedDetached {
     const runs = await this.#runs(folder);
     if (action === 'look') return reply(`${runs ? 'runs' : 'ended'} ${folder.begun}`);
     if (action !== 'stop') return follow(folder);
-    folder.stopped ||= runs;
+    if (runs) folder.stop.abort();
     return reply('ended');
   }
 
@@ -55,7 +62,9 @@ export class SimulatedDetached {
     const folder = this.#folders.get(path);
     if (!(await this.#mayStart(folder, begun, false))) return false;
     const command = Promise.resolve(reply('none'));
-    this.#folders.set(path, { begun, streamsApart: false, command, stopped: true });
+    const stop = new AbortController();
+    stop.abort();
+    this.#folders.set(path, { begun, streamsApart: false, command, isUnderWay: false, stop });
     return folder?.begun.split(' ')[1] !== begun.split(' ')[1];
   }
 
@@ -67,8 +76,8 @@ export class SimulatedDetached {
     return since !== earlierSince || (thisTry !== earlierTry && !onlyOnce);
   }
 
-  async #runs({ command, stopped }: Folder): Promise<boolean> {
-    return !stopped && (await command).endsAt > this.#clock.now;
+  async #runs({ command, isUnderWay, stop }: Folder): Promise<boolean> {
+    return !stop.signal.aborted && (isUnderWay || (await command).endsAt > this.#clock.now);
   }
 }
 
@@ -76,8 +85,8 @@ function reply(state: string, { stdout = '', stderr = '', endsAt = 0 } = {}): Ru
   return { result: { exit: 0, stdout: `${HELLO}${state}\n${stdout}`, stderr }, endsAt };
 }
 
-async function follow({ begun, streamsApart, command, stopped }: Folder): Promise<RunningCommand> {
-  if (stopped) return reply(`follows ${begun}`, { stderr: `\n${ENDED}stopped\n` });
+async function follow({ begun, streamsApart, command, stop }: Folder): Promise<RunningCommand> {
+  if (stop.signal.aborted) return reply(`follows ${begun}`, { stderr: `\n${ENDED}stopped\n` });
   const { result, endsAt } = await command;
   return reply(`follows ${begun}`, {
     stdout: streamsApart ? result.stdout : result.stdout + result.stderr,

@@ -114,6 +114,13 @@ export function machineOf(
       onChange?.('reboot');
       return reboot(world, hypervisor);
     },
+    untilDown(connection) {
+      const [down, { boots }] = [new AbortController(), hypervisor];
+      const onClose = () =>
+        hypervisor.power === 'off' || hypervisor.boots !== boots ? down.abort(connection.reason) : undefined;
+      connection.addEventListener('abort', onClose, { once: true });
+      return down.signal;
+    },
     async sleep(ms, signal) {
       const end = world.now + ms;
       await world.until(() => signal.aborted || world.now >= end, end);

@@ -71,4 +71,6 @@ export interface SimulatedMachine {
   reboot(): boolean;
   /** In simulated time. Resolves early when `signal` aborts. */
   sleep(ms: number, signal: AbortSignal): Promise<void>;
+  /** Aborts with `connection`, but only if that has ended because the machine has gone down. */
+  untilDown?(connection: AbortSignal): AbortSignal;
 }

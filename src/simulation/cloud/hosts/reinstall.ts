@@ -9,9 +9,14 @@ import { rejectArguments, type ShellSession, writeOut } from './program.ts';
 const BOOTS_PER_INSTALLATION = 4;
 
 /** `reinstall HOST`. Like a real tool, it looks neither at Nova nor at the disks, and outlasts its connection. */
-export async function runReinstall(world: World, { args, streams }: ShellSession): Promise<number> {
+export async function runReinstall(
+  world: World,
+  { args, streams, machine, signal }: ShellSession,
+): Promise<number> {
   const host = Object.values(world.state.hypervisors).find(({ name }) => name === args[0]);
   if (host === undefined || args.length > 1) return rejectArguments(streams, 'reinstall', args);
+  if (host.reinstallWaitMs !== undefined) await machine.sleep(host.reinstallWaitMs, signal);
+  signal.throwIfAborted();
   const fault = host.reinstallFault;
   if (fault === 'does nothing') return writeOut(streams, 'No hosts matched.\n');
   writeOut(streams, `Erasing ${host.name}.\n`);
@@ -19,7 +24,8 @@ export async function runReinstall(world: World, { args, streams }: ShellSession
   installSystem(world, host);
   if (fault === 'loses compute_id') world.state.faults.reboots[host.name] = 'no service';
   const { awayMs, agentMs } = world.state.pace;
-  await world.sleep(BOOTS_PER_INSTALLATION * awayMs);
+  await machine.sleep(BOOTS_PER_INSTALLATION * awayMs, signal);
+  signal.throwIfAborted();
   if (fault === 'fails') {
     streams.err(`The deployment of ${host.name} has timed out.\n`);
     return 2;

@@ -226,14 +226,16 @@ async function runDetached(
   detached: SimulatedDetached,
   args: readonly string[],
 ): Promise<number> {
-  const { result } = await detached.call(session.machine.name, args, async (argv) => {
+  const { result } = await detached.call(session.machine.name, args, async (argv, stopped) => {
     let [stdout, stderr] = ['', ''];
     const streams = {
       in: '',
       out: (text: string) => void (stdout += text),
       err: (text: string) => void (stderr += text),
     };
-    const exit = await runProgram({ ...session, streams }, argv);
+    // It outlasts its connection, and ends early only if it is stopped or its machine goes down.
+    const signal = AbortSignal.any([stopped, session.machine.untilDown?.(session.signal) ?? session.signal]);
+    const exit = await runProgram({ ...session, streams, signal }, argv);
     return { result: { exit, stdout, stderr }, endsAt: 0 };
   });
   session.streams.out(result.stdout);

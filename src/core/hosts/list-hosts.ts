@@ -1,5 +1,5 @@
 /** Implements `nightshift hosts`: lists targets as a run would select them, logs in to them, and records host keys. */
-import { appendFile, mkdir, readFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, realpath, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '../../common/errors.ts';
 import { layerOptions } from '../../common/option-layers.ts';
@@ -22,7 +22,7 @@ import {
 } from '../yaml-jobs/targets/targets.ts';
 import { namesUnder, type Values } from '../yaml-jobs/template.ts';
 import { restoreDefinition } from '../yaml-jobs/yaml-job.ts';
-import type { NewHostKey } from './ssh/known-hosts.ts';
+import { listedAs, type NewHostKey, withoutKeysOf } from './ssh/known-hosts.ts';
 import { isPortLeftToOpenSsh } from './ssh/openssh-options.ts';
 import { SshError } from './ssh/ssh-connection.ts';
 import { routeTo } from './ssh/ssh-route.ts';
@@ -49,6 +49,8 @@ export interface HostStatus {
   /** See `HostAccess`. */
   readonly caveat?: string;
   readonly newKey?: NewHostKey;
+  /** The key that it has presented instead of the listed one. */
+  readonly changedKey?: NewHostKey;
 }
 
 export interface FoundHosts {
@@ -147,8 +149,27 @@ export async function hostStatusOf(
   } catch (error) {
     if (error instanceof SshError && error.newKey)
       return { ...status, connection: 'new key', newKey: error.newKey };
-    return { ...status, connection: 'failed', why: messageOf(error) };
+    const changedKey = error instanceof SshError ? error.changedKey : undefined;
+    return { ...status, connection: 'failed', why: messageOf(error), ...(changedKey && { changedKey }) };
   }
+}
+
+/** Removes the old keys of the host from all files, and lists its new one in the first. */
+export async function replaceHostKey(files: readonly string[], key: NewHostKey, by: string): Promise<void> {
+  for (const file of files) {
+    const before = await readFile(file, 'utf8').catch(() => '');
+    const after = withoutKeysOf(before, listedAs(key));
+    if (after === before) continue;
+    try {
+      // A daemon may be reading the file.
+      const path = await realpath(file);
+      await writeFile(`${path}.new`, after, { mode: (await stat(path)).mode });
+      await rename(`${path}.new`, path);
+    } catch (error) {
+      throw new UserError(`Cannot remove the old key of ${key.host} from ${file} (${messageOf(error)}).`);
+    }
+  }
+  await trustHostKeys(files[0]!, [key], by);
 }
 
 /** Appends the keys to a known_hosts file, with who confirmed them. */

@@ -1,6 +1,6 @@
 /** Lets a person confirm the unknown host keys of many hosts at once. A key that has changed is never offered. */
 import type { HostStatus } from './list-hosts.ts';
-import type { NewHostKey } from './ssh/known-hosts.ts';
+import { listedAs, type NewHostKey } from './ssh/known-hosts.ts';
 
 interface KeyConfirmation<Host> {
   /** Logs in to the hosts, and returns their results in the same order. */
@@ -49,9 +49,4 @@ export function chooseKeys(keys: readonly NewHostKey[], answer: string): readonl
   // In "all but SHA256:…", the fingerprint is not one to trust.
   if (!words.every((word) => word.startsWith('SHA256:'))) return [];
   return keys.filter(({ fingerprint }) => words.includes(fingerprint));
-}
-
-/** The host field of its line in a known_hosts file. */
-function listedAs({ line }: NewHostKey): string {
-  return line.slice(0, line.indexOf(' '));
 }

@@ -240,11 +240,14 @@ describe('host keys', () => {
     ]);
   });
 
-  it('never replaces a known host key', async () => {
+  it('replaces a changed host key only for a named host, and only if the given fingerprint matches', async () => {
     replaceKnownHosts(`[127.0.0.1]:${sshd.port} ${readFileSync(`${sshd.userKeyFile}.pub`, 'utf8')}`);
-    expect(await hosts('web1', '--fingerprint', fingerprint())).toMatchObject([
-      { why: expect.stringContaining('has changed') },
-    ]);
+    const refused = [{ connection: 'failed', why: expect.stringContaining('has changed') }];
+    expect(await hosts('web1', '--fingerprint', 'SHA256:other')).toMatchObject(refused);
+    expect(await hosts('web1*', '--fingerprint', fingerprint())).toMatchObject(refused);
+
+    expect(await hosts('web1', '--fingerprint', fingerprint())).toMatchObject([{ connection: 'ok' }]);
+    expect(read('known_hosts').trim().split('\n')).toEqual([expect.stringContaining('confirmed by kim')]);
   });
 
   it('does not trust a cloud server merely because its host key is listed for its IP address', async () => {

@@ -67,7 +67,7 @@ export function defineHosts(command: Command): void {
     .option('--trust', 'show all new host keys and ask once whether to trust them')
     .option(
       '--fingerprint <sha256>',
-      'trust the new host key of the named hosts if it has this fingerprint, also if they are in no inventory; repeatable',
+      'trust the new or changed host key of the named hosts if it has this fingerprint, also if they are in no inventory; repeatable',
       (one: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), one],
     )
     .action(async (names: string[], _: unknown, self: Command) => {
@@ -93,7 +93,12 @@ async function showHosts(names: readonly string[], options: HostsOptions): Promi
       "With ssh.config, Nightshift cannot add host keys. Add them, or their certificate authority, to OpenSSH's known_hosts file.",
     );
   // Loads the SSH library.
-  const { findHosts, hostStatusOf: statusOf, trustHostKeys } = await import('../../hosts/list-hosts.ts');
+  const {
+    findHosts,
+    hostStatusOf: statusOf,
+    replaceHostKey,
+    trustHostKeys,
+  } = await import('../../hosts/list-hosts.ts');
   const opened = await openClients(config, []);
   try {
     const clients = opened.forRun({ job: '', acting: false });
@@ -126,6 +131,20 @@ async function showHosts(names: readonly string[], options: HostsOptions): Promi
               terminal.print(`Added ${which} to ${knownHosts}.`);
             },
           });
+    // A pattern replaces nothing, because one machine could then take the place of all that it matches.
+    const isNamed = names.every((name) => !/[*!]/.test(name));
+    for (const [index, { changedKey }] of hosts.entries()) {
+      if (
+        !fingerprint ||
+        !isNamed ||
+        !changedKey ||
+        keepGiven([changedKey], fingerprint, terminal).length === 0
+      )
+        continue;
+      await replaceHostKey(config.ssh!.knownHosts, changedKey, currentUser());
+      terminal.print(`Replaced the key of ${changedKey.host} in ${knownHosts}.`);
+      hosts[index] = (await test([candidates[index]!]))[0]!;
+    }
     terminal.print(...renderHosts(found, hosts, terminal.width));
     terminal.json(hosts);
     const isMissing = names.length > 0 && hosts.length === 0;

@@ -149,7 +149,7 @@ export function explainRefusal(
     case 'changed':
       return (
         `the host key of ${host.name} has changed: ${locationOf(verdict.known)} has ${verdict.known.type} ${keyFingerprint(verdict.known.key)}, but the host presented ${shown}.` +
-        ` Either the host was reinstalled, or somebody is intercepting the connection. If the new key matches the one on the host itself, change that line to: ${line}`
+        ` Either the host was reinstalled, or somebody is intercepting the connection. If the new key matches the one on the host itself, replace the old one with \`nightshift hosts NAME --fingerprint SHA256:…\`, or change that line to: ${line}`
       );
     case 'revoked':
       return `the host key of ${host.name}, ${shown}, is revoked by ${locationOf(verdict.known)}. Generate a new key on the host.`;
@@ -168,6 +168,28 @@ export function linesAbout(lines: readonly KnownHost[], names: LookupNames): Kno
   const mayList = (hosts: string) =>
     /[|*?]/.test(hosts) || all.some((name) => hosts.toLowerCase().includes(name));
   return lines.filter((line) => mayList(line.hosts) && all.some((name) => lists(line, name)));
+}
+
+/**
+ * The text of a known_hosts file without the keys of the host that is listed as `name`. Other hosts on the same line keep
+ * theirs, and so lines with wildcards stay, as do revocations and authorities.
+ */
+export function withoutKeysOf(text: string, name: string): string {
+  const lines: (string | undefined)[] = text.split('\n');
+  for (const known of parseKnownHosts(text, '')) {
+    if (known.marker !== undefined || !lists(known, name)) continue;
+    const others = known.hosts
+      .split(',')
+      .filter((host) => host.toLowerCase() !== name && !host.startsWith('|'));
+    lines[known.line - 1] =
+      others.length === 0 ? undefined : lines[known.line - 1]!.replace(known.hosts, () => others.join(','));
+  }
+  return lines.filter((line) => line !== undefined).join('\n');
+}
+
+/** The host field of its line in a known_hosts file. */
+export function listedAs({ line }: NewHostKey): string {
+  return line.slice(0, line.indexOf(' '));
 }
 
 function lists(line: KnownHost, name: string): boolean {

@@ -28,10 +28,16 @@ export class SshError extends CallError {
   override readonly name = 'SshError';
   /** The key, if the connection was refused only because it is unknown. */
   readonly newKey?: NewHostKey;
+  /** Set if the host itself, and not a jump host, has presented another key than the listed one. */
+  readonly changedKey?: NewHostKey;
 
-  constructor(message: string, how: Omit<CallFailure, 'sent'> & { sent?: boolean; newKey?: NewHostKey }) {
+  constructor(
+    message: string,
+    how: Omit<CallFailure, 'sent'> & { sent?: boolean; newKey?: NewHostKey; changedKey?: NewHostKey },
+  ) {
     super(message, { sent: false, ...how });
     if (how.newKey !== undefined) this.newKey = how.newKey;
+    if (how.changedKey !== undefined) this.changedKey = how.changedKey;
   }
 }
 
@@ -245,6 +251,8 @@ async function prepareHostKeyCheck(login: SshLogin, to: SshEndpoint) {
     const verdict = verifyHostKey(known, names, key);
     const refused = explainRefusal(verdict, host, key);
     if (refused === undefined) return undefined;
+    if (verdict.verdict === 'changed' && !to.isJump)
+      return new SshError(refused, { retryable: false, changedKey: describeHostKey(host, key) });
     if (verdict.verdict !== 'unknown') return new SshError(refused, { retryable: false });
     const fault = `the host key is unknown: ${host.file} has no key for this host. To compare and confirm new keys, run: nightshift hosts --trust`;
     return new SshError(refused, {

@@ -13,6 +13,7 @@ import {
   lookupNames,
   parseKnownHosts,
   verifyHostKey,
+  withoutKeysOf,
 } from '../../../../src/core/hosts/ssh/known-hosts.ts';
 import { upTo } from '../../../support/property-runs.ts';
 
@@ -247,3 +248,13 @@ function linesFoundBySshKeygen(name: string): number[] {
 function hashedName(name: string, salt: Buffer): string {
   return `|1|${salt.toString('base64')}|${createHmac('sha1', salt).update(name).digest('base64')}`;
 }
+
+it('removes the keys of one host, also hashed ones, and leaves all that concerns others', () => {
+  const key = `ssh-ed25519 ${ours.toString('base64')}`;
+  const salt = randomBytes(20);
+  const hashed = `|1|${salt.toString('base64')}|${createHmac('sha1', salt).update('hv1').digest('base64')}`;
+  const kept = ['# hv1', `hv10 ${key}`, `hv* ${key}`, `@revoked hv1 ${key}`];
+  const text = [`HV1 ${key}`, `${hashed} ${key}`, `hv2,hv1 ${key} shared`, ...kept, ''].join('\n');
+
+  expect(withoutKeysOf(text, 'hv1')).toBe([`hv2 ${key} shared`, ...kept, ''].join('\n'));
+});

@@ -1,7 +1,7 @@
 /**
  * Records and reports dead hypervisors, and the lost servers and crashed machines of runs that have ended, and tells owners
- * the outcomes that no campaign has told them. The daemon starts it when it sees any of these, and for test servers that a
- * run has left behind.
+ * the outcomes that no campaign has told them. The daemon starts it when it sees any of these, for test servers that a run
+ * has left behind, and for hypervisors that may be erased.
  */
 
 import { PermanentError } from '../src/common/errors.ts';
@@ -18,6 +18,7 @@ import { findOutcomes } from '../src/modules/hypervisors/notices/outcomes/steps/
 import { sendOwnerNews } from '../src/modules/hypervisors/notices/outcomes/steps/send-outcomes.ts';
 import { readSiteRules } from '../src/modules/hypervisors/options/site-rules.ts';
 import { deleteLeftTestServers } from '../src/modules/hypervisors/reboot/boot-checks/steps/start-test-server.ts';
+import { guardErasedHosts } from '../src/modules/hypervisors/reboot/reinstall/steps/guard-erased-hosts.ts';
 import { DRAINING_JOBS, listEntitlingJobs } from '../src/modules/openstack/fleet/may-drain.ts';
 import declaration from './declarations/check-moved-servers.ts';
 
@@ -32,6 +33,7 @@ export default defineJob({
       });
 
     if (ctx.options.testServers !== undefined) return deleteTestServers(ctx, ctx.options.testServers);
+    if (ctx.options.erased !== undefined) return guardErasedHosts(ctx, ctx.options.erased);
 
     const mayOnlyReport = isWorkDisarmed(ctx);
     const rules = readSiteRules(ctx);

@@ -80,6 +80,10 @@ const REAL_CLOUDS = {
   'test-server': { folder: 'suites/real-hypervisors/whole-cloud/test-server', script: '../bin/with-cloud' },
   'power-cut': { folder: 'suites/real-hypervisors/whole-cloud/power-cut', script: '../bin/with-cloud' },
   reinstall: { folder: 'suites/real-hypervisors/whole-cloud/reinstall', script: '../bin/with-cloud' },
+  'killed-run': {
+    folder: 'suites/real-hypervisors/whole-cloud/killed-run',
+    script: '../bin/with-cloud',
+  },
   'guest-network': { folder: 'suites/real-hypervisors/guest-network', script: 'bin/with-cloud' },
   'boot-end': { folder: 'suites/real-hypervisors/boot-end', script: 'bin/with-machine' },
   hypervisors: { folder: 'suites/real-hypervisors', script: 'machines/with-cloud' },

@@ -15,5 +15,11 @@ export default declareJob({
       .describe(
         'IDs of test servers that a run has left behind. The job then only deletes these, and refuses any other server',
       ),
+    erased: z
+      .array(z.string().min(1))
+      .optional()
+      .describe(
+        'Set by the daemon. The job then only disables these hypervisors again, if they may be erased',
+      ),
   }),
 });

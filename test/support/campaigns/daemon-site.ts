@@ -29,6 +29,7 @@ import { REHEARSED_PACE } from '../../../src/simulation/rehearse/rehearse.ts';
 import { openTestBed } from '../engine.ts';
 import { openNetwork } from './network.ts';
 
+type Backup = readonly (readonly [key: string, dump: Buffer | null])[];
 type Settings = Readonly<Record<string, Json>>;
 
 const THIS_VERSION = { openInstallation, openSimulatedDaemon };
@@ -247,6 +248,28 @@ export async function openDaemonSite(layout: Layout) {
       await daemon.close();
       world.advance(world.now + ms);
       daemon = await startDaemon();
+    },
+    /** Returns a backup for `loseRedis`. */
+    async backUpRedis(): Promise<Backup> {
+      const connection = testBed.redis.connect();
+      const keys = await connection.keys('*');
+      const dumps = await Promise.all(
+        keys.map(async (key) => [key, await connection.dumpBuffer(key)] as const),
+      );
+      connection.disconnect();
+      return dumps;
+    },
+    /** The daemon dies, Redis has only the backup, and an operator accepts that. Work is then frozen. */
+    async loseRedis(backup: Backup = []): Promise<void> {
+      daemon.engine.abandonRuns();
+      await daemon.close();
+      const connection = testBed.redis.connect();
+      const restoring = connection.multi().flushall();
+      for (const [key, dump] of backup) if (dump !== null) restoring.restore(key, 0, dump);
+      await restoring.exec();
+      connection.disconnect();
+      daemon = await startDaemon();
+      await daemon.engine.control.acceptRedis({ by: 'kim' });
     },
     /** Calls `act` once, at the nth event of this kind from now on. */
     onEvent<What extends LoggedEvent['what']>(

@@ -6,7 +6,12 @@
 import { asSentence } from '../../../common/text/sentence.ts';
 import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
 import { Verdict } from '../names/verdict.ts';
-import { AWAITS_CHECKS, enableCommand, isHandOverReason } from '../tables/disable-reason.ts';
+import {
+  AWAITS_CHECKS,
+  enableCommand,
+  isHandOverReason,
+  isMarkedAsErased,
+} from '../tables/disable-reason.ts';
 import { returnCommand } from '../tables/hand-back.ts';
 import { type HeldHost, type Holder, type Holds, holderOf } from '../tables/holder.ts';
 import type { RebootRecords } from '../tables/reboots.ts';
@@ -39,6 +44,11 @@ function adviseAfterEndedRun(
   { run, purpose }: Extract<Holder, { purpose: unknown }>,
   reboots: RebootRecords,
 ) {
+  if (isMarkedAsErased(hypervisor.disabled))
+    return {
+      firstStep: 'This hypervisor may be erased, so do not enable it in Nova',
+      repairCommand: returnCommand(hypervisor.name),
+    };
   const repairCommand = enableCommand(hypervisor.name);
   if (purpose === 'loss')
     return { firstStep: 'Find out why a server went down on this hypervisor', repairCommand };

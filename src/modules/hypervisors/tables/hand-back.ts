@@ -2,12 +2,14 @@
  * Before each change, a run writes a hand-back file that says how to undo it. These types are what the files record, so
  * that a hypervisor can be returned to service even if its run is lost.
  */
+
 import { plainName } from '../../../common/names.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { Recovery } from '../../../core/context.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import type { Orphan } from '../../../core/engine/runs/orphan.ts';
 import type { RoleName } from '../names/roles.ts';
+import { type Erasure } from './erasures.ts';
 import type { FilledHoldOffCommand } from './hold-off-command.ts';
 
 /** One change that a run has made for a hypervisor. Hand-back files store it, so its fields must not be renamed. */
@@ -17,6 +19,7 @@ type UndoableChange =
       readonly reason: string;
       /** What the run was going to check, from the moment when the host may have been changed. */
       readonly expected?: Json;
+      readonly erasure?: Erasure | undefined;
     }
   | {
       readonly kind: 'stopped server';

@@ -71,6 +71,8 @@ export type HostDid =
   | 'stayed-up'
   /** The command that was to reinstall it has ended, and may have erased another machine instead. */
   | 'never-went-down'
+  /** Nobody has seen the end of the command that reinstalls it, or its run was killed or lost. */
+  | 'interrupted'
   /** It has its new system, and a claim or a stop has held its second reboot. */
   | 'awaits-reboot'
   | 'booted-other-kernel'

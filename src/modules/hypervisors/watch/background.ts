@@ -5,6 +5,7 @@ import { unknownMoveWatch } from './verify-after-outage.ts';
 import { harmWatch } from './watch-between-runs.ts';
 import { closureWatch } from './watch-closures.ts';
 import { deadlineWatch } from './watch-deadlines.ts';
+import { erasureWatch } from './watch-erasures.ts';
 import { failedRebootWatch } from './watch-failed-reboots.ts';
 import { handOverWatch } from './watch-hand-overs.ts';
 import { leftoverWatch } from './watch-leftovers.ts';
@@ -21,6 +22,7 @@ import { waitWatch } from './watch-waits.ts';
 
 /** A watch asks the cloud only if stored work or an armed job calls for it, because an installation may have no cloud at all. */
 const WATCHES = [
+  erasureWatch,
   harmWatch,
   serverWatch,
   retiredRunWatch,

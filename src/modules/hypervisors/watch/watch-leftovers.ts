@@ -19,7 +19,8 @@ import { NEEDS_ATTENTION } from '../names/needs-attention.ts';
 import type { PrecautionDetails } from '../names/precaution.ts';
 import { engineSource } from '../outlook/fleet/engine-source.ts';
 import { CONTROLLERS } from '../tables/controllers.ts';
-import { isDisabledBy } from '../tables/disable-reason.ts';
+import { erasureInFile, isDisabledBy } from '../tables/disable-reason.ts';
+import { ERASURES, mayBeErased } from '../tables/erasures.ts';
 import { listOrphanedChanges, type OrphanedChange, PIN_SUBJECT } from '../tables/hand-back.ts';
 import { holderOf } from '../tables/holder.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
@@ -92,7 +93,13 @@ export function leftoverWatch({ config, clientsOf, engine }: BackgroundContext):
   }
 
   /** Nova knows nothing about silences, roles and the site's commands. */
-  async function isUndone({ hold: change, hypervisor, run }: OrphanedChange, askReasons: AskReasons) {
+  async function isUndone(file: OrphanedChange, askReasons: AskReasons) {
+    const { hold: change, hypervisor, run } = file;
+    // Enabling a host does not undo its erasure.
+    if (mayBeErased(erasureInFile(file))) {
+      const row = await engine().control.row(ERASURES, hypervisor);
+      if (row === undefined ? await engine().runs.isAbandoned(run) : mayBeErased(row)) return false;
+    }
     if (change.kind === 'disabled') return !isDisabledBy(run, (await askReasons()).get(hypervisor));
     if (change.kind === 'unpaused server') {
       const server = await clientsOf(RETURN_JOB).cloud.server(change.id);

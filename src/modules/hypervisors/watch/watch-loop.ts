@@ -2,6 +2,7 @@
  * The one loop behind the daemon's watches. A watch only looks, and says what is due. The loop starts that once, however
  * many daemons are looking and however often they restart, because it remembers nothing outside Redis.
  */
+
 import { createHash } from 'node:crypto';
 import { idPrefix, timestampForId } from '../../../common/run-names.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
@@ -14,6 +15,7 @@ import type { BackgroundContext } from '../../../core/installation/background-wo
 import { handbackDir, handbackIn } from '../../../core/installation/handback.ts';
 import { CLOUD_FAULT, type CloudFault, PRESENT_FAULT } from '../tables/cloud-fault.ts';
 import { writeHowToEnable } from '../tables/disable-reason.ts';
+import { ERASURES } from '../tables/erasures.ts';
 import { HOST_TICKETS, type HostTicket } from '../tables/host-tickets.ts';
 import { REPAIR_CHECKS, type RepairCheck } from '../tables/repair-checks.ts';
 
@@ -43,6 +45,8 @@ export type Due =
   | { readonly kind: 'dismiss'; readonly run: string; readonly why: string }
   /** What a failed hypervisor shows now. Without `check`, its failure is over. */
   | { readonly kind: 'repair-check'; readonly hypervisor: string; readonly check?: RepairCheck }
+  /** The record of an erasure no longer protects anything. */
+  | { readonly kind: 'forget-erasure'; readonly hypervisor: string }
   /** Webhooks and chats hear that a host has failed, or that it is back. */
   | {
       readonly kind: 'open-ticket' | 'close-ticket';
@@ -132,6 +136,8 @@ async function followUp({ config, engine }: BackgroundContext, due: Exclude<Due,
       { table: REPAIR_CHECKS, key: due.hypervisor, value: due.check },
       { by: '', why: '' },
     );
+  if (due.kind === 'forget-erasure')
+    return control.setRow({ table: ERASURES, key: due.hypervisor }, { by: '', why: '' });
   if (due.kind === 'cloud-fault') {
     if (due.mail !== undefined) await engine().vitals.post(due.mail);
     return control.setRow({ table: CLOUD_FAULT, key: PRESENT_FAULT, value: due.fault }, { by: '', why: '' });

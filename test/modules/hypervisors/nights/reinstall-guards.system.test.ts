@@ -212,7 +212,8 @@ describe('once the command has started', () => {
     const site = await open();
     site.hv1.reinstallFault = 'enables';
     await site.play();
-    expect([site.erased(), site.events('cordoned').length, site.disabled()]).toEqual([['hv1'], 2, []]);
+    // For its drain, with the warning, and after the command.
+    expect([site.erased(), site.events('cordoned').length, site.disabled()]).toEqual([['hv1'], 3, []]);
   });
 
   it('stops the rollout after its trial too, if the host never went down', async () => {
@@ -275,18 +276,15 @@ describe('once the command has started', () => {
         return site.disabled();
       };
       await site.play();
-      // The daemon has not read yet what the checks must expect.
-      expect(await giveBack()).toEqual(['hv1']);
       await site.pass(10 * MINUTE_MS);
 
       const { report } = (await site.engine.runs.get('reboot-hypervisors~20270112T223000Z'))!;
       const why = await explainSubject(site.engine, 'hv1', site.asOperator());
       for (const text of [report, why, await site.status()])
         expect(JSON.stringify(text)).toMatch(/^(?!.*--enable).*nightshift orphan return hv1/);
-      expect(await giveBack()).toEqual(['hv1']);
+      expect(site.events('reboot asked')).toEqual([]);
 
-      await site.accept('reinstall:second-boot');
-      expect([await giveBack(), site.erased()]).toEqual([[], ['hv1']]);
+      expect([await giveBack(), site.erased(), site.events('reboot asked').length]).toEqual([[], ['hv1'], 1]);
       expect(await site.progress()).toMatch(/^1 of 1 is reinstalled/);
     },
   );

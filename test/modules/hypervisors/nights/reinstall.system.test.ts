@@ -72,7 +72,7 @@ describe.for([
     world.run(world.server('misplaced')!, { host: 'hv3', running: false });
     await site.night();
     expect(site.erased()).toEqual(['hv5']);
-    expect(site.events('cordoned').map(({ hypervisor }) => hypervisor)).toEqual(['hv5']);
+    expect(new Set(site.events('cordoned').map(({ hypervisor }) => hypervisor))).toEqual(new Set(['hv5']));
     expect(await site.progress()).toMatch(/^1 of 5 is reinstalled\. hv1, hv2, .* are blocked\.$/);
     const status = JSON.stringify(await site.status());
     expect(status).toContain('shelved is shelved, so a reinstallation would erase it');

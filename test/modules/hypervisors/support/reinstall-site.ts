@@ -1,11 +1,13 @@
 /** A simulated site that replaces Debian 12 by Debian 13. Each hypervisor has a running and a stopped server. */
+
 import { DAY_MS, HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/core/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { formatText } from '../../../../src/core/reports/text.ts';
+import { RETURN_ORPHAN } from '../../../../src/modules/hypervisors/actions/orphans.ts';
 import { ACCEPTED_DIFFERENCES } from '../../../../src/modules/hypervisors/tables/accepted-differences.ts';
 import { REBOOTS } from '../../../../src/modules/hypervisors/tables/reboots.ts';
-import { openDaemonSite } from '../../../support/campaigns/daemon-site.ts';
+import { openDaemonSite, type Product } from '../../../support/campaigns/daemon-site.ts';
 
 export const REINSTALL = {
   from: 'debian 12*',
@@ -15,6 +17,7 @@ export const REINSTALL = {
   withinMinutes: 40,
 };
 export const STOP = 'update system debian 13*';
+export const RUN_OF_HV1 = 'reboot-hypervisors~20270112T223000Z~hv1';
 export const KIM = { by: 'kim', why: 'repaired' };
 export const PARALLEL = { parallel: { hypervisors: 3, perZone: 3, servers: 2 } };
 export const NEXT_KERNEL = '6.1.0-30-amd64';
@@ -25,11 +28,18 @@ interface Layout {
   readonly servers?: readonly object[];
   readonly options?: Record<string, Json>;
   readonly clients?: Partial<Clients>;
+  readonly earlierRelease?: Product | undefined;
 }
 
 export type ReinstallSite = Awaited<ReturnType<typeof openReinstallSite>>;
 
-export async function openReinstallSite({ hosts = 3, servers = [], options = {}, clients }: Layout = {}) {
+export async function openReinstallSite({
+  hosts = 3,
+  servers = [],
+  options = {},
+  clients,
+  earlierRelease,
+}: Layout = {}) {
   const names = Array.from({ length: hosts }, (_, i) => `hv${i + 1}`);
   const size = { vcpus: 2, ramMb: 4096, diskGb: 10 };
   const fleet = {
@@ -60,7 +70,7 @@ export async function openReinstallSite({ hosts = 3, servers = [], options = {},
     },
   });
   const window = { open: '22:00', startBy: '05:00', backBy: '06:00' };
-  const site = await openDaemonSite({ fleet, window, jobs: jobsWith({}), clients });
+  const site = await openDaemonSite({ fleet, window, jobs: jobsWith({}), clients, earlierRelease });
   const { world } = site;
   const hypervisors = names.map((name) => world.named(name));
   for (const host of hypervisors) host.kernels = [host.boot.kernel];
@@ -94,12 +104,18 @@ export async function openReinstallSite({ hosts = 3, servers = [], options = {},
       await site.engine.control.resume((await record()).run, KIM);
       await site.skip(2 * HOUR_MS);
     },
-    accept: (difference: string) =>
+    /** Resolves with the run of the return, once that has had half an hour. */
+    async returnOrphan(hypervisor = 'hv1') {
+      const { run } = await RETURN_ORPHAN.run({ hypervisor, why: 'as the mail says' }, site.asOperator());
+      await site.skip(HOUR_MS / 2);
+      return (await site.engine.runs.get(run))!;
+    },
+    accept: (...differences: string[]) =>
       site.engine.control.setRow(
         {
           table: ACCEPTED_DIFFERENCES,
           key: 'hv1',
-          value: { differences: [difference], by: 'kim', since: new Date(world.now).toISOString() },
+          value: { differences, by: 'kim', since: new Date(world.now).toISOString() },
         },
         KIM,
       ),

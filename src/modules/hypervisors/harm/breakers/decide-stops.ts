@@ -138,7 +138,7 @@ function stopReinstallation(failure: Reboot, facts: StopFacts): Stop | undefined
       since,
       why: `${name} never went down during its reinstallation, so the command may have erased another machine`,
     };
-  if (!isOnTrial(findStage(failure, facts))) return stopKind(failure, facts);
+  if (hostDid !== 'interrupted' && !isOnTrial(findStage(failure, facts))) return stopKind(failure, facts);
   const why = `${name} failed during its reinstallation with ${nameInOwnStop(failure)}`;
   return { breaker, since, why, causes: causedBy([updateFailureCause(name, failure)]) };
 }

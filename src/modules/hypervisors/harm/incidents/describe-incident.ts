@@ -60,6 +60,7 @@ const ADVICE: Readonly<Record<HostDid, string>> = {
   'failed-installation': '',
   'stayed-up': 'It has not booted the update, so look for the cause on this host.',
   'never-went-down': 'Find out at once whether the command has erased another machine.',
+  interrupted: 'Do not enable it in Nova, because its servers could lose their disks.',
   'booted-other-kernel': 'Its boot loader has started the wrong kernel, so check which menu it reads.',
   'awaits-reboot': 'Once nothing holds the host, a resume makes up for the reboot.',
   'booted-update': '',
@@ -202,6 +203,8 @@ function describeFailure(failure: HostFailure, subject: string): ReportText {
   const did = whatHostDid(record);
   const system = did && findNewSystem(record);
   if (system !== undefined) {
+    if (did === 'interrupted')
+      return `${subject} was interrupted during its reinstallation with ${system}. ${findingAndState}`;
     const otherwise = did === 'never-went-down' ? 'never went down during' : 'has failed during';
     return `${subject} ${did === 'vanished' || isAway(failure) ? 'has not come back from' : otherwise} its reinstallation with ${system}. ${findingAndState}`;
   }

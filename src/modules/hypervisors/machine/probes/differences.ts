@@ -40,12 +40,16 @@ export const OWN_CHECK = 'check:';
 /** Begins the name of a sign that a reinstalled host may be erased again at its next boot. */
 export const REINSTALL_CHECK = 'reinstall:';
 
+/** With this name, a person confirms the end of a command that Nightshift cannot see. */
+export const COMMAND_ENDED = 'command:ended';
+
 /** Begins the name of a feature in Nova's `cpu_info`, or of a CPU trait, that a hypervisor has lost. */
 export const LOST_CPU_FEATURE = 'cpu:';
 
 /** A wildcard is meant for changes to the host, and never turns off one of the site's checks, or that of a reinstallation. */
 export function isAccepted(id: Difference['id'], accepted: readonly string[]): boolean {
-  if (id.startsWith(OWN_CHECK) || id.startsWith(REINSTALL_CHECK)) return accepted.includes(id);
+  if (id.startsWith(OWN_CHECK) || id.startsWith(REINSTALL_CHECK) || id === COMMAND_ENDED)
+    return accepted.includes(id);
   return accepted.some((pattern) => matchesWildcard(id, pattern));
 }
 

@@ -17,9 +17,11 @@ import {
   enableCommand,
   HAND_OVER_REASONS,
   isLossReason,
+  isMarkedAsErased,
   purposeOf,
   showRunCommand,
 } from '../../tables/disable-reason.ts';
+import { returnCommand } from '../../tables/hand-back.ts';
 import { leavesRejectedKernel, type RebootNeed } from '../../tables/reboot-need.ts';
 import { type Advice, byItself, byOperator, type ObstacleKind } from './obstacle-kind.ts';
 
@@ -166,6 +168,11 @@ function adviseOnDisabledHost(name: string, reason: string): Advice {
   const command = showRunCommand(reason);
   if (command === undefined) return byOperator('Enable it in Nova when it is ready for service.');
   const show = { label: 'See the run', command };
+  if (isMarkedAsErased(reason))
+    return byOperator('Do not enable it in Nova.', show, {
+      label: 'To check and return it, run',
+      command: returnCommand(name),
+    });
   const enable = { label: 'If it is healthy, run', command: enableCommand(name) };
   return purposeOf(reason) !== 'reboot'
     ? byOperator('Find out whether that run still needs it.', show, { ...enable, label: 'If not, run' })

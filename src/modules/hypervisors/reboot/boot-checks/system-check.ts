@@ -10,6 +10,9 @@ export type ExpectedSystem = SystemChange & {
   readonly machineId?: string | undefined;
 };
 
+/** For a command that does not say which system it installs. */
+export const ANY_SYSTEM: ExpectedSystem = { from: '', to: '*' };
+
 interface SeenSystem {
   readonly system: ReportedSystem;
   readonly machineId: string | undefined;

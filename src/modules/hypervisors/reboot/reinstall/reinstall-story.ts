@@ -15,7 +15,7 @@ export type NewSystem = {
 };
 
 /** What was seen of the hypervisor after a setback. These values are stored, so never change them. */
-export type AfterCommand = 'not-started' | 'same-boot' | 'new-boot' | 'away';
+export type AfterCommand = 'not-started' | 'may-run' | 'same-boot' | 'new-boot' | 'away';
 
 /** The code of a second reboot that was refused for a reason that lies outside the hypervisor. It is stored. */
 export const REBOOT_HELD = 'reboot-held';

@@ -38,6 +38,7 @@ function judgeReinstallation(name: string, steps: readonly JournalEntry[]): Host
   if (steps.some(({ key, code }) => key === rebootKey(name) && code === REBOOT_HELD)) return 'awaits-reboot';
   const hasNewSystem = steps.some(({ key, state }) => key === newSystemKey(name) && state === 'done');
   const seen = hasNewSystem ? undefined : readAfterCommand(name, steps);
+  if (seen === 'may-run') return 'interrupted';
   if (seen === 'same-boot') return 'never-went-down';
   return seen === 'away' ? 'vanished' : 'failed-installation';
 }

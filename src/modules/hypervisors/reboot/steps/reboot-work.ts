@@ -4,6 +4,7 @@ import type { AssignedSettings } from '../../drain/steps/parallel-settings.ts';
 import type { AskedBy, HypervisorWork } from '../../names/hypervisor-work.ts';
 import type { OwnServers } from '../../options/own-servers.ts';
 import type { RebootSettings } from '../../options/reboot-options.ts';
+import { reinstallationReason } from '../../tables/disable-reason.ts';
 
 interface RebootRunSettings extends RebootSettings, OwnServers, AskedBy {
   /** If servers cannot be moved, the run disables the hypervisor and begins a wait for them. */
@@ -33,8 +34,9 @@ export type RequestedReboot = HypervisorWork<
 
 export function toRebootWork({ ctx, name, askedBy }: RequestedReboot): RebootWork {
   const { gated: isCheckedByCampaign, stubborn: serversThatKeepFailing, ...options } = ctx.options;
+  const reason = options.grant === undefined ? {} : { disableReason: reinstallationReason(ctx.runId) };
   return {
     name,
-    ctx: { ...ctx, options: { ...options, askedBy, isCheckedByCampaign, serversThatKeepFailing } },
+    ctx: { ...ctx, ...reason, options: { ...options, askedBy, isCheckedByCampaign, serversThatKeepFailing } },
   };
 }

@@ -9,7 +9,7 @@ import type { DeclaredTable } from '../../../../../core/engine/table-name.ts';
 import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { ACCEPTED_DIFFERENCES, keyOfKind } from '../../../tables/accepted-differences.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
-import { LOST_CPU_FEATURE, OWN_CHECK, REINSTALL_CHECK } from '../differences.ts';
+import { COMMAND_ENDED, LOST_CPU_FEATURE, OWN_CHECK, REINSTALL_CHECK } from '../differences.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
@@ -60,9 +60,12 @@ export function acceptCommand(name: string, ids: readonly string[]): string {
 export function acceptAction(name: string, ids: readonly string[]): { label: string; command: string } {
   const isOwnCheck = ids.every((id) => id.startsWith(OWN_CHECK));
   const otherwise = isOwnCheck ? 'If the check itself is wrong' : 'If the difference is intended';
-  const label = ids.some((id) => id.startsWith(REINSTALL_CHECK))
-    ? 'If you are sure that its next boot installs nothing'
-    : otherwise;
+  const certainties = [
+    ...(ids.includes(COMMAND_ENDED) ? ['the command has ended'] : []),
+    ...(ids.some((id) => id.startsWith(REINSTALL_CHECK)) ? ['its next boot installs nothing'] : []),
+  ];
+  const label =
+    certainties.length > 0 ? `If you are sure that ${certainties.join(', and that ')}` : otherwise;
   return { label, command: acceptCommand(name, ids) };
 }
 

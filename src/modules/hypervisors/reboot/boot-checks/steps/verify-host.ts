@@ -23,8 +23,10 @@ import { askMachineId, askSystem } from '../../../machine/probes/steps/ask-syste
 import { withKeptTrial } from '../../../names/update.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { ownReason, writeHowToEnable } from '../../../tables/disable-reason.ts';
+import { ERASURES, type Erasure, isUnsettled, mayBeErased } from '../../../tables/erasures.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { readBootChange } from '../../../tables/steps/read-boot-change.ts';
+import { readErasure } from '../../../tables/steps/read-erasure.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { COST_OF_LOST_FEATURE, checkCpu, describeCostOfLoss } from '../cpu-check.ts';
 import {
@@ -37,7 +39,8 @@ import {
   hasRebooted,
   whyCloudCannotConfirm,
 } from '../post-reboot-checks.ts';
-import { checkSystem, type ExpectedSystem } from '../system-check.ts';
+import { ANY_SYSTEM, checkSystem, type ExpectedSystem } from '../system-check.ts';
+import { checkCommand } from './check-command.ts';
 import { type Inspection, type Verification, verifyBoot } from './verify-boot.ts';
 
 /** Nova loads all services to show one, and by default their heartbeats come only every ten seconds. */
@@ -55,8 +58,32 @@ export function verifyHost(
     expected,
     ...wait,
     inspector: (scope) => createInspector(ctx, { name, expected }, scope),
-    onPassed: (scope, boot) => beginWatchingForCrashes(ctx, scope, { name, expected, boot }),
+    async onPassed(scope, boot) {
+      await recordErasureChecked(scope, name, expected);
+      await beginWatchingForCrashes(ctx, scope, { name, expected, boot });
+    },
   });
+}
+
+/** For the step in which the host has passed all checks of `createInspector`. Only that lets it be enabled again. */
+export async function recordErasureChecked(
+  scope: StepScope,
+  name: string,
+  expected: ExpectedHost,
+): Promise<void> {
+  const erasure = await readErasure(scope, name);
+  if (!isUnsettled(erasure)) return;
+  const passed = { ...expected, system: findExpectedSystem(expected, erasure) };
+  scope.table(ERASURES).set(name, { ...erasure, expected: passed, isChecked: true });
+}
+
+/** Every way back checks the system of an erased host, whatever its caller knows. */
+function findExpectedSystem(
+  { system }: ExpectedHost,
+  erasure: Erasure | undefined,
+): ExpectedSystem | undefined {
+  if (!mayBeErased(erasure) || system?.machineId !== undefined) return system;
+  return (erasure!.expected as ExpectedHost | undefined)?.system ?? system ?? ANY_SYSTEM;
 }
 
 export type CheckingClients = Clients & { readonly options: RebootSettings };
@@ -221,7 +248,9 @@ async function checkHost(
   scope: CheckingScope,
 ): Promise<readonly HostCheck[]> {
   const { signal } = scope;
-  const { state, system } = expected;
+  const { state } = expected;
+  const erasure = await readErasure(scope, name);
+  const system = findExpectedSystem(expected, erasure);
   const after = state && (await askState(ctx, name, signal));
   const patterns = await readPatterns(ctx, { name, expected }, scope);
   const capacity = after && 'capacity' in after ? after.capacity : undefined;
@@ -230,6 +259,7 @@ async function checkHost(
     ...(state && after ? checkState(state, after, patterns) : []),
     ...(await askChecks(ctx, name, patterns, signal)),
     ...(system ? [checkSystem(system, await askInstallation(ctx, name, system, signal), patterns)] : []),
+    ...(isUnsettled(erasure) ? [await checkCommand(ctx, scope, name, erasure)] : []),
   ];
 }
 

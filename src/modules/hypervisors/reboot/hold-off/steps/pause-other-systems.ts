@@ -90,19 +90,19 @@ async function pauseByCommand(
 
 /**
  * For the step that reboots: extends the silences and repeats commands that were undone since, as in a resumed run.
- * Returns why that failed, or undefined when everything is paused.
+ * Returns why that failed, or undefined when everything is paused. `forMinutes` is the time that comes before the boot.
  */
 export async function renewPauses(
   ctx: Context<RebootSettings>,
   name: string,
-  { paused, scope }: { paused: PausedSystems; scope: StepScope },
+  { paused, scope, forMinutes = 0 }: { paused: PausedSystems; scope: StepScope; forMinutes?: number },
 ): Promise<string | undefined> {
   try {
     if (paused.silenced)
       await silenceAlerts(ctx, name, {
         scope,
         maintenanceEnd: paused.until,
-        marginMinutes: RENEWAL_MARGIN_MINUTES,
+        marginMinutes: forMinutes + RENEWAL_MARGIN_MINUTES,
       });
     return await reapplyCommands(ctx, name, { paused, scope });
   } catch (error) {

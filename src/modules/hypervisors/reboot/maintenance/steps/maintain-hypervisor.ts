@@ -41,7 +41,7 @@ import {
   drainForMaintenance,
   type MaintenanceChanges,
 } from './drain-for-maintenance.ts';
-import { commandsFor, runCommands } from './maintenance-commands.ts';
+import { commandsFor, runCommands, STORE_KEY } from './maintenance-commands.ts';
 import { whyBusy } from './maintenance-refusals.ts';
 import {
   drainMandate,
@@ -218,7 +218,7 @@ async function drainAndMaintain(
     await changeRow(ctx, 'begin the commands', (row) =>
       withHostUpdates(row, [[name, { stage: 'running-commands', staying, dataLeft }]]),
     );
-  const commandFailure = (await runCommands(ctx, name))?.message;
+  const commandFailure = (await runCommands(ctx, name, { expected: state, paused }))?.message;
   const host: MaintainedHost = {
     ...(commandFailure === undefined
       ? { stage: 'ready' }
@@ -228,7 +228,7 @@ async function drainAndMaintain(
     expected: state,
     precautions: toPrecautions(paused),
   };
-  await changeRow(ctx, 'store the maintenance', async (row, { now }) => {
+  await changeRow(ctx, STORE_KEY, async (row, { now }) => {
     const at = now().getTime();
     const remindAt = findReminderTime(row.until, at, row.remindMinutes);
     const stored = { ...row, remindAt, changedAt: at, advancedAt: at };

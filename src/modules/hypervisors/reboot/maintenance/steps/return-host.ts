@@ -1,12 +1,12 @@
 /** Checks a host at the end of its maintenance, starts its servers, looks at it again, and enables it. */
 
-import { codeOf, isUnanswered } from '../../../../../common/errors.ts';
+import { codeOf, isUnanswered, PermanentError } from '../../../../../common/errors.ts';
 import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { pollUntil } from '../../../../../core/steps/pause.ts';
-import { tryStep } from '../../../../../core/steps/try-step.ts';
+import { isCancelled, tryStep } from '../../../../../core/steps/try-step.ts';
 import { CLOUD_UNAVAILABLE } from '../../../../openstack/fleet/no-cloud.ts';
 import { LONGEST_CHECK_MS } from '../../../harm/signs/judge-signs.ts';
 import { awaitSigns } from '../../../harm/signs/steps/check-signs.ts';
@@ -27,7 +27,8 @@ import {
   withServerUpdates,
 } from '../../../tables/maintenances.ts';
 import { OUT_OF_SERVICE } from '../../../tables/out-of-service.ts';
-import { resumeOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
+import { renewPauses, resumeOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
+import { finishErasure } from '../../reinstall/steps/finish-erasure.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
 import { judgeFailedHost } from '../../repair/steps/judge-failed-host.ts';
 import { returnToService } from '../../steps/return-to-service.ts';
@@ -108,12 +109,14 @@ async function checkAndStart(
   let why = verdict.kind === 'release' ? verdict.why : '';
   let bootId: string | undefined;
   if (verdict.kind === 'check') {
-    const judged = await tryStep(async () =>
-      judgeFailedHost(ctx, `check ${name}`, {
-        ...(readWork(row, name) ?? (await readBareWork(ctx, name, askedBack?.acceptChanges))),
-        name,
-      }),
-    );
+    const judged = await tryStep(async () => {
+      const work = readWork(row, name) ?? (await readBareWork(ctx, name, askedBack?.acceptChanges));
+      const whyNotNow = async (scope: StepScope) =>
+        paused && ((await paused.roles.whyNotNow(scope)) ?? renewPauses(ctx, name, { paused, scope }));
+      if (row.outage === undefined)
+        await finishErasure(ctx, name, { who: whoReturns(row, name), expected: work.expected, whyNotNow });
+      return judgeFailedHost(ctx, `check ${name}`, { ...work, name });
+    }).catch(asFailure);
     if (!judged.ok) return { host: afterFailedChecks(row, name, judged.error, now) };
     const roleError = await paused?.roles.awaitRecovery();
     if (roleError !== undefined)
@@ -159,6 +162,12 @@ async function checkAndStart(
     return { servers, host: { ...undone, ...stillReturning(row, name, whyPending, now) } };
   const returned = isWatched ? { at: ctx.now().getTime(), bootId: bootId! } : undefined;
   return { servers, host: { ...undone, returned }, why };
+}
+
+/** Only the reboot of an erased host can be refused like that. The host then waits for a person. */
+function asFailure(error: unknown): { readonly ok: false; readonly error: Error } {
+  if (error instanceof PermanentError || isCancelled(error)) return { ok: false, error };
+  throw error;
 }
 
 /** The ids of the servers that were off, and whose start has been tried. */

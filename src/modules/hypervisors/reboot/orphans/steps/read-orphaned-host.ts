@@ -12,10 +12,13 @@ import type { MovedServer } from '../../../names/moved-server.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { configuredRules, type HypervisorRules, parseStoredRules } from '../../../options/site-rules.ts';
 import { describeDisabled, isDisabledBy, isLeftByDrain } from '../../../tables/disable-reason.ts';
+import { type Erasure } from '../../../tables/erasures.ts';
 import { listOrphanedChanges, type OrphanedChange } from '../../../tables/hand-back.ts';
+import { holdSource, isStillHeld } from '../../../tables/read-holds.ts';
 import { isErasureCancelled, REBOOTS } from '../../../tables/reboots.ts';
 import { currentRepairCheck, REPAIR_CHECKS } from '../../../tables/repair-checks.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../../../tables/servers.ts';
+import { readErasure } from '../../../tables/steps/read-erasure.ts';
 import { LOST_SERVERS } from '../../../tables/watched-servers.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
 
@@ -36,6 +39,7 @@ export interface DrainedState {
   /** Servers that the lost run may still be migrating. */
   readonly moving: readonly MovedServer[];
   readonly failure: RecordedFailure | undefined;
+  readonly erasure: Erasure | undefined;
 }
 
 /** A failed reboot or drain that its own run can no longer end. */
@@ -56,10 +60,11 @@ type StoredHost = {
   readonly moving: readonly MovedServer[];
   readonly isRemoved?: boolean;
   readonly failure?: RecordedFailure | undefined;
+  readonly erasure?: Erasure | undefined;
 };
 
 export async function readOrphanedHost(ctx: Context<unknown>, name: string): Promise<OrphanedHost> {
-  const { orphans, rules, reason, serviceId, agents, moving, isRemoved, failure } = await readInStep(
+  const { orphans, rules, reason, serviceId, agents, moving, isRemoved, failure, erasure } = await readInStep(
     ctx,
     name,
   );
@@ -69,21 +74,32 @@ export async function readOrphanedHost(ctx: Context<unknown>, name: string): Pro
     state:
       serviceId === null
         ? { kind: isRemoved ? 'removed-from-nova' : 'only-roles-prepared' }
-        : { kind: 'drained', disableReason: reason ?? undefined, serviceId, agents, moving, failure },
+        : {
+            kind: 'drained',
+            disableReason: reason ?? undefined,
+            serviceId,
+            agents,
+            moving,
+            failure,
+            erasure,
+          },
   };
 }
 
 function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
-  return ctx.step<StoredHost>('find the orphans', { effect: 'read' }, async ({ table }) => {
+  return ctx.step<StoredHost>('find the orphans', { effect: 'read' }, async (scope) => {
+    const { table } = scope;
     const rows = await table(ORPHANS).all();
     const orphans = listOrphanedChanges(rows.values()).filter(({ hypervisor }) => hypervisor === name);
-    const failure = await readFailure(ctx, table, name, orphans);
-    if (orphans.length === 0 && failure === undefined)
+    const erasure = await readLeftErasure(scope, name, orphans);
+    const failure = await readFailure(ctx, table, name, { orphans, erasure });
+    if (orphans.length === 0 && failure === undefined && erasure === undefined)
       throw new PermanentError(
         `no lost or killed run has left changes on ${name}. To list the orphaned hypervisors, run: nightshift orphan list`,
       );
     const rules = JSON.stringify(configuredRules(ctx));
-    const isUndrained = failure === undefined && (await wasNeverDrained(ctx, name, orphans));
+    const isUndrained =
+      failure === undefined && erasure === undefined && (await wasNeverDrained(ctx, name, orphans));
     const service = isUndrained ? undefined : await findService(ctx.cloud, name);
     if (service === undefined)
       return {
@@ -98,7 +114,7 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
     const { id: serviceId, disabled } = service;
     // Whoever has it now may be about to switch it off, so no server is started and no precaution is undone.
     const isOurs =
-      orphans.some(({ run }) => isDisabledBy(run, disabled)) ||
+      [...orphans, ...(erasure ? [erasure] : [])].some(({ run }) => isDisabledBy(run, disabled)) ||
       (failure !== undefined &&
         (failure.work?.expected.system ? isDisabledBy : isLeftByDrain)(failure.run, disabled));
     if (disabled !== undefined && !isOurs)
@@ -110,6 +126,7 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
       reason: disabled ?? null,
       serviceId,
       failure,
+      erasure,
       // Which agents were alive before is not known any more, so all of them must be.
       agents: (await ctx.cloud.agents(name)).map(({ binary }) => binary),
       moving: servers
@@ -117,6 +134,19 @@ function readInStep(ctx: Context<unknown>, name: string): Promise<StoredHost> {
         .map((server) => ({ id: server.id, name: server.name, by: 'live', action: null })),
     };
   });
+}
+
+/** Undefined while its run or its maintenance looks after the host. */
+async function readLeftErasure(
+  scope: StepScope,
+  name: string,
+  orphans: readonly OrphanedChange[],
+): Promise<Erasure | undefined> {
+  const erasure = await readErasure(scope, name);
+  if (erasure === undefined || orphans.some(({ run }) => run === erasure.run)) return erasure;
+  const isHeld =
+    (await scope.isKnownRun(erasure.run)) && (await isStillHeld(holdSource(scope), name, erasure.run));
+  return isHeld ? undefined : erasure;
 }
 
 /**
@@ -127,7 +157,10 @@ async function readFailure(
   ctx: Context<unknown>,
   table: StepScope['table'],
   name: string,
-  orphans: readonly OrphanedChange[],
+  {
+    orphans,
+    erasure,
+  }: { readonly orphans: readonly OrphanedChange[]; readonly erasure: Erasure | undefined },
 ): Promise<RecordedFailure | undefined> {
   const record = await table(REBOOTS).get(name);
   const failed = record?.verdict === Verdict.failed ? record : undefined;
@@ -137,7 +170,7 @@ async function readFailure(
   const losses = [...(await table(LOST_SERVERS).all()).values()];
   if (failed === undefined && !losses.some((loss) => loss.run === run && loss.hypervisor === name))
     return undefined;
-  const isErased = isErasureCancelled(failed);
+  const isErased = isErasureCancelled(failed) || erasure?.run === run;
   if (!isErased && ctx.trigger.by !== run && orphans.every((orphan) => orphan.run !== run)) return undefined;
   const stopped: MovedServer[] = [];
   for (const [id, moves] of await table(SERVER_MOVES).all()) {
@@ -147,10 +180,6 @@ async function readFailure(
       stopped.push({ id, name: stop.name, by: 'stop', action: await findActionBeforeStop(ctx, id) });
   }
   const check = failed && currentRepairCheck(failed, await table(REPAIR_CHECKS).get(name));
-  if (isErased && check?.work === undefined)
-    throw new PermanentError(
-      `nothing was changed, because the daemon has yet to look at ${name}. It does so every five minutes, unless the host is claimed`,
-    );
   return { run, stopped, work: check?.work as FailedWork | undefined };
 }
 

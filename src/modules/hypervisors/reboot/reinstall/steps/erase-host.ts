@@ -4,6 +4,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { remoteStep, timeFor } from '../../../../../core/steps/remote-command.ts';
 import { whyHarmStopsRun } from '../../../harm/steps/find-harm.ts';
+import { publishErasure, recordCommandEnd } from '../../../machine/compute-service/steps/record-erasure.ts';
 import { askBoot, PROBE_MS } from '../../../machine/probes/steps/ask-host.ts';
 import { askSystem } from '../../../machine/probes/steps/ask-system.ts';
 import { reinstallKey } from '../../../names/step-keys.ts';
@@ -14,6 +15,7 @@ import { fillCommand } from '../../../options/site-command.ts';
 import { renewPauses } from '../../hold-off/steps/pause-other-systems.ts';
 import { type Downtime, whyTooLateToReboot } from '../../steps/downtime.ts';
 import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
+import { hasCommandStarted } from '../reinstall-story.ts';
 import { findHindrances } from './find-hindrances.ts';
 import { NOT_GRANTED, readGrant } from './read-grant.ts';
 
@@ -23,7 +25,7 @@ const GUARDS_MS = 8 * PROBE_MS;
 export async function eraseHost(downtime: Downtime, reinstall: Reinstall): Promise<void> {
   const { ctx, name } = downtime;
   const { on: host, run: argv, withinMinutes } = fillCommand(reinstall, { machine: name });
-  const { act, ...recovery } = remoteStep(ctx, {
+  const { act, verify, command } = remoteStep(ctx, {
     host,
     argv,
     withinMinutes,
@@ -44,12 +46,21 @@ export async function eraseHost(downtime: Downtime, reinstall: Reinstall): Promi
       timeoutMs,
       verifyTimeoutMs: timeoutMs,
       retry: { tries: 1 },
-      ...recovery,
+      // Its host must keep the record of a failed command, which shows that it has ended.
+      command: { ...command, onSettled: undefined },
+      async verify(scope) {
+        const verdict = await verify(scope);
+        if (verdict.happened === 'yes') await recordCommandEnd(ctx, scope, name);
+        return verdict;
+      },
     },
     async (scope) => {
       const system = await askSystem(ctx, name, reinstall, scope.signal);
       // A person may have finished the work of a command that has failed.
-      return judgeSystem(system, reinstall) === 'new' ? scope.skipped(describeSystem(system)) : act(scope);
+      const isDone = judgeSystem(system, reinstall) === 'new';
+      const lines = isDone ? scope.skipped(describeSystem(system)) : await act(scope);
+      if (!isDone || !hasCommandStarted(name, scope.journal())) await recordCommandEnd(ctx, scope, name);
+      return lines;
     },
   );
 }
@@ -64,13 +75,18 @@ async function whyMustNotErase(
   return (
     (await whyNotAsChecked(downtime, reinstall, scope)) ??
     (await paused.roles.whyNotNow(scope)) ??
-    (await renewPauses(ctx, name, { paused, scope })) ??
+    (await renewPauses(ctx, name, {
+      paused,
+      scope,
+      forMinutes: reinstall.withinMinutes + ctx.options.backWithinMinutes,
+    })) ??
     (await whyHarmStopsRun(ctx, scope, ctx.options, 'quick')) ??
     (await whyDataWouldBeLost(downtime, reinstall, scope)) ??
     (await whyNotEmpty(ctx, name, scope))?.facts.finding ??
     // A person who resumes the run decides on the time.
     (scope.resumed ? undefined : whyTooLateToReboot(downtime, scope.now())) ??
     ((await readGrant(downtime, scope)) === undefined ? NOT_GRANTED : undefined) ??
+    (await publishErasure(ctx, scope, name)) ??
     whyGuardsRefuse(ctx, scope, { act: 'reboot', name, mandate })
   );
 }

@@ -1,27 +1,30 @@
 /** Gives an empty hypervisor a new system: run the site's command, wait for the system, reboot once more, and verify. */
 
 import { PermanentError } from '../../../../../common/errors.ts';
-import { joinClauses } from '../../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
-import { isCancelled, type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
+import { CLEANUP, isCancelled, type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
 import { endWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
-import { askNextKernel } from '../../../machine/next-boot/steps/check-kernel.ts';
+import { keepErasedOut, withdrawErasure } from '../../../machine/compute-service/steps/record-erasure.ts';
 import { askBoot, PROBE_MS } from '../../../machine/probes/steps/ask-host.ts';
-import { askMachineId, askSystem } from '../../../machine/probes/steps/ask-system.ts';
+import { askSystem } from '../../../machine/probes/steps/ask-system.ts';
 import { asReason } from '../../../names/reason.ts';
 import { afterReinstallKey, newSystemKey } from '../../../names/step-keys.ts';
 import { describeSystem, judgeSystem } from '../../../names/system.ts';
 import type { Reinstall } from '../../../options/reinstall-option.ts';
+import { ERASURES, isUnsettled } from '../../../tables/erasures.ts';
+import { readErasure } from '../../../tables/steps/read-erasure.ts';
+import { askCommand } from '../../boot-checks/steps/check-command.ts';
 import type { Downtime } from '../../steps/downtime.ts';
 import type { Emptied } from '../../steps/empty-hypervisor.ts';
 import { hypervisorAsMachine } from '../../steps/hypervisor-machine.ts';
-import { disableAgain } from '../../steps/recovery/re-disable.ts';
 import { failedReboot, notRebooted, type Setback } from '../../steps/setback.ts';
 import { updateRebootAndVerify, type VerifiedReboot } from '../../steps/update-reboot-and-verify.ts';
 import { type AfterCommand, expectNewSystem, hasCommandStarted, type NewSystem } from '../reinstall-story.ts';
 import { eraseHost } from './erase-host.ts';
+import { assertCommandEnded, readNewSystem } from './new-system.ts';
+import { toErasure } from './to-erasure.ts';
 
 /** Once the command has started, every setback is a failure, so that the host is never given back unchecked. */
 export async function reinstallAndVerify(
@@ -30,7 +33,7 @@ export async function reinstallAndVerify(
   reinstall: Reinstall,
 ): Promise<VerifiedReboot | Setback> {
   const installed = await tryEvenIfCancelled(async () => {
-    await stopWatching(downtime);
+    await recordErasure(downtime, emptied, reinstall);
     await eraseHost(downtime, reinstall);
     return awaitNewSystem(downtime, reinstall);
   });
@@ -53,12 +56,19 @@ async function tryEvenIfCancelled<T>(act: () => Promise<T>): Promise<TriedStep<T
   }
 }
 
-/** Otherwise the hour without the host would count as a crash of its last update. */
-function stopWatching({ ctx, name }: Downtime): Promise<void> {
-  const label = `Stop watching ${name} for crashes`;
-  return ctx.step(`end the watch of ${name}`, { effect: 'idempotent', label }, (scope) =>
-    endWatch(scope, name),
-  );
+function recordErasure(downtime: Downtime, { expected }: Emptied, reinstall: Reinstall): Promise<void> {
+  const { ctx, name, before } = downtime;
+  const label = `Record that ${name} may be erased`;
+  return ctx.step(`end the watch of ${name}`, { effect: 'idempotent', label }, async (scope) => {
+    scope
+      .table(ERASURES)
+      .set(
+        name,
+        toErasure({ name, run: ctx.runId, since: scope.now().getTime(), before, expected }, reinstall),
+      );
+    // Otherwise the hour without the host would count as a crash of its last update.
+    await endWatch(scope, name);
+  });
 }
 
 function awaitNewSystem(downtime: Downtime, reinstall: Reinstall): Promise<NewSystem> {
@@ -74,6 +84,7 @@ function awaitNewSystem(downtime: Downtime, reinstall: Reinstall): Promise<NewSy
   return ctx.step(newSystemKey(name), options, async (scope) => {
     const { signal, timers } = scope;
     await keepOutOfService(downtime, scope);
+    await assertCommandEnded(ctx, scope, name);
     let saw = '';
     const look = async () => {
       const system = await askSystem(ctx, name, reinstall, signal);
@@ -83,25 +94,13 @@ function awaitNewSystem(downtime: Downtime, reinstall: Reinstall): Promise<NewSy
     if (!(await poll(look, { everyMs: ctx.options.pollMs, withinMs, signal, timers })))
       throw new PermanentError(`the command has succeeded, but ${saw}`);
     await keepOutOfService(downtime, scope);
-    return readNewSystem(downtime, scope);
+    return readNewSystem(ctx, scope, name);
   });
 }
 
-async function readNewSystem({ ctx, name }: Downtime, { signal }: StepScope): Promise<NewSystem> {
-  const kernel = await askNextKernel(ctx.host(name), ctx.options, signal);
-  if ('unfit' in kernel)
-    throw new PermanentError(joinClauses('its new system cannot be rebooted', kernel.unfit));
-  const machineId = await askMachineId(ctx, name, signal);
-  if (machineId === undefined) throw new PermanentError('its new system has no /etc/machine-id');
-  return { bootId: kernel.bootId!, next: kernel.next, machineId, fixes: Object.keys(ctx.fixes ?? {}) };
-}
-
-/**
- * Runbooks end by enabling the host, and Nova enables a service that is registered anew. If the daemon has resumed the run,
- * it was a person who enabled it.
- */
 async function keepOutOfService({ ctx, name }: Downtime, scope: StepScope): Promise<void> {
-  if (scope.retriedFor === undefined) await disableAgain(ctx, scope, name);
+  const erasure = await readErasure(scope, name);
+  if (isUnsettled(erasure)) await keepErasedOut(ctx, scope, name, erasure);
 }
 
 /**
@@ -135,16 +134,20 @@ async function judgeSetback(downtime: Downtime, error: Error): Promise<Setback> 
     { effect: 'read', label: `Check whether the command has started on ${name}` },
     async (scope) => hasCommandStarted(name, scope.journal()),
   );
+  const label = `Look at ${name} after its command`;
   // A replay after a resume may pass over a step only if it has changed nothing.
-  const effect = hasStarted ? 'idempotent' : 'read';
-  const options = { effect, label: `Look at ${name} after its command` } as const;
+  const options = hasStarted
+    ? ({ effect: 'idempotent', label } as const)
+    : ({ ...CLEANUP, effect: 'read', label } as const);
   const seen = await tryStep(() =>
     ctx.step(
       `${afterReinstallKey(name)}, resume ${ctx.resumes}`,
       options,
       async (scope): Promise<AfterCommand> => {
-        if (!hasStarted) return 'not-started';
+        if (!hasStarted) return withdrawErasure(ctx, scope, name).then(() => 'not-started');
         await keepOutOfService(downtime, scope);
+        const erasure = await readErasure(scope, name);
+        if (erasure && (await askCommand(ctx, erasure, scope.signal)).kind !== 'ended') return 'may-run';
         const boot = await askBoot(ctx, name, scope.signal);
         if ('away' in boot) return 'away';
         return boot.bootId === before.bootId ? 'same-boot' : 'new-boot';

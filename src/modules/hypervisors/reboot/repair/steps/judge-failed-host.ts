@@ -43,6 +43,7 @@ import {
   type CheckingClients,
   type CheckingScope,
   createInspector,
+  recordErasureChecked,
 } from '../../boot-checks/steps/verify-host.ts';
 import type { FailedWork } from '../failed-work.ts';
 import { chooseWayBack, isSameOrNewer, type WayBack } from '../ways-back.ts';
@@ -83,6 +84,7 @@ export async function judgeFailedHost(
     backWithinMinutes: bootTimeoutOf(ctx.options, expected.state?.model ?? null),
     inspector: (scope) => createRepairInspector(ctx, scope, host),
     async onPassed(scope, boot) {
+      await recordErasureChecked(scope, name, expected);
       const watched = (await scope.table(WATCHED_MACHINES).get(name))?.boot;
       // A new watch would forget the crashes. The reboot of a maintenance must not count as one more.
       const hasCrashed = watched?.kernel === boot.running && watched.crashes.length > 0;

@@ -126,7 +126,7 @@ export function whyNotReady(need: RebootNeed): string | undefined {
 }
 
 interface ImminentBoot extends PlannedBoot {
-  readonly roles: RolePrecautions;
+  readonly roles: Pick<RolePrecautions, 'known' | 'whyNotNow'>;
 }
 
 /**

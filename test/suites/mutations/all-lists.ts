@@ -10,6 +10,7 @@ import { EXEMPTIONS } from './lists/exemptions.ts';
 import { FENCING } from './lists/fencing.ts';
 import { HARM_GUARDS } from './lists/harm.ts';
 import { HEALTH } from './lists/health.ts';
+import { INTERRUPTIONS } from './lists/interruptions.ts';
 import { MAINTENANCE_GUARDS } from './lists/maintenances.ts';
 import { MEMBERS } from './lists/members.ts';
 import { NOTICES } from './lists/notices.ts';
@@ -29,6 +30,7 @@ import { VIEWS } from './lists/views.ts';
 import { WINDOWS } from './lists/windows.ts';
 
 export const LISTS = {
+  interruptions: INTERRUPTIONS,
   commands: COMMANDS,
   dates: DATES,
   drains: DRAINS,

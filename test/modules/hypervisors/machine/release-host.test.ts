@@ -1,5 +1,7 @@
 /** Who may enable a hypervisor or start a server on it, and to whom the hypervisor is handed otherwise. */
+
 import { describe, expect, it } from 'vitest';
+import { messageOf } from '../../../../src/common/errors.ts';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { Context, StepScope } from '../../../../src/core/context.ts';
 import { StartAttempt } from '../../../../src/modules/hypervisors/drain/stop-and-start/steps/start-attempt.ts';
@@ -11,6 +13,7 @@ import {
   maintenanceReason,
   rebootReason,
 } from '../../../../src/modules/hypervisors/tables/disable-reason.ts';
+import { ERASURES } from '../../../../src/modules/hypervisors/tables/erasures.ts';
 import {
   MAINTENANCES,
   type MaintainedHost,
@@ -165,3 +168,26 @@ describe('starting a server', () => {
     ]);
   });
 });
+
+it.for([
+  ['reinstallation', false, false],
+  ['whileEmpty', false, false],
+  ['reinstallation', true, true],
+] as const)(
+  'after the command of a %s, with passed checks: %s, enables the host: %s',
+  async ([kind, isChecked, isEnabled]) => {
+    const { ctx, scope, state, disableReason: reason } = open({});
+    scope
+      .table(ERASURES)
+      .set('hv1', { kind, run: RUN, since: ago(1), reason, isChecked: isChecked || undefined });
+
+    const terms = { who: 'person', isBootKnown: true, isOurs: () => true } as const;
+    const error = await releaseHost(ctx, scope, 'hv1', terms).then(() => undefined, messageOf);
+
+    expect(error).toEqual(isEnabled ? undefined : expect.stringContaining('must stay disabled'));
+    expect([state.disabled === undefined, (await scope.table(ERASURES).all()).size]).toEqual([
+      isEnabled,
+      isEnabled ? 0 : 1,
+    ]);
+  },
+);

@@ -51,8 +51,14 @@ export const REINSTALLING = [
     ],
   ]),
   ...mutantsOf(`${STEPS}/reinstall-and-verify.ts`, GUARDS, [
-    ['a host that the command has enabled stays so', 'scope.retriedFor === undefined', 'false'],
+    [
+      'a host that the command has enabled stays so',
+      'if (isUnsettled(erasure)) await keepErasedOut',
+      'if (false) await keepErasedOut',
+    ],
     ['a host is given back after its command', "seen.value !== 'not-started'", 'false'],
+  ]),
+  ...mutantsOf(`${STEPS}/new-system.ts`, GUARDS, [
     ['a new system need not meet the required fixes', 'Object.keys(ctx.fixes ?? {})', '[]'],
   ]),
   ...mutantsOf(`${HYPERVISORS}/machine/probes/steps/ask-system.ts`, GUARDS, [
@@ -109,6 +115,8 @@ export const REINSTALLING = [
   ]),
   ...mutantsOf('config/kayobe/reinstall.sh', KAYOBE, [
     ['the example erases the whole overcloud', '"$@" --limit "$node"', '"$@"'],
+    ['the example switches a host off that Ironic switches on again', '! forces_power_state ||', 'true ||'],
+    ['the example erases a host with a domain', '[ -z "$domains" ]', 'true'],
     ['the example erases a group', '[ "$(on_host hostname -s)" = "$node" ]', 'true'],
     ['the example erases a node that is on', '[ "$(power_state)" = "power off" ]', 'true'],
   ]),

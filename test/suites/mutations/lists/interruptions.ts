@@ -1,0 +1,66 @@
+/** Bugs in the guards that keep servers off a hypervisor whose erasure was interrupted. */
+import { mutantsOf } from '../mutant.ts';
+
+const HYPERVISORS = 'src/modules/hypervisors';
+const STEPS = `${HYPERVISORS}/reboot/reinstall/steps`;
+const SERVICE = `${HYPERVISORS}/machine/compute-service/steps`;
+const STORIES = ['test/modules/hypervisors/nights/reinstall-interrupted.system.test.ts'];
+const DRAINS = ['test/modules/hypervisors/nights/drain-commands.system.test.ts'];
+const RELEASE = ['test/modules/hypervisors/machine/release-host.test.ts'];
+
+export const INTERRUPTIONS = [
+  ...mutantsOf('src/core/steps/remote-command.ts', STORIES, [
+    [
+      'a lost request is sent again without its guards',
+      'await askGuards(command, scope);\n  if (command.hasPointOfNoReturn) await scope.pointOfNoReturn();\n}',
+      'if (command.hasPointOfNoReturn) await scope.pointOfNoReturn();\n}',
+    ],
+    ['a lost request is sent again during a freeze', 'await scope.pointOfNoReturn();\n}', 'void 0;\n}'],
+  ]),
+  ...mutantsOf(`${STEPS}/erase-host.ts`, STORIES, [
+    ['only Redis knows of an erasure', '(await publishErasure(ctx, scope, name)) ??', ''],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/tables/steps/read-erasure.ts`, STORIES, [
+    ['an erasure is lost with Redis', 'erasures.set(orphan.hypervisor, filed)', 'void 0'],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/tables/disable-reason.ts`, STORIES, [
+    ['an erasure is lost with its file', 'erasure !== undefined || !isMarkedAsErased(reason)', 'true'],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/reboot/boot-checks/steps/check-command.ts`, STORIES, [
+    ['a person can accept a command that is running', "state.kind !== 'unknown'", 'false'],
+    [
+      'a command that cannot be seen has ended',
+      'isAccepted(COMMAND_ENDED, await readAccepted(scope, name))',
+      'true',
+    ],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/reboot/boot-checks/steps/verify-host.ts`, STORIES, [
+    ['the checks overlook a running command', 'isUnsettled(erasure) ? [await', 'false ? [await'],
+  ]),
+  ...mutantsOf(`${STEPS}/new-system.ts`, STORIES, [
+    ['a host is rebooted during its command', 'check?.ok === false', 'false'],
+  ]),
+  ...mutantsOf(`${STEPS}/finish-erasure.ts`, STORIES, [
+    [
+      'a way back never makes up for the second reboot',
+      'if (unfinished === null) return;',
+      'if (true) return;',
+    ],
+  ]),
+  ...mutantsOf(`${STEPS}/guard-erased-hosts.ts`, STORIES, [
+    ['a killed run stops nothing', 'await storeStops(ctx, scope, name);', ''],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/watch/watch-erasures.ts`, STORIES, [
+    ['a host that somebody enables stays so', 'lacksMark(erasure, service.disabled)', 'false'],
+  ]),
+  ...mutantsOf(`${SERVICE}/disable-and-enable.ts`, STORIES, [
+    ['another run reboots a host that may be erased', '(await whyErased(scope, name)) ??', ''],
+  ]),
+  ...mutantsOf(`${SERVICE}/release-host.ts`, RELEASE, [
+    ['a host is enabled before its checks', 'isUnsettled(erasure) && service !== undefined', 'false'],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/reboot/maintenance/steps/maintenance-commands.ts`, DRAINS, [
+    ['a command that was given up has ended', "state.kind !== 'ended' && !hasFailedPlainly", 'false'],
+    ['a provision is an ordinary command', 'ctx.options.erases !== undefined', 'false'],
+  ]),
+];

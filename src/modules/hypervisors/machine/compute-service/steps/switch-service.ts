@@ -3,7 +3,12 @@
 import type { Context, StepScope } from '../../../../../core/context.ts';
 import { type ActingRun, type Purpose } from '../../../names/purpose.ts';
 import { type ActScope, recordAct } from '../../../obstacles/steps/record-act.ts';
-import { HAND_OVER_REASONS, isHandOverReason, purposeOf } from '../../../tables/disable-reason.ts';
+import {
+  HAND_OVER_REASONS,
+  isHandOverReason,
+  isSameReason,
+  purposeOf,
+} from '../../../tables/disable-reason.ts';
 import type { HostEventFacts } from '../../../tables/host-events.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { OUT_OF_SERVICE } from '../../../tables/out-of-service.ts';
@@ -37,7 +42,8 @@ export async function switchService(
   if (from !== to) await ctx.cloud.cordon(name, to);
   const stored =
     from === to && scope.attempt > 1 ? await scope.table(LAST_SEEN).get(name) : { disabled: from };
-  if (stored?.disabled !== to) {
+  // The warning of an erasure comes and goes within one reason.
+  if (!isSameReason(stored?.disabled, to) && !isSameReason(to, stored?.disabled)) {
     const facts = {
       why: classifyReason(to),
       isHandOver: stored?.disabled === undefined ? undefined : true,

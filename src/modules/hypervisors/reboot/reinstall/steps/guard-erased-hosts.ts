@@ -15,10 +15,9 @@ import type { Update } from '../../../names/update.ts';
 import { Verdict } from '../../../names/verdict.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { describeErasure, ERASURES, type Erasure, mayBeErased } from '../../../tables/erasures.ts';
-import { toOutcomeRecord } from '../../../tables/host-records.ts';
 import { nextRebootRecord, REBOOTS, type RebootRecord } from '../../../tables/reboots.ts';
-import { addHostRecord } from '../../../tables/steps/host-records.ts';
 import { readErasures } from '../../../tables/steps/read-erasure.ts';
+import { recordOutcomeEvent } from '../../../tables/steps/record-outcome-event.ts';
 
 const INTERRUPTED = 'its run was killed or lost, and its command may still be running';
 
@@ -74,7 +73,7 @@ export async function recordInterruptions(ctx: Context<unknown>, scope: StepScop
     } as const;
     table(ERASURES).set(name, erasure);
     table(REBOOTS).set(name, nextRebootRecord(previous, failure));
-    addHostRecord(scope, name, toOutcomeRecord(failure));
+    await recordOutcomeEvent(scope, name, failure);
     await storeStops(ctx, scope, name);
     names.push(name);
   }

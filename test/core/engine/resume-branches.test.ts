@@ -81,3 +81,23 @@ it.each<[string, Partial<StepOptions<void>>, Partial<StepOptions<void>>]>([
 
   expect(await resume()).toEqual(['one a', 'stop b', 'start b']);
 });
+
+it('refuses to overwrite a later run on a host that a step names as its target', async () => {
+  const job = jobOf(({ step, options: { name } }) =>
+    step('install', { effect: 'idempotent', target: 'a' }, async () => {
+      if (name === 'old') throw new PermanentError('broken');
+    }),
+  );
+  const { engine } = await testBed.engine({ job });
+  const start = (name: string) =>
+    engine.create({ job: 'job', ...CLI, options: { name }, ownOptions: { name } });
+  const id = await start('old');
+  await engine.work(id);
+  await engine.work(await start('new'));
+
+  const resumed = RESUME_RUN.run({ id, why: '' }, { engine, control: engine.control, by: 'kim' } as never);
+
+  await expect(resumed).rejects.toThrow(
+    'has changed a with name=new, which this run would overwrite with name=old',
+  );
+});

@@ -48,6 +48,16 @@ export const STORIES: Readonly<Record<string, Story>> = {
     events: [['reinstallation', undefined, on(0, 12), on(9, 9)]],
     end: on(3, 9),
   },
+  'a week after an outage, a retirement and a crash': {
+    fleet: [[2, 0], [1, 1], ...plain(3)],
+    events: [
+      ['kernel', undefined, on(0, 12)],
+      ['planned outage', 'hv02', on(0, 13), on(3, 20)],
+      ['retirement', 'hv01', on(1, 12), on(4, 8)],
+      ['host dies', 'hv03', on(4, 10), on(4, 13)],
+    ],
+    end: on(11, 10),
+  },
   'a retired host leaves Nova': {
     fleet: plain(5),
     events: [['retirement', 'hv01', on(0, 12), on(4, 8)]],

@@ -46,7 +46,7 @@ export const campaignSettings = {
     .positive()
     .optional()
     .describe(
-      'How many days the records of past nights and maintenances are kept. By default, they are never deleted',
+      'How many days the records of past nights and maintenances, and the events of hypervisors, are kept. By default, they are never deleted',
     ),
   ...customerSettings,
   ...startLimitSettings,

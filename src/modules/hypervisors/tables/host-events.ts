@@ -57,7 +57,8 @@ export type HostEventFacts = {
   // What Nightshift notices.
   /** It has begun to need a reboot, or has stopped or begun to answer the check of the fleet. */
   readonly checked: { readonly hasAnswered: boolean; readonly why: string };
-  readonly booted: { readonly kernel: string };
+  /** `wasInService`: a check of the fleet has found the boot afterwards, so nobody knows its cause. */
+  readonly booted: { readonly kernel: string; readonly wasInService?: true | undefined };
   readonly crashed: Pick<Crash, 'kind' | 'isUncertain'>;
   readonly 'fell-silent': Nothing;
   readonly answered: Nothing;

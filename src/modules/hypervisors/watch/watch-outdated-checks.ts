@@ -78,15 +78,11 @@ export function outdatedCheckWatch({ config, clientsOf, engine }: BackgroundCont
     return down.find(([name]) => services.get(name)?.up)?.[1].at;
   }
 
-  /** The time of the latest check, if it got no answer from a hypervisor whose silence has ended since. */
+  /** The time of the latest check, if it got no answer from a hypervisor that has answered since. */
   async function findCheckDuringSilence(): Promise<EpochMs | undefined> {
-    const { control } = engine();
-    for (const [name, { silence }] of await control.rows(WATCHED_MACHINES)) {
-      if (silence?.endedAt === undefined) continue;
-      const { answer } = (await control.row(LAST_SEEN, name)) ?? {};
-      if (answer?.need === 'unclear' && answer.at < silence.endedAt) return answer.at;
-    }
-    return undefined;
+    const seen = (await engine().control.rows(LAST_SEEN)).values();
+    return seen.find(({ answer, boot }) => answer?.need === 'unclear' && answer.at < (boot?.at ?? 0))?.answer
+      ?.at;
   }
 
   /** The time of the latest check, if a hypervisor gave no answer about its updates after its reboot, and answers now. */

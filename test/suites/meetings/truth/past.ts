@@ -86,7 +86,7 @@ const IN_THE_LOG: { readonly [What in Kind]: Cell<LoggedEvent & { what: What }> 
       says: /crashed|went down|stopped answering/,
       afterMs: HOUR_MS,
       isShared: true,
-      isOptional: !wasInService(site, of, at),
+      isOptional: !wasInService(site, of, at) || isOverUnseen(site, of, at),
     },
   ],
   'reboot asked': ({ hypervisor: of }) => [{ of, says: /told it to reboot/ }],
@@ -126,6 +126,15 @@ function wasInService(site: Site, name: string, at: number): boolean {
   );
   return (
     last?.what !== 'cordoned' && !site.history.during(['claim'], at).some(({ subject }) => subject === name)
+  );
+}
+
+/** Nova does not show a quick reboot, and only a host that Nightshift has rebooted this week is asked between campaigns. */
+function isOverUnseen(site: Site, name: string, at: number): boolean {
+  const hasBetween = (what: 'booted' | 'reboot asked', from: number, until: number): boolean =>
+    logged(site, what).some((one) => one.hypervisor === name && from <= one.at && one.at <= until);
+  return (
+    hasBetween('booted', at, at + 10 * MINUTE_MS) && !hasBetween('reboot asked', at - 7 * 24 * HOUR_MS, at)
   );
 }
 

@@ -13,6 +13,7 @@ export type MachineChange = {
   readonly silence: Silence | undefined;
   /** Absent if the machine does not answer. */
   readonly presentBoot?: HostBoot | undefined;
+  readonly isServiceUp?: boolean | undefined;
 } & (
   | ({ readonly kind: 'crashed'; readonly outage: Outage } & Pick<Crash, 'isUncertain'> & Sharing)
   | ({ readonly kind: 'fell-silent'; readonly outage: Outage; readonly hasCompany?: boolean } & Pick<

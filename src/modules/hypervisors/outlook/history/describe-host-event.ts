@@ -82,7 +82,10 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
         : `It ${isUncertain ? 'crashed or was rebooted by somebody else' : 'crashed and booted again'}.`,
   }),
   reset: () => ({ tone: 'held', text: 'Nightshift reset it through its BMC.' }),
-  booted: ({ kernel }) => ({ tone: 'fine', text: `It booted kernel ${kernel}.` }),
+  booted: ({ kernel, wasInService }) =>
+    wasInService
+      ? { tone: 'needs', text: `It crashed or was rebooted by somebody else, and booted kernel ${kernel}.` }
+      : { tone: 'fine', text: `It booted kernel ${kernel}.` },
   answered: () => ({ tone: 'done', text: 'It answered again, and had not rebooted.' }),
   passed: ({ why }) => ({ tone: 'done', text: asSentence(why) }),
   started: ({ count }) => ({

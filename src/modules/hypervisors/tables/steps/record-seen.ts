@@ -1,10 +1,12 @@
 /** Updates of the stored list of hypervisors. They are committed with the step that made the observation. */
 
+import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../core/context.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { BATCHES } from '../batches.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../last-seen.ts';
 import { type FleetCheck, mergeFleetCheck } from '../merge-last-seen.ts';
+import { HYPERVISOR_LOADS, SERVER_LISTS } from '../servers.ts';
 import { addBootEvent, toSeenBoot } from './record-boot.ts';
 import { addHostEvent } from './record-events.ts';
 
@@ -13,15 +15,23 @@ export async function recordFleetCheck(scope: StepScope, check: FleetCheck): Pro
   const rows = table(LAST_SEEN);
   const before = await rows.all();
   const after = mergeFleetCheck(before, check, now().getTime());
-  for (const name of before.keys().filter((one) => !after.has(one))) {
-    rows.delete(name);
-    table(BATCHES).delete(name);
-    await addHostEvent(scope, name, check.at, { at: check.at, code: 'left-nova', facts: {} });
-  }
+  for (const name of before.keys().filter((one) => !after.has(one))) await forgetHost(scope, name, check.at);
   for (const [name, seen] of after) {
     const isNewest = seen.answer?.at === check.at && (seen.boot?.at ?? 0) <= check.at;
     rows.set(name, isNewest ? await recordAnswer(scope, name, before.get(name), seen) : seen);
   }
+}
+
+/** The hypervisor has left Nova. Only its history stays. */
+export async function forgetHost(scope: Pick<StepScope, 'table'>, name: string, at: EpochMs): Promise<void> {
+  const { table } = scope;
+  // A maintenance and a check of the fleet may both find that out.
+  if (!(await table(LAST_SEEN).get(name)) && !(await table(HYPERVISOR_LOADS).get(name))) return;
+  table(LAST_SEEN).delete(name);
+  table(BATCHES).delete(name);
+  table(HYPERVISOR_LOADS).delete(name);
+  if ((await table(SERVER_LISTS).get(name))?.length === 0) table(SERVER_LISTS).delete(name);
+  await addHostEvent(scope, name, at, { at, code: 'left-nova', facts: {} });
 }
 
 /** Writes the events for what is new in the answer of a host, and returns its row with the boot that it has reported. */
@@ -43,7 +53,10 @@ async function recordAnswer(
     });
   if (answer.need === 'unclear') return seen;
   const boot = toSeenBoot(answer, at);
-  await addBootEvent(scope, name, before, boot);
+  const wasInService = [before, seen].every(
+    (row) => row?.disabled === undefined && (row?.switchedAt ?? 0) < (boot.bootedAt ?? 0),
+  );
+  await addBootEvent(scope, name, before, { ...boot, wasInService: wasInService || undefined });
   return { ...seen, boot };
 }
 

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../../src/common/time/duration.ts';
+import { resetBreaker } from '../../../../../src/core/actions/breakers.ts';
 import { CANCEL_RUN } from '../../../../../src/core/actions/run-control.ts';
 import { startRun } from '../../../../../src/core/actions/start-run.ts';
 import type { Engine } from '../../../../../src/core/engine/engine.ts';
@@ -16,14 +17,14 @@ import {
   readServerHistories,
 } from '../../../../../src/modules/hypervisors/outlook/history/clients/read-history.ts';
 import { describeHostEvents } from '../../../../../src/modules/hypervisors/outlook/history/describe-host-event.ts';
-import { LAST_SEEN } from '../../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { SERVER_LISTS } from '../../../../../src/modules/hypervisors/tables/servers.ts';
 import { crashHost } from '../../../../../src/simulation/cloud/crashes.ts';
 import { beginShutdown } from '../../../../../src/simulation/cloud/power.ts';
 import { openDaemonSite } from '../../../../support/campaigns/daemon-site.ts';
 import { OFFERED_KERNEL, openOutageSite } from '../../../../support/campaigns/outage-site.ts';
 import { on, openRackSite } from '../../../../support/campaigns/rack-site.ts';
-import { openBadKernelSite } from '../../support/bad-kernel-site.ts';
+import { BAD, openBadKernelSite } from '../../support/bad-kernel-site.ts';
+import { openReinstallSite, REINSTALL } from '../../support/reinstall-site.ts';
 
 interface Site {
   readonly engine: Pick<Engine, 'control' | 'runs'>;
@@ -157,7 +158,10 @@ it('records what people ask for, and what a check of the fleet finds', async () 
     'scheduled',
     'withdrew',
   ]);
-  expect(await codesOf(site, 'hv2')).toEqual(['checked', 'booted']);
+  expect(await eventsOf(site, 'hv2')).toMatchObject([
+    { code: 'checked' },
+    { code: 'booted', facts: { wasInService: true } },
+  ]);
   expect(await codesOf(site, 'hv3')).toEqual(['checked', 'left-nova']);
 });
 
@@ -211,5 +215,35 @@ it('records the rejection of a kernel, the pin, and the end of the pin', async (
   await site.goBack();
 
   expect(await codesOf(site, 'hv1')).toEqual(expect.arrayContaining(['kernel-rejected', 'pinned']));
-  expect((await site.engine.control.row(LAST_SEEN, 'hv1'))?.pin).toBeDefined();
+
+  await resetBreaker(
+    site.engine.control,
+    { name: `kernel ${BAD}`, by: 'kim', why: 'it is sound' },
+    new Date(site.world.now),
+  );
+  await site.pass(24 * HOUR_MS);
+  expect(await codesOf(site, 'hv1')).toContain('unpinned');
+});
+
+it.each(['works', 'fails'])('records an erasure once if its command %s', async (how) => {
+  const site = await openReinstallSite({ hosts: 2, options: { limit: 1, hosts: ['hv1'] } });
+  const codesBeforeItsEnd: Promise<string[]>[] = [];
+  if (how === 'works') site.onEvent('reboot asked', () => codesBeforeItsEnd.push(codesOf(site, 'hv1')));
+  else await site.configure({ reinstall: { ...REINSTALL, run: ['false'] } });
+
+  await site.night();
+
+  const erasures = (await eventsOf(site, 'hv1')).filter(({ code }) => code === 'erased');
+  expect(erasures).toMatchObject([{ purpose: { work: 'reinstallation' } }]);
+  if (how === 'works') expect(await codesBeforeItsEnd[0]).toContain('erased');
+});
+
+it('records a drain that is given up', async () => {
+  const site = await openRackSite();
+  site.world.state.faults.migrations['web-2'] = 'fail';
+
+  await site.drain('hv4', { from: undefined, until: '2027-01-13T18:00' });
+  await site.pass(HOUR_MS);
+
+  expect(await codesOf(site, 'hv4')).toEqual(expect.arrayContaining(['drained', 'maintenance-given-up']));
 });

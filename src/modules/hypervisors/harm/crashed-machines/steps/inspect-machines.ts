@@ -314,7 +314,7 @@ function judgeMachine(
   const run = (boot ?? silence ?? findMovedServer(victims))?.run;
   if (run === undefined) return undefined;
   const presentBoot = reading.answer.kind === 'answered' ? reading.answer.boot : undefined;
-  const machine = { name, run, boot, silence, presentBoot };
+  const machine = { name, run, boot, silence, presentBoot, isServiceUp: reading.service?.up };
   if (silence !== undefined) {
     if (evidence.wasShutDown) return { ...machine, kind: 'rebooted-on-purpose' };
     const isServiceDown = judgeReach(reading) === 'only-ssh' || undefined;

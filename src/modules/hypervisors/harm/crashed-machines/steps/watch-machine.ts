@@ -221,7 +221,7 @@ async function recordEventOf(scope: Scope, change: MachineChange): Promise<void>
       facts: { kind: outage.kind, isUncertain },
     });
   }
-  if (presentBoot !== undefined) await recordHostBoot(scope, name, presentBoot);
+  if (presentBoot !== undefined) await recordHostBoot(scope, name, presentBoot, { isUp: change.isServiceUp });
 }
 
 /** The silence lasts until the host is back. Operators hear of its end, unless they hear of its lost servers just then. */

@@ -88,7 +88,7 @@ export function verifyBoot(ctx: Ctx, verification: Verification): Promise<readon
     const advice = howToAccept(name, findings);
     if (advice !== undefined) scope.log.info(asSentence(advice));
     if (passedIn === undefined) throw toFailure(verification, progress, findings);
-    await recordHostBoot(scope, name, passedIn);
+    await recordHostBoot(scope, name, passedIn, { isUp: true });
     await onPassed(scope, passedIn);
     const newlyLost = checks.flatMap(({ lostArguments = [] }) => lostArguments);
     await reviewLostArguments(ctx, scope, name, newlyLost);

@@ -27,6 +27,7 @@ import {
   withServerUpdates,
 } from '../../../tables/maintenances.ts';
 import { OUT_OF_SERVICE } from '../../../tables/out-of-service.ts';
+import { forgetHost } from '../../../tables/steps/record-seen.ts';
 import { renewPauses, resumeOtherSystems } from '../../hold-off/steps/pause-other-systems.ts';
 import { finishErasure } from '../../reinstall/steps/finish-erasure.ts';
 import type { FailedWork } from '../../repair/failed-work.ts';
@@ -78,6 +79,8 @@ export async function returnHost(
     why === undefined ? {} : await enable({ ...ctx, runId: terms.ownRun }, row, one, { why, now });
   return changeRow(ctx, 'record the return', async (current, scope) => {
     const ended = { ...host, ...enabled };
+    if (one.finding.kind === 'removed' && ended.stage === 'back')
+      await forgetHost(scope, name, scope.now().getTime());
     // An operator has given it a new end meanwhile.
     const isPutOff = why === undefined && findReturnTime(current, name, scope.now().getTime()) === undefined;
     const { stage, problem, waitsForOperator } = current.hosts[name]!;

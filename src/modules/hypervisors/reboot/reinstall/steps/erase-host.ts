@@ -18,6 +18,7 @@ import { whyNotEmpty } from '../../steps/readiness/confirm-empty.ts';
 import { hasCommandStarted } from '../reinstall-story.ts';
 import { findHindrances } from './find-hindrances.ts';
 import { NOT_GRANTED, readGrant } from './read-grant.ts';
+import { recordErasureEvent } from './record-erasure.ts';
 
 const GUARDS_MS = 8 * PROBE_MS;
 
@@ -51,6 +52,7 @@ export async function eraseHost(downtime: Downtime, reinstall: Reinstall): Promi
       async verify(scope) {
         const verdict = await verify(scope);
         if (verdict.happened === 'yes') await recordCommandEnd(ctx, scope, name);
+        if (verdict.happened === 'yes') await recordErasureEvent(ctx, scope, name);
         return verdict;
       },
     },
@@ -60,6 +62,7 @@ export async function eraseHost(downtime: Downtime, reinstall: Reinstall): Promi
       const isDone = judgeSystem(system, reinstall) === 'new';
       const lines = isDone ? scope.skipped(describeSystem(system)) : await act(scope);
       if (!isDone || !hasCommandStarted(name, scope.journal())) await recordCommandEnd(ctx, scope, name);
+      if (!isDone) await recordErasureEvent(ctx, scope, name);
       return lines;
     },
   );

@@ -19,6 +19,7 @@ import { PACKAGES } from './lists/packages.ts';
 import { PERMISSIONS } from './lists/permissions.ts';
 import { PINS } from './lists/pins.ts';
 import { REBOOTS } from './lists/reboots.ts';
+import { RECORD } from './lists/record.ts';
 import { REINSTALLING } from './lists/reinstalling.ts';
 import { REPAIR_GUARDS } from './lists/repairs.ts';
 import { RETIREMENT_GUARDS } from './lists/retirements.ts';
@@ -47,6 +48,7 @@ export const LISTS = {
   pins: PINS,
   roles: ROLES,
   views: VIEWS,
+  record: RECORD,
   windows: WINDOWS,
   health: HEALTH,
   permissions: PERMISSIONS,

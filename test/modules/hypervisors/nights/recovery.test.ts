@@ -7,6 +7,7 @@ import type { Host } from '../../../../src/core/hosts/host.ts';
 import { claim } from '../../../../src/modules/hypervisors/actions/claims.ts';
 import { type Bmc, UUID_PROBE } from '../../../../src/modules/hypervisors/machine/bmc/bmc.ts';
 import { ALL_REBOOTS } from '../../../../src/modules/hypervisors/names/breakers.ts';
+import { hostEventTable } from '../../../../src/modules/hypervisors/tables/host-events.ts';
 import { MAINTENANCES } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
 import { startAgent } from '../../../../src/simulation/cloud/power.ts';
 import type { SimulatedServer } from '../../../../src/simulation/cloud/state.ts';
@@ -61,6 +62,8 @@ describe('a hypervisor that hangs during its reboot', () => {
       /in service.*6.1.0-28.* after a reset through its BMC/,
     );
     expect([machine.resets, hv01.disabled]).toEqual([1, false]);
+    const events = await control.rows(hostEventTable('hv01'));
+    expect([...events.values()].filter(({ code }) => code === 'reset')).toHaveLength(1);
   });
 
   it('resets a hung hypervisor only once, even if its run is resumed', async () => {

@@ -25,7 +25,7 @@ const read = async (path: string) =>
 beforeAll(async () => {
   site = await openTestServer({
     jobs: REBOOT_JOBS,
-    settings: 'dryRun: false\njobs: { drain-hypervisor: { armed: true } }',
+    settings: 'dryRun: false\njobs: { reboot-hypervisor: { armed: true } }',
   });
   await site.engine.control.observe(async ({ table }) => {
     for (const name of ['hv1', 'hv2', 'hv3']) {

@@ -12,6 +12,7 @@ import {
   REQUEST_REBOOT,
   WITHDRAW_REBOOT_REQUEST,
 } from '../../../../../src/modules/hypervisors/actions/reboot-requests.ts';
+import { startDrain } from '../../../../../src/modules/hypervisors/actions/start-maintenance.ts';
 import {
   readHostEvents,
   readServerHistories,
@@ -221,7 +222,7 @@ it('records the rejection of a kernel, the pin, and the end of the pin', async (
     { name: `kernel ${BAD}`, by: 'kim', why: 'it is sound' },
     new Date(site.world.now),
   );
-  await site.pass(24 * HOUR_MS);
+  await site.night();
   expect(await codesOf(site, 'hv1')).toContain('unpinned');
 });
 
@@ -229,7 +230,7 @@ it.each(['works', 'fails'])('records an erasure once if its command %s', async (
   const site = await openReinstallSite({ hosts: 2, options: { limit: 1, hosts: ['hv1'] } });
   const codesBeforeItsEnd: Promise<string[]>[] = [];
   if (how === 'works') site.onEvent('reboot asked', () => codesBeforeItsEnd.push(codesOf(site, 'hv1')));
-  else await site.configure({ reinstall: { ...REINSTALL, run: ['false'] } });
+  else await site.configure({ reinstall: { ...REINSTALL, run: ['false', '{{ machine }}'] } });
 
   await site.night();
 
@@ -239,11 +240,11 @@ it.each(['works', 'fails'])('records an erasure once if its command %s', async (
 });
 
 it('records a drain that is given up', async () => {
-  const site = await openRackSite();
-  site.world.state.faults.migrations['web-2'] = 'fail';
+  const site = await openDaemonSite({ hosts: 3, jobs: { 'drain-hypervisor': { armed: true } } });
+  site.world.state.faults.migrations['web-hv1-0'] = 'fail';
 
-  await site.drain('hv4', { from: undefined, until: '2027-01-13T18:00' });
-  await site.pass(HOUR_MS);
+  await startDrain('hv1', { until: '2027-01-13T18:00', reason: 'a new fan', go: true }, site.asOperator());
+  await site.skip(HOUR_MS);
 
-  expect(await codesOf(site, 'hv4')).toEqual(expect.arrayContaining(['drained', 'maintenance-given-up']));
+  expect(await codesOf(site, 'hv1')).toEqual(['drained', 'disabled', 'enabled', 'maintenance-given-up']);
 });

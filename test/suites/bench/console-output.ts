@@ -5,13 +5,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ConsoleClient } from '../../core/console/support/client.ts';
 import { type OutputSite, openOutputSite } from '../../core/console/support/output-site.ts';
 import { tokenOf } from '../../core/console/support/site.ts';
-import { type Figure, median } from './figures.ts';
+import { type Figure, median, spread } from './figures.ts';
 import { cpuTimesOf } from './metered-daemon.ts';
 import { sized } from './size.ts';
 
 const HOSTS = Array.from({ length: sized({ full: 100, tiny: 2 }) }, (_, i) => `web${i + 1}`);
 const BUSY_HOSTS = HOSTS.slice(0, 5);
 const LINES = sized({ full: 5000, tiny: 50 });
+const VIEWED_LINES = sized({ full: 100_000, tiny: 1000 });
 const READINGS = sized({ full: 3, tiny: 1 });
 const PAGES = sized({ full: 20, tiny: 2 });
 const WATCH_MS = sized({ full: 15_000, tiny: 1500 });
@@ -35,6 +36,55 @@ export async function measureOutput(): Promise<Figure[]> {
   });
   try {
     return [await measureWholeOutput(site), ...(await measureOpenPages(site))];
+  } finally {
+    await site.close();
+  }
+}
+
+/** One step prints all lines over SSH, in two items, because a single command's output would be cut. */
+export async function measureViewer(): Promise<Figure[]> {
+  console.error(`Measuring the viewer with ${VIEWED_LINES} lines.`);
+  const half = VIEWED_LINES / 2;
+  const script = `seq -f "$0 %g ${LINE}" ${half - 1}; if [ "$0" = b ]; then echo 'E: disk full'; exit 1; fi; echo next`;
+  const steps = [{ name: 'print', forEach: ['a', 'b'], ssh: ['sh', '-c', script, '{{ item }}'] }];
+  const site = await openOutputSite(['web1'], () => ({ long: { targets: { from: 'hosts' }, steps } }));
+  try {
+    const id = await site.go('long');
+    await site.ended(id);
+    const client = await ConsoleClient.signedIn(site.url, tokenOf('lee'));
+    const measure = async (
+      what: string,
+      query: string,
+      shows: string,
+      { maxMs = 200, readings = 3 * READINGS } = {},
+    ) => {
+      const [times, pages]: [number[], string[]] = [[], []];
+      const open = async () => pages.push((await client.open(`/runs/${id}${query}`)).html);
+      for (let i = 0; i < readings; i += 1) times.push((await usageOf(site, open)).daemonMs);
+      if (!pages.every((page) => page.includes(shows))) throw new Error(`${what} does not show "${shows}"`);
+      const [ms, kb] = [Math.round(median(times)), Math.round(pages[0]!.length / 1000)];
+      return {
+        what: `the viewer with ${VIEWED_LINES} lines: ${what}`,
+        figure: `${ms} ms, ${kb} KB`,
+        bar: `${maxMs} ms, 200 KB`,
+        met: ms <= maxMs && kb <= 200,
+        how: spread(times, { unit: 'ms' }),
+      };
+    };
+    const lastLine = `Line ${VIEWED_LINES}, an error`;
+    const search = { maxMs: 1000, readings: READINGS };
+    return [
+      await measure('the first visit, which indexes the log', '', lastLine, { maxMs: 1000, readings: 1 }),
+      await measure('its failure', '', lastLine),
+      await measure('a link to the middle', `?step=print&lines=${half}`, `Line ${half}"`),
+      await measure('a search for one line', '?find=disk+full', '1 line contains', search),
+      await measure(
+        'a search that finds nearly all',
+        '?find=unpacking',
+        `${VIEWED_LINES - 2} lines contain`,
+        search,
+      ),
+    ];
   } finally {
     await site.close();
   }

@@ -5,8 +5,8 @@
  * The time is that of Redis plus this process, which is both server and client. Before each request, one run and the
  * record of one hypervisor change, as they do during a campaign.
  *
- * It then measures the output of commands. `--only output` leaves the pages out, and `--only history` measures only
- * the page of a hypervisor.
+ * It then measures the output of commands. `--only output` leaves the pages out, `--only viewer` measures only the
+ * output viewer, and `--only history` only the page of a hypervisor.
  */
 
 import '../../../src/use-modules.ts';
@@ -24,7 +24,7 @@ import { OPERATE, openTestServer } from '../../core/http/support/server.ts';
 import { releaseRows } from '../../modules/ai-factory/support/release-rows.ts';
 import { ALICES_ROWS } from '../../modules/patching/support/patch-rows.ts';
 import { storeHistory } from './console-history.ts';
-import { measureOutput } from './console-output.ts';
+import { measureOutput, measureViewer } from './console-output.ts';
 import { type Figure, machineWith, median, renderMeasured, spread } from './figures.ts';
 import { exitCodeOf, sized } from './size.ts';
 
@@ -186,8 +186,9 @@ async function measurePages(wanted = ''): Promise<Figure[]> {
 try {
   const { only } = parseArgs({ options: { only: { type: 'string' } } }).values;
   const figures = [
-    ...(only === 'output' ? [] : await measurePages(only)),
-    ...(only === 'history' ? [] : await measureOutput()),
+    ...(only === 'output' || only === 'viewer' ? [] : await measurePages(only)),
+    ...(only === 'history' || only === 'viewer' ? [] : await measureOutput()),
+    ...(only === 'history' ? [] : await measureViewer()),
   ];
   const [, version = ''] = /redis_version:(\S+)/.exec(await redis.info('server')) ?? [];
   console.log(renderMeasured({ machine: machineWith(version), figures }));

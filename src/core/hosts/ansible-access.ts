@@ -29,6 +29,9 @@ const OPAQUE = {
 const KEY_FILE = ['ansible_ssh_private_key_file', 'ansible_private_key_file'];
 const FLAGS = ['ansible_ssh_args', 'ansible_ssh_common_args', 'ansible_ssh_extra_args'];
 
+/** Ansible ignores these too if they have capitals, which nobody intends. */
+const CONNECTION_VARIABLE = /^ansible_(?:ssh_\w+|host|user|port|connection)$/i;
+
 type Access = Pick<InventoryHost, 'access' | 'unusable'>;
 
 export function readAccess(name: string, { texts, opaque }: AnsibleVariables, site: SiteRoutes): Access {
@@ -96,6 +99,7 @@ export function readAccess(name: string, { texts, opaque }: AnsibleVariables, si
     ...unreadable,
     ...[user, keyFile].filter((one) => opaque.has(one) && !isListed),
     ...(texts.ansible_ssh_executable ? ['ansible_ssh_executable'] : []),
+    ...Object.keys(texts).filter((one) => CONNECTION_VARIABLE.test(one) && one !== one.toLowerCase()),
   ];
   const address = texts[host] || undefined;
   const access = {

@@ -115,6 +115,7 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('a failure among many runs', () => {
       expect(await selected.allTextContents()).toEqual(['unpacking file 1200\n', `${ERROR}\n`]);
       await eventually('the linked line to be in view', () => isInView(selected.first()));
       if (script) await lee.audit();
+      await lee.page.close();
     }
   });
 
@@ -145,13 +146,17 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('a failure among many runs', () => {
     const installed = () => readFileSync(join(site.dir, 'installed'), 'utf8').trim().split('\n').toSorted();
     expect(installed()).toEqual(['web1 2.4', 'web3 2.4']);
     for (const host of ['web2', 'web4']) rmSync(join(site.dir, `full-${host}`));
-    const kim = await signedIn('kim', `/runs/${failed}`, { device: 'phone' });
+    const kim = await signedIn('kim', '/jobs/deploy', { device: 'phone' });
+    await kim.sees('4, of which 2 lack a change');
 
+    await kim.page.getByRole('row', { name: /^web2/ }).getByRole('link', { name: 'version=2.4' }).click();
     await kim.tap('Retry failed hosts…');
     await kim.page.locator('dialog').getByText('web2 and web4').first().waitFor();
     await kim.page.getByRole('button', { name: 'Retry failed hosts' }).click();
     await kim.sees('2 hosts succeeded');
 
     expect(installed()).toEqual(HOSTS.map((host) => `${host} 2.4`));
+    await kim.page.goto('/jobs/deploy');
+    expect(await kim.page.locator('#hosts h2').textContent()).toBe('Hosts 4');
   });
 });

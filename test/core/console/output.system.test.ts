@@ -44,6 +44,7 @@ beforeAll(async () => {
         { name: 'child', job: { name: 'small' } },
       ],
     },
+    lone: { steps: [{ ssh: ['true'], on: 'web01', effect: 'read' }] },
     race: {
       targets,
       steps: [
@@ -131,6 +132,13 @@ describe('the text', () => {
       HOSTS.map((host) => withHost(host, table)).join(''),
     );
     expect(boxesOn((await open(`/runs/${run}`)).html)).toEqual([table]);
+  });
+
+  it('is found by the host that a step of a job without targets names', async () => {
+    const runsOn = (host: string) => site.json<object[]>('runs', '--job', 'lone', '--host', host);
+    await site.ended(await site.go('lone'));
+
+    expect([await runsOn('web01'), await runsOn('web02')]).toMatchObject([[{ job: 'lone' }], []]);
   });
 });
 

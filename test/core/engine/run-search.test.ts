@@ -18,7 +18,7 @@ const deploy: Job<typeof Options> = {
   options: Options,
   async run(ctx) {
     for (const host of ctx.options.hosts) {
-      await ctx.step(`check ${host}`, { effect: 'read' }, async () => {
+      await ctx.step(`check ${host}`, { effect: 'read', target: host }, async () => {
         if (host === 'slow1') await finishing.promise;
       });
       await ctx.note({ subject: `host ${host}`, verdict: 'done', why: 'checked' });

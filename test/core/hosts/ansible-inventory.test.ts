@@ -31,6 +31,7 @@ it.each([
   [flags('-o CertificateFile=cert.pub -A'), 'CertificateFile and -A'],
   [proxy('ssh -i gate.pem -W %h:%p gate'), 'a key for the jump host'],
   [{ ansible_ssh_private_key_file: '{{ keys }}/id' }, 'ansible_ssh_private_key_file'],
+  [{ Ansible_Port: 2222 }, 'Ansible_Port'],
   [{ ansible_ssh_executable: 'tsh' }, 'ansible_ssh_executable'],
 ])('names what it does not use of %j', (vars, name) => {
   expect(hostWith(vars).access.caveat).toContain(`The inventory sets ${name}, which`);

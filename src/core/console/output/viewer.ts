@@ -3,6 +3,7 @@
  * text to `find` or `show=errors`, and `from` or `to` for the lines that are in view.
  */
 import { formatCount } from '../../../common/format.ts';
+import { isSameHost } from '../../../common/names.ts';
 import { shortHash } from '../../../common/text/short-hash.ts';
 import { sum } from '../../../common/totals.ts';
 import { isOver, type RunDetails } from '../../engine/runs/runs.ts';
@@ -93,8 +94,8 @@ function hostChoice(viewer: Viewer): HtmlContent {
 
 async function steps(viewer: Viewer): Promise<HtmlContent> {
   const { sections, query, run, host } = viewer;
-  const isOtherHost = query.host !== undefined && query.host !== host?.name;
-  const linked = isOtherHost && host ? undefined : sections.find(({ name }) => name === query.step);
+  const isOtherHost = host !== undefined && !isSameHost(query.host ?? host.name, host.name);
+  const linked = isOtherHost ? undefined : sections.find(({ name }) => name === query.step);
   const opened = linked ?? sectionToOpen(sections, run.failedStep);
   const blocks = sections.map(async (section, i) => {
     const isOpen = section === opened;

@@ -1,4 +1,5 @@
 /** A run on many hosts as a grid of hosts and steps, from which the host of the output viewer is chosen. */
+import { isSameHost } from '../../../common/names.ts';
 import { searchFor } from '../../actions/listing.ts';
 import type { JournalEntry } from '../../engine/job.ts';
 import { badge, captioned, card, remark, shortened } from '../parts/blocks.ts';
@@ -20,8 +21,9 @@ const MAX_WORDED_STEPS = 6;
  */
 export function selectedHost({ query }: Visit, { hosts }: HostGrid): HostRow | undefined {
   const matches = searchFor(query.filter ?? '');
-  const [chosen, shown] = [query.host, query.shown].map((wanted) =>
-    hosts.find(({ name }) => name === wanted),
+  const [chosen, shown] = [query.host, query.shown].map(
+    (wanted) =>
+      hosts.find(({ name }) => name === wanted) ?? hosts.find(({ name }) => isSameHost(name, wanted ?? '')),
   );
   const urgent = hosts.find(({ name }) => matches(name)) ?? hosts[0];
   const isTroubled = (host: HostRow | undefined): boolean =>

@@ -180,6 +180,11 @@ function filters(visit: Visit): Html {
   return filterForm(
     '/runs',
     [
+      html`<div class="tools terms">${[
+        searchBox(visit, 'Host', 'host'),
+        searchBox(visit, 'Started by', 'by'),
+        searchBox(visit, 'Option, such as version=2.4', 'option'),
+      ]}</div>`,
       filterSelect(visit, 'job', { '': 'All jobs', ...Object.fromEntries(jobs) }),
       filterSelect(visit, 'state', { '': 'Any state', ...Object.fromEntries(states) }),
       filterSelect(visit, 'mode', {
@@ -194,11 +199,6 @@ function filters(visit: Visit): Html {
         week: 'Last 7 days',
         month: 'Last 30 days',
       }),
-      html`<div class="tools terms">${[
-        searchBox(visit, 'Host', 'host'),
-        searchBox(visit, 'Started by', 'by'),
-        searchBox(visit, 'Option, such as version=2.4', 'option'),
-      ]}</div>`,
       html`<label>Up to <input type="date" name="day" value="${visit.query.day}"></label>`,
     ],
     'Filter',
@@ -214,7 +214,10 @@ async function runTable(
   const steps = await currentSteps(visit, runs);
   const rows = runs.map(async (run) => [
     withDetail(
-      [link(pathTo('runs', run.id), runTitle(visit.engine, run)), describeOwnOptions(visit, run)],
+      [
+        link(withQuery(pathTo('runs', run.id), { host: visit.query.host }), runTitle(visit.engine, run)),
+        describeOwnOptions(visit, run),
+      ],
       `${run.acting ? 'Started' : 'Dry run started'} ${when(run.createdAt, visit)} by ${startedBy(run)}`,
     ),
     badge(runBadge(run)),

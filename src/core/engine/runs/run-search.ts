@@ -3,11 +3,12 @@ import type { Redis } from 'ioredis';
 import { isMapping } from '../../../common/is-mapping.ts';
 import { isSameHost } from '../../../common/names.ts';
 import { type OwnOptions, optionText } from '../../reports/options-line.ts';
+import { parseJournal } from '../execution/journal.ts';
 import type { Trigger } from '../job.ts';
 import { readHashes } from '../redis/read-hashes.ts';
 
 export interface RunSearch {
-  /** One of the run's targets, with or without its domain. */
+  /** One of the run's targets, or the host of a command in a run without targets, with or without its domain. */
   readonly host?: string | undefined;
   /** Who has started the run. Case does not matter. */
   readonly by?: string | undefined;
@@ -42,10 +43,12 @@ export async function openSearch(redis: Redis, prefix: string, search: RunSearch
       if (by !== undefined && !isStartedBy(fields, by)) return false;
       if (option !== undefined && !hasOption(fields, option)) return false;
       if (host === undefined || Object.keys(notes[i]!).length > 0) return true;
-      // A host gets its note only when the work on it has ended. Until then, the keys of its steps name it.
-      if (fields.endedAt !== undefined && fields.killed === undefined) return false;
-      const steps = await redis.hkeys(`${keys[i]}:journal`);
-      return steps.some((key) => key.split(' ').some((word, n) => n > 0 && isSameHost(word, host)));
+      // A target gets its note when the work on it has ended, and a job without targets writes none. Journals can be
+      // large, so only these are read.
+      const hasAllNotes = fields.endedAt !== undefined && fields.killed === undefined;
+      if (hasAllNotes && (await redis.exists(`${keys[i]}:notes`))) return false;
+      const journal = parseJournal(Object.entries(await redis.hgetall(`${keys[i]}:journal`)).flat());
+      return journal.values().some((step) => isSameHost(step.target ?? step.host ?? '', host));
     });
     const isKept = await Promise.all(verdicts);
     return runs.filter((_, i) => isKept[i]);

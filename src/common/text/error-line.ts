@@ -3,6 +3,8 @@ import { withoutOverwritten } from './strip-control-chars.ts';
 
 /** Programs say early in a line that it is an error. */
 const EXAMINED_LENGTH = 500;
+/** Searching more would hold up the daemon. */
+const EXAMINED_LINES = 10_000;
 
 const PHRASES = [
   'errors?|fatal|panic|exception|traceback|failed|failure|denied|refused|unreachable|aborted',
@@ -20,7 +22,7 @@ const HARMLESS = /^(?:\S+ ){0,3}?(?:W:|\[?(?:warn|warning|notice|info|debug)[\]:
 
 /** Of a progress bar, only what stays on the screen counts. */
 export function lastErrorLine(lines: readonly string[]): string | undefined {
-  return lines.findLast((line) => looksLikeError(withoutOverwritten(line)));
+  return lines.slice(-EXAMINED_LINES).findLast((line) => looksLikeError(withoutOverwritten(line)));
 }
 
 export function looksLikeError(line: string): boolean {

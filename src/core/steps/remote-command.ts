@@ -1,6 +1,7 @@
 /** A step that runs a command on a host. The command may outlast the connection and this process: see `Detached`. */
 
 import { isRetryable, messageOf, PermanentError } from '../../common/errors.ts';
+import { lastErrorLine } from '../../common/text/error-line.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import type { Context, StepScope, Verdict } from '../context.ts';
 import type { StepCommand, StoppedCommand } from '../engine/job.ts';
@@ -370,7 +371,11 @@ function formatEnd(command: RemoteCommand, outcome: CommandOutcome, scope: StepS
     lost: 'started, but disappeared without an exit code, so the host may have been restarted',
     ended: `failed (exit ${outcome.exit})`,
   };
-  const printed = outcome.lastLines.slice(-QUOTED_LINES).join(' / ');
+  const end = outcome.lastLines.slice(-QUOTED_LINES);
+  const error = outcome.state === 'ended' ? lastErrorLine(outcome.lastLines) : undefined;
+  const printed = (error === undefined || end.includes(error) ? end : [error, '…', ...end.slice(-1)]).join(
+    ' / ',
+  );
   const output = printed === '' ? 'There was no output' : `It printed "${printed}"`;
   const more = printed === '' ? '' : '. The full output is in the log of the run';
   return `${what} ${ends[outcome.state]}. ${output}${more}`;

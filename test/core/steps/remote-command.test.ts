@@ -104,6 +104,13 @@ it('returns the last lines of stdout and stderr of a remote command, and logs al
   expect(said).toEqual([...Array.from({ length: 3000 }, (_, n) => String(n + 1)), 'well']);
 });
 
+it('quotes the error of a failed command, although it has printed more afterwards', async () => {
+  const { engine, id } = await begin('echo "E: disk full"; seq 5; exit 1');
+
+  expect(await engine.work(id)).toBe('failed');
+  expect((await engine.runs.get(id))?.error).toContain('It printed "E: disk full / … / 5"');
+});
+
 it('reports where to find the output of a failed command, and runs the command again when the run is resumed', async () => {
   const { engine, id } = await begin(`${mark('tried')}; echo no such service; [ -e ${file('cure')} ]`);
 

@@ -1,6 +1,7 @@
 /**
  * Splits a large row into a shared part and one part for each subject, and joins them again. All are fields of the table's
  * hash: the shared part has the key of the row, and the others have that key, a tab and the name of their subject.
+ * A list is a part of its own, with two tabs and its name.
  */
 import type { Json } from './runs/records.ts';
 import type { Splitting } from './table-name.ts';
@@ -22,8 +23,8 @@ export function rowKeyOf(field: string): string {
   return field.split(SEPARATOR, 1)[0]!;
 }
 
-/** Takes the fields of one row. A record that is null in the shared part is in the other parts. */
-export function joinRow({ records }: Splitting, key: string, fields: Fields): Row | undefined {
+/** Takes the fields of one row. A record or list that is null in the shared part is in the other parts. */
+export function joinRow({ records, lists }: Splitting, key: string, fields: Fields): Row | undefined {
   const text = fields.get(key);
   if (text === undefined) return undefined;
   const row = JSON.parse(text) as Record<string, Json>;
@@ -32,11 +33,13 @@ export function joinRow({ records }: Splitting, key: string, fields: Fields): Ro
     const entries = parts.flatMap((part) => part[name] ?? []).toSorted(([a], [b]) => a - b);
     row[name] = Object.fromEntries(entries.map(([, id, value]) => [id, value]));
   }
+  for (const name of lists.filter((list) => row[list] === null))
+    row[name] = JSON.parse(fields.get(fieldOfList(key, name)) ?? '[]') as Json;
   return row;
 }
 
 /** `partial` has the fields from which the row was joined, if those were not all. Their entries keep their positions. */
-export function splitRow({ records }: Splitting, key: string, row: Row, partial?: Fields): Fields {
+export function splitRow({ records, lists }: Splitting, key: string, row: Row, partial?: Fields): Fields {
   const shared = { ...row };
   const parts = new Map<string, Part>();
   const earlier = partial && readParts(key, partial);
@@ -49,7 +52,12 @@ export function splitRow({ records }: Splitting, key: string, row: Row, partial?
     }
     shared[name] = null;
   }
-  const texts = parts.entries().map(([field, part]) => [field, JSON.stringify(part)] as const);
+  const texts = new Map(parts.entries().map(([field, part]) => [field, JSON.stringify(part)]));
+  for (const name of lists.filter((list) => row[list] !== undefined)) {
+    const list = row[name] as readonly Json[];
+    if (list.length > 0) texts.set(fieldOfList(key, name), JSON.stringify(list));
+    shared[name] = null;
+  }
   return new Map([[key, JSON.stringify(shared)], ...texts]);
 }
 
@@ -60,5 +68,10 @@ export function isSplit({ records }: Splitting, shared: string | undefined): boo
 }
 
 function readParts(key: string, fields: Fields): Part[] {
-  return [...fields].flatMap(([field, text]) => (field === key ? [] : [JSON.parse(text) as Part]));
+  const isOfSubject = (field: string): boolean => field !== key && !field.startsWith(fieldOfList(key, ''));
+  return [...fields].flatMap(([field, text]) => (isOfSubject(field) ? [JSON.parse(text) as Part] : []));
+}
+
+function fieldOfList(key: string, name: string): string {
+  return key + SEPARATOR + SEPARATOR + name;
 }

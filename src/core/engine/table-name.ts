@@ -23,6 +23,8 @@ export interface ConvertedTable<Row extends Json> {
 export interface Splitting {
   /** For each record of the row that is stored in parts: the subject to which an entry belongs. */
   readonly records: Readonly<Record<string, (key: string, entry: Json) => string>>;
+  /** Long lists that belong to no subject. Those who read only one subject may get them empty. */
+  readonly lists: readonly string[];
   /** If it is set, the entries of other subjects need not be read, and must not be written. */
   readonly subject?: string | undefined;
 }
@@ -42,8 +44,9 @@ export function defineTable<Row extends Json>(name: string): TableName<Row> {
 export function defineSplitTable<Row extends Json>(
   name: string,
   records: { readonly [Name in keyof Row]?: (key: string, entry: Row[Name][keyof Row[Name]]) => string },
+  lists: readonly (keyof Row & string)[] = [],
 ): SplitTable<Row> {
-  return { ...asConverted<Row>(name), splitting: { records: records as Splitting['records'] } };
+  return { ...asConverted<Row>(name), splitting: { records: records as Splitting['records'], lists } };
 }
 
 /** The same table, for a step that works on one subject. Its cost does not depend on the number of the others. */

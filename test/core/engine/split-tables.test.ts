@@ -9,21 +9,22 @@ import { type TableWrite, tableIn } from '../../../src/core/engine/tables.ts';
 import { openTestBed, type TestBed } from '../../support/engine.ts';
 import { CLI, KIM } from './support/jobs.ts';
 
-type Rack = { done: number; servers: Record<string, { host: string; isOff?: boolean }> };
-const RACKS = defineSplitTable<Rack>('racks', { servers: (_id, { host }) => host });
+type Rack = { done: number; told: string[]; servers: Record<string, { host: string; isOff?: boolean }> };
+const RACKS = defineSplitTable<Rack>('racks', { servers: (_id, { host }) => host }, ['told']);
 const HASH = '{nightshift}:table:racks';
 
 const rackOf = (hosts: readonly string[]): Rack => ({
   done: 0,
+  told: [...hosts],
   servers: Object.fromEntries(hosts.map((host, i) => [`vm${i}`, { host }])),
 });
 
-function stopOn(name: string, { done, servers }: Rack): Rack {
+function stopOn(name: string, { done, told, servers }: Rack): Rack {
   const stopped = Object.entries(servers).map(([id, one]) => [
     id,
     one.host === name ? { ...one, isOff: true } : one,
   ]);
-  return { done: done + 1, servers: Object.fromEntries(stopped) };
+  return { done: done + 1, told, servers: Object.fromEntries(stopped) };
 }
 
 let bed: TestBed;
@@ -62,7 +63,7 @@ it('reads and writes only the part of its subject, and refuses to change another
   await table.update('a', (row) => ({ ...stopOn('hv1', row!), done: 0 }));
 
   expect(writes.filter(({ isCheck }) => !isCheck).map(({ key }) => key)).toEqual(['a\thv1']);
-  expect(await table.get('a')).toEqual({ done: 0, servers: { vm0: { host: 'hv1', isOff: true } } });
+  expect(await table.get('a')).toEqual({ done: 0, told: [], servers: { vm0: { host: 'hv1', isOff: true } } });
   await expect(table.update('a', () => rackOf(['hv10']))).rejects.toThrow('cannot change other parts');
   await expect(table.update('a', () => undefined)).rejects.toThrow('cannot change other parts');
   redis.disconnect();

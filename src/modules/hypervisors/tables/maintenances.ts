@@ -22,14 +22,18 @@ import type { Claim } from './claims.ts';
 import type { FilledHoldOffCommand } from './hold-off-command.ts';
 
 /** By `run`. Only runs write it, with `changeRow`. Read it with `readMaintenances`. */
-export const MAINTENANCES = defineSplitTable<Maintenance>('maintenances', {
-  hosts: (name) => name,
-  servers: (_id, { host }) => host,
-});
+export const MAINTENANCES = defineSplitTable<Maintenance>(
+  'maintenances',
+  {
+    hosts: (name) => name,
+    servers: (_id, { host }) => host,
+  },
+  ['reported'],
+);
 /** The changes that no run has copied into their maintenance yet, by its name and a random word. */
 export const MAINTENANCE_CHANGES = defineTable<MaintenanceChange>('maintenance-changes');
 
-/** For work on one host. The rows may lack all other hosts and their servers. Without a host, they are whole. */
+/** For work on one host. The rows may lack all other hosts, their servers, and `reported`. Without a host, they are whole. */
 export function maintenancesOf(host: string | undefined): SplitTable<Maintenance> {
   return host === undefined ? MAINTENANCES : forSubject(MAINTENANCES, host);
 }

@@ -36,7 +36,7 @@ export async function readHolds(
   hosts: readonly HeldHost[] = [],
   only?: string,
 ): Promise<Required<Holds>> {
-  const runs = hosts.flatMap(({ disabled }) => parseReason(disabled)?.run ?? []);
+  const runs = [...new Set(hosts.flatMap(({ disabled }) => parseReason(disabled)?.run ?? []))];
   const areOpen = await Promise.all(runs.map((run) => source.isOpen(run)));
   const maintenances = await readMaintenances(source, only);
   return {
@@ -62,7 +62,14 @@ function byClosedHost(rows: readonly Maintenance[]): Record<string, HostMaintena
 /** Whether what `run` has done to a hypervisor is still looked after, by that run or by a row that it has written. */
 export async function isStillHeld(source: HoldSource, name: string, run: string): Promise<boolean> {
   if (await source.isOpen(run)) return true;
-  const { waiting, reserved, maintenances, retirements } = await readHolds(source, [], name);
+  return isHeldByRow(await readHolds(source, [], name), name, run);
+}
+
+export function isHeldByRow(
+  { waiting, reserved, maintenances, retirements }: Required<Holds>,
+  name: string,
+  run: string,
+): boolean {
   return [waiting, reserved, maintenances, retirements].some((rows) => rows[name]?.run === run);
 }
 

@@ -3,6 +3,7 @@
  * and hypervisors that the views call disabled. Whatever a person has put right since then is no longer shown.
  */
 
+import { memoize } from '../../../common/memoize.ts';
 import { timestampForId } from '../../../common/run-names.ts';
 import { DAY_MS, MINUTE_MS } from '../../../common/time/duration.ts';
 import type { EpochMs } from '../../../common/time/instant.ts';
@@ -25,7 +26,7 @@ import { listOrphanedChanges, type OrphanedChange, PIN_SUBJECT } from '../tables
 import { holderOf } from '../tables/holder.ts';
 import { LAST_SEEN } from '../tables/last-seen.ts';
 import { MAINTENANCES } from '../tables/maintenances.ts';
-import { type HoldSource, isStillHeld, readHolds } from '../tables/read-holds.ts';
+import { type HoldSource, isHeldByRow, isStillHeld, readHolds } from '../tables/read-holds.ts';
 import { REBOOTS } from '../tables/reboots.ts';
 import { isLeftOffBy, SERVER_MOVES } from '../tables/servers.ts';
 import { isCampaignScheduled } from './arming.ts';
@@ -177,9 +178,13 @@ async function listFailures(engine: Engine, now: EpochMs) {
 async function listLeftDisabled(engine: Engine) {
   const disabled: { readonly name: string; readonly reason: string; readonly at: EpochMs }[] = [];
   const holds = await readHolds(sourceOf(engine));
+  // One run may have disabled hundreds of hosts.
+  const isAbandoned = memoize((run: string) => engine.runs.isAbandoned(run));
   for (const [name, { disabled: reason = '', at }] of await engine.control.rows(LAST_SEEN)) {
     const run = holderOf({ name, disabled: reason }, holds)?.run;
-    if (run !== undefined && (await hasLeftBehind(engine, run, name))) disabled.push({ name, reason, at });
+    if (run === undefined) continue;
+    const isLeft = isHeldByRow(holds, name, run) ? isAbandoned(run) : hasLeftBehind(engine, run, name);
+    if (await isLeft) disabled.push({ name, reason, at });
   }
   return disabled;
 }

@@ -22,8 +22,8 @@ it.each([
   expect(excerptOf(1000, query, focus, 100)).toMatchObject({ first, last });
 });
 
-it('gives every match two lines on each side, and shows no line twice', () => {
-  fc.assert(
+it('gives every match two lines on each side, and shows no line twice', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.integer({ min: 1, max: 40 })), (drawn) => {
       const all = Array.from({ length: 40 }, (_, i) => i + 1);
       const ranges = withContext(

@@ -120,7 +120,8 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('a failure among many runs', () => {
   });
 
   it('shows matches with their context, and loads every line once while somebody scrolls', async () => {
-    const { page, audit } = await signedIn('lee', `/runs/${failed}?host=web4#output`);
+    const lee = await signedIn('lee', `/runs/${failed}?host=web4#output`);
+    const { page } = lee;
     const lines = page.locator('.line');
     expect(page.url()).toMatch(/#output$/);
 
@@ -130,7 +131,7 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('a failure among many runs', () => {
     expect(await lines.allTextContents()).toEqual(
       [775, 776, 777, 778, 779].map((n) => `unpacking file ${n}\n`),
     );
-    await audit();
+    await lee.audit();
     await page.getByRole('link', { name: 'Line 777' }).click();
     await page.locator('.line.selected').waitFor();
     await eventually('all lines to be loaded', async () => {

@@ -21,7 +21,7 @@ const deploy: Job<typeof Options> = {
       await ctx.step(`check ${host}`, { effect: 'read', target: host }, async () => {
         if (host === 'slow1') await finishing.promise;
       });
-      await ctx.note({ subject: `host ${host}`, verdict: 'done', why: 'checked' });
+      ctx.note({ subject: `host ${host}`, verdict: 'done', why: 'checked' });
     }
   },
 };
@@ -89,7 +89,7 @@ it.each<[RunSearch, string[]]>([
   [{ option: 'hunter22' }, []],
   [{ option: '__proto__=x' }, []],
 ])('the console, its export and the API find the same runs for %j', async (search, names) => {
-  const query = new URLSearchParams({ ...search } as Record<string, string>).toString();
+  const query = new URLSearchParams({ ...search }).toString();
   const reader = await ConsoleClient.signedIn(server.url, READ);
 
   expect(namesIn((await reader.open(`/runs?${query}`)).html)).toEqual(names);

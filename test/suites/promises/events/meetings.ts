@@ -9,7 +9,7 @@ import { HostPackageState } from '../../../../src/simulation/cloud/hosts/package
 import { answers, beginShutdown, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { actAsOwner } from '../../../support/campaigns/owner-actions.ts';
 import { FIRST_KERNEL, kernelRelease } from '../site/layout.ts';
-import { CAMPAIGN, type JobSettings } from '../site/settings.ts';
+import { CAMPAIGN } from '../site/settings.ts';
 import type { Site } from '../site/site.ts';
 import { type Begun, chooseHost, type EventKind, typedDay } from './event-kind.ts';
 import { disarm } from './operators.ts';
@@ -64,30 +64,26 @@ export const MEETING_EVENTS = {
       return (await take()) ? { steps: world.now < at && at < until ? [{ at, take }] : [] } : undefined;
     },
   },
-  /** A job of the site would reboot the host every three hours, without asking about its servers. */
+  /**
+   * A job of the site would reboot the host every three hours, without asking about its servers. Afterwards its command is
+   * harmless, and its next run makes up for what the host has missed.
+   */
   'scheduled command': {
     hours: [12, 100],
     async begin({ folder, settings, hosts, reload }, turn) {
       const { name: subject } = chooseHost(turn, hosts());
       const targets = { from: 'hypervisors', where: { name: [subject] } };
-      const steps = [{ ssh: ['systemctl', 'reboot'], sudo: true }];
       const jobsDir = folder.at('jobs');
       settings.jobsDir = jobsDir;
       mkdirSync(jobsDir, { recursive: true });
-      writeFileSync(
-        join(jobsDir, 'blunt-reboot.yaml'),
-        JSON.stringify({ summary: 'Reboot', targets, steps }),
-      );
-      const job: Partial<JobSettings> = { armed: true, schedule: '20 */3 * * *' };
-      settings.jobs['blunt-reboot'] = job;
-      await reload();
-      return {
-        subject,
-        end() {
-          delete job.schedule;
-          return reload();
-        },
+      const schedule = (ssh: readonly string[], when: string) => {
+        const job = { summary: 'Reboot', targets, steps: [{ ssh, sudo: true }] };
+        writeFileSync(join(jobsDir, 'blunt-reboot.yaml'), JSON.stringify(job));
+        settings.jobs['blunt-reboot'] = { armed: true, schedule: when };
+        return reload();
       };
+      await schedule(['systemctl', 'reboot'], '20 */3 * * *');
+      return { subject, end: () => schedule(['true'], '20 12 * * *') };
     },
   },
   'host updated': {

@@ -7,6 +7,7 @@ import type { Redis } from 'ioredis';
 import { memoizeWeakly } from '../../common/memoize.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
 import type { Json } from './job.ts';
+import { batchWrites } from './redis/batch-writes.ts';
 import { DATA_FORMAT } from './redis/data-format.ts';
 import { asConverted, type ConvertedTable } from './table-name.ts';
 import { tableIn } from './tables.ts';
@@ -58,6 +59,8 @@ export async function readKeptTable<Row extends Json>(
  * were added or deleted by hand. Unmigrated data has no version, because earlier releases and migrations write directly.
  */
 async function readVersion(redis: Redis, prefix: string, table: string): Promise<string | undefined> {
+  // A page asks for dozens of tables at once.
+  batchWrites(redis);
   const [[epoch, format, migrating, written], length] = await Promise.all([
     redis.hmget(`${prefix}:meta`, 'epoch', 'format', 'migrating', `table:${table}`),
     redis.hlen(`${prefix}:table:${table}`),

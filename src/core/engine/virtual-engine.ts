@@ -9,6 +9,7 @@ import { DAY_MS, HOUR_MS } from '../../common/time/duration.ts';
 import { Engine, type EngineOptions, type Timings } from './engine.ts';
 import { RedisDistrusted } from './errors.ts';
 import type { Outcome } from './execution/execution.ts';
+import { batchWrites } from './redis/batch-writes.ts';
 import type { CallScript, ScriptName } from './redis/scripts.ts';
 import { type VirtualClock, virtualClock } from './virtual-clock.ts';
 
@@ -72,13 +73,6 @@ const TIMINGS: Partial<Timings> = {
   drainMs: 0,
   declineMs: 0,
 };
-
-/** Sends the commands of this tick with one system call, which costs more than a command itself. */
-function batchWrites({ status, stream }: Redis): void {
-  if (status !== 'ready' || stream.writableCorked > 0) return;
-  stream.cork();
-  process.nextTick(() => stream.uncork());
-}
 
 /** See `Engine.open`. The caller closes its `engine`. */
 export async function openVirtualEngine<Clients extends object>(

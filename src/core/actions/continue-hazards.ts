@@ -4,6 +4,7 @@ import { formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
 import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
+import { type RunRequest, showOptions } from '../engine/runs/host-rows.ts';
 import { isFinished, notedHosts } from '../engine/runs/retries.ts';
 import { isOver, type RunDetails } from '../engine/runs/runs.ts';
 import { jobNames } from '../installation/job-names.ts';
@@ -57,16 +58,15 @@ export async function describeOvertakings(
   hosts: readonly string[],
 ): Promise<string[]> {
   const { run, later } = await runs.hosts.overtakings(earlier, hosts);
-  return later.map(({ run: { id, shown }, options, hosts: changed }) => {
-    const format = (values: Readonly<Record<string, string>> = {}): string =>
-      formatList(
-        options.map((name) =>
-          values[name] === undefined
-            ? `its default or configured ${name}`
-            : formatOptions({ [name]: values[name] }),
-        ),
+  if (run === undefined) return [];
+  return later.map(({ run: other, options, hosts: changed }) => {
+    const format = (request: RunRequest): string => {
+      const texts = showOptions(request, options);
+      return formatList(
+        options.map((name) => (name in texts ? formatOptions({ [name]: texts[name]! }) : `no ${name}`)),
       );
-    return `The later run ${id} has changed ${formatList(changed.toSorted(byName), MAX_NAMES)} with ${format(shown)}, which this run would overwrite with ${format(run?.shown)}.`;
+    };
+    return `The later run ${other.id} has changed ${formatList(changed.toSorted(byName), MAX_NAMES)} with ${format(other)}, which this run would overwrite with ${format(run)}.`;
   });
 }
 

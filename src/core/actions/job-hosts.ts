@@ -4,14 +4,16 @@ import { byName } from '../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import { toIso } from '../../common/time/instant.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { RowOfHost, RunRequest } from '../engine/runs/host-rows.ts';
+import { differingOptions, type RowOfHost, type RunRequest, showOptions } from '../engine/runs/host-rows.ts';
 import { isOver } from '../engine/runs/runs.ts';
-import { formatOptions } from '../reports/options-line.ts';
+import { formatOptions, type OwnOptions } from '../reports/options-line.ts';
 import type { Tone } from '../reports/verdicts.ts';
 
 const Options = z
   .record(z.string(), z.string())
-  .describe('The options that the run has set to other values than the configured ones, with secrets masked');
+  .describe(
+    'The options that were given for this run, with secrets masked, and those in which the listed runs differ',
+  );
 
 export const JobHostSchema = z
   .object({
@@ -81,12 +83,13 @@ export async function listJobHosts({ runs }: Pick<Engine, 'runs'>, job: string):
   const requests = await runs.hosts.requests(
     rows.flatMap(({ changed, last, wanted }) => [changed?.run, last?.run, wanted?.run]),
   );
+  const options = chooseOptions([...requests.values()]);
   // A failure reaches its row only when the run ends.
   const underWay = await runs.briefs([...new Set(rows.flatMap((row) => changeUnderWay(row)?.run ?? []))]);
   const results = new Map<string, ReadonlyMap<string, string | undefined>>();
   for (const { id, state } of underWay) if (!isOver(state)) results.set(id, await runs.hosts.results(id));
   return rows
-    .map((row) => describeRow(row, requests, results))
+    .map((row) => describeRow(row, options, results))
     .toSorted(
       (a, b) =>
         Number(b.lacks !== undefined) - Number(a.lacks !== undefined) ||
@@ -95,13 +98,19 @@ export async function listJobHosts({ runs }: Pick<Engine, 'runs'>, job: string):
     );
 }
 
+/** By run. A configured option or a default is shown only if the runs differ in it. */
+function chooseOptions(runs: readonly RunRequest[]): Map<string, OwnOptions> {
+  const varying = new Set(runs.flatMap((run) => differingOptions(runs[0]!, run)));
+  return new Map(runs.map((run) => [run.id, showOptions(run, new Set(Object.keys(run.own)).union(varying))]));
+}
+
 function changeUnderWay({ changed, last }: RowOfHost): RowOfHost['changed'] {
   return changed !== undefined && changed.at > (last?.at ?? 0) ? changed : undefined;
 }
 
 function describeRow(
   row: RowOfHost,
-  requests: ReadonlyMap<string, RunRequest>,
+  optionsByRun: ReadonlyMap<string, OwnOptions>,
   resultsByRun: ReadonlyMap<string, ReadonlyMap<string, string | undefined>>,
 ): JobHost {
   const { host, work, last, wanted } = row;
@@ -113,7 +122,7 @@ function describeRow(
   const about = ({ run, at }: NonNullable<RowOfHost['changed']>) => ({
     run,
     at: toIso(at),
-    options: requests.get(run)?.shown ?? {},
+    options: optionsByRun.get(run) ?? {},
   });
   const change = changeUnderWay(row);
   const results = resultsByRun.get(change?.run ?? '');

@@ -249,6 +249,18 @@ describe('an old run', () => {
     expect((await fleet.work(await fleet.resume(id))).state).toBe('succeeded');
   });
 
+  it('is refused, and shown with its options, if only the configuration has changed', async () => {
+    const fleet = await open();
+    const { id } = await fleet.run({}, 'install a');
+    Object.assign(fleet.config.jobs.deploy!, { options: { version: '5' } });
+    await fleet.run({ onlyHosts: ['c'] });
+
+    await expect(fleet.resume(id)).rejects.toThrow(
+      'c with version=5, which this run would overwrite with version=1',
+    );
+    expect(await table(fleet)).toContain('c succeeded 5, lacks 1');
+  });
+
   it('goes on if it has merely been queued', async () => {
     const fleet = await open();
     const queued = await fleet.start({ version: '3' });

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EpochMs } from '../../../common/time/instant.ts';
-import type { OwnOptions } from '../../reports/options-line.ts';
+import { type OwnOptions, optionText } from '../../reports/options-line.ts';
 import { defineTable } from '../table-name.ts';
 import type { Note } from './records.ts';
 import type { OptionValues } from './run-options.ts';
@@ -58,8 +58,8 @@ export interface RunRequest {
   readonly work: Work;
   readonly options: OptionValues;
   readonly defaults: OptionValues;
-  /** The options that people are shown, without those that only say where and when. */
-  readonly shown: OwnOptions;
+  /** What its requester has set, without the options that only say where and when. */
+  readonly own: OwnOptions;
 }
 
 /** A later run that has changed hosts which an earlier one has yet to change. */
@@ -90,6 +90,13 @@ export function differingOptions(a: RunRequest, b: RunRequest): string[] {
       (isGiven(name) || (name in a.defaults && name in b.defaults)) &&
       !isDeepStrictEqual(ofA![name], ofB![name]),
   );
+}
+
+/** The texts of these options, as far as the run has them. Its own options have their secrets masked. */
+export function showOptions({ options, defaults, own }: RunRequest, names: Iterable<string>): OwnOptions {
+  const values = { ...defaults, ...options };
+  const known = [...names].filter((name) => values[name] !== undefined);
+  return Object.fromEntries(known.map((name) => [name, own[name] ?? optionText(values[name])]));
 }
 
 /** The later runs that have changed one of the hosts of these rows with other options than `run`. */

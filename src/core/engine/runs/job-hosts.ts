@@ -159,6 +159,6 @@ export function requestOf(id: string, fields: Readonly<Record<string, string>>):
     work: { ...(instant !== undefined && { schedule }), choices: parse('choices') },
     options: parse('options'),
     defaults: parse('defaults'),
-    shown: withoutOptionsOfTheStart<string>(parse('ownOptions')),
+    own: withoutOptionsOfTheStart<string>(parse('ownOptions')),
   };
 }

@@ -46,17 +46,18 @@ export function watchStrayErrors(daemon: Pick<Daemon, 'installation'>): Promise<
     await tellOperators({ error, run: culprit?.run, isFatal: false });
   }
 
-  async function onException(error: unknown): Promise<void> {
+  async function onException(thrown: unknown): Promise<void> {
     const culprit = findCulprit();
     culprit?.abandon();
-    const lastWords = [culprit?.fail(error), tellOperators({ error, run: culprit?.run, isFatal: true })];
+    const told = tellOperators({ error: thrown, run: culprit?.run, isFatal: true });
+    const lastWords = culprit === undefined ? [told] : [told, culprit.fail(thrown)];
     await within(LAST_WORDS_MS, Promise.allSettled(lastWords)).catch(() => {});
     if (culprit === undefined) process.exit(EXIT.failed);
     mustEnd.resolve();
   }
 
   // The log has the error by then, and a further rejection would only come back here.
-  process.on('unhandledRejection', (error) => void onRejection(error).catch(() => {}));
+  process.on('unhandledRejection', (reason) => void onRejection(reason).catch(() => {}));
   process.on('uncaughtException', (error) => void onException(error));
   return mustEnd.promise;
 }

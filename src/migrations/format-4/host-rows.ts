@@ -133,32 +133,22 @@ async function convertJob(data: Data, job: string, latest: readonly string[]): P
     const fields = await redis.hgetall(`${prefix}:run:${run}`);
     if (fields.state === undefined) continue;
     const { work, createdAt } = requestOf(run, fields);
-    const at = resultsByHost.get(host)?.find((result) => result.run.id === run)?.at ?? createdAt;
+    const ofHost = resultsByHost.get(host) ?? [];
+    const { at = createdAt, verdict } = ofHost.find((result) => result.run.id === run) ?? {};
     const rows = rowsByHost.getOrInsert(host, []);
-    const row =
-      rows.find((one) => one.open === undefined && isSameWork(work, one.work)) ??
-      rows[rows.push({ work: asStored(work) }) - 1]!;
-    const since = Number((await redis.hget(`${prefix}:run:${firstRun}`, 'endedAt')) ?? at);
-    const count =
-      resultsByHost
-        .get(host)
-        ?.filter((one) => one.verdict === 'failed' && one.at >= since && isSameWork(work, one.run.work))
-        .length ?? 0;
-    row.wanted = {
-      run,
-      at,
-      why: isUnreached ? 'unreached' : row.last?.outcome === 'interrupted' ? 'interrupted' : 'failed',
-    };
-    row.open = isUnreached
-      ? { run, at, why: 'unreached' }
-      : {
-          run,
-          at,
-          why: 'failed',
-          since: Math.min(since, at),
-          count: count + 1,
-          isReported: fields.state !== 'cancelled',
-        };
+    const known = rows.find((one) => one.open === undefined && isSameWork(work, one.work));
+    const row = known ?? { work: asStored(work) };
+    if (known === undefined) rows.push(row);
+    if (isUnreached) row.wanted = row.open = { run, at, why: 'unreached' as const };
+    else {
+      const firstEnd = Number((await redis.hget(`${prefix}:run:${firstRun}`, 'endedAt')) ?? at);
+      const repeats = ofHost.filter(
+        (one) => one.verdict === 'failed' && one.at > firstEnd && isSameWork(work, one.run.work),
+      );
+      const [since, count] = [Math.min(firstEnd, at), 1 + repeats.length];
+      row.wanted = { run, at, why: verdict === 'interrupted' ? verdict : 'failed' };
+      row.open = { run, at, why: 'failed', since, count, isReported: fields.state !== 'cancelled' };
+    }
     transaction.sadd(`${prefix}:lacking:${job}`, host);
   }
   for (const [host, rows] of rowsByHost)

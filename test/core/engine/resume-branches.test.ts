@@ -28,7 +28,9 @@ async function fail(run: (step: Step) => Promise<unknown>, { isParallel = false,
         did.push(key);
       });
   const clock = { now: () => new Date(++nowMs), realMs: (ms: number) => ms };
-  const job = jobOf(async (ctx) => void (await run(stepOf(ctx))));
+  const job = jobOf(async (ctx) => {
+    await run(stepOf(ctx));
+  });
   const { engine } = await testBed.engine({ [name]: job }, { clock });
   const id = await engine.create({ job: name, ...CLI });
   expect(await engine.work(id)).toBe('failed');
@@ -83,9 +85,9 @@ it.each<[string, Partial<StepOptions<void>>, Partial<StepOptions<void>>]>([
 });
 
 it('refuses to overwrite a later run on a host that a step names as its target', async () => {
-  const job = jobOf(({ step, options: { name } }) =>
-    step('install', { effect: 'idempotent', target: 'a' }, async () => {
-      if (name === 'old') throw new PermanentError('broken');
+  const job = jobOf((ctx) =>
+    ctx.step('install', { effect: 'idempotent', target: 'a' }, async () => {
+      if (ctx.options.name === 'old') throw new PermanentError('broken');
     }),
   );
   const { engine } = await testBed.engine({ job });

@@ -10,7 +10,6 @@ import { RefusedError } from '../../engine/errors.ts';
 import type { Answered } from '../../engine/runs/records.ts';
 import { findRunDetails } from '../../http/find-run.ts';
 import { type FormField, WHY_FIELD } from '../parts/fields.ts';
-import type { FormValues } from '../parts/form-values.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { reportDetails } from '../parts/report.ts';
 import { describeOrigin, openQuestions, runTitle } from '../parts/run-labels.ts';
@@ -51,7 +50,7 @@ export const ANSWER_FORMS: ConsoleForms = {
         fields: answer === 'yes' && asked.value ? [valueField(asked.value), WHY_FIELD] : [WHY_FIELD],
         ...confirmHazards(run, hazards, `Answer ${answer}`),
         submit: ({ value, why }) =>
-          giveAnswer(visit, run.id, key, { answer, value, why }, hazards.length > 0),
+          giveAnswer(visit, run.id, key, { answer, value, why, force: hazards.length > 0 }),
       };
     },
   },
@@ -61,12 +60,11 @@ export async function giveAnswer(
   visit: Visit,
   id: string,
   key: string,
-  given: FormValues,
-  force = false,
+  given: Readonly<Record<string, string | boolean | undefined>>,
 ): Promise<FormOutcome> {
   const first = await perform(visit, APPROVE_RUN, {
     params: { id },
-    body: { key, ...given, force },
+    body: { key, ...given },
   }).catch(async (error: unknown) => {
     // Somebody else's answer may have ended the run a moment ago.
     const hasContinued = error instanceof RefusedError && (await visit.engine.runs.state(id)) !== 'waiting';

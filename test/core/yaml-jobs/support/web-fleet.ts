@@ -64,7 +64,7 @@ export async function openWebFleet(
     /** The requests that have succeeded since the last `work` began. */
     requests: [] as FleetRequest[],
     /** Is awaited after a request has had its effect, and before it is answered. */
-    onRequest: async (_: FleetRequest): Promise<unknown> => turn(),
+    onRequest: (() => turn()) as (sent: FleetRequest) => Promise<unknown>,
   };
   const clients: Partial<Clients> = {
     armed: true,

@@ -7,9 +7,11 @@ import { formatText } from '../../../core/reports/text.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { type ListRequest, type OwnerList, serversBehindLink } from '../../openstack/owners/owner-list.ts';
 import { isOffForOutage, type ListEntry } from '../names/list-entry.ts';
+import { keepShownDates } from '../notices/clients/keep-shown-dates.ts';
 import { readLists } from '../notices/clients/read-lists.ts';
 import { describeList, describeRestartEffects } from '../notices/mails/describe-list.ts';
 import { mentionOtherWork, summarizeList } from '../notices/mails/summarize-list.ts';
+import { restartTermsOf } from '../notices/restart-dates/restart-time.ts';
 import { parseSite } from '../options/site.ts';
 import { readServerHistories } from '../outlook/history/clients/read-history.ts';
 import { describeEventForOwner } from '../outlook/history/describe-server-event.ts';
@@ -24,7 +26,8 @@ export default async function readOwnerList(
 ): Promise<OwnerList> {
   const mayShow = mail ? serversBehindLink(mail.question) : () => true;
   const isHers = (email: string): boolean => mailKey(email) === mailKey(address);
-  const list = await readLists(engine, isHers, now, parseSite(config, zone));
+  const site = parseSite(config, zone);
+  const list = await readLists(engine, isHers, now, site);
   const { shown = [], hidden = [] } = Object.groupBy(list, ({ entry }) =>
     mayShow(entry.server.id) ? 'shown' : 'hidden',
   );
@@ -39,6 +42,7 @@ export default async function readOwnerList(
     effects: describeRestartEffects(entries),
     history: await readHistory(engine, entries, zone),
     openRestarts: new Map(openRestarts),
+    beforeAnswers: (answers) => keepShownDates(engine.control, answers, restartTermsOf(site, now)),
     outages: new Map(
       entries.flatMap((entry) => (isOffForOutage(entry) ? [[entry.server.id, entry.from]] : [])),
     ),

@@ -25,7 +25,8 @@ export interface NoticeRecords {
 }
 
 /** Applies a later mail to the notice that it is about. An owner who has read "postponed" or "called off" needs a new notice. */
-export function afterOutcome(notice: ServerNotice, outcome: OwnerNews | undefined): ServerNotice | undefined {
+export function afterOutcome(stored: ServerNotice, outcome: OwnerNews | undefined): ServerNotice | undefined {
+  const notice = afterPostponement(stored);
   const isAboutThisNotice = outcome?.noticeAt === notice.at;
   if (!isAboutThisNotice) return notice;
   const { entry } = outcome;
@@ -38,6 +39,18 @@ export function afterOutcome(notice: ServerNotice, outcome: OwnerNews | undefine
   if (entry.kind === 'delayed' && restart !== undefined)
     return { ...notice, restart: { ...restart, from: entry.from } };
   return notice;
+}
+
+/** Her page says "postponed" as soon as a neighbour has chosen a night that her notice does not cover. */
+function afterPostponement(notice: ServerNotice): ServerNotice {
+  const { restart } = notice;
+  if (restart?.putOff === undefined || restart.putOff.to < restart.until) return notice;
+  return { ...notice, restart: { ...restart, until: Math.min(restart.until, restart.putOff.at) } };
+}
+
+/** Returns the night to which another owner has put the restart off, if the notice covers that night. */
+export function nightPutOffTo({ restart }: ServerNotice): EpochMs | undefined {
+  return restart?.putOff !== undefined && restart.putOff.to < restart.until ? restart.putOff.to : undefined;
 }
 
 /** Returns when the relay accepted the notice, if it has, and if the notice allows a restart at the time `at`. */

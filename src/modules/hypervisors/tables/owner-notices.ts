@@ -14,7 +14,12 @@ export const OWNER_NOTICES = defineConvertedTable<ServerNotice>('owner-notices',
     at: true,
     remindedAt: true,
     entry: ENTRY_INSTANTS,
-    restart: { from: true, until: true, revisedDates: { ifSentFrom: true, from: true } },
+    restart: {
+      from: true,
+      until: true,
+      revisedDates: { ifSentFrom: true, from: true },
+      putOff: { at: true, to: true },
+    },
   },
 });
 
@@ -118,6 +123,8 @@ export type ServerNotice = {
     /** The key in `NOTICE_RECEIPTS`. */
     readonly receipt: string;
     readonly revisedDates?: readonly RevisedDate[];
+    /** Another owner on the hypervisor has chosen a later night, which the page of this one has shown since `at`. */
+    readonly putOff?: { readonly at: EpochMs; readonly to: EpochMs };
   };
 };
 

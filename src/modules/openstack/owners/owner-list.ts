@@ -5,6 +5,7 @@ import type { EpochMs } from '../../../common/time/instant.ts';
 import type { StepScope } from '../../../core/context.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import type { AskedServer, LinkedMail, MailQuestion } from './linked-mail.ts';
+import type { OwnerReply } from './replies.ts';
 
 const ListSectionSchema = z.strictObject({
   /** Such as `restart`, `request` or `running-again`. */
@@ -83,6 +84,8 @@ export interface OwnerList {
   readonly openRestarts: ReadonlyMap<string, OpenRestart>;
   /** By server id: when an outage begins, which no answer can put off. */
   readonly outages: ReadonlyMap<string, EpochMs>;
+  /** Stores what these answers of hers mean for other owners. */
+  readonly beforeAnswers?: (answers: readonly OwnerReply[]) => Promise<void>;
 }
 
 export interface ListRequest {

@@ -93,12 +93,10 @@ export function readReplyForm(
   const now = local.now.getTime();
   const replies: OwnerReply[] = [];
   for (const slot of chosen) {
-    const time =
-      answer === 'may-stop' && keepsNight(form, slot, now)
-        ? new Date(savedStart(slot, now) ?? now)
-        : timeOf(answer, form, local);
+    const isKept = answer === 'may-stop' && keepsNight(form, slot, now);
+    const time = isKept ? new Date(keptStart(slot, now)) : timeOf(answer, form, local);
     if (time !== undefined && 'fault' in time) return time;
-    replies.push({
+    const reply: OwnerReply = {
       id: slot.id,
       at: now,
       from: mail.to,
@@ -108,9 +106,20 @@ export function readReplyForm(
       answer,
       ...(time && { time: time.getTime() }),
       comment,
-    });
+    };
+    // We have offered the night that she keeps, even if it is after the deadline.
+    const fault = isKept ? undefined : deadlineFault(reply, local.zone);
+    if (fault !== undefined) return fault;
+    replies.push(reply);
   }
-  return replies.map((reply) => deadlineFault(reply, local.zone)).find(Boolean) ?? replies;
+  return replies;
+}
+
+/** A night after the announced one is stored as her own choice, because its cause may go away. */
+function keptStart(slot: ReplySlot, now: EpochMs): EpochMs {
+  const [night = now, { restartAt }] = [presentNight(slot, now), slot.server];
+  const isPutOff = restartAt !== undefined && night > Math.max(now, Date.parse(restartAt));
+  return isPutOff ? night : (savedStart(slot, now) ?? now);
 }
 
 /** An answer that names no other night, such as one that only adds a comment, leaves the date as it is. */

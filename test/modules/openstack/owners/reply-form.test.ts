@@ -39,3 +39,21 @@ it.each([
 
   expect(readReplyForm(form, { mail, open }, { now: new Date(NOW), zone: 'UTC' })).toMatchObject([{ time }]);
 });
+
+it.each([
+  ['before', 15],
+  ['after', 21],
+])("an answer stores a neighbour's night %s the deadline, if she leaves it chosen", (_, day) => {
+  const open = [{ id: 'm-1', server, reply: undefined, nights: [night(day)] }];
+  const form = {
+    servers: ['all'],
+    answer: 'may-stop',
+    until: '',
+    from: `2027-01-${day}T22:30Z`,
+    comment: '',
+  };
+
+  expect(readReplyForm(form, { mail, open }, { now: new Date(NOW), zone: 'UTC' })).toMatchObject([
+    { time: night(day) },
+  ]);
+});

@@ -67,7 +67,11 @@ export const DATES = [
     `${SOURCE}/notices/restart-dates/late-notices.ts`,
     [`${TESTS}/notices/restart-dates/restart-time.test.ts`],
     [
-      ['an owner keeps a date that her neighbour has moved', 'Math.max(own, ...chosenTimes)', 'own'],
+      [
+        'an owner keeps a date that her neighbour has moved',
+        '[...chosenTimes, restart.putOff?.to]',
+        '[restart.putOff?.to]',
+      ],
       ['an old reply postpones each new notice', 'other.email, repliesSince)', 'other.email, repliesOf)'],
     ],
   ),

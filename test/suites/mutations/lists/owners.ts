@@ -4,6 +4,7 @@ import { mutantsOf } from '../mutant.ts';
 const SOURCE = 'src/modules/patching';
 const RENEWALS = ['test/modules/patching/findings/renewed-findings.test.ts'];
 const LIMIT = ['test/modules/patching/notices/daily-limit.test.ts'];
+const TWO_OWNERS = ['test/modules/hypervisors/nights/two-owners.system.test.ts'];
 const PAGES = ['test/modules/openstack/owners/pages/owner-pages.test.ts'];
 
 export const OWNERS = [
@@ -45,12 +46,17 @@ export const OWNERS = [
     'src/modules/openstack/owners/reply-form.ts',
     ['test/modules/openstack/owners/reply-form.test.ts'],
     [
-      [
-        'a comment moves a restart back to tonight',
-        'new Date(savedStart(slot, now) ?? now)',
-        'new Date(now)',
-      ],
+      ['a comment moves a restart back to tonight', 'new Date(keptStart(slot, now))', 'new Date(now)'],
+      ["a neighbour's night that she has sent is not stored", 'isPutOff ? night', 'false ? night'],
     ],
+  ),
+  ...mutantsOf('src/modules/openstack/owners/pages/reply-page.ts', TWO_OWNERS, [
+    ['a date that a neighbour was shown is not stored', 'await list.beforeAnswers?.(replies);', ''],
+  ]),
+  ...mutantsOf(
+    'src/modules/hypervisors/notices/restart-dates/restart-notices.ts',
+    ['test/modules/hypervisors/notices/restart-dates/steps/read-restarts.test.ts'],
+    [['a server stops before the date on its page', 'restart.putOff?.to ?? LONG_AGO', 'LONG_AGO']],
   ),
   ...mutantsOf('src/modules/hypervisors/clients/owner-list.ts', PAGES, [
     ['a link shows restarts beyond its mail', 'mayShow(entry.server.id)', 'true'],

@@ -10,6 +10,7 @@ import { SAME_RUN_MS } from '../../options/timetable.ts';
 import type { ServerNotice } from '../../tables/owner-notices.ts';
 import { findChosenTime } from '../current-entry.ts';
 import type { TrackedNotice } from '../notice-delivery.ts';
+import { nightPutOffTo } from '../notice-records.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 import { findRestartTime, type RestartTerms } from './restart-time.ts';
 import { deliveredRevisedDate, SAME_NIGHT_MS } from './revised-dates.ts';
@@ -21,7 +22,7 @@ interface Surroundings {
   readonly notices: readonly ServerNotice[];
 }
 
-/** The mail with the correction binds the campaign, so the new date holds even if its cause goes away. */
+/** The new date holds even if its cause goes away: `keepShownDates` or the mail with the correction stores it. */
 export function findCorrection(
   notice: TrackedNotice,
   { terms, repliesOf, notices }: Surroundings,
@@ -35,22 +36,37 @@ export function findCorrection(
       ? { kind: 'delayed', from, until: restart.until, reason }
       : { kind: 'postponed', reason };
 
-  // All servers of a hypervisor stop together. A notice has already allowed for the replies that came before it.
+  const later = findNightOfNeighbours(notice, { terms, repliesOf, notices });
+  if (later !== undefined) return moveTo(later, 'other-owner');
+
+  // An owner who has answered a late notice has seen the right date on her page.
+  const wasDelayed = delivery.kind === 'delivered' && delivery.at - notice.at > SAME_RUN_MS;
+  if (!wasDelayed || repliesOf(entry.server.id, { email }).some(({ at }) => at > notice.at)) return undefined;
+  const hasLostNight = dateFrom(restart.from, delivery.at) - restart.from >= SAME_NIGHT_MS;
+  return hasLostNight ? moveTo(dateFrom(restart.from), 'late-notice') : undefined;
+}
+
+/** All servers of a hypervisor stop together. Returns their common night, if it is later than that of this notice. */
+export function findNightOfNeighbours(
+  notice: TrackedNotice,
+  { terms, repliesOf, notices }: Surroundings,
+): EpochMs | undefined {
+  const { entry, restart, email } = notice;
+  if (entry === undefined || restart === undefined) return undefined;
+  if (!isCertainRestart(entry) || terms === undefined) return undefined;
+  const dateFrom = (at: EpochMs): EpochMs => findRestartTime(at, notice, terms);
+  // A notice has already allowed for the replies that came before it.
   const repliesSince: RepliesOf = (...asked) => repliesOf(...asked).filter(({ at }) => at > notice.at);
   const chosenTimes = notices
     .filter((other) => other.restart?.hypervisor === restart.hypervisor && other.restart.until > terms.now)
     .filter((other) => isCertainRestart(other.entry))
-    .flatMap((other) => findChosenTime(other.entry!, other.email, repliesSince) ?? []);
+    .flatMap((other) => [
+      findChosenTime(other.entry!, other.email, repliesSince),
+      (other.restart!.putOff?.at ?? 0) > notice.at ? nightPutOffTo(other) : undefined,
+    ]);
   const own = Math.max(restart.from, findChosenTime(entry, email, repliesOf) ?? restart.from);
-  const common = Math.max(own, ...chosenTimes);
-  if (common > own && dateFrom(common) - dateFrom(own) >= SAME_NIGHT_MS)
-    return moveTo(dateFrom(common), 'other-owner');
-
-  // An owner who has answered a late notice has seen the right date on her page.
-  const wasDelayed = delivery.kind === 'delivered' && delivery.at - notice.at > SAME_RUN_MS;
-  if (!wasDelayed || repliesSince(entry.server.id, { email }).length > 0) return undefined;
-  const hasLostNight = dateFrom(restart.from, delivery.at) - restart.from >= SAME_NIGHT_MS;
-  return hasLostNight ? moveTo(dateFrom(restart.from), 'late-notice') : undefined;
+  const common = Math.max(own, ...[...chosenTimes, restart.putOff?.to].filter((time) => time !== undefined));
+  return common > own && dateFrom(common) - dateFrom(own) >= SAME_NIGHT_MS ? dateFrom(common) : undefined;
 }
 
 /** Whether the owner has already read this outcome, in the revision of a notice that was delayed. */

@@ -9,7 +9,7 @@ import { asksForException, type RepliesOf } from '../../../openstack/owners/repl
 import type { ListEntry } from '../../names/list-entry.ts';
 import { findChosenReply } from '../current-entry.ts';
 import type { TrackedNotice } from '../notice-delivery.ts';
-import type { NoticeRecords } from '../notice-records.ts';
+import { type NoticeRecords, nightPutOffTo } from '../notice-records.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 import { comingNights, periodFrom, type RestartNight } from './restart-nights.ts';
 import { findCommonRestartTime, type RestartTerms } from './restart-time.ts';
@@ -53,7 +53,8 @@ function listNightsOfRestart(notice: TrackedNotice, lastChoice: EpochMs, facts: 
   const chosenByOthers = together
     .filter(({ email }) => mailKey(email ?? '') !== mailKey(notice.email ?? ''))
     .flatMap((other) => findChosenNight(other, facts) ?? []);
-  const intended = Math.max(...together.map(({ restart }) => restart!.from), ...chosenByOthers);
+  const promised = together.map((one) => Math.max(one.restart!.from, nightPutOffTo(one) ?? 0));
+  const intended = Math.max(...promised, ...chosenByOthers);
   const earliest = findCommonRestartTime(intended, together, facts.terms);
   // After the nights of the notices, only those are possible that leave time for a new one.
   const isInTime = (start: EpochMs): boolean =>

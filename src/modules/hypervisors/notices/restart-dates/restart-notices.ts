@@ -23,7 +23,7 @@ export type RestartStatus =
   | { readonly kind: 'unannounced'; readonly from: EpochMs }
   | {
       readonly kind: 'announced';
-      /** The earliest restart, after the notice period and the time that the owner has chosen. */
+      /** The earliest restart, after the notice period and every date that the owner has been shown or has chosen. */
       readonly from: EpochMs;
       /** When the notice expires. */
       readonly until: EpochMs;
@@ -62,7 +62,8 @@ export function restartStatus(facts: RestartFacts, noticeHours: number, now: Epo
 
   const { restart } = notice;
   const announcedFrom = deliveredRevisedDate(restart, delivery) ?? restart.from;
-  const from = Math.max(announcedFrom, endOfNotice(delivery, noticeHours, now), chosenByOwner);
+  const shownFrom = Math.max(announcedFrom, restart.putOff?.to ?? LONG_AGO);
+  const from = Math.max(shownFrom, endOfNotice(delivery, noticeHours, now), chosenByOwner);
   const entry = notice.entry?.kind === 'restart' ? notice.entry : undefined;
   return {
     kind: 'announced',

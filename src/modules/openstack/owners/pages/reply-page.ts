@@ -123,6 +123,9 @@ async function readList(
     sections: lists.flatMap(({ sections }) => sections),
     history: lists.flatMap(({ history = [] }) => history),
     openRestarts: new Map(lists.flatMap(({ openRestarts }) => [...openRestarts])),
+    async beforeAnswers(answers) {
+      for (const list of lists) await list.beforeAnswers?.(answers);
+    },
   };
 }
 
@@ -156,6 +159,7 @@ export async function submitReply(
     const others = earlier.filter(({ id }) => id !== replaced?.id);
     return repeatsFixed(next, others) ? { ...next, isDispute: true } : next;
   });
+  await list.beforeAnswers?.(replies);
   const mailToOperators = writeExceptionRequest(replies, site);
   const stored = await Promise.all(
     replies.map((reply) =>

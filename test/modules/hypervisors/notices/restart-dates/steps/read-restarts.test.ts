@@ -52,6 +52,10 @@ function outcome(id: string, kind: string, noticeAt = NOTICE.at): StoredRow {
   return [OWNER_NEWS, newsKey('outcome', id), { entry: { kind }, at: day(12), noticeAt }];
 }
 
+function putOffTo(n: number): StoredRow {
+  return [OWNER_NOTICES, 'gpu', { ...NOTICE, restart: { ...RESTART, putOff: { at: day(11), to: day(n) } } }];
+}
+
 /** By default, the owner asks for the server to keep running for another week. */
 function reply(changes: Changes = {}, id = 'reply-1'): StoredRow {
   const asked = { id, at: day(11), askedAt: day(10), from: OWNER, topic: 'reboot', server: { id: 'gpu' } };
@@ -109,6 +113,9 @@ it.for<[string, StoredRow[], boolean]>([
     [[OWNER_NOTICES, 'gpu', { ...NOTICE, email: 'bob@example.org', restart: RESTART }]],
     false,
   ],
+  ['a neighbour has put it off until today', [putOffTo(14)], true],
+  ['a neighbour has put it off until tomorrow', [putOffTo(15)], false],
+  ['a neighbour has put it off beyond its nights', [putOffTo(21)], false],
   ['its hypervisor was last rebooted before it', [reboot('hv1', 'done', 4)], true],
   ['its hypervisor could not be drained since', [reboot('hv1', 'given back', 13)], true],
   ['its hypervisor has been rebooted since', [reboot('hv1', 'done', 13)], false],

@@ -6,8 +6,8 @@ import { eventList } from '../../../core/console/parts/events.ts';
 import { type Html, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { richText } from '../../../core/console/parts/report-lines.ts';
+import { onPage } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
-import { formatText } from '../../../core/reports/text.ts';
 import type { DescribedEvent } from '../outlook/history/event.ts';
 import { pathOfMaintenanceRun } from './maintenances/maintenance-paths.ts';
 
@@ -23,7 +23,7 @@ export async function historyCard(visit: Visit, events: readonly DescribedEvent[
   const shown = events.map((event) => ({
     at: toIso(event.at),
     tone: event.tone,
-    text: html`${richText(shortened(formatText(event.text, visit.zone), 400))} ${linkOf(event)}`,
+    text: html`${richText(shortened(onPage(event.text, visit), 400))} ${linkOf(event)}`,
   }));
   return card('History', eventList(visit, shown));
 }

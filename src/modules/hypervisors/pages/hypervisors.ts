@@ -28,6 +28,7 @@ import { reportDetails } from '../../../core/console/parts/report.ts';
 import { richText } from '../../../core/console/parts/report-lines.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
+import { readListTime } from '../actions/list-age.ts';
 import { readLatestDefragmentation } from '../campaign/reports/night-summary.ts';
 import { HYPERVISOR_COLUMNS } from '../hypervisor-columns.ts';
 import { CAMPAIGN_JOB } from '../names/jobs.ts';
@@ -37,6 +38,7 @@ import { describeRepositoryDates } from './deadlines/repository-dates.ts';
 import { defragmentationCard } from './defragmentation.ts';
 import { aggregateMap, countPatchedTiles, fleetMap, memoryUse, withLoads } from './fleet-map.ts';
 import { type FleetTile, fleetTiles, MAX_TILES } from './fleet-tiles.ts';
+import { asOf, lateLookWarning } from './list-age.ts';
 import { maintenancesCard, planOutageButton } from './maintenances/maintenance-cards.ts';
 
 const MAX_FORECAST_SECTIONS = 3;
@@ -94,8 +96,9 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
   const shown = wantedState ? filterByState(tilesInGroup, wantedState) : tilesInGroup;
   const runs = new Set(tilesInGroup.flatMap(({ run }) => run ?? []));
   const updatedAt = fleet.find(({ load }) => load)?.load?.at ?? fleet[0].seenAt;
+  const listedAt = await readListTime(visit.control, fleet[0].name);
   const facts = definitions('facts', {
-    Servers: countServers(tilesInGroup),
+    [listedAt === undefined ? 'Servers' : `Servers ${asOf(visit, listedAt)}`]: countServers(tilesInGroup),
     'Memory in use': memoryUse(tilesInGroup),
     Updated: capitalised(when(updatedAt, visit)),
   });
@@ -112,6 +115,7 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
       trail: chosenGroup && link('/hypervisors', 'All hypervisors'),
       aside: [facts, buttons(requestButton, planOutageButton(visit, aggregate), refreshButton)],
     }),
+    lateLookWarning(visit, listedAt),
     needsSection(
       visit,
       visit.overview.needs.filter(({ run = '' }) => runs.has(run)),

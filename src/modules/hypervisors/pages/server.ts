@@ -18,7 +18,7 @@ import {
 import { html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { subjectPath } from '../../../core/console/parts/run-lists.ts';
-import { when } from '../../../core/console/parts/times.ts';
+import { onPage, when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { formatText } from '../../../core/reports/text.ts';
@@ -88,7 +88,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage | { redirect
 function describeLatest(visit: Visit, events: readonly ServerEvent[]): string {
   const latest = events.find(({ code }) => code !== 'noted' && code !== 'notified');
   if (latest === undefined) return 'Nightshift has no record of moving or stopping it.';
-  return `${capitalised(when(latest.at, visit))}: ${formatText(describeServerEvent(latest).text, visit.zone)}`;
+  return `${capitalised(when(latest.at, visit))}: ${onPage(describeServerEvent(latest).text, visit)}`;
 }
 
 export async function searchProjects({ control }: Visit, text: string): Promise<SearchResults> {
@@ -120,11 +120,14 @@ export async function searchServers(visit: Visit, text: string, limit: number): 
       aside: `in project ${project}`,
     }));
   const histories = await readServerHistories(visit.engine, servers);
+  const silent = await Promise.all(
+    servers.map(({ hypervisor }) => isSilent(visit.control, hypervisor, visit.now.getTime())),
+  );
   const items = servers.map((server, i) => ({
     name: server.name,
     href: pathTo('servers', server.id),
     aside: `on ${server.hypervisor}, in project ${server.project ?? server.projectId}`,
-    detail: describeLatest(visit, histories[i]!),
+    detail: `${describeStatus(server.status, silent[i]!)}${server.seenAt === undefined ? '' : ` ${asOf(visit, server.seenAt)}`}. ${describeLatest(visit, histories[i]!)}`,
   }));
   return { title: 'Servers', items: [...items, ...unplaced].slice(0, limit), total: total + unplaced.length };
 }

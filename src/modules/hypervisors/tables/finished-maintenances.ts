@@ -18,7 +18,6 @@ export type HostResult = Pick<
   MaintainedHost,
   | 'stage'
   | 'closedAt'
-  | 'redatedAt'
   | 'putOff'
   | 'endedAt'
   | 'askedBack'
@@ -38,9 +37,9 @@ export type FinishedMaintenance = MaintenanceFacts & {
 export function toFinished(row: Maintenance, now: EpochMs, givenUp?: string): FinishedMaintenance {
   const { run, name, by, reason, since, until, outage } = row;
   const hosts = Object.entries(row.hosts).map(([hypervisor, host]): [string, HostResult] => {
-    const { stage, closedAt, redatedAt, putOff, askedBack, outcome, wasChecked, disabledByOthers } = host;
+    const { stage, closedAt, putOff, askedBack, outcome, wasChecked, disabledByOthers } = host;
     const end = { endedAt: host.endedAt ?? now, askedBack, outcome, wasChecked, disabledByOthers };
-    return [hypervisor, { stage, closedAt, redatedAt, putOff, ...end }];
+    return [hypervisor, { stage, closedAt, putOff, ...end }];
   });
   const servers = Object.entries(row.servers)
     .filter(([, { off, end }]) => off !== undefined || (end !== undefined && end.kind !== 'running'))

@@ -147,8 +147,6 @@ export type MaintainedHost = {
   readonly askedBack?: ReturnRequest | undefined;
   /** When an outage closed it to new servers. */
   readonly closedAt?: EpochMs | undefined;
-  /** When its outage was given another start. */
-  readonly redatedAt?: readonly EpochMs[] | undefined;
   /** The earlier closings, from which it has returned because its outage was put off. */
   readonly putOff?: readonly { readonly closedAt?: EpochMs | undefined; readonly at: EpochMs }[] | undefined;
   /** Somebody has enabled it since, and the outage has closed it again. */
@@ -305,12 +303,10 @@ function withChange(before: Maintenance, change: MaintenanceChange): Maintenance
     return withHostUpdates(row, open.filter((name) => hosts.includes(name)).map(asked));
   }
   const { until } = change;
-  const hasNewStart = change.kind === 'new-dates' && change.outage.from !== row.outage?.from;
   const renewed = open.map((name): HostUpdate => {
-    const { stage, waitsForOperator, redatedAt = [] } = row.hosts[name]!;
+    const { stage, waitsForOperator } = row.hosts[name]!;
     const wasOver = stage === 'returning' || stage === 'late' || waitsForOperator;
-    const redated = hasNewStart && { redatedAt: [...redatedAt, at] };
-    return [name, { ...afresh, askedBack: undefined, ...(wasOver && UNSEEN), ...redated }];
+    return [name, { ...afresh, askedBack: undefined, ...(wasOver && UNSEEN) }];
   });
   const moved = {
     ...withHostUpdates(row, renewed),

@@ -79,7 +79,14 @@ function open(story: Story) {
   };
   const handback = { write: async () => {}, read: async () => undefined, clear: async () => {} };
   const runId = isOutage ? OUTAGE_RUN : RUN;
-  const ctx = { cloud, host: () => ({ run }), handback, runId, disableReason } as unknown as Context<unknown>;
+  const ctx = {
+    cloud,
+    host: () => ({ run }),
+    handback,
+    runId,
+    disableReason,
+    options: {},
+  } as unknown as Context<unknown>;
   const scope = {
     ...tables,
     signal: new AbortController().signal,

@@ -23,8 +23,6 @@ export interface Mandate {
   readonly readUpdate: (scope: Scope, kernel?: string) => Promise<Update | undefined>;
   /** The run is about this one host, so a person who resumes the run vouches for the host. */
   readonly isAboutOneHost?: true | undefined;
-  /** The machine is to be erased, and gets a new system. */
-  readonly isReinstallation?: true | undefined;
   /** The person who has asked for a drain. Her own claim does not hold it. */
   readonly drainedBy?: string | undefined;
 }

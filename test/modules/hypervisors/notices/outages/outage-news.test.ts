@@ -76,6 +76,8 @@ function openTables() {
       get: async (key: string) => rows.get(key),
       all: async () => new Map(rows),
       set: (key: string, row: unknown) => void rows.set(key, row),
+      update: async (key: string, change: (row: unknown) => unknown) =>
+        void rows.set(key, change(rows.get(key))),
       delete: (key: string) => void rows.delete(key),
     };
   };

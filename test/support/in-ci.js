@@ -53,7 +53,6 @@ export const IN_CI = {
     'test/modules/hypervisors/jobs/reboot-gate.test.ts',
     'test/modules/hypervisors/jobs/reboot-hold-off.test.ts',
     'test/modules/hypervisors/outlook/history/writers.system.test.ts',
-    'test/modules/hypervisors/watch/watch-servers.test.ts',
     'test/modules/hypervisors/nights/night.system.test.ts',
     'test/modules/hypervisors/nights/bad-kernel.system.test.ts',
     'test/modules/hypervisors/nights/owners.system.test.ts',

@@ -122,7 +122,7 @@ describe('a claim', () => {
   });
 });
 
-it('keeps in the history of a hypervisor whether it was blocked or skipped', async () => {
+it('keeps in the history of a hypervisor whether it was blocked or skipped', { tags: 'quick' }, async () => {
   const hypervisors = [hypervisor('hv1'), hypervisor('hv2', { disabled: 'disk swap' })];
   await begin(new FakeCloud(hypervisors, [server('db', 'hv1', { locked: true })]));
   const { runs, control } = process.engine;

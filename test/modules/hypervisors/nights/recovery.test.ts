@@ -50,7 +50,7 @@ describe('a hypervisor that hangs during its reboot', () => {
     return { ...scene, machine, run, hv01: hv(scene.world, 'hv01') };
   }
 
-  it('resets, checks and enables a hung hypervisor, but not during a freeze', async () => {
+  it('resets, checks and enables a hung hypervisor, but not during a freeze', { tags: 'quick' }, async () => {
     const { goOn, run, machine, hv01, control, wait } = await hang();
     await control.setMode('freeze', LEE);
     await wait(30);

@@ -1,5 +1,4 @@
 /** The daemon's look at Nova keeps the lists of servers current, and costs next to nothing while they do not change. */
-// @module-tag slow
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { MINUTE_MS } from '../../../../src/common/time/duration.ts';

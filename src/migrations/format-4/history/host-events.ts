@@ -2,7 +2,7 @@
 
 import { shortName } from '../../../common/names.ts';
 import { rootJobOf } from '../../../common/run-names.ts';
-import { describeEntries } from '../../../core/actions/activity.ts';
+import { type Activity, describeEntries } from '../../../core/actions/activity.ts';
 import { type AuditEntry, AuditTrail } from '../../../core/engine/audit-trail.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import { textParts } from '../../../core/reports/text.ts';
@@ -10,6 +10,7 @@ import { DRAIN_JOB } from '../../../modules/hypervisors/names/jobs.ts';
 import { findInstalledSystem } from '../../../modules/hypervisors/names/reason.ts';
 import { findNewSystem } from '../../../modules/hypervisors/names/update.ts';
 import { Verdict } from '../../../modules/hypervisors/names/verdict.ts';
+import type { HostEvent } from '../../../modules/hypervisors/tables/host-events.ts';
 import { REBOOTS } from '../../../modules/hypervisors/tables/reboots.ts';
 import { readStoredRows, type StoredData } from '../../stored-data.ts';
 import { type KeyedEvent, keyed, listOldEvents, type OldPast } from './old-host-events.ts';
@@ -90,24 +91,20 @@ async function readActsOfPeople({ redis, prefix, config }: StoredData): Promise<
   const described = await describeEntries(entries, config.timezone);
   const byWord = new Map<string, KeyedEvent[]>();
   for (const [i, entry] of entries.entries()) {
-    const { act, run, did = '', until } = entry;
-    const { by, what, why: reason } = described[i]!;
-    const origin = { at: Date.parse(entry.at), by, run: described[i]!.run || undefined };
-    const key = `${origin.at} ${act}`;
-    const event = act.startsWith('set claims ')
-      ? keyed(key, {
-          ...origin,
-          code: 'claimed',
-          facts: { reason, until: until ? Date.parse(until) : undefined },
-        })
-      : act.startsWith('delete claims ')
-        ? keyed(key, { ...origin, code: 'unclaimed', facts: { reason } })
-        : keyed(key, { ...origin, code: 'action', facts: { what, reason } });
+    const { act, run, did = '' } = entry;
+    const event = keyed(`${Date.parse(entry.at)} ${act}`, toEvent(entry, described[i]!));
     const texts = [act, run, ...textParts(did)].filter((part) => typeof part === 'string');
     for (const word of new Set(texts.flatMap((text) => text.split(/[\s~",]/))))
       byWord.getOrInsert(word, []).push(event);
   }
   return byWord;
+}
+
+function toEvent({ at, act, until }: AuditEntry, { by, run, what, why: reason }: Activity): HostEvent {
+  const origin = { at: Date.parse(at), by, run: run || undefined };
+  if (act.startsWith('delete claims ')) return { ...origin, code: 'unclaimed', facts: { reason } };
+  if (!act.startsWith('set claims ')) return { ...origin, code: 'action', facts: { what, reason } };
+  return { ...origin, code: 'claimed', facts: { reason, until: until ? Date.parse(until) : undefined } };
 }
 
 /** A dry run changes nothing, and a maintenance says itself who has begun it. An expired claim was deleted much later. */

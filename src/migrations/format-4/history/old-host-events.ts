@@ -8,6 +8,7 @@ import { purposeOfMaintenance } from '../../../modules/hypervisors/names/purpose
 import { Verdict } from '../../../modules/hypervisors/names/verdict.ts';
 import { campaignWork } from '../../../modules/hypervisors/names/work.ts';
 import type { HostEvent } from '../../../modules/hypervisors/tables/host-events.ts';
+import { codeOfVerdict } from '../../../modules/hypervisors/tables/steps/record-outcome-event.ts';
 import type { OldMaintenance, OldNote, OldRecord } from './old-rows.ts';
 
 const NIGHT_MS = 12 * HOUR_MS;
@@ -76,7 +77,7 @@ function toEvent(name: string, record: OldRecord, all: readonly OldRecord[]): Ke
     const facts = { why: 'it had passed its checks after a boot that Nightshift had not requested' };
     return [`outcome ${at}`, { ...origin, code: 'returned', facts }];
   }
-  const code = verdict === Verdict.rebooted ? 'rebooted' : verdict === Verdict.failed ? 'failed' : 'returned';
+  const code = codeOfVerdict(verdict);
   return [`outcome ${at}`, { ...origin, code, facts: { why, reason } }];
 }
 

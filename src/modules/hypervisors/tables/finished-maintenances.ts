@@ -16,14 +16,7 @@ export type MaintenanceFacts = Pick<Maintenance, 'run' | 'name' | 'by' | 'reason
 
 export type HostResult = Pick<
   MaintainedHost,
-  | 'stage'
-  | 'closedAt'
-  | 'putOff'
-  | 'endedAt'
-  | 'askedBack'
-  | 'outcome'
-  | 'wasChecked'
-  | 'disabledByOthers'
+  'stage' | 'closedAt' | 'putOff' | 'endedAt' | 'askedBack' | 'outcome' | 'wasChecked' | 'disabledByOthers'
 >;
 export type ServerResult = Pick<MaintainedServer, 'name' | 'host' | 'off' | 'end'>;
 

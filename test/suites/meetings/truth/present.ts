@@ -35,7 +35,7 @@ function* judgeBoot({ site, hypervisors, pages }: Look, host: SimulatedHyperviso
   }
   const inNova = /In Nova \| (\w+)/.exec(wordsOf(pages.get(`/hypervisors/${name}`)))?.[1];
   const wasEnabledByHand = site.history.all.some(({ what }) => what === 'host enabled');
-  if (inNova !== undefined && (inNova === 'Disabled') !== Boolean(disabled) && !wasEnabledByHand)
+  if (inNova !== undefined && (inNova === 'Disabled') !== disabled && !wasEnabledByHand)
     yield `${name} is shown as ${inNova}`;
 }
 
@@ -98,7 +98,7 @@ function* judgeState(
   shown = 'nothing',
 ): Iterable<string> {
   const { id, vmState, task, host } = server;
-  const isHostOff = look.site.world.hypervisor(host!)!.power !== 'on';
+  const isHostOff = look.site.world.hypervisor(host!).power !== 'on';
   if (task !== null || (shown === 'Unknown' && isHostOff)) return;
   if (isOnDeadHost(look, server)) yield `${where} shows ${id} as ${shown}, although its host has died`;
   else if (shown !== STATES[vmState]) yield `${where} shows ${id} as ${shown}, but Nova has it as ${vmState}`;
@@ -106,7 +106,7 @@ function* judgeState(
 
 /** Nova still takes it to be running. Whoever has claimed a host, or has it in maintenance, may switch it off without an alarm. */
 function isOnDeadHost({ site, now }: Look, { host, vmState }: SimulatedServer): boolean {
-  const { name, power } = site.world.hypervisor(host!)!;
+  const { name, power } = site.world.hypervisor(host!);
   const crash = logged(site, 'crashed').findLast(({ hypervisor }) => hypervisor === name);
   const isClaimed = site.history.during(['claim'], now).some(({ subject }) => subject === name);
   return (

@@ -145,7 +145,7 @@ export function describeHostEvents(events: readonly HostEvent[], presentWhy?: st
         event === latest && explainOutcome(event.facts as HostEventFacts['failed']) === presentWhy;
       return {
         ...event,
-        ...wordEvent(WORDING, isSaid ? ({ ...event, facts: { why: '' } } as HostEvent) : event),
+        ...wordEvent(WORDING, isSaid ? { ...event, facts: { why: '' } } : event),
       };
     })
     .toReversed();

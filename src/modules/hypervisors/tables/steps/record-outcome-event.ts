@@ -34,6 +34,11 @@ function toOutcomeEvent(
   const purpose: Purpose = { work: campaignWork(system), of: name };
   if (verdict === Verdict.rebooted && isUnrequested)
     return { at, run, purpose, code: 'returned', facts: { why: UNREQUESTED } };
-  const code = verdict === Verdict.rebooted ? 'rebooted' : verdict === Verdict.failed ? 'failed' : 'returned';
+  const code = codeOfVerdict(verdict);
   return { at, run, purpose, code, facts: { why, reason } };
+}
+
+export function codeOfVerdict(verdict: string): 'rebooted' | 'failed' | 'returned' {
+  if (verdict === Verdict.rebooted) return 'rebooted';
+  return verdict === Verdict.failed ? 'failed' : 'returned';
 }

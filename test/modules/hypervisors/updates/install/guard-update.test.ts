@@ -1,7 +1,7 @@
 /** A repeated installation asks the guards. Only a person's word gets it past a stop, and no word past a host in service. */
 import { expect, it } from 'vitest';
 import { BREAKERS } from '../../../../../src/core/breakers/breakers.ts';
-import type { Context, StepScope } from '../../../../../src/core/context.ts';
+import type { Context } from '../../../../../src/core/context.ts';
 import { ALL_REBOOTS } from '../../../../../src/modules/hypervisors/names/breakers.ts';
 import { withoutUpdate } from '../../../../../src/modules/hypervisors/obstacles/steps/ask-guards.ts';
 import { guardUpdate } from '../../../../../src/modules/hypervisors/updates/install/steps/guard-update.ts';
@@ -22,9 +22,7 @@ it.each([
   const host = { name: 'hv1', mandate: withoutUpdate('unattended'), whyUnprepared: async () => undefined };
   const { whyNot } = guardUpdate({ cloud, options: {} } as unknown as Context<object>, host);
 
-  const answer = await Promise.try(whyNot!, { ...scope, ...step } as StepScope).catch(
-    (error: unknown) => error,
-  );
+  const answer = await Promise.try(whyNot!, { ...scope, ...step }).catch((error: unknown) => error);
 
   expect(answer).toEqual(isRefused ? expect.objectContaining({ code: 'update-stopped' }) : undefined);
 });

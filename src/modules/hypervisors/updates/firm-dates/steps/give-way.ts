@@ -8,7 +8,6 @@ import { hasOwnUpdateCommands } from '../../../options/own-update-commands.ts';
 import { FIX_EVIDENCE } from '../../../tables/fix-evidence.ts';
 import type { KnownNeed } from '../../../tables/reboot-need.ts';
 import { whyUpdateWouldFail } from '../../install/steps/foresee-update.ts';
-import type { JudgedHost, PendingUpdate } from '../../package-managers/host-packages.ts';
 import { PACKAGE_MANAGERS } from '../../package-managers/package-managers.ts';
 import { roleOn } from '../../package-managers/package-roles.ts';
 import { listPending, pullsIn } from '../../package-managers/steps/kernel-pullers.ts';

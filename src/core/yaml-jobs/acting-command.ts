@@ -57,6 +57,7 @@ export class ActingCommand {
   readonly #ctx: Context<unknown>;
   readonly #request: CommandRequest;
   readonly #tag: string;
+  readonly #isDisruptive: boolean;
   /** Outcome of the latest attempt, if this process has seen it. */
   #outcome: CommandOutcome | undefined;
   #attemptEnded: Promise<unknown> | undefined;
@@ -66,7 +67,13 @@ export class ActingCommand {
   #plainResult: CommandResult | undefined;
 
   /** @param identity distinguishes the record on the host. It must be the same in every release. */
-  constructor(ctx: Context<unknown>, request: CommandRequest, identity: readonly string[]) {
+  constructor(
+    ctx: Context<unknown>,
+    request: CommandRequest,
+    identity: readonly string[],
+    { isDisruptive = false } = {},
+  ) {
+    this.#isDisruptive = isDisruptive;
     this.#ctx = ctx;
     this.#request = request;
     this.#tag = fingerprint(JSON.stringify(identity));
@@ -205,8 +212,10 @@ export class ActingCommand {
       output.onLine(stream, text, line);
     };
     const { onCommand, onGap } = output;
+    // A freeze or a claim may have come while the host was away.
+    const askAgain = this.#isDisruptive ? () => scope.pointOfNoReturn() : undefined;
     const options = { untilMs, signal: AbortSignal.any([signal, revoked]), onCommand, onLine, onGap };
-    const end = await (begin ? detached.begin(options, REACH_MS) : detached.follow(options)).catch(
+    const end = await (begin ? detached.begin(options, REACH_MS, askAgain) : detached.follow(options)).catch(
       (error: unknown): CommandEnd => {
         // A revoked command is treated like one that has timed out, so that it is stopped below.
         const isOnlyRevoked = revoked.aborted && !signal.aborted;

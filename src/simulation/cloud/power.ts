@@ -3,7 +3,7 @@
 import { networkAgents, startNetworkAgent, stopNetworkAgent } from './api/network-agents.ts';
 import { reportCpu } from './cpus.ts';
 import type { RebootFault } from './faults.ts';
-import { nextKernelOf } from './hosts/boot-loader.ts';
+import { nextKernelOf, updateGrub } from './hosts/boot-loader.ts';
 import { updatedQemuOf } from './hosts/packages.ts';
 import { shouldFail } from './inject-failure.ts';
 import { driversOf, exposeToKernel } from './kernel-faults.ts';
@@ -141,7 +141,18 @@ export function installSystem(world: World, hypervisor: SimulatedHypervisor): vo
   hypervisor.installations = (hypervisor.installations ?? 0) + 1;
   hypervisor.qemu = NEXT_QEMU;
   hypervisor.qemuLogs = {};
+  takeBackUpdates(hypervisor);
   world.changed();
+}
+
+/** An image is older than its mirror, so the new system lacks the newest version of whatever that offers. */
+function takeBackUpdates(hypervisor: SimulatedHypervisor): void {
+  const { mirror = {}, updated = {} } = hypervisor.packages ?? {};
+  const older = hypervisor.kernels.filter((kernel) => kernel !== mirror.kernel);
+  if (older.length > 0) hypervisor.kernels = older;
+  const kept = Object.entries(updated).filter(([name, { version }]) => mirror[name] !== version);
+  hypervisor.packages = { ...hypervisor.packages, updated: Object.fromEntries(kept) };
+  updateGrub(hypervisor);
 }
 
 function boot(world: World, { of: host }: Event): void {

@@ -162,6 +162,8 @@ export interface SimulatedHypervisor {
   installations?: number;
   /** It is still set to boot its installer from the network. */
   installsAtBoot?: boolean;
+  /** The name that its next system gives to its network card. */
+  renamedCard?: string | undefined;
   /** How long the tool that reinstalls it waits before it acts, as behind a lock. */
   reinstallWaitMs?: number | undefined;
   /** What goes wrong when it is reinstalled. */
@@ -264,6 +266,8 @@ export interface HostSetup {
   readonly strayGuests?: readonly string[];
   /** Names of other processes, such as `ceph-osd`. */
   readonly services?: readonly string[];
+  /** Names of further containers, running or not. Only a host with libvirt in a container has an engine. */
+  readonly containers?: readonly string[];
   /** Paths of further files, such as those of a stopped database. */
   readonly files?: readonly string[];
   /** The in-tree kernel modules that it needs to reach the network, such as `igc`. */

@@ -119,12 +119,12 @@ export async function openDaemonSite(layout: Layout) {
 
   let killPoint: KillPoint & { readonly spared: RegExp | undefined };
   const killedWithinStep = new Set<string>();
-  let beforeStep = (_key: string): void => {};
+  let beforeStep = (_key: string): unknown => undefined;
   let apiMsInRuns = 0;
 
   function around(call: CallScript): CallScript {
     return async (script, args, blob) => {
-      if (script === 'begin-step' && 'key' in args) beforeStep(String(args.key));
+      if (script === 'begin-step' && 'key' in args) await beforeStep(String(args.key));
       if (script === 'begin-step') setApiMs(apiMsInRuns);
       if (killedAt === undefined) return call(script, args, blob);
       const step = JSON.stringify(['run' in args && args.run, 'key' in args && args.key]);
@@ -284,12 +284,12 @@ export async function openDaemonSite(layout: Layout) {
         if (event.what === what && --left === 0) act(world.log.at(-1) as LoggedEvent & { what: What });
       };
     },
-    /** Calls `act` once, just before a step whose key fits. */
-    beforeStep(key: RegExp, act: () => void) {
+    /** Calls `act` once, just before a step whose key fits, which waits for it. */
+    beforeStep(key: RegExp, act: () => unknown) {
       beforeStep = (next) => {
-        if (!key.test(next)) return;
+        if (!key.test(next)) return undefined;
         beforeStep = () => {};
-        act();
+        return act();
       };
     },
     after: (ms: number, act: () => void) => void timers.add({ at: world.now + ms, act }),

@@ -82,6 +82,20 @@ export class FirstChange {
       if (heldHost !== undefined) scope.skipped(describeNeededHost(heldHost));
       return heldHost && { heldHost };
     };
+    // A request that has not reached its host is sent again only if the host is still free.
+    const actUnlessHeld = async <T>(scope: StepScope, act: (scope: StepScope) => Promise<T>): Promise<T> => {
+      const pointOfNoReturn: StepScope['pointOfNoReturn'] = async (options) => {
+        const held = await ask(scope);
+        if (held !== undefined) throw new HostHeld(held.heldHost);
+        await scope.pointOfNoReturn(options);
+      };
+      try {
+        return await act({ ...scope, pointOfNoReturn });
+      } catch (error) {
+        if (error instanceof HostHeld) return { heldHost: error.held } as never;
+        throw error;
+      }
+    };
     const pass = (result: unknown): void => {
       const held = (result as Partial<HeldStep> | null | undefined)?.heldHost;
       if (held === undefined) return;
@@ -96,7 +110,7 @@ export class FirstChange {
         const result = await ctx.step(
           key,
           options,
-          async (scope) => ((await ask(scope)) as never) ?? act(scope),
+          async (scope) => ((await ask(scope)) as never) ?? actUnlessHeld(scope, act),
         );
         pass(result);
         return result;

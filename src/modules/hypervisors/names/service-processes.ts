@@ -13,7 +13,23 @@ export const SERVICE_PROCESSES = [
 
 export type ServiceProcess = (typeof SERVICE_PROCESSES)[number];
 
-/** The services whose data may be on a host's disks. No role looks after PostgreSQL. */
-export const DATA_SERVICES = [...SERVICE_PROCESSES, 'postgres'] as const;
+/** The services whose data may be on a host's disks. No role looks after the further ones. */
+export const DATA_SERVICES = [
+  ...SERVICE_PROCESSES,
+  'postgres',
+  'mongod',
+  'redis',
+  'opensearch',
+  'influxd',
+  'ovn-db',
+  'nfs',
+  'samba',
+  'iscsi-target',
+  'nvme-target',
+  'swift',
+  'minio',
+  'gluster',
+  'drbd',
+] as const;
 
 export type DataService = (typeof DATA_SERVICES)[number];

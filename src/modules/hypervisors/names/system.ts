@@ -3,7 +3,7 @@
 import { formatList } from '../../../common/format.ts';
 import { joinClauses } from '../../../common/text/sentence.ts';
 import { matchesWildcard } from '../../../common/text/wildcard.ts';
-import { type DataFinding, describeData } from './data-finding.ts';
+import { adviseOnKeeps, type DataFinding, describeData } from './data-finding.ts';
 
 /** What the probe has printed, such as `rocky 9.6`, or why it has printed nothing of use. */
 export type ReportedSystem = { readonly name: string } | { readonly unknown: string };
@@ -46,6 +46,9 @@ export function describeHindrance(hindrance: EraseHindrance): string {
       return `the host is the same machine as ${hindrance.on}, so the command would erase the host that it runs on`;
     case 'no-runner':
       return joinClauses(`${hindrance.on}, on which the reinstallation runs, does not answer`, hindrance.why);
+    case 'containers':
+    case 'file-systems':
+    case 'unlisted-containers':
     case 'domains':
     case 'files':
     case 'no-access':
@@ -56,13 +59,16 @@ export function describeHindrance(hindrance: EraseHindrance): string {
   }
 }
 
-export function adviseOnHindrance({ kind }: EraseHindrance): string {
-  switch (kind) {
+export function adviseOnHindrance(hindrance: EraseHindrance): string {
+  switch (hindrance.kind) {
     case 'soft-deleted':
       return 'Wait until Nova has removed it for good, or ask its owner to restore it.';
     case 'services':
     case 'files':
-      return 'Move that data elsewhere. If your command leaves it intact, list the service in reinstall.keeps.';
+    case 'containers':
+    case 'file-systems':
+    case 'unlisted-containers':
+      return `${adviseOnKeeps(hindrance, 'reinstall.keeps')}.`;
     case 'runs-nightshift':
     case 'runs-command':
       return 'Move that work to another machine, or reinstall this one by hand.';

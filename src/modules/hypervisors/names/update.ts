@@ -137,6 +137,9 @@ export function withoutStandIns({ kernel, brings }: Update): Update {
 export function listSuspectedVersions(update: Update): readonly string[] {
   const { tried = [] } = update.brings ?? {};
   const all = listNewVersions(update);
+  // The updates of a new system are on trial with it.
+  const system = all.find((version) => systemOfVersion(version) !== undefined);
+  if (system !== undefined) return [system];
   const untried = all.filter((version) => !tried.includes(version));
   const suspected = untried.length > 0 ? untried : all;
   return suspected.includes(asKernelVersion(update.kernel)) ? [asKernelVersion(update.kernel)] : suspected;

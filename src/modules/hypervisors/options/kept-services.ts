@@ -3,9 +3,15 @@
 import { z } from 'zod';
 import { DATA_SERVICES } from '../names/service-processes.ts';
 
+const Kept = z
+  .string()
+  .refine((name) => /^(\/|container:)\S/.test(name) || DATA_SERVICES.some((service) => service === name), {
+    error: `must be a mount point, container:NAME, or one of ${DATA_SERVICES.join(', ')}`,
+  });
+
 export const KeptServices = z
-  .array(z.enum(DATA_SERVICES))
+  .array(Kept)
   .default([])
   .describe(
-    'Services whose data the command leaves intact, such as [ceph-osd]. A host that has any other of these services, even a stopped one, is not erased',
+    `What the command leaves intact or may erase, such as [ceph-osd, /scratch, "container:netdata"]. A host with any other store of data, even a stopped one, is not erased. Mount points and containers may have a * in their names. The services are ${DATA_SERVICES.join(', ')}`,
   );

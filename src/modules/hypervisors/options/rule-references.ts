@@ -8,7 +8,7 @@ import type { DrainPreference } from './drain-options.ts';
 import type { SiteRules } from './site-rules.ts';
 
 export type RulesWithCloudNames = Partial<
-  Pick<SiteRules, 'projects' | 'classes' | 'avoid' | 'hosts' | 'isolatedAggregates' | 'rings'>
+  Pick<SiteRules, 'projects' | 'classes' | 'avoid' | 'hosts' | 'isolatedAggregates' | 'rings' | 'reinstall'>
 > & { readonly pools?: readonly string[] };
 
 /** Whether a rule with this drain policy protects its servers or permits more. One without a policy only protects. */
@@ -30,6 +30,9 @@ export function referencesOfRules(rules: RulesWithCloudNames): Reference[] {
     ...isolatedAggregates.map(aggregate('isolatedAggregates')),
     ...ringAggregates.map(aggregate('rings')),
     ...pools.map(aggregate('pools')),
+    ...(rules.reinstall?.hosts ?? []).map(
+      (name) => ({ setting: 'options.reinstall.hosts', kind: 'hypervisor or aggregate', name }) as const,
+    ),
     ...avoid.map((name) => ({ setting: 'options.avoid', kind: 'hypervisor', name }) as const),
     ...hosts.map(
       (name) => ({ setting: 'options.hosts', kind: 'hypervisor', name, mayBeShort: true }) as const,

@@ -7,7 +7,7 @@ import { isOver } from '../../../core/engine/runs/runs.ts';
 import type { BackgroundContext } from '../../../core/installation/background-work.ts';
 import { handbackDir, readHandback } from '../../../core/installation/handback.ts';
 import { recordedOrphans } from '../../../core/orphans/find-orphans.ts';
-import { lacksMark } from '../machine/compute-service/steps/record-erasure.ts';
+import { lacksMark } from '../machine/compute-service/steps/publish-erasure.ts';
 import { unlessCloudIsAway } from '../machine/probes/steps/probe-machines.ts';
 import { CHECK_JOB } from '../names/jobs.ts';
 import { askCommand } from '../reboot/boot-checks/steps/check-command.ts';

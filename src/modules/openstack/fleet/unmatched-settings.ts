@@ -11,6 +11,7 @@ import { projectsCalled } from './projects.ts';
 /** A name in a setting. `setting` is its path below the job: `armed`, `options.projects`. */
 export type Reference = { readonly setting: string; readonly name: string } & (
   | { readonly kind: 'aggregate' }
+  | { readonly kind: 'hypervisor or aggregate' }
   /** Its name is a pattern. */
   | { readonly kind: 'flavor' }
   | { readonly kind: 'hypervisor'; readonly mayBeShort?: true }
@@ -99,6 +100,14 @@ function findProblem(
       const names = hypervisors.map((hypervisor) => hypervisor.name);
       const accepted = reference.mayBeShort ? [...names, ...names.map(shortName)] : names;
       return unlessAmong(accepted, 'but there is no hypervisor of that name.');
+    }
+    case 'hypervisor or aggregate': {
+      const shortNames = hypervisors.map((hypervisor) => shortName(hypervisor.name));
+      const unique = shortNames.filter(
+        (short) => shortNames.indexOf(short) === shortNames.lastIndexOf(short),
+      );
+      const others = hypervisors.flatMap((hypervisor) => [hypervisor.name, ...hypervisor.aggregates]);
+      return unlessAmong([...others, ...unique], 'but none has that name.');
     }
     case 'project': {
       const ids = projectsCalled(name, projects.names);

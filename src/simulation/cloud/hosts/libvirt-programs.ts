@@ -4,6 +4,16 @@ import { rejectArguments, type ShellProgram, type ShellSession, writeOut } from 
 import { grepQemuLogs, unlines } from './text-programs.ts';
 
 export const SNAP_VIRSH = '/snap/bin/openstack-hypervisor.virsh';
+const KOLLA_CONTAINERS = [
+  'nova_compute',
+  'nova_libvirt',
+  'nova_ssh',
+  'openvswitch_vswitchd',
+  'openvswitch_db',
+  'cron',
+  'kolla_toolbox',
+  'fluentd',
+];
 const POD_CONTAINER = '4dccb216c4adb7f1a3c5e0d9b8a7f6e5d4c3b2a1908f7e6d5c4b3a2918f7e6d5';
 
 const PROGRAMS_BY_PLACE: Record<NonNullable<HostSetup['libvirt']>, Readonly<Record<string, ShellProgram>>> = {
@@ -47,7 +57,9 @@ export function isKolla({ libvirt }: HostSetup = {}): boolean {
 
 /** Kolla also keeps Open vSwitch in a container. */
 function runInKolla(engine: string, session: ShellSession): ReturnType<ShellProgram> {
-  const { args, machine } = session;
+  const { args, machine, user, streams } = session;
+  if (user.id === 0 && args.join(' ') === 'ps --all --format {{.Names}}')
+    return writeOut(streams, unlines([...KOLLA_CONTAINERS, ...(machine.setup?.containers ?? [])]));
   return machine.ovsVsctl && args.slice(0, 3).join(' ') === 'exec openvswitch_vswitchd ovs-vsctl'
     ? machine.ovsVsctl({ ...session, args: args.slice(3) })
     : runIn(engine, 'nova_libvirt', session);

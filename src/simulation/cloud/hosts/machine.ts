@@ -129,7 +129,13 @@ export function machineOf(
 }
 
 /** Sysfs entries of a watchdog, a network card with virtual functions, and of the GPUs. */
-function devicesOf({ boot, stock }: SimulatedHypervisor): (readonly [string, string])[] {
+function devicesOf({
+  boot,
+  stock,
+  installations,
+  renamedCard,
+}: SimulatedHypervisor): (readonly [string, string])[] {
+  const card = `/sys/class/net/${(installations && renamedCard) || 'eno1'}`;
   const isWhole = boot.fault !== 'no devices';
   const gpus = Array.from({ length: isWhole ? stock.gpus : 0 }, (_, place) => `0000:${65 + place}:00.0`);
   const pci = (address: string, driver: string, id: string) =>
@@ -141,11 +147,10 @@ function devicesOf({ boot, stock }: SimulatedHypervisor): (readonly [string, str
     ],
     pci('0000:3b:00.0', 'mlx5_core', '15B3:1017'),
     ['/sys/bus/pci/devices/0000:3b:00.0/sriov_numvfs', isWhole ? '8\n' : '0\n'],
-    ['/sys/class/net/eno1/device/vendor', '0x15b3\n'],
-    ['/sys/class/net/eno1/carrier', '1\n'],
-    ...(boot.fault === 'no uplink'
-      ? []
-      : [['/sys/class/net/eno1/master/uevent', 'INTERFACE=ovs-system\n'] as const]),
+    [`${card}/device/vendor`, '0x15b3\n'],
+    [`${card}/device/uevent`, 'PCI_SLOT_NAME=0000:3b:00.0\n'],
+    [`${card}/carrier`, '1\n'],
+    ...(boot.fault === 'no uplink' ? [] : [[`${card}/master/uevent`, 'INTERFACE=ovs-system\n'] as const]),
     ...gpus.map((address) => pci(address, 'nvidia', '10DE:20B5')),
   ];
 }

@@ -21,7 +21,19 @@ const nova = (found: Partial<Occupancy> = {}) => ({
 });
 const server = (id: string, status: string) => ({ id, name: id, status, hypervisor: 'hv1' });
 const domains = (...names: string[]) => ({ domains: { kind: 'listed', names } as const });
-const NOTHING: DataReadings = { ...nova(), ...domains(), staleRecords: [], services: [], files: [] };
+const containers = (...names: string[]) => ({ containers: { kind: 'listed', names } as const });
+const UNLISTED = {
+  containers: { kind: 'unlisted-containers', command: 'docker ps', lacksRule: true },
+} as const;
+const NOTHING: DataReadings = {
+  ...nova(),
+  ...domains(),
+  staleRecords: [],
+  services: [],
+  files: [],
+  fileSystems: [],
+  ...containers(),
+};
 const DATABASE = { files: [{ service: 'mariadbd', path: '/var/lib/mysql' }] } as const;
 const ALLOCATION = nova({ allocations: [{ consumer: 'x', resources: '1 VCPU' }] });
 
@@ -45,6 +57,26 @@ it.each<[string, Partial<DataReadings>, Partial<DataQuestion>, string[]]>([
   ['a stopped database', DATABASE, {}, ['files']],
   ['a stopped database beside kept OSDs', DATABASE, { keeps: ['ceph-osd'] }, ['files']],
   ['a running database and its files', { ...DATABASE, services: ['mariadbd'] }, {}, ['services']],
+  ['a further file system', { fileSystems: ['/srv/a'] }, {}, ['file-systems']],
+  ['a further file system that is kept', { fileSystems: ['/srv/a', '/srv/b'] }, { keeps: ['/srv/*'] }, []],
+  [
+    'a file system beside a kept one',
+    { fileSystems: ['/srv/a', '/data'] },
+    { keeps: ['/srv/a'] },
+    ['file-systems'],
+  ],
+  [
+    'the containers of a compute node',
+    containers('nova_compute', 'ovn_controller', 'neutron_ovn_metadata_agent', 'prometheus_node_exporter'),
+    {},
+    [],
+  ],
+  ['an unknown container', containers('wiki-db'), {}, ['containers']],
+  ['the database of OVN in a container', containers('ovn_sb_db'), {}, ['containers']],
+  ['an unknown container that is kept', containers('wiki-db'), { keeps: ['container:wiki-db'] }, []],
+  ['the container of a kept service', containers('mariadb'), { keeps: ['mariadbd'] }, []],
+  ['containers that cannot be listed', UNLISTED, { keeps: ['container:wiki-db'] }, ['unlisted-containers']],
+  ['containers that cannot be listed, and are all kept', UNLISTED, { keeps: ['container:*'] }, []],
   ['a MySQL that is kept', DATABASE, { keeps: ['mysqld'] }, []],
   [
     'servers that are about to leave',

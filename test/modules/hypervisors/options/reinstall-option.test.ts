@@ -1,7 +1,10 @@
 /** The option `reinstall`, and which systems its patterns mean. */
 import { expect, it } from 'vitest';
 import { judgeSystem } from '../../../../src/modules/hypervisors/names/system.ts';
-import { ReinstallOption } from '../../../../src/modules/hypervisors/options/reinstall-option.ts';
+import {
+  createErasableTest,
+  ReinstallOption,
+} from '../../../../src/modules/hypervisors/options/reinstall-option.ts';
 
 const GOOD = { from: 'rocky 9*', to: 'rocky 10*', on: 'seed', run: ['reinstall', '{{ machine }}'] };
 
@@ -13,10 +16,13 @@ it.for([
   ['a command that names no host', { run: ['kayobe', 'overcloud', 'deprovision'] }, 'run'],
   ['a placeholder that nothing fills', { run: ['reinstall', '{{ machine }}', '{{ rack }}'] }, 'run'],
   ['a command that runs on the host itself', { on: '{{ machine }}' }, 'on'],
+  ['something in keeps that names nothing', { keeps: ['ceph'] }, 'keeps'],
   ['a pattern for every system', { from: '*' }, 'from'],
   ['a new system that includes the old one', { to: 'rocky*' }, 'to'],
 ] as const)('refuses %s', ([, change, key]) => {
-  expect(ReinstallOption.safeParse({ ...GOOD, ...change }).error?.issues).toMatchObject([{ path: [key] }]);
+  expect(ReinstallOption.safeParse({ ...GOOD, ...change }).error?.issues).toMatchObject([
+    { path: key === 'keeps' ? [key, 0] : [key] },
+  ]);
 });
 
 it.for([
@@ -27,4 +33,19 @@ it.for([
   [undefined, 'other'],
 ] as const)('judges %o as %s, even if the old pattern matches the new system too', ([system, kind]) => {
   expect(judgeSystem(system, { from: 'rocky *', to: 'rocky 10*' })).toBe(kind);
+});
+
+it.for([
+  [undefined, ['hv1.a', 'hv1.b', 'hv2.a']],
+  [[], []],
+  [
+    ['hv2', 'hv1.b'],
+    ['hv1.b', 'hv2.a'],
+  ],
+  [['gen2018'], ['hv1.a']],
+  [['hv1', 'hv9'], []],
+] as const)('with the hosts %j, may erase %j', ([hosts, erasable]) => {
+  const names = ['hv1.a', 'hv1.b', 'hv2.a'];
+  const fleet = names.map((name) => ({ name, aggregates: name === 'hv1.a' ? ['gen2018'] : [] }));
+  expect(names.filter(createErasableTest({ hosts: hosts && [...hosts] }, fleet))).toEqual(erasable);
 });

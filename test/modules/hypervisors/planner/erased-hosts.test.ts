@@ -55,7 +55,7 @@ it.for([
   [
     'awaits the guests of its trial',
     { pending: ['old'], keepingQemu: ['source'], awaitingGuests: ['new'] },
-    'new',
+    'old',
   ],
   ['is done, if the source gets that QEMU too', { pending: ['old'] }, 'new'],
 ] as const)(

@@ -129,6 +129,6 @@ export const REINSTALLING = [
   ]),
   ...mutantsOf(`${HYPERVISORS}/drain/targets/target-ranks.ts`, PLANS, [
     ['a drain fills a due host with a newer QEMU', '(pending.has(to.name) ||', '(false ||'],
-    ['a patch fills the hosts with the new system', '(keepsQemu &&', '(false &&'],
+    ['a patch fills the hosts with the new system', '|| keepsQemu)', '|| false)'],
   ]),
 ];

@@ -3,6 +3,7 @@
 import { formatList } from '../../../../common/format.ts';
 import { asTyped } from '../../../../common/text/shell-quote.ts';
 import type { ReportSection } from '../../../../core/reports/report.ts';
+import { LOOKED_FOR } from '../../names/data-finding.ts';
 import { WORDS } from '../../names/work.ts';
 import type { Reinstall } from '../../options/reinstall-option.ts';
 import { fillCommand } from '../../options/site-command.ts';
@@ -22,6 +23,7 @@ export function erasureSections(
   const items = [
     `This run ${acting ? 'will' : 'would'} erase ${formatList(names, MAX_NAMES)}, once all servers have left, including stopped ones.`,
     `For ${names[0]}, it runs \`${asTyped(run)}\` on ${on}.`,
+    `On each, Nightshift has looked for ${LOOKED_FOR}. It has found ${reinstall.keeps.length === 0 ? 'none' : `nothing but what reinstall.keeps lists: ${formatList(reinstall.keeps)}`}.`,
     `If ${reinstall.to} has a newer QEMU, guests that move there cannot be live-migrated back.`,
   ];
   return [{ key: ERASURES, title: 'Reinstallation', items: items.map((text) => ({ text })) }];

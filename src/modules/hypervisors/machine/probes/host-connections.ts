@@ -17,8 +17,17 @@ export type HostConnections = {
   readonly mtus?: Readonly<Record<string, number>>;
   readonly addresses?: readonly HostAddress[];
   readonly defaultRoutes?: readonly DefaultRoute[];
+  /** What tells each network card from the others, whatever it is called. */
+  readonly cards?: Readonly<Record<string, Card>>;
   /** Whether the file system can be written, by mount point. */
   readonly mounts: Readonly<Record<string, boolean>>;
+};
+
+/** The ports of some cards share one PCI address, and a virtio card shows none. */
+export type Card = {
+  readonly pci?: string | undefined;
+  readonly port?: string | undefined;
+  readonly mac?: string | undefined;
 };
 
 /**
@@ -33,7 +42,9 @@ if command -v ovs-vsctl >/dev/null 2>&1; then
     for port in $(ovs-vsctl --timeout=5 list-ifaces "$bridge" 2>/dev/null); do echo "ovs:$bridge $port"; done
   done
 fi
-grep -sH . /sys/class/net/*/mtu
+grep -sH . /sys/class/net/*/mtu /sys/class/net/*/dev_port /sys/class/net/*/address /sys/class/net/*/addr_assign_type
+grep -sH . /sys/class/net/*/bonding_slave/perm_hwaddr
+grep -sH PCI_SLOT_NAME /sys/class/net/*/device/uevent
 (
   PATH=$PATH:/usr/sbin:/sbin
   ip -o link show type veth | sed 's/^/veth:/'
@@ -71,6 +82,7 @@ export function parseConnections(text: string): HostConnections {
     mtus: Object.fromEntries(mtus.map(([name, mtu]) => [name, Number(mtu)])),
     addresses,
     defaultRoutes: parseDefaultRoutes(text),
+    cards: listCards(facts),
     mounts: parseMounts(text),
   };
 }
@@ -100,12 +112,36 @@ function readLinkFacts(text: string) {
       ),
     ),
     physicalCards: readByLink('device/vendor'),
+    slots: readByLink('device/uevent:PCI_SLOT_NAME=(.*)'),
+    ports: readByLink('dev_port:(\\d+)'),
+    macs: readByLink('address:(.*)'),
+    // Any other type means that somebody has set the address, as a bond does.
+    withOwnMac: readByLink('addr_assign_type:0'),
+    permanentMacs: readByLink('bonding_slave/perm_hwaddr:(.*)'),
     // Virtual functions and their representors belong to guests.
     virtualFunctions: new Map([...readByLink('device/physfn'), ...readByLink('phys_port_name:.*[vs]f\\d+')]),
   };
 }
 
 type LinkFacts = ReturnType<typeof readLinkFacts>;
+
+function listCards({
+  physicalCards,
+  virtualFunctions,
+  slots,
+  ports,
+  macs,
+  withOwnMac,
+  permanentMacs,
+}: LinkFacts): Record<string, Card> {
+  const names = [...physicalCards.keys()].filter((name) => !virtualFunctions.has(name));
+  return Object.fromEntries(
+    names.map((name) => {
+      const mac = permanentMacs.get(name) ?? (withOwnMac.has(name) ? macs.get(name) : undefined);
+      return [name, { pci: slots.get(name), port: ports.get(name), mac }];
+    }),
+  );
+}
 
 function parseLinks(text: string, facts: LinkFacts): HostConnections['links'] {
   const { types, carriers, physicalCards } = facts;

@@ -6,6 +6,7 @@
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { asSystemVersion } from '../../names/stand-ins.ts';
 import { judgeSystem } from '../../names/system.ts';
+import { createErasableTest, type Reinstall } from '../../options/reinstall-option.ts';
 import type { SiteSettings } from '../../options/site.ts';
 import { hasOnlyDryRuns, NEVER, nextStart, type Timetable } from '../../options/timetable.ts';
 import { findUpdateStop } from '../../tables/reboot-breakers.ts';
@@ -34,6 +35,7 @@ export function findPossibleErasures(
   if (reinstall === undefined || hasOnlyDryRuns(campaignTimetable)) return undefined;
   const start = nextStart(campaignTimetable, now);
   if (start === NEVER || isReinstallationStopped(reinstall.to, observed)) return undefined;
+  const isErasable = findErasable(reinstall, observed);
   const mayBeErased = (host: HypervisorStatus): boolean => {
     const { seen, claim, maintenance } = observed.get(host.name)!;
     // A host that has not named its system may turn out to have the old one.
@@ -41,9 +43,19 @@ export function findPossibleErasures(
       !seen.system || 'unknown' in seen.system || judgeSystem(seen.system, reinstall) === 'old';
     const isHeld = maintenance !== undefined || (claim?.until ?? 0) > start || needsSomebody(host);
     const isPatchedFirst = host.unpatchedSince !== undefined || OUT_OF_SERVICE.has(host.state);
-    return mayBeOld && !isHeld && (host.newSystem !== undefined || !isPatchedFirst);
+    return isErasable(host.name) && mayBeOld && !isHeld && (host.newSystem !== undefined || !isPatchedFirst);
   };
   return { start, names: hypervisors.filter(mayBeErased).map(({ name }) => name) };
+}
+
+export function findErasable(
+  reinstall: Reinstall,
+  observed: ErasureFacts['observed'],
+): (name: string) => boolean {
+  return createErasableTest(
+    reinstall,
+    Array.from(observed, ([name, { seen }]) => ({ name, aggregates: seen.aggregates })),
+  );
 }
 
 const OUT_OF_SERVICE = new Set<HypervisorStatus['state']>(['failed', 'down', 'disabled']);

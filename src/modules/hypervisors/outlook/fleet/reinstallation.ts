@@ -6,7 +6,7 @@ import { describeSystem, judgeSystem } from '../../names/system.ts';
 import type { FleetView } from './fleet-view.ts';
 import type { HypervisorStatus } from './hypervisor-status.ts';
 import { needsSomebody } from './obstacles.ts';
-import { isReinstallationStopped } from './possible-erasures.ts';
+import { findErasable, isReinstallationStopped } from './possible-erasures.ts';
 
 const MAX_NAMED = 3;
 
@@ -22,10 +22,14 @@ export interface ReinstallationProgress {
 /** Undefined unless the site has the option, and a campaign has asked a hypervisor for its system. */
 export function describeReinstallation(view: View): ReinstallationProgress | undefined {
   const { site, observed } = view;
-  const hypervisors = view.hypervisors.filter(({ name }) => !observed.get(name)?.maintenance?.isRetirement);
   const { reinstall } = site.rules;
+  if (reinstall === undefined) return undefined;
+  const isErasable = findErasable(reinstall, observed);
+  const hypervisors = view.hypervisors.filter(
+    ({ name }) => isErasable(name) && !observed.get(name)?.maintenance?.isRetirement,
+  );
   const systemOf = ({ name }: HypervisorStatus) => observed.get(name)?.seen.system;
-  if (reinstall === undefined || hypervisors.every((host) => systemOf(host) === undefined)) return undefined;
+  if (hypervisors.every((host) => systemOf(host) === undefined)) return undefined;
   const groups = Object.groupBy(hypervisors, (host) => {
     if (systemOf(host) === undefined) return 'unasked';
     const kind = judgeSystem(systemOf(host), reinstall);

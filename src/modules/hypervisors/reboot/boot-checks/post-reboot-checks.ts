@@ -6,6 +6,7 @@ import type { EpochMs } from '../../../../common/time/instant.ts';
 import type { ComputeService, NetworkAgent } from '../../../openstack/fleet/cloud.ts';
 import { followGrubbyCommand, GRUBBY_IS_IGNORED } from '../../machine/next-boot/pin-commands.ts';
 import type { HostCheck } from '../../machine/probes/check.ts';
+import { isAccepted } from '../../machine/probes/differences.ts';
 import type { HostBoot } from '../../machine/probes/host-boot.ts';
 import type { HostState } from '../../machine/probes/host-state.ts';
 import { shortRelease, type Update } from '../../names/update.ts';
@@ -65,13 +66,19 @@ const REQUIRED_HEARTBEATS = 2;
 /**
  * Evaluates one observation. The service counts as alive after two heartbeats that are both newer than one already
  * read in the new boot: Nova reports a dead service as up for a while, and its last heartbeat before the reboot may
- * be newer than any that was read.
+ * be newer than any that was read. `accepted` is what a person has accepted for this host.
  */
-export function evaluateChecks(expected: ExpectedHost, seen: BootObservation): readonly HostCheck[] {
+export function evaluateChecks(
+  expected: ExpectedHost,
+  seen: BootObservation,
+  accepted: readonly string[] = [],
+): readonly HostCheck[] {
   const { boot, service, serviceHeartbeats } = seen;
   return [
     ...checkBoot(expected, boot),
-    ...checkService(expected, service, serviceHeartbeats),
+    ...checkService(expected, service, serviceHeartbeats).map((check) =>
+      'away' in service ? check : judgeIdentity(check, expected, accepted),
+    ),
     ...checkAgents(expected, seen),
   ];
 }
@@ -124,7 +131,7 @@ export function summarizeFailedChecks(
   const faults = joinClauses(...new Set(seen), ...remarks);
   if (!wasRebooted || failed.length === 0 || failed.some(({ acceptable }) => !acceptable)) return { faults };
   return {
-    faults: joinClauses(faults, ...failed.map(({ cost }) => cost)),
+    faults: joinClauses(faults, ...new Set(failed.map(({ cost }) => cost))),
     acceptable: failed.flatMap(({ acceptable = [] }) => acceptable),
   };
 }
@@ -176,6 +183,25 @@ export function checkBoot({ bootId, next }: ExpectedBoot, boot: BootReply): Host
       saw: isExpectedKernel ? boot.running : describeWrongKernel(boot.running, next),
     },
   ];
+}
+
+/** The names under which a person accepts a new ID, which no repair can change back. */
+const NEW_IDS: Readonly<Record<string, string>> = {
+  'same service': 'nova:service',
+  'same hypervisor': 'nova:hypervisor',
+};
+const NEW_RECORDS = 'Before you accept a new ID, check that the host is in its aggregates again';
+const LOST_COMPUTE_ID = "The likely cause is that the reinstallation has not kept Nova's file compute_id";
+
+function judgeIdentity(check: HostCheck, { system }: ExpectedHost, accepted: readonly string[]): HostCheck {
+  if (check.ok) return check;
+  const id = NEW_IDS[check.name];
+  if (id !== undefined && isAccepted(id, accepted))
+    return { ...check, ok: true, saw: `${check.saw} (accepted)` };
+  // A compute service refuses to start without the file, and registers anew once it is deleted.
+  const isOfFile = system !== undefined && (check.name === 'same service' || check.name === 'service up');
+  const saw = joinClauses(check.saw, isOfFile ? LOST_COMPUTE_ID : undefined);
+  return id === undefined ? { ...check, saw } : { ...check, saw, acceptable: [id], cost: NEW_RECORDS };
 }
 
 function checkService(

@@ -6,7 +6,7 @@ import { joinClauses } from '../../../../common/text/sentence.ts';
 import { HOUR_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
 import { findNextStartTry } from '../../drain/stop-and-start/start-tries.ts';
-import { type DataFinding, describeData } from '../../names/data-finding.ts';
+import { type DataFinding, describeData, isKeepable } from '../../names/data-finding.ts';
 import { maintenanceNoun } from '../../names/work.ts';
 import type { Claim } from '../../tables/claims.ts';
 import { describeDisabled, isDisabledBy } from '../../tables/disable-reason.ts';
@@ -215,8 +215,8 @@ function judgeReadiness(
 function judgeRetiring({ refusal }: MaintainedHost, finding: HostFinding): HostVerdict | undefined {
   if (finding.kind === 'in-use') return update({ stage: 'draining', problem: refusal, dataLeft: undefined });
   if (finding.kind !== 'vacated') return undefined;
-  const { ofServices, ofServers } = Object.groupBy(finding.data, ({ kind }) =>
-    kind === 'services' || kind === 'files' ? 'ofServices' : 'ofServers',
+  const { ofServices, ofServers } = Object.groupBy(finding.data, (found) =>
+    isKeepable(found) ? 'ofServices' : 'ofServers',
   );
   const problem = ofServers && joinClauses(...ofServers.map(describeData));
   return update({ stage: problem ? 'draining' : 'ready', problem, refusal: undefined, dataLeft: ofServices });

@@ -20,9 +20,6 @@ export type AfterCommand = 'not-started' | 'may-run' | 'same-boot' | 'new-boot' 
 /** The code of a second reboot that was refused for a reason that lies outside the hypervisor. It is stored. */
 export const REBOOT_HELD = 'reboot-held';
 
-/** A new system may give network cards and their drivers other names. */
-const RENAMED = ['link:*', 'driver:*'];
-
 /** A step without the mark `isBeforePoint` may have acted, in any of its tries. */
 export function hasCommandStarted(name: string, steps: readonly JournalEntry[]): boolean {
   return steps.some(({ key, isBeforePoint }) => key === reinstallKey(name) && !isBeforePoint);
@@ -37,14 +34,19 @@ export function readAfterCommand(name: string, steps: readonly JournalEntry[]): 
 
 /** Undefined unless the hypervisor has been rebooted once more since it reported that system. */
 export function readRebootedSystem(name: string, steps: readonly JournalEntry[]): NewSystem | undefined {
-  const done = (key: string) => steps.find((step) => step.key === key && step.state === 'done');
-  return done(rebootKey(name)) && (done(newSystemKey(name))?.value as NewSystem | undefined);
+  const done = steps.filter(({ state }) => state === 'done');
+  // Each resume before the reboot reads the system again.
+  const isReading = (key: string) => key.split(',')[0] === newSystemKey(name);
+  const latest = done.findLast(({ key, value }) => isReading(key) && value !== null);
+  return done.some(({ key }) => key === rebootKey(name))
+    ? (latest?.value as NewSystem | undefined)
+    : undefined;
 }
 
 /** What the checks compare besides the usual. `rebooted` is undefined if the second reboot has not taken place. */
 export function expectNewSystem(
   { from, to, probe }: Reinstall,
   rebooted: NewSystem | undefined,
-): Pick<ExpectedHost, 'system' | 'accepted'> {
-  return { accepted: RENAMED, system: { from, to, probe, machineId: rebooted?.machineId } };
+): Pick<ExpectedHost, 'system'> {
+  return { system: { from, to, probe, machineId: rebooted?.machineId } };
 }

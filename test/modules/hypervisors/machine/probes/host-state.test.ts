@@ -82,7 +82,7 @@ function parse(stdout: string, exit = 0): HostState {
 describe('parseState', () => {
   it("records a host's devices, including the number of virtual functions and only those mediated devices that are persistent", () => {
     expect(parse(DEBIAN)).toEqual({
-      connections: { links: {}, mtus: {}, addresses: [], defaultRoutes: [], mounts: {} },
+      connections: { links: {}, mtus: {}, addresses: [], defaultRoutes: [], cards: {}, mounts: {} },
       kernelArguments: [],
       restartingUnits: [],
       model: 'PowerEdge R7525',
@@ -388,7 +388,7 @@ describe('the probe, in a real shell', () => {
     await command('chronyc', `printf 'Stratum : 3\nLeap status     : Normal\n'`);
 
     expect(await probe('printf "GPU 0\n\n  MIG 1\n"')).toEqual({
-      connections: { links: {}, mtus: {}, addresses: [], defaultRoutes: [], mounts: {} },
+      connections: { links: {}, mtus: {}, addresses: [], defaultRoutes: [], cards: {}, mounts: {} },
       kernelArguments: ['ro', 'intel_iommu=on'],
       restartingUnits: [],
       model: 'PowerEdge R640',
@@ -412,7 +412,7 @@ describe('the probe, in a real shell', () => {
     await command('chronyc', 'exit 1');
 
     expect(await probe('')).toEqual({
-      connections: { links: {}, mtus: {}, addresses: [], defaultRoutes: [], mounts: {} },
+      connections: { links: {}, mtus: {}, addresses: [], defaultRoutes: [], cards: {}, mounts: {} },
       kernelArguments: [],
       restartingUnits: [],
       model: null,

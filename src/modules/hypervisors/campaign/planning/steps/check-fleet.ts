@@ -11,7 +11,7 @@ import { findHypervisor } from '../../../names/find-hypervisor.ts';
 import { ROLL_SERVICES_JOB } from '../../../names/jobs.ts';
 import { judgeSystem } from '../../../names/system.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../../../obstacles/unchecked.ts';
-import type { Reinstall } from '../../../options/reinstall-option.ts';
+import { createErasableTest, type Reinstall } from '../../../options/reinstall-option.ts';
 import { overridesSiteOptions } from '../../../options/settings-fingerprints.ts';
 import { readSiteRules } from '../../../options/site-rules.ts';
 import { advanceDeadlines } from '../../../outlook/deadlines/steps/advance-deadlines.ts';
@@ -87,7 +87,13 @@ async function readHostsWithOldSystem(ctx: Context<unknown>, { table }: StepScop
   const { reinstall } = readSiteRules(ctx);
   if (reinstall === undefined) return [];
   const seen = [...(await table(LAST_SEEN).all())];
-  return seen.flatMap(([name, { system }]) => (judgeSystem(system, reinstall) === 'old' ? name : []));
+  const isErasable = createErasableTest(
+    reinstall,
+    seen.map(([name, { aggregates }]) => ({ name, aggregates })),
+  );
+  return seen.flatMap(([name, { system }]) =>
+    isErasable(name) && judgeSystem(system, reinstall) === 'old' ? name : [],
+  );
 }
 
 async function askMachines(

@@ -12,6 +12,7 @@ import type { HostCheck } from '../../../machine/probes/check.ts';
 import type { HostBoot } from '../../../machine/probes/host-boot.ts';
 import { checkLibvirt } from '../../../machine/probes/host-capacity.ts';
 import { checkState } from '../../../machine/probes/host-state.ts';
+import { checkStateOfNewSystem } from '../../../machine/probes/renamed-cards.ts';
 import {
   type RowReader,
   readAccepted,
@@ -111,7 +112,7 @@ export function createInspector(
     if (seen !== undefined) await scope.timers?.pause(extraPauseMs, scope.signal);
     seen = await observeCloud(ctx, { name, expected, previous: seen, boot });
     const ofHost = hasRebooted(expected, boot) ? await checkHost(ctx, { name, expected }, scope) : [];
-    const checks = [...evaluateChecks(expected, seen), ...ofHost];
+    const checks = [...evaluateChecks(expected, seen, await readAccepted(scope, name)), ...ofHost];
     // Nova shows the CPU of the earlier boot until the compute service has reported. A single round awaits no heartbeats.
     const hasReported =
       scope.timers === undefined || checks.some((check) => check.name === 'heartbeat' && check.ok);
@@ -256,7 +257,7 @@ async function checkHost(
   const capacity = after && 'capacity' in after ? after.capacity : undefined;
   return [
     ...checkLibvirt(await askGuests(ctx, name, ctx.options.listDomains, signal), state?.capacity, capacity),
-    ...(state && after ? checkState(state, after, patterns) : []),
+    ...(state && after ? (system ? checkStateOfNewSystem : checkState)(state, after, patterns) : []),
     ...(await askChecks(ctx, name, patterns, signal)),
     ...(system ? [checkSystem(system, await askInstallation(ctx, name, system, signal), patterns)] : []),
     ...(isUnsettled(erasure) ? [await checkCommand(ctx, scope, name, erasure)] : []),

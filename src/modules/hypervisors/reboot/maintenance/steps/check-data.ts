@@ -4,7 +4,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { readData } from '../../../drain/steps/read-data.ts';
 import { concernsServers } from '../../../machine/holds-data.ts';
-import { type DataFinding, describeData } from '../../../names/data-finding.ts';
+import { adviseOnKeeps, type DataFinding, describeData, isKeepable } from '../../../names/data-finding.ts';
 import type { MaintenanceContext } from '../../../options/maintenance-options.ts';
 
 interface DataCheck {
@@ -29,7 +29,8 @@ export async function checkData(
 }
 
 function describeRefusal(finding: DataFinding): string {
-  const advice = 'Move that data first. If your command leaves it intact, list the service in `keeps`';
-  const isOfService = finding.kind === 'services' || finding.kind === 'files';
-  return isOfService ? joinClauses(describeData(finding), advice) : describeData(finding);
+  return joinClauses(
+    describeData(finding),
+    isKeepable(finding) ? adviseOnKeeps(finding, 'keeps') : undefined,
+  );
 }

@@ -11,7 +11,7 @@ import {
   publishErasure,
   recordCommandEnd,
   withdrawErasure,
-} from '../../../machine/compute-service/steps/record-erasure.ts';
+} from '../../../machine/compute-service/steps/publish-erasure.ts';
 import { askBoot, askGuests } from '../../../machine/probes/steps/ask-host.ts';
 import { runLongSiteCommand } from '../../../machine/probes/steps/run-site-command.ts';
 import { placeholdersFor } from '../../../names/placeholders.ts';

@@ -13,6 +13,8 @@ import { foreseeHindrances } from './find-hindrances.ts';
 interface Question {
   readonly name: string;
   readonly need: RebootNeed;
+  /** False if `reinstall.hosts` leaves it out. */
+  readonly isListed?: boolean;
   readonly settings: DomainCommands & { readonly reinstall?: Reinstall | undefined };
 }
 
@@ -20,13 +22,14 @@ interface Question {
 export async function addReinstallation(
   ctx: Clients,
   scope: CheckScope,
-  { name, need, settings }: Question,
+  { name, need, settings, isListed = true }: Question,
 ): Promise<RebootNeed> {
   const { reinstall } = settings;
   if (reinstall === undefined || need.need === 'unclear') return need;
   const system = await askSystem(ctx, name, reinstall, scope.signal);
   if (need.need === 'yes' || 'unknown' in system || judgeSystem(system, reinstall) !== 'old')
     return { ...need, system };
+  if (!isListed) return { ...need, system };
   const { bootId, running } = need;
   const hindrances = await foreseeHindrances({ ...ctx, options: settings }, scope, {
     name,

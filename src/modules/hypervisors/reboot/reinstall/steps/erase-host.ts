@@ -4,7 +4,7 @@ import { joinClauses } from '../../../../../common/text/sentence.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { remoteStep, timeFor } from '../../../../../core/steps/remote-command.ts';
 import { whyHarmStopsRun } from '../../../harm/steps/find-harm.ts';
-import { publishErasure, recordCommandEnd } from '../../../machine/compute-service/steps/record-erasure.ts';
+import { publishErasure, recordCommandEnd } from '../../../machine/compute-service/steps/publish-erasure.ts';
 import { askBoot, PROBE_MS } from '../../../machine/probes/steps/ask-host.ts';
 import { askSystem } from '../../../machine/probes/steps/ask-system.ts';
 import { reinstallKey } from '../../../names/step-keys.ts';

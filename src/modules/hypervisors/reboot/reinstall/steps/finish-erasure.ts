@@ -22,6 +22,7 @@ import { guardHypervisorReboot } from '../../steps/guard-hypervisor-reboot.ts';
 import { type Machine, updateRebootAndVerify } from '../../steps/update-reboot-and-verify.ts';
 import type { NewSystem } from '../reinstall-story.ts';
 import { assertCommandEnded, readNewSystem } from './new-system.ts';
+import { patchNewSystem } from './patch-new-system.ts';
 
 interface WayBack {
   readonly who: Who;
@@ -40,12 +41,18 @@ export async function finishErasure(ctx: Context<RebootSettings>, name: string, 
     findUnfinished(ctx, scope, name),
   );
   if (unfinished === null) return;
-  const { erasure, installed } = unfinished;
+  const { erasure } = unfinished;
+  const atAnyTime = { ...ctx, options: { ...ctx.options, outsideWindow: true } };
+  const host = { name, mandate: withoutUpdate(way.who), whyUnprepared: async () => undefined };
+  // A provisioned node has the versions of its release.
+  const { installed, update } =
+    erasure.kind === 'reinstallation'
+      ? await patchNewSystem(atAnyTime, host, unfinished.installed)
+      : { ...unfinished, update: { next: unfinished.installed.next } };
   const expected = { ...way.expected, ...(erasure.expected as ExpectedHost | undefined) };
   const system = expected.system ?? ANY_SYSTEM;
-  const machine = asMachine(ctx, name, { ...way, expected: { ...expected, system } }, unfinished);
-  const atAnyTime = { ...ctx, options: { ...ctx.options, outsideWindow: true } };
-  const reboot = await updateRebootAndVerify(atAnyTime, machine);
+  const machine = asMachine(ctx, name, { ...way, expected: { ...expected, system } }, { erasure, installed });
+  const reboot = await updateRebootAndVerify(atAnyTime, { ...host, ...machine, update });
   if (reboot.kind === 'failed') throw reboot.error;
   if (reboot.kind === 'not-rebooted') throw reboot.error ?? new PermanentError(reboot.obstacle.facts.finding);
   const label = `Record the second reboot of ${name}`;
@@ -66,13 +73,14 @@ async function findUnfinished(
   if (!isUnsettled(erasure) || !mayBeErased(erasure)) return null;
   const system: ExpectedSystem = (erasure.expected as ExpectedHost | undefined)?.system ?? ANY_SYSTEM;
   const isWaived = (await readAccepted(scope, name)).includes(`${REINSTALL_CHECK}second-boot`);
-  if (system.machineId !== undefined || isWaived) return null;
+  if (isWaived) return null;
   const reported = await askSystem(ctx, name, system, scope.signal);
   if ('unknown' in reported)
     throw new PermanentError(`the system of ${name} is unknown, because ${reported.unknown}`);
-  return judgeSystem(reported, system) === 'new'
-    ? { erasure, installed: await readNewSystem(ctx, scope, name) }
-    : null;
+  if (judgeSystem(reported, system) !== 'new') return null;
+  const installed = await readNewSystem(ctx, scope, name);
+  // If its last reboot has installed it again, somebody may have put that right since.
+  return installed.machineId === system.machineId ? null : { erasure, installed };
 }
 
 function asMachine(
@@ -80,18 +88,14 @@ function asMachine(
   name: string,
   way: WayBack,
   { erasure, installed }: Unfinished,
-): Machine {
-  const { bootId, next, fixes } = installed;
+): Omit<Machine, 'name' | 'mandate' | 'whyUnprepared'> {
+  const { bootId, next } = installed;
   const expected = { ...way.expected, bootId };
   const backWithinMinutes = bootTimeoutOf(ctx.options, expected.state?.model ?? null);
   return {
-    name,
     bootId,
     next,
-    mandate: withoutUpdate(way.who),
     roles: { known: erasure.roles ?? [], whyNotNow: way.whyNotNow },
-    update: { next, fixes: erasure.kind === 'reinstallation' ? fixes : [] },
-    whyUnprepared: async () => undefined,
     guardReboot: () =>
       guardHypervisorReboot(ctx, {
         name,

@@ -8,7 +8,7 @@ import type { Mail } from '../../../../../core/engine/job.ts';
 import { ORPHANS } from '../../../../../core/engine/runs/orphan.ts';
 import { operatorMail } from '../../../../../core/reports/operator-mail.ts';
 import { storeStops } from '../../../harm/breakers/steps/store-stops.ts';
-import { keepErasedOut } from '../../../machine/compute-service/steps/record-erasure.ts';
+import { keepErasedOut } from '../../../machine/compute-service/steps/publish-erasure.ts';
 import { NEEDS_ATTENTION } from '../../../names/needs-attention.ts';
 import { asSystemVersion } from '../../../names/stand-ins.ts';
 import type { Update } from '../../../names/update.ts';

@@ -6,7 +6,7 @@ import type { StepScope } from '../../../../../core/context.ts';
 import { poll } from '../../../../../core/steps/pause.ts';
 import { CLEANUP, isCancelled, type TriedStep, tryStep } from '../../../../../core/steps/try-step.ts';
 import { endWatch } from '../../../harm/crashed-machines/steps/watch-machine.ts';
-import { keepErasedOut, withdrawErasure } from '../../../machine/compute-service/steps/record-erasure.ts';
+import { keepErasedOut, withdrawErasure } from '../../../machine/compute-service/steps/publish-erasure.ts';
 import { askBoot, PROBE_MS } from '../../../machine/probes/steps/ask-host.ts';
 import { askSystem } from '../../../machine/probes/steps/ask-system.ts';
 import { asReason } from '../../../names/reason.ts';
@@ -16,7 +16,7 @@ import type { Reinstall } from '../../../options/reinstall-option.ts';
 import { ERASURES, isUnsettled } from '../../../tables/erasures.ts';
 import { readErasure } from '../../../tables/steps/read-erasure.ts';
 import { askCommand } from '../../boot-checks/steps/check-command.ts';
-import type { Downtime } from '../../steps/downtime.ts';
+import { type Downtime, whyNotPrepared } from '../../steps/downtime.ts';
 import type { Emptied } from '../../steps/empty-hypervisor.ts';
 import { hypervisorAsMachine } from '../../steps/hypervisor-machine.ts';
 import { failedReboot, notRebooted, type Setback } from '../../steps/setback.ts';
@@ -24,6 +24,7 @@ import { updateRebootAndVerify, type VerifiedReboot } from '../../steps/update-r
 import { type AfterCommand, expectNewSystem, hasCommandStarted, type NewSystem } from '../reinstall-story.ts';
 import { eraseHost } from './erase-host.ts';
 import { assertCommandEnded, readNewSystem } from './new-system.ts';
+import { patchNewSystem } from './patch-new-system.ts';
 import { toErasure } from './to-erasure.ts';
 
 /** Once the command has started, every setback is a failure, so that the host is never given back unchecked. */
@@ -33,7 +34,7 @@ export async function reinstallAndVerify(
   reinstall: Reinstall,
 ): Promise<VerifiedReboot | Setback> {
   const installed = await tryEvenIfCancelled(async () => {
-    await recordErasure(downtime, emptied, reinstall);
+    await recordBeforeCommand(downtime, emptied, reinstall);
     await eraseHost(downtime, reinstall);
     return awaitNewSystem(downtime, reinstall);
   });
@@ -56,7 +57,7 @@ async function tryEvenIfCancelled<T>(act: () => Promise<T>): Promise<TriedStep<T
   }
 }
 
-function recordErasure(downtime: Downtime, { expected }: Emptied, reinstall: Reinstall): Promise<void> {
+function recordBeforeCommand(downtime: Downtime, { expected }: Emptied, reinstall: Reinstall): Promise<void> {
   const { ctx, name, before } = downtime;
   const label = `Record that ${name} may be erased`;
   return ctx.step(`end the watch of ${name}`, { effect: 'idempotent', label }, async (scope) => {
@@ -104,25 +105,25 @@ async function keepOutOfService({ ctx, name }: Downtime, scope: StepScope): Prom
 }
 
 /**
- * Shows that the next boot will not erase the host again, while nothing is on it. That is done whatever the time. Disarming
+ * Updates the new system, and shows that the next boot will not erase the host again, while nothing is on it. That is done whatever the time. Disarming
  * only holds it, because a cancelled run would leave a failed host, and accuse the new system.
  */
-function rebootOnceMore(
+async function rebootOnceMore(
   downtime: Downtime,
   emptied: Emptied,
   reinstall: Reinstall,
-  installed: NewSystem,
+  first: NewSystem,
 ): Promise<VerifiedReboot | Setback> {
-  const { bootId, next, fixes } = installed;
   const step: Downtime['ctx']['step'] = (key, options, act) =>
     downtime.ctx.step(key, options.disruptive ? { ...options, ifDisarmed: 'hold' } : options, act);
   const ctx = { ...downtime.ctx, step, options: { ...downtime.ctx.options, outsideWindow: true } };
+  const { name, mandate } = downtime;
+  const whyUnprepared = (scope: StepScope) => whyNotPrepared({ ...downtime, ctx }, scope);
+  const { installed, update } = await patchNewSystem(ctx, { name, mandate, whyUnprepared }, first);
+  const { bootId, next } = installed;
   const expected = { ...emptied.expected, ...expectNewSystem(reinstall, installed), bootId };
   const before = { ...downtime.before, bootId, next, ignoresGrubby: undefined };
-  const machine = hypervisorAsMachine(
-    { ...downtime, ctx, before },
-    { ...emptied, update: { next, fixes }, expected },
-  );
+  const machine = hypervisorAsMachine({ ...downtime, ctx, before }, { ...emptied, update, expected });
   return updateRebootAndVerify(ctx, machine);
 }
 

@@ -78,8 +78,11 @@ function keepOut(downtime: Downtime, attempt: Attempt, error: Error): Promise<Hy
     return keepDisabled(downtime, failedReboot(error));
   // The reason is the present one, but the next resume must again begin with the step that failed first.
   const isUnanswered = (error instanceof StepFailed && error.isUnanswered) || undefined;
+  // The checks say only that the second reboot is missing, and not what has kept it from happening.
+  const isRebootRefused =
+    downtime.before.reinstall !== undefined && attempt.during === 'reboot' && attempt.error.isBeforePoint;
   const present = new StepFailed(attempt.error.step, {
-    why: error.message,
+    why: joinClauses(isRebootRefused ? attempt.error.message : undefined, error.message),
     code: codeOf(error),
     isUnanswered,
   });

@@ -38,6 +38,7 @@ import type { DueHost } from '../../../updates/reboot-need/steps/add-updates.ts'
 import { type PlannedBoot, whyNextBootIsUnsafe } from '../../../updates/reboot-need/steps/check-next-boot.ts';
 import { findNeed } from '../../../updates/reboot-need/steps/find-need.ts';
 import { addReinstallation } from '../../reinstall/steps/add-reinstallation.ts';
+import { readErasableTest } from '../../reinstall/steps/read-grant.ts';
 
 export interface ReadinessSettings extends NeedSettings, RoleOptions, StateSettings {
   readonly listDomains: string;
@@ -65,6 +66,7 @@ export async function examineMachines(
   scope: CheckScope,
   { names, settings, refreshOf, dates, foreseeKernel }: Examination,
 ): Promise<Record<string, RebootNeed>> {
+  const isErasable = await readErasableTest(ctx, settings.reinstall);
   const needs = await mapWithLimit(names, AT_ONCE, (name) =>
     withOneLogin(async () => {
       const kernel = await foreseeKernel?.(name);
@@ -77,7 +79,12 @@ export async function examineMachines(
         date: dates?.get(name),
         onDue: (host) => askAhead(listProbesFor(host, settings)),
       });
-      const need = await addReinstallation(clients, scope, { name, need: reported, settings });
+      const need = await addReinstallation(clients, scope, {
+        name,
+        need: reported,
+        settings,
+        isListed: isErasable(name),
+      });
       return [name, await checkPrerequisites(clients, scope, { name, need, settings })] as const;
     }),
   );

@@ -136,6 +136,7 @@ it('names compute_id if the service is lost, and lets a person accept its new ID
 
   await site.accept('nova:service');
   await site.resume();
+  console.log('DEBUG', await site.record(), await site.engine.runs.get(RUN_OF_HV1).then(r=>r?.error));
   expect([site.disabled(), await site.openBreakers()]).toEqual([[], []]);
 });
 
@@ -156,7 +157,7 @@ it('keeps the alerts silenced for as long as the command may take', async () => 
   } as unknown as Clients['alertmanager'];
   const options = {
     reinstall: { ...REINSTALL, withinMinutes: 120 },
-    silences: [{ matchers: { instance: '{{ machine }}' } }],
+    silences: [{ matchers: { instance: '{{ hypervisor }}' } }],
   };
   const site = await open({}, options, { alertmanager });
   await site.reload({ alertmanager: { url: 'http://alertmanager.invalid' } });
@@ -194,6 +195,7 @@ describe('reinstall.hosts', () => {
       site.world.changed();
     });
     await site.play();
+    console.log('DEBUG', JSON.stringify((await site.engine.runs.get('reboot-hypervisors~20270112T223000Z'))?.report), site.events('cordoned'));
     expect([site.events('moved').length, site.erased(), site.disabled()]).toEqual([2, [], []]);
   });
 });

@@ -1,4 +1,5 @@
 /** Each guard of a reinstallation, in a story in which only that guard keeps the disks of hv1. */
+
 import { describe, expect, it } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import { explainSubject } from '../../../../src/core/actions/explain.ts';
@@ -10,6 +11,7 @@ import { WATCHED_MACHINES } from '../../../../src/modules/hypervisors/tables/wat
 import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { settleOn, stopServer } from '../../../../src/simulation/cloud/servers.ts';
+import { expectSample, printReport } from '../../../support/expect-sample.ts';
 import { KIM, openReinstallSite, REINSTALL, type ReinstallSite, STOP } from '../support/reinstall-site.ts';
 
 type Change = (site: ReinstallSite) => unknown;
@@ -124,6 +126,7 @@ describe('before the drain', () => {
     expect(JSON.stringify(report)).toMatch(
       /would erase hv1.*`reinstall hv1` on seed.*cannot be live-migrated back/,
     );
+    expectSample('guides/reinstall.md', '# Reinstall hypervisors', printReport(report!, site.world.now));
     expect(site.events('cordoned')).toEqual([]);
   });
 });

@@ -136,7 +136,7 @@ it('names compute_id if the service is lost, and lets a person accept its new ID
 
   await site.accept('nova:service');
   await site.resume();
-  console.log('DEBUG', await site.record(), await site.engine.runs.get(RUN_OF_HV1).then(r=>r?.error));
+  console.log('DEBUG', await site.record(), await site.engine.runs.get(RUN_OF_HV1).then((r) => r?.error));
   expect([site.disabled(), await site.openBreakers()]).toEqual([[], []]);
 });
 
@@ -188,14 +188,14 @@ describe('reinstall.hosts', () => {
 
   it('spares a host that leaves its aggregate during the drain', async () => {
     const site = await open({}, { reinstall: { ...REINSTALL, hosts: ['old'] } });
-    site.hv1.aggregates = ['old'];
+    const old = { number: 99, uuid: 'old', name: 'old', zone: null, hosts: ['hv1'], createdAt: 0 };
+    Object.assign(site.world.state, { aggregates: [...site.world.state.aggregates, old] });
     site.world.changed();
     site.beforeStep(/^end the watch of hv1$/, () => {
-      site.hv1.aggregates = [];
+      old.hosts = [];
       site.world.changed();
     });
     await site.play();
-    console.log('DEBUG', JSON.stringify((await site.engine.runs.get('reboot-hypervisors~20270112T223000Z'))?.report), site.events('cordoned'));
     expect([site.events('moved').length, site.erased(), site.disabled()]).toEqual([2, [], []]);
   });
 });

@@ -2,6 +2,9 @@
 
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { CallError } from '../../../../src/common/errors.ts';
+import { thisMachine } from '../../../support/this-machine.ts';
+import { readRequest } from '../../../../src/simulation/job-testing/read-request.ts';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
 import { startRun } from '../../../../src/core/actions/start-run.ts';
@@ -35,11 +38,12 @@ interface Story {
   readonly trigger?: Trigger;
   readonly options?: Json;
   readonly acting?: boolean;
+  readonly clients?: Partial<Clients>;
 }
 
 async function prepare(
   job: object,
-  { claimed = [], claimsAt = {}, trigger = { kind: 'cron' }, options = {}, acting = true }: Story,
+  { claimed = [], claimsAt = {}, trigger = { kind: 'cron' }, options = {}, acting = true, clients }: Story,
 ) {
   const requests: string[] = [];
   const http: Clients['http'] = async ({ url }) => {
@@ -57,7 +61,7 @@ async function prepare(
   const text = JSON.stringify({ summary: 'A job of the site', ...job });
   const { engine } = await world.process(
     { job: text },
-    { place: randomUUID(), clients: { http, inventory } },
+    { place: randomUUID(), clients: { http, inventory, ...clients } },
   );
   async function claim(key: string): Promise<void> {
     const value = { by: 'kim', reason: 'bad memory', since: Date.now(), until: Date.now() + HOUR_MS };
@@ -114,6 +118,28 @@ it('finishes all changes of a host that has begun', async () => {
   expect(await play(job, { claimsAt: { 'stop/hv1': 'hv1' } })).toMatchObject({
     requests: 'stop/hv1 upgrade/hv1',
   });
+});
+
+it.each([
+  ['a claim', 'succeeded'],
+  ['a freeze', 'waiting'],
+])('does not send a lost command again after %s', async (obstacle, state) => {
+  const requests: string[] = [];
+  const host: Clients['host'] = () => ({
+    async run(argv, options) {
+      const isFirst = requests.length === 0;
+      requests.push(readRequest(argv, options.input)!.words.includes('begin') ? 'begin' : 'look');
+      if (!isFirst) return thisMachine.run(argv, options);
+      await (obstacle === 'a claim' ? claim('hv1') : engine.control.setMode('freeze', KIM));
+      throw new CallError('the connection was reset', { retryable: true, sent: true });
+    },
+  });
+  const job = { targets: { ...TARGETS, limit: 1 }, steps: [{ name: 'stop', ssh: ['true'] }] };
+  const { engine, id, claim } = await prepare(job, { clients: { host } });
+
+  await engine.work(id);
+
+  expect([await engine.runs.state(id), requests]).toEqual([state, ['begin', 'look']]);
 });
 
 it('sees a claim that comes while a freeze holds the first change', async () => {

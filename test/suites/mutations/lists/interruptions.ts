@@ -7,6 +7,11 @@ const SERVICE = `${HYPERVISORS}/machine/compute-service/steps`;
 const STORIES = ['test/modules/hypervisors/nights/reinstall-interrupted.system.test.ts'];
 const DRAINS = ['test/modules/hypervisors/nights/drain-commands.system.test.ts'];
 const RELEASE = ['test/modules/hypervisors/machine/release-host.test.ts'];
+const SITE = ['test/modules/hypervisors/nights/reinstall-site.system.test.ts'];
+const DATA = ['test/modules/hypervisors/machine/holds-data.test.ts'];
+const CARDS = ['test/modules/hypervisors/machine/probes/renamed-cards.test.ts'];
+const STORAGE = ['test/modules/hypervisors/machine/probes/unknown-storage.test.ts'];
+const HELD = ['test/core/yaml-jobs/targets/held-hosts.test.ts'];
 
 export const INTERRUPTIONS = [
   ...mutantsOf('src/core/steps/remote-command.ts', STORIES, [
@@ -62,5 +67,35 @@ export const INTERRUPTIONS = [
   ...mutantsOf(`${HYPERVISORS}/reboot/maintenance/steps/maintenance-commands.ts`, DRAINS, [
     ['a command that was given up has ended', "state.kind !== 'ended' && !hasFailedPlainly", 'false'],
     ['a provision is an ordinary command', 'ctx.options.erases !== undefined', 'false'],
+  ]),
+  ...mutantsOf('src/core/yaml-jobs/acting-command.ts', HELD, [
+    ["a YAML job's lost request is sent again at once", 'this.#isDisruptive ?', 'false ?'],
+  ]),
+  ...mutantsOf('src/core/yaml-jobs/targets/held-hosts.ts', HELD, [
+    ["a YAML job's lost request reaches a claimed host", 'actUnlessHeld(scope, act)', 'act(scope)'],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/machine/holds-data.ts`, DATA, [
+    ['an unknown file system is erased', 'mounts.length > 0', 'false'],
+    ['an unknown container is erased', 'return names.length > 0 ?', 'return false ?'],
+    ['containers that cannot be listed hold no data', '[...findings, containers]', 'findings'],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/machine/probes/unknown-storage.ts`, STORAGE, [
+    ['a file system that cannot be read is empty', 'exit !== 0 ||', ''],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/machine/probes/renamed-cards.ts`, CARDS, [
+    ['another card passes under an old name', 'isKnown ? `another ${name}` : name', 'name'],
+  ]),
+  ...mutantsOf(`${STEPS}/patch-new-system.ts`, SITE, [
+    ['a new system gets stopped updates', '...ctx.options, chosenVersions }', '...ctx.options }'],
+    ['a new system returns without a required fix', '{ ...update, fixes }', '{ ...update, fixes: [] }'],
+  ]),
+  ...mutantsOf(`${STEPS}/read-grant.ts`, SITE, [
+    ['a host that has left its aggregate is erased', '!(await readErasableTest(ctx, reinstall))(work.name)', 'false'],
+  ]),
+  ...mutantsOf(`${HYPERVISORS}/options/reinstall-option.ts`, SITE, [
+    ['an empty list erases every host', 'hosts === undefined)', '!hosts?.length)'],
+  ]),
+  ...mutantsOf(`${STEPS}/erase-host.ts`, SITE, [
+    ['silences end during the command', 'reinstall.withinMinutes + ctx.options.backWithinMinutes', '1'],
   ]),
 ];

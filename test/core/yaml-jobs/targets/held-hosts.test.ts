@@ -3,8 +3,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { CallError } from '../../../../src/common/errors.ts';
-import { thisMachine } from '../../../support/this-machine.ts';
-import { readRequest } from '../../../../src/simulation/job-testing/read-request.ts';
 import { HOUR_MS } from '../../../../src/common/time/duration.ts';
 import type { Clients } from '../../../../src/context.ts';
 import { startRun } from '../../../../src/core/actions/start-run.ts';
@@ -12,7 +10,9 @@ import { type Config } from '../../../../src/core/config/read-config.ts';
 import type { Json, Trigger } from '../../../../src/core/engine/job.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import { type HostStage, MAINTENANCES } from '../../../../src/modules/hypervisors/tables/maintenances.ts';
+import { readRequest } from '../../../../src/simulation/job-testing/read-request.ts';
 import { maintenanceRow } from '../../../support/maintenance-row.ts';
+import { thisMachine } from '../../../support/this-machine.ts';
 import { openWorld, type World, workToEnd } from '../support/world.ts';
 
 let world: World;
@@ -129,7 +129,7 @@ it.each([
     async run(argv, options) {
       const isFirst = requests.length === 0;
       requests.push(readRequest(argv, options.input)!.words.includes('begin') ? 'begin' : 'look');
-      if (!isFirst) return thisMachine.run(argv, options);
+      if (!isFirst) return thisMachine().run(argv, options);
       await (obstacle === 'a claim' ? claim('hv1') : engine.control.setMode('freeze', KIM));
       throw new CallError('the connection was reset', { retryable: true, sent: true });
     },

@@ -90,7 +90,11 @@ export const INTERRUPTIONS = [
     ['a new system returns without a required fix', '{ ...update, fixes }', '{ ...update, fixes: [] }'],
   ]),
   ...mutantsOf(`${STEPS}/read-grant.ts`, SITE, [
-    ['a host that has left its aggregate is erased', '!(await readErasableTest(ctx, reinstall))(work.name)', 'false'],
+    [
+      'a host that has left its aggregate is erased',
+      '!(await readErasableTest(ctx, reinstall))(work.name)',
+      'false',
+    ],
   ]),
   ...mutantsOf(`${HYPERVISORS}/options/reinstall-option.ts`, SITE, [
     ['an empty list erases every host', 'hosts === undefined)', '!hosts?.length)'],

@@ -126,7 +126,7 @@ it('names compute_id if the service is lost, and lets a person accept its new ID
   expect(site.mailsToOperators().at(-1)?.text).toContain('compute_id');
 
   delete site.world.state.faults.reboots.hv1;
-  site.hv1.serviceId = 'registered-anew';
+  site.hv1.serviceId = '5b4c0a7e-3f1d-4c59-9a52-0d6e8f7b1c23';
   startAgent(site.world, site.hv1);
   await site.resume();
   expect((await site.record()).findings).toEqual({
@@ -136,7 +136,6 @@ it('names compute_id if the service is lost, and lets a person accept its new ID
 
   await site.accept('nova:service');
   await site.resume();
-  console.log('DEBUG', await site.record(), await site.engine.runs.get(RUN_OF_HV1).then((r) => r?.error));
   expect([site.disabled(), await site.openBreakers()]).toEqual([[], []]);
 });
 

@@ -31,6 +31,7 @@ const STEPS = [
   'reboot hv1',
   'prove hv1',
   'uncordon hv1',
+  'need of hv1 afterwards',
   'remember hv1',
 ];
 
@@ -78,6 +79,7 @@ async function doAsTold(
     if (outdated || state === 'needs-decision') await site.engine.control.cancel(id, KIM);
   await site.engine.control.setMode('', KIM);
   const accepted: string[] = [];
+  const told: string[] = [];
   for (let round = 0; round < 8 && hv1.disabled; round += 1) {
     await site.pass(10 * MINUTE_MS);
     if (!hv1.disabled) break;
@@ -86,12 +88,13 @@ async function doAsTold(
       continue;
     }
     const { error = '' } = await site.returnOrphan();
+    told.push(error);
     if (error.includes('set to install at its next boot')) hv1.installsAtBoot = false;
     if (error.includes('command:ended') && isCommandOver()) accepted.push('command:ended');
     if (error.includes('reinstall:system')) accepted.push('reinstall:system');
     await site.accept(...accepted);
   }
-  expect(site.disabled()).toEqual([]);
+  expect(site.disabled(), told.join('\n')).toEqual([]);
   settleOn(world, world.server('thesis-hv2')!, 'hv1');
   await site.skip(2 * HOUR_MS);
   cutPower(world, hv1);

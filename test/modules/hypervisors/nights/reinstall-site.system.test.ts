@@ -74,6 +74,14 @@ describe('an image that is older than its mirror', () => {
     expect([site.disabled(), site.hv1.boot.kernel]).toEqual([[], NEXT_KERNEL]);
   });
 
+  it('names the installer if its second reboot brings the old kernel back', async () => {
+    const site = await open({ kernel: NEXT_KERNEL });
+    site.hv1.reinstallFault = 'stays armed';
+    await site.play();
+    expect((await site.record()).why).toContain('its reboot has installed it again');
+    expect([site.disabled(), await site.openBreakers()]).toEqual([['hv1'], [STOP]]);
+  });
+
   it('accuses the new system, and not its kernel', async () => {
     const site = await open({ kernel: NEXT_KERNEL });
     site.onEvent('reboot asked', () => (site.world.state.faults.reboots.hv1 = 'failed unit'));

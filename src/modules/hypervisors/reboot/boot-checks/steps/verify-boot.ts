@@ -208,7 +208,9 @@ function toFailure(
   const failed = last?.checks.filter(({ ok }) => !ok) ?? [];
   const why = whyHopeless ?? joinClauses(findings?.faults, isUnrecorded ? howToAccept(name, findings) : '');
   const lacksOnlyBus = failed.length > 0 && failed.every((check) => HEARTBEAT_CHECKS.has(check.name));
-  return new PermanentError(describeFailedChecks(name, expected, last, why), {
+  // An installer that has run again has brought back the kernel of its image.
+  const cause = whyHopeless && failed.find((check) => check.name === 'system')?.saw;
+  return new PermanentError(joinClauses(describeFailedChecks(name, expected, last, why), cause), {
     code: CHECKS_FAILED,
     isUnanswered: lacksOnlyBus || (last !== undefined && 'away' in last.boot),
   });

@@ -264,7 +264,12 @@ async function checkHost(
   ];
 }
 
-async function askInstallation(ctx: Clients, name: string, expected: ExpectedSystem, signal: AbortSignal) {
+export async function askInstallation(
+  ctx: Clients,
+  name: string,
+  expected: ExpectedSystem,
+  signal: AbortSignal,
+) {
   return {
     system: await askSystem(ctx, name, expected, signal),
     machineId: await askMachineId(ctx, name, signal),

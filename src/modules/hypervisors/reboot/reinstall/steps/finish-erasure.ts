@@ -15,9 +15,15 @@ import { bootTimeoutOf } from '../../../options/boot-timeout.ts';
 import type { RebootSettings } from '../../../options/reboot-options.ts';
 import { ERASURES, type Erasure, isUnsettled, mayBeErased } from '../../../tables/erasures.ts';
 import { readErasure } from '../../../tables/steps/read-erasure.ts';
-import { checkBoot, type ExpectedHost } from '../../boot-checks/post-reboot-checks.ts';
+import {
+  type BootReply,
+  checkBoot,
+  type ExpectedHost,
+  whyWontRecover,
+} from '../../boot-checks/post-reboot-checks.ts';
 import { verifyBoot } from '../../boot-checks/steps/verify-boot.ts';
-import { ANY_SYSTEM, type ExpectedSystem } from '../../boot-checks/system-check.ts';
+import { askInstallation } from '../../boot-checks/steps/verify-host.ts';
+import { ANY_SYSTEM, checkSystem, type ExpectedSystem } from '../../boot-checks/system-check.ts';
 import { guardHypervisorReboot } from '../../steps/guard-hypervisor-reboot.ts';
 import { type Machine, updateRebootAndVerify } from '../../steps/update-reboot-and-verify.ts';
 import type { NewSystem } from '../reinstall-story.ts';
@@ -107,9 +113,14 @@ function asMachine(
     awaitBoot: async () => ({ kind: 'booted', wasReset: false }),
     runChecks({ next: kernel }) {
       const boot = { bootId, next: kernel };
-      const inspector = () => async (seen: Parameters<typeof checkBoot>[1]) => ({
-        checks: checkBoot(boot, seen),
-      });
+      const system = { ...(expected.system ?? ANY_SYSTEM), machineId: installed.machineId };
+      const inspector = (scope: StepScope) => async (seen: BootReply) => {
+        const checks = checkBoot(boot, seen);
+        // The checks of the way back follow, unless the kernel is wrong.
+        if (whyWontRecover(boot, { boot: seen }) === undefined) return { checks };
+        const found = await askInstallation(ctx, name, system, scope.signal);
+        return { checks: [...checks, checkSystem(system, found, [])] };
+      };
       return verifyBoot(ctx, { name, expected: boot, backWithinMinutes, inspector, onPassed: () => {} });
     },
   };

@@ -288,7 +288,7 @@ describe('once the command has started', () => {
       expect(site.events('reboot asked')).toEqual([]);
 
       expect([await giveBack(), site.erased(), site.events('reboot asked').length]).toEqual([[], ['hv1'], 1]);
-      expect(await site.progress()).toMatch(/^1 of 1 is reinstalled/);
+      expect(await site.progress()).toMatch(/^1 of 2 is reinstalled/);
     },
   );
 

@@ -99,7 +99,7 @@ describe.for([
     await site.night();
     await site.resume();
     expect([site.erased(), site.disabled(), await site.openBreakers()]).toEqual([['hv1'], ['hv1'], [STOP]]);
-    expect(await explain(site, 'hv1')).toContain('The attempt to reinstall it failed.');
+    expect(await explain(site, 'hv1')).toContain('The attempt to erase and reinstall it failed.');
     const { report } = (await site.engine.runs.get('reboot-hypervisors~20270112T223000Z'))!;
     expect(JSON.stringify(report)).not.toMatch(/this kernel|the kernel is fine/);
 

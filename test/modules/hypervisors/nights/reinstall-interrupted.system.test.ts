@@ -87,6 +87,15 @@ describe.for([
   });
 });
 
+it('offers a resume, and no enabling, if the command ends after its timeout', async () => {
+  const site = await openDuringCommand(HOUR_MS, 40);
+  await site.skip(2 * HOUR_MS);
+  await site.pass(20 * MINUTE_MS);
+  expect(JSON.stringify(await site.status())).toMatch(/^(?!.*--enable).*nightshift resume hv1/);
+  await site.resume();
+  expect([site.disabled(), site.erased(), site.events('reboot asked').length]).toEqual([[], ['hv1'], 1]);
+});
+
 it('keeps a host out whose run is cancelled after its timeout, whatever a person accepts', async () => {
   const site = await openDuringCommand(3 * HOUR_MS, 40);
   await site.skip(HOUR_MS);

@@ -12,7 +12,7 @@ import { goBackAction } from '../../tables/bad-kernels.ts';
 import { enableCommand } from '../../tables/disable-reason.ts';
 import { returnCommand } from '../../tables/hand-back.ts';
 import { listAccused } from '../../tables/reboot-breakers.ts';
-import { isErasureCancelled } from '../../tables/reboots.ts';
+import { isLeftErased } from '../../tables/reboots.ts';
 import { presentFindings } from '../../tables/repair-checks.ts';
 import type { LostServer } from '../../tables/watched-servers.ts';
 import { resetStateCommand } from '../lost-servers/describe-losses.ts';
@@ -137,7 +137,7 @@ function returnHost(trouble: HostTrouble, stops: readonly NamedStop[]): ReportAc
   return [
     canResume
       ? { label, command: `nightshift resume ${host}`, path: withQuery('/do/resume', { run }) }
-      : { label, command: (isErasureCancelled(record) ? returnCommand : enableCommand)(host) },
+      : { label, command: (isLeftErased(record) ? returnCommand : enableCommand)(host) },
   ];
 }
 

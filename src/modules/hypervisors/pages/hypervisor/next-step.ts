@@ -16,7 +16,7 @@ import { hasOnlyDryRuns } from '../../options/timetable.ts';
 import type { HypervisorStatus } from '../../outlook/fleet/hypervisor-status.ts';
 import type { TonightsPlan } from '../../outlook/fleet/tonight.ts';
 import { returnCommand } from '../../tables/hand-back.ts';
-import { isErasureCancelled } from '../../tables/reboots.ts';
+import { isLeftErased } from '../../tables/reboots.ts';
 import { readMoreAction } from '../obstacle-manual.ts';
 
 /** Returns a function that gives the next step for one or more hypervisors in the same state. */
@@ -81,7 +81,8 @@ function stepAfterFailure(visit: Visit, name: string, runId: string): HtmlConten
   const canResume = eachNeed(needs).some(
     (need) => need.run === runId && need.forms.some(({ form }) => form === 'resume'),
   );
-  if (isErasureCancelled(observed.get(name)?.reboot))
+  const record = observed.get(name)?.reboot;
+  if (record !== undefined && isLeftErased(record) && (record.isCancelled || !canResume))
     return html`Fix the cause, then run <code>${returnCommand(name)}</code>.`;
   if (!canResume) return 'Fix the cause, then enable the hypervisor in Nova.';
   return html`Fix the cause, then ${formLink(visit, { form: 'resume', label: 'resume the run', subject: { run: runId } })}.`;

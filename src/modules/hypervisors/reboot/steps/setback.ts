@@ -14,6 +14,8 @@ interface NotRebooted {
   readonly kind: 'not-rebooted';
   readonly obstacle: Reason<ObstacleCode>;
   readonly error?: Error;
+  /** The error of the step that was refused, for a machine that cannot return as it is. */
+  readonly refusal?: Error;
   /** The only obstacle is that the daemon has resumed the run. */
   readonly isSecondLook?: boolean;
   /** Nothing has been installed, so no update can be to blame for what happens to the machine. */
@@ -47,7 +49,11 @@ export function wasStepRefused(code: string | undefined): boolean {
 export function toSetback(during: FailedReboot['during'], error: Error): Setback {
   const code = codeOf(error);
   if (wasStepRefused(code))
-    return { ...notRebooted(asReason('not-ready', error.message)), isSecondLook: code === NOT_IN_RETRY };
+    return {
+      ...notRebooted(asReason('not-ready', error.message)),
+      refusal: error,
+      isSecondLook: code === NOT_IN_RETRY,
+    };
   return { kind: 'failed', during, error };
 }
 

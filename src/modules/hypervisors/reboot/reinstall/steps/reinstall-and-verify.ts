@@ -45,7 +45,8 @@ export async function reinstallAndVerify(
   );
   if (!reboot.ok) return failedReboot(reboot.error);
   if (reboot.value.kind !== 'not-rebooted') return reboot.value;
-  return failedReboot(reboot.value.error ?? new PermanentError(reboot.value.obstacle.facts.finding));
+  const { error, refusal, obstacle } = reboot.value;
+  return failedReboot(error ?? refusal ?? new PermanentError(obstacle.facts.finding));
 }
 
 async function tryEvenIfCancelled<T>(act: () => Promise<T>): Promise<TriedStep<T>> {

@@ -17,6 +17,8 @@ import { type VirtualClock, virtualClock } from './virtual-clock.ts';
 interface SimulatedWorld {
   /** Number of callers that wait for an event there. */
   readonly waiting: number;
+  /** How many of those are programs on its machines, and no runs. */
+  readonly detached?: number | undefined;
   /** Time of the next event there; undefined if there is none. */
   readonly nextAt: number | undefined;
   /** Processes all events up to that time. */
@@ -121,7 +123,7 @@ export async function openVirtualEngine<Clients extends object>(
       await turn();
       signal?.throwIfAborted();
       // A run is still working unless it is in a pause or is waiting for the simulated world.
-      const isBusy = clock.busy > 0 || active.size > clock.pausing + world.waiting;
+      const isBusy = clock.busy > 0 || active.size > clock.pausing + world.waiting - (world.detached ?? 0);
       idle = isBusy ? 0 : idle + 1;
       // Without this, the loop would keep a core busy while Redis or a worker thread needs it.
       if (clock.busy > 0) await clock.settled();

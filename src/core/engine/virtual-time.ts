@@ -57,6 +57,9 @@ export function followedByDate(world: World, onTime?: (now: number) => void): Wo
     get waiting() {
       return world.waiting;
     },
+    get detached() {
+      return world.detached;
+    },
     get nextAt() {
       return world.nextAt;
     },

@@ -22,6 +22,7 @@ interface Waiter {
   /** Time at which the condition holds at the latest, if known. */
   readonly at: number | undefined;
   readonly resolve: () => void;
+  readonly isDetached?: true;
 }
 
 const KEPT_DELETED = 1000;
@@ -108,7 +109,22 @@ export class World {
     }
   }
 
-  /** Number of waiting callers. */
+  /** Lets a program sleep that outlasts its connection. Whoever follows it waits by itself, so this is no further caller. */
+  async sleepDetached(ms: number, signal: AbortSignal): Promise<void> {
+    const end = this.now + ms;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#waiters.add({ until: () => signal.aborted || this.now >= end, at: end, resolve, isDetached: true });
+    this.look();
+    await promise;
+    signal.throwIfAborted();
+  }
+
+  /** Number of programs in `sleepDetached`. */
+  get detached(): number {
+    return [...this.#waiters].filter(({ isDetached }) => isDetached).length;
+  }
+
+  /** Number of waiting callers, including those programs. */
   get waiting(): number {
     return this.#waiters.size;
   }

@@ -41,3 +41,12 @@ export function memoizeLatest<Args extends readonly [object, ...unknown[]], Resu
     return result;
   };
 }
+
+/** Keeps one result, for arguments of any kind. */
+export function rememberLast<Args extends unknown[], T>(compute: (...args: Args) => T): (...args: Args) => T {
+  let last: { readonly args: Args; readonly result: T } | undefined;
+  return (...args) => {
+    if (last?.args.every((arg, i) => arg === args[i]) !== true) last = { args, result: compute(...args) };
+    return last.result;
+  };
+}

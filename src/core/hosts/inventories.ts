@@ -3,7 +3,7 @@
  * made before it, and a text is parsed only once.
  */
 import { dirname } from 'node:path';
-import { memoizeWeakly } from '../../common/memoize.ts';
+import { memoizeWeakly, rememberLast } from '../../common/memoize.ts';
 import type { Config } from '../config/read-config.ts';
 import { parseYamlFile } from '../config/read-yaml.ts';
 import { readDataFile } from '../installation/data-files.ts';
@@ -76,12 +76,4 @@ function inTurns<T>(read: () => Promise<T>): () => Promise<T> {
       present = reading.catch(() => {});
       return reading;
     }));
-}
-
-function rememberLast<Args extends unknown[], T>(compute: (...args: Args) => T): (...args: Args) => T {
-  let last: { readonly args: Args; readonly result: T } | undefined;
-  return (...args) => {
-    if (last?.args.every((arg, i) => arg === args[i]) !== true) last = { args, result: compute(...args) };
-    return last.result;
-  };
 }

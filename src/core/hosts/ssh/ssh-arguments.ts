@@ -1,6 +1,7 @@
 /** Reads what the arguments of an `ssh` command say about the way to a host. As in OpenSSH, the first value of a setting counts. */
 import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
+import { rememberLast } from '../../../common/memoize.ts';
 
 /** The name is that of `ssh_config` in any case, or a flag such as `-F` that has none. */
 export type SshSetting = readonly [name: string, value: string];
@@ -42,21 +43,27 @@ const HARMLESS = [
   /^(?:Pubkey|Password|KbdInteractive)Authentication$/i,
 ];
 
-/** Undefined if the text has an unclosed quote, or a word that is no option. */
-export function parseSshFlags(text: string): SshSetting[] | undefined {
+// The hosts of a group have the same arguments, and an inventory may have thousands.
+const parseFlags = rememberLast((text: string) => {
   const words = splitWords(text);
   const parsed = words && parseCommand(words);
   return parsed?.destination === undefined ? parsed?.settings : undefined;
+});
+const jumpOfProxy = rememberLast(jumpOfCommand);
+
+/** Undefined if the text has an unclosed quote, or a word that is no option. */
+export function parseSshFlags(text: string): readonly SshSetting[] | undefined {
+  return text === '' ? [] : parseFlags(text);
 }
 
 export function wayOf(settings: readonly SshSetting[], depth = 0): SshWay {
   const first = (name: RegExp): SshSetting | undefined => settings.find(([given]) => name.test(given));
-  const [address, user, port, keyFile] = ['HostName', 'User', 'Port', 'IdentityFile'].map((name) =>
-    first(new RegExp(`^${name}$`, 'i'))?.[1].replace(/^"(.*)"$/s, '$1'),
+  const [address, user, port, keyFile] = [/^HostName$/i, /^User$/i, /^Port$/i, /^IdentityFile$/i].map(
+    (name) => first(name)?.[1].replace(/^"(.*)"$/s, '$1'),
   );
   const [kind = '', given] = first(/^Proxy(?:Jump|Command)$/i) ?? [];
   const isCommand = /command/i.test(kind) && given !== 'none';
-  const proxy = isCommand ? jumpOfCommand(given ?? '', depth) : { jump: given, unused: [] };
+  const proxy = isCommand ? jumpOfProxy(given ?? '', depth) : { jump: given, unused: [] };
   const unused = settings
     .filter(([name, value]) => !USED.test(name) && value !== 'no' && !HARMLESS.some((one) => one.test(name)))
     .map(([name]) => name);

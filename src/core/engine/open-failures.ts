@@ -31,7 +31,7 @@ export interface OpenFailure {
 }
 
 /** A host that a run has left out because of a claim or an outage, and that has not caught up. */
-export interface MissedHost {
+interface MissedHost {
   readonly run: string;
   readonly host: string;
   readonly heldBy: 'claim' | 'outage';

@@ -554,6 +554,8 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
   readonly selectsArmedTargets?: boolean;
   /** Its `read` steps and waits change nothing, so under partial arming they may run commands on any host. */
   readonly readsAnyHost?: boolean;
+  /** Its commands also change hosts that a claim or an outage holds, as those of a backup would. */
+  readonly includeHeldHosts?: boolean;
   /**
    * A run is disarmed once the configuration no longer lets its job make changes, and is then cancelled at its next
    * disruptive step. With this, it waits there until the job is armed again, and so do the runs that it calls.

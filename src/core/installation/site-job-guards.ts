@@ -4,6 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Clients, Context, StepScope } from '../context.ts';
 import type { RegisteredJob } from '../engine/registry.ts';
 import { contributions } from '../module-api/contributions.ts';
+import { withHeldCommands } from './held-commands.ts';
 
 type Ctx = Context<unknown>;
 
@@ -21,7 +22,9 @@ const currentStep = new AsyncLocalStorage<StepScope>();
 
 export function withSiteJobGuards(registered: RegisteredJob<Clients>): RegisteredJob<Clients> {
   const { job } = registered;
-  return { ...registered, job: { ...job, run: async (ctx) => job.run(await guardContext(ctx)) } };
+  const run = async (ctx: Ctx) =>
+    job.run(await guardContext(job.includeHeldHosts ? ctx : withHeldCommands(ctx)));
+  return { ...registered, job: { ...job, run } };
 }
 
 async function guardContext(ctx: Ctx): Promise<Ctx> {

@@ -39,6 +39,18 @@ export const EXEMPTIONS: readonly Mutant[] = [
       ],
     ],
   ),
+  ...mutantsOf(
+    'src/core/installation/held-commands.ts',
+    ['test/core/installation/held-commands.test.ts'],
+    [
+      ['a TypeScript job changes a claimed host', 'await assertNotHeld(name, access);', ''],
+      [
+        'a TypeScript job forgets the hosts that it has begun',
+        'for (const name of names) begun.add(name);',
+        '',
+      ],
+    ],
+  ),
   ...mutantsOf('src/core/yaml-jobs/phases.ts', HELD, [
     ['a migration runs without a held host', 'between.some(makesChanges) || ', ''],
   ]),

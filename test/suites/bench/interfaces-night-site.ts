@@ -51,7 +51,9 @@ export async function openNightSite(hosts: number, { isPatched = false } = {}) {
     return { cpuSeconds: cpuSeconds(), stallMs: await daemon.takeStall() };
   }
 
-  return { ...site, servers: Object.keys(simulator.world.state.servers).length, measure };
+  const listServers = () => Object.values(simulator.world.state.servers);
+  const countRunning = (): number => listServers().filter(({ domain }) => domain?.running).length;
+  return { ...site, servers: listServers().length, countRunning, measure };
 }
 
 /** Every mirror has a new kernel, unless the cloud is patched. Every second server boots from a volume. */

@@ -21,6 +21,7 @@ const parts: Readonly<Record<string, Part>> = {
   start: async (hosts, rounds) => (await import('./interfaces-start.ts')).measureStart(hosts, rounds),
   'dry-run': async (hosts) => (await import('./interfaces-night.ts')).measureDryRun(hosts),
   outage: async (hosts) => (await import('./interfaces-night.ts')).measureOutagePreviews(hosts),
+  shutdown: async (hosts) => (await import('./interfaces-shutdown.ts')).measureShutdown(hosts),
   life: async (hosts) => (await import('./interfaces-night.ts')).measureLifePreviews(hosts),
   jobs: async (hosts) => (await import('./interfaces-night.ts')).measureJobs(hosts),
   platforms: async (hosts) => (await import('./interfaces-platforms.ts')).measurePlatforms(hosts),

@@ -110,7 +110,7 @@ const OUTAGE = /planned the outage|outage of .* new date|new date.* outage/;
 /** An event with one of these sentences needs something that demands it. */
 const NEEDS_CAUSE = [
   /-migrated it from|shut it down|moved \d+ servers? away|shut \d+ servers? down|told it to reboot|booted kernel \S+\.$/,
-  /Nightshift enabled|claimed it|began to drain it|planned the (?:outage|retirement)/,
+  /Nightshift enabled|(?<!has )claimed it|began to drain it|planned the (?:outage|retirement)/,
 ];
 
 function hasAsked({ nova }: Site, action: string, server: string, at: number): boolean {
@@ -294,10 +294,13 @@ function* compareCounts(
 export function* stays({ histories, earlier }: Look): Iterable<string> {
   for (const [subject, shown] of earlier.at(-1)?.histories ?? []) {
     const events = histories.get(subject) ?? [];
-    // Consecutive nights in which a host is left out are one line, with the time of the last.
+    // Consecutive nights in which a host is left out are one line, with the time of the last. So is a job's repeated note.
     const isKept = (old: ToldEvent): boolean =>
       events.some(
-        ({ at, code }) => code === old.code && (at === old.at || (code === 'left-out' && at > old.at)),
+        ({ at, code, text }) =>
+          code === old.code &&
+          (at === old.at ||
+            (at > old.at && (code === 'left-out' || (code === 'noted' && text === old.text)))),
       );
     for (const { code, text } of shown.filter((old) => !isKept(old)))
       yield `the history of ${subject} has lost "${code}": ${text}`;

@@ -46,6 +46,11 @@ export async function describeStart(
   return reportText`${work && !acting ? 'previewed' : (work?.verb ?? 'started')} ${name}`;
 }
 
+/** Adds the members of a group to the sentence that names it, because the group may have others later. */
+export function withHosts(did: ReportText, hosts: readonly string[] = []): ReportText {
+  return hosts.length === 0 ? did : reportText`${did} (${formatList(hosts, MOST_NAMED)})`;
+}
+
 /** ` on web01 and web02`, if the run is limited to some of the hosts of its job. */
 function nameHosts({ options }: JobWithOptions): string {
   const hosts = WithHosts.safeParse(options).data?.[ONLY_HOSTS] ?? [];

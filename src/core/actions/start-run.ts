@@ -26,7 +26,7 @@ import { ONLY_HOSTS } from '../yaml-jobs/options.ts';
 import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
 import { InvalidField, keepResult } from './action.ts';
 import { findJob } from './find-job.ts';
-import { describeStart } from './name-work.ts';
+import { describeStart, withHosts } from './name-work.ts';
 import { findOwnOptions } from './own-options.ts';
 import { recordRunAction } from './record-run-action.ts';
 
@@ -46,6 +46,8 @@ export interface RunRequest {
   readonly why?: string;
   /** For the activity, if the request is more than a start. */
   readonly did?: string;
+  /** For the activity, if the options name only a group of hosts. */
+  readonly hosts?: readonly string[];
   /** Idempotency key: the same request within a day returns the same run. */
   readonly request?: IdempotentRequest;
   /** See `NewRun`. */
@@ -95,7 +97,11 @@ export async function startRun<Clients extends object>(
     retry: request.retry,
     // A mail that starts a job is no person's activity.
     ...(request.trigger.kind !== 'mail' && {
-      audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why, did },
+      audit: {
+        via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'),
+        why,
+        did: withHosts(did, request.hosts),
+      },
     }),
     ...(request.request === undefined ? {} : { request: request.request }),
   });

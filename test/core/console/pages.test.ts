@@ -178,7 +178,7 @@ describe('the pages', () => {
   it('the web console shows a read-only user what needs attention and who can act on it, but no action buttons', async () => {
     const { text, html } = await (await ConsoleClient.signedIn(server.url, READ)).open('/');
     expect(text).toMatch(
-      /2 items need attention.*May db-1 stop\?.*If nobody acts by .*with the answer "no".*Only kim can make changes.*Nova is down/,
+      /2 items need attention.*May db-1 stop\?.*If nobody acts by .*The answer will be "no".*Only kim can make changes.*Nova is down/,
     );
     expect(html).not.toContain('/do/');
   });

@@ -1,10 +1,12 @@
 /** Stories that are no pair of the table, because their point is what the pages say days later. Only the test of truth judges them. */
+
 import { Agenda } from '../promises/agenda.ts';
 import type { EventName } from '../promises/events/index.ts';
 import type { Site } from '../promises/site/site.ts';
 import { openSiteFor } from './play.ts';
 import { on, type Row } from './rows.ts';
 import { watchTruth } from './truth/index.ts';
+import { previewFirst } from './truth/previews.ts';
 
 interface Story extends Pick<Row, 'fleet' | 'configure'> {
   /** Each has its name, its host if it has one, its start and its end. */
@@ -57,6 +59,16 @@ export const STORIES: Readonly<Record<string, Story>> = {
       ['host dies', 'hv03', on(4, 10), on(4, 13)],
     ],
     end: on(11, 10),
+  },
+  'a retirement and an outage follow their previews': {
+    fleet: [...plain(5), [1, 1]],
+    configure: previewFirst,
+    events: [
+      ['retirement', 'hv01', on(0, 12), on(3, 8)],
+      ['planned outage', 'hv06', on(1, 12), on(5, 8)],
+    ],
+    end: on(5, 9),
+    isInCi: true,
   },
   'a retired host leaves Nova': {
     fleet: plain(5),

@@ -15,6 +15,7 @@ import {
   type RedisActionContext,
   timeField,
 } from '../../../core/actions/action.ts';
+import { withHosts } from '../../../core/actions/name-work.ts';
 import { warnIfUnattended } from '../../../core/actions/no-daemon.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
@@ -204,7 +205,7 @@ async function requestChange(
   const key = `${row.name} ${randomUUID().slice(0, 8)}`;
   await control.setRow(
     { table: MAINTENANCE_CHANGES, key, value },
-    { by, why, did: describeChange(row, value) },
+    { by, why, did: withHosts(describeChange(row, value), listUnnamedHosts(row, value)) },
   );
   await recordChange({ control, by }, row, value, why).catch(keepResult);
   return engine.jobs.has(DRAIN_JOB) ? engine.create({ ...describeNextRun(row), acting: true }) : row.run;
@@ -231,6 +232,12 @@ function recordChange(
     );
   const what = `asked for its return from ${formatPurpose(origin.purpose)}${acceptChanges ? ', and accepted all changes' : ''}`;
   return recordDeed(context, hosts, { ...origin, code: 'action', facts: { what, reason } });
+}
+
+/** The hosts of a maintenance that is named after aggregates, if the change concerns all of them. */
+function listUnnamedHosts(row: Maintenance, change: EndChange): string[] {
+  const isForAll = change.kind === 'new-end' || change.hosts.length === Object.keys(row.hosts).length;
+  return isForAll && Object.keys(row.aggregates ?? {}).length > 0 ? listOpenHosts(row) : [];
 }
 
 function describeChange(row: Maintenance, change: EndChange): ReportText {

@@ -1,6 +1,7 @@
 /** The operator action `drain`, which starts the maintenance of a hypervisor or previews it. */
 
 import { z } from 'zod';
+import { byName, isSameHost } from '../../../common/names.ts';
 import { asSentence } from '../../../common/text/sentence.ts';
 import { deadlineFrom, FROM_FORMATS } from '../../../common/time/parse-deadline.ts';
 import {
@@ -15,7 +16,9 @@ import {
 import { startRun } from '../../../core/actions/start-run.ts';
 import { triggerOf } from '../../../core/engine/runs/attended.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
+import { listWords } from '../names/maintenance-name.ts';
 import { MaintenanceOptions } from '../options/maintenance-options.ts';
+import { LAST_SEEN } from '../tables/last-seen.ts';
 
 const params = z.object({ hypervisor: z.string().min(1) });
 
@@ -84,7 +87,7 @@ export const DRAIN_HYPERVISOR = defineAction({
 
 export function formatStarted({ run, dryRunBecause }: z.output<typeof StartedDrain>): string {
   return dryRunBecause === undefined
-    ? `Started the drain in run ${run}.`
+    ? `Started the run ${run}.`
     : `This is a dry run, so nothing will be changed. ${asSentence(dryRunBecause)}`;
 }
 
@@ -118,6 +121,7 @@ export async function startDrain(
     go,
     trigger,
     via: context.via,
+    hosts: await listHostsIfAggregates(hypervisor, context),
     why: reason,
   });
   return {
@@ -125,6 +129,17 @@ export async function startDrain(
     acting: permission.acting,
     dryRunBecause: permission.acting ? undefined : permission.why,
   };
+}
+
+/** The hypervisors that these names stand for, as last seen. Empty unless one of the names is an aggregate. */
+async function listHostsIfAggregates(typed: string, { control }: ActionContext): Promise<string[]> {
+  const words = listWords(typed);
+  const seen = [...(await control.rows(LAST_SEEN))];
+  const members = seen.filter(([, { aggregates }]) => aggregates.some((name) => words.includes(name)));
+  const named = seen.filter(([name]) => words.some((word) => isSameHost(word, name)));
+  return members.length === 0
+    ? []
+    : [...new Set([...members, ...named].map(([name]) => name))].toSorted(byName);
 }
 
 function parseFrom(text: string, context: ActionContext, field = 'from'): Date {

@@ -40,8 +40,8 @@ export function campaignProgress(
   const notRebootedCount = Math.max(0, countedAsDone - ended.length);
   const remainingCount = Math.max(0, total - ended.length - notRebootedCount - inProgress.length);
   return [
-    ...countBadges(ended.map((tile) => (tile.tone === 'done' ? { ...tile, word: 'rebooted' } : tile))),
-    { tone: 'held', word: 'not rebooted', count: notRebootedCount },
+    ...countBadges(ended.map((tile) => (tile.tone === 'done' ? { ...tile, word: 'done' } : tile))),
+    { tone: 'held', word: 'left out', count: notRebootedCount },
     ...countBadges(inProgress),
     { tone: 'next', word: 'remaining', count: remainingCount },
   ];

@@ -332,11 +332,6 @@ export function isRetirement({
   return outage?.isFinal === true;
 }
 
-/** What people call a maintenance with a date. */
-export function nameKind(row: Parameters<typeof isRetirement>[0]): string {
-  return isRetirement(row) ? 'retirement' : 'outage';
-}
-
 function withAdded(row: Maintenance, added: AddedHosts | undefined): Maintenance {
   if (added === undefined) return row;
   return {

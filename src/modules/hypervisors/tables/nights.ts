@@ -1,4 +1,5 @@
 /** The record of a night. It is kept after the runs that wrote it have been deleted. */
+
 import { SCHEDULED_RUN, topRunOf } from '../../../common/run-names.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { EpochMs, Present } from '../../../common/time/instant.ts';
@@ -6,6 +7,7 @@ import { wallClockAt } from '../../../common/time/local-time.ts';
 import { type SiteWindow, windowAt } from '../../../common/time/window.ts';
 import { type ConvertedTable, defineConvertedTable, defineTable } from '../../../core/engine/table-name.ts';
 import type { StartedVerdict } from '../names/verdict.ts';
+import { type CampaignWork } from '../names/work.ts';
 import type { ForecastRecord } from './forecasts.ts';
 
 /** The totals of each night, by its date. Every night with a record has a row. */
@@ -64,6 +66,8 @@ export type RebootEntry = {
   readonly verdict: StartedVerdict | 'running';
   /** It was given back to somebody who keeps it disabled, and not to service. */
   readonly isTakenOver?: true | undefined;
+  /** Absent for a reboot. */
+  readonly work?: CampaignWork | undefined;
   /** The system with which it was reinstalled. */
   readonly system?: string | undefined;
   readonly why: string;

@@ -192,7 +192,7 @@ describe('the details of a run', () => {
         '  hv03  Succeeded.',
         'plan  done   41 s',
         expect.stringMatching(/^Options +hosts=hv01 script=if a; then b; .{40,50}…$/),
-        'Version  sha256:abc',
+        'Version  abc',
       ]),
     );
   });

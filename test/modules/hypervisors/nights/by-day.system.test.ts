@@ -27,9 +27,7 @@ it.for([
     const figures = pages.map(
       (page) => /Nightshift rebooted.*?\.[^]*?Window used[^]*?(Work ran[^<]*)/.exec(page)?.[1],
     );
-    const totals = /Still needing a reboot[^]*?\/nights\/2027-01-11[^]*?<\/tr>/.exec(
-      await site.read('/nights'),
-    );
+    const totals = /Left to do[^]*?\/nights\/2027-01-11[^]*?<\/tr>/.exec(await site.read('/nights'));
     const [rebooted, left] = totals![0]
       .replaceAll(/<[^>]*>/g, ' ')
       .trim()

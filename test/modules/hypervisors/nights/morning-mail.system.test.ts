@@ -24,7 +24,7 @@ it('names the hypervisors that the forecast of this night finds out of reach', a
   await site.pass(2 * HOUR_MS);
 
   expect(latestMail(site)).toContain(`hv2 and hv3 ${OUT_OF_REACH}`);
-  const text = 'No hypervisor can be rebooted until somebody acts.';
+  const text = 'The campaign cannot go on until somebody acts.';
   expect((await site.status()).facts).toContainEqual({ label: 'Tonight', text });
 });
 

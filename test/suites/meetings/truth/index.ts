@@ -1,15 +1,27 @@
 /** The test of truth: reads the pages as people do, each evening and whenever the cloud has come to rest, and compares them with the world. */
+
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Agenda } from '../../promises/agenda.ts';
 import { stamp } from '../../promises/checker/check.ts';
 import type { Site } from '../../promises/site/site.ts';
+import { activity } from './activity.ts';
 import { type Look, type Rule, takeLook } from './look.ts';
 import { past, stays } from './past.ts';
-import { EVENING_HOUR } from './plan.ts';
+import { EVENING_HOUR, plan } from './plan.ts';
 import { present } from './present.ts';
-import { links } from './words.ts';
+import { previews } from './previews.ts';
+import { links, words } from './words.ts';
 
-const RULES: Readonly<Record<string, Rule>> = { present, past, stays, links };
+const RULES: Readonly<Record<string, Rule>> = {
+  present,
+  past,
+  stays,
+  plan,
+  previews,
+  activity,
+  words,
+  links,
+};
 const REST_MS = 12 * MINUTE_MS;
 
 /** Call it before the story begins. The function that it returns takes a last look, and says what was wrong at any look. */

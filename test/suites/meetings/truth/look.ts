@@ -16,8 +16,11 @@ interface ListedHost {
 
 interface PlannedNight {
   readonly night: string;
-  readonly hypervisors: readonly unknown[];
-  readonly outages: readonly unknown[];
+  readonly hypervisors: readonly string[];
+  readonly erasures: readonly string[];
+  readonly possibleErasures: readonly string[];
+  readonly moves: readonly { readonly servers: readonly string[] }[];
+  readonly outages: readonly { readonly hypervisors: readonly string[] }[];
 }
 
 export interface Look {
@@ -32,6 +35,8 @@ export interface Look {
   readonly hypervisors: readonly ListedHost[];
   readonly nights: readonly PlannedNight[];
   readonly status: { readonly facts: unknown; readonly needs: readonly { readonly headline: string }[] };
+  /** Newest first. */
+  readonly activity: readonly { readonly via: string; readonly what: string }[];
   /** Oldest first. */
   readonly earlier: readonly Look[];
 }
@@ -55,6 +60,7 @@ export async function takeLook(
   const { hypervisors } = await site.readJson<Pick<Look, 'hypervisors'>>('/hypervisors');
   const { nights } = await site.readJson<Pick<Look, 'nights'>>('/forecast');
   const status = await site.readJson<Look['status']>('/status');
+  const { entries: activity } = await site.readJson<{ entries: Look['activity'] }>('/activity?limit=1000');
   for (const path of ['/', '/hypervisors', '/nights', '/maintenances', '/activity']) await read(path);
   if (nights[0] !== undefined) await read(`/nights/${nights[0].night}`);
 
@@ -80,7 +86,7 @@ export async function takeLook(
     if (pages.has(path) && !path.startsWith('/hypervisors/')) followed.add(path);
   }
   const now = site.world.now;
-  return { site, now, pages, refused, histories, hypervisors, nights, status, earlier };
+  return { site, now, pages, refused, histories, hypervisors, nights, status, activity, earlier };
 }
 
 export function isServer(subject: string): boolean {

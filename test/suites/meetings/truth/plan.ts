@@ -20,14 +20,27 @@ export function* plan({ site, earlier, nights, pages }: Look): Iterable<string> 
     const hadNews = history.all.some((one) =>
       [one.from, one.until].some((time) => time > since && time <= at),
     );
-    const planned = evening.nights.find(({ night }) => night === nightOf(at));
-    if (!hadNews && !JSON.stringify(planned ?? '').includes(name))
+    if (hadNews) continue;
+    const night = evening.nights.find((one) => one.night === nightOf(at));
+    const erased = [...(night?.erasures ?? []), ...(night?.possibleErasures ?? [])];
+    // The dates of reboots are a forecast, so a quick night may take a host of a later one. It never erases one unannounced.
+    const isRebootPlanned =
+      erased.includes(name) || evening.nights.some(({ hypervisors }) => hypervisors.includes(name));
+    const isMovePlanned =
+      event.what === 'moved' && night?.moves.some(({ servers }) => servers.includes(event.server));
+    if (!(what === 'erased' ? erased.includes(name) : isRebootPlanned || isMovePlanned))
       yield `"${what}" on ${name} was in no plan for the night of ${nightOf(at)}`;
   }
   const [next] = nights;
-  if (next === undefined || next.hypervisors.length + next.outages.length === 0) return;
-  if (!/hv\d+/.test(wordsOf(pages.get(`/nights/${next.night}`))))
-    yield `the page of the coming night ${next.night} names no host`;
+  const page = wordsOf(pages.get(`/nights/${next?.night}`));
+  const subjects = next && [
+    ...next.hypervisors,
+    ...next.possibleErasures,
+    ...next.moves.flatMap(({ servers }) => servers),
+    ...next.outages.flatMap(({ hypervisors }) => hypervisors),
+  ];
+  for (const name of subjects ?? [])
+    if (!page.includes(name)) yield `the page of the coming night ${next!.night} lacks ${name}`;
 }
 
 function nightOf(at: number): string {

@@ -24,7 +24,10 @@ export function* words({ site, pages, status }: Look): Iterable<string> {
   ];
   const texts = Array.from(pages, ([path, html]): [string, string] => [
     path.replace(/(?<=maintenances\/).*/, '…'),
-    wordsOf(html).replaceAll(/Outages \||no outage is planned/g, ''),
+    wordsOf(html).replaceAll(
+      /Outages and retirements \||no outage is planned|Drains, outages and retirements have/g,
+      '',
+    ),
   ]);
   const said = JSON.stringify([status.facts, status.needs.map(({ headline }) => headline)]);
   for (const [where, text] of [...texts, ['status', said.replaceAll('"', '|')] as const])

@@ -55,6 +55,8 @@ export class History {
   readonly cures: { readonly at: number; readonly command: string; readonly fault: string | undefined }[] =
     [];
   readonly answers: Answer[] = [];
+  /** What people have typed or sent to the API, unless it was refused. */
+  readonly requests: { readonly at: number; readonly via: 'api' | 'cli'; readonly text: string }[] = [];
 
   /** The occurrences of these kinds that have lasted into the period. */
   during(kinds: readonly string[], from: number, until = from): Occurrence[] {

@@ -116,6 +116,7 @@ export async function openSite(
     await daemon?.stayAliveDuring(command);
     const result = await command;
     daemon?.forgetTables();
+    if (result.hasSucceeded) history.requests.push({ at: world.now, via: 'cli', text: words.join(' ') });
     trace(`$ nightshift ${words.join(' ')}\n${result.output.trimEnd()}`);
     return result;
   }
@@ -176,6 +177,8 @@ export async function openSite(
       const text = await response.text();
       trace(`${method} ${path}: ${response.status} ${text.slice(0, 200)}`);
       if (!response.ok && response.status !== 409) throw new Error(`${method} ${path} has failed: ${text}`);
+      if (response.ok)
+        history.requests.push({ at: world.now, via: 'api', text: `${path} ${JSON.stringify(body)}` });
       return response.ok;
     },
     /** Returns whether the command has succeeded. */

@@ -54,7 +54,10 @@ export function summariseNight(entries: readonly NightEntry[]): NightSummary {
     reboots.filter((reboot) => reboot.verdict === verdict).map(({ name }) => name);
   const notRebooted = [...reboots.flatMap(asNotRebooted), ...listLeftByCampaigns(entries, reboots)];
   const reinstalled = reboots.filter(({ system }) => system !== undefined).map(({ name }) => name);
-  const due = entries.flatMap((entry) => (entry.kind === 'campaign' && entry.dueForNewSystem) || []);
+  const due = [
+    ...reboots.flatMap(({ name, work }) => (work === 'reinstallation' ? name : [])),
+    ...entries.flatMap((entry) => (entry.kind === 'campaign' && entry.dueForNewSystem) || []),
+  ];
   return {
     rebooted: listByVerdict(Verdict.rebooted),
     ...(reinstalled.length > 0 && { reinstalled }),
@@ -121,11 +124,15 @@ export function nightHeadline(summary: NightSummary): string {
       ? []
       : [`${formatCount(others.length, `${noun} was`, `${noun}s were`)} not ${nameUndone(others, summary)}`]),
   ];
-  const work = describeWork(rebooted.length - reinstalled.length, reinstalled.length);
+  const work =
+    rebooted.length === 0
+      ? `${nameUndone([...failed, ...others], summary)} no hypervisors`
+      : describeWork(rebooted.length - reinstalled.length, reinstalled.length);
+  const soFar = rebooted.length === 0 ? '' : ` has ${work} so far and`;
   return [
     inProgress.length === 0
       ? `Nightshift ${work}.`
-      : `Nightshift has ${work} so far and is working on ${formatList(inProgress, 3)}.`,
+      : `Nightshift${soFar} is working on ${formatList(inProgress, 3)}.`,
     ...(clauses.length === 0 ? [] : [`${clauses.join(', and ')}.`]),
   ].join(' ');
 }
@@ -148,13 +155,8 @@ function describeWork(rebooted: number, reinstalled: number): string {
 
 /** What people have had done outside the window. Undefined if that has touched nothing. */
 export function describeDayWork(entries: readonly NightEntry[]): string | undefined {
-  const {
-    rebooted,
-    reinstalled = [],
-    inProgress,
-    notRebooted,
-    moves,
-  } = summariseNight(entries.filter(({ kind }) => kind !== 'campaign'));
+  const summary = summariseNight(entries.filter(({ kind }) => kind !== 'campaign'));
+  const { rebooted, reinstalled = [], inProgress, notRebooted, moves } = summary;
   const listWith = (state: NotRebooted['state']) =>
     notRebooted.flatMap((group) => (group.state === state ? group.names : []));
   const tell = (names: readonly string[], singular: string, plural: string): string[] =>
@@ -162,6 +164,7 @@ export function describeDayWork(entries: readonly NightEntry[]): string | undefi
   const count = (servers: number, what: string): string[] =>
     servers === 0 ? [] : [`${formatCount(servers, 'server was', 'servers were')} ${what}.`];
   const { migrated = 0, retried = 0, stopped = 0, cold = 0 } = moves;
+  const undone = nameUndone(listWith('returned'), summary);
   const sentences = [
     ...tell(
       rebooted.filter((name) => !reinstalled.includes(name)),
@@ -170,7 +173,7 @@ export function describeDayWork(entries: readonly NightEntry[]): string | undefi
     ...tell(reinstalled, ...formatDone('reinstallation')),
     ...tell(inProgress, 'is in progress', 'are in progress'),
     ...tell(listWith('failed'), 'failed', 'failed'),
-    ...tell(listWith('returned'), 'was not rebooted', 'were not rebooted'),
+    ...tell(listWith('returned'), `was not ${undone}`, `were not ${undone}`),
     ...count(migrated + retried, 'live-migrated'),
     ...count(stopped + cold, 'shut down'),
   ];

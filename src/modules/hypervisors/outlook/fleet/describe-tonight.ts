@@ -31,7 +31,7 @@ export function describeTonight(
   { isAnnounced = false, lacksDaemon = false } = {},
 ): ReportText | undefined {
   if (plan.kind === 'none') return undefined;
-  if (plan.kind === 'needs-somebody') return 'No hypervisor can be rebooted until somebody acts.';
+  if (plan.kind === 'needs-somebody') return 'The campaign cannot go on until somebody acts.';
   if (plan.kind === 'awaits-servers')
     return 'The remaining hypervisors will be rebooted once their servers have ended.';
   if (plan.kind === 'delayed')

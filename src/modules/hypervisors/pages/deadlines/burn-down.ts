@@ -41,9 +41,9 @@ export function burnDownCard(
   const summary =
     last.left === 0
       ? `No hypervisor was known to need a reboot after the night of ${shortDay(last.date)}.`
-      : `${last.left} of ${last.hypervisors} hypervisors still needed a reboot after the night of ${shortDay(last.date)}.`;
+      : `${last.left} of ${last.hypervisors} hypervisors were left to do after the night of ${shortDay(last.date)}.`;
   const rows = nights.map(({ date, rebooted, left }) => [shortDay(date), rebooted, left]);
-  return card(captioned('Campaign', 'Hypervisors that needed a reboot after each night'), [
+  return card(captioned('Campaign', 'Hypervisors that were left to do after each night'), [
     html`<div class="split">${chart}<div class="aside">
       <div><p class="total">${summary}</p>${stackedBar(parts, last.hypervisors)}</div>
       ${last.left > 0 && describeForecast(forecast, last.left, zone)}

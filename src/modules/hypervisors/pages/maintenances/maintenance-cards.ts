@@ -9,6 +9,7 @@ import { byTone, type Tone } from '../../../../core/console/parts/icons.ts';
 import { asTypedTime, onPage } from '../../../../core/console/parts/times.ts';
 import type { Visit } from '../../../../core/console/visit.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
+import { formatSet } from '../../names/maintenance-name.ts';
 import { maintenanceNoun, maintenanceWork, WORDS } from '../../names/work.ts';
 import { nameExactly } from '../../outlook/maintenances/choose-maintenance.ts';
 import { describeMaintenanceState, STAGE_NAMES } from '../../outlook/maintenances/describe-maintenance.ts';
@@ -41,7 +42,7 @@ export function stageBadge(row: Maintenance, hypervisor: string, now: EpochMs): 
 
 /** `Outage of rack-b`. */
 export function titleOfMaintenance(row: Pick<MaintenanceFacts, 'name' | 'outage'>): string {
-  return `${capitalised(maintenanceNoun(row))} of ${shortened(row.name, 60)}`;
+  return `${capitalised(maintenanceNoun(row))} of ${shortened(formatSet(row.name), 60)}`;
 }
 
 /** Each maintenance with its state and its dates. Nothing if there is none. */

@@ -83,7 +83,7 @@ function hypervisorsCard(visit: Visit, night: ComingNight): HtmlContent {
 function maintenancesCard(visit: Visit, { moves, outages }: ComingNight): HtmlContent {
   const { maintenances = [] } = visit.overview;
   const rows = [
-    ...moves.map(({ servers, ...one }) => ({ ...one, what: 'Moved', servers })),
+    ...moves.map(({ servers, ...one }) => ({ ...one, what: 'To be moved', servers })),
     ...outages.map(({ shutdowns, ...one }) => ({
       ...one,
       work: 'outage' as const,

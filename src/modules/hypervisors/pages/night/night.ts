@@ -153,7 +153,7 @@ export async function nightsPage(visit: Visit): Promise<ConsolePage> {
     };
   const list = paged(visit, 'from', newestFirst, (page) =>
     table(
-      ['Night', 'Hypervisors rebooted', 'Still needing a reboot'],
+      ['Night', 'Hypervisors done', 'Left to do'],
       page.map(([date, { rebooted, left }]) => [nightLink(date), rebooted, left]),
     ),
   );

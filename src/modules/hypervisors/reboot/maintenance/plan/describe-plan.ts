@@ -58,7 +58,7 @@ export function describeOutagePlan(
   reader: Reader,
 ): StructuredReport {
   const { zone, now } = reader;
-  const closing = plan.closeAt <= now ? 'now on' : formatInstant(plan.closeAt, zone, now);
+  const closing = plan.closeAt <= now ? 'In a few minutes' : `From ${formatInstant(plan.closeAt, zone, now)}`;
   const isOne = listWords(request.name).length === 1;
   const isRefused = plan.refusals.length > 0;
   const sections: ReportSection[] = [
@@ -68,7 +68,7 @@ export function describeOutagePlan(
     },
     {
       key: 'closing',
-      text: isRefused ? '' : `From ${closing} ${isOne ? 'it takes' : 'they take'} no new servers.`,
+      text: isRefused ? '' : `${closing} ${isOne ? 'it takes' : 'they take'} no new servers.`,
     },
     describeMoves(plan.servers, reader),
     describeStops(plan, reader),

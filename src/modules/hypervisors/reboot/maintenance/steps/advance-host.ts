@@ -3,14 +3,13 @@
 import { asSentence } from '../../../../../common/text/sentence.ts';
 import type { EpochMs } from '../../../../../common/time/instant.ts';
 import { failingInsteadOfWaiting } from '../../../drain/stop-and-start/steps/without-waiting.ts';
-import { formatSet } from '../../../names/maintenance-name.ts';
+import { formatMaintenanceName } from '../../../names/work.ts';
 import type { MaintenanceContext as Ctx } from '../../../options/maintenance-options.ts';
 import {
   isRetirement,
   listOpenHosts,
   type Maintenance,
   maintenancesOf,
-  nameKind,
   narrowTo,
   withHostUpdates,
 } from '../../../tables/maintenances.ts';
@@ -51,7 +50,7 @@ export async function advanceHost(ownCtx: Ctx, run: string): Promise<Maintenance
   });
   const { stage, problem } = row.hosts[name]!;
   ctx.report({
-    headline: `${name} is ${stage.replace('-', ' ')} in the ${nameKind(row)} of ${formatSet(row.name)}.`,
+    headline: `${name} is ${stage.replace('-', ' ')} in ${formatMaintenanceName(row)}.`,
     sections: problem === undefined ? [] : [{ key: 'problem', text: asSentence(problem) }],
   });
   return row;

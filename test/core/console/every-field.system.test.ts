@@ -154,6 +154,7 @@ const FORMS: readonly (readonly [form: string, FormCase])[] = [
   ],
   ['check-connections', {}],
   ['test-mail', {}],
+  ['refresh', { subject: () => ({ job: 'reboot-hypervisors' }) }],
   ['end-session', { subject: () => ({ id: 'lee' }) }],
   ['go-back', { subject: () => ({ kernel: KERNEL }), fields: switches('outsideWindow') }],
   ['reboot', { subject: () => ({ hosts: 'hv01' }), fields: switches('outsideWindow') }],

@@ -17,7 +17,15 @@ import {
 import { csvDownload } from '../parts/csv-download.ts';
 import { hiddenFields } from '../parts/fields.ts';
 import { pathTo } from '../parts/links.ts';
-import { downloadButton, filterForm, filterSelect, hereWith, PAGE_SIZE, searchBox } from '../parts/lists.ts';
+import {
+  chips,
+  downloadButton,
+  filterForm,
+  filterSelect,
+  hereWith,
+  PAGE_SIZE,
+  searchBox,
+} from '../parts/lists.ts';
 import { jobTitle } from '../parts/run-labels.ts';
 import { when } from '../parts/times.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
@@ -56,14 +64,24 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
     filterForm(
       '/activity',
       [
-        hiddenFields({ run: query.run }),
+        hiddenFields({ run: query.run, previews: query.previews }),
         filterSelect(visit, 'who', { '': 'All people', me: 'Only me', all: 'People and daemons' }),
-        filterSelect(visit, 'previews', { '': 'Without previews', shown: 'With previews' }),
         searchBox(visit, 'Person, action, host or reason'),
       ],
       'Filter',
       downloadButton('/activity.csv', 'Export CSV'),
     ),
+    // It is no field of the form, because the export always has every entry.
+    !query.run &&
+      chips(
+        visit,
+        'previews',
+        [
+          ['', 'Without previews'],
+          ['shown', 'With previews'],
+        ],
+        'Previews',
+      ),
     rows.length === 0
       ? empty('No entries on this page match the filter.')
       : card('Recent activity', table(['Action', 'When', 'Source', 'Reason'], rows)),

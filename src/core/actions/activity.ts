@@ -12,7 +12,7 @@ import { DISMISSED_FAILURES } from '../engine/open-failures.ts';
 import type { Answered } from '../engine/runs/records.ts';
 import { PAUSED_SCHEDULES } from '../engine/schedule-pauses.ts';
 import { contributions } from '../module-api/contributions.ts';
-import { formatText } from '../reports/text.ts';
+import { formatText, type ReportText } from '../reports/text.ts';
 import { defineRedisAction, integerUpTo, QueryFlag, type RedisActionContext } from './action.ts';
 
 const ActivitySchema = z
@@ -89,13 +89,15 @@ interface ActivityQuery {
   readonly all: boolean;
   /** Leaves out the dry runs that the console has started in order to show what a job would do. */
   readonly hidesPreviews?: boolean;
+  /** Writes the sentence of an entry. Default: with whole dates, as in an export. */
+  readonly say?: ((did: ReportText) => string) | undefined;
   readonly limit: number;
   readonly cursor?: string | undefined;
 }
 
 /** `labelsOf` returns what a view shows besides the fields of an entry, so that the search finds that too. */
 export async function listActivity(
-  { by, run = '', search = '', hidesPreviews, ...paging }: ActivityQuery,
+  { by, run = '', search = '', hidesPreviews, say, ...paging }: ActivityQuery,
   { engine, zone }: Pick<RedisActionContext, 'engine' | 'zone'>,
   labelsOf: (entry: Activity) => readonly string[] = () => [],
 ): Promise<{ entries: Activity[]; next?: string }> {
@@ -104,14 +106,14 @@ export async function listActivity(
     if ((by !== undefined && stored.by !== by) || !runOf(stored).startsWith(run)) return false;
     if (hidesPreviews && isPreviewEntry(stored, engine)) return false;
     if (search === '') return true;
-    const entry = describeEntry(stored, phrases, zone);
+    const entry = describeEntry(stored, phrases, zone, say);
     return [...Object.values(entry), ...labelsOf(entry)]
       .join(' ')
       .toLowerCase()
       .includes(search.toLowerCase());
   };
   const page = await engine.audit.page({ ...paging, matches });
-  return { ...page, entries: page.entries.map((entry) => describeEntry(entry, phrases, zone)) };
+  return { ...page, entries: page.entries.map((entry) => describeEntry(entry, phrases, zone, say)) };
 }
 
 function isPreviewEntry({ act, via, run }: AuditEntry, { jobs }: RedisActionContext['engine']): boolean {
@@ -168,9 +170,14 @@ export async function describeEntries(entries: readonly AuditEntry[], zone: stri
 }
 
 /** The stored audit trail has the question and the answer of an approval in one text, so that form cannot change. */
-function describeEntry(audited: AuditEntry, phrases: readonly [string, string][], zone: string): Activity {
+function describeEntry(
+  audited: AuditEntry,
+  phrases: readonly [string, string][],
+  zone: string,
+  say = (did: ReportText) => formatText(did, zone),
+): Activity {
   const { act, why, until, did, ...entry } = { ...audited, run: runOf(audited) };
-  if (did !== undefined) return { ...entry, what: formatText(did, zone), why: reasonIn(why, entry.by) };
+  if (did !== undefined) return { ...entry, what: say(did), why: reasonIn(why, entry.by) };
   const [, question, json] = (act === 'approve' && /^(.*): (\{"answer":.*\})$/s.exec(why)) || [];
   if (json !== undefined) {
     const storedAnswer = JSON.parse(json) as Answered;

@@ -337,7 +337,16 @@ const FORMS: readonly (readonly [form: string, FormCase])[] = [
 /** For the forms that filter a page or a download, by their address: a value for each field that changes the answer. */
 const FILTERS: Readonly<Record<string, Values>> = {
   '/search': { q: 'plans' },
-  '/runs': { job: 'fails', state: 'cancelled', mode: 'dry', period: 'day', day: '2020-01-01' },
+  '/runs': {
+    job: 'fails',
+    state: 'cancelled',
+    mode: 'dry',
+    period: 'day',
+    day: '2020-01-01',
+    host: 'nowhere',
+    by: 'nobody',
+    option: 'no=such',
+  },
   '/runs/:id': { filter: 'web2', q: 'no such line', errors: 'on' },
   '/activity': { who: 'all', q: 'no such entry' },
   '/manual': { q: 'kernel' },

@@ -27,7 +27,7 @@ import {
   searchBox,
 } from '../parts/lists.ts';
 import { jobTitle } from '../parts/run-labels.ts';
-import { when } from '../parts/times.ts';
+import { onPage, when } from '../parts/times.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
 
 const FRONT_ENDS: Readonly<Record<string, string>> = {
@@ -40,12 +40,10 @@ const FRONT_ENDS: Readonly<Record<string, string>> = {
 
 export async function activityPage(visit: Visit): Promise<ConsolePage> {
   const { query } = visit;
-  const { entries, next } = await matchingEntries(
-    visit,
-    PAGE_SIZE,
-    query.cursor,
-    !query.previews && !query.run,
-  );
+  const { entries, next } = await matchingEntries(visit, PAGE_SIZE, query.cursor, {
+    hidesPreviews: !query.previews && !query.run,
+    say: (did) => onPage(did, visit),
+  });
   const rows = entries.map((entry) => {
     const { action, title, source } = labelEntry(visit, entry);
     return [
@@ -112,7 +110,7 @@ function matchingEntries(
   visit: Visit,
   limit: number,
   cursor: string | undefined,
-  hidesPreviews = false,
+  view: Pick<Parameters<typeof listActivity>[0], 'hidesPreviews' | 'say'> = {},
 ): ReturnType<typeof listActivity> {
   const { who, run, q: search } = visit.query;
   if (!LIST_ACTIVITY.query?.safeParse({ cursor }).success)
@@ -123,7 +121,7 @@ function matchingEntries(
       all: who === 'all',
       run,
       search,
-      hidesPreviews,
+      ...view,
       limit,
       cursor,
     },

@@ -178,7 +178,7 @@ it('every view shows the true state and end of an outage, until its last host is
     /It returned from the outage of rack-a\. Ended by kim.*disabled it in Nova for the outage.*kim planned the outage of rack-a/,
   );
   expect((await finished.follow('db-1')).text).toMatch(
-    /last saw it\.[^.]*It was started again\..*Nightshift shut it down for the outage of rack-a\./,
+    /This server is on hv3\.[^.]*It was started again\..*Nightshift shut it down for the outage of rack-a\./,
   );
 });
 

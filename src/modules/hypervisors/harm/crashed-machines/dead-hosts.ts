@@ -7,7 +7,7 @@ import { type EpochMs, parseInstants } from '../../../../common/time/instant.ts'
 import type { ListedServer, ServiceState } from '../../../openstack/fleet/cloud.ts';
 import { type Claims, currentClaim } from '../../tables/claims.ts';
 import type { WatchedMachines } from '../../tables/watched-machines.ts';
-import type { LostServer } from '../../tables/watched-servers.ts';
+import { isHostFailure, type LostServer } from '../../tables/watched-servers.ts';
 import { isStillDown } from '../lost-servers/still-down.ts';
 import { LONGEST_SILENCE_MS, stateOfMachine } from './crashes.ts';
 import { isFenced, isRunning } from './judge-machines.ts';
@@ -55,4 +55,19 @@ export function isFollowedAfterDeath(loss: LostServer, machines: WatchedMachines
   const machine = machines[loss.hypervisor];
   const backAt = Math.max(loss.noticedAt, machine?.silence?.endedAt ?? 0);
   return isStillDown(loss) || stateOfMachine(machine, now) === 'silent' || now - backAt < DAY_MS;
+}
+
+/**
+ * What is kept of a loss that is too old to say anything about our work. A server that has died with its host stays in
+ * sight while it is down, like the neighbours that we had not touched.
+ */
+export function keepOldLoss(
+  loss: LostServer,
+  machines: WatchedMachines,
+  now: EpochMs,
+): LostServer | undefined {
+  if (isFollowedAfterDeath(loss, machines, now)) return loss;
+  if (!isHostFailure(loss) || !isStillDown(loss)) return undefined;
+  const { kernel: _kernel, brings: _brings, image: _image, ...rest } = loss;
+  return { ...rest, work: 'hosted', isUntouched: true, isBlamed: false };
 }

@@ -186,7 +186,7 @@ function aboutCard(visit: Visit, tile: FleetTile, claim: ShownClaim | undefined)
     'Next kernel': answer?.need === 'yes' && answer.next !== tile.kernel && answer.next,
     'In Nova': seen?.disabled === undefined ? 'Enabled' : 'Disabled',
     'Last boot': tile.bootedAt && when(tile.bootedAt, visit),
-    'Last seen': when(tile.seenAt, visit),
+    'Last checked': when(tile.seenAt, visit),
   });
   return card('About this hypervisor', facts);
 }

@@ -1,5 +1,7 @@
 /** A lost server counts as down from when Nova shows it so, until it runs again or is deleted. */
+
 import { expect, it } from 'vitest';
+import { keepOldLoss } from '../../../../../src/modules/hypervisors/harm/crashed-machines/dead-hosts.ts';
 import {
   findLaterState,
   isStillDown,
@@ -43,4 +45,23 @@ it.for<[string, LostServer, Parameters<typeof findLaterState>[1], LaterState | u
     expected,
     isDown,
   ]);
+});
+
+it('keeps an old loss of a moved server while that is down with its host, but no longer as a sign against our work', () => {
+  const loss = {
+    id: 'web',
+    name: 'web',
+    work: 'moved',
+    hypervisor: 'hv1',
+    since: 0,
+    run: 'r',
+    noticedAt: 1,
+    isBlamed: true,
+    symptom: { kind: 'host-crashed', at: 1 },
+    fate: 'down',
+  } as const;
+  const keep = (changes: Partial<LostServer>) => keepOldLoss({ ...loss, ...changes }, {}, 1e12);
+
+  expect(keep({})).toMatchObject({ fate: 'down', isUntouched: true, isBlamed: false });
+  expect([keep({ fate: 'settled' }), keep({ symptom: { kind: 'error' } })]).toEqual([undefined, undefined]);
 });

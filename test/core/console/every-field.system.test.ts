@@ -347,7 +347,7 @@ const FILTERS: Readonly<Record<string, Values>> = {
     by: 'nobody',
     option: 'no=such',
   },
-  '/runs/:id': { filter: 'web2', q: 'no such line', errors: 'on' },
+  '/runs/:id': { filter: 'web2', find: 'check', q: 'no such line', errors: 'on' },
   '/activity': { who: 'all', q: 'no such entry' },
   '/manual': { q: 'kernel' },
   '/compliance/updates': { from: '2099-01-01', to: '2020-01-01' },

@@ -8,7 +8,7 @@ export interface Excerpt extends LineRange {
 }
 
 /** A browser lays out this many lines without a noticeable pause, also on a phone. */
-export const EXCERPT_LINES = 400;
+const EXCERPT_LINES = 400;
 const CONTEXT_LINES = 2;
 
 /** `12` or `12-20`, in either order. */

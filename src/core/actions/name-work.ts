@@ -47,7 +47,7 @@ export async function describeStart(
 }
 
 /** Adds the members of a group to the sentence that names it, because the group may have others later. */
-export function withHosts(did: ReportText, hosts: readonly string[] = []): ReportText {
+export function withMembers(did: ReportText, hosts: readonly string[] = []): ReportText {
   return hosts.length === 0 ? did : reportText`${did} (${formatList(hosts, MOST_NAMED)})`;
 }
 

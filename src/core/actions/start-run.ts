@@ -26,7 +26,7 @@ import { ONLY_HOSTS } from '../yaml-jobs/options.ts';
 import { scriptMasker } from '../yaml-jobs/shown-scripts.ts';
 import { InvalidField, keepResult } from './action.ts';
 import { findJob } from './find-job.ts';
-import { describeStart, withHosts } from './name-work.ts';
+import { describeStart, withMembers } from './name-work.ts';
 import { findOwnOptions } from './own-options.ts';
 import { recordRunAction } from './record-run-action.ts';
 
@@ -100,7 +100,7 @@ export async function startRun<Clients extends object>(
       audit: {
         via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'),
         why,
-        did: withHosts(did, request.hosts),
+        did: withMembers(did, request.hosts),
       },
     }),
     ...(request.request === undefined ? {} : { request: request.request }),

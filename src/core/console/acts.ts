@@ -40,7 +40,7 @@ export interface ConsoleAct {
   factsOf?(preview: RunDetails, visit: Visit): string[];
 }
 
-export interface ActVariant {
+interface ActVariant {
   readonly title: string;
   readonly button: string;
   /** For the activity, such as `started the reinstallation of hv07`. */

@@ -8,6 +8,7 @@ import { BREAKERS } from '../../../src/core/breakers/breakers.ts';
 import { handbackDir, handbackIn } from '../../../src/core/installation/handback.ts';
 import { RELEASES } from '../../../src/modules/ai-factory/releases/release-record.ts';
 import { RELEASE_UPDATES } from '../../../src/modules/ai-factory/update/update-progress.ts';
+import { LAST_SEEN } from '../../../src/modules/hypervisors/tables/last-seen.ts';
 import { MAINTENANCES, type Outage } from '../../../src/modules/hypervisors/tables/maintenances.ts';
 import { ADDRESSES } from '../../../src/modules/openstack/owners/delivery-problems.ts';
 import { OWNER_REPLIES } from '../../../src/modules/openstack/owners/tables.ts';
@@ -276,6 +277,15 @@ it.each([
   await site.post('/api/v1/jobs/plans/runs', body);
 
   expect((await readLatest())?.what).toMatch(reads);
+});
+
+it('names the hosts of an aggregate as they are at that time', async () => {
+  const seen = (await site.engine.control.row(LAST_SEEN, 'hv01'))!;
+  await site.put(LAST_SEEN, 'hv01', { ...seen, aggregates: ['rack8'] });
+
+  await site.post('/api/v1/drains/rack8', { from: START, until: END, reason, go: true });
+
+  expect((await readLatest())?.what).toMatch(/^planned the outage of rack8 from .* \(hv01\)$/);
 });
 
 it('reads an entry without a sentence of its own as it was always read', async () => {

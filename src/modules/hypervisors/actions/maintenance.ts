@@ -15,7 +15,7 @@ import {
   type RedisActionContext,
   timeField,
 } from '../../../core/actions/action.ts';
-import { withHosts } from '../../../core/actions/name-work.ts';
+import { withMembers } from '../../../core/actions/name-work.ts';
 import { warnIfUnattended } from '../../../core/actions/no-daemon.ts';
 import type { Engine } from '../../../core/engine/engine.ts';
 import { RefusedError } from '../../../core/engine/errors.ts';
@@ -205,7 +205,7 @@ async function requestChange(
   const key = `${row.name} ${randomUUID().slice(0, 8)}`;
   await control.setRow(
     { table: MAINTENANCE_CHANGES, key, value },
-    { by, why, did: withHosts(describeChange(row, value), listUnnamedHosts(row, value)) },
+    { by, why, did: withMembers(describeChange(row, value), listUnnamedHosts(row, value)) },
   );
   await recordChange({ control, by }, row, value, why).catch(keepResult);
   return engine.jobs.has(DRAIN_JOB) ? engine.create({ ...describeNextRun(row), acting: true }) : row.run;

@@ -18,7 +18,8 @@ import { triggerOf } from '../../../core/engine/runs/attended.ts';
 import { DRAIN_JOB } from '../names/jobs.ts';
 import { listWords } from '../names/maintenance-name.ts';
 import { MaintenanceOptions } from '../options/maintenance-options.ts';
-import { LAST_SEEN } from '../tables/last-seen.ts';
+import type { HypervisorStatus } from '../outlook/fleet/hypervisor-status.ts';
+import { readView } from './read-view.ts';
 
 const params = z.object({ hypervisor: z.string().min(1) });
 
@@ -132,14 +133,16 @@ export async function startDrain(
 }
 
 /** The hypervisors that these names stand for, as last seen. Empty unless one of the names is an aggregate. */
-async function listHostsIfAggregates(typed: string, { control }: ActionContext): Promise<string[]> {
+async function listHostsIfAggregates(typed: string, context: ActionContext): Promise<string[]> {
   const words = listWords(typed);
-  const seen = [...(await control.rows(LAST_SEEN))];
-  const members = seen.filter(([, { aggregates }]) => aggregates.some((name) => words.includes(name)));
-  const named = seen.filter(([name]) => words.some((word) => isSameHost(word, name)));
-  return members.length === 0
-    ? []
-    : [...new Set([...members, ...named].map(([name]) => name))].toSorted(byName);
+  const { hypervisors } = await readView(context.engine, context);
+  const isMember = ({ aggregates }: HypervisorStatus): boolean =>
+    aggregates.some((name) => words.includes(name));
+  if (!hypervisors.some(isMember)) return [];
+  const meant = hypervisors.filter(
+    (host) => isMember(host) || words.some((word) => isSameHost(word, host.name)),
+  );
+  return meant.map(({ name }) => name).toSorted(byName);
 }
 
 function parseFrom(text: string, context: ActionContext, field = 'from'): Date {

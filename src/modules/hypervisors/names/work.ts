@@ -2,21 +2,13 @@
 
 import { formatSet } from './maintenance-name.ts';
 /** A `drain` begins at once, an `outage` has dates, and a `job` is one of the site's own. */
-export const WORKS = [
-  'reboot',
-  'reinstallation',
-  'drain',
-  'outage',
-  'retirement',
-  'defragmentation',
-  'job',
-] as const;
-export type Work = (typeof WORKS)[number];
+export type Work =
+  'reboot' | 'reinstallation' | 'drain' | 'outage' | 'retirement' | 'defragmentation' | 'job';
 
 /** What a campaign does to a hypervisor. */
 export type CampaignWork = Extract<Work, 'reboot' | 'reinstallation'>;
 /** What `nightshift drain` begins or plans. */
-export type MaintenanceWork = Extract<Work, 'drain' | 'outage' | 'retirement'>;
+type MaintenanceWork = Extract<Work, 'drain' | 'outage' | 'retirement'>;
 
 interface Words {
   /** "The … of hv01 has failed." */

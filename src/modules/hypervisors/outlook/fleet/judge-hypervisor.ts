@@ -258,7 +258,7 @@ function labelState(
   reasons: readonly Reason[],
   facts: StoredFacts,
 ): ExplainedLabel {
-  if (facts.maintenance !== undefined) return { label: state === 'failed' ? state : 'in-maintenance', why };
+  if (facts.maintenance !== undefined) return labelMaintenance(facts.maintenance, facts);
   if (state === 'claimed')
     return { label: 'skipped', why: formatText(describeClaim(facts.claim!), facts.site.zone) };
   if (state === 'disabled' && isLeftDisabled(facts)) return { label: 'failed', why };
@@ -268,6 +268,12 @@ function labelState(
   const awaitsReboot = state === 'needs-reboot' || isReserved || isWaitingForServers(facts);
   const byObstacle = awaitsReboot ? labelObstacles(reasons, facts) : undefined;
   return byObstacle ?? (state === 'up-to-date' ? labelUpToDate(why, facts) : { label: state, why });
+}
+
+/** It does not matter here whether a run of the maintenance is at work. */
+function labelMaintenance(maintenance: HostMaintenance, facts: StoredFacts): ExplainedLabel {
+  const { state, why } = judgeMaintenance(maintenance, facts);
+  return { label: state === 'failed' ? state : 'in-maintenance', why };
 }
 
 function labelObstacles(reasons: readonly Reason[], { plan, site }: StoredFacts): ExplainedLabel | undefined {

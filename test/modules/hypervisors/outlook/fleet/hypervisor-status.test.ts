@@ -137,6 +137,17 @@ it.each([
     'rebooted',
   ],
   ['is claimed', { seen, claim: CLAIM }, 'skipped'],
+  [
+    'was patched, and whose reboot has been requested since',
+    {
+      seen: {
+        ...seen,
+        answer: { need: 'no', why: 'it is patched', bootId: 'b', running: '6.1', next: '6.1', at: 1 },
+      },
+      rebootRequest: { by: 'kim', reason: 'BIOS', firmware: true, since: 2 },
+    },
+    'needs-reboot',
+  ],
   ['is in maintenance', { seen, maintenance, activeRun: 'm' }, 'in-maintenance'],
   [
     'failed in maintenance',

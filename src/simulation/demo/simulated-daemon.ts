@@ -5,6 +5,7 @@
 import type { EpochMs } from '../../common/time/instant.ts';
 import type { Clients } from '../../core/context.ts';
 import type { EngineOptions } from '../../core/engine/engine.ts';
+import { RedisDistrusted } from '../../core/engine/errors.ts';
 import type { PeriodicTask } from '../../core/engine/upkeep/periodic-tasks.ts';
 import { openVirtualEngine, type VirtualEngine, type VirtualTime } from '../../core/engine/virtual-engine.ts';
 import type { Installation, Surroundings } from '../../core/installation/installation.ts';
@@ -47,7 +48,10 @@ export async function openSimulatedDaemon({
     },
   });
   const { engine, log } = installation;
-  await wakeOpenRuns(installation);
+  await wakeOpenRuns(installation).catch((error: unknown) => {
+    // A daemon also starts on a Redis that has lost writes, and then waits for an operator.
+    if (!(error instanceof RedisDistrusted)) throw error;
+  });
   const lastTurns = new Map<PeriodicTask, EpochMs>();
   const logFailure = (error: unknown, { what }: PeriodicTask): void =>
     log.warn(`could not ${what}`, { why: String(error) });

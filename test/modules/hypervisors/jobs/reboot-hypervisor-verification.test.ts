@@ -187,7 +187,7 @@ describe('the checks after a reboot', () => {
     const worked = await reboot({ backWithinMinutes: 1 / 60 });
 
     expect(outcomeOf(worked)).toBe(
-      'needs you: hv1 failed its checks. The hypervisor ID in Nova has changed from hv1-1 to hv1-2',
+      'needs you: hv1 failed its checks. The hypervisor ID in Nova has changed from hv1-1 to hv1-2. Before you accept a new ID, check that the host is in its aggregates again',
     );
     expect(hv1().disabled).toContain('nightshift');
   });

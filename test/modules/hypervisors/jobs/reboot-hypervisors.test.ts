@@ -435,7 +435,7 @@ describe('reboot-hypervisors', () => {
       },
       {
         fault: 'registers a second service',
-        why: /^needs you: hv\S+ failed its checks\. The ID of its compute service has changed from service-hv2 to service-hv2-2$/,
+        why: /^needs you: hv\S+ failed its checks\. The ID of its compute service has changed from service-hv2 to service-hv2-2\. Before you accept a new ID/,
         settings: { backWithinMinutes: 1 / 60 },
       },
       {

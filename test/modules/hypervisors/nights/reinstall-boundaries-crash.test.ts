@@ -69,6 +69,19 @@ async function open(withinMinutes = 120) {
   return site;
 }
 
+/** Resolves with what has gone wrong. */
+async function followAdvice(site: ReinstallSite): Promise<string> {
+  const advice = JSON.stringify([site.mailsToOperators(), await site.status()]);
+  expect(advice).not.toContain('--enable');
+  if (advice.includes('orphan return hv1')) return (await site.returnOrphan()).error ?? '';
+  if (!advice.includes('nightshift resume hv1')) {
+    await site.skip(HOUR_MS / 2);
+    return 'no advice';
+  }
+  await site.resume();
+  return (await site.record()).why;
+}
+
 /** They confirm only what is true, and disarm the installer only once they have been warned of it. */
 async function doAsTold(
   site: ReinstallSite,
@@ -83,15 +96,12 @@ async function doAsTold(
   for (let round = 0; round < 8 && hv1.disabled; round += 1) {
     await site.pass(10 * MINUTE_MS);
     if (!hv1.disabled) break;
-    if (!JSON.stringify([site.mailsToOperators(), await site.status()]).includes('orphan return hv1')) {
-      await site.skip(HOUR_MS / 2);
-      continue;
-    }
-    const { error = '' } = await site.returnOrphan();
+    const error = await followAdvice(site);
     told.push(error);
     if (error.includes('set to install at its next boot')) hv1.installsAtBoot = false;
     if (error.includes('command:ended') && isCommandOver()) accepted.push('command:ended');
     if (error.includes('reinstall:system')) accepted.push('reinstall:system');
+    if (error.includes('installed it again') && told.length > 1) accepted.push('reinstall:machine-id');
     await site.accept(...accepted);
   }
   expect(site.disabled(), told.join('\n')).toEqual([]);

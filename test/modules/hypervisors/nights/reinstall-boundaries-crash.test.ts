@@ -88,9 +88,12 @@ async function doAsTold(
   { isCommandOver }: { isCommandOver: () => boolean },
 ): Promise<void> {
   const { world, hv1 } = site;
-  for (const { id, outdated, state } of await site.engine.runs.open())
-    if (outdated || state === 'needs-decision') await site.engine.control.cancel(id, KIM);
-  await site.engine.control.setMode('', KIM);
+  const { runs, control } = site.engine;
+  // The end of a campaign also ends the run of its host.
+  for (const { id, outdated, state } of await runs.open())
+    if ((outdated || state === 'needs-decision') && (await runs.state(id)) === state)
+      await control.cancel(id, KIM);
+  await control.setMode('', KIM);
   const accepted: string[] = [];
   const told: string[] = [];
   for (let round = 0; round < 8 && hv1.disabled; round += 1) {

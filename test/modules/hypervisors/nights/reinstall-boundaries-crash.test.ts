@@ -6,6 +6,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
+import { uncordon } from '../../../../src/simulation/cloud/cordon.ts';
 import { cutPower, powerOn } from '../../../../src/simulation/cloud/power.ts';
 import { settleOn } from '../../../../src/simulation/cloud/servers.ts';
 import {
@@ -69,10 +70,13 @@ async function open(withinMinutes = 120) {
   return site;
 }
 
-/** Resolves with what has gone wrong. */
+/** Takes the most careless way that is offered, and resolves with what has gone wrong. */
 async function followAdvice(site: ReinstallSite): Promise<string> {
   const advice = JSON.stringify([site.mailsToOperators(), await site.status()]);
-  expect(advice).not.toContain('--enable');
+  if (advice.includes('--enable')) {
+    uncordon(site.world, site.hv1);
+    return 'enabled by hand';
+  }
   if (advice.includes('orphan return hv1')) return (await site.returnOrphan()).error ?? '';
   if (!advice.includes('nightshift resume hv1')) {
     await site.skip(HOUR_MS / 2);

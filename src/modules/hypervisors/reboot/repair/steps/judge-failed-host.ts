@@ -61,6 +61,8 @@ interface FailedHost extends FailedWork {
   readonly name: string;
   /** No failure is on record. If the host has fallen back, nobody has heard of that, and no breaker holds the kernel. */
   readonly isUnrecorded?: boolean;
+  /** The record of an interrupted erasure has no findings, so the error must say how to accept one. */
+  readonly isErased?: boolean;
 }
 
 type KernelCheck = HostCheck & Partial<Pick<SoundHost, 'way' | 'bootId' | 'removed'>>;
@@ -80,7 +82,7 @@ export async function judgeFailedHost(
     key,
     expected: {},
     wasRebooted: expected.bootId !== undefined,
-    isUnrecorded: host.isUnrecorded,
+    isUnrecorded: host.isUnrecorded === true || host.isErased,
     backWithinMinutes: bootTimeoutOf(ctx.options, expected.state?.model ?? null),
     inspector: (scope) => createRepairInspector(ctx, scope, host),
     async onPassed(scope, boot) {

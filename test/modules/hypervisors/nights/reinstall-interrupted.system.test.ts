@@ -169,7 +169,7 @@ it.for([
     const reconnect = site.network.loseRequest('seed', (words) => words[0] === 'begin');
     while (!site.hv1.disabledReason?.includes('may be erased')) await site.skip(MINUTE_MS);
     await site.skip(5 * MINUTE_MS);
-    await change(site);
+    await Promise.try(change, site);
     await site.skip(5 * MINUTE_MS);
     reconnect();
     await site.skip(HOUR_MS);

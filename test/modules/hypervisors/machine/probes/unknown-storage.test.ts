@@ -68,7 +68,7 @@ it.for<readonly [string, HostSetup, string[]]>([
   world.named('hv01').setup = setup;
   const cloud = { occupancy: async () => ({ servers: [], allocations: [], migrations: [] }) };
   const ctx = {
-    ...({ cloud, host: inProcess.host } as unknown as Clients),
+    ...({ cloud, host: (name: string) => inProcess.host(name) } as unknown as Clients),
     options: { listDomains: LIST_DOMAINS },
   };
   const scope = { signal: new AbortController().signal, table: () => ({ get: async () => undefined }) };

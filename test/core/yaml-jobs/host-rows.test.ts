@@ -261,6 +261,17 @@ describe('an old run', () => {
     expect(await table(fleet)).toContain('c succeeded 5, lacks 1');
   });
 
+  it('does not claim a host on which it was forced to go on after its own change had been overwritten', async () => {
+    const fleet = await open({ steps: [INSTALL, request('start')] });
+    const { id } = await fleet.run({ version: '3' }, 'start a');
+    await fleet.run({ version: '5' });
+
+    await fleet.work(await fleet.resume(id, true));
+
+    expect(versions(fleet)).toBe('5533');
+    expect(await table(fleet)).toEqual(['a unknown 3', 'b succeeded 5', 'c succeeded 3', 'd succeeded 3']);
+  });
+
   it('goes on if it has merely been queued', async () => {
     const fleet = await open();
     const queued = await fleet.start({ version: '3' });

@@ -33,9 +33,12 @@ type Omission = 'unreached' | 'skipped' | NonNullable<Note['heldBy']>;
 
 export interface HostRow {
   readonly work: Work;
-  /** The last run that has begun a change there. */
+  /** The last run that has begun a change there. The scripts keep further fields in it. */
   readonly changed?: RunAt;
-  /** The last result. The outcomes are the verdicts of targets, or `unknown` if a TypeScript job has not succeeded. */
+  /**
+   * The last result. The outcomes are the verdicts of targets. It is `unknown` if a TypeScript job has not succeeded, or if a
+   * run with other options has changed the host between two steps of this one.
+   */
   readonly last?: RunAt & { readonly outcome: 'done' | 'skipped' | 'failed' | 'interrupted' | 'unknown' };
   /** The run whose change the host should have, until it has it. */
   readonly wanted?: RunAt & { readonly why: 'failed' | 'interrupted' | Omission };

@@ -82,13 +82,21 @@ local function update_host_row(run, host, change)
   if change(own) ~= false then write_host_rows(facts.job, host, rows) end
 end
 
+-- Whether a run with other options has changed the host in the middle of this run's work there.
+local function is_mixed(run, row)
+  if not row.changed then return false end
+  if row.changed.run == run then return row.changed.isMixed end
+  return not has_same_options(run, row.changed.run)
+end
+
 -- A step is about to change the host. The step may still find that it must not, so the earlier change is kept.
-local function begin_change(run, host)
+-- `continues` says that the run builds on steps that it has finished there before it was resumed.
+local function begin_change(run, host, continues)
   if redis.call('HGET', run_key(run) .. ':changed', host) == 'open' then return end
   redis.call('HSET', run_key(run) .. ':changed', host, 'open')
   update_host_row(run, host, function(row)
     local before = row.changed and { run = row.changed.run, at = row.changed.at }
-    row.changed = { run = run, at = now_ms, before = before }
+    row.changed = { run = run, at = now_ms, before = before, isMixed = continues and is_mixed(run, row) or nil }
   end)
 end
 
@@ -103,6 +111,10 @@ local function record_success(run, host, verdict)
   update_host_row(run, host, function(row)
     if is_open(row, host) then redis.call('HSET', run_key(run), 'hasRepaired', '1') end
     row.last, row.open = { run = run, at = now_ms, outcome = verdict }, nil
+    if redis.call('HEXISTS', run_key(run) .. ':changed', host) == 1 and is_mixed(run, row) then
+      row.last.outcome = 'unknown'
+      return
+    end
     if may_replace_wanted(run, row.wanted) or has_same_options(run, row.wanted.run) then row.wanted = nil end
     if row.changed then row.changed.before = nil end
   end)

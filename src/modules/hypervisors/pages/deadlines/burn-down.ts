@@ -71,7 +71,7 @@ function describeForecast(forecast: ForecastRecord | undefined, left: number, zo
   const undated = countUndated(forecast);
   const whyUndated =
     blocked === undated
-      ? `${blocked === 1 ? 'It' : 'They'} cannot be rebooted until an operator or a server owner acts.`
+      ? `${blocked === 1 ? 'It' : 'They'} will have to wait until an operator or a server owner acts.`
       : 'The next dry run or campaign renews the forecast.';
   return [
     finishAt &&

@@ -154,7 +154,13 @@ function listDemands(site: Site): (Demand & { readonly at: number; readonly what
   });
   const ofPeople = history.all.flatMap(({ what, subject: of, from: at }) => {
     const says = BY_PEOPLE[what as EventName];
-    return says === undefined || of === undefined ? [] : { of, says, at, what };
+    // The run of a drain may refuse it, and then leaves the host alone.
+    const isRefused =
+      what === 'drain' &&
+      !logged(site, 'cordoned').some(
+        (one) => one.hypervisor === of && one.at >= at && one.at < at + SAME_TIME_MS,
+      );
+    return says === undefined || of === undefined ? [] : { of, says, at, what, isOptional: isRefused };
   });
   const outages = history.outages.flatMap(({ hosts, plannedAt: at }) =>
     hosts.map((of) => ({ of, says: OUTAGE, at, what: 'planned outage' })),
@@ -268,6 +274,8 @@ function judgeServerEvent(site: Site, id: string, { at, text }: ToldEvent): stri
 
 function* findRepetitions(subject: string, events: readonly ToldEvent[]): Iterable<string> {
   for (const [i, { at, code, text }] of events.entries()) {
+    // Each boot has been matched with one in the world.
+    if (code === 'booted' && text.startsWith('It booted')) continue;
     // People do repeat their commands.
     if (code === 'action' && !text.includes('called off')) continue;
     const isSame = (other: ToldEvent): boolean =>

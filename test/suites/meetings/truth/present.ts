@@ -87,7 +87,9 @@ function* judgeServer(look: Look, server: SimulatedServer): Iterable<string> {
   const place = /Hypervisor \| (hv\d+)/.exec(words)?.[1];
   if (place !== name) yield `the page of ${server.id} has it on ${place}, and not on ${name}`;
   yield* judgeState(look, server, 'its own page', /Status \| (\w+)/.exec(words)?.[1]);
-  if (isOnDeadHost(look, server) && !site.history.outageOf(name, now) && status.needs.length === 0)
+  // A host has an hour to return from its outage.
+  const isExcused = [now, now - HOUR_MS].some((at) => site.history.outageOf(name, at));
+  if (isOnDeadHost(look, server) && !isExcused && status.needs.length === 0)
     yield `status needs no attention, but ${server.id} is down on ${name}`;
 }
 

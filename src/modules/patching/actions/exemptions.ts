@@ -21,6 +21,7 @@ import { reportText } from '../../../core/reports/text.ts';
 import {
   type ExemptionRow,
   type ExemptSubject,
+  endEarly,
   exemptionKey,
   exemptionOf,
   exemptSubjectFrom,
@@ -251,7 +252,7 @@ async function unexempt(
   const ended = { by, why, at: now.toISOString() };
   for (const [rowKey, row] of rows)
     await control.setRow(
-      { table: EXEMPTIONS, key: rowKey, value: { ...row, ended } },
+      { table: EXEMPTIONS, key: rowKey, value: endEarly(row, ended) },
       { by, why, did: `ended the exemption of ${await nameSubject(control, row)}`, until: ended.at },
     );
   return showExemption({ ...rows[0]![1], ended });
@@ -318,7 +319,7 @@ export function formatSubject({
 }
 
 function showExemption(row: ExemptionRow): ShownExemption {
-  const { from: _, ...exemption } = exemptionOf(row);
+  const { from: _, promisedUntil: _promised, ...exemption } = exemptionOf(row);
   return { key: exemptionKey(exemption), ...exemption, at: row.at, ended: row.ended };
 }
 

@@ -16,16 +16,17 @@ import {
 } from '../../../core/actions/listing.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
+import { dueInForce, FINDING_STATES, findingStateAt } from '../findings/finding-dates.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
+import { ownersDeadline } from '../notices/daily-limit.ts';
+import { type NoticeClock, noticeClock } from '../notices/notice-clock.ts';
 import { findNoticeTimes, type NoticeLog, ownerRow } from '../notices/notice-log.ts';
 import { ruleName } from '../policy/policy-rules.ts';
 import { exploitedIn } from '../policy/vulnerabilities.ts';
 import {
   countByRuleAndAge,
-  FINDING_STATES,
   type FindingCount,
   type FindingTotals,
-  findingStateAt,
   nameOfState,
 } from '../reports/finding-counts.ts';
 import { KEV_ROW, PATCH_KEV, PATCH_TOTALS, TOTALS_ROW } from '../tables.ts';
@@ -47,7 +48,9 @@ const FindingSchema = z
         'The ID of the finding: a CVE, an advisory ID, security-updates, reboot-required or not-reporting',
       ),
     kind: z.enum(['advisory', 'updates', 'reboot', 'silence']),
-    state: z.enum(FINDING_STATES),
+    state: z
+      .enum(FINDING_STATES)
+      .describe('`unknown` if a list that is not trusted no longer has the finding'),
     since: Timestamp,
     due: Timestamp,
     notNotified: z
@@ -57,7 +60,10 @@ const FindingSchema = z
         'Set until the period of its owner begins. `due` is then the date that a notice would give now',
       ),
     missedDue: Timestamp.optional().describe(
-      'The due date that was missed before an exemption that has now ended',
+      'An earlier due date that an overdue finding has missed, for example before an exemption',
+    ),
+    askedBy: Timestamp.optional().describe(
+      'The deadline that the owner was given, if that is later than `due`',
     ),
     exemptUntil: Timestamp.optional(),
     rule: z.string().describe('The rule of the patch policy that set the due date of the finding'),
@@ -118,9 +124,9 @@ export async function listFindings(
   const all = selectFindings(servers, filters, now);
   const { log: notices } = await readNoticeLog(control, now);
   const isExploited = exploitedIn((await control.rows(PATCH_KEV)).get(KEV_ROW), policy.kev);
+  const clock = noticeClock(policy, context.config.timezone, now);
   const findings = pageOf(all, { limit, page }).map(({ server, finding }) => ({
-    ...listed(server, finding, notices),
-    state: findingStateAt(finding, now),
+    ...listed(server, finding, notices, clock),
     exploited: isExploited(finding.id),
   }));
   return { total: all.length, findings };
@@ -154,7 +160,7 @@ function selectFindings(
 const sortByDueDate = memoizeWeakly((servers: readonly ServerWithFindings[]) =>
   sortedByKey(
     sortedByName(servers).flatMap((server) => server.findings.map((finding) => ({ server, finding }))),
-    ({ finding }) => finding.due,
+    ({ finding }) => finding.missedDue ?? dueInForce(finding),
   ),
 );
 
@@ -186,18 +192,23 @@ function listed(
   server: ServerWithFindings,
   finding: EvaluatedFinding,
   notices: NoticeLog,
-): Omit<ListedFinding, 'state' | 'exploited'> {
-  const { id, kind, since, due, missedDue, notNotified, exemptUntil, rule } = finding;
+  clock: NoticeClock,
+): Omit<ListedFinding, 'exploited'> {
+  const [state, due] = [findingStateAt(finding, clock.now), dueInForce(finding)];
+  const { id, kind, since, missedDue, notNotified, exemptUntil, rule } = finding;
   const { owner, exposure = 'unknown', exposureDetail } = server;
   const log = owner && notices.get(ownerRow(owner));
   const notified = log && findNoticeTimes(log, server.id, finding);
+  const askedBy = notified && ownersDeadline(finding, { row: log, server: server.id }, clock);
   return {
     id,
     kind,
+    state,
     since,
     due,
     ...(notNotified && { notNotified: true }),
-    ...(missedDue !== undefined && { missedDue }),
+    ...(state === 'overdue' && missedDue !== undefined && { missedDue }),
+    ...(state !== 'exempt' && askedBy !== undefined && askedBy > due && { askedBy }),
     ...(exemptUntil !== undefined && { exemptUntil }),
     rule: ruleName(rule),
     exposure,

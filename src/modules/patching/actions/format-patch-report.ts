@@ -46,7 +46,7 @@ const COLUMNS: { readonly [Table in ReportTable]: readonly Column<RowOf[Table]>[
     ['project id', (row) => row.project.id, 'csv only'],
     ['finding', (row) => row.id],
     ['found', (row) => ({ at: row.since })],
-    ['due', (row) => ({ at: row.due })],
+    ['due', (row) => ({ at: row.missedDue ?? row.due })],
     ['days overdue', (row) => row.daysOverdue],
     ['closed', (row) => (row.closedAt === undefined ? null : { at: row.closedAt })],
   ],
@@ -119,7 +119,6 @@ export function withRowPerServer(report: PatchReport): PatchReport {
     const closedAt = closings.includes(undefined) ? undefined : latestTime(closings);
     return {
       ...first,
-      due: first.missedDue ?? first.due,
       daysOverdue: Math.max(...rows.map(({ daysOverdue }) => daysOverdue)),
       id: formatList(
         rows.map(({ id }) => id),

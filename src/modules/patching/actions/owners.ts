@@ -6,8 +6,8 @@ import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.t
 import { compareText } from '../../../common/text/compare-text.ts';
 import { defineAction } from '../../../core/actions/action.ts';
 import { Filter, formatPage, PAGE_FIELDS, pageOf, searchFor } from '../../../core/actions/listing.ts';
+import { dueInForce, type FindingState, findingStateAt, shownDue } from '../findings/finding-dates.ts';
 import { type NoticeRow, ownerRow } from '../notices/notice-log.ts';
-import { type FindingState, findingStateAt } from '../reports/finding-counts.ts';
 import { warnIfNeverPolled } from './findings.ts';
 import {
   type FindingsContext,
@@ -26,8 +26,9 @@ const OwnerSchema = z
     projects: Strings,
     servers: z.int().describe("The number of this owner's servers that have patch findings"),
     overdue: z.int(),
-    open: z.int().describe('Number of findings that are neither overdue nor exempt'),
+    open: z.int().describe('Number of findings that are not overdue, exempt or unknown'),
     exempt: z.int(),
+    unknown: z.int().describe('Number of findings that a list that is not trusted no longer has'),
     firstDue: Timestamp,
     notNotified: z
       .literal(true)
@@ -99,7 +100,7 @@ export async function listOwners(
   const matching = owned.filter(({ owner, projects }) =>
     [owner.email, owner.name, ...projects].some(matches),
   );
-  const owners = pageOf(matching, paging).map(({ owner, own, projects, firstDue }): ListedOwner => {
+  const owners = pageOf(matching, paging).map(({ owner, own, projects }): ListedOwner => {
     const { email, name } = owner;
     const held = undelivered.get(ownerRow(owner)) ?? owner.held;
     const lastNotified = lastNoticeIn(notices.get(ownerRow(owner)));
@@ -109,7 +110,9 @@ export async function listOwners(
       projects,
       servers: own.length,
       ...countByState(own, context.now),
-      firstDue,
+      firstDue: own
+        .flatMap(({ findings }) => findings.map((one) => shownDue(one, context.now)))
+        .reduce((a, b) => (b < a ? b : a)),
       ...(own.every(({ findings }) => findings.every((one) => one.notNotified)) && { notNotified: true }),
       ...(lastNotified !== undefined && { lastNotified }),
       ...(held && { held: held.why }),
@@ -125,7 +128,7 @@ const groupByOwner = memoizeWeakly((servers: readonly ServerWithFindings[]) => {
     .flatMap(([owner, own]) => {
       if (owner === undefined) return [];
       const projects = [...new Set(own.map((server) => projectOf(server).name))].toSorted();
-      const dues = own.flatMap(({ findings }) => findings.map(({ due }) => due));
+      const dues = own.flatMap(({ findings }) => findings.map((one) => one.missedDue ?? dueInForce(one)));
       return { owner, own, projects, firstDue: dues.reduce((a, b) => (b < a ? b : a)) };
     })
     .toSorted((a, b) => compareText(a.firstDue, b.firstDue) || compareText(a.owner.email, b.owner.email));
@@ -133,7 +136,7 @@ const groupByOwner = memoizeWeakly((servers: readonly ServerWithFindings[]) => {
 });
 
 function countByState(servers: readonly ServerWithFindings[], now: Date): Record<FindingState, number> {
-  const counts = { overdue: 0, open: 0, exempt: 0 };
+  const counts = { overdue: 0, open: 0, exempt: 0, unknown: 0 };
   for (const { findings } of servers) for (const one of findings) counts[findingStateAt(one, now)] += 1;
   return counts;
 }

@@ -270,7 +270,7 @@ async function overdueAt(servers: readonly ServerSpans[], end: Date): Promise<Pa
     }
     return own;
   });
-  return sortedByKey(rows, ({ due }) => due);
+  return sortedByKey(rows, ({ due, missedDue = due }) => missedDue);
 }
 
 async function lateWithin(

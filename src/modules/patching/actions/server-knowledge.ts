@@ -61,7 +61,7 @@ async function describeOwner(address: string, sources: Sources): Promise<Subject
   if (status === undefined) return undefined;
   const servers = status.servers.map((server) => withFindings(server, sources));
   const owner = sources.ownerOf(status);
-  const note = explainOwner(owner, servers, sources.zone);
+  const note = explainOwner(owner, servers, sources);
   const report = ownerReport(
     { email: status.email, isHeld: status.held !== undefined, servers },
     { ...note, remarks: ownerRemarks(owner) },
@@ -80,7 +80,7 @@ async function describeServer(listed: ListedServer, sources: Sources): Promise<S
   const row = await control.row(PATCH_OWNERS, mailKey(listed.owner ?? ''));
   const status = row?.servers.some(({ id }) => id === server.id) ? row : undefined;
   const owner = status && sources.ownerOf(status);
-  const note = explainServer(server, owner, zone);
+  const note = explainServer(server, owner, sources);
   const ofRun = await runs.why(`server ${server.name}`);
   const remarks = [
     ...serverRemarks(server, owner, zone),

@@ -8,10 +8,9 @@ import { OWNER_REPLIES } from '../../openstack/owners/tables.ts';
 import type { PolicySettings } from '../actions/open-findings.ts';
 import { isGone } from '../findings/finding-history.ts';
 import { withPeriodsOf } from '../findings/owner-periods.ts';
-import { withTimeToAct } from '../notices/daily-limit.ts';
+import { ownersDeadline } from '../notices/daily-limit.ts';
 import { noticeClock } from '../notices/notice-clock.ts';
 import { afterDelivery } from '../notices/notice-delivery.ts';
-import { noticeFindingFor } from '../notices/notice-draft.ts';
 import { findNoticeTimes, NO_ROW, type NoticeRow } from '../notices/notice-log.ts';
 import { describeMeasures } from '../notices/patch-notice-view.ts';
 import { exemptionOf } from '../policy/exempting.ts';
@@ -67,9 +66,8 @@ async function readFindings(
         row.told[server.id] ?? {},
       );
       const findings = evaluate(history, server).map((finding, index) => {
-        const extended = withTimeToAct(finding, { row, server: server.id }, clock);
         const told = findNoticeTimes(row, server.id, finding);
-        const { askedBy } = noticeFindingFor(extended, told, clock);
+        const askedBy = ownersDeadline(finding, { row, server: server.id }, clock);
         return { ...finding, askedBy, isNotified: told !== undefined, isGone: isGone(history.cases[index]!) };
       });
       return { ...(await control.row(PATCH_SERVERS, server.id)), ...server, findings };

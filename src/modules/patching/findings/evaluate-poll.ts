@@ -35,6 +35,7 @@ import type {
   Histories,
   PollEvaluation,
   ServerHistory,
+  TrackedFinding,
 } from './finding-history.ts';
 import {
   createPollContext,
@@ -150,8 +151,13 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
   const outcomeContext = { ...traits, rules: context.compiledRules, isSilent: shown.has(NOT_REPORTING) };
   const isStopped = AT_REST.has(server.status);
   const { leavesWhenPatched = false, hosts: listedHosts } = evaluationInput.poll;
-  const hasEmptiedSuspiciously = listedHosts.length === 0 && context.doubted !== undefined;
-  const isUnconfirmed = leavesWhenPatched && hasEmptiedSuspiciously;
+  const isUnconfirmed = (finding: TrackedFinding): boolean => {
+    if (context.doubted === undefined) return false;
+    const ifTrusted = { ...outcomeContext, poll: { ...traits.poll, complete: true } };
+    return (
+      (leavesWhenPatched && listedHosts.length === 0) || outcomeOf(finding, evidence, ifTrusted) !== undefined
+    );
+  };
   const row = nextHistory(
     before,
     {

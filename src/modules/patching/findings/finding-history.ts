@@ -37,6 +37,8 @@ export type TrackedFinding = {
   readonly unnotified?: UnnotifiedTime;
   /** Set once its owner has had a notice. A rule with `clockStart: firstNotice` counts from here. */
   readonly periodStart?: string;
+  /** The notices that told its owner of the early end of an exemption, the earliest first. */
+  readonly warnings?: readonly Warning[];
   /** Its rule has `critical: true`. Stored, because the policy may lose that rule. */
   readonly hasUrgentRule?: true;
   /** Set once a change would have altered its past: when it was overdue before then. */
@@ -64,6 +66,9 @@ export type TrackedFinding = {
   readonly outcome?: FindingOutcome;
 };
 
+/** When a notice was written, and the deadline that it gave. */
+export type Warning = { readonly at: string; readonly due: string };
+
 export type UnnotifiedTime = { readonly from: string; readonly until?: string };
 
 export function awaitsNotice({ unnotified }: TrackedFinding): boolean {
@@ -76,6 +81,15 @@ export type OverdueTime = { readonly due: string; readonly from: string; readonl
 /** No feed shows the finding any more, whether or not it has been closed yet. */
 export function isGone({ seenBy, missed }: TrackedFinding): boolean {
   return seenBy.every((feed) => (missed?.[feed]?.polls ?? 0) > 0);
+}
+
+/** When an untrusted list first lacked the finding, if no feed has shown it since. Nobody knows whether it is open. */
+export function unknownSince({ seenBy, missed }: TrackedFinding): string | undefined {
+  if (missed === undefined || seenBy.some((feed) => missed[feed] === undefined)) return undefined;
+  return seenBy
+    .flatMap((feed) => (missed[feed]!.polls === 0 ? missed[feed]!.at : []))
+    .toSorted()
+    .at(-1);
 }
 
 type MissedPolls = {
@@ -210,8 +224,14 @@ export interface EvaluatedFinding {
   readonly exemptUntil?: string;
   /** When its latest exemption ended. */
   readonly exemptionEndedAt?: string;
-  /** The due date that it had missed before that exemption began. */
+  /** An earlier due date that it has missed. Views get this and the following from `finding-dates.ts`. */
   readonly missedDue?: string;
+  /** Later than `due`, because an exemption has ended early and its owner needs a warning. */
+  readonly lateFrom?: string;
+  /** When it is overdue. Absent if that is simply from `due` on. */
+  readonly overdue?: readonly OverdueTime[];
+  /** An untrusted list no longer has it. */
+  readonly isUnknown?: true;
 }
 
 /** Only an urgent finding interrupts the pace of an owner's notices, or the time that she was granted. */

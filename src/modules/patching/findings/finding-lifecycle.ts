@@ -122,7 +122,9 @@ export function onMissing(
   const { feed, takenAt, resolveAfter } = pollContext;
   const missed = before.missed?.[feed];
   const lastCountedAt = missed?.at ?? before.reopenedAt ?? before.since;
-  if (!before.seenBy.includes(feed) || takenAt <= lastCountedAt) return before;
+  // A list that has been confirmed may be the very one that was in doubt.
+  const isNew = takenAt > lastCountedAt || (missed?.polls === 0 && takenAt === lastCountedAt);
+  if (!before.seenBy.includes(feed) || !isNew) return before;
   const polls = (missed?.polls ?? 0) + 1;
   const since = missed?.since ?? missed?.at;
   const isFixed = isFlagOrCount(before) && outcome === 'fixed' ? true : missed?.isFixed;
@@ -136,6 +138,8 @@ export function onMissing(
 /** Notes when a list that awaits confirmation first lacked the finding, because a later closure dates from then. */
 export function onUnconfirmed(before: TrackedFinding, { feed, takenAt }: PollContext): TrackedFinding {
   if (!before.seenBy.includes(feed) || before.missed?.[feed] !== undefined) return before;
+  // An old copy of the list says nothing about a later finding.
+  if (takenAt <= (before.reopenedAt ?? before.since)) return before;
   return { ...before, missed: { ...before.missed, [feed]: { polls: 0, at: takenAt } } };
 }
 

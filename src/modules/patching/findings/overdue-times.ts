@@ -10,6 +10,7 @@ import {
   type OverdueTime,
   type ServerHistory,
   type TrackedFinding,
+  unknownSince,
 } from './finding-history.ts';
 import { toIsoSeconds } from './finding-lifecycle.ts';
 
@@ -22,14 +23,25 @@ export interface StoredFindings {
 /** The due date that is in force, and all times for which the finding is overdue if nothing changes. */
 export function overdueTimesOf(
   known: TrackedFinding,
+  stored: StoredFindings,
+): { due: string; overdue: OverdueTime[] } {
+  const { due, overdue } = timesIfOpen(known, stored);
+  const unknown = unknownSince(known);
+  if (unknown === undefined) return { due, overdue };
+  return { due, overdue: overdueBefore(overdue, latestTime([unknown, known.settled?.at])!) };
+}
+
+function timesIfOpen(
+  known: TrackedFinding,
   { history: { pausedAt }, grantOf }: StoredFindings,
 ): { due: string; overdue: OverdueTime[] } {
   const since = known.reopenedAt ?? known.since;
   const overdue = (known.settled?.overdue ?? []).filter(({ from }) => from >= since);
   const exempt = (grantOf(known, { isUrgent: known.hasUrgentRule === true })?.all ?? [])
-    .map(({ exemption: { from = 0 }, endsAt }) => ({
+    .map(({ exemption: { from = 0, promisedUntil }, endsAt }) => ({
       start: toIsoSeconds(new Date(from)),
       end: toIsoSeconds(endsAt),
+      promised: promisedUntil === undefined ? undefined : toIsoSeconds(new Date(promisedUntil)),
     }))
     .toSorted((a, b) => compareText(a.start, b.start));
   let { due } = known;
@@ -38,12 +50,20 @@ export function overdueTimesOf(
   // The next poll postpones the due date of a stopped server, so it cannot be missed until then.
   if (pausedAt !== undefined && due > pausedAt)
     return { due: latestTime([due, ...exempt.map(({ end }) => end)])!, overdue };
-  for (const { start, end } of exempt) {
+  for (const { start, end: realEnd, promised } of exempt) {
     if (start > from) overdue.push({ due, from, until: start });
+    const wasInTime = realEnd >= since && overdue.every((time) => time.from > latestTime([start, realEnd])!);
+    const end = promised !== undefined && wasInTime ? endForOwner(known, realEnd, promised) : realEnd;
     // An end is cut to the minute, so it may lie just before its start.
     [due, from] = [latestTime([due, end])!, latestTime([from, start, end])!];
   }
   return { due, overdue: [...overdue, { due, from }] };
+}
+
+/** An early end holds from the deadline in the notice of it. Without a notice, the end that she was promised holds. */
+function endForOwner({ warnings = [] }: TrackedFinding, end: string, promised: string): string {
+  const { due = promised } = warnings.find(({ at }) => at >= end) ?? {};
+  return due < promised ? due : promised;
 }
 
 /** The part of these times that lies before `end`. */

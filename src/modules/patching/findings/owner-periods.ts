@@ -49,9 +49,16 @@ export function withPeriods(histories: Histories, log: NoticeLog): Histories {
 /** `notices` are those about this server, by finding. Returns the row itself if they begin no period. */
 export function withPeriodsOf(history: ServerHistory, notices: NotifiedFindings[string]): ServerHistory {
   const cases = history.cases.map((known) =>
-    Object.hasOwn(notices, known.id) ? withPeriod(known, notices[known.id]!) : known,
+    Object.hasOwn(notices, known.id)
+      ? withWarning(withPeriod(known, notices[known.id]!), notices[known.id]!)
+      : known,
   );
   return cases.every((known, i) => known === history.cases[i]) ? history : { ...history, cases };
+}
+
+function withWarning(known: TrackedFinding, { warning }: NoticeTimes): TrackedFinding {
+  if (warning === undefined || warning.at <= (known.warnings?.at(-1)?.at ?? known.since)) return known;
+  return { ...known, warnings: [...(known.warnings ?? []), warning] };
 }
 
 function withPeriod(known: TrackedFinding, { first, at, period }: NoticeTimes): TrackedFinding {

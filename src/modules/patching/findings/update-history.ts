@@ -9,7 +9,6 @@ import { latestTime } from '../reports/report-times.ts';
 import {
   awaitsNotice,
   type FindingOutcome,
-  isUrgent,
   type ServerHistory,
   type TrackedFinding,
 } from './finding-history.ts';
@@ -22,6 +21,7 @@ import {
   type PollContext,
   toIsoSeconds,
 } from './finding-lifecycle.ts';
+import { overdueTimesOf } from './overdue-times.ts';
 import { withWaitForNotice } from './owner-periods.ts';
 import { keepTimeForReboot, pauseDeadlines } from './postponed-deadlines.ts';
 import { renewalFactsOf, standsForNewUpdate } from './renewed-findings.ts';
@@ -33,8 +33,8 @@ const KEPT_MS = 7 * DAY_MS;
 interface PolledServer {
   readonly server: Server;
   readonly isStopped: boolean;
-  /** The list has emptied, which would mean that the server is patched, but nothing has confirmed that yet. */
-  readonly isUnconfirmed: boolean;
+  /** Whether the list would close an open finding that is not in `shown`, but is not trusted yet. */
+  readonly isUnconfirmed: (known: TrackedFinding) => boolean;
   readonly evidence: PatchEvidence;
   /** By id: findings that a rule matches. */
   readonly shown: ReadonlyMap<string, MatchedFinding>;
@@ -106,7 +106,7 @@ function updateFindings(
         earliestStartMs,
       );
     if (stored.resolvedAt !== undefined) return stored;
-    if (polled.isUnconfirmed) return onUnconfirmed(stored, pollContext);
+    if (polled.isUnconfirmed(stored)) return onUnconfirmed(stored, pollContext);
     const outcome = outcomeOf(stored);
     return outcome === undefined ? stored : onMissing(stored, outcome, pollContext);
   });
@@ -140,10 +140,8 @@ function withMissedDue(
   { takenAt }: PollContext,
 ): TrackedFinding {
   if (known.due > takenAt || awaitsNotice(known) || !shown.has(known.id) || host?.scanFailed) return known;
-  const grant = grantOf(known, { isUrgent: isUrgent(shown.get(known.id)!.compiledRule) });
-  const dueMs = Math.max(Date.parse(known.due), grant?.endsAt.getTime() ?? 0);
-  const missedDue = toIsoSeconds(new Date(dueMs));
-  const isProven = missedDue <= takenAt && Date.parse(host?.lastReport ?? takenAt) >= dueMs;
+  const { due: missedDue } = overdueTimesOf(known, { history: { cases: [] }, grantOf });
+  const isProven = missedDue <= takenAt && Date.parse(host?.lastReport ?? takenAt) >= Date.parse(missedDue);
   return isProven && known.missedDue !== missedDue ? { ...known, missedDue } : known;
 }
 

@@ -23,6 +23,16 @@ export function withTimeToAct(
   return extendedTo ? { ...finding, extendedTo } : finding;
 }
 
+/** The deadline that her notices give the owner, or that a notice would give her now. */
+export function ownersDeadline(
+  finding: EvaluatedFinding,
+  told: { readonly row: NoticeRow; readonly server: string },
+  clock: NoticeClock,
+): string {
+  const since = askedSince(findNoticeTimes(told.row, told.server, finding), finding, clock.at);
+  return clock.askedBy(withTimeToAct(finding, told, clock), since);
+}
+
 /** Forgets that a warning was held back. Returns the row itself if none was. */
 export function withoutHold(row: NoticeRow): NoticeRow {
   const { heldAt, ...rest } = row;

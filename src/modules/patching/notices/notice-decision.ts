@@ -133,9 +133,12 @@ function rowAfterNotice(
   const told: Record<string, NotifiedFindings[string]> = { ...kept.told };
   for (const { server, open } of servers) {
     if (open.length === 0) continue;
-    const newTimes = open.map(({ finding, notifiedAt }) => {
+    const newTimes = open.map(({ finding, notifiedAt, askedBy }) => {
       const first = findNoticeTimes(row, server.id, finding)?.first;
-      const times = notifiedNow(first, kind === 'contact' ? undefined : notifiedAt);
+      const plain = notifiedNow(first, kind === 'contact' ? undefined : notifiedAt);
+      const isWarning =
+        kind !== 'contact' && finding.exemptionEndedAt !== undefined && finding.lateFrom !== undefined;
+      const times = isWarning ? { ...plain, warning: { at: notifiedAt, due: askedBy } } : plain;
       if (finding.notNotified)
         return [
           finding.id,

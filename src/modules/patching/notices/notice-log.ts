@@ -3,7 +3,7 @@
 import { interner } from '../../../common/intern.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
-import type { EvaluatedFinding } from '../findings/finding-history.ts';
+import type { EvaluatedFinding, Warning } from '../findings/finding-history.ts';
 
 /** Why a notice is sent, the most important reason first. `contact`: to a project contact, about servers of others. */
 export const NOTICE_KINDS = ['escalated', 'worse', 'first', 'reminder', 'resolved', 'contact'] as const;
@@ -19,6 +19,8 @@ export type NoticeTimes = {
   readonly isDelayed?: true;
   /** What the notice that begins her period has given her. `hours` is set if the rule counts in hours. */
   readonly period?: { readonly due: string; readonly hours?: number };
+  /** Set if she was told that an exemption has ended early. */
+  readonly warning?: Warning;
 };
 
 /** By server id and finding id. */

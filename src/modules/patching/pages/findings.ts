@@ -10,13 +10,15 @@ import { subjectPath } from '../../../core/console/parts/run-lists.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { type ListedFinding, listFindings } from '../actions/findings.ts';
-import { FINDING_STATES, type FindingState, nameOfState } from '../reports/finding-counts.ts';
+import { FINDING_STATES, type FindingState } from '../findings/finding-dates.ts';
+import { nameOfState } from '../reports/finding-counts.ts';
 import { complianceTab, FINDINGS_PATH } from './compliance.ts';
 
 const FINDING_TONES: Readonly<Record<FindingState, Tone>> = {
   overdue: 'failed',
   open: 'waits',
   exempt: 'held',
+  unknown: 'held',
 };
 
 export async function findingsPage(visit: Visit): Promise<ConsolePage> {
@@ -31,6 +33,7 @@ export async function findingsPage(visit: Visit): Promise<ConsolePage> {
       overdue: 'Overdue',
       open: 'Not yet due',
       exempt: 'Exempt',
+      unknown: 'Unknown',
     }),
     searchBox(visit, 'Server, project, owner or CVE'),
     hiddenFields({ project: visit.query.project }),
@@ -45,8 +48,17 @@ export async function findingsPage(visit: Visit): Promise<ConsolePage> {
   return complianceTab(visit, 'Findings', card(title, content, filters));
 }
 
+function describeDates(finding: ListedFinding, visit: Visit): string {
+  const { state, due, missedDue = due, exemptUntil, askedBy, notNotified } = finding;
+  if (state === 'exempt' && exemptUntil) return `until ${when(exemptUntil, visit)}`;
+  if (state === 'unknown') return 'missing from a list that is not confirmed';
+  const date = `${state === 'overdue' ? 'since' : 'due'} ${when(missedDue, visit)}`;
+  if (notNotified) return `${date} at the earliest`;
+  return askedBy === undefined ? date : `${date}; the owner was given until ${when(askedBy, visit)}`;
+}
+
 function rowOf(visit: Visit, finding: ListedFinding): HtmlContent[] {
-  const { id, state, due, exemptUntil, server, project, owner, lastNotified, exploited, exposure } = finding;
+  const { id, state, server, project, owner, lastNotified, exploited, exposure } = finding;
   const serverPath = subjectPath(`server ${server.id}`);
   const risks = [
     exploited && 'known to be exploited',
@@ -59,9 +71,7 @@ function rowOf(visit: Visit, finding: ListedFinding): HtmlContent[] {
     ),
     withDetail(
       badge({ tone: FINDING_TONES[state], word: nameOfState(state, finding) }),
-      state === 'exempt' && exemptUntil
-        ? `until ${when(exemptUntil, visit)}`
-        : `${state === 'overdue' ? 'since' : 'due'} ${when(finding.missedDue ?? due, visit)}${finding.notNotified ? ' at the earliest' : ''}`,
+      describeDates(finding, visit),
     ),
     withDetail(id, risks.filter(Boolean).join(', ')),
     owner === undefined

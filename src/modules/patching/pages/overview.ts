@@ -1,13 +1,12 @@
 /** The first compliance page: the trend of findings, and the projects with the most work to do. */
 import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
-import { DAY_MS } from '../../../common/time/duration.ts';
 import { badge, captioned, card, link, remark, table } from '../../../core/console/parts/blocks.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { withQuery } from '../../../core/console/parts/links.ts';
 import type { PageHandler, Visit } from '../../../core/console/visit.ts';
 import { projectOf, readOpenFindings, type ServerWithFindings } from '../actions/open-findings.ts';
-import { findingStateAt } from '../reports/finding-counts.ts';
+import { daysOverdue, findingStateAt } from '../findings/finding-dates.ts';
 import { PATCH_DAILY_COUNTS } from '../tables.ts';
 import { complianceTab, FINDINGS_PATH } from './compliance.ts';
 import { trendCard } from './trend.ts';
@@ -23,16 +22,14 @@ export const overviewPage: PageHandler = async (visit) => {
 
 /** Exempt findings are not counted. */
 function totalsOf(servers: readonly ServerWithFindings[], now: Date) {
-  const totals = { ...projectOf(servers[0]!), servers: 0, open: 0, overdue: 0, overdueMs: 0 };
+  const totals = { ...projectOf(servers[0]!), servers: 0, open: 0, overdue: 0, days: 0 };
   for (const { findings } of servers) {
     const open = findings.filter((finding) => findingStateAt(finding, now) !== 'exempt');
     totals.servers += Number(open.length > 0);
     totals.open += open.length;
-    for (const { due, missedDue = due } of open.filter(
-      (finding) => findingStateAt(finding, now) === 'overdue',
-    )) {
+    for (const finding of open.filter((one) => findingStateAt(one, now) === 'overdue')) {
       totals.overdue += 1;
-      totals.overdueMs = Math.max(totals.overdueMs, now.getTime() - Date.parse(missedDue));
+      totals.days = Math.max(totals.days, daysOverdue(finding, now));
     }
   }
   return totals;
@@ -51,10 +48,7 @@ async function projectsCard(visit: Visit): Promise<HtmlContent> {
       project.servers,
       project.open,
       project.overdue > 0 && badge({ tone: 'failed', word: `${project.overdue} overdue` }),
-      project.overdue > 0 &&
-        (project.overdueMs < DAY_MS
-          ? 'Less than a day'
-          : formatCount(Math.floor(project.overdueMs / DAY_MS), 'day')),
+      project.overdue > 0 && (project.days === 0 ? 'Less than a day' : formatCount(project.days, 'day')),
     ]);
   const titles = ['Project', 'Affected servers', 'Open findings', 'Overdue', 'Longest overdue'];
   return card(

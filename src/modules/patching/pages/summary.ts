@@ -11,11 +11,12 @@ import type { OperatorNeed } from '../../../core/console/needs.ts';
 import { joinSentences } from '../../../core/reports/text.ts';
 import { describeSources, SIGNS_OF_LIFE } from '../../../core/steps/signs-of-life.ts';
 import type { ServerWithFindings } from '../actions/open-findings.ts';
+import { type DatedFinding, dueInForce, findingStateAt } from '../findings/finding-dates.ts';
 import { DEFAULT_OWNERS_PER_DAY } from '../notices/daily-limit.ts';
 import { exemptionOf } from '../policy/exempting.ts';
 import { watchedFeed } from '../polls/watched-feed.ts';
 import { describeShortfall } from '../reports/describe-shortfall.ts';
-import { countServers, findingStateAt } from '../reports/finding-counts.ts';
+import { countServers } from '../reports/finding-counts.ts';
 import {
   type EscalatedServer,
   EXEMPTIONS,
@@ -92,10 +93,12 @@ export async function summarizeServers(
   const byState = Object.groupBy(present ? listDeadlines(present) : totals.groups, (group) =>
     findingStateAt(group, new Date(now)),
   );
-  const [nextDue] = (byState.open ?? []).map(({ due }) => due).toSorted();
+  const [nextDue] = (byState.open ?? []).map(dueInForce).toSorted();
   const describeDeadlines = (): string => {
     if (overdue > 0) return `${formatCount(overdue, 'is', 'are')} overdue.`;
     if (byState.overdue !== undefined) return 'A deadline has passed since the latest check.';
+    if (byState.unknown !== undefined)
+      return 'Some may be patched already, but the latest list is not confirmed.';
     if (nextDue === undefined) return 'No deadline is open.';
     return `None is overdue, and the next is due on ${formatDay(new Date(nextDue), timezone, now)}.`;
   };
@@ -113,10 +116,13 @@ export async function summarizeServers(
 
 /** One finding for each combination of a due date, the end of an exemption, and whether its owner knows. */
 const listDeadlines = memoizeWeakly((servers: readonly ServerWithFindings[]) => {
-  const byDates = new Map<string, { readonly due: string; readonly exemptUntil?: string }>();
+  const byDates = new Map<string, DatedFinding>();
   for (const { findings } of servers)
     for (const one of findings)
-      byDates.set(`${one.due} ${one.exemptUntil} ${one.notNotified === undefined}`, one);
+      byDates.set(
+        `${dueInForce(one)} ${one.exemptUntil} ${one.notNotified === undefined} ${one.isUnknown}`,
+        one,
+      );
   return [...byDates.values()];
 });
 

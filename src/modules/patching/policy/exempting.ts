@@ -24,6 +24,8 @@ export type ExemptionRow = {
   /** It is one of `policy.exemptions`, and `at` is when a run first saw it there. */
   readonly isConfigured?: true;
   readonly ended?: { readonly by: string; readonly why: string; readonly at: string };
+  /** The early end makes nobody late before she has had a notice of it. */
+  readonly owesNotice?: true;
 };
 
 const NOUNS = ['server', 'project', 'image', 'cve'] as const;
@@ -84,8 +86,13 @@ export function isEnded({ exemption, ended }: ExemptionRow, now: Date): boolean 
 }
 
 /** The exemption with the end that it really has. */
-export function exemptionOf({ exemption, ended }: ExemptionRow): Exemption {
-  return ended === undefined ? exemption : { ...exemption, until: ended.at };
+export function exemptionOf({ exemption, ended, owesNotice }: ExemptionRow): Exemption {
+  if (ended === undefined) return exemption;
+  return { ...exemption, until: ended.at, ...(owesNotice && { promisedUntil: exemption.until }) };
+}
+
+export function endEarly(row: ExemptionRow, ended: NonNullable<ExemptionRow['ended']>): ExemptionRow {
+  return { ...row, ended, owesNotice: true };
 }
 
 /** The rows to write so that the table has what the policy lists: new exemptions start now, and missing ones end now. */
@@ -107,7 +114,7 @@ export function changesByPolicy(
   const ended = { by: 'the configuration', why: 'it is no longer listed in the policy', at };
   for (const [key, row] of rows)
     if (row.isConfigured && !isEnded(row, now) && !unrecorded.delete(identityOf(row.exemption)))
-      changes.set(key, { ...row, ended });
+      changes.set(key, endEarly(row, ended));
   for (const [n, exemption] of [...unrecorded.values()].entries())
     changes.set(`policy ${at} ${rows.size + n}`, { exemption, at, isConfigured: true });
   return changes;

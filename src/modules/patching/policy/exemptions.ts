@@ -55,6 +55,8 @@ export const ExemptionSchema = z
 export type Exemption = z.output<typeof ExemptionSchema> & {
   /** When it came into force. Without a start, it also covers the time before it was made. */
   readonly from?: string;
+  /** It was ended early. Its owner counts on this end until she is told. */
+  readonly promisedUntil?: string;
   /** Marks time that an owner has asked for, with when it was granted. It ends for a finding that becomes urgent later. */
   readonly grantedAt?: string;
   /** That time also holds for later findings of this package. */

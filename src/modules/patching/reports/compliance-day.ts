@@ -83,7 +83,7 @@ export function describeDeleted(lastReport: ReportedPoll | undefined): string[] 
 }
 
 /** Whole days. */
-export function daysSince(instant: string, now: Date): number {
+function daysSince(instant: string, now: Date): number {
   return Math.floor((now.getTime() - Date.parse(instant)) / DAY_MS);
 }
 

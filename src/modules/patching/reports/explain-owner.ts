@@ -3,12 +3,14 @@
 import { formatCount, formatDay, formatInstant, formatList } from '../../../common/format.ts';
 import { plainName, serverName } from '../../../common/names.ts';
 import { asSentence, joinClauses } from '../../../common/text/sentence.ts';
+import type { LocalNow } from '../../../common/time/parse-deadline.ts';
 import { type ReportItem } from '../../../core/reports/report.ts';
 import type { Sheet } from '../../../core/reports/sheet.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { formatText, reportText } from '../../../core/reports/text.ts';
 import type { DeliveryProblem } from '../../openstack/owners/delivery-problems.ts';
 import { formatReply, type OwnerReply } from '../../openstack/owners/replies.ts';
+import { shownDue } from '../findings/finding-dates.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { findNoticeTimes, type NoticeKind, type NoticeRow } from '../notices/notice-log.ts';
 import { nameOfState } from './finding-counts.ts';
@@ -63,19 +65,19 @@ const NOTICE_LABELS: Readonly<Record<NoticeKind, string>> = {
 };
 const STATE_ORDER = ['open', 'exempt', 'resolved'];
 
-/** Times are given in `zone`. */
 export function explainOwner(
   owner: KnownOwner,
   servers: readonly KnownServer[],
-  zone: string,
+  view: LocalNow,
 ): PatchExplanation {
+  const { now, zone } = view;
   const { standing, notices } = owner;
   const rows = servers.flatMap((server) =>
-    buildRows(server, notices).map((row) => [plainName(server.name), ...row]),
+    buildRows(server, notices, now).map((row) => [plainName(server.name), ...row]),
   );
   return {
     subject: `owner ${standing.email}`,
-    ...judgeOwner(owner, servers, zone),
+    ...judgeOwner(owner, servers, view),
     sheet: createSheet({ server: 'server', ...COLUMNS }, rows.slice(0, MAX_ROWS)),
     lines: [...describeOmittedRows(rows.length), ...renderLines(ownerRemarks(owner), zone)],
   };
@@ -85,21 +87,24 @@ export function explainOwner(
 export function explainServer(
   server: KnownServer,
   owner: KnownOwner | undefined,
-  zone: string,
+  view: LocalNow,
 ): PatchExplanation {
-  const rows = buildRows(server, owner?.notices);
+  const { now, zone } = view;
+  const rows = buildRows(server, owner?.notices, now);
   return {
     subject: `server ${server.name === '' ? server.id : serverName(server)}`,
-    ...judgeServer(server, zone),
+    ...judgeServer(server, view),
     sheet: createSheet(COLUMNS, rows.slice(0, MAX_ROWS)),
     lines: [...describeOmittedRows(rows.length), ...renderLines(serverRemarks(server, owner, zone), zone)],
   };
 }
 
-function judgeServer({ findings }: KnownServer, zone: string): Verdict {
+function judgeServer({ findings }: KnownServer, view: LocalNow): Verdict {
   const { open, exempt } = Object.groupBy(findings, ({ standing }) => standing);
   const exemptions = exempt ? `, ${exempt.length} exempt` : '';
-  if (open) return { verdict: 'not patched', why: describeOpen(open, zone) + exemptions };
+  if (open?.every(({ isUnknown }) => isUnknown))
+    return { verdict: 'unknown', why: 'the latest list no longer has its findings, but is not confirmed' };
+  if (open) return { verdict: 'not patched', why: describeOpen(open, view) + exemptions };
   if (exempt)
     return { verdict: 'exempt', why: `${formatCount(exempt.length, 'finding is', 'findings are')} exempt` };
   return findings.every(({ outcome }) => outcome === 'fixed')
@@ -107,8 +112,8 @@ function judgeServer({ findings }: KnownServer, zone: string): Verdict {
     : { verdict: 'unknown', why: 'all findings are closed, but no scan has shown that they were fixed' };
 }
 
-function describeOpen(open: readonly EvaluatedFinding[], zone: string): string {
-  const [first] = open.flatMap(({ due, notNotified }) => (notNotified ? [] : due)).toSorted();
+function describeOpen(open: readonly EvaluatedFinding[], { now, zone }: LocalNow): string {
+  const [first] = open.flatMap((one) => (one.notNotified ? [] : shownDue(one, now))).toSorted();
   if (first === undefined)
     return `${formatCount(open.length, 'open finding')}, with no deadline until the owner is notified`;
   const earliestDue = new Date(first);
@@ -118,7 +123,7 @@ function describeOpen(open: readonly EvaluatedFinding[], zone: string): string {
 function judgeOwner(
   { standing: { held, at }, notices }: KnownOwner,
   servers: readonly KnownServer[],
-  zone: string,
+  view: LocalNow,
 ): Verdict {
   // `held` is the stored verdict and reason of an owner whose notice was held back.
   if (held !== undefined) return { ...held, since: at };
@@ -133,7 +138,7 @@ function judgeOwner(
   const notified = open.flatMap(
     (finding) => (notices && findNoticeTimes(notices, finding.server, finding)) ?? [],
   );
-  const why = describeOpen(open, zone);
+  const why = describeOpen(open, view);
   const [since] = notified.map((each) => each.first).toSorted();
   return since === undefined ? { verdict: 'not told', why } : { verdict: 'told', why, since };
 }
@@ -196,7 +201,7 @@ function ownerItem(
   };
 }
 
-function buildRows({ id, findings }: KnownServer, notices: NoticeRow | undefined) {
+function buildRows({ id, findings }: KnownServer, notices: NoticeRow | undefined, now: Date) {
   return findings
     .toSorted(
       (a, b) =>
@@ -206,11 +211,9 @@ function buildRows({ id, findings }: KnownServer, notices: NoticeRow | undefined
       const notified = notices === undefined ? undefined : findNoticeTimes(notices, id, finding);
       return [
         plainName(finding.id),
-        nameOfState(finding.standing, finding),
+        nameOfState(finding.standing === 'open' && finding.isUnknown ? 'unknown' : finding.standing, finding),
         { at: finding.since },
-        finding.standing === 'resolved' || finding.notNotified
-          ? null
-          : { at: finding.missedDue ?? finding.due },
+        finding.standing === 'resolved' || finding.notNotified ? null : { at: shownDue(finding, now) },
         notified === undefined ? null : { at: notified.first },
         notified === undefined ? null : { at: notified.at },
       ];

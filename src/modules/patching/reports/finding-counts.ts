@@ -4,15 +4,11 @@ import { memoize } from '../../../common/memoize.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { localDay } from '../../../common/time/local-time.ts';
+import { dueInForce, type FindingState, findingStateAt } from '../findings/finding-dates.ts';
 import type { EvaluatedFinding, EvaluatedServer } from '../findings/finding-history.ts';
-import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import type { LimitShortfall } from '../notices/notice-types.ts';
 import type { ComplianceState } from '../policy/policy.ts';
 import { ruleName } from '../policy/policy-rules.ts';
-import { parseFindingTime } from './report-times.ts';
-
-export const FINDING_STATES = ['overdue', 'open', 'exempt'] as const;
-export type FindingState = (typeof FINDING_STATES)[number];
 
 type FindingGroup = {
   readonly rule: string;
@@ -21,6 +17,7 @@ type FindingGroup = {
   readonly due: string;
   readonly exemptUntil?: string;
   readonly notNotified?: true;
+  readonly isUnknown?: true;
   readonly count: number;
 };
 
@@ -47,18 +44,6 @@ const AGES = [
   [60, '15-60d'],
 ] as const;
 
-export function findingStateAt(
-  {
-    due,
-    exemptUntil,
-    notNotified,
-  }: Pick<FindingGroup, 'due' | 'exemptUntil'> & { readonly notNotified?: unknown },
-  now: Date,
-): FindingState {
-  if (exemptUntil !== undefined && parseFindingTime(exemptUntil) > now.getTime()) return 'exempt';
-  return !notNotified && parseFindingTime(due) <= now.getTime() ? 'overdue' : 'open';
-}
-
 /** The word that people read for the state of a finding. */
 export function nameOfState(state: string, { notNotified }: { readonly notNotified?: unknown }): string {
   return state === 'open' && notNotified ? 'not notified' : state;
@@ -70,12 +55,13 @@ export function groupFindings(servers: Iterable<Pick<EvaluatedServer, 'findings'
   for (const { findings } of servers)
     for (const one of findings) if (one.standing !== 'resolved') counts.set(one, (counts.get(one) ?? 0) + 1);
   return addUp(
-    counts.entries().map(([{ rule, since, due, exemptUntil, notNotified }, count]) => ({
-      rule: ruleName(rule),
-      day: since.slice(0, 10),
-      due,
-      ...(exemptUntil !== undefined && { exemptUntil }),
-      ...(notNotified && { notNotified: true as const }),
+    counts.entries().map(([one, count]) => ({
+      rule: ruleName(one.rule),
+      day: one.since.slice(0, 10),
+      due: dueInForce(one),
+      ...(one.exemptUntil !== undefined && { exemptUntil: one.exemptUntil }),
+      ...(one.notNotified && { notNotified: true as const }),
+      ...(one.isUnknown && { isUnknown: one.isUnknown }),
       count,
     })),
   );
@@ -91,7 +77,7 @@ export function countByRuleAndAge(groups: readonly FindingGroup[], now: Date): F
   );
 }
 
-/** `open` includes the overdue findings. Exempt findings count as neither. */
+/** `open` includes the overdue and the unknown findings. Exempt findings count as neither. */
 export type DailyCounts = {
   readonly open: number;
   readonly overdue: number;
@@ -119,11 +105,10 @@ export function countServers(
   servers: Iterable<Pick<EvaluatedServer, 'findings'>>,
   now: Date,
 ): NonNullable<DailyCounts['servers']> {
-  const at = toIsoSeconds(now);
   const counts = { open: 0, overdue: 0 };
   for (const { findings } of servers) {
     if (findings.some(({ standing }) => standing === 'open')) counts.open += 1;
-    if (findings.some(({ standing, due, notNotified }) => standing === 'open' && due <= at && !notNotified))
+    if (findings.some((one) => one.standing === 'open' && findingStateAt(one, now) === 'overdue'))
       counts.overdue += 1;
   }
   return counts;
@@ -132,7 +117,7 @@ export function countServers(
 export function dailyCounts(groups: readonly FindingGroup[], now: Date): DailyCounts {
   const sum = (state: FindingState): number =>
     groups.reduce((total, group) => total + (findingStateAt(group, now) === state ? group.count : 0), 0);
-  return { open: sum('open') + sum('overdue'), overdue: sum('overdue') };
+  return { open: sum('open') + sum('unknown') + sum('overdue'), overdue: sum('overdue') };
 }
 
 /** Merges rows that differ only in their count. The order does not depend on that of the input. */

@@ -201,7 +201,9 @@ function describeServer(server: ServerOnPage, request: ListRequest): FindingSect
     ]
       .filter(Boolean)
       .join(', '),
-    text: [...reach, ...describeExemptions(server, request.zone), ...ended].join(' '),
+    text: [...reach, ...describeExemptions(server, request.zone), ...describeUnknown(server), ...ended].join(
+      ' ',
+    ),
     commands: [],
   };
 }
@@ -212,6 +214,12 @@ function describeExemptions(server: ServerOnPage, zone: string): string[] {
       ? []
       : `You have an exemption for ${nameFindings(findings)} until ${formatInstant(new Date(until), zone)}.`,
   );
+}
+
+function describeUnknown(server: ServerOnPage): string[] {
+  const unknown = openOn(server).filter(({ isUnknown }) => isUnknown);
+  if (unknown.length === 0) return [];
+  return [`Our latest check did not find ${nameFindings(unknown)}, but we have yet to confirm that result.`];
 }
 
 function nameFindings(findings: readonly FindingOnPage[]): string {

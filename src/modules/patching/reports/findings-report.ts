@@ -6,9 +6,10 @@ import { asSentence } from '../../../common/text/sentence.ts';
 import { type ReportItem, type StructuredReport, textItems } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { describeVerdict } from '../../../core/reports/verdicts.ts';
+import { findingStateAt, shownDue } from '../findings/finding-dates.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import type { KnownServer, PatchExplanation } from './explain-owner.ts';
-import { findingStateAt, nameOfState } from './finding-counts.ts';
+import { nameOfState } from './finding-counts.ts';
 
 interface LocalNow {
   readonly now: Date;
@@ -60,7 +61,7 @@ export function projectReport(
 }
 
 function describeOpen(open: readonly EvaluatedFinding[], { now, zone }: LocalNow): string {
-  const [first] = open.flatMap((one) => (one.notNotified ? [] : one.due)).toSorted();
+  const [first] = open.flatMap((one) => (one.notNotified ? [] : shownDue(one, now))).toSorted();
   if (first === undefined)
     return `${formatCount(open.length, 'open finding')}. The owner has not been notified yet.`;
   const due = new Date(first);
@@ -73,14 +74,14 @@ function detailsOf(servers: readonly KnownServer[], { remarks }: Pick<Noted, 're
   const all = servers.flatMap(({ name, findings }) => findings.map((finding) => ({ name, finding })));
   const unresolved = all
     .filter(({ finding }) => finding.standing !== 'resolved')
-    .toSorted((a, b) => a.finding.due.localeCompare(b.finding.due));
+    .toSorted((a, b) => shownDue(a.finding, now).localeCompare(shownDue(b.finding, now)));
   const rows = unresolved
     .slice(0, MAX_ROWS)
     .map(({ name, finding }) => [
       plainName(name),
       plainName(finding.id),
       finding.standing === 'exempt' ? 'exempt' : nameOfState(findingStateAt(finding, now), finding),
-      finding.notNotified ? null : { at: finding.missedDue ?? finding.due },
+      finding.notNotified ? null : { at: shownDue(finding, now) },
     ]);
   const [hidden, resolved] = [unresolved.length - rows.length, all.length - unresolved.length];
   const omissions = [

@@ -7,11 +7,12 @@ import type { ReportSection } from '../../../core/reports/report.ts';
 import { createSheet } from '../../../core/reports/sheet.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
 import { formatReply } from '../../openstack/owners/replies.ts';
+import { daysOverdue } from '../findings/finding-dates.ts';
 import { isUrgent } from '../findings/finding-history.ts';
 import { groupIntoTasks, nameOrQuote, taskName } from '../findings/tasks.ts';
 import type { Escalated, PastDeadline } from '../notices/notice-types.ts';
 import { severityOf } from '../policy/policy-rules.ts';
-import { type ComplianceDay, daysSince, formatAge, serverPath } from './compliance-day.ts';
+import { type ComplianceDay, formatAge, serverPath } from './compliance-day.ts';
 
 interface OverdueServer extends PastDeadline {
   /** Set once the policy escalates it to operators. */
@@ -27,6 +28,8 @@ interface Row {
   readonly daysLate: number;
 }
 
+/** Stands for the days of a server that was escalated before its owner's deadline. */
+const NOT_YET = -1;
 const MAX_ROWS = 30;
 /** Servers that are described before they are grouped; the others are only counted. */
 const MAX_DESCRIBED = 2000;
@@ -109,7 +112,10 @@ function describeServer({ owned, findings, propose }: OverdueServer, { round }: 
       ? `${email} wrote ${formatAge(toIso(reply.at), round.now)}: "${formatReply(reply, round.zone)}."`
       : withoutReply,
     isOrdinary: reply === undefined && !bounces,
-    daysLate: daysSince(findings[0]!.askedBy, round.now),
+    daysLate:
+      Date.parse(findings[0]!.askedBy) > round.now.getTime()
+        ? NOT_YET
+        : daysOverdue(findings[0]!.finding, round.now),
   };
 }
 

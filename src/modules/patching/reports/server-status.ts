@@ -1,5 +1,6 @@
 /** Determines the state of a server and the due dates of its findings from stored rows and the current poll. */
 import type { Server } from '../../openstack/fleet/cloud.ts';
+import { findingStateAt } from '../findings/finding-dates.ts';
 import {
   awaitsNotice,
   type Counts,
@@ -8,6 +9,7 @@ import {
   isUrgent,
   type ServerHistory,
   type TrackedFinding,
+  unknownSince,
 } from '../findings/finding-history.ts';
 import { type MatchedFinding, type PollContext, toIsoSeconds } from '../findings/finding-lifecycle.ts';
 import { overdueTimesOf } from '../findings/overdue-times.ts';
@@ -63,10 +65,10 @@ function evaluatedFinding(
   const whileUnresolved = grant?.stands ? 'exempt' : 'open';
   const granted = grant === undefined ? '' : toIsoSeconds(grant.endsAt);
   const due = granted > known.due ? granted : known.due;
-  const missedDue =
-    grant?.stands === false
-      ? overdueTimesOf(known, { history: { cases: [] }, grantOf }).overdue[0]?.due
-      : undefined;
+  const isSimple = grant === undefined && known.settled === undefined && known.due >= (reopenedAt ?? since);
+  const times = isSimple ? undefined : overdueTimesOf(known, { history: { cases: [] }, grantOf });
+  const lateFrom = times !== undefined && times.due > due ? times.due : undefined;
+  const missedDue = times?.overdue[0]?.due;
   const isWaiting = awaitsNotice(known) && resolvedAt === undefined;
   const dueIfNotified = isWaiting && compiledRule ? dueOf(toIsoSeconds(now), compiledRule) : due;
   return {
@@ -87,7 +89,10 @@ function evaluatedFinding(
     ...(shown?.compiledRule.isExploited(id) && { exploited: true }),
     ...(grant?.stands && { exempt: grant.exemption, exemptUntil: granted }),
     ...(grant?.stands === false && { exemptionEndedAt: granted }),
-    ...(missedDue !== undefined && missedDue < due && { missedDue }),
+    ...(missedDue !== undefined && missedDue < (lateFrom ?? due) && { missedDue }),
+    ...(lateFrom !== undefined && { lateFrom }),
+    ...(times && { overdue: times.overdue }),
+    ...(unknownSince(known) !== undefined && { isUnknown: true }),
   };
 }
 
@@ -116,7 +121,8 @@ function isAlike(a: EvaluatedFinding, b: EvaluatedFinding): boolean {
     a.standing === b.standing &&
     a.exempt === b.exempt &&
     a.exemptUntil === b.exemptUntil &&
-    a.missedDue === b.missedDue &&
+    JSON.stringify(a.overdue) === JSON.stringify(b.overdue) &&
+    a.lateFrom === b.lateFrom &&
     a.exemptionEndedAt === b.exemptionEndedAt
   );
 }
@@ -153,14 +159,14 @@ export function tally(servers: Iterable<EvaluatedServer>, now: Date, reportedAt 
   const states = Object.fromEntries(STATES.map((state) => [state, 0])) as Record<ComplianceState, number>;
   const counts = { servers: 0, leftAlone: 0, open: 0, overdue: 0, exempt: 0, opened: 0, resolved: 0 };
   let withdrawn = 0;
-  const at = toIsoSeconds(now);
   for (const { state, leftAlone, findings } of servers) {
     counts.servers += 1;
     states[state] += 1;
     if (leftAlone !== undefined) counts.leftAlone += 1;
-    for (const { standing, due, notNotified, since, reopenedAt, resolvedAt, outcome } of findings) {
+    for (const finding of findings) {
+      const { standing, since, reopenedAt, resolvedAt, outcome } = finding;
       if (standing === 'open') counts.open += 1;
-      if (standing === 'open' && due <= at && !notNotified) counts.overdue += 1;
+      if (standing === 'open' && findingStateAt(finding, now) === 'overdue') counts.overdue += 1;
       if (standing === 'exempt') counts.exempt += 1;
       if (standing !== 'resolved' && (reopenedAt ?? since) > reportedAt) counts.opened += 1;
       if (resolvedAt === undefined || resolvedAt <= reportedAt) continue;

@@ -1,16 +1,23 @@
 /** Two months in which something happens to every server: no finished week changes. `PROPERTY_SEED` draws other days. */
 import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
+import { formatInstant } from '../../../../src/common/format.ts';
 import type { ActionContext } from '../../../../src/core/actions/action.ts';
+import { RefusedError } from '../../../../src/core/engine/errors.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { RECONSTRUCTED } from '../../../../src/core/installation/reconstructed.ts';
 import { OWNER_REPLIES } from '../../../../src/modules/openstack/owners/tables.ts';
 import { exempt, UNEXEMPT } from '../../../../src/modules/patching/actions/exemptions.ts';
 import { listFindings } from '../../../../src/modules/patching/actions/findings.ts';
-import { summarizeReport } from '../../../../src/modules/patching/actions/format-patch-report.ts';
+import { reportCsv, summarizeReport } from '../../../../src/modules/patching/actions/format-patch-report.ts';
+import { readOpenFindings } from '../../../../src/modules/patching/actions/open-findings.ts';
+import { listOwners } from '../../../../src/modules/patching/actions/owners.ts';
 import { erasePerson } from '../../../../src/modules/patching/actions/person.ts';
 import { readPatchReport } from '../../../../src/modules/patching/actions/read-patch-report.ts';
 import { ACCEPT_REPLY } from '../../../../src/modules/patching/actions/replies.ts';
+import readOwnerList from '../../../../src/modules/patching/clients/owner-list.ts';
+import { daysOverdue } from '../../../../src/modules/patching/findings/finding-dates.ts';
+import { exemptionKey, isEnded } from '../../../../src/modules/patching/policy/exempting.ts';
 import { EXEMPTIONS, PATCH_CASES } from '../../../../src/modules/patching/tables.ts';
 import { openTestBed } from '../../../support/engine.ts';
 import { REBOOT_JOBS } from '../../../support/reboot-jobs.ts';
@@ -219,6 +226,102 @@ it('counts no exempt time as late, keeps earlier lateness, and lets no exemption
   ]);
   expect(report.exemptions).toHaveLength(4);
 });
+
+it('makes nobody late by the early end of an exemption before the deadline in the notice of it', async () => {
+  const site = await openSite(['web']);
+  const listed = async () => (await listFindings({}, site.context())).findings[0];
+  await site.runOn(0);
+  await site.exempt('web', 60);
+  await site.runOn(20);
+  site.site.now = dayAfter(20.1);
+  await UNEXEMPT.run({ key: 'server web', why: 'a mistake' }, site.context());
+
+  site.site.now = dayAfter(20.9);
+  expect([(await listed())?.state, await site.daysLate()]).toEqual(['open', {}]);
+
+  // The notice of Friday gives her until the end of the next working day.
+  await site.runOn(21);
+  expect(await listed()).toMatchObject({ state: 'open', due: '2026-12-14T17:00:00Z' });
+  await site.runOn(26);
+  expect([(await listed())?.state, await site.daysLate()]).toEqual(['overdue', { web: 1.7 }]);
+
+  site.tags.clear();
+  for (const day of [27, 28]) await site.runOn(day);
+  expect(await site.daysLate()).toEqual({ web: 2.7 });
+});
+
+const STEPS = fc.array(
+  fc.record({
+    server: fc.constantFrom('a', 'b', 'c'),
+    act: fc.constantFrom('exempt', 'grant time', 'end', 'end'),
+    days: fc.integer({ min: 1, max: 20 }),
+    hasRun: fc.boolean(),
+  }),
+  { minLength: 12, maxLength: 12 },
+);
+
+it.for([1, 2, 3, 4])(
+  'gives one state, date and delay in all views after the drawn exemptions %i',
+  async (seed) => {
+    const site = await openSite(['a', 'b', 'c']);
+    const [steps = []] = await fc.sample(fc.noBias(STEPS), { seed, numRuns: 1 });
+    await site.runOn(0);
+    let overdueSeen = 0;
+
+    for (const [n, { server, act, days, hasRun }] of steps.entries()) {
+      if (hasRun) await site.runOn(4 * n + 3);
+      site.site.now = dayAfter(4 * n + 4.2);
+      if (act === 'exempt') await site.exempt(server, days);
+      if (act === 'grant time' && n > 3) await site.grantTime(server, days);
+      for (const row of act === 'end' ? (await site.control.rows(EXEMPTIONS)).values() : [])
+        if (row.exemption.server === server && !isEnded(row, site.site.now))
+          await UNEXEMPT.run({ key: exemptionKey(row.exemption), why: 'a test' }, site.context()).catch(
+            ignoreRefusal,
+          );
+      site.site.now = dayAfter(4 * n + 4.3);
+
+      const context = site.context();
+      const { findings } = await listFindings({}, context);
+      const { owners } = await listOwners({}, context);
+      const report = await readPatchReport({ period: '90d' }, context);
+      const csv = reportCsv(report, 'overdue');
+      for (const {
+        id,
+        findings: [evaluated],
+      } of (await readOpenFindings(context)).servers) {
+        const { state, due, missedDue = due, askedBy = due } = findings.find((one) => one.server.id === id)!;
+        const row = report.overdue.find((one) => one.server.id === id);
+        const [owner, asked] = [
+          owners.find(({ email }) => email.startsWith(`${id}@`))!,
+          { id, name: id, deadline: DUE },
+        ];
+        expect(owner).toMatchObject({ firstDue: missedDue, [state]: 1 });
+        expect(row !== undefined).toBe(state === 'overdue');
+        if (row === undefined) continue;
+
+        overdueSeen += 1;
+        expect([row.due, row.missedDue ?? row.due]).toEqual([due, missedDue]);
+        expect(csv.split('\n').find((line) => line.startsWith(`${id},`))).toContain(missedDue.slice(0, 10));
+        expect(Math.abs(row.daysOverdue - daysOverdue(evaluated!, context.now) - 0.5)).toBeLessThanOrEqual(
+          0.5,
+        );
+        const mail = {
+          at: dayAfter(0).toISOString(),
+          question: { topic: 'patch', servers: [asked] },
+        } as const;
+        const request = { ...context, now: context.now.getTime(), mail };
+        const { summary } = await readOwnerList(site.daemon.engine, owner.email, request);
+        expect(summary.join(' ')).toContain(formatInstant(new Date(askedBy), 'UTC'));
+      }
+    }
+    expect(overdueSeen).toBeGreaterThan(0);
+  },
+);
+
+/** Several rows with one subject are ended together. */
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof RefusedError)) throw error;
+}
 
 it('does not make a server late when retention deletes its exemption', async () => {
   const site = await openSite(['web']);

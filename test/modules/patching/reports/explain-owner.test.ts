@@ -11,6 +11,7 @@ import { FIRST_POLL, host, Memory, policy, poll, servers } from '../support/poll
 
 const TERMS = policy();
 const ZONE = 'Europe/London';
+const VIEW = { zone: ZONE, now: new Date('2026-11-20T09:00Z') };
 const TOLD: NoticeRow = {
   sent: { first: '20261120' },
   told: { web: { 'CVE-1': { first: '2026-11-20T09:00:00Z', at: '2026-11-20T09:00:00Z' } } },
@@ -34,7 +35,7 @@ describe('the explanation of an owner', () => {
   it('shows when an owner was first notified, and which notice comes next', () => {
     const next = { at: new Date('2026-11-27T09:00:00Z'), kind: 'reminder' } as const;
 
-    expect(explainOwner({ standing: STANDING, notices: TOLD, next }, [web()], ZONE)).toMatchObject({
+    expect(explainOwner({ standing: STANDING, notices: TOLD, next }, [web()], VIEW)).toMatchObject({
       subject: 'owner alice@alpha.example',
       verdict: 'told',
       why: '1 open finding, with the earliest deadline on Fri 4 Dec 2026 17:00 GMT',
@@ -50,21 +51,21 @@ describe('the explanation of an owner', () => {
   it('explains why an owner was not notified', () => {
     const held = { verdict: 'told later', why: 'others are worse' };
 
-    expect(explainOwner({ standing: { ...STANDING, held } }, [web()], ZONE)).toMatchObject({
+    expect(explainOwner({ standing: { ...STANDING, held } }, [web()], VIEW)).toMatchObject({
       ...held,
       lines: [
         'The address comes from the Keystone user who created the server.',
         'The owner has had no notice about an open finding.',
       ],
     });
-    expect(explainOwner({ standing: STANDING }, [web()], ZONE)).toMatchObject({ verdict: 'not told' });
-    expect(explainOwner({ standing: STANDING }, [], ZONE)).toMatchObject({ verdict: 'nothing asked' });
+    expect(explainOwner({ standing: STANDING }, [web()], VIEW)).toMatchObject({ verdict: 'not told' });
+    expect(explainOwner({ standing: STANDING }, [], VIEW)).toMatchObject({ verdict: 'nothing asked' });
   });
 });
 
 describe('the explanation of a server', () => {
   it('shows the owner of a server and the notices that the owner received', () => {
-    expect(explainServer(web(), { standing: STANDING, notices: TOLD }, ZONE)).toMatchObject({
+    expect(explainServer(web(), { standing: STANDING, notices: TOLD }, VIEW)).toMatchObject({
       verdict: 'not patched',
       sheet: {
         rows: [
@@ -85,7 +86,7 @@ describe('the explanation of a server', () => {
   });
 
   it('explains that no notices are sent if a server has no known owner', () => {
-    expect(explainServer(web(), undefined, ZONE).lines).toEqual([
+    expect(explainServer(web(), undefined, VIEW).lines).toEqual([
       'No notices are sent about this server, because its owner is unknown.',
     ]);
   });

@@ -50,6 +50,16 @@ export const OWNERS = [
       ["a neighbour's night that she has sent is not stored", 'isPutOff ? night', 'false ? night'],
     ],
   ),
+  ...mutantsOf(
+    `${SOURCE}/findings/overdue-times.ts`,
+    ['test/modules/patching/jobs/past-periods.system.test.ts'],
+    [['an early end makes an owner late at once', 'promised !== undefined && wasInTime', 'false']],
+  ),
+  ...mutantsOf(
+    `${SOURCE}/findings/finding-dates.ts`,
+    ['test/modules/patching/findings/unknown-findings.test.ts'],
+    [['an untrusted list makes a patched server overdue', 'if (isUnknown)', 'if (false)']],
+  ),
   ...mutantsOf('src/modules/openstack/owners/pages/reply-page.ts', TWO_OWNERS, [
     ['a date that a neighbour was shown is not stored', 'await list.beforeAnswers?.(replies);', ''],
   ]),

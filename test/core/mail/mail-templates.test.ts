@@ -90,7 +90,7 @@ it('the mail to an owner says what will happen, why and when, and lists the choi
   expect(subject).toBe('May we restart 1 of your servers? Please answer by Tue 8 Dec 2026');
   expect(text).toContain('Technical reason: PCI device');
   expect(text).toContain('by Tue 8 Dec 2026');
-  expect(text).toContain('not stop any of these servers before Thu 26 Nov 2026 23:00');
+  expect(text).toContain('not stop this server before Thu 26 Nov 2026 23:00');
   expect(text).toContain('openstack server set --property nightshift:drain=stop 3f2a');
 });
 

@@ -100,8 +100,14 @@ async function readOwnersPages({ relay, world, read }: Site): Promise<Map<string
     .filter((mail) => mail.at > world.now - LINK_USED_FOR_MS && replyPath(mail))
     .filter((mail) => readNews(mail).some(({ kind }) => kind !== 'other'));
   const pages = new Map<string, News[]>();
-  for (const [owner, mail] of new Map(recent.map((one) => [one.to, one])))
-    pages.set(owner, readPage(await read(replyPath(mail)!), world.now));
+  for (const [owner, mails] of Map.groupBy(recent, ({ to }) => to)) {
+    // Each link of a project's contact shows only the servers of its mail.
+    const isContact = world.state.projects.some(({ email }) => email === owner);
+    const news: News[] = [];
+    for (const mail of isContact ? mails : mails.slice(-1))
+      news.push(...readPage(await read(replyPath(mail)!), world.now));
+    pages.set(owner, news);
+  }
   return pages;
 }
 

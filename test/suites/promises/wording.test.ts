@@ -22,7 +22,7 @@ it.each([
   ['May not be working after our maintenance', 'other'],
 ])('reads the heading "%s" as news of the kind %s', (heading, kind) => {
   expect(sources.some((source) => source.includes(`'${heading}'`))).toBe(true);
-  expect(readPage(`<h2>${heading}</h2>vm-1</section>`, 0)).toMatchObject([{ server: 'vm-1', kind }]);
+  expect(readPage(`<section>vm-1<h3>${heading}</h3></section>`, 0)).toMatchObject([{ server: 'vm-1', kind }]);
 });
 
 it.each([

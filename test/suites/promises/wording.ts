@@ -77,7 +77,7 @@ export interface News {
   readonly at: number;
   readonly server: string;
   readonly kind: (typeof HEADINGS)[number][0] | 'other';
-  /** The times in its heading, such as the first and the last moment of a restart. */
+  /** The times in its heading and its fallback, such as the first and the last moment of a restart. */
   readonly times: readonly number[];
   /** The restart is only called possible. */
   readonly isPossible?: boolean;
@@ -85,7 +85,7 @@ export interface News {
 }
 
 const HEADINGS = [
-  ['restart', /^(?:Possible r|R)estart (?:after|on|postponed until)/],
+  ['restart', /^(?:Possible r|R)estart (?:on|postponed until)/],
   ['question', /^Please tell us/],
   ['withdrawn', /^Restart (?:postponed|called off)|^Moved, and no restart/],
   ['outage', /^(?:Off|Possibly off|Please shut down yourself: off) from/],
@@ -113,21 +113,23 @@ export function readNews({ at, text }: DeliveredMail): News[] {
   return text.split(/\n(?=\S)(?<=\n\n)/).flatMap((paragraph) => {
     const heading = paragraph.split(/\n {2}/)[0]!.replaceAll('\n', ' ');
     const servers = [...paragraph.matchAll(/^ {2}(vm-\d+) \(/gm)];
-    return servers.map(([, server = '']) => ({ at, server, ...readHeading(heading) }));
+    return servers.map(([, server = '']) => ({ at, server, ...readHeading(heading, paragraph) }));
   });
 }
 
-/** An owner's page has the same headings as her mails. Its form follows the list. */
+/** An owner's page has a card for each server, with the same headings as her mails. */
 export function readPage(html: string, at: number): News[] {
-  const sections = html.split('<form')[0]!.matchAll(/<h2>(.+?)<\/h2>(.+?)<\/section>/gs);
-  return [...sections].flatMap(([, heading = '', list = '']) =>
-    [...new Set(list.match(/vm-\d+/g))].map((server) => ({ at, server, ...readHeading(heading) })),
+  return (html.match(/<section.+?<\/section>/gs) ?? []).flatMap((card) =>
+    [...card.matchAll(/<h3>(.+?)<\/h3>(.*?)(?=<h3>|$)/gs)].flatMap(([, heading = '', text = '']) =>
+      [...new Set(card.match(/vm-\d+/g))].map((server) => ({ at, server, ...readHeading(heading, text) })),
+    ),
   );
 }
 
-function readHeading(heading: string): Omit<News, 'at' | 'server'> {
+function readHeading(heading: string, text: string): Omit<News, 'at' | 'server'> {
   const kind = HEADINGS.find(([, pattern]) => pattern.test(heading))?.[0] ?? 'other';
-  const times = heading.match(/\d+ \w{3} \d{4} \d\d:\d\d/g) ?? [];
+  const fallback = /If that night is not possible[^.]+/.exec(text.replaceAll(/\s+/g, ' '))?.[0] ?? '';
+  const times = `${heading} ${fallback}`.match(/\d+ \w{3} \d{4} \d\d:\d\d/g) ?? [];
   const isPossible = heading.startsWith('Possible');
   const blamesOurWork = heading.includes('after our maintenance');
   return { kind, isPossible, blamesOurWork, times: times.map((time) => Date.parse(`${time} UTC`)) };

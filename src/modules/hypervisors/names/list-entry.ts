@@ -45,7 +45,10 @@ type OutageNotice = {
 };
 
 /** Absent if Nightshift has shut the server down. `unknown`: its hypervisor is out, and nobody has seen the server since. */
-type WentOff = { readonly wentOff?: 'lost-power' | 'unknown' | undefined };
+type WentOff = { readonly wentOff?: 'lost-power' | 'unknown' | undefined } & OfOutage;
+
+/** The reason that the notice of an outage gave. */
+type OfOutage = { readonly outageReason?: string | undefined };
 
 /** An entry that starts a notice period. Nothing happens before `from`. */
 export type PlannedEntry =
@@ -138,6 +141,7 @@ export type OutcomeEntry =
       readonly kind: 'outage-over';
       /** The last two end the notice of a `move`. */
       readonly how: 'moved' | 'called-off' | 'ended' | 'moved-without-restart' | 'stays';
+      readonly outageReason?: OfOutage['outageReason'];
       readonly announced?: Announced | undefined;
     }
   | {

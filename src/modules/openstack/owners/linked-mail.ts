@@ -40,6 +40,10 @@ export type MailQuestion = {
   readonly problems?: ProblemList;
   /** For patches: the link shows all servers of its reader. Otherwise it shows only those of the mail. */
   readonly showsAllServers?: boolean;
+  /** For reboots: its reader is a project's contact, whose link shows only the servers with these ids. */
+  readonly onlyServers?: readonly string[] | undefined;
+  /** The link also shows what has happened to the servers, and names those that need a patch. */
+  readonly showsEvents?: true;
   /** For announced restarts: the job whose operators decide on exceptions. */
   readonly job?: string;
   /** Not stored: the ids of the servers whose project the reader has left. Her link neither shows them nor decides on them. */

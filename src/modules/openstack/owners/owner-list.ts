@@ -46,8 +46,16 @@ export const ListMailSchema = z.strictObject({
 });
 export type ListMailData = RecordOf<typeof ListMailSchema>;
 
+/** A section in the singular, for the card of each of its servers. */
+export interface CardSection extends ListSection {
+  /** What is wrong now, what she must do, what is planned, or what is over. */
+  readonly part: 'now' | 'must' | 'planned' | 'earlier';
+  /** Its deadline or its start. */
+  readonly at?: EpochMs | undefined;
+}
+
 /** Servers that are in the same state, and have the same things to do. */
-export interface FindingSection extends ListSection {
+export interface FindingSection extends CardSection {
   readonly problems: readonly string[];
   /** What she has to do. `words` has no final punctuation, and `command` may be empty. */
   readonly steps: readonly { readonly words: string; readonly command: string }[];
@@ -75,11 +83,13 @@ export interface OwnerList {
   readonly summary: readonly string[];
   /** Only behind the link of a patch notice. */
   readonly findings?: FindingList | undefined;
-  readonly sections: readonly ListSection[];
+  readonly sections: readonly CardSection[];
   /** What a restart or a shutdown means, if one is announced. */
   readonly effects?: string | undefined;
-  /** What has happened to the servers of `sections`, newest first. */
-  readonly history?: readonly Readonly<Record<'when' | 'server' | 'text', string>>[] | undefined;
+  /** What has happened to her servers, newest first. */
+  readonly history?:
+    | readonly Readonly<Record<'id' | 'server' | 'details' | 'when' | 'text', string>>[]
+    | undefined;
   /** By server id. */
   readonly openRestarts: ReadonlyMap<string, OpenRestart>;
   /** By server id: when an outage begins, which no answer can put off. */
@@ -105,11 +115,13 @@ export function serversBehindLink({
   topic,
   showsAllServers,
   servers,
+  onlyServers,
   withdrawn,
 }: MailQuestion): (id: string) => boolean {
-  const named = new Set(servers.map(({ id }) => id));
+  const named = new Set(onlyServers ?? servers.map(({ id }) => id));
+  const showsAll = topic === 'reboot' ? onlyServers === undefined : showsAllServers === true;
   const hidden = new Set(withdrawn);
-  return (id) => !hidden.has(id) && (topic === 'reboot' || showsAllServers === true || named.has(id));
+  return (id) => !hidden.has(id) && (showsAll || named.has(id));
 }
 
 /** A restart of a server that its owner has been told to expect. Without `until`, no last night was promised. */

@@ -15,7 +15,12 @@ import { findNoticeTimes, NO_ROW, type NoticeRow } from '../notices/notice-log.t
 import { describeMeasures } from '../notices/patch-notice-view.ts';
 import { exemptionOf } from '../policy/exempting.ts';
 import { type Policy, PolicySchema } from '../policy/policy.ts';
-import { describeFindingList, mentionRequests, type ServerOnPage } from '../reports/finding-list.ts';
+import {
+  describeFindingList,
+  describeRequests,
+  mentionRequests,
+  type ServerOnPage,
+} from '../reports/finding-list.ts';
 import type { OwnedServer } from '../reports/owner-status.ts';
 import { rowEvaluator } from '../reports/server-status.ts';
 import {
@@ -41,9 +46,12 @@ export default async function readOwnerList(
   const config = request.config as PolicySettings | undefined;
   const policy = PolicySchema.parse(config?.jobs['patch-compliance']?.options.policy ?? {});
   const servers = await readFindings(control, address, owned, { ...request, policy });
-  if (question.topic !== 'patch') return { ...NO_MAINTENANCE, summary: mentionRequests(servers, request) };
   const mayShow = serversBehindLink(question);
   const { shown = [], hidden = [] } = Object.groupBy(servers, ({ id }) => (mayShow(id) ? 'shown' : 'hidden'));
+  if (question.topic !== 'patch') {
+    const sections = question.showsEvents ? describeRequests(shown, request) : [];
+    return { ...NO_MAINTENANCE, sections, summary: mentionRequests(servers, request, sections) };
+  }
   const { summary, ...findings } = describeFindingList(shown, request, describeMeasures(policy.escalation));
   return { ...NO_MAINTENANCE, findings, summary: [...summary, ...mentionRequests(hidden, request)] };
 }
@@ -68,7 +76,7 @@ async function readFindings(
       const findings = evaluate(history, server).map((finding, index) => {
         const told = findNoticeTimes(row, server.id, finding);
         const askedBy = ownersDeadline(finding, { row, server: server.id }, clock);
-        return { ...finding, askedBy, isNotified: told !== undefined, isGone: isGone(history.cases[index]!) };
+        return { ...finding, askedBy, notifiedAt: told?.at, isGone: isGone(history.cases[index]!) };
       });
       return { ...(await control.row(PATCH_SERVERS, server.id)), ...server, findings };
     }),

@@ -4,6 +4,7 @@ import { byName, plainName } from '../../../common/names.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { MailQuestion } from '../../openstack/owners/linked-mail.ts';
 import type {
+  CardSection,
   FindingList,
   FindingSection,
   ListRequest,
@@ -19,7 +20,8 @@ import { latestTime } from './report-times.ts';
 interface FindingOnPage extends EvaluatedFinding {
   /** The owner's deadline. */
   readonly askedBy: string;
-  readonly isNotified: boolean;
+  /** When she had her latest notice of it. */
+  readonly notifiedAt: string | undefined;
   /** No feed shows it any more, whether or not it has been closed yet. */
   readonly isGone: boolean;
 }
@@ -33,7 +35,7 @@ export interface ServerOnPage
 const MAX_NAMED = 5;
 const ENDINGS = {
   fixed: 'Fixed',
-  unlisted: 'No longer listed by our checks',
+  unlisted: 'Probably fixed, because our checks no longer report it',
   withdrawn: 'No longer requested, but perhaps not fixed',
   unconfirmed: 'Not found by our latest check',
 };
@@ -67,7 +69,8 @@ export function describeFindingList(
     ...openSections(open, request, measures),
     {
       kind: 'done',
-      heading: `Nothing is left to do on ${formatCount(done.length, 'server')}`,
+      part: 'earlier' as const,
+      heading: 'No security problem is left to fix',
       problems: [],
       steps: [],
       servers: done.map((server) => describeServer(server, request)),
@@ -75,7 +78,8 @@ export function describeFindingList(
     },
     {
       kind: 'former',
-      heading: `We are no longer asking you about ${formatCount(former.length, 'server')} of that mail`,
+      part: 'earlier' as const,
+      heading: 'We are no longer asking you about this server',
       problems: [],
       steps: [],
       servers: former.map(({ id, name }) => ({ id, name, details: '', text: '', commands: [] })),
@@ -102,15 +106,55 @@ function summarize(open: readonly ServerOnPage[], answerable: number, request: L
   ];
 }
 
-/** For the servers whose findings a link may not show. It names neither, and repeats only what her notices have asked. */
-export function mentionRequests(hidden: readonly ServerOnPage[], request: ListRequest): string[] {
-  const asked = hidden.flatMap(openOn).filter(({ isNotified }) => isNotified);
+/** For a link that may show servers, but not their findings. */
+export function describeRequests(
+  servers: readonly ServerOnPage[],
+  { now, zone }: ListRequest,
+): CardSection[] {
+  return servers.flatMap((server) => {
+    const asked = askedOn(server);
+    if (asked.length === 0) return [];
+    const at = Math.min(...asked.map(({ askedBy }) => Date.parse(askedBy)));
+    const mailedAt = new Date(latestTime(asked.map(({ notifiedAt }) => notifiedAt))!);
+    const { id, name, projectName } = server;
+    const details = projectName === undefined ? `ID ${plainName(id)}` : `project ${plainName(projectName)}`;
+    return {
+      kind: 'open',
+      part: 'must',
+      at,
+      heading: describeRequest(at, now, zone),
+      servers: [{ id, name: plainName(name), details, text: '', commands: [] }],
+      text: `Our mail of ${formatDay(mailedAt, zone)} has the steps.`,
+    };
+  });
+}
+
+function describeRequest(deadline: number, now: number, zone: string): string {
+  const time = formatInstant(deadline, zone);
+  return deadline > now
+    ? `Please fix its security problems by ${time}`
+    : `Please fix its security problems now. The deadline was ${time}`;
+}
+
+/** A link repeats only what her notices have asked. */
+function askedOn(server: ServerOnPage): FindingOnPage[] {
+  return openOn(server).filter(({ notifiedAt }) => notifiedAt !== undefined);
+}
+
+/** For the servers whose findings a link may not show. `named` are those that have a card all the same. */
+export function mentionRequests(
+  hidden: readonly ServerOnPage[],
+  request: ListRequest,
+  named: readonly CardSection[] = [],
+): string[] {
+  const asked = hidden.flatMap(askedOn);
+  const areAllNamed = named.length === hidden.filter((server) => askedOn(server).length > 0).length;
   if (asked.length === 0) return [];
   const servers = request.mail.question.topic === 'patch' ? 'other servers' : 'your servers';
   return [
     `We have also asked you to fix security problems on ${servers}.`,
     describeDeadline(asked, request),
-    'Our mail about them has the details.',
+    ...(areAllNamed ? [] : ['Our mail about them has the details.']),
   ];
 }
 
@@ -146,17 +190,16 @@ function openSections(
   );
   return Array.from(groups.values(), (alike) => {
     const { deadline, problems, steps } = alike[0]!;
-    const [count, time] = [formatCount(alike.length, 'server'), formatInstant(new Date(deadline), zone)];
     return {
       kind: 'open',
-      heading:
-        Date.parse(deadline) > now
-          ? `Please fix ${count} by ${time}`
-          : `The deadline for ${count} was ${time}`,
+      part: 'must',
+      at: Date.parse(deadline),
+      heading: describeRequest(Date.parse(deadline), now, zone),
       problems,
       steps,
       servers: alike.map(({ server }) => describeServer(server, request)),
-      text: measures.length === 0 ? '' : `If a server is not fixed in time, we may ${measures.join(' or ')}.`,
+      text:
+        measures.length === 0 ? '' : `If the server is not fixed in time, we may ${measures.join(' or ')}.`,
     };
   });
 }

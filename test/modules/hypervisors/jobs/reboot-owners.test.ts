@@ -471,7 +471,7 @@ describe('live migrations', () => {
 
     const [mail, ...others] = await mails();
     expect([mail?.to, others]).toEqual([['pi@alpha.example'], []]);
-    expect(mail?.text).toContain('move each server to another machine while it keeps running');
+    expect(mail?.text).toContain('move the server to another machine while it keeps running');
     expect(mail?.text).not.toContain('(ID b)');
     expect(noteOf(run, 'announcement of live moves')).toBe(
       'done: 1 mail for 2 servers; 1 server in projects without a contact',

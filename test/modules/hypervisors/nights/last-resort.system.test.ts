@@ -147,7 +147,7 @@ it('confirms each answer with the plan that follows from it', async () => {
   const withdrawn = await reply(site, { answer: 'may-stop', from: '2027-01-14T22:00' });
 
   expect(withdrawn).not.toContain(promise);
-  expect(withdrawn).toContain('Restart after Thu 14 Jan');
+  expect(withdrawn).toContain('Restart on Thu 14 Jan');
   // Only the form still offers the announced night.
   expect(withdrawn.split('<form')[0]).not.toContain('Wed 13 Jan 2027 22:30');
 });
@@ -187,7 +187,7 @@ it('lets an owner choose a night through the same link after her exception was d
   const refused = await reply(site, { answer: 'more-time' });
   expect(refused).toMatch(/cannot accept.*another answer below.*<form/s);
   expect(await reply(site, { answer: 'may-stop', from: '2027-01-14T22:00' })).toContain(
-    'Restart after Thu 14 Jan',
+    'Restart on Thu 14 Jan',
   );
   await site.passDays(5);
 

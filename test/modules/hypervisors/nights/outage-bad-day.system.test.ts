@@ -139,7 +139,7 @@ it('returns the host of a server with a vTPM, and leaves the start to its owner'
   expect([starts, site.running(RACK), site.disabled(), await site.rows()]).toEqual([[], ['db-2'], [], []]);
   expect(lastMail(site)).toContain('only its owner has the secret');
   expect(site.mailsToOwners().findLast(({ text }) => text.includes('db-1'))?.text).toContain(
-    'Please start each one',
+    'Please start it if it is not running',
   );
   expect(site.subjects().at(-1)).toBe('rack-a is back, except 1 server');
 });

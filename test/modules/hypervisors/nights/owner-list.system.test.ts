@@ -80,7 +80,7 @@ async function openSite(
 it('shows the plan and then its outcome, to the owner alone', async () => {
   const site = await openSite(GPU_NODE, LAST_RESORT);
   await site.passDays(1);
-  expect(await site.page()).toEqual([expect.stringMatching(/^Restart after Wed 13 Jan 2027 22:30/)]);
+  expect(await site.page()).toEqual([expect.stringMatching(/^Restart on Wed 13 Jan 2027 22:30/)]);
   expect(await site.page('stranger@example.org')).toEqual([]);
   expect(await site.nextSteps()).toContain('The owner has been notified');
 
@@ -104,8 +104,8 @@ it('shows the plan and then its outcome, to the owner alone', async () => {
 });
 
 it.each([
-  ['2027-01-14T22:00:00.000Z', /^Restart after Thu 14 Jan 2027 22:30/],
-  ['2027-01-20T22:00:00.000Z', /^Restart after Wed 20 Jan 2027 22:30/],
+  ['2027-01-14T22:00:00.000Z', /^Restart on Thu 14 Jan 2027 22:30/],
+  ['2027-01-20T22:00:00.000Z', /^Restart on Wed 20 Jan 2027 22:30/],
 ])('shows the time %s that the owner has chosen, and lets her change it', async (time, heading) => {
   const site = await openSite(GPU_NODE, LAST_RESORT);
   await site.passDays(1);
@@ -173,7 +173,7 @@ it('names the next night if the announced one is missed, and needs no new notice
   await site.passDays(2);
   await site.claim('gpu1', '2027-01-14T12:00:00.000Z');
   await site.passDays(1);
-  expect(await site.page()).toEqual([expect.stringMatching(/^Restart postponed until after Thu 14 Jan/)]);
+  expect(await site.page()).toEqual([expect.stringMatching(/^Restart postponed until Thu 14 Jan/)]);
 
   await site.passDays(1);
   expect((await site.subjects()).slice(1)).toEqual([
@@ -379,7 +379,7 @@ it("uses a site's own template for a notice, and the site's contact for replies"
     {
       subject: 'Neustart',
       text: 'gpu1-s1 Wed 13 Jan 2027\n',
-      html: expect.stringContaining('Restart after Wed 13 Jan'),
+      html: expect.stringContaining('Restart on Wed 13 Jan'),
     },
     { subject: 'Your server gpu1-s1 is running again', headers: { 'Reply-To': 'support@example.org' } },
   ]);

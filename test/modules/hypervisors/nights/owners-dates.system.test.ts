@@ -53,8 +53,8 @@ it('names the night after the first ring, and a later one for the rest of a kind
   await site.passDays(6);
 
   expect([await site.newsOf('gpu1'), await site.newsOf('gpu3')]).toEqual([
-    ['Restart after Thu 14'],
-    ['Restart after Sun 17'],
+    ['Restart on Thu 14'],
+    ['Restart on Sun 17'],
   ]);
   expect(site.rebootNights()).toMatchObject({ gpu1: 4, gpu2: 4, gpu3: 7 });
 });
@@ -66,7 +66,7 @@ it('names the true night after a deadline, and an earlier one once operators hav
   Object.assign(site.settings.jobs['reboot-hypervisors'].options, { ringDays: 0.5 });
   await site.passDays(4);
 
-  expect(await site.newsOf('gpu3')).toEqual(['Restart after Sun 17', 'Restart after Fri 15']);
+  expect(await site.newsOf('gpu3')).toEqual(['Restart on Sun 17', 'Restart on Fri 15']);
   expect(site.rebootNights()).toMatchObject({ gpu3: 5 });
 });
 
@@ -84,7 +84,7 @@ it('postpones a restart before its night, once the rings of a newer kernel are i
   site.publishKernel();
   await site.passDays(1);
 
-  expect(await site.newsOf('gpu1')).toEqual(['Restart after Wed 13', 'Restart postponed until after Thu 14']);
+  expect(await site.newsOf('gpu1')).toEqual(['Restart on Wed 13', 'Restart postponed until Thu 14']);
   expect(await site.reasonsForDelay()).toEqual(['an update has to be tried on other machines first']);
 });
 
@@ -106,7 +106,7 @@ it('keeps the date of the rest of a kind, whose ring a newer kernel fills only i
   site.publishKernel();
   await site.passDays(2);
 
-  expect(await site.newsOf('gpu3')).toEqual(['Restart after Thu 14']);
+  expect(await site.newsOf('gpu3')).toEqual(['Restart on Thu 14']);
   expect(site.rebootNights()).toMatchObject({ gpu1: 3, gpu2: 4, gpu3: 4 });
 });
 
@@ -119,7 +119,7 @@ it('stops no server for a kernel that does not boot, and names no new date', asy
 
   expect([site.events(), await site.newsOf('gpu1')]).toEqual([
     [],
-    ['Restart after Wed 13', 'Restart postponed'],
+    ['Restart on Wed 13', 'Restart postponed'],
   ]);
   expect(await site.reasonsForDelay()).toEqual(['we are looking into a problem first']);
 });
@@ -130,9 +130,9 @@ it('keeps the notices while a failed host stops its kind, for as long as their r
   await site.passDays(5);
 
   expect(await site.newsOf('gpu2')).toEqual([
-    'Restart after Wed 13',
-    'Restart postponed until after Thu 14',
-    'Restart postponed until after Fri 15',
+    'Restart on Wed 13',
+    'Restart postponed until Thu 14',
+    'Restart postponed until Fri 15',
     'Restart postponed',
   ]);
 });

@@ -37,10 +37,11 @@ export const OWNERS = [
   ...mutantsOf(`${SOURCE}/clients/owner-list.ts`, PAGES, [
     ['a link shows findings beyond its mail', "mayShow(id) ? 'shown' : 'hidden'", "'shown' as string"],
     ['a restart notice shows findings', "question.topic !== 'patch'", 'false'],
+    ['an old link names a server that needs a patch', 'question.showsEvents ?', 'true ?'],
     ['a disowned server is shown', '!isDisowned(repliesOf(id, status))', 'true'],
   ]),
   ...mutantsOf(`${SOURCE}/reports/finding-list.ts`, PAGES, [
-    ['a link mentions a request that was never sent', '.filter(({ isNotified }) => isNotified)', ''],
+    ['a link mentions a request that was never sent', 'notifiedAt !== undefined', 'true'],
   ]),
   ...mutantsOf(
     'src/modules/openstack/owners/reply-form.ts',
@@ -68,6 +69,9 @@ export const OWNERS = [
     ['test/modules/hypervisors/notices/restart-dates/steps/read-restarts.test.ts'],
     [['a server stops before the date on its page', 'restart.putOff?.to ?? LONG_AGO', 'LONG_AGO']],
   ),
+  ...mutantsOf('src/modules/hypervisors/notices/mails/steps/post-owner-mail.ts', PAGES, [
+    ["a contact's link shows servers beyond its mail", 'isContact ?', 'false ?'],
+  ]),
   ...mutantsOf('src/modules/hypervisors/clients/owner-list.ts', PAGES, [
     ['a link shows restarts beyond its mail', 'mayShow(entry.server.id)', 'true'],
   ]),

@@ -137,7 +137,7 @@ export async function readLists(
   return [...entries, ...otherNews.map(([, { entry }]) => ({ entry, isUnmailed: false })), ...ofMaintenances];
 }
 
-/** Each server has one entry: that of the first open maintenance, or else the latest. */
+/** Each server has an entry for each open maintenance, or else the latest. */
 async function readMaintenanceEntries(
   { control }: Store,
   news: readonly OwnerNews[],
@@ -146,18 +146,22 @@ async function readMaintenanceEntries(
   if (news.length === 0) return [];
   // Only rows that owners have heard of are used, and those no longer depend on their first run.
   const rows = await readMaintenances({ rows: (table) => control.rows(table), isOpen: async () => true });
-  const entries = new Map<string, ListEntry>();
-  const isOpen = ({ entry }: OwnerNews): number => Number(entry.kind === 'outage' || entry.kind === 'down');
-  const turns = new Map(rows.map(({ run }, i) => [run, i]));
-  const turnOf = (one: OwnerNews): number => isOpen(one) * (turns.get(one.maintenance ?? '') ?? rows.length);
-  const sorted = news.toSorted((a, b) => isOpen(a) - isOpen(b) || turnOf(b) - turnOf(a) || a.at - b.at);
-  for (const { entry: told, maintenance } of sorted) {
+  const isOpen = ({ entry }: OwnerNews): boolean => entry.kind === 'outage' || entry.kind === 'down';
+  const shown = Map.groupBy(news, ({ entry }) => entry.server.id)
+    .values()
+    .flatMap((own) =>
+      own.some(isOpen) ? own.filter(isOpen) : own.toSorted((a, b) => a.at - b.at).slice(-1),
+    );
+  return Array.from(shown, ({ entry: told, maintenance }) => {
     const row = rows.find(({ run }) => run === maintenance);
     const { server } = told;
     const present = row && !isLastEntry(told) ? findOutageEntry(row, server.id, told, now) : undefined;
-    entries.set(server.id, present === undefined ? told : { ...present, server });
-  }
-  return Array.from(entries.values(), (entry) => ({ entry, isUnmailed: false, isOfMaintenance: true }));
+    return {
+      entry: present === undefined ? told : { ...present, server },
+      isUnmailed: false,
+      isOfMaintenance: true,
+    };
+  });
 }
 
 /** That an earlier notice was postponed or called off is out of date once there is a newer notice. */

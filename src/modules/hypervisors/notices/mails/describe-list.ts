@@ -1,9 +1,10 @@
 /** Puts an owner's list into words. Servers with the same news share a section, and no explanation is repeated. */
 
 import { formatCount, formatDay, formatDuration, formatInstant } from '../../../../common/format.ts';
+import { endSentence } from '../../../../common/text/sentence.ts';
 import { MINUTE_MS } from '../../../../common/time/duration.ts';
 import type { EpochMs } from '../../../../common/time/instant.ts';
-import type { ListSection } from '../../../openstack/owners/owner-list.ts';
+import type { CardSection, ListSection } from '../../../openstack/owners/owner-list.ts';
 import {
   type DelayReason,
   type EntryOf,
@@ -15,6 +16,7 @@ import {
 import { describeRequest } from '../../obstacles/servers/owner-requests.ts';
 import { isCertainRestart } from '../outcomes/judge-outcome.ts';
 import { describeOutage, describeOutageOver, OUTAGE_EFFECTS } from './describe-outage.ts';
+import { ONE_SERVER, SEVERAL_SERVERS, type ServerWords } from './server-words.ts';
 
 /** The order of the sections: bad news, what the owner has to do, what is planned, and what is over. */
 const ORDER: readonly ListEntry['kind'][] = [
@@ -64,59 +66,114 @@ interface EntryInWords {
 }
 
 export function sortList(entries: readonly ListEntry[]): ListEntry[] {
-  const dateOf = (entry: ListEntry): EpochMs => ('from' in entry ? entry.from : 0);
+  const startOf = (entry: ListEntry): EpochMs => ('from' in entry ? entry.from : 0);
   return entries.toSorted(
     (a, b) =>
       ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) ||
-      dateOf(a) - dateOf(b) ||
+      startOf(a) - startOf(b) ||
       a.server.name.localeCompare(b.server.name, 'en', { numeric: true }),
   );
 }
 
 export function describeList(entries: readonly ListEntry[], zone: string): ListSection[] {
-  const outages = new Map(
-    entries.flatMap((entry) => (isOffForOutage(entry) ? [[entry.server.id, entry.from]] : [])),
+  const outages = findFirstOutages(entries);
+  return groupAlike(entries, zone).map((alike) =>
+    describeSection(alike, { zone, outages, words: alike.length === 1 ? ONE_SERVER : SEVERAL_SERVERS }),
   );
-  const worded = sortList(entries).map((entry) => {
-    const words = describeEntry(entry, zone);
-    const outage = PROMISES_TO_WAIT.has(entry.kind) ? outages.get(entry.server.id) : undefined;
+}
+
+/** For her page, which shows each section on the card of each of its servers. */
+export function describeForCards(entries: readonly ListEntry[], zone: string): CardSection[] {
+  const outages = findFirstOutages(entries);
+  return groupAlike(entries, zone).map((alike) => {
+    const entry = alike[0]!;
+    return {
+      ...describeSection(alike, { zone, outages, words: ONE_SERVER }),
+      part: partOf(entry),
+      at: dateOf(entry),
+    };
+  });
+}
+
+/** By server id: when its first outage begins. */
+export function findFirstOutages(entries: readonly ListEntry[]): Map<string, EpochMs> {
+  const outages = entries.flatMap((entry) =>
+    isOffForOutage(entry) ? [[entry.server.id, entry.from] as const] : [],
+  );
+  return new Map(outages.toSorted(([, a], [, b]) => b - a));
+}
+
+function partOf(entry: ListEntry): CardSection['part'] {
+  if (ORDER.indexOf(entry.kind) <= ORDER.indexOf('down')) return 'now';
+  if (entry.kind === 'request' || (entry.kind === 'question' && entry.answer === undefined)) return 'must';
+  if (entry.kind === 'outage' && entry.how === 'left') return 'must';
+  return 'from' in entry || entry.kind === 'postponed' ? 'planned' : 'earlier';
+}
+
+function dateOf(entry: ListEntry): EpochMs | undefined {
+  if (entry.kind === 'request') return entry.by;
+  if (entry.kind === 'question' && entry.answer === undefined) return entry.deadline;
+  return 'from' in entry ? entry.from : undefined;
+}
+
+function groupAlike(entries: readonly ListEntry[], zone: string): ListEntry[][] {
+  const groups = Map.groupBy(sortList(entries), (entry) => {
+    const { heading, textForAll } = describeEntry(entry, zone, SEVERAL_SERVERS);
+    return `${heading} ${textForAll} ${nameOutage(entry)}`;
+  });
+  return [...groups.values()];
+}
+
+interface Wording {
+  readonly zone: string;
+  readonly outages: ReadonlyMap<string, EpochMs>;
+  readonly words: ServerWords;
+}
+
+function describeSection(alike: readonly ListEntry[], { zone, outages, words }: Wording): ListSection {
+  const first = alike[0]!;
+  const { heading, textForAll } = describeEntry(first, zone, words);
+  const servers = alike.map((entry) => {
+    const { server } = entry;
+    const { sentences = [], commands = [] } = describeEntry(entry, zone, words);
+    const outage = PROMISES_TO_WAIT.has(entry.kind) ? outages.get(server.id) : undefined;
     const caveat =
       outage !== undefined &&
       `Whatever you answer, the outage from ${formatInstant(outage, zone)} affects it too.`;
-    return { entry, ...words, sentences: [...(words.sentences ?? []), caveat] };
+    const text = [...sentences, caveat].filter(Boolean).join(' ');
+    return { id: server.id, name: server.name, details: describeServer(server), text, commands };
   });
-  return Array.from(
-    Map.groupBy(worded, ({ heading, textForAll }) => `${heading} ${textForAll}`).values(),
-    (alike) => ({
-      kind: alike[0]!.entry.kind,
-      heading: alike[0]!.heading,
-      servers: alike.map(({ entry: { server }, sentences, commands = [] }) => ({
-        id: server.id,
-        name: server.name,
-        details: describeServer(server),
-        text: sentences.filter(Boolean).join(' '),
-        commands,
-      })),
-      text: alike[0]!.textForAll ?? '',
-    }),
-  );
+  return {
+    kind: first.kind,
+    heading,
+    servers,
+    text: [textForAll, nameOutage(first)].filter(Boolean).join(' '),
+  };
+}
+
+/** She knows an outage by the reason that its notice gave. */
+function nameOutage(entry: ListEntry): string | undefined {
+  const isNamed = 'announced' in entry && entry.announced !== undefined;
+  const reason = 'outageReason' in entry && !isNamed ? entry.outageReason : undefined;
+  return reason && endSentence(`The reason for the outage: ${reason}`);
 }
 
 /** Names need not be unique, so a server without an address is shown with its ID. */
-function describeServer({ id, address = `ID ${id}`, project }: ListedServer): string {
+export function describeServer({ id, address = `ID ${id}`, project }: ListedServer): string {
   return project === undefined ? address : `${address}, project ${project}`;
 }
 
-function describeEntry(entry: ListEntry, zone: string): EntryInWords {
+function describeEntry(entry: ListEntry, zone: string, words: ServerWords): EntryInWords {
   const at = (time: EpochMs): string => formatInstant(time, zone);
   const day = (time: EpochMs): string => formatDay(time, zone);
-  const period = ({ from, until }: { readonly from: EpochMs; readonly until: EpochMs }): string =>
-    `after ${at(from)} (if delayed, before ${at(until)})`;
+  const fallback = (until: EpochMs): string =>
+    `If that night is not possible, we will restart ${words.them} before ${at(until)}, or write to you again.`;
   switch (entry.kind) {
     case 'restart': {
       const { cause, olderCpu, isRenewed, declined } = entry;
       return {
-        heading: `${isCertainRestart(entry) ? 'Restart' : 'Possible restart'} ${period(entry)}`,
+        heading: `${isCertainRestart(entry) ? 'Restart' : 'Possible restart'} on ${at(entry.from)} or later that night`,
+        textForAll: fallback(entry.until),
         sentences: [
           WHY_RESTARTED.get(cause) ?? 'Its settings forbid moving it.',
           olderCpu &&
@@ -139,16 +196,15 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       };
     }
     case 'outage':
-      return describeOutage(entry, zone);
+      return describeOutage(entry, zone, words);
     case 'outage-over':
-      return describeOutageOver(entry, zone);
+      return describeOutageOver(entry, zone, words);
     case 'cold-move':
       return { heading: `Restart on another machine on ${at(entry.from)} or later` };
     case 'unpause':
       return {
         heading: `Brief unpause and move on ${at(entry.from)} or later`,
-        textForAll:
-          'We can safely move a paused server only if it has run since its last move. We will therefore unpause each server, pause it again at once, and move it. Its programs usually run for a few seconds, and can use the network. If that must not happen, lock the server and contact us.',
+        textForAll: `We can safely move a paused server only if it has run since its last move. We will therefore unpause ${words.each}, pause it again at once, and move it. Its programs usually run for a few seconds, and can use the network. If that must not happen, lock the server and contact us.`,
       };
     case 'unpause-over':
       return {
@@ -158,14 +214,13 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'network-gap':
       return {
         heading: `Move with a network interruption on ${at(entry.from)} or later`,
-        textForAll:
-          'We will move each server to another machine, without a restart. Its SR-IOV network card cannot move with it, so the card is unplugged for the whole move, which can take several minutes. Connections through that card may break. Please make sure that the server configures the card when it is plugged in again.',
+        textForAll: `We will move ${words.each} to another machine, without a restart. Its SR-IOV network card cannot move with it, so the card is unplugged for the whole move, which can take several minutes. Connections through that card may break. Please make sure that the server configures the card when it is plugged in again.`,
       };
     case 'network-gap-over':
       return entry.isMoved
         ? {
             heading: 'Moved to another machine',
-            textForAll: 'Please check that the SR-IOV network of each server is working.',
+            textForAll: `Please check that the SR-IOV network of ${words.each} is working.`,
           }
         : {
             heading: 'Move called off',
@@ -175,8 +230,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'live-move':
       return {
         heading: `Move without a restart on ${at(entry.from)} or later`,
-        textForAll:
-          'We move each server to another machine while it keeps running. It may be slower or pause briefly.',
+        textForAll: `We move ${words.each} to another machine while it keeps running. It may be slower or pause briefly.`,
       };
     case 'question':
       if (entry.answer === 'yes')
@@ -197,7 +251,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
           entry.instead && `You can also solve this yourself. ${entry.instead.text}`,
         ],
         commands: entry.instead && [entry.instead.command],
-        textForAll: `We will not stop any of these servers before ${at(entry.from)} for this restart. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
+        textForAll: `We will not stop ${words.any} before ${at(entry.from)} for this restart. Without your consent or a further notice, the maintenance has to wait. If you no longer need a server, you can shut it down or delete it instead of answering.`,
       };
     case 'request': {
       const { action, text, commands } = describeRequest(entry.cause, entry.server.id)!;
@@ -222,7 +276,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'down':
     case 'still-down':
     case 'left-down': {
-      const { heading, textForAll } = NOT_RUNNING[entry.kind];
+      const { heading, textForAll } = notRunning(words)[entry.kind];
       return {
         heading: entry.until === undefined ? heading : `${heading} until about ${at(entry.until)}`,
         sentences: [describeWentOff(entry, zone)],
@@ -242,8 +296,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         return {
           heading: 'Went down with its machine',
           sentences: [`We confirmed this on ${at(entry.noticedAt)}.`],
-          textForAll:
-            'The machine has failed, which is like a power cut for its servers. Please start each server that is not running, and check its data and services. Contact us if you cannot start it.',
+          textForAll: `The machine has failed, which is like a power cut for its servers. Please start ${words.ifStopped}, and check its data and services. Contact us if you cannot start it.`,
         };
       return {
         heading: 'Failed after our maintenance',
@@ -251,8 +304,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
           `We noticed this on ${at(entry.noticedAt)}.`,
           ...(entry.isRecurring ? [KEEPS_FAILING] : []),
         ],
-        textForAll:
-          'We are sorry, because our work may be the cause. Please check each server and its services, and contact us if you cannot start it.',
+        textForAll: `We are sorry, because our work may be the cause. Please check ${words.each} and its services, and contact us if you cannot start it.`,
       };
     case 'suspected':
       return {
@@ -263,15 +315,13 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
             ? 'If it does not respond, it needs a hard reboot.'
             : 'A restart will probably not help.',
         ],
-        textForAll:
-          'Our work may be the cause. Please check each server. We will write again when we see a change.',
+        textForAll: `Our work may be the cause. Please check ${words.each}. We will write again when we see a change.`,
       };
     case 'not-booted':
       return {
         heading: 'Started, but seems not to have booted',
         commands: [`openstack console log show ${entry.server.id}`],
-        textForAll:
-          'We restarted each server for our maintenance, and saw no activity in the next ten minutes. Its console log shows how far it has got. Please contact us if you need help.',
+        textForAll: `We restarted ${words.each} for our maintenance, and saw no activity in the next ten minutes. Its console log shows how far it has got. Please contact us if you need help.`,
       };
     case 'alive-again':
       return {
@@ -281,8 +331,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
     case 'no-longer-suspected':
       return {
         heading: 'Our warning no longer applies',
-        textForAll:
-          'Somebody has stopped, restarted or moved each server since. Please contact us if one still does not work.',
+        textForAll: `Somebody has stopped, restarted or moved ${words.each} since. Please contact us if one still does not work.`,
       };
     case 'unreachable':
       return {
@@ -295,7 +344,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       if (entry.wasRebooted)
         return {
           heading: 'We can reach its machine again, after a reboot',
-          textForAll: 'An operator has rebooted the machine. Please start each server that is not running.',
+          textForAll: `An operator has rebooted the machine. Please start ${words.ifStopped}.`,
         };
       return {
         heading: 'We can reach its machine again',
@@ -303,8 +352,8 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
       };
     case 'delayed':
       return {
-        heading: `Restart postponed until ${period(entry)}`,
-        textForAll: entry.reason && `We have to wait, because ${WHY_DELAYED[entry.reason]}.`,
+        heading: `Restart postponed until ${at(entry.from)} or later that night`,
+        textForAll: `${entry.reason ? `We have to wait, because ${WHY_DELAYED[entry.reason]}. ` : ''}${fallback(entry.until)}`,
       };
     case 'postponed':
       if (entry.missedDate !== undefined)
@@ -323,8 +372,7 @@ function describeEntry(entry: ListEntry, zone: string): EntryInWords {
         return {
           heading: 'Restart called off, because of a shutdown',
           sentences: [`Its restart was announced for ${at(entry.announced.from)}.`],
-          textForAll:
-            'We have shut each server down for other maintenance, and will start it again afterwards. If it still needs a restart then, we will send you a new date first.',
+          textForAll: `We have shut ${words.each} down for other maintenance, and will start it again afterwards. If it still needs a restart then, we will send you a new date first.`,
         };
       return {
         heading: 'Restart called off',
@@ -363,29 +411,30 @@ const WHY_DELAYED: Readonly<Record<DelayReason, string>> = {
 const KEEPS_FAILING =
   'Its machine keeps failing, so this may happen again. While that lasts, we will write only once a day.';
 
-const NOT_RUNNING = {
-  down: {
-    heading: 'Down for maintenance',
-    textForAll: 'We will start each server as soon as its machine is back.',
-  },
-  'still-down': {
-    heading: 'Still down',
-    textForAll:
-      'We are sorry that the maintenance is taking longer than planned. We will write again when it is over. Please contact us if you need a server urgently.',
-  },
-  'left-down': {
-    heading: 'Not running',
-    textForAll:
-      'Somebody else has acted since then, so we will not start anything. Please do that yourself when you are ready.',
-  },
-} satisfies Record<string, EntryInWords>;
+const notRunning = (words: ServerWords) =>
+  ({
+    down: {
+      heading: 'Down for maintenance',
+      textForAll: `We will start ${words.each} as soon as its machine is back.`,
+    },
+    'still-down': {
+      heading: 'Still down',
+      textForAll:
+        'We are sorry that the maintenance is taking longer than planned. We will write again when it is over. Please contact us if you need a server urgently.',
+    },
+    'left-down': {
+      heading: 'Not running',
+      textForAll:
+        'Somebody else has acted since then, so we will not start anything. Please do that yourself when you are ready.',
+    },
+  }) satisfies Record<string, EntryInWords>;
 
 const WHY_RESTARTED: ReadonlyMap<string, string> = new Map([
-  ['device', 'It has a GPU or a similar device.'],
+  ['device', 'We cannot move it to another machine, because it uses a GPU or a similar device of this one.'],
   ['group', 'Its server group forbids moving it.'],
   ['keeps-failing', 'Our attempts to move it have failed.'],
   ['moved-while-paused', 'We cannot move it again unless you unpause it.'],
-  ['above-capacity', 'Its machine is overbooked.'],
+  ['above-capacity', 'We cannot move it, because its machine is overbooked.'],
   ['no-room', 'We have no room for it elsewhere.'],
   ['cpu-feature-lost', 'Our updated machines lack a CPU feature, which it loses with this restart.'],
   ['spare', 'Only if we cannot move it.'],

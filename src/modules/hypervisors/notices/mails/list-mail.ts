@@ -30,12 +30,16 @@ export function toListMail(entries: readonly ListEntry[], zone: string, round?: 
 
 function introduce(entries: readonly ListEntry[]): string {
   const servers = entries.length === 1 ? 'your server' : 'your servers';
+  if (entries.every((entry) => entry.kind === 'running-again' && entry.outageReason !== undefined))
+    return `The outage of ${servers} is over.`;
   if (entries.every((entry) => entry.kind === 'running-again' && entry.wentOff === undefined))
     return `We had to restart ${servers} for maintenance.`;
   if (entries.every((entry) => entry.kind === 'delayed' || (entry.kind === 'postponed' && !entry.missedDate)))
     return `We will not restart ${servers} on the announced date.`;
   const yours =
-    entries.length === 1 ? 'the machine that runs your server' : 'the machines that run your servers';
+    entries.length === 1
+      ? 'the physical machine that hosts your server'
+      : 'the physical machines that host your servers';
   if (entries.every(isAboutFault)) return `We have news about ${yours}.`;
   return entries.some(isAboutFuture)
     ? `We have to do maintenance on ${yours}.`

@@ -15,6 +15,18 @@ export function findOutageEntry(
   told: ListEntry | undefined,
   now: EpochMs,
 ): OutageEntry | undefined {
+  const entry = findEntry(row, id, told, now);
+  // The reason of a drain without a date was written for operators.
+  if (entry === undefined || row.outage === undefined || row.outage.isFinal) return entry;
+  return entry.kind === 'outage-over' || 'downFrom' in entry ? { ...entry, outageReason: row.reason } : entry;
+}
+
+function findEntry(
+  row: Maintenance,
+  id: string,
+  told: ListEntry | undefined,
+  now: EpochMs,
+): OutageEntry | undefined {
   const server = row.servers[id];
   if (row.outage?.isFinal) return server && findRetirementEntry(row, server, told, now);
   if (server === undefined) return told && { kind: 'outage-over', how: 'moved' };

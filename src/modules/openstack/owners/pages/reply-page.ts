@@ -26,7 +26,8 @@ import {
 import { newRepliesMail } from '../reply-mails.ts';
 import { OWNER_QUESTIONS, OWNER_REPLIES } from '../tables.ts';
 import { listAnswerForms } from './answer-forms.ts';
-import { describeAnswers } from './describe-answers.ts';
+import { describeAnswers, hasLapsed } from './describe-answers.ts';
+import { listServerCards } from './server-cards.ts';
 
 export interface OwnerPage {
   readonly status: number;
@@ -66,9 +67,8 @@ export async function replyPage(
   const data = {
     mail,
     summary: list.summary.join(' '),
-    sections: list.sections,
+    cards: listServerCards(list),
     effects: list.effects,
-    history: list.history,
     hasOtherRestarts: list.openRestarts
       .keys()
       .some((id) => !slots.some(({ server, nights }) => server.id === id && nights)),
@@ -240,8 +240,9 @@ async function storeReply(
   }
   // The new answer is stored before the old one is deleted, so that a run never finds the server without either.
   const isStored = await control.addRow({ table: OWNER_REPLIES, key: id, value: reply }, actor, mail);
-  // A declined answer has no effect, and stays as the record of that decision.
-  if (isStored && replaces !== undefined && !isDeclined(replaces))
+  // An answer that was declined, or whose exemption has ended, has no effect. It stays as the record of that decision.
+  const isRecord = replaces?.decision !== undefined && (isDeclined(replaces) || replaces.topic === 'patch');
+  if (isStored && replaces !== undefined && !isRecord)
     await control.setRow(
       { table: OWNER_REPLIES, key: replaces.id },
       { ...actor, did: `replaced the earlier answer about ${plainName(server.name)}` },
@@ -260,7 +261,9 @@ async function readSlots(engine: Engine, mail: QuestionMail, list: OwnerList) {
   slots.sort((a, b) => byServerName(a.server, b.server));
   const open: ReplySlot[] = [];
   const closed: ReplySlot[] = [];
-  for (const slot of slots.filter(({ reply }) => reply === undefined || mayBeChanged(reply))) {
+  for (const slot of slots.filter(
+    ({ reply }) => reply === undefined || mayBeChanged(reply) || hasLapsed(reply, list),
+  )) {
     if (await isStillAsked(engine, slot.server, list)) open.push(slot);
     else if (slot.reply === undefined) closed.push(slot);
   }
@@ -277,7 +280,7 @@ function withPresentTerms(slot: ReplySlot, { openRestarts }: OwnerList): ReplySl
 /**
  * The latest answer counts until somebody has acted on it. "Not my server" hands the server to another person at once.
  * An owner who was granted an exception from a restart may still give it up. After a declined answer, she may give
- * another.
+ * another, as she may once the time that she was granted has ended.
  */
 function mayBeChanged({ topic, answer, decision }: OwnerReply): boolean {
   if (decision?.verdict === 'declined') return true;

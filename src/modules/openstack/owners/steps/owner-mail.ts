@@ -71,7 +71,7 @@ export async function prepareOwnerMail(
         at: postedAt,
         messageId,
         ...withoutLinks(mail, links),
-        question: issued && question,
+        question: issued && question && { ...question, showsEvents: true },
       });
     },
   };

@@ -31,7 +31,8 @@ it('needs under 150 words besides its list to announce the restarts of 40 server
 
   const { subject, text } = write(entries);
 
-  const isListLine = (line: string): boolean => /^( {2}app-|(Possible restart|Restart) after )/.test(line);
+  const isListLine = (line: string): boolean =>
+    /^( {2}app-|(Possible restart|Restart) on |If that night )/.test(line);
   const lines = text.split('\n');
   expect(lines.filter((line) => line.startsWith('  app-'))).toHaveLength(40);
   expect(
@@ -102,8 +103,33 @@ it('says that a server was restarted, and for how long it was down', () => {
   );
 });
 
+it('names one night, its fallback and why the server cannot move', () => {
+  const { text } = write([
+    { kind: 'restart', server: listed('a'), cause: 'device', from: night(13), until: night(16) },
+  ]);
+
+  expect(text).toMatch(
+    /Restart on Wed 13 Jan 2027 22:30 UTC or later that night\n.*cannot move it.*because it uses a GPU.*\nIf that night is not possible, we will restart it before Sat 16 Jan/,
+  );
+});
+
 const SATURDAY = { from: Date.UTC(2027, 0, 16, 4, 30), until: Date.UTC(2027, 0, 16, 18) };
 const OUTAGE = { kind: 'outage', how: 'stop', reason: 'The power is cut', ...SATURDAY } as const;
+
+it.each([
+  [['a'], 'We will shut the server down'],
+  [['a', 'b'], 'We will shut each server down'],
+])('says of the servers %j: %s', (names, words) => {
+  expect(write(names.map((name) => ({ ...OUTAGE, server: listed(name) }))).text).toContain(words);
+});
+
+it('repeats the reason of an outage when it is over', () => {
+  const entry = { kind: 'running-again', downFrom: SATURDAY.from, outageReason: OUTAGE.reason } as const;
+
+  expect(write([{ ...entry, server: listed('a') }]).text).toMatch(
+    /outage of your server is over.*The power is cut\./s,
+  );
+});
 
 it('names the period and the reason of an outage', () => {
   const { subject, text } = write(['a', 'b'].map((name) => ({ ...OUTAGE, server: listed(name) })));

@@ -46,7 +46,17 @@ it('sends an owner two mails if nothing changes, even if her hosts return one af
   await site.pass(HOUR_MS);
 
   expect(site.ownersSubjects()).toEqual([NOTICE, END]);
+  expect(site.mailsToOwners()[1]?.text).toContain('The reason for the outage: The power is cut.');
   expect(await site.page()).toEqual(['running-again: db-1,db-2']);
+});
+
+it('shows an owner both outages of her server', async () => {
+  const site = await openRack();
+  await site.drain();
+  await site.drain('hv4', { from: '2027-01-23T05:00', until: '2027-01-23T18:00' });
+  await site.pass(10 * MINUTE_MS);
+
+  expect(await site.page()).toEqual(['outage: db-1,db-2', 'outage: db-2']);
 });
 
 it('sends one mail after the daemon was off from the cut until Sunday', async () => {

@@ -128,7 +128,7 @@ async function lockAtLastMoment(patchWithin: string) {
 
 it('keeps the notice of a server that is locked at the last moment, if a new one would miss the deadline', async () => {
   const site = await lockAtLastMoment('5d');
-  expect(site.mailsToOwners().at(-1)?.text).toContain('Restart postponed until after Sat 16 Jan');
+  expect(site.mailsToOwners().at(-1)?.text).toContain('Restart postponed until Sat 16 Jan');
 
   await passUntilMorningOf(site, 16);
   site.server.locked = false;

@@ -6,7 +6,7 @@ import type { SubjectNote } from '../../../../../src/core/engine/runs/records.ts
 import readOwnerList from '../../../../../src/modules/hypervisors/clients/owner-list.ts';
 import { LAST_SEEN } from '../../../../../src/modules/hypervisors/tables/last-seen.ts';
 import { newsKey, OWNER_NEWS } from '../../../../../src/modules/hypervisors/tables/owner-notices.ts';
-import { SERVER_MOVES } from '../../../../../src/modules/hypervisors/tables/servers.ts';
+import { SERVER_LISTS, SERVER_MOVES } from '../../../../../src/modules/hypervisors/tables/servers.ts';
 import { KIM } from '../../../../core/engine/support/jobs.ts';
 import { openTestServer, type TestServer } from '../../../../core/http/support/server.ts';
 
@@ -50,7 +50,11 @@ it('shows an owner the events of her own servers, as far as her link reaches', a
     await control.setRow({ table: SERVER_MOVES, key: id, value: [move] }, KIM);
   }
   const at = toIso(now);
-  const question = { topic: 'patch', servers: [{ id: 'web', name: 'web', deadline: at }] } as const;
+  const question = {
+    topic: 'patch',
+    servers: [{ id: 'web', name: 'web', deadline: at }],
+    showsEvents: true,
+  } as const;
 
   const { history } = await readOwnerList(site.engine, alice, {
     now,
@@ -61,4 +65,43 @@ it('shows an owner the events of her own servers, as far as her link reaches', a
 
   expect(history).toMatchObject([{ server: 'web', text: 'We shut it down for maintenance.' }]);
   expect(ofAll.history?.map(({ server }) => server).toSorted()).toEqual(['db', 'web']);
+  const mail = { at, question: { ...question, showsEvents: undefined } };
+  expect((await readOwnerList(site.engine, alice, { now, zone: 'UTC', mail })).history).toEqual([]);
+});
+
+it('shows an owner a server that was only moved, without its address, and not behind the link of a contact', async () => {
+  const { control } = site.engine;
+  const value = ['ada', 'cy'].map((id) => ({
+    id,
+    name: id,
+    projectId: 'p',
+    status: 'ACTIVE',
+    ramMb: 1,
+    vcpus: 1,
+    addresses: ['10.0.0.1'],
+    recipient: { email: `${id}@example.org`, at: toIso(now) },
+  }));
+  await control.setRow({ table: SERVER_LISTS, key: 'hv2', value }, KIM);
+  for (const { id } of value) {
+    const move = {
+      name: id,
+      how: 'live',
+      from: 'hv1',
+      to: 'hv2',
+      startedAt: now,
+      endedAt: now,
+      run: 'r~1',
+    } as const;
+    await control.setRow({ table: SERVER_MOVES, key: id, value: [move] }, KIM);
+  }
+  const historyFor = async (onlyServers?: string[]) => {
+    const question = { topic: 'reboot', servers: [], showsEvents: true, onlyServers } as const;
+    const request = { now, zone: 'UTC', mail: { at: toIso(now), question } };
+    return (await readOwnerList(site.engine, 'ada@example.org', request)).history;
+  };
+
+  expect(await historyFor()).toMatchObject([
+    { server: 'ada', details: 'ID ada', text: 'We moved it to another machine, without a restart.' },
+  ]);
+  expect(await historyFor(['web'])).toEqual([]);
 });

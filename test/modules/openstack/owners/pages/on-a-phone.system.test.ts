@@ -113,7 +113,7 @@ it('restarts a server in the last night that its owner has chosen, and shows eac
   await site.skip(HOUR_MS);
   await site.choose('Wed 20');
   await site.send();
-  expect(await site.read('later-night')).toMatch(/^(?!.*new date).*Restart after Wed 20 Jan 2027 22:30/s);
+  expect(await site.read('later-night')).toMatch(/^(?!.*new date).*Restart on Wed 20 Jan 2027 22:30/s);
   expect(await site.plan()).toEqual(plannedOn(20));
 
   await site.skip(HOUR_MS);

@@ -376,8 +376,15 @@ describe('the reply to a patch notice', () => {
 
     await api.ask(`/api/v1/exemptions/${encodeURIComponent('server web cve CVE-1')}`, { method: 'DELETE' });
 
-    expect((await open(link)).text).toMatch(/^(?!.*You have until).*no longer holds.*Please fix 1 server/s);
+    expect((await open(link)).text).toMatch(
+      /^(?!.*You have until).*no longer holds.*Please fix its security/s,
+    );
     expect(textTo(ALICE, await patchRunOn(2))).toContain('CVE-1');
+
+    await submit(link, { answer: 'more-time', until: dateOn(25), comment: 'One more week' });
+    expect(await replies()).toMatchObject([{ needsDecision: true }, { decision: { verdict: 'accepted' } }]);
+    await api.post(`/api/v1/replies/${(await replies())[0]!.id}/accept`, {});
+    expect((await open(link)).text).toMatch(/Your comment: “One more week”.*You have until/s);
   });
 
   it('mails no promise of time whose exemption was ended before the next run', async () => {
@@ -587,7 +594,7 @@ describe('the reply to a request to stop a server', () => {
     const verification = (await open(linkTo(ALICE, first, 'verify'))).text;
     const page = (await open(linkTo(ALICE, first))).text;
 
-    expect(verification).toContain('We will not stop any of these servers before');
+    expect(verification).toContain('We will not stop this server before');
     expect(verification).not.toContain(linkTo(ALICE, first));
     expect([page.includes('<b>web</b>'), page.includes('<b>db</b>')]).toEqual([true, false]);
   });
@@ -673,12 +680,12 @@ describe('the page behind a patch notice', () => {
     for (const n of [2, 3]) await patchRunOn(n);
 
     expect(partly).toMatch(
-      /Please fix 1 server by .* sudo has .*CVE-3.*Not found by our latest check: CVE-1\./,
+      /Please fix its security problems by .* sudo has .*CVE-3.*Not found by our latest check: CVE-1\./,
     );
     expect(partly).toContain(`last report ${formatInstant(timeOn(1), api.config.timezone)}`);
-    expect(partly).toMatch(/^(?!.*curl).*Maintenance of your servers/);
+    expect(partly).toMatch(/^(?!.*curl).* web .*You must.*Planned Restart on/);
     expect(await wordsOn(link)).toMatch(
-      /Nothing is left to do on 1 server web .*Fixed: CVE-1, CVE-2 and CVE-3/,
+      / web .*No security problem is left to fix Fixed: CVE-1, CVE-2 and CVE-3/,
     );
     expect(await serversOnPage(link)).toEqual([]);
   });
@@ -694,7 +701,7 @@ describe('the page behind a patch notice', () => {
 
     await learn(link);
 
-    expect(await wordsOn(link)).toMatch(/^(?!.*CVE-1).*no longer asking you about 1 server/);
+    expect(await wordsOn(link)).toMatch(/^(?!.*CVE-1).*web .*no longer asking you about this server/);
   });
 
   async function linkToListedServers(): Promise<string> {
@@ -755,6 +762,32 @@ describe('the page behind a patch notice', () => {
     );
   });
 
+  it('is named with its server behind the link of a restart, unless that link is an old one', async () => {
+    change('db', { userId: 'alice', projectId: 'alpha' });
+    feed = [report('db', 0)];
+    await patchRunOn(0);
+    const link = linkTo(ALICE, await announceRestartOf('web'));
+
+    expect(await wordsOn(link)).toMatch(
+      /^(?!.*CVE-1).* web .*Planned Restart on.* db .*You must Please fix its security problems by .*Our mail of .* has the steps/,
+    );
+
+    for (const [key, mail] of await api.engine.control.rows(LINKED_MAILS)) {
+      const value = { ...mail, question: { ...mail.question!, showsEvents: undefined } };
+      await api.engine.control.setRow({ table: LINKED_MAILS, key, value }, KIM);
+    }
+    expect(await wordsOn(link)).toMatch(/^(?!.* db ).*Our mail about them has the details/);
+  });
+
+  it("is not named behind the link of a restart that went to a project's contact", async () => {
+    change('db', { userId: 'alice', projectId: 'alpha' });
+    await linkOfContact();
+
+    expect(await wordsOn(linkTo(LEAD, await announceRestartOf('web')))).toMatch(
+      /^(?!.* db ).* web .*Restart on/,
+    );
+  });
+
   it("tells a project's contact that there is more than the link may show", async () => {
     const link = await linkOfContact();
     change('db', { userId: 'alice', projectId: 'alpha' });
@@ -772,7 +805,7 @@ describe('the page behind a patch notice', () => {
 
     const { text } = await open(link);
 
-    expect(text).toMatch(/<pre>sudo apt update &amp;&amp; sudo apt upgrade<\/pre>.*found by our check of/s);
+    expect(text).toMatch(/found by our check of.*<pre>sudo apt update &amp;&amp; sudo apt upgrade<\/pre>/s);
     expect(text).toMatch(
       new RegExp(`"more-time" required checked.*value="${dateOn(20)}".*>after the release<`, 's'),
     );
@@ -789,7 +822,7 @@ describe('the page behind a patch notice', () => {
     const unfolded = (await open(link)).text.replaceAll(/<details.*?<\/details>/gs, '');
 
     expect(unfolded).toMatch(
-      /Please fix 180 servers.*Nothing is left to do on 120 servers.*All 180 servers/s,
+      /these 180 servers.*Please fix.*these 120 servers.*No security problem is left.*All 180 servers/s,
     );
     expect(unfolded.match(/CVE-1|node-/g)).toEqual(['CVE-1']);
   });

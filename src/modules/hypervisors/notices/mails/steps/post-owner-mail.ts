@@ -29,7 +29,11 @@ export async function postOwnerMail(
   const servers = news.flatMap((one) => toAskedServer(ctx, one));
   // A mail about a round alone may go to a mailing list, so it gets no link to anybody's servers.
   const isOnlyAboutRound = news.length === 0;
-  const question = isOnlyAboutRound ? undefined : ({ topic: 'reboot', servers, job: CAMPAIGN_JOB } as const);
+  const isContact = news.some(({ owner }) => owner?.by === 'project');
+  const onlyServers = isContact ? entries.map(({ server }) => server.id) : undefined;
+  const question = isOnlyAboutRound
+    ? undefined
+    : ({ topic: 'reboot', servers, onlyServers, job: CAMPAIGN_JOB } as const);
   const mail = await prepareOwnerMail(ctx, scope, { to: [to], question }, render);
   if (isOnlyAboutRound) {
     mail.send(`round ${shortHash(mail.subject)} ${to}`);

@@ -17,7 +17,8 @@ export async function auditTokens(control: RunControl, before: string, after: st
   const [old, next] = [readTokens(before), readTokens(after)];
   for (const name of new Set([...old.keys(), ...next.keys()])) {
     if (old.get(name) === next.get(name)) continue;
-    const verb = next.has(name) ? (old.has(name) ? 'changed' : 'added') : 'revoked';
+    const ifKept = old.has(name) ? 'changed' : 'added';
+    const verb = next.has(name) ? ifKept : 'revoked';
     const did = `${verb} the token ${name}`;
     const value = { did, version: next.get(name) ?? old.get(name)! };
     await control

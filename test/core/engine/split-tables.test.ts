@@ -31,9 +31,9 @@ let bed: TestBed;
 beforeEach(async () => void (bed = await openTestBed()));
 afterEach(() => bed.close());
 
-it('gives the same row in the same order, whether a change sees all subjects or one', () => {
+it('gives the same row in the same order, whether a change sees all subjects or one', async () => {
   const host = fc.constantFrom('hv1', 'hv10', 'hv2');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(host), fc.array(fc.tuple(host, fc.boolean())), (hosts, changes) => {
       let expected = rackOf(hosts);
       let fields = new Map([['a', JSON.stringify(expected)]]);

@@ -25,7 +25,7 @@ export async function* measureMaintenances(): AsyncIterable<Figure> {
   for (const [name, work] of Object.entries(WORK)) {
     // Loads and compiles the code.
     for (const hosts of sized({ full: [2], tiny: [] })) await play(work, hosts);
-    const [small, large] = [await play(work, SMALL!), await play(work, LARGE!)];
+    const [small, large] = [await play(work, SMALL), await play(work, LARGE)];
     for (const unit of ['kB to Redis', 'kB from Redis', 'commands', 'ms of CPU time'] as const) {
       const growth = large[unit] / small[unit];
       yield {

@@ -9,7 +9,7 @@ import { configureNova, referenceFleet } from './costs-fleet.ts';
 import type { Figure } from './figures.ts';
 import { sized } from './size.ts';
 
-const [SIZE, REBOOTS] = sized({ full: [100, 4], tiny: [10, 1] }) as [number, number];
+const [SIZE, REBOOTS] = sized({ full: [100, 4], tiny: [10, 1] });
 
 export async function measureRepeatedPlans(): Promise<Figure[]> {
   const layout = { seed: 1, hypervisors: SIZE, gpuNodes: SIZE / 10, percentFull: 75 };
@@ -21,7 +21,7 @@ export async function measureRepeatedPlans(): Promise<Figure[]> {
   configureNova(site.world);
   Object.assign(site.options, { limit: REBOOTS, rings: [], canary: false });
   await site.reload();
-  await EVENTS.kernel.begin(site, { dice: { chance: 0 }, until: site.world.now } as never);
+  await EVENTS.kernel.begin(site, { dice: { chance: 0 }, until: site.world.now });
 
   const inputs = await recordInputs(() => site.passUntil(site.world.now + 20 * HOUR_MS));
 

@@ -11,7 +11,7 @@ export interface OldNote {
   readonly why: string;
 }
 
-export type OldOutcome = HostEventFacts['failed'] & {
+type OldOutcome = HostEventFacts['failed'] & {
   readonly verdict: string;
   readonly isReinstallation?: true | undefined;
 };
@@ -23,7 +23,7 @@ export type OldRecord = { readonly at: number; readonly run: string } & (
   | { readonly kind: 'left-out'; readonly night: string; readonly why: string }
 );
 
-export interface OldHostInMaintenance {
+interface OldHostInMaintenance {
   readonly stage: string;
   readonly closedAt?: number;
   readonly redatedAt?: readonly number[];
@@ -34,7 +34,7 @@ export interface OldHostInMaintenance {
   readonly wasChecked?: true;
 }
 
-export interface OldServerInMaintenance {
+interface OldServerInMaintenance {
   readonly host: string;
   readonly off?: { readonly kind: 'stopped' | 'crashed'; readonly at: number };
   readonly end?:

@@ -31,7 +31,7 @@ export type Erasure = {
   readonly isChecked?: true | undefined;
 };
 
-export type ErasingCommand = {
+type ErasingCommand = {
   readonly host: string;
   /** That of its step, which names its record on `host`. */
   readonly idempotencyKey: string;

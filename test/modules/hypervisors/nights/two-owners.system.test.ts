@@ -51,7 +51,7 @@ async function play(answers: readonly Answer[]) {
     for (const { entry } of await readLists(engine, () => true, now, parseSite(config, 'UTC'))) {
       const before = promised.get(entry.server.id) ?? { from: 0 };
       const shown =
-        'from' in entry ? { from: Math.max(before.from, entry.from!) } : { isPostponed: true as const };
+        'from' in entry ? { from: Math.max(before.from, entry.from) } : { isPostponed: true as const };
       promised.set(entry.server.id, { ...before, ...shown });
     }
   }

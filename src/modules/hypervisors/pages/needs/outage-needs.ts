@@ -1,7 +1,6 @@
 /** The items under "Needs attention" for outages whose shutdown would be held, and for precautions that are missing. */
 
 import type { OperatorNeed } from '../../../../core/console/needs.ts';
-import { formatSet } from '../../names/maintenance-name.ts';
 import { formatMaintenanceName } from '../../names/work.ts';
 import type { FleetView } from '../../outlook/fleet/fleet-view.ts';
 import { describeMissingPrecautions } from '../../outlook/maintenances/missing-precautions.ts';

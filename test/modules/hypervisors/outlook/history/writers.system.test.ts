@@ -67,7 +67,7 @@ async function playNight({ isKilled = false } = {}) {
   if (isKilled) site.killAtEachStep();
   const lists: Promise<string[][]>[] = [];
   site.onEvent('reboot asked', () => lists.push(Promise.all([listOf(site, 'hv1'), listOf(site, 'hv2')])));
-  site.onEvent('uncordoned', () => lists.push(Promise.all([listOf(site, 'hv1')])));
+  site.onEvent('uncordoned', () => lists.push(listOf(site, 'hv1').then((list) => [list])));
   await site.pass(5 * MINUTE_MS);
   // The daemon does not look at Nova meanwhile.
   await (isKilled ? site.pass(HOUR_MS) : site.skip(HOUR_MS));

@@ -54,7 +54,7 @@ describe('a hypervisor that an operator has disabled', () => {
     await wait(240);
 
     expect(await listed()).toMatchObject({ label: 'needs-reboot' });
-    expect((await listed())?.servers).toBeUndefined();
+    expect((await listed())?.servers).toBe(0);
   });
 
   it("keeps the hypervisor disabled with the operator's reason if the drain fails", async () => {

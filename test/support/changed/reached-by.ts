@@ -42,6 +42,8 @@ export const RULES: readonly Rule[] = [
   // A part of the source.
   { changed: /^src\/((?:core|modules)\/[^/]+|simulation|migrations)\//, tests: ['test/$1/'] },
   { changed: /^src\/core\/(engine|yaml-jobs|http)\//, crashTests: ['test/core/$1/'] },
+  // What only the commands put together.
+  { changed: /^src\/core\/(?:actions|config|health|installation)\//, tests: ['test/core/cli/'] },
   // A job's steps, or something that is stored.
   {
     changed: /^src\/(modules\/[^/]+)\/(?:.*\/)?(?:steps|tables)\//,

@@ -1,5 +1,6 @@
 /** Stories that are no pair of the table, because their point is what the pages say days later. Only the test of truth judges them. */
 
+import type { SimulatedServer, User } from '../../../src/simulation/cloud/state.ts';
 import { Agenda } from '../promises/agenda.ts';
 import type { EventName } from '../promises/events/index.ts';
 import type { Site } from '../promises/site/site.ts';
@@ -35,6 +36,20 @@ export const STORIES: Readonly<Record<string, Story>> = {
       ['planned outage', 'hv03', on(0, 14), on(8, 20)],
     ],
     end: on(1, 9),
+  },
+  'two owners and a contact share their hosts': {
+    fleet: [
+      [3, 0],
+      [3, 0],
+      [0, 3],
+    ],
+    configure: shareAmongThreeReaders,
+    events: [
+      ['kernel', undefined, on(0, 12)],
+      ['planned outage', 'hv03', on(0, 13), on(5, 20)],
+    ],
+    end: on(3, 9),
+    isInCi: true,
   },
   'a dead host is claimed': {
     fleet: plain(3),
@@ -77,6 +92,19 @@ export const STORIES: Readonly<Record<string, Story>> = {
     isInCi: true,
   },
 };
+
+/** Every third server goes to a second owner, and every third to a creator who has left the project. */
+function shareAmongThreeReaders({ world, servers }: Site): void {
+  const [{ userId, projectId }] = servers() as [SimulatedServer];
+  const model = world.state.users.find(({ id }) => id === userId)!;
+  const userNamed = (name: string): User => ({ ...model, id: name, name, email: `${name}@example.org` });
+  const former = { ...userNamed('former'), leftProjects: [projectId] };
+  (world.state.users as User[]).push(userNamed('second'), former, userNamed('contact'));
+  world.state.projects.find(({ id }) => id === projectId)!.email = 'contact@example.org';
+  for (const [i, server] of servers().entries())
+    Object.assign(server, { userId: [userId, 'second', 'former'][i % 3] });
+  world.changed();
+}
 
 /** With the same reason, a second outage would only move the first. */
 function giveEachOutageItsOwnReason(site: Site): void {

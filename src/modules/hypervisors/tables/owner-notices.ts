@@ -84,6 +84,8 @@ export type FirstNotice = SentMail & { readonly from: EpochMs };
 export type OwnerNews = SentMail & {
   readonly entry: ListEntry;
   readonly hypervisor: string;
+  /** Its reader is the contact of the server's project. */
+  readonly isContact?: boolean | undefined;
   /** For an outcome: the time of the notice that it follows. */
   readonly noticeAt?: EpochMs;
   /** No mail was written. The row only tells operators whom to ask, or settles a notice that never arrived. */

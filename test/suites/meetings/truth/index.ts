@@ -6,6 +6,7 @@ import { stamp } from '../../promises/checker/check.ts';
 import type { Site } from '../../promises/site/site.ts';
 import { activity } from './activity.ts';
 import { type Look, type Rule, takeLook } from './look.ts';
+import { owners } from './owners.ts';
 import { past, stays } from './past.ts';
 import { EVENING_HOUR, plan } from './plan.ts';
 import { present } from './present.ts';
@@ -21,6 +22,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   activity,
   words,
   links,
+  owners,
 };
 const REST_MS = 12 * MINUTE_MS;
 

@@ -1,5 +1,6 @@
 /** One look at a site: what its pages and routes say. Nothing in this folder imports a reader or a rule of the product. */
 import type { Site } from '../../promises/site/site.ts';
+import { replyPath } from '../../promises/wording.ts';
 
 export interface ToldEvent {
   readonly at: number;
@@ -37,6 +38,8 @@ export interface Look {
   readonly status: { readonly facts: unknown; readonly needs: readonly { readonly headline: string }[] };
   /** Newest first. */
   readonly activity: readonly { readonly via: string; readonly what: string }[];
+  /** For each owner: her latest mail with a link that works, and the page behind it. */
+  readonly ownersLinks: readonly Readonly<Record<'to' | 'text' | 'html', string>>[];
   /** Oldest first. */
   readonly earlier: readonly Look[];
 }
@@ -85,8 +88,33 @@ export async function takeLook(
     await read(path);
     if (pages.has(path) && !path.startsWith('/hypervisors/')) followed.add(path);
   }
+  const ownersLinks = await readOwnersLinks(site);
   const now = site.world.now;
-  return { site, now, pages, refused, histories, hypervisors, nights, status, activity, earlier };
+  return {
+    site,
+    now,
+    pages,
+    refused,
+    histories,
+    hypervisors,
+    nights,
+    status,
+    activity,
+    ownersLinks,
+    earlier,
+  };
+}
+
+async function readOwnersLinks({ relay, read }: Site): Promise<Look['ownersLinks']> {
+  const links: Look['ownersLinks'][number][] = [];
+  for (const [to, mail] of new Map(relay.mails.filter(replyPath).map((one) => [one.to, one]))) {
+    const html = await read(replyPath(mail)!).catch((error: Error) => {
+      // The link has expired, or its reader has left the project.
+      if (!error.message.includes('with 410')) throw error;
+    });
+    if (html !== undefined) links.push({ to, text: mail.text, html });
+  }
+  return links;
 }
 
 export function isServer(subject: string): boolean {

@@ -41,6 +41,8 @@ export type RestartStatus =
 export interface RestartFacts extends DeliveryFacts {
   /** The address of its present owner. */
   readonly owner?: string;
+  /** That is the contact of its project. */
+  readonly isContact?: boolean;
   readonly needsSecret?: boolean;
   /** An unused notice about the next reboot of the hypervisor that it is on. */
   readonly notice?: ServerNotice;

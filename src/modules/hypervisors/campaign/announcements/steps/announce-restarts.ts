@@ -4,7 +4,7 @@ import { HOUR_MS, MINUTE_MS } from '../../../../../common/time/duration.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import type { Server } from '../../../../openstack/fleet/cloud.ts';
 import { asksForException, type OwnerReply } from '../../../../openstack/owners/replies.ts';
-import { type EntryToMail, listServer } from '../../../notices/mails/steps/entry-to-mail.ts';
+import { type EntryToMail, listServer, toReader } from '../../../notices/mails/steps/entry-to-mail.ts';
 import { isToBeWrittenAgain } from '../../../notices/notice-delivery.ts';
 import { restartStatus } from '../../../notices/restart-dates/restart-notices.ts';
 import { readRestartFacts } from '../../../notices/restart-dates/steps/read-restarts.ts';
@@ -30,6 +30,7 @@ type Restart = Announcement & {
   readonly reply?: OwnerReply;
   /** The same owner has had a notice for this restart before. */
   readonly isRenewed: boolean;
+  readonly isContact: boolean | undefined;
 };
 
 /**
@@ -98,6 +99,7 @@ export async function findRestarts(
       from,
       until,
       lastChoice,
+      isContact,
       reply,
       isRenewed,
       isLate,
@@ -116,7 +118,7 @@ export async function findRestarts(
         isRenewed,
         declined: declinedException(reply, scope.now()),
       },
-      owner: { email: owner, by: 'user' },
+      owner: toReader(owner, isContact),
       work: { kind: 'reboot', hypervisor },
     }),
   );
@@ -149,9 +151,9 @@ async function chooseRestarts(
       announcements.map(({ id }) => servers.get(id)!),
     );
     const restarts = announcements.map((entry): Restart => {
-      const { owner, reply, notice, receipt } = facts.get(entry.id)!;
+      const { owner, isContact, reply, notice, receipt } = facts.get(entry.id)!;
       const isRenewed = owner !== undefined && notice?.email === owner && !isToBeWrittenAgain(receipt);
-      return { ...entry, server: servers.get(entry.id)!, owner, reply, isRenewed };
+      return { ...entry, server: servers.get(entry.id)!, owner, isContact, reply, isRenewed };
     });
     const prohibited = restarts.filter(
       ({ id }) =>

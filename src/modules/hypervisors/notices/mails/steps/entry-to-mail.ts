@@ -38,6 +38,11 @@ export interface OwnerMail {
   readonly round?: RoundNews;
 }
 
+/** The link in a mail to a project's contact shows less than that of an owner. */
+export function toReader(email: string, isContact: boolean | undefined): Owner {
+  return { email, by: isContact ? 'project' : 'user' };
+}
+
 export function listServer({
   id,
   name,

@@ -47,6 +47,7 @@ export async function recordEntry(
       ...posted,
       entry: 'announced' in entry ? { ...entry, announced: undefined } : entry,
       hypervisor: work.hypervisor,
+      isContact: owner?.by === 'project' || undefined,
       noticeAt: follows?.at,
       isUnsent: news.isUnsent || undefined,
     };

@@ -16,7 +16,7 @@ import {
   type OwnerNews,
   type SentMail,
 } from '../../../tables/owner-notices.ts';
-import { type EntryToMail, listServer } from '../../mails/steps/entry-to-mail.ts';
+import { type EntryToMail, listServer, toReader } from '../../mails/steps/entry-to-mail.ts';
 import { trackNotice } from '../../steps/read-notices.ts';
 import { findOutageEntry, isLastEntry, isNews, isPutOff, isStarting } from '../outage-entry.ts';
 
@@ -26,6 +26,7 @@ const RESEND_AFTER_MS = HOUR_MS;
 /** `email` is null if nobody is responsible for the server. */
 interface Reader {
   readonly email: string | null;
+  readonly isContact?: boolean | undefined;
   readonly server: ListedServer;
 }
 
@@ -46,7 +47,14 @@ export async function lookUpReaders(
     const servers = (await ctx.cloud.trackedServers()).filter(({ id }) => wanted.has(id));
     const owners = await responsibleOwners(ctx, scope, servers);
     return new Map(
-      servers.map((one) => [one.id, { email: owners[one.id]?.email ?? null, server: listServer(one) }]),
+      servers.map((one) => [
+        one.id,
+        {
+          email: owners[one.id]?.email ?? null,
+          isContact: owners[one.id]?.by === 'project',
+          server: listServer(one),
+        },
+      ]),
     );
   } catch (error) {
     scope.signal.throwIfAborted();
@@ -112,7 +120,7 @@ async function findNewsOf(
   const server = row.servers[id];
   const news: EntryToMail = {
     entry: { ...withAnnounced(entry, told?.entry), server: reader.server },
-    owner: reader.email === null ? undefined : { email: reader.email, by: 'user' },
+    owner: reader.email === null ? undefined : toReader(reader.email, reader.isContact),
     work: { kind: 'maintenance', hypervisor: server?.host ?? stored!.hypervisor },
     isUnsent,
     maintenance: {
@@ -133,7 +141,7 @@ function withAnnounced(entry: OutageEntry, told: ListEntry | undefined): OutageE
   return { ...entry, announced: { from: told.from, reason: told.reason } };
 }
 
-type Told = SentMail & Pick<OwnerNews, 'entry' | 'isUnsent' | 'firstNotice'>;
+type Told = SentMail & Pick<OwnerNews, 'entry' | 'isUnsent' | 'isContact' | 'firstNotice'>;
 
 /** A drain without a date has sent its notice before it had a row. */
 async function readNoticeOfDrain(
@@ -143,14 +151,22 @@ async function readNoticeOfDrain(
 ): Promise<Told | undefined> {
   const notice = outage === undefined ? await table(OWNER_NOTICES).get(id) : undefined;
   if (notice?.entry === undefined) return undefined;
-  const { email, at, receipt, entry } = notice;
-  return { email, at, entry, firstNotice: { email, at, receipt, from: 'from' in entry ? entry.from : at } };
+  const { email, by, at, receipt, entry } = notice;
+  return {
+    email,
+    isContact: by === 'project',
+    at,
+    entry,
+    firstNotice: { email, at, receipt, from: 'from' in entry ? entry.from : at },
+  };
 }
 
 function recallReader({ servers }: Maintenance, id: string, told: Told | undefined): Reader | undefined {
   const { owner, name = id } = servers[id] ?? {};
-  if (told !== undefined) return { email: owner ?? told.email, server: told.entry.server };
-  return owner === undefined ? undefined : { email: owner, server: { id, name: plainName(name) } };
+  // A reader of whom only the address is known gets the narrower link of a contact.
+  const isContact = told === undefined || (owner ?? told.email) !== told.email || told.isContact;
+  if (told !== undefined) return { email: owner ?? told.email, isContact, server: told.entry.server };
+  return owner === undefined ? undefined : { email: owner, isContact, server: { id, name: plainName(name) } };
 }
 
 function isBadNews(entry: OutageEntry): boolean {

@@ -13,7 +13,7 @@ import { newsKey, OWNER_NEWS, OWNER_REFUSALS } from '../../../tables/owner-notic
 import { REBOOTS } from '../../../tables/reboots.ts';
 import { WATCHED_MACHINES } from '../../../tables/watched-machines.ts';
 import { isOurHarm, LOST_SERVERS, type LostServer } from '../../../tables/watched-servers.ts';
-import { type EntryToMail, listServer } from '../../mails/steps/entry-to-mail.ts';
+import { type EntryToMail, listServer, toReader } from '../../mails/steps/entry-to-mail.ts';
 import { unexpiredRefusal } from '../../owner-notices.ts';
 import { isInDeliveredRevision } from '../../restart-dates/late-notices.ts';
 import { SAME_NIGHT_MS } from '../../restart-dates/revised-dates.ts';
@@ -88,12 +88,12 @@ async function findLongSilences(ctx: Context<unknown>, scope: StepScope): Promis
 /** Whoever was told of a silence hears of its end. After a crash, the news of the loss takes its place. */
 async function findEndedSilences({ table }: StepScope): Promise<EntryToMail[]> {
   const news: EntryToMail[] = [];
-  for (const [key, { entry, email, hypervisor }] of await table(OWNER_NEWS).all()) {
+  for (const [key, { entry, email, isContact, hypervisor }] of await table(OWNER_NEWS).all()) {
     if (entry.kind !== 'unreachable') continue;
     const silence = (await table(WATCHED_MACHINES).get(hypervisor))?.silence;
     if (silence === undefined || silence.hasCrashed) table(OWNER_NEWS).delete(key);
     else if (silence.endedAt !== undefined) {
-      const owner = email === null ? undefined : ({ email, by: 'user' } as const);
+      const owner = email === null ? undefined : toReader(email, isContact);
       const { wasRebooted } = silence;
       news.push({
         entry: { ...entry, kind: 'reachable', wasRebooted },
@@ -140,13 +140,13 @@ async function findLosses(ctx: Context<unknown>, scope: StepScope): Promise<Entr
 /** An owner who has shut a server down on request hears when she can start it again. */
 async function findEndedShutdowns({ cloud }: Context<unknown>, { table }: StepScope): Promise<EntryToMail[]> {
   const news: EntryToMail[] = [];
-  for (const [key, { entry, email, at, hypervisor, isUnsent }] of await table(OWNER_NEWS).all()) {
+  for (const [key, { entry, email, isContact, at, hypervisor, isUnsent }] of await table(OWNER_NEWS).all()) {
     if (entry.kind !== 'request' || !isRebootedSince({ reboot: await table(REBOOTS).get(hypervisor) }, at))
       continue;
     table(OWNER_NEWS).delete(key);
     if (email === null || isUnsent || !needsShutdown(entry.cause)) continue;
     if ((await cloud.server(entry.server.id))?.status !== 'SHUTOFF') continue;
-    const owner = { email, by: 'user' } as const;
+    const owner = toReader(email, isContact);
     news.push({
       entry: { kind: 'called-off', server: entry.server, isOff: true },
       owner,

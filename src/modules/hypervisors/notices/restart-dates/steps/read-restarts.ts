@@ -47,6 +47,7 @@ export async function readRestartFacts(
       const notice = await readRestartNotice(scope, server);
       const facts = {
         owner,
+        isContact: owners[id]?.by === 'project',
         notice,
         needsSecret: await ctx.cloud.mayHaveEncryptedVolume(id),
         receipt: notice?.restart && (await table(NOTICE_RECEIPTS).get(notice.restart.receipt)),

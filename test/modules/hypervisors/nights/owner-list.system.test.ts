@@ -153,7 +153,7 @@ it("shows the owner's new night to her neighbour at once, mails it, and keeps it
   const request = { now: at, zone: 'UTC', config: site.settings };
   for (const owner of [from, neighbour])
     expect((await readOwnerList(site.engine, owner, request)).sections).toMatchObject([
-      { heading: expect.stringContaining('after Thu 14 Jan 2027 22:30') },
+      { heading: expect.stringMatching(/(on|until) Thu 14 Jan 2027 22:30/) },
     ]);
 
   await site.watchFor(1);

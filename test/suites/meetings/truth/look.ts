@@ -40,6 +40,8 @@ export interface Look {
   readonly activity: readonly { readonly via: string; readonly what: string }[];
   /** For each owner: her latest mail with a link that works, and the page behind it. */
   readonly ownersLinks: readonly Readonly<Record<'to' | 'text' | 'html', string>>[];
+  /** A campaign has run, and so has looked up the owners of the servers that no mail has named. */
+  readonly areOwnersKnown: boolean;
   /** Oldest first. */
   readonly earlier: readonly Look[];
 }
@@ -89,6 +91,10 @@ export async function takeLook(
     if (pages.has(path) && !path.startsWith('/hypervisors/')) followed.add(path);
   }
   const ownersLinks = await readOwnersLinks(site);
+  const campaigns = await site.readJson<{ runs: unknown[] }>(
+    '/runs?job=reboot-hypervisors&state=succeeded&limit=1',
+  );
+  const areOwnersKnown = campaigns.runs.length > 0;
   const now = site.world.now;
   return {
     site,
@@ -101,6 +107,7 @@ export async function takeLook(
     status,
     activity,
     ownersLinks,
+    areOwnersKnown,
     earlier,
   };
 }

@@ -81,8 +81,8 @@ export const OWNERS = [
     [
       [
         'a link shows the history of servers beyond its mail',
-        'readHistory(engine, entries, zone)',
-        'readHistory(engine, [...entries, ...others], zone)',
+        '...entries.map(({ server }) => server)',
+        '...[...entries, ...others].map(({ server }) => server)',
       ],
     ],
   ),

@@ -59,9 +59,10 @@ end
 -- its parent's responsibility. `is_reported`: the run has mailed its failure itself.
 local function update_health(run, state, is_reported)
   local hash = run_key(run)
-  -- A run may be cancelled before the data is migrated, when its failures still have an older shape.
+  -- A run may be cancelled before the data is migrated, when its failures still have an older shape. The scripts
+  -- of a migration pass no format.
   local format, migrating = unpack(redis.call('HMGET', key('meta'), 'format', 'migrating'))
-  if migrating or tonumber(format or '1') < args.format then return end
+  if migrating or tonumber(format or '1') < (args.format or math.huge) then return end
   local job, acting, trigger, parent, attached, why, step =
     unpack(redis.call('HMGET', hash, 'job', 'acting', 'trigger', 'parent', 'attached', 'error', 'failedStep'))
   local started_by = cjson.decode(trigger or '{}').kind

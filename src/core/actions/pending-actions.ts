@@ -13,6 +13,7 @@ import {
   targetsLeft,
   targetsOfRun,
   targetsToRetry,
+  undoneTargets,
   unreachedTargets,
 } from '../yaml-jobs/targets/target-results.ts';
 import { formatCommands, howToStop, ownCommands } from './running-commands.ts';
@@ -22,7 +23,16 @@ import type { LabelOf } from './step-labels.ts';
 const MAX_HOSTS = 12;
 
 export function pendingActions(run: RunRecord, labelOf: LabelOf): ReportItem[] {
-  return [...decisionsOf(run, labelOf), ...(isOver(run.state) ? leftoversOf(run) : [])];
+  const [decisions, leftovers] = [decisionsOf(run, labelOf), isOver(run.state) ? leftoversOf(run) : []];
+  // The safe remedy comes first.
+  return undoneTargets(run).length > 0 ? [...leftovers, ...decisions] : [...decisions, ...leftovers];
+}
+
+/** Only the job's author knows what a cleanup step undoes, so this is a warning and no refusal. */
+export function warnOfUndoneSteps(run: Pick<RunRecord, 'notes' | 'retriedHosts'>): string | undefined {
+  const hosts = undoneTargets(run);
+  if (hosts.length === 0) return undefined;
+  return `The cleanup on ${formatList(hosts, MAX_HOSTS)} may have undone the steps before the failure. A retry repeats those steps, but a resume does not.`;
 }
 
 export function answerActions(
@@ -83,8 +93,10 @@ function decisionsOf(run: RunRecord, labelOf: LabelOf): ReportItem[] {
   }
   // A failed dry run can simply be started again.
   const canContinue = (state === 'failed' && failedStep !== undefined && acting) || state === 'quarantined';
-  if (whyRetriesForbidResume(run) !== undefined) return [];
-  return canContinue ? [{ text: '', actions: [action('After fixing the cause, run', 'resume')] }] : [];
+  if (!canContinue || whyRetriesForbidResume(run) !== undefined) return [];
+  const warning = warnOfUndoneSteps(run);
+  if (warning !== undefined) return [{ text: warning, actions: [action('To resume anyway', 'resume')] }];
+  return [{ text: '', actions: [action('After fixing the cause, run', 'resume')] }];
 }
 
 function questionItems(id: string, question: RunQuestion): ReportItem[] {

@@ -2,6 +2,7 @@
 // @module-tag slow
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { listJobHosts } from '../../../src/core/actions/job-hosts.ts';
+import { pendingActions } from '../../../src/core/actions/pending-actions.ts';
 import { readNeedsOfJobs } from '../../../src/core/console/needs.ts';
 import { DISMISSED_FAILURES } from '../../../src/core/engine/open-failures.ts';
 import { CLAIMS } from '../../../src/modules/hypervisors/tables/claims.ts';
@@ -174,6 +175,30 @@ describe('the hosts of a job', () => {
     await fleet.engine.forget();
 
     expect(await table(fleet)).toEqual(['a succeeded 4']);
+  });
+});
+
+describe('a failed run', () => {
+  const STEPS = [request('stop'), INSTALL];
+  const WITH_CLEANUP = { steps: STEPS, finally: [request('start')] };
+
+  it.each([
+    [
+      'a retry if cleanup may have undone an earlier step',
+      WITH_CLEANUP,
+      'install a',
+      ['job retry', 'resume'],
+    ],
+    ['a resume if the first change has failed', WITH_CLEANUP, 'stop a', ['resume', 'job retry']],
+    ['a resume if the job has no cleanup', { steps: STEPS }, 'install a', ['resume', 'job retry']],
+  ])('first offers %s', QUICK, async (_, job, broken, verbs) => {
+    const run = await (await open(job)).run({}, broken);
+
+    const items = pendingActions(run, String);
+
+    const commands = items.flatMap(({ actions = [] }) => actions.map(({ command }) => command));
+    expect(commands).toEqual(verbs.map((verb) => expect.stringContaining(`nightshift ${verb} ${run.id}`)));
+    expect(JSON.stringify(items).includes('The cleanup on a may have undone')).toBe(verbs[0] !== 'resume');
   });
 });
 

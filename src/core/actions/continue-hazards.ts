@@ -9,6 +9,8 @@ import { isFinished, notedHosts } from '../engine/runs/retries.ts';
 import { isOver, type RunDetails } from '../engine/runs/runs.ts';
 import { jobNames } from '../installation/job-names.ts';
 import { formatOptions } from '../reports/options-line.ts';
+import { targetsLeft } from '../yaml-jobs/targets/target-results.ts';
+import { partialRetryCommand, whyNoRetry } from './pending-actions.ts';
 
 type Reader = Pick<Engine, 'control' | 'runs'>;
 
@@ -21,11 +23,15 @@ export const Force = z
     'Go on even if that overwrites what a later run has changed with other options, or repeats finished steps of a parallel branch',
   );
 
-/** `outcome` says what has not happened. */
-export function refuseHazards(outcome: string, hazards: readonly string[]): void {
+/** `outcome` says what has not happened, and `offers` what can be done without harm. */
+export function refuseHazards(
+  outcome: string,
+  hazards: readonly string[],
+  offers: readonly string[] = [],
+): void {
   if (hazards.length > 0)
     throw new RefusedError(
-      `${outcome}. ${hazards.join(' ')} To go on anyway, add --force, or "force": true in the API.`,
+      `${outcome}. ${[...hazards, ...offers].join(' ')} To go on anyway, add --force, or "force": true in the API.`,
     );
 }
 
@@ -68,6 +74,21 @@ export async function describeOvertakings(
     };
     return `The later run ${other.id} has changed ${formatList(changed.toSorted(byName), MAX_NAMES)} with ${format(other)}, which this run would overwrite with ${format(run)}.`;
   });
+}
+
+/** Offers a retry on the hosts that no later run has changed, if there are both kinds. */
+export async function offerOtherHosts(
+  { runs }: Reader,
+  run: RunDetails,
+  hosts: readonly string[],
+): Promise<string[]> {
+  if (whyNoRetry(run) !== undefined) return [];
+  const { later } = await runs.hosts.overtakings(run, hosts);
+  const changed = new Set(later.flatMap((overtaking) => overtaking.hosts));
+  const left = new Set(targetsLeft(run, 'failed', 'interrupted', 'held'));
+  const others = hosts.filter((name) => left.has(name) && !changed.has(name));
+  if (changed.size === 0 || others.length === 0) return [];
+  return [`To run the job only on the other hosts, use \`${partialRetryCommand(run.id, others)}\`.`];
 }
 
 /** For a run that goes on from where it is, such as after an approval. Complete sentences. */

@@ -51,6 +51,11 @@ export function retryAction(id: string, { held = false } = {}): ReportAction {
   return { label: 'To retry', command: `nightshift job retry ${id} --go` };
 }
 
+/** Runs the job again on only some of the hosts that the run has not finished. */
+export function partialRetryCommand(id: string, hosts: readonly string[]): string {
+  return `nightshift job retry ${id} --held --hosts ${asTyped([hosts.join(',')])} --go`;
+}
+
 /** What a run that has ended has left unfinished on its hosts. */
 function leftoversOf(run: RunRecord): ReportItem[] {
   const [commands, hosts] = [ownCommands(run), targetsToRetry(run)];

@@ -12,7 +12,7 @@ import { ONLY_HOSTS, OUTSIDE_WINDOW } from '../yaml-jobs/options.ts';
 import { formatSharedSteps, sharedStepsOf } from '../yaml-jobs/shared-steps.ts';
 import { targetsLeft, targetsToRetry } from '../yaml-jobs/targets/target-results.ts';
 import { defineAction, OptionalWhy } from './action.ts';
-import { describeOvertakings, Force, refuseHazards } from './continue-hazards.ts';
+import { describeOvertakings, Force, offerOtherHosts, refuseHazards } from './continue-hazards.ts';
 import { whyCommandsRemain, whyNoRetry } from './pending-actions.ts';
 import { getRun } from './resolve-name.ts';
 import { startRun } from './start-run.ts';
@@ -89,9 +89,14 @@ export const RETRY_RUN = defineAction({
     const refusal =
       whyNoRetry(run) ??
       (go ? await whyHostsHaveCommands(engine, run, hosts) : undefined) ??
+      (hosts.length === 0 && left.length > 0
+        ? `this retry can include only ${formatList(left, 12)}`
+        : undefined) ??
       (hosts.length === 0 ? whyNoHost(run, held) : undefined);
     if (refusal !== undefined) throw new RefusedError(`Nothing was started. ${asSentence(refusal)}`);
-    if (go && !force) refuseHazards('Nothing was started', await describeOvertakings(engine, run, hosts));
+    const hazards = await describeOvertakings(engine, run, hosts);
+    const offers = hazards.length === 0 ? [] : await offerOtherHosts(engine, run, hosts);
+    if (go && !force) refuseHazards('Nothing was started', hazards, offers);
     const started = await startRun(context, {
       job: run.job,
       options: optionsOfRetry(run, hosts),

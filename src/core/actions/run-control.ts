@@ -15,7 +15,14 @@ import {
   type RedisAction,
   type RedisActionContext,
 } from './action.ts';
-import { Force, findHazards, findResumeHazards, refuseHazards } from './continue-hazards.ts';
+import {
+  Force,
+  findHazards,
+  findResumeHazards,
+  offerOtherHosts,
+  refuseHazards,
+  remainingHosts,
+} from './continue-hazards.ts';
 import { awaitReception } from './format-reception.ts';
 import { nameRun } from './name-work.ts';
 import { parseValue } from './parse-value.ts';
@@ -137,7 +144,10 @@ export const RESUME_RUN = runAction({
   body: z.strictObject({ force: Force, why: OptionalWhy }).prefault({}),
   async change(run, { force, why }, { engine, control, by }) {
     const { id, parent, retired } = run;
-    if (!force) refuseHazards(`${id} was not resumed`, await findResumeHazards(engine, run));
+    const hazards = await findResumeHazards(engine, run);
+    const offers =
+      hazards.length === 0 ? [] : await offerOtherHosts(engine, run, await remainingHosts(engine, run));
+    if (!force) refuseHazards(`${id} was not resumed`, hazards, offers);
     const next = await control.resume(id, { by, why, did: `resumed ${await nameRun(run)}` });
     if (next === id) return `${id} resumed.`;
     const ended = `${id} cannot continue, because ${whyRunIsOutdated({ retired })}. ${NO_CLEANUP}`;

@@ -8,7 +8,12 @@ import { asSentence } from '../../common/text/sentence.ts';
 import { shortHash } from '../../common/text/short-hash.ts';
 import { toIso } from '../../common/time/instant.ts';
 import { needsAttention } from '../actions/describe-runs.ts';
-import { answerActions, retryAction, whyNoRealRetry } from '../actions/pending-actions.ts';
+import {
+  answerActions,
+  partialRetryCommand,
+  retryAction,
+  whyNoRealRetry,
+} from '../actions/pending-actions.ts';
 import { BREAKERS, type Breaker, resetCommand } from '../breakers/breakers.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -357,7 +362,7 @@ function unreachedNeed(site: Site, run: RunDetails, failure: OpenFailure): Opera
   const cause =
     run.state === 'cancelled' ? `was ${run.killed ? 'killed' : 'cancelled'}` : 'stopped after a failure';
   const text = `The run ${cause}, so it has changed nothing on ${formatList(failure.unreached, 8)}.`;
-  return skippedNeed(site, run, failure.unreached, [text, ...describeDiverged(failure)]);
+  return skippedNeed(site, run, failure.unreached, [text, ...describeDiverged(failure)], failure.diverged);
 }
 
 function describeDiverged({ diverged }: OpenFailure): string[] {
@@ -391,22 +396,30 @@ async function missedNeeds(site: Site, { open, missed }: JobFailures): Promise<O
   return (await Promise.all(needs)).flat();
 }
 
+/** The remedy leaves out the `diverged` hosts, because it would be refused for overwriting a later run. */
 function skippedNeed(
   site: Site,
   run: RunDetails,
   hosts: readonly string[],
   lines: readonly string[],
+  diverged: readonly string[] = [],
 ): OperatorNeed {
   const { id, job } = run;
   const title = jobTitle(site.engine, job);
   const headline = `${title} has skipped ${formatList(hosts, 3)}`;
   const { origin, cause } = tellApart(run, headline);
-  const count = targetsLeft(run, 'held').length;
+  const skipped = targetsLeft(run, 'held');
+  const wanted = skipped.filter((name) => !diverged.includes(name));
+  const count = wanted.length;
+  const action =
+    diverged.length === 0
+      ? retryAction(id, { held: true })
+      : { label: `To run the job on ${formatList(wanted, 3)}`, command: partialRetryCommand(id, wanted) };
   const mayRetry = count > 0 && whyNoRealRetry(site, run) === undefined;
   const retry = {
     form: 'retry',
     label: `Run on ${formatCount(count, 'skipped host')}`,
-    subject: { run: id, only: 'skipped' },
+    subject: { run: id, only: 'skipped', ...(count < skipped.length && { except: diverged.join(',') }) },
   };
   return {
     tone: 'needs',
@@ -417,7 +430,7 @@ function skippedNeed(
     item: {
       subject: job,
       text: [...lines, ...(origin === undefined ? [] : [asSentence(origin)])].join(' '),
-      actions: [showAction(id), ...(mayRetry ? [retryAction(id, { held: true })] : [])],
+      actions: [showAction(id), ...(mayRetry ? [action] : [])],
     },
     otherwise: describeNextTry(run, site.engine.cron.has(job)),
     since: run.endedAt,

@@ -227,6 +227,26 @@ describe('an old run', () => {
     },
   );
 
+  it('offers to finish the hosts that no later run has changed', QUICK, async () => {
+    const fleet = await open();
+    const { id } = await fleet.run({ version: '3' }, 'install a');
+    await fleet.run({ version: '5', onlyHosts: ['c'] });
+    const offer = (hosts: string) => `nightshift job retry ${id} --held --hosts ${hosts} --go`;
+
+    await expect(fleet.resume(id)).rejects.toThrow(offer('a,d'));
+    await expect(fleet.retry(id, { held: true })).rejects.toThrow(offer('a,d'));
+    await expect(fleet.retry(id, { hosts: ['d'] })).rejects.toThrow('can include only a');
+    await fleet.work(await fleet.retry(id));
+    expect(await needs(fleet)).toMatchObject([
+      {
+        item: { actions: [{}, { command: offer('d') }] },
+        forms: [{ label: 'Run on 1 skipped host', subject: { except: 'c' } }, { form: 'dismiss' }],
+      },
+    ]);
+    await fleet.work(await fleet.retry(id, { held: true, hosts: ['d'] }));
+    expect([versions(fleet), await headlines(fleet)]).toEqual(['3353', []]);
+  });
+
   it('is refused its approval, but may be declined', QUICK, async () => {
     const fleet = await open({ steps: [ASK, INSTALL] });
     const [old, later] = [await fleet.run({ version: '3' }), await fleet.run({ version: '5' })];

@@ -9,6 +9,7 @@ import { leaveToDaemon, runInForeground } from '../run-in-foreground.ts';
 
 interface RetryOptions {
   readonly held?: boolean;
+  readonly hosts?: string;
   readonly force?: boolean;
   readonly go?: boolean;
   readonly follow?: boolean;
@@ -17,6 +18,7 @@ interface RetryOptions {
 
 export function defineRetry(command: Command): void {
   describeAction(command, RETRY_RUN)
+    .option('--hosts <names>', 'run only on these of its hosts, separated by commas')
     .option('-f, --follow', 'show progress until the run ends or starts waiting')
     .action(withInstallation(retry));
 }
@@ -24,10 +26,11 @@ export function defineRetry(command: Command): void {
 async function retry(
   context: CommandContext,
   name: string,
-  { held = false, force = false, go = false, follow = false, reason }: RetryOptions,
+  { held = false, hosts: named, force = false, go = false, follow = false, reason }: RetryOptions,
 ): Promise<number> {
   const { installation, engine, terminal } = context;
-  const input = { id: await findRun(engine, name, 'retry'), held, force, go, why: reason };
+  const hosts = named?.split(',').map((host) => host.trim());
+  const input = { id: await findRun(engine, name, 'retry'), held, hosts, force, go, why: reason };
   const operator = actionContext(installation, currentUser(), 'cli');
   const started = await RETRY_RUN.run(input, operator);
   terminal.print(...RETRY_RUN.print(started, operator, input).filter((line) => typeof line === 'string'));

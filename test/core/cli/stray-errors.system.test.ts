@@ -97,6 +97,7 @@ it('fails such a run in a command, too', async () => {
   const { exit, out } = await site.start('run', 'careless', '--go').ended;
 
   expect({ exit, out }).toEqual({ exit: 1, out: expect.stringContaining('ENOENT') });
+  expect(out).not.toMatch(/was\s+cancelled/);
 });
 
 it('hands the other runs over if an exception of one run ends the daemon, but not if its run is unknown', async () => {

@@ -104,7 +104,9 @@ function formatState(run: RunRecord, { labelOf }: RunView): string {
   const name = `The ${acting ? 'run' : 'dry run'} ${parent === undefined ? `of ${job}` : `for ${shortRunName(id)}`}`;
   const step = failedStep === undefined ? '' : ` at the step "${labelOf(failedStep)}"`;
   const isErrorInReport = error !== undefined && report !== undefined && beginsWith(report, error);
-  const mustMentionCancel = cancel !== undefined && !error?.includes(cancel);
+  // A stray error stops its run like a cancel by Nightshift, whose reason becomes the error.
+  const mustMentionCancel =
+    cancel !== undefined && !error?.includes(cancel) && cancel !== `Nightshift: ${error}`;
   const sentences = [
     `${name} ${formatPredicate(run)}${step}`,
     mustMentionCancel && `It ${isOver(run.state) ? 'was' : 'is being'} cancelled by ${cancel}`,

@@ -157,3 +157,22 @@ it.each([
     expect(run.state).toBe(state);
   },
 );
+
+it('a drain without an end or a command fails outside its steps, so that no resume is offered', async () => {
+  const process = await openProcess(testBed, JOBS, openWorld(), { place: 'endless' });
+  const id = await process.engine.create({
+    job: 'drain-hypervisor',
+    id: 'drain-hypervisor~1',
+    options: { hypervisor: 'hv1', reason: 'BIOS' },
+    trigger: { kind: 'http', by: 'monitoring' },
+    acting: true,
+  });
+
+  const { run } = await work(process, id);
+
+  expect([run.state, run.failedStep, run.error]).toEqual([
+    'failed',
+    undefined,
+    expect.stringContaining('`until`'),
+  ]);
+});

@@ -100,9 +100,9 @@ async function readRequest(ctx: JobContext, now: Date): Promise<StoredRequest | 
   if (options.until === undefined && options.from !== undefined)
     return { fault: 'until: is required together with `from`' };
   if (!isFinal && options.until === undefined && options.commands.length === 0)
-    throw new PermanentError(
-      'set `until`, `commands` or both; otherwise the hypervisor would be enabled again immediately',
-    );
+    return {
+      fault: 'Set `until`, `commands` or both. Otherwise the hypervisor would be enabled again immediately',
+    };
   const times: Partial<Record<'by' | 'from' | 'until', EpochMs>> = {};
   for (const field of ['by', 'from', 'until'] as const) {
     const edge = field === 'by' ? 'from' : field;

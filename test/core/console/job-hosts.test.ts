@@ -132,3 +132,16 @@ it('names the hosts, the options and a later run before an approval', async () =
   await dialog.press('Answer yes anyway', { typed: 'release' });
   expect(await site.engine.control.answerTo(old, 'ask')).toMatchObject({ answer: 'yes' });
 });
+
+it('offers only the skipped hosts that no later run has changed', async () => {
+  const id = await run('3', 'web01');
+  await (await client.open(`/do/dismiss?run=${id}`)).press('Dismiss this failure');
+  const later = { go: true, options: { version: '5', onlyHosts: ['web03'] } };
+  await site.engine.work(String((await site.post('/api/v1/jobs/deploy/runs', later)).json.id));
+
+  const offer = await (await client.open('/')).follow('Run on 1 skipped host…');
+  const { path } = await offer.press('Run on skipped hosts');
+
+  const retry = await site.engine.runs.get(decodeURIComponent(path.slice('/runs/'.length)));
+  expect(retry?.options).toEqual({ version: '3', onlyHosts: ['web04'] });
+});

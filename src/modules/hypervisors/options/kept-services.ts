@@ -3,11 +3,8 @@
 import { z } from 'zod';
 import { DATA_SERVICES } from '../names/service-processes.ts';
 
-const Kept = z
-  .string()
-  .refine((name) => /^(\/|container:)\S/.test(name) || DATA_SERVICES.some((service) => service === name), {
-    error: `must be a mount point, container:NAME, or one of ${DATA_SERVICES.join(', ')}`,
-  });
+const error = `must be a mount point, container:NAME, or one of ${DATA_SERVICES.join(', ')}`;
+const Kept = z.union([z.enum(DATA_SERVICES), z.string().regex(/^(\/|container:)\S/, { error })], { error });
 
 export const KeptServices = z
   .array(Kept)

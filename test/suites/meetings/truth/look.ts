@@ -6,6 +6,7 @@ export interface ToldEvent {
   readonly at: number;
   readonly code: string;
   readonly text: string;
+  readonly run?: string | undefined;
 }
 
 interface ListedHost {
@@ -74,12 +75,14 @@ export async function takeLook(
   for (const subject of new Set([...hosts, ...site.servers().map(({ id }) => id)])) {
     const kind = isServer(subject) ? 'server' : 'hypervisor';
     const { history } = await site
-      .readJson<{ history?: { at: string; code?: string; text: string }[] }>(`/why/${kind}/${subject}`)
+      .readJson<{ history?: { at: string; code?: string; text: string; run?: string }[] }>(
+        `/why/${kind}/${subject}`,
+      )
       .catch(() => ({ history: undefined }));
     if (history === undefined) continue;
     histories.set(
       subject,
-      history.map(({ at, code = '', text }) => ({ at: Date.parse(at), code, text })),
+      history.map(({ at, code = '', text, run }) => ({ at: Date.parse(at), code, text, run })),
     );
     await read(`/${kind}s/${subject}`);
   }

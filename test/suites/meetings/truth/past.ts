@@ -158,7 +158,11 @@ function listDemands(site: Site): (Demand & { readonly at: number; readonly what
     const isRefused =
       what === 'drain' &&
       !logged(site, 'cordoned').some(
-        (one) => one.hypervisor === of && one.at >= at && one.at < at + SAME_TIME_MS,
+        (one) =>
+          one.hypervisor === of &&
+          one.reason.includes(': maintenance: ') &&
+          one.at >= at &&
+          one.at < at + SAME_TIME_MS,
       );
     return says === undefined || of === undefined ? [] : { of, says, at, what, isOptional: isRefused };
   });
@@ -219,7 +223,7 @@ export function* past({ site, histories, now }: Look): Iterable<string> {
       if (fault !== undefined)
         yield `the history of ${subject} ${fault} on ${stamp(event.at)}: ${event.text}`;
     }
-    yield* findRepetitions(subject, events);
+    yield* findRepetitions(site, subject, events);
     if (!isServer(subject)) yield* compareCounts(site, subject, events, now);
   }
 }
@@ -272,14 +276,22 @@ function judgeServerEvent(site: Site, id: string, { at, text }: ToldEvent): stri
   return isTrue ? undefined : 'has the wrong cause';
 }
 
-function* findRepetitions(subject: string, events: readonly ToldEvent[]): Iterable<string> {
-  for (const [i, { at, code, text }] of events.entries()) {
+function* findRepetitions(site: Site, subject: string, events: readonly ToldEvent[]): Iterable<string> {
+  const hasDisabled = (run?: string): boolean =>
+    logged(site, 'cordoned').some(
+      ({ hypervisor, reason }) => hypervisor === subject && reason.includes(` ${run}:`),
+    );
+  for (const [i, { at, code, text, run }] of events.entries()) {
     // Each boot has been matched with one in the world.
     if (code === 'booted' && text.startsWith('It booted')) continue;
     // People do repeat their commands.
     if (code === 'action' && !text.includes('called off')) continue;
+    // A campaign may try a host a second time. Nova has then seen both runs disable it.
+    const isOtherTry = (other: ToldEvent): boolean =>
+      other.run !== run && [run, other.run].every(hasDisabled);
     const isSame = (other: ToldEvent): boolean =>
       at - other.at < SAME_TIME_MS &&
+      !isOtherTry(other) &&
       (other.text === text || [text, other.text].every((one) => one.includes('called off')));
     if (events.slice(i + 1).some(isSame)) yield `the history of ${subject} repeats on ${stamp(at)}: ${text}`;
   }
@@ -308,7 +320,9 @@ export function* stays({ histories, earlier }: Look): Iterable<string> {
         ({ at, code, text }) =>
           code === old.code &&
           (at === old.at ||
-            (at > old.at && (code === 'left-out' || (code === 'noted' && text === old.text)))),
+            (at > old.at &&
+              (code === 'left-out' ||
+                (code === 'noted' && text.startsWith(old.text.split(' The job has')[0]!))))),
       );
     for (const { code, text } of shown.filter((old) => !isKept(old)))
       yield `the history of ${subject} has lost "${code}": ${text}`;

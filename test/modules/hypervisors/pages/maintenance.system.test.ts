@@ -122,6 +122,10 @@ it('every view shows the true state and end of an outage, until its last host is
     CALLED_EMPTY,
   );
 
+  expect((await site.open('/maintenances/rack-a')).text).toMatch(
+    /Servers that are left ?4, as of [^.]*22:\d\d/,
+  );
+
   await site.reach(15, '23:00');
   expect(await site.stages()).toEqual(['hv3 draining', 'hv4 draining']);
   expectEverywhere(await site.readAll(), /db-1( and db-2)? will be shut down/, CALLED_EMPTY);

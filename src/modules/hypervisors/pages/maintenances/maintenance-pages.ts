@@ -26,7 +26,7 @@ import { needsSection } from '../../../../core/console/parts/need-cards.ts';
 import { richText } from '../../../../core/console/parts/report-lines.ts';
 import { onPage, when } from '../../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../../core/console/visit.ts';
-import { readServersOf } from '../../actions/maintenance-servers.ts';
+import { readServersOf, readServersTime } from '../../actions/maintenance-servers.ts';
 import { describeData } from '../../names/data-finding.ts';
 import { DRAIN_JOB } from '../../names/jobs.ts';
 import {
@@ -45,6 +45,7 @@ import {
 } from '../../outlook/maintenances/maintenance-state.ts';
 import type { Maintenance } from '../../tables/maintenances.ts';
 import { hypervisorLink, hypervisorLinks, serverLink } from '../links.ts';
+import { asOf } from '../list-age.ts';
 import { finishedCards, finishedListCard, readFinished } from './finished-pages.ts';
 import {
   maintenanceButtons,
@@ -78,6 +79,7 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
   const title = titleOfMaintenance(row);
   const trail = link(MAINTENANCES_PATH, TITLE);
   const servers = await readServersOf(visit.control, row);
+  const listedAt = await readServersTime(visit.control, row);
   const { left = [], others = [] } = Object.groupBy(servers, (server) =>
     mayStillRun(server) || isOff(server) ? 'left' : 'others',
   );
@@ -93,8 +95,8 @@ export async function maintenancePage(visit: Visit): Promise<ConsolePage> {
     ),
     datesCard(visit, row),
     hostsCard(visit, row, servers),
-    serversCard(visit, row, { key: 'servers', title: 'Servers that are left', servers: left }),
-    serversCard(visit, row, { key: 'others', title: 'Other servers', servers: others }),
+    serversCard(visit, row, { key: 'servers', title: 'Servers that are left', servers: left, listedAt }),
+    serversCard(visit, row, { key: 'others', title: 'Other servers', servers: others, listedAt }),
   ];
   return { title, body };
 }
@@ -165,9 +167,14 @@ interface ServerList {
   readonly key: string;
   readonly title: string;
   readonly servers: readonly ServerInMaintenance[];
+  readonly listedAt: EpochMs;
 }
 
-function serversCard(visit: Visit, row: Maintenance, { key, title, servers }: ServerList): HtmlContent {
+function serversCard(
+  visit: Visit,
+  row: Maintenance,
+  { key, title, servers, listedAt }: ServerList,
+): HtmlContent {
   if (servers.length === 0) return undefined;
   const detailsOf = (server: ServerInMaintenance) =>
     onPage(describeServerState(server, row, visit.now.getTime()), visit);
@@ -185,5 +192,5 @@ function serversCard(visit: Visit, row: Maintenance, { key, title, servers }: Se
   const list = paged(visit, key, sorted, (page) =>
     table(['Servers', 'Hypervisors', 'State', 'Details'], [...Map.groupBy(page, alike).values()].map(cells)),
   );
-  return card(captioned(title, servers.length), list);
+  return card(captioned(title, `${servers.length}, ${asOf(visit, listedAt)}`), list);
 }

@@ -36,7 +36,7 @@ import {
 import { canBeCalledOff } from '../outlook/maintenances/maintenance-state.ts';
 import { describeNextRun } from '../reboot/maintenance/due.ts';
 import { formatMaintenance } from '../reboot/maintenance/outage-change.ts';
-import { callOffKey, datesOf } from '../reboot/maintenance/steps/record-changes.ts';
+import { datesOf, returnKey } from '../reboot/maintenance/steps/record-changes.ts';
 import { byStart, findOverlapping, periodOf } from '../tables/maintenance-periods.ts';
 import {
   isRetirement,
@@ -223,15 +223,18 @@ function recordChange(
     return recordDeed(context, listOpenHosts(row), { ...origin, code: 'redated', facts });
   }
   const { hosts, at, acceptChanges } = change;
-  if (canBeCalledOff(row, hosts, at))
-    return recordDeed(
-      context,
-      hosts,
-      { ...origin, code: 'called-off', facts: { reason } },
-      callOffKey(row, at),
-    );
+  const key = returnKey(row, at);
+  if (isCallOff(row, change))
+    return recordDeed(context, hosts, { ...origin, code: 'called-off', facts: { reason } }, key);
   const what = `asked for its return from ${formatPurpose(origin.purpose)}${acceptChanges ? ', and accepted all changes' : ''}`;
-  return recordDeed(context, hosts, { ...origin, code: 'action', facts: { what, reason } });
+  return recordDeed(context, hosts, { ...origin, code: 'action', facts: { what, reason } }, key);
+}
+
+/** A retirement is called off in any stage. A later request only repeats the checks of its hosts. */
+function isCallOff(row: Maintenance, { hosts, at }: EndChange & { readonly kind: 'return' }): boolean {
+  return isRetirement(row)
+    ? hosts.some((name) => row.hosts[name]!.askedBack === undefined)
+    : canBeCalledOff(row, hosts, at);
 }
 
 /** The hosts of a maintenance that is named after aggregates, if the change concerns all of them. */
@@ -243,8 +246,8 @@ function listUnnamedHosts(row: Maintenance, change: EndChange): string[] {
 function describeChange(row: Maintenance, change: EndChange): ReportText {
   const work = formatPurpose(purposeOfMaintenance(row));
   if (change.kind === 'new-end') return reportText`changed the end of ${work} to ${{ at: change.until }}`;
-  const { hosts, at, acceptChanges } = change;
-  const verb = canBeCalledOff(row, hosts, at) ? 'called off' : 'ended';
+  const { hosts, acceptChanges } = change;
+  const verb = isCallOff(row, change) ? 'called off' : 'ended';
   const part = hosts.length < Object.keys(row.hosts).length ? ` for ${formatList(hosts, 20)}` : '';
   return `${verb} ${work}${part}${acceptChanges ? ', and accepted all changes' : ''}`;
 }

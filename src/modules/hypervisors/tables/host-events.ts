@@ -70,7 +70,11 @@ export type HostEventFacts = {
   readonly redated: Partial<Request> & Dates;
   readonly 'put-off': Nothing;
   readonly 'called-off': Partial<Request>;
-  readonly 'maintenance-ended': { readonly outcome?: string | undefined };
+  /** `isRemoved`: the host has left Nova meanwhile, which has an event of its own. */
+  readonly 'maintenance-ended': {
+    readonly outcome?: string | undefined;
+    readonly isRemoved?: true | undefined;
+  };
   readonly 'maintenance-given-up': { readonly why: string };
 
   // What people do.

@@ -21,6 +21,11 @@ function listMoved(site: Site): string[] {
     .toSorted();
 }
 
+async function historyOf(site: Site, host: string): Promise<string[]> {
+  const answer = await explainSubject(site.engine, host, site.asOperator());
+  return answer!.history!.map(({ text }) => text);
+}
+
 it.for([
   ['one host at a time', {}],
   ['with `parallel`', { parallel: { hypervisors: 2, perZone: 2, perRack: 2, servers: 2 } }],
@@ -119,6 +124,11 @@ it('calls no host ready on which libvirt has a domain, and enables hosts only fo
   await site.pass(10 * MINUTE_MS);
   expect([site.disabled(), await site.rows()]).toEqual([[], []]);
   expect(site.subjects().at(-1)).toBe('The retirement of gen2018 is called off');
+  for (const host of RACK)
+    expect((await historyOf(site, host)).filter((text) => text.startsWith('kim'))).toEqual([
+      'kim called off the retirement of gen2018 for this hypervisor: "as agreed".',
+      expect.stringContaining('planned the retirement'),
+    ]);
 });
 
 it('lends its hosts to a repair and to an outage, and gets them back disabled', {
@@ -172,4 +182,30 @@ it('patches a host whose guests stay beyond its deadline, and keeps it disabled'
   expect(site.patched()).toEqual(['hv1', 'hv2', 'hv3']);
   expect([site.disabled(), site.running(RACK), await site.needs()]).toEqual([RACK, ['db-1'], []]);
   expect(site.events('uncordoned').filter(({ hypervisor }) => RACK.includes(hypervisor))).toEqual([]);
+});
+
+it('tells of the removal of its unpatched hosts once, and forgets their missed deadline', async () => {
+  const site = await openRetirementSite({
+    campaign: { armed: true, schedule: '30 22 * * *' },
+    rules: { rings: [] },
+    more: { patchWithin: '2d' },
+  });
+  await site.retire(AT_ONCE);
+  await site.passUntil(on(15, '09:00'));
+  expect([await site.stages(), site.patched()]).toEqual([
+    ['ready', 'ready'],
+    expect.not.arrayContaining(RACK),
+  ]);
+
+  for (const host of RACK) site.world.retireHypervisor(site.world.named(host));
+
+  for (const at of [on(15, '09:15'), on(16, '09:00')]) {
+    await site.passUntil(at);
+    const { needs, sections, facts } = await site.status();
+    expect(JSON.stringify([needs, sections, facts])).not.toMatch(/hv[34]/);
+  }
+  expect((await historyOf(site, 'hv3')).slice(0, 2)).toEqual([
+    'The retirement of gen2018 ended.',
+    'Nightshift found that it had been removed from Nova.',
+  ]);
 });

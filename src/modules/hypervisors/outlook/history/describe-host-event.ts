@@ -112,10 +112,13 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     tone: 'fine',
     text: `It returned from ${nameWorkOf(origin)}, which had been put off.`,
   }),
-  'maintenance-ended'({ outcome }, origin) {
+  'left-nova': () => ({ tone: 'fine', text: 'Nightshift found that it had been removed from Nova.' }),
+  'maintenance-ended'({ outcome, isRemoved }, origin) {
     const work = nameWorkOf(origin);
     const end =
-      origin.purpose?.work === 'retirement' ? `${capitalised(work)} ended.` : `It returned from ${work}.`;
+      isRemoved || origin.purpose?.work === 'retirement'
+        ? `${capitalised(work)} ended.`
+        : `It returned from ${work}.`;
     return { tone: 'done', text: withDetails(end, outcome) };
   },
   'maintenance-given-up': ({ why }, origin) => ({
@@ -127,8 +130,13 @@ const WORDING: Wording<HostEventFacts, EventWords> = {
     const when = nights.length === 1 ? `the night of ${first}` : `${nights.length} nights, first on ${first}`;
     return { tone: 'skipped', text: withDetails(`It was left out in ${when}.`, why) };
   },
-  'left-nova': () => ({ tone: 'fine', text: 'Nightshift found that it had been removed from Nova.' }),
-  noted: (note) => ({ tone: verdictTone(note.verdict), text: describeVerdict(note) }),
+  noted: ({ firstAt, ...note }) => ({
+    tone: verdictTone(note.verdict),
+    text: joinSentences([
+      describeVerdict(note),
+      firstAt === undefined ? '' : reportText`The job has reported the same since ${{ at: firstAt }}.`,
+    ]),
+  }),
 };
 
 const ORDER = Object.keys(WORDING);

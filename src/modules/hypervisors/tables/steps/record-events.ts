@@ -19,8 +19,17 @@ export async function addHostEvent(
   key: string | number,
   event: HostEvent,
 ): Promise<void> {
-  const isKnown = (await scope.table(hostEventTable(host)).get(`${event.code} ${key}`)) !== undefined;
+  const isKnown = await hasHostEvent(scope, host, event.code, key);
   if (!isKnown) await setHostEvent(scope, host, `${event.code} ${key}`, event);
+}
+
+export async function hasHostEvent(
+  scope: Scope,
+  host: string,
+  code: HostEvent['code'],
+  key: string | number,
+): Promise<boolean> {
+  return (await scope.table(hostEventTable(host)).get(`${code} ${key}`)) !== undefined;
 }
 
 /** For an event that a second look may correct. */

@@ -4,9 +4,15 @@ import type { EpochMs } from '../../../../../common/time/instant.ts';
 import type { StepScope } from '../../../../../core/context.ts';
 import { purposeOfMaintenance } from '../../../names/purpose.ts';
 import { wasCalledOff } from '../../../tables/finished-maintenances.ts';
+import { hostEventTable } from '../../../tables/host-events.ts';
 import { isRetirement, type MaintainedServer, type Maintenance } from '../../../tables/maintenances.ts';
 import { SERVER_MOVES } from '../../../tables/servers.ts';
-import { addEvacuation, addHostEvent, addServerEvent } from '../../../tables/steps/record-events.ts';
+import {
+  addEvacuation,
+  addHostEvent,
+  addServerEvent,
+  hasHostEvent,
+} from '../../../tables/steps/record-events.ts';
 
 type Scope = Pick<StepScope, 'table'>;
 
@@ -39,8 +45,8 @@ export async function recordPlan(scope: Scope, row: Maintenance, earlier?: Maint
   }
 }
 
-/** The key of a call-off, which the request writes with its reason, unless that could not tell. */
-export function callOffKey({ run }: Maintenance, askedAt: EpochMs | undefined): string {
+/** The key of a person's request for the return of a host. The request writes its event, with her reason. */
+export function returnKey({ run }: Maintenance, askedAt: EpochMs | undefined): string {
   return `${run} ${askedAt}`;
 }
 
@@ -76,21 +82,17 @@ export async function recordFinish(
   }
 }
 
-function recordEnd(scope: Scope, row: Maintenance, name: string, endedAt: EpochMs): Promise<void> {
+async function recordEnd(scope: Scope, row: Maintenance, name: string, endedAt: EpochMs): Promise<void> {
   const { askedBack, outcome } = row.hosts[name]!;
-  const origin = originOf(row, endedAt);
-  return wasCalledOff(row, { ...row.hosts[name]!, endedAt })
-    ? addHostEvent(scope, name, callOffKey(row, askedBack?.at), {
-        ...origin,
-        by: askedBack?.by,
-        code: 'called-off',
-        facts: {},
-      })
-    : addHostEvent(scope, name, `${row.run} ${endedAt}`, {
-        ...origin,
-        code: 'maintenance-ended',
-        facts: { outcome },
-      });
+  const [origin, key] = [originOf(row, endedAt), returnKey(row, askedBack?.at)];
+  const isCalledOff = wasCalledOff(row, { ...row.hosts[name]!, endedAt });
+  // A request that is in the history as one for a return gets no second event as a call-off.
+  if (isCalledOff && !(await hasHostEvent(scope, name, 'action', key)))
+    return addHostEvent(scope, name, key, { ...origin, by: askedBack?.by, code: 'called-off', facts: {} });
+  const events = await scope.table(hostEventTable(name)).all();
+  const isRemoved = events.values().some(({ code, at }) => code === 'left-nova' && at >= row.since);
+  const facts = isRemoved ? { isRemoved } : { outcome };
+  await addHostEvent(scope, name, `${row.run} ${endedAt}`, { ...origin, code: 'maintenance-ended', facts });
 }
 
 /** Only its maintenance knows of a server that goes off without a shutdown, or comes up without our start. */

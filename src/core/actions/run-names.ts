@@ -11,7 +11,8 @@ import { didYouMean } from '../../common/text/did-you-mean.ts';
 import { joinClauses } from '../../common/text/sentence.ts';
 import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
-import type { Json } from '../engine/job.ts';
+import type { RecordNotes } from '../engine/execution/execution.ts';
+import type { Json, Note } from '../engine/job.ts';
 import { canResume, isOver, type RunBrief, type RunRecord } from '../engine/runs/runs.ts';
 import { contributions } from '../module-api/contributions.ts';
 import type { ReportText } from '../reports/text.ts';
@@ -37,7 +38,7 @@ export interface NamedWork {
 
 /** What a person has done with a run. `did` continues her name. */
 export interface RunAction {
-  readonly run: Pick<RunRecord, 'id' | 'job' | 'options'>;
+  readonly run: Pick<RunRecord, 'id' | 'job' | 'options'> & { readonly notes?: readonly Note[] };
   /** `start`, or the name of the command. */
   readonly kind: string;
   readonly did: ReportText;
@@ -52,6 +53,12 @@ export interface RunNames {
   nameWork(job: string, options: Json): NamedWork | undefined;
   /** Adds the action to the histories of the subjects that the run works on. */
   recordAction(context: Pick<RedisActionContext, 'control' | 'by'>, action: RunAction): Promise<void>;
+  /** Adds the notes of a run that may make changes to the histories of their subjects. A replay passes them again. */
+  recordNotes(
+    control: Engine['control'],
+    run: Pick<RunRecord, 'id' | 'job'>,
+    notes: readonly Note[],
+  ): Promise<void>;
   /** The runs that have left a subject of this name failed. They may belong to any job. */
   failedRuns(engine: Pick<Engine, 'control'>, name: string): Promise<string[]>;
   /** The runs whose questions can still be answered, even if they have ended. */
@@ -187,6 +194,14 @@ export async function findAskingRun(engine: RunFinder, typed: string): Promise<s
       ...asking.map(({ id }) => `  ${id}`),
     ].join('\n'),
   );
+}
+
+/** See `RunNames.recordNotes`. */
+export async function loadNoteRecorder(engine: () => Pick<Engine, 'control'>): Promise<RecordNotes> {
+  const modules = await contributions('runNames');
+  return async (run, notes) => {
+    for (const names of modules) await names.recordNotes(engine().control, run, notes);
+  };
 }
 
 /** See `RunNames.subjectOptions`. */

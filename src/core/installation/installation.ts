@@ -6,7 +6,7 @@ import { messageOf } from '../../common/errors.ts';
 import { withProgram } from '../../common/suggested-commands.ts';
 import { escapeHtml } from '../../common/text/escape-html.ts';
 import { HOUR_MS } from '../../common/time/duration.ts';
-import { listAskingRuns, listSubjectOptions } from '../actions/run-names.ts';
+import { listAskingRuns, listSubjectOptions, loadNoteRecorder } from '../actions/run-names.ts';
 import { bindToArming } from '../arming/bind-to-arming.ts';
 import { assertMayBegin, whyDisarmed } from '../arming/disarming.ts';
 import { engineMessages } from '../channels/notification-routing.ts';
@@ -183,6 +183,7 @@ export async function openInstallation({
     ...engineMessages(config, redact),
     longWaitMs: longWaitsOf(config),
     schedules: schedulesOf(config, jobs),
+    recordNotes: await loadNoteRecorder(() => engine),
     subjectOptions: await listSubjectOptions(),
     redact,
     concurrency: config.engine.concurrency,

@@ -24,7 +24,7 @@ import {
   StepFailed,
   TIME_LIMIT,
 } from '../errors.ts';
-import type { EngineContext, Job, Json, Mail, StepDisplay } from '../job.ts';
+import type { EngineContext, Job, Json, Mail, Note, StepDisplay } from '../job.ts';
 import { Logins } from '../one-login.ts';
 import type { OutboxItem } from '../outbox.ts';
 import { starterOf } from '../runs/answers.ts';
@@ -57,11 +57,14 @@ export type ExecutionDependencies = Omit<
 > &
   Pick<WaitDependencies, 'answerTo' | 'askApproval'> & {
     readonly alertOnSuccess: boolean;
+    readonly recordNotes: RecordNotes | undefined;
     /** Leaves the run to other daemons; false if all of them have tried it. */
     readonly decline: (why: string) => Promise<boolean>;
     /** Creates a child run, or finds the existing one. */
     readonly makeChild: (child: ChildRun) => Promise<void>;
   };
+
+export type RecordNotes = (run: Pick<AcquiredRun, 'id' | 'job'>, notes: readonly Note[]) => Promise<void>;
 
 /** Returns the `ctx` that the job gets, which may check its calls. As a method, it lets any engine be an `Engine<object>`. */
 export type BindContext<Clients> = {
@@ -439,6 +442,10 @@ export class Execution<Clients extends object> {
       const update = this.#update;
       this.#update = { notes: {} };
       await this.#call('update-run-status', update);
+      const notes = this.#run.acting
+        ? Object.values(update.notes).map((note) => JSON.parse(note) as Note)
+        : [];
+      if (notes.length > 0) await this.#deps.recordNotes?.(this.#run, notes);
     }).catch((error: unknown) => {
       this.#deps.runLog.log.warn('could not save notes or progress of the run', { why: messageOf(error) });
     });

@@ -67,6 +67,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly mailHost: string;
   readonly askOperators: (run: string, step: string, evidence: string) => Mail | undefined;
   readonly askApproval: (run: string, key: string, question: Question) => Mail | undefined;
+  readonly recordNotes: ExecutionDependencies['recordNotes'];
   readonly alertsOnSuccess: (job: string) => boolean;
   readonly clock: Clock;
   /** Number of owners that may be lost in a row, with no step completed, before a run is quarantined. */
@@ -387,6 +388,7 @@ export class Worker<Clients extends object> {
     return {
       decline: (why) => this.#decline({ id: run.id, fence: tenure.fence }, { why, patient: false }),
       alertOnSuccess: this.#options.alertsOnSuccess(run.job),
+      recordNotes: this.#options.recordNotes,
       lease: {
         get isOver() {
           return tenure.lease?.isOver ?? true;

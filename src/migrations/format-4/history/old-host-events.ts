@@ -8,6 +8,7 @@ import { purposeOfMaintenance } from '../../../modules/hypervisors/names/purpose
 import { Verdict } from '../../../modules/hypervisors/names/verdict.ts';
 import { campaignWork } from '../../../modules/hypervisors/names/work.ts';
 import type { HostEvent } from '../../../modules/hypervisors/tables/host-events.ts';
+import { noteKey } from '../../../modules/hypervisors/tables/steps/record-note.ts';
 import { codeOfVerdict } from '../../../modules/hypervisors/tables/steps/record-outcome-event.ts';
 import type { OldMaintenance, OldNote, OldRecord } from './old-rows.ts';
 
@@ -36,7 +37,10 @@ export function listOldEvents(past: OldPast): KeyedEvent[] {
   );
   return [
     ...maintenances.flatMap((row) => listMaintenanceEvents(row, name)),
-    ...notes.map(({ at, run, ...facts }) => keyed(`${run} ${at}`, { at, run, code: 'noted', facts })),
+    ...notes.map(({ at, run, ...facts }, i): KeyedEvent => {
+      const isLatest = notes.findIndex((one) => one.run === run && one.verdict === facts.verdict) === i;
+      return [`${noteKey(run, facts.verdict)}${isLatest ? '' : ` ${at}`}`, { at, run, code: 'noted', facts }];
+    }),
     ...records.map((record) => toEvent(name, record, records)),
   ];
 }

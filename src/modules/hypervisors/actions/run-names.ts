@@ -2,6 +2,7 @@
 
 import type { RunNames } from '../../../core/actions/run-names.ts';
 import { DRAIN_JOB, REBOOT_JOB, RESET_JOB, RETURN_JOB } from '../names/jobs.ts';
+import { recordNotes } from '../outlook/history/clients/record-notes.ts';
 import { WAITING_HYPERVISORS } from '../tables/waiting-hypervisors.ts';
 import { nameWork } from './name-work.ts';
 
@@ -13,6 +14,7 @@ const runNames: RunNames = {
   nameWork,
   recordAction: async (context, action) =>
     (await import('../outlook/history/clients/record-action.ts')).recordDeedOnRun(context, action),
+  recordNotes,
   failedRuns: async ({ control }, name) =>
     (await import('../reboot/repair/failed-runs.ts')).readFailedRuns(control, name),
   askingRuns: async ({ control }) =>

@@ -15,6 +15,9 @@ export function hostEventTable(hypervisor: string): TableName<HostEvent> {
 /** The time of the oldest event, for each host that has a history. A host that has left Nova stays in it. */
 export const HOST_HISTORIES = defineTable<EpochMs>('host-histories');
 
+/** The key of the event with the latest note of a job about a host, by the names of the host and the job. */
+export const LATEST_NOTES = defineTable<string>('host-latest-notes');
+
 export type HostEvent<Code extends HostEventCode = HostEventCode> = EventOf<HostEventFacts, Code>;
 export type HostEventCode = keyof HostEventFacts;
 
@@ -83,5 +86,6 @@ export type HostEventFacts = {
   readonly 'kernel-rejected': Request & { readonly kernel: string };
   /** `what` continues the name of the person. */
   readonly action: Request & { readonly what: ReportText };
-  readonly noted: NotedFacts;
+  /** `firstAt` is the time of the first of several runs in a row that have noted the same. */
+  readonly noted: NotedFacts & { readonly firstAt?: EpochMs | undefined };
 };

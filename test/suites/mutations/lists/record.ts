@@ -5,6 +5,7 @@ const TESTS = 'test/modules/hypervisors';
 const WRITERS = `${TESTS}/outlook/history/writers.system.test.ts`;
 const EVENTS = `${TESTS}/outlook/history/events.test.ts`;
 const CLAIMS = `${TESTS}/outlook/history/read-history.test.ts`;
+const NOTES = `${TESTS}/outlook/history/notes.system.test.ts`;
 const LOOK = `${TESTS}/watch/watch-servers.test.ts`;
 
 /** What is lost, the file, the beginning of the call, and the test if that is not `WRITERS`. */
@@ -62,6 +63,8 @@ const CALLS: readonly (readonly [string, string, string, string?])[] = [
   ['a claim', 'actions/claims', "recordDeed(context, [hypervisor], { code: 'claimed'", CLAIMS],
   ['the end of a claim', 'actions/claims', "recordDeed(context, [hypervisor], { code: 'unclaimed'", CLAIMS],
   ['an action on a run', 'outlook/history/clients/record-action', 'recordDeed(context, concerned'],
+  ["a job's note", 'outlook/history/clients/record-notes', 'recordNote(scope', NOTES],
+  ['the hosts of a killed run', 'outlook/history/clients/record-action', 'recordNotes(context', NOTES],
   ['an evacuation', 'watch/watch-servers', 'addEvacuation(scope', LOOK],
   ['a migration that was given up', 'watch/watch-servers', 'countHostEvent(scope', LOOK],
 ];

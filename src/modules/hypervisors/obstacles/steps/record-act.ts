@@ -14,7 +14,7 @@ const EVENTS_OF_ACTS = {
   reboot: ['reboot-began', 'erased'],
   command: 'Nightshift cannot tell what a command of the site does. Its run has the output.',
   reset: ['reset'],
-  siteCommand: 'The job writes a note about each of its hosts, which the history shows.',
+  siteCommand: 'The job writes a note about each of its hosts, which becomes an event.',
   start: ['started'],
   enable: ['enabled'],
 } as const satisfies Record<Act, readonly [HostEventCode, ...HostEventCode[]] | string>;

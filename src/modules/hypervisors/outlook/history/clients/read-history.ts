@@ -14,10 +14,9 @@ type Store = Pick<Engine, 'control' | 'runs'>;
 type Noted = EventOf<{ noted: NotedFacts }>;
 
 /** In no order. A person may have used the short name before any job had seen the hypervisor. */
-export async function readHostEvents(engine: Store, name: string): Promise<HostEvent[]> {
+export async function readHostEvents(engine: Pick<Engine, 'control'>, name: string): Promise<HostEvent[]> {
   const tables = [...new Set([name, shortName(name)])].map((one) => engine.control.rows(hostEventTable(one)));
-  const stored = (await Promise.all(tables)).flatMap((rows) => [...rows.values()]);
-  return [...stored, ...(await readNotes(engine, `hypervisor ${name}`, stored))];
+  return (await Promise.all(tables)).flatMap((rows) => [...rows.values()]);
 }
 
 /** The history of each server, in the same order. Its newest event comes first. */
@@ -32,17 +31,14 @@ export function readServerHistories(
         control.row(SERVER_MOVES, id),
         control.row(SERVER_EVENTS, id),
       ]);
-      return listServerEvents(moves, [...stored, ...(await readNotes(engine, `server ${name}`, stored))]);
+      return listServerEvents(moves, [...stored, ...(await readNotes(engine, name, stored))]);
     }),
   );
 }
 
-/** What other jobs, such as a site's own, have noted about the subject. The engine keeps the latest of these notes. */
-async function readNotes(
-  { runs }: Store,
-  subject: string,
-  stored: readonly (HostEvent | ServerEvent)[],
-): Promise<Noted[]> {
+/** What other jobs, such as a site's own, have noted about a server. The engine keeps the latest of these notes. */
+async function readNotes({ runs }: Store, name: string, stored: readonly ServerEvent[]): Promise<Noted[]> {
+  const subject = `server ${name}`;
   const [latest, earlier] = await Promise.all([runs.why(subject), runs.earlierNotes(subject)]);
   const copied = new Set(stored.flatMap(({ code, run, at }) => (code === 'noted' ? `${run} ${at}` : [])));
   return [...earlier, ...(latest ? [{ ...latest.note, run: latest.run, at: latest.at }] : [])]

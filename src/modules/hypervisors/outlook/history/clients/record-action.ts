@@ -12,6 +12,7 @@ import { parseReason } from '../../../tables/disable-reason.ts';
 import type { HostEvent, HostEventCode } from '../../../tables/host-events.ts';
 import { LAST_SEEN } from '../../../tables/last-seen.ts';
 import { addHostEvent } from '../../../tables/steps/record-events.ts';
+import { recordNotes } from './record-notes.ts';
 
 type Deed = { [Code in HostEventCode]: Omit<HostEvent<Code>, 'at' | 'by'> }[HostEventCode];
 
@@ -40,6 +41,9 @@ export async function recordDeedOnRun(
 ): Promise<void> {
   // A maintenance has events of its own for these.
   if (run.job === DRAIN_JOB && (kind === 'start' || kind === 'cancel')) return;
+  // A killed run cannot report on the hosts that it has left unfinished, so the engine has noted that for it.
+  const interrupted = (run.notes ?? []).filter(({ code }) => code === 'target-interrupted');
+  if (kind === 'kill') await recordNotes(context.control, run, interrupted);
   const { hypervisor = '', hosts = [] } = HostOptions.safeParse(run.options).data ?? {};
   const named = new Set([
     ...listWords(hypervisor),

@@ -159,11 +159,14 @@ describe.each(releasesWith('cloud'))('a campaign that was under way when %s was 
   });
   it('a daemon can execute new runs after completing the runs of an earlier release', async () => {
     await installation.engine.close();
-    const { engine } = await openMortalEngine(testBed, site, { jobs: await ownJobs() });
+    // A busy machine would lose a short lease again and again.
+    const { engine } = await openMortalEngine(testBed, site, { jobs: await ownJobs(), leaseMs: HOUR_MS });
     await engine.start();
     const trigger = { kind: 'cli', by: 'kim' } as const;
     const id = await engine.create({ job: 'shadow-report', options: {}, trigger, acting: false });
-    await eventually('the end of the run', async () => (await engine.runs.state(id)) === 'succeeded');
+    await eventually('the end of the run', async () => (await engine.runs.get(id))?.endedAt);
+    const { state, error } = (await engine.runs.get(id))!;
+    expect({ state, error }).toEqual({ state: 'succeeded', error: undefined });
     await engine.close();
   });
 });

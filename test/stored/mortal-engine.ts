@@ -29,7 +29,11 @@ const STILL_MS = 2000;
 export async function openMortalEngine(
   testBed: TestBed,
   site: Site,
-  { jobs, unfinished = [] }: { jobs: Registry<Clients>; unfinished?: readonly Unfinished[] },
+  {
+    jobs,
+    unfinished = [],
+    leaseMs = TIMINGS.leaseMs,
+  }: { jobs: Registry<Clients>; unfinished?: readonly Unfinished[]; leaseMs?: number },
 ): Promise<MortalEngine> {
   const connections: Redis[] = [];
   let dead = false;
@@ -51,7 +55,7 @@ export async function openMortalEngine(
       },
     },
     clock: standingClock(site),
-    timings: TIMINGS,
+    timings: { ...TIMINGS, leaseMs },
     around: (call) => async (name, args, blob) => {
       if (isLost(name, args)) return never();
       const answer = await call(name, args, blob);

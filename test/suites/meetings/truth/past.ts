@@ -189,7 +189,7 @@ export function* past({ site, histories, now }: Look): Iterable<string> {
   const demands = Map.groupBy(listDemands(site), ({ of }) => of);
   for (const subject of new Set([...demands.keys(), ...histories.keys()])) {
     const events = histories.get(subject) ?? [];
-    const explained = new Set<ToldEvent>();
+    const [explained, taken] = [new Set<ToldEvent>(), new Set<ToldEvent>()];
     for (const demand of (demands.get(subject) ?? []).toSorted(optionalLast)) {
       const {
         says,
@@ -205,7 +205,8 @@ export function* past({ site, histories, now }: Look): Iterable<string> {
         .toSorted((a, b) => Math.abs(a.at - at) - Math.abs(b.at - at));
       const isRequest = what === 'os-stop';
       if (isRequest && fitting.some((one) => explained.has(one))) continue;
-      const match = fitting.find((one) => isShared || !explained.has(one));
+      const match = fitting.find((one) => isShared || !taken.has(one));
+      if (match !== undefined && !isShared) taken.add(match);
       if (match !== undefined) explained.add(match);
       else if (!isOptional && at + afterMs < now)
         yield `the history of ${subject} lacks "${what}" on ${stamp(at)}`;
@@ -277,15 +278,20 @@ function judgeServerEvent(site: Site, id: string, { at, text }: ToldEvent): stri
 }
 
 function* findRepetitions(site: Site, subject: string, events: readonly ToldEvent[]): Iterable<string> {
-  const hasDisabled = (run?: string): boolean =>
-    logged(site, 'cordoned').some(
-      ({ hypervisor, reason }) => hypervisor === subject && reason.includes(` ${run}:`),
-    );
+  const disablings = logged(site, 'cordoned').filter(({ hypervisor }) => hypervisor === subject);
+  const hasDisabled = (run?: string): boolean => disablings.some(({ reason }) => reason.includes(` ${run}:`));
   for (const [i, { at, code, text, run }] of events.entries()) {
     // Each boot has been matched with one in the world.
     if (code === 'booted' && text.startsWith('It booted')) continue;
     // People do repeat their commands.
     if (code === 'action' && !text.includes('called off')) continue;
+    const isNear = (other: { at: number }): boolean => Math.abs(other.at - at) < SAME_TIME_MS;
+    // Nightshift disables a host again if somebody enables it.
+    if (
+      code === 'disabled' &&
+      events.filter((one) => one.text === text && isNear(one)).length <= disablings.filter(isNear).length
+    )
+      continue;
     // A campaign may try a host a second time. Nova has then seen both runs disable it.
     const isOtherTry = (other: ToldEvent): boolean =>
       other.run !== run && [run, other.run].every(hasDisabled);

@@ -15,7 +15,8 @@ export function* plan({ site, earlier, nights, pages }: Look): Iterable<string> 
     );
     if (evening === undefined) continue;
     // A campaign learns of a new kernel only when it runs, but a maintenance is planned at once.
-    const request = nova.actions.findLast((one) => one.hypervisor === name && one.at <= at);
+    const request =
+      what === 'moved' ? nova.actions.findLast((one) => one.hypervisor === name && one.at <= at) : undefined;
     const since = evening.now - (request?.disabledReason?.includes(': maintenance: ') ? 0 : 23 * HOUR_MS);
     const hadNews = history.all.some((one) =>
       [one.from, one.until].some((time) => time > since && time <= at),

@@ -18,8 +18,9 @@ export function* words({ site, pages, status }: Look): Iterable<string> {
     ...(has(/outage/) ? [] : [/\boutage\b/i]),
     ...(has(/retirement/) ? [] : [/\bretire/i]),
     ...(has(/reinstall/) ? [] : [/\breinstall/i]),
-    ...(has(/reinstall/) && !has(/kernel/) && site.options.reinstall
-      ? [/\b(?:not|be|has) rebooted\b(?!, but)|needed a reboot/]
+    // The webhook asks for reboots, and comes with a kernel.
+    ...(has(/reinstall/) && !has(/kernel|webhook/) && site.options.reinstall
+      ? [/\b(?:not|be|has) rebooted\b(?!, but| once more| the host since)|needed a reboot/]
       : []),
   ];
   const texts = Array.from(pages, ([path, html]): [string, string] => [

@@ -10,6 +10,7 @@ import {
   listMaintainedServers,
   listOpenHosts,
   type MaintainedHost,
+  type MaintainedServer,
   type Maintenance,
   type Outage,
 } from '../../tables/maintenances.ts';
@@ -18,6 +19,8 @@ import { listRenewalTimes } from './renewals.ts';
 export const LATE_AFTER_MS = HOUR_MS;
 /** How long before the servers are stopped the updates are installed. */
 export const UPDATE_LEAD_MS = 4 * HOUR_MS;
+/** For how long before its date a maintenance looks every hour at the servers that it leaves to operators. */
+const WATCHED_BEFORE_MS = 3 * DAY_MS;
 const STOP_RETRY_MS = 5 * MINUTE_MS;
 /** How long the mail about readiness waits for a host that is still shutting down. */
 const READY_GRACE_MS = 2 * MINUTE_MS;
@@ -179,7 +182,16 @@ function listOutageTimes(row: Maintenance, outage: Outage, last: EpochMs): Epoch
       ({ stage, refusal }) => refusal !== undefined || (stage === 'planned' && !isAhead(closeAt)),
     );
   const starts = [closeAt, ...new Set(nights)].filter(isAhead);
-  return [...fixed, ...starts, last + (isBehind ? HOUR_MS : DAY_MS)];
+  const isNear = from - WATCHED_BEFORE_MS <= last && last < from;
+  const mayChange = isBehind || listMaintainedServers(row).some((server) => staysForNow(server, isNear));
+  return [...fixed, ...starts, last + (mayChange ? HOUR_MS : DAY_MS)];
+}
+
+/** A claim or a stop can end at any time. And when the date is near, operators work on what has been left to them. */
+function staysForNow({ fate, end }: MaintainedServer, isNear: boolean): boolean {
+  const code = fate.kind === 'was-off' ? undefined : fate.cause?.code;
+  const isHeld = code === 'room-claimed' || code === 'no-safe-target';
+  return end === undefined && (isHeld || (isNear && fate.kind === 'left-to-you'));
 }
 
 export type HostTask = { readonly hypervisor: string; readonly task: 'host' | 'moves' };

@@ -55,6 +55,26 @@ function outage(host: Host = {}, more: Partial<Maintenance> = {}): Maintenance {
   return drain(host, { outage: OUTAGE, ...more });
 }
 
+const LEFT = { kind: 'left-to-you', cause: { code: 'not-live' }, ban: 'policy-never' } as const;
+
+it.for<[string, MaintainedServer['fate'], number, number]>([
+  ['hourly while its room is claimed', { kind: 'goes-off', cause: { code: 'room-claimed' } }, 8, HOUR_MS],
+  [
+    'hourly while a stop bars its targets',
+    { kind: 'goes-off', cause: { code: 'no-safe-target' } },
+    8,
+    HOUR_MS,
+  ],
+  ['daily if it cannot move anyway', STOPPED.fate, 8, DAY_MS],
+  ['daily if it is left to operators long before the date', LEFT, 8, DAY_MS],
+  ['hourly if it is left to operators shortly before the date', LEFT, 3, HOUR_MS],
+])('an outage plans again for a server that stays: %s', ([, fate, daysLeft, ms]) => {
+  const advancedAt = FROM - daysLeft * DAY_MS;
+  const servers = { db: { ...STOPPED, off: undefined, fate } };
+
+  expect(findNextSetRun(outage({ stage: 'draining' }, { advancedAt, servers }))).toBe(advancedAt + ms);
+});
+
 describe('the next run of a maintenance', () => {
   const planned = outage({ stage: 'planned' });
   const refused = outage({ stage: 'shutting-down', refusal: 'work is frozen' });

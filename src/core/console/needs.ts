@@ -362,7 +362,10 @@ function unreachedNeed(site: Site, run: RunDetails, failure: OpenFailure): Opera
   const cause =
     run.state === 'cancelled' ? `was ${run.killed ? 'killed' : 'cancelled'}` : 'stopped after a failure';
   const text = `The run ${cause}, so it has changed nothing on ${formatList(failure.unreached, 8)}.`;
-  return skippedNeed(site, run, failure.unreached, [text, ...describeDiverged(failure)], failure.diverged);
+  return skippedNeed(site, run, failure.unreached, {
+    lines: [text, ...describeDiverged(failure)],
+    diverged: failure.diverged,
+  });
 }
 
 function describeDiverged({ diverged }: OpenFailure): string[] {
@@ -391,7 +394,7 @@ async function missedNeeds(site: Site, { open, missed }: JobFailures): Promise<O
       const names = formatList(some.map(({ host }) => host).toSorted(byName), 8);
       return `${names} missed ${run.job} during ${heldBy === 'claim' ? 'a claim' : 'an outage'} that has ended.`;
     });
-    return [skippedNeed(site, run, hosts.map(({ host }) => host).toSorted(byName), lines)];
+    return [skippedNeed(site, run, hosts.map(({ host }) => host).toSorted(byName), { lines })];
   });
   return (await Promise.all(needs)).flat();
 }
@@ -401,8 +404,7 @@ function skippedNeed(
   site: Site,
   run: RunDetails,
   hosts: readonly string[],
-  lines: readonly string[],
-  diverged: readonly string[] = [],
+  { lines, diverged = [] }: { readonly lines: readonly string[]; readonly diverged?: readonly string[] },
 ): OperatorNeed {
   const { id, job } = run;
   const title = jobTitle(site.engine, job);

@@ -1,4 +1,5 @@
 /** The samples of all releases show the same findings, exemptions and notices after the migration. */
+// @module-tag slow
 import { globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Redis } from 'ioredis';

@@ -1,4 +1,5 @@
 /** Which run a name stands for, and which names the suggested commands use. */
+// @module-tag slow
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { PermanentError } from '../../../src/common/errors.ts';

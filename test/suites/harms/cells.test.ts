@@ -1,4 +1,5 @@
 /** The stories of both tables have every pair of values that can occur together. */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { BAD_LUCK_CELLS, CHOICE, HARM_CELLS, isChosen, nameOf } from './cells.ts';
 import { coverPairs } from './pairs.ts';

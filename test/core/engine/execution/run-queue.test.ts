@@ -1,4 +1,5 @@
 /** Long runs hold up no others. Under a limit, work that has begun goes first, and the queue is explained. */
+// @module-tag slow
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Engine, EngineOptions } from '../../../../src/core/engine/engine.ts';
 import type { StepCommand } from '../../../../src/core/engine/job.ts';

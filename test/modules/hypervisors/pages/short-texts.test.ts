@@ -1,4 +1,5 @@
 /** With 700 hypervisors, text for people grows with the number of causes, while JSON keeps every item. */
+// @module-tag slow
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';

@@ -1,4 +1,5 @@
 /** Deadlines from the KEV catalog and Neutron, and the lists and reports that runs leave behind. */
+// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
 /** The Servers pages keep what they have evaluated, but always show the present state, and reload only for a reason. */
+// @module-tag slow
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import type { ActionContext } from '../../../../src/core/actions/action.ts';

@@ -1,4 +1,5 @@
 /** A required fix and the standing rule in the console, in `status` and in the API, after a dry run on the simulated cloud. */
+// @module-tag slow
 
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '../../../../../src/common/time/duration.ts';

@@ -1,4 +1,4 @@
-/** Asks the guards before each call of a site's TypeScript job to the cloud. */
+/** Asks the guards before each call of a site's TypeScript job to the cloud or to a BMC. */
 
 import { PermanentError } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
@@ -16,6 +16,7 @@ import {
   noSafeTarget,
 } from '../drain/targets/avoided-targets.ts';
 import { readBars } from '../drain/targets/steps/record-arrivals.ts';
+import type { Bmc } from '../machine/bmc/bmc.ts';
 import type { Who } from '../names/hypervisor-work.ts';
 import { describeNoSafeTarget } from '../obstacles/describe-room.ts';
 import { describeHostRefusal, type Guard, type PresentFacts } from '../obstacles/guards.ts';
@@ -45,7 +46,7 @@ const CODES: Record<Guard, string> = {
   window: 'outside-window',
 };
 
-const guardCloud: GuardSiteJob = (ctx, currentScope) => {
+const guardCalls: GuardSiteJob = (ctx, currentScope) => {
   function scopeOf(call: string): StepScope {
     const scope = currentScope();
     if (scope === undefined)
@@ -54,7 +55,7 @@ const guardCloud: GuardSiteJob = (ctx, currentScope) => {
   }
 
   async function checkHost(
-    act: ServerAct | 'disable' | 'enable',
+    act: ServerAct | 'disable' | 'enable' | 'reset',
     name: string,
     call: string,
     { server, to, isCold }: Partial<Pick<PresentFacts, 'server'>> & Move = {},
@@ -122,10 +123,15 @@ const guardCloud: GuardSiteJob = (ctx, currentScope) => {
     uncordon: (name) => checkHost('enable', name, `enable ${name}`),
     ...UNGUARDED,
   };
-  return { cloud: withChecks(ctx.cloud, rules) };
+  const bmc = (name: string): Bmc | undefined => {
+    const own = ctx.bmc?.(name);
+    const reset = () => checkHost('reset', name, `reset ${name}`);
+    return own && withChecks(own, { address: HARMLESS, status: HARMLESS, reset });
+  };
+  return { cloud: withChecks(ctx.cloud, rules), ...(ctx.bmc && { bmc }) };
 };
 
-export default guardCloud;
+export default guardCalls;
 
 const UNGUARDED = {
   // A migration that has begun must be able to end.

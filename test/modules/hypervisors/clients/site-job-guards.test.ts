@@ -8,6 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '../../../../src/common/time/duration.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { siteJobs } from '../../../../src/core/installation/jobs.ts';
+import guardCalls from '../../../../src/modules/hypervisors/clients/site-job-guards.ts';
 import { CLAIMS } from '../../../../src/modules/hypervisors/tables/claims.ts';
 import {
   type HostStage,
@@ -17,6 +18,7 @@ import {
 import { fleetFile } from '../../../support/fleet-file.ts';
 import { maintenanceRow } from '../../../support/maintenance-row.ts';
 import { openRehearsal } from '../../../support/rehearsal.ts';
+import { memoryScope } from '../support/memory-scope.ts';
 
 const JOB = `
 import { defineJob, z } from 'nightshift';
@@ -198,4 +200,25 @@ it("does not leave the target to Nova's scheduler while an enabled hypervisor is
   const { outcomes } = await play([['liveMigrate', 'web']]);
 
   expect(outcomes).toEqual([expect.stringMatching(/^host-held: .*hv2.*Name a target/)]);
+});
+
+it('resets no claimed hypervisor through its BMC, but reads its status', async () => {
+  const now = '2027-01-11T12:00:00Z';
+  const { scope } = memoryScope(now, []);
+  const since = Date.parse(now);
+  scope.table(CLAIMS).set('hv2', { by: 'kim', reason: 'bad memory', since, until: since + DAY_MS });
+  const resets: string[] = [];
+  const bmcOf = (name: string) => ({
+    status: async () => ({ power: 'on' }),
+    reset: async () => void resets.push(name),
+  });
+  const ctx = { cloud: {}, bmc: bmcOf, options: {}, trigger: { kind: 'cron' } };
+  const bmc = guardCalls(ctx as never, () => scope).bmc ?? bmcOf;
+  const { signal } = new AbortController();
+
+  await bmc('hv1')!.reset('on', signal);
+  await expect(bmc('hv2')!.reset('on', signal)).rejects.toMatchObject({ code: 'host-held' });
+
+  expect(resets).toEqual(['hv1']);
+  expect(await bmc('hv2')!.status(signal)).toEqual({ power: 'on' });
 });

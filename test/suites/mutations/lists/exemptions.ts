@@ -91,6 +91,7 @@ export const EXEMPTIONS: readonly Mutant[] = [
     ['a retiring host is enabled', "findOther('retirement', retirement, own)", 'undefined'],
   ]),
   ...mutantsOf(`${SOURCE}/clients/site-job-guards.ts`, SCRIPTS, [
+    ['a TypeScript job resets a claimed host', ', ...(ctx.bmc && { bmc })', ''],
     ['a scheduled TypeScript job ignores the stops', "? 'person' : 'unattended'", "? 'person' : 'person'"],
     [
       'a TypeScript job moves a server to any host',

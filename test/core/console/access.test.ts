@@ -13,7 +13,7 @@ import { PAGES } from '../../../src/core/console/routes.ts';
 import type { Job } from '../../../src/core/engine/job.ts';
 import { openServer } from '../../../src/core/http/server.ts';
 import { CLI, jobOf } from '../engine/support/jobs.ts';
-import { OPERATE, openTestServer, READ, type TestServer, TOKENS } from '../http/support/server.ts';
+import { OPERATE, openTestServer, PATIENT, READ, type TestServer, TOKENS } from '../http/support/server.ts';
 import { ConsoleClient } from './support/client.ts';
 
 const LIMITED = 'a-token-for-one-job';
@@ -48,6 +48,7 @@ async function withSettings(http: Partial<Config['http']>, more: Partial<Config>
     engine: server.engine,
     config,
     log: { info() {}, warn() {}, error() {} },
+    limits: PATIENT,
   });
   onTestFinished(() => second.close());
   return second.url;

@@ -66,7 +66,7 @@ export interface TestServerOptions {
  * On a busy machine, the real limits take a slow Redis or a slow page for an outage. On a fast one, a test that reads every
  * page exceeds a person's rate of requests. A test of a limit passes its own.
  */
-const PATIENT = { silenceMs: 60_000, answerMs: 60_000, perMinute: 1e6 };
+export const PATIENT = { silenceMs: 60_000, answerMs: 60_000, perMinute: 1e6 };
 
 export async function openTestServer({
   jobs = {},
